@@ -1,9 +1,10 @@
-//! Accounts that change while in use, and invalid passwords. Also runs on PostgreSQL.
+//! Accounts that change while in use, and invalid passwords. These tests also run on PostgreSQL.
 
 use crate::support::repl::{Repl, code};
 use crate::support::{Finished, LOGIN, Scratch};
 
-/// Creates a factory-fresh cluster, and logs its PRECO in to two sessions.
+/// Creates a factory-fresh cluster and opens two sessions, both logged in as the PRECO (the officer
+/// account of a cluster that hasn't been activated).
 fn new_cluster() -> (Scratch, [Repl; 2]) {
     let scratch = crate::new_scratch();
     scratch.run(&["cluster", "init", "--factory"], "").succeeded();
@@ -23,7 +24,7 @@ fn preco_can_manage_users_only_after_changing_the_password() {
     assert!(refused.contains("createUser failed"), "{refused}");
     let changed = first.send("changePswd PRECO admin officer_pwd\ny");
     assert!(changed.contains("changePswd success on server 2"), "{changed}");
-    // The second session is logged in as the same user, so it is promoted too.
+    // The second session is logged in as the same user, so it gains officer rights too.
     for (officer, user) in [(&mut first, "carol"), (&mut second, "dave")] {
         for line in [
             &format!("createUser CU {user} {user}_pwd\ny"),

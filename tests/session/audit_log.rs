@@ -1,4 +1,5 @@
-//! The audit log's events, filters and permissions, and write failures. Also runs on PostgreSQL.
+//! The audit log's events, filters, permissions and write failures. These tests also run on
+//! PostgreSQL.
 
 use std::io::{BufRead, BufReader};
 use std::process::Stdio;
@@ -31,13 +32,13 @@ fn log(scratch: &Scratch, arguments: &[&str]) -> String {
     scratch.run(&[&["cluster", "log"], arguments].concat(), "").succeeded()
 }
 
-/// The value of a field in a message.
+/// Returns the value from the `name : value` line of a log message.
 fn field<'a>(message: &'a str, name: &str) -> Option<&'a str> {
     message.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(" : "))
 }
 
-/// Returns an HSM's events after the first `seen`, and advances `seen`. Each event is summarized as
-/// its opcode, its key or user, and its response unless that is success.
+/// Returns the events that `hsm` has logged, skipping the first `seen`, and advances `seen`. Each
+/// event is summarized as its opcode, its key or user, and its response if it failed.
 fn events(scratch: &Scratch, hsm: u8, seen: &mut usize) -> Vec<String> {
     let text = log(scratch, &["--hsm", &hsm.to_string()]);
     let messages: Vec<_> = text.split("\n\n").filter(|message| !message.is_empty()).collect();
@@ -228,10 +229,10 @@ fn control_characters_in_a_user_name_cannot_forge_log_lines() {
     assert!(text.contains("User Name : x?User?\\u{202e}Type\n"), "{text}");
 }
 
-/// Each operation must announce its event. In debug builds, committing a change to a key or user
-/// without one panics.
+/// Every operation must log an audit event. Debug builds panic if a change to a key or user is
+/// committed without one.
 #[test]
-fn every_change_of_a_key_or_a_user_has_an_event() {
+fn key_and_user_changes_log_an_audit_event() {
     let scratch = scratch_with_audit_log();
     let lines = [
         ALICE,

@@ -97,7 +97,7 @@ fn non_utf8_argument_is_rejected() {
 }
 
 #[test]
-fn invalid_cluster_file_exits_with_255() {
+fn invalid_cluster_file_exits_with_status_255() {
     let scratch = Scratch::new();
     for (content, expected) in [
         ("fips = true", "line 1: "),

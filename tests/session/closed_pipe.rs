@@ -4,10 +4,10 @@ use std::fs::File;
 
 use crate::support::{Finished, LOGIN, Scratch};
 
-/// Runs the program with this input, and with standard output on a pipe that nobody reads.
+/// Runs kmu with the arguments in `line`. Its stdout is a pipe whose read end is already closed.
 fn run_unread(scratch: &Scratch, line: &str, input: &str) -> Finished {
     let (reader, writer) = std::io::pipe().unwrap();
-    // A child of another test could inherit the reader for a moment, so wait until it is gone.
+    // Another test's child process could briefly inherit the read end, so wait until writes fail.
     drop(reader);
     let mut probe = writer.try_clone().unwrap();
     while std::io::Write::write_all(&mut probe, b"x").is_ok() {}
@@ -50,7 +50,7 @@ fn closed_stdout_does_not_change_the_exit_status() {
 }
 
 #[test]
-fn run_fails_100000_lines_after_stdout_is_closed() {
+fn script_aborts_after_100000_lines_with_stdout_closed() {
     let scratch = Scratch::new();
     for line in ["--ephemeral", "--ephemeral scriptfile input"] {
         let lines = |count| format!("listUsers{}", "\n".repeat(count));

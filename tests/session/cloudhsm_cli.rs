@@ -38,7 +38,7 @@ struct Cluster {
     scratch: Scratch,
 }
 
-/// A command's JSON response, both as printed and parsed.
+/// A command's JSON response, as raw text and as a parsed value.
 struct Response {
     text: String,
     json: Value,
@@ -55,7 +55,7 @@ impl Cluster {
         pty.with_prompt("aws-cloudhsm > ")
     }
 
-    /// Creates a cluster whose cluster file has the contents `file`.
+    /// Creates a cluster, using `file` as the contents of its cluster file.
     fn with_cluster_file(file: &str) -> Self {
         let cluster = Self::new();
         cluster.scratch.write("cluster.toml", file);
@@ -69,7 +69,6 @@ impl Cluster {
         cluster
     }
 
-    /// Runs `configure-cli`.
     fn configure(&self, line: &str) {
         let output = self.program("configure-cli").args(line.split(' ')).output().unwrap();
         assert!(output.status.success() && output.stdout.is_empty(), "{line}: {output:?}");

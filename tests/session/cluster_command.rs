@@ -88,7 +88,7 @@ fn empty_variables_count_as_unset_except_kmu_state() {
 }
 
 #[test]
-fn show_describes_a_cluster_without_a_password_or_a_secret() {
+fn show_prints_users_key_counts_and_nodes_without_a_login() {
     let scratch = Scratch::new();
     scratch.write(
         "cluster.toml",
@@ -162,7 +162,7 @@ fn keys_are_listed_with_size_and_curve() {
 }
 
 #[test]
-fn keys_lists_ed25519_and_ml_dsa_keys() {
+fn keys_command_lists_ed25519_and_ml_dsa_keys() {
     let scratch = Scratch::new();
     scratch.write("cluster.toml", "fips_mode = false");
     let kinds = [
@@ -314,7 +314,7 @@ fn reset_refuses_a_cluster_that_is_in_use() {
 }
 
 #[test]
-fn a_public_key_is_registered_with_the_users_password() {
+fn register_key_requires_the_users_password() {
     let scratch = Scratch::new();
     with_keys(&scratch);
     public_key(&scratch, "rsa.pub");
@@ -350,7 +350,7 @@ fn wrong_passwords_for_register_key_lock_the_account() {
 }
 
 #[test]
-fn only_rsa_public_keys_of_2048_bits_are_registered() {
+fn register_key_accepts_only_2048_bit_rsa_public_keys() {
     let scratch = Scratch::new();
     with_keys(&scratch);
     let register =
@@ -487,7 +487,7 @@ fn register_key_fails_if_the_change_cannot_be_synced() {
 }
 
 #[test]
-fn keys_warns_of_a_damaged_key_and_still_lists_it() {
+fn keys_command_lists_a_corrupted_key_with_a_warning() {
     let scratch = Scratch::new();
     scratch.run(&["--state", "s"], format!("{LOGIN}\ngenSymKey -t 31 -s 32 -l mine\n")).succeeded();
     let database = rusqlite::Connection::open(scratch.path("s/cluster.sqlite")).unwrap();

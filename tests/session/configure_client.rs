@@ -24,14 +24,14 @@ impl Machine {
         command.output().unwrap()
     }
 
-    /// Runs a line that must succeed, and returns its output.
+    /// Runs an installed program, asserts that it succeeds, and returns its stdout.
     fn run(&self, line: &str) -> String {
         let output = self.output(line);
         assert!(output.status.success(), "{line}: {output:?}");
         String::from_utf8(output.stdout).unwrap()
     }
 
-    /// Runs a line that must fail, and returns its exit status and standard error.
+    /// Runs an installed program, asserts that it fails, and returns its exit status and stderr.
     fn refuse(&self, line: &str) -> (Option<i32>, String) {
         let output = self.output(line);
         assert!(!output.status.success(), "{line}");
@@ -42,7 +42,7 @@ impl Machine {
         serde_json::from_str(&self.0.read(&format!("opt/cloudhsm/etc/{client}.cfg"))).unwrap()
     }
 
-    /// The number of keys in a cluster.
+    /// Returns the `total_key_count` that `key list` reports for `cluster`.
     fn keys(&self, cluster: &str) -> Value {
         let answer = self.run(&format!("cloudhsm-cli key list --cluster-id {cluster}"));
         serde_json::from_str::<Value>(&answer).unwrap()["data"]["total_key_count"].clone()

@@ -1,9 +1,9 @@
-//! Output that earlier versions got wrong is correct, and their recordings still replay.
+//! Regression tests for corrected output. Recordings that contain the old output must still replay.
 
 use crate::support::Scratch;
 
 #[test]
-fn partition_info_reports_the_key_limit_of_the_cluster() {
+fn partition_info_reports_the_clusters_key_limit() {
     for (setting, expected) in [
         ("", ":16666 "),
         ("hsm_type = 'hsm1.medium'", ": 3300 "),
@@ -18,7 +18,7 @@ fn partition_info_reports_the_key_limit_of_the_cluster() {
 }
 
 #[test]
-fn recordings_from_before_the_corrections_pass() {
+fn recordings_with_the_old_uncorrected_output_still_replay() {
     let scratch = Scratch::new();
     let record = ["--ephemeral", "--profile", "azure", "record", "new"];
     scratch.as_user(&record, "getPartitionInfo\nwrapKey -h\ngenECCKeyPair -h");

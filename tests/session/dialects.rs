@@ -91,7 +91,7 @@ fn unknown_mode_is_reported_after_the_banner() {
 }
 
 #[test]
-fn the_name_of_the_program_chooses_the_profile() {
+fn program_name_selects_the_profile() {
     let arguments = ["--ephemeral"];
     let input = format!("{LOGIN}\ngenECCKeyPair -i 1 -l x\nlistECCCurveIds\n");
     let azure = run_as("azcloudhsm_util", &arguments, &input);
@@ -114,7 +114,7 @@ fn the_name_of_the_program_chooses_the_profile() {
 }
 
 #[test]
-fn key_mgmt_tool_spells_verification_without_the_typo_of_key_mgmt_util() {
+fn verifition_typo_appears_in_key_mgmt_util_but_not_in_key_mgmt_tool() {
     let scratch = Scratch::new();
     let message = scratch.path("message");
     std::fs::write(&message, "message").unwrap();

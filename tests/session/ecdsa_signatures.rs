@@ -12,7 +12,7 @@ fn signing_script(scratch: &Scratch, curve: u8, count: usize) -> String {
 }
 
 #[test]
-fn signatures_are_plain_der_with_a_low_or_a_high_s() {
+fn signatures_are_unpadded_der_and_s_is_not_normalized() {
     for options in [&["--ephemeral"][..], &["--ephemeral", "--seed", "7"]] {
         // P-256, P-384 and secp256k1.
         for (curve, order_length) in [(2, 32), (14, 48), (16, 32)] {

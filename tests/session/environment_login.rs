@@ -33,7 +33,7 @@ fn a_login_from_the_environment_prints_nothing() {
 }
 
 #[test]
-fn a_failed_login_from_the_environment_ends_singlecmd_with_255() {
+fn failed_environment_login_makes_singlecmd_exit_with_status_255() {
     let scratch = Scratch::new();
     for (variables, reason) in [
         (&[USER, ("KMU_PASSWORD", "wrong_pwd")][..], "RET_USER_LOGIN_FAILURE"),
@@ -91,7 +91,7 @@ fn login_option_logs_in_silently_in_every_mode() {
 fn login_option_takes_the_user_from_the_environment() {
     let scratch = Scratch::new();
     for variables in [&[USER][..], &[USER, PASSWORD], &[("KMU_USER", "Alice")]] {
-        // A key can't be shared with its owner, who has the id 4.
+        // Sharing a key with its owner fails, which shows that the logged-in user is alice (ID 4).
         let share_with =
             |user| run(&scratch, variables, &format!("--login --strict {MAKE_KEY} -u {user}"));
         assert_eq!((share_with(3).status(), share_with(4).status()), (0, 1));
@@ -99,7 +99,7 @@ fn login_option_takes_the_user_from_the_environment() {
 }
 
 #[test]
-fn failed_login_option_exits_with_255_and_runs_nothing() {
+fn failed_login_option_exits_with_status_255_and_runs_nothing() {
     let scratch = Scratch::new();
     scratch.write("session.txt", "kept");
     for (variables, reason) in [

@@ -94,7 +94,7 @@ fn cluster_file_is_reloaded_during_a_session() {
     assert_eq!(node_status(&session.send(GENERATE_KEY), 1), 0);
     cluster("read_only = true\n");
     assert_eq!(node_status(&session.send(GENERATE_KEY), 1), 0xad);
-    // The earlier key is still there; the refused one is not.
+    // Node 1 still has the first key, but not the one generated while it was read-only.
     assert_eq!(node_status(&session.send("findSingleKey -k 6"), 1), 0);
     assert_eq!(node_status(&session.send("findSingleKey -k 7"), 1), 0xa8);
     cluster("");
@@ -125,7 +125,7 @@ fn legacy_fault_tables_are_reloaded_during_a_session() {
 }
 
 #[test]
-fn min_srv_wait_on_a_virtual_clock_ends_on_arrival_timeout_or_a_stuck_node() {
+fn min_srv_wait_in_virtual_time_ends_when_the_key_syncs_or_times_out() {
     let scratch = Scratch::new();
     let run = |delay: &str, words: &str| {
         let fault = format!("node 2 synchronization_delay {delay}");
@@ -134,7 +134,7 @@ fn min_srv_wait_on_a_virtual_clock_ends_on_arrival_timeout_or_a_stuck_node() {
         scratch.run(&arguments, lines).stdout()
     };
     let polls = |output: &str| output.matches("Checking private key status").count();
-    // The key arrives both without a timeout and with a timeout of over a century.
+    // The key reaches the slow node, whether there is no timeout or one of over a century.
     for words in ["", " -timeout 4000000000"] {
         let output = run("5000000", words);
         assert_eq!(polls(&output), 5000, "{words}");
@@ -143,7 +143,7 @@ fn min_srv_wait_on_a_virtual_clock_ends_on_arrival_timeout_or_a_stuck_node() {
     // A short timeout is honored.
     let output = run("5000000", " -timeout 9");
     assert_eq!((polls(&output), output.matches("Cfm3DeleteKey returned: 0x00").count()), (10, 2));
-    // The wait for a node that never gets the key ends, too.
+    // The wait also times out if a node never receives the key.
     let arguments = ["--ephemeral", "--clock", "virtual", "--fault", "node 2 read_only"];
     let lines = format!("{LOGIN}\ngenECCKeyPair -i 2 -l x -min_srv 3 -timeout 4000000000\n");
     let output = scratch.run(&arguments, lines).stdout();
@@ -183,7 +183,8 @@ fn rsa_and_dsa_generation_query_the_partition_before_showing_help() {
     let status = "\n        Cfm3GetLoginStatus Failure: 0x40000040 : \
                   LIQUIDSECURITY: Daemon socket connection error\n";
     assert_eq!(replies[4], status);
-    // A `sign` fault with a code doesn't affect the preceding request for the key type.
+    // `sign` first requests the key type. A `code` fault doesn't affect that request, but `down`
+    // does.
     scratch.write("faults", "sign: code 0xbc\nsign: down\n");
     repl.send(LOGIN);
     repl.send("genECCKeyPair -i 2 -l x");
@@ -332,7 +333,7 @@ fn lost_session_logs_out_and_deletes_session_keys() {
 }
 
 #[test]
-fn a_lost_session_ends_the_wait_for_other_nodes() {
+fn lost_session_aborts_the_min_srv_wait() {
     let scratch = Scratch::new();
     scratch.write("faults", "node 1 synchronization_delay 9000\nfind: session lost\n");
     let options = ["--ephemeral", "--clock", "virtual", "--faults", "faults", "--strict"];
@@ -347,7 +348,7 @@ fn a_lost_session_ends_the_wait_for_other_nodes() {
 }
 
 #[test]
-fn a_login_that_is_repeated_after_a_lost_session_reaches_all_servers() {
+fn login_retried_after_a_lost_session_applies_to_all_servers() {
     let faults = ["--fault", "login: pass", "--fault", "login: session lost"];
     let options = [&faults[..], &["--ephemeral", "cloudhsm_mgmt_util"]].concat();
     let typed = "loginHSM CO admin admin_pwd\nR\ncreateUser CU carol carol_pwd\ny\n";
@@ -356,7 +357,7 @@ fn a_login_that_is_repeated_after_a_lost_session_reaches_all_servers() {
 }
 
 #[test]
-fn cloudhsm_mgmt_util_loses_its_sessions_with_all_servers() {
+fn lost_session_logs_cloudhsm_mgmt_util_out_of_all_servers() {
     let (login, create) = ("loginHSM CO admin admin_pwd\n", "createUser CU carol carol_pwd\ny\n");
     let options = ["--ephemeral", "--fault", "createUser: session lost", "cloudhsm_mgmt_util"];
     let printed =

@@ -6,7 +6,7 @@ use crate::support::{LOGIN, Scratch};
 const KEYS: &str = "genSymKey -t 31 -s 32 -l wrapping\ngenSymKey -t 31 -s 16 -l wrapped\n";
 
 #[test]
-fn an_optional_file_that_cannot_be_read_stops_the_command() {
+fn unreadable_optional_file_fails_the_command() {
     let scratch = Scratch::new();
     let output = scratch.session(&format!("{KEYS}wrapKey -w 6 -k 7 -m 10 -out w -aad none"));
     assert!(output.contains("WARNING: Failed to read from the file \"none\"."), "{output}");
@@ -23,7 +23,7 @@ fn an_optional_file_that_cannot_be_read_stops_the_command() {
 }
 
 #[test]
-fn a_file_is_read_once_so_that_it_can_be_a_pipe() {
+fn input_file_can_be_a_pipe() {
     let scratch = Scratch::new();
     let state = |words: &str, input: &str| {
         let words = format!("--state state singlecmd {LOGIN} {words}");
@@ -317,11 +317,11 @@ fn stdout_of_another_process_is_not_mistaken_for_kmus_stdout() {
     assert_eq!(std::fs::read(scratch.path("other")).unwrap(), KNOWN_KEY);
 }
 
-/// Generates the key pair 6/7 and the secret key 8, then runs `line`, all under the `ulimit`
-/// command in `limit`. Switches to `nobody` when run as root, because root can write to any
+/// Generates key pair 6/7 and secret key 8, then runs `line`. `limit` is an optional `ulimit`
+/// command to run first. Switches to `nobody` when run as root, because root can write to any
 /// directory.
 fn run_as_nobody(scratch: &Scratch, limit: &str, line: &str) -> String {
-    // Other users may have no access to the original program, so they run a copy.
+    // Other users may not have access to the kmu binary, so run a copy.
     scratch.copy_program();
     let lines =
         format!("{LOGIN}\\ngenECCKeyPair -i 2 -l x\\ngenSymKey -t 31 -s 16 -l x\\n{line}\\n");
@@ -382,7 +382,7 @@ fn a_file_that_cannot_be_replaced_is_written_in_place() {
 }
 
 #[test]
-fn a_file_that_is_written_in_place_may_be_incomplete_if_that_fails() {
+fn failed_in_place_write_warns_that_the_file_may_be_incomplete() {
     let scratch = Scratch::new();
     create_dir_with_file(&scratch, "closed", 0o555);
     let printed = run_as_nobody(&scratch, "ulimit -f 0;", EXPORT);
@@ -392,7 +392,8 @@ fn a_file_that_is_written_in_place_may_be_incomplete_if_that_fails() {
     remove(&scratch, "closed");
 }
 
-/// Exports a secret to a file that can't be replaced. Only the file's owner may do that.
+/// Exports a secret to a file that can only be overwritten in place, and checks that this succeeds
+/// only for the file's owner.
 fn export_secret_in_place(is_own: bool, mode: u32) {
     use std::os::unix::fs::{MetadataExt, chown};
     let scratch = Scratch::new();

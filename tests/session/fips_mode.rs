@@ -11,7 +11,7 @@ fn run(scratch: &Scratch, fips_mode: bool, lines: &str) -> String {
 fn weak_keys_can_verify_and_be_exported_but_cannot_sign_or_wrap() {
     let scratch = Scratch::new();
     scratch.write("message", "message");
-    // Pairs 6/7 to 10/11, then the RC4 key 12.
+    // Generates the weak key pairs 6/7, 8/9 and 10/11, and the RC4 key 12.
     run(
         &scratch,
         false,
@@ -42,10 +42,10 @@ fn weak_keys_can_verify_and_be_exported_but_cannot_sign_or_wrap() {
 }
 
 #[test]
-fn triple_des_with_less_than_three_keys_is_refused() {
+fn triple_des_key_with_repeated_subkeys_is_rejected() {
     let scratch = Scratch::new();
     let import = "imSymKey -f des -t 21 -l x -w 4";
-    // The three subkeys are equal, equal except for parity bits, partly equal (twice), or distinct.
+    // Only the last key has three distinct subkeys. Parity bits are ignored, so 2 and 3 are equal.
     for (key, strong) in [
         ([[2; 8], [2; 8], [2; 8]], false),
         ([[2; 8], [3; 8], [2; 8]], false),
@@ -71,7 +71,7 @@ fn aws_3_profile_rejects_triple_des_and_pkcs1_padding() {
         let options = ["--state", "state", "--profile", profile];
         scratch.run(&options, format!("{LOGIN}\n{lines}\nexit\n")).stdout()
     };
-    // Keys 6 to 9: Triple DES, AES, RSA.
+    // Generates the Triple DES key 6, the AES key 7 and the RSA key pair 8/9.
     let made = session(
         "aws-classic",
         "genSymKey -t 21 -s 24 -l des\ngenSymKey -t 31 -s 16 -l aes\n\

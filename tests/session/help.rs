@@ -3,7 +3,7 @@
 use crate::support::Scratch;
 use kmu::tools::key_mgmt_util::commands::COMMANDS;
 
-/// Commands in the table that the shell itself runs.
+/// Commands in the help table that are built into the shell.
 const BUILT_IN_COMMANDS: [&str; 2] = ["exit", "help"];
 
 /// A heading that appears only in the command table.
@@ -13,7 +13,7 @@ const TABLE: &str = "Help Commands Available:";
 fn outputs_of(lines: &[String]) -> Vec<String> {
     let output = Scratch::new().run(&["--ephemeral"], lines.join("\n") + "\nexit\n").succeeded();
     let replies: Vec<_> = output.split("\nCommand:  ").map(str::to_owned).collect();
-    // There is no output before the first prompt or after the last.
+    // The split adds one part before the first prompt and one after the last.
     assert_eq!(replies.len(), lines.len() + 2, "{output}");
     replies[1..=lines.len()].to_vec()
 }

@@ -4,7 +4,7 @@ use crate::support::{Finished, LOGIN, Scratch, user_entry};
 
 const PAIR: &str = "genECCKeyPair -i 2 -l k";
 
-/// Runs lines with this cluster file on the stored cluster, and returns the warnings.
+/// Logs in to the persistent cluster with the given cluster file, runs `lines`, and returns stderr.
 fn warnings(scratch: &Scratch, cluster_file: &str, lines: &str) -> String {
     scratch.write("cluster.toml", cluster_file);
     let finished = scratch.run(&["--cluster", "cluster.toml"], format!("{LOGIN}\n{lines}\n"));
@@ -13,7 +13,7 @@ fn warnings(scratch: &Scratch, cluster_file: &str, lines: &str) -> String {
 }
 
 #[test]
-fn first_handles_that_the_cluster_was_created_with_get_no_warning() {
+fn unchanged_first_handles_setting_causes_no_warning() {
     let scratch = Scratch::new();
     let session_key = "genSymKey -t 31 -s 32 -l s -sess";
     for lines in ["", PAIR, "deleteKey -k 262177", session_key, PAIR, "deleteKey -k 262179", ""] {
@@ -23,7 +23,7 @@ fn first_handles_that_the_cluster_was_created_with_get_no_warning() {
 }
 
 #[test]
-fn first_handles_changed_after_cluster_creation_get_a_warning() {
+fn changing_first_handles_after_cluster_creation_causes_a_warning() {
     let many_keys = [PAIR; 20].join("\n");
     for (created_with, lines) in [
         ("", ""),
@@ -90,7 +90,7 @@ fn a_misspelled_variable_gets_a_warning() {
 }
 
 #[test]
-fn cluster_init_keeps_the_hsm_type() {
+fn cluster_init_persists_the_hsm_type() {
     let scratch = Scratch::new();
     scratch.write("cluster.toml", "hsm_type = 'hsm1.medium'\nunreachable = true");
     scratch.run(&["--cluster", "cluster.toml", "cluster", "init"], "").succeeded();

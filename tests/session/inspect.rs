@@ -1,4 +1,5 @@
-//! The `$` lines, and the table of keys that they share with `kmu cluster keys`.
+//! The `$` commands, such as `$ cat` and `$ keys`, and the key table that `kmu cluster keys` also
+//! prints.
 
 use crate::support::Scratch;
 use serde_json::{Value, json};
@@ -13,7 +14,7 @@ fn with_files() -> Scratch {
     scratch
 }
 
-/// The output of each line, without the prompts.
+/// Runs `lines` and returns the output of each, without the prompts.
 fn outputs(scratch: &Scratch, options: &[&str], lines: &str) -> Vec<String> {
     let output = scratch.run(options, lines).succeeded();
     let mut outputs: Vec<_> = output.split("\nCommand:  \n").skip(1).map(str::to_owned).collect();
@@ -31,13 +32,13 @@ fn cat_hex_cmp_and_ls_print_the_expected_output() {
 }
 
 #[test]
-fn dollar_line_runs_as_a_single_command() {
+fn dollar_command_runs_as_a_single_command() {
     let output = with_files().run(&["--ephemeral", "$", "cat", "copy", "--strict"], "").succeeded();
     assert!(output.ends_with("\none\n\ttwo\n"), "{output}");
 }
 
 #[test]
-fn failed_line_names_the_cause_and_stops_a_strict_script() {
+fn failed_dollar_command_reports_the_cause_and_stops_a_strict_script() {
     let scratch = with_files();
     for (line, message) in [
         ("$ cat none", "none: No such file or directory"),
@@ -58,7 +59,7 @@ fn failed_line_names_the_cause_and_stops_a_strict_script() {
 }
 
 #[test]
-fn each_line_prints_one_json_object() {
+fn each_dollar_command_prints_one_json_object() {
     let lines = "$ cat copy\n$ hex copy\n$ ls\n$ cmp copy copy\n$ cmp copy binary\n$ keys\n";
     let output = with_files().run(&["--ephemeral", "--login", "--output", "json"], lines);
     let objects: Vec<Value> =
@@ -86,7 +87,7 @@ fn control_characters_are_escaped_only_on_a_terminal() {
 }
 
 #[test]
-fn other_dollar_lines_are_unknown_commands_with_a_hint() {
+fn unsupported_dollar_commands_are_reported_as_unknown_with_a_hint() {
     let scratch = Scratch::new();
     let unknown = scratch.run(&["--ephemeral"], "bogus\n").succeeded();
     for (line, hint) in [
@@ -131,7 +132,7 @@ handle  class    type  size or curve  label      id  owner         shared with  
 }
 
 #[test]
-fn verbose_cluster_keys_shows_what_the_login_can_decrypt() {
+fn verbose_cluster_keys_shows_only_attributes_that_the_user_can_decrypt() {
     let scratch = Scratch::new();
     scratch.run(&["--strict"], KEYS).succeeded();
     let cells = |options: &[&str], handle: &str| {

@@ -1,4 +1,4 @@
-//! `kmu install`, and a container start script that uses the installed files.
+//! `kmu install`, and a container entrypoint script that uses the installed files.
 
 use std::path::Path;
 use std::process::Command;
@@ -141,7 +141,7 @@ fn install_without_the_library_warns_and_installs_the_rest() {
 }
 
 #[test]
-fn the_library_is_found_wherever_kmu_was_installed() {
+fn library_is_found_in_each_install_layout() {
     let scratch = Scratch::new();
     std::fs::create_dir(scratch.path("bin")).unwrap();
     scratch.copy_program();
@@ -267,7 +267,7 @@ fn files_that_the_user_changed_are_kept() {
         }
     }
     assert!(!scratch.path("root/opt/cloudhsm/bin/kmu").exists());
-    // After that, kmu can be installed again.
+    // Reinstalling still works after the partial removal.
     assert_eq!(install(&scratch, &[]).status(), 0);
 }
 
@@ -316,7 +316,7 @@ fn symlink_below_the_install_root_is_rejected_with_its_path() {
 
 #[test]
 #[ignore = "needs openssl"]
-fn configure_takes_the_clients_certificate() {
+fn configure_ssl_sets_the_client_certificate_and_key() {
     let scratch = Scratch::new();
     assert_eq!(install(&scratch, &[]).status(), 0);
     let home = "root/opt/cloudhsm";
@@ -446,7 +446,7 @@ fn missing_customer_ca_puts_mgmt_util_in_limited_commands_mode() {
 
 #[test]
 #[ignore = "needs expect and openssl"]
-fn the_start_script_of_a_container_runs_unchanged() {
+fn container_entrypoint_script_runs_unchanged() {
     let scratch = Scratch::new();
     assert_eq!(install(&scratch, &[]).status(), 0);
     let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/examples/container/start.sh");
@@ -491,7 +491,7 @@ fn configure_ssl_rejects_a_malformed_server_list_and_changes_nothing() {
 #[test]
 fn remove_reports_a_file_that_it_cannot_examine() {
     let scratch = Scratch::new();
-    // Unlike a lack of permission, a name that is too long also stops root.
+    // Use an overlong name, because root would bypass a permission error.
     let long = "x".repeat(300);
     let errors = scratch.run(&["install", "--remove", "--root", &long], "").stderr();
     assert!(errors.contains(".installed-by-kmu: File name too long"), "{errors}");

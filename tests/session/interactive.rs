@@ -26,12 +26,12 @@ fn after_greeting(text: &str) -> &str {
     text.split_once("Command:").map_or(text, |(_, session)| session)
 }
 
-/// A cluster whose node 1 gets keys late, and whose node 2 never does.
+/// A cluster file in which node 1 receives keys after a delay and node 2 is down.
 const SLOW: &str = "[[node]]\nid = 0\n[[node]]\nid = 1\nsynchronization_delay = 1500\n\
                     [[node]]\nid = 2\nup = false\n";
 
 #[test]
-fn a_hidden_password_is_asked_for_and_not_shown() {
+fn hpswd_prompts_for_the_password_without_echoing_it() {
     let scratch = Scratch::new();
     let mut pty = scratch.on_plain_terminal("dumb", &["--ephemeral"]);
     pty.enter(HIDDEN_LOGIN).expect("Enter password: ").send("example_pwd\r");
@@ -40,7 +40,7 @@ fn a_hidden_password_is_asked_for_and_not_shown() {
 }
 
 #[test]
-fn set_attribute_asks_on_the_terminal() {
+fn set_attribute_prompts_for_the_value() {
     let scratch = Scratch::new();
     let mut pty = scratch.on_plain_terminal("dumb", &["--ephemeral"]);
     pty.enter(LOGIN).enter("genECCKeyPair -i 2 -l x -sess").enter("setAttribute -o 7 -a 1");
@@ -51,7 +51,7 @@ fn set_attribute_asks_on_the_terminal() {
 }
 
 #[test]
-fn the_history_is_kept_without_the_password() {
+fn history_file_omits_passwords() {
     let scratch = Scratch::new();
     let mut pty = scratch.on_plain_terminal("xterm", &["--state", "state"]);
     pty.enter(LOGIN).enter("findKey -l something").enter("my_secret").exit();
@@ -63,7 +63,7 @@ fn the_history_is_kept_without_the_password() {
 
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
-fn a_hidden_password_needs_a_terminal() {
+fn hpswd_requires_a_terminal() {
     let scratch = Scratch::new();
     let mut command = Command::new("setsid");
     let output = command
@@ -100,7 +100,7 @@ fn reset_asks_for_confirmation_and_register_key_hides_the_password() {
 }
 
 #[test]
-fn lines_that_are_sent_at_once_are_all_run() {
+fn lines_sent_in_one_burst_all_run() {
     on_both_terminals(&[], |pty| {
         let again = format!("logoutHSM\r{HIDDEN_LOGIN}\rexample_pwd\r");
         pty.enter(LOGIN).send("genECCKeyPair -i 2 -l one -sess\rsetAttribute -o 7 -a 1\r1\r");
@@ -113,7 +113,7 @@ fn lines_that_are_sent_at_once_are_all_run() {
 }
 
 #[test]
-fn lines_that_are_typed_during_a_wait_are_run_after_it() {
+fn lines_typed_during_a_min_srv_wait_run_afterward() {
     on_both_terminals(&["--cluster", "slow.toml"], |pty| {
         pty.enter(LOGIN).enter("genECCKeyPair -i 2 -l two -min_srv 2");
         pty.expect("Checking private key status (0 seconds)");
@@ -162,9 +162,10 @@ fn ctrl_c_during_a_wait_does_not_cancel_the_rollback() {
 }
 
 #[test]
-fn a_password_is_never_shown_and_the_terminal_echoes_after_it() {
+fn password_prompt_hides_input_and_restores_echo() {
     on_both_terminals(&[], |pty| {
-        // Canceled with Ctrl-C, then typed again and corrected with Ctrl-U and Backspace.
+        // Cancel the prompt with Ctrl-C, then retype the password, editing it with Ctrl-U and
+        // Backspace.
         pty.enter(HIDDEN_LOGIN)
             .expect("Enter password: ")
             .idle()

@@ -23,7 +23,7 @@ fn kcv_is_the_prefix_of_an_encrypted_zero_block() {
 }
 
 #[test]
-fn a_wrapping_key_file_must_be_the_wrapping_key() {
+fn wk_file_must_match_the_wrapping_key_in_the_hsm() {
     let scratch = Scratch::new();
     scratch.write("w.key", [7; 32]);
     scratch.write("other.key", [8; 32]);
@@ -118,7 +118,7 @@ fn invalid_imports_are_rejected_and_create_no_key() {
 }
 
 #[test]
-fn fake_pem_files_contain_a_handle_and_are_recognized() {
+fn fake_pem_files_encode_a_key_handle_and_are_told_apart_from_real_keys() {
     let scratch = Scratch::new();
     scratch.write("real.pem", keys::file("rsa.pem"));
     let output = run(

@@ -1,4 +1,4 @@
-//! `-min_srv` and `-attest` must not pass when the cluster falls short of them.
+//! `-min_srv` and `-attest` must report a failure when the cluster doesn't satisfy them.
 
 use crate::support::Scratch;
 
@@ -28,7 +28,7 @@ fn unmet_min_srv_stops_a_strict_script_without_changing_its_output() {
 }
 
 #[test]
-fn strict_keeps_the_key_of_an_unmet_min_srv_and_accepts_a_met_one() {
+fn unmet_min_srv_stops_a_strict_script_but_keeps_the_key() {
     let scratch = Scratch::new();
     scratch.write(
         "script",
@@ -41,7 +41,7 @@ fn strict_keeps_the_key_of_an_unmet_min_srv_and_accepts_a_met_one() {
 }
 
 #[test]
-fn before_line_accepts_an_unmet_min_srv() {
+fn unmet_min_srv_in_a_before_line_does_not_fail_the_replay() {
     let scratch = Scratch::new();
     scratch.run(&["--ephemeral", "--login", "record", "keys.txt"], "listUsers\n").succeeded();
     let before = "# before: loginHSM -u CU -s alice -p example_pwd\n\
@@ -65,7 +65,7 @@ fn attestation_fails_if_and_only_if_a_reachable_node_is_tampered() {
             )
         };
         scratch.write("cluster.toml", [0, 1, 2].map(node).concat());
-        // The public key is 6, or 262150 if node 1 generated it.
+        // The public key's handle is 6, or 262150 if node 1 generated it.
         let output = scratch.as_user(
             &["--ephemeral", "--cluster", "cluster.toml"],
             "genECCKeyPair -i 2 -l x -attest\ngenSymKey -t 31 -s 16 -l y -attest\n\

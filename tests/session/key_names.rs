@@ -1,4 +1,4 @@
-//! `@LABEL`: a name means exactly one key, or the command doesn't run.
+//! Referring to keys by `@LABEL`. The name must match exactly one key, or the command doesn't run.
 
 use crate::support::rng::{Rng, repetitions};
 use crate::support::{LOGIN, Scratch, handle};
@@ -17,7 +17,7 @@ deleteKey -k private@root
 deleteKey -k public@root
 ";
 
-/// Creates the keys 6 to 12.
+/// Generates the test keys, which get handles 6 to 12.
 const KEYS: &str = "\
 genECCKeyPair -i 2 -l ec
 genSymKey -t 31 -s 32 -l aes
@@ -32,13 +32,14 @@ const HANDLES: [(&str, &str); 8] = [
     ("@aes", "8"),
     ("@kek", "9"),
     ("@guarded", "12"),
-    // The flag chooses the class.
+    // These names have no class prefix, so the flag determines which key of the pair is meant.
     ("{public}@ec", "6"),
     ("{private}@ec", "7"),
     ("{private}@rsa", "11"),
 ];
 
-/// Uses every flag that takes a handle. `{CLASS}` stands for the class that the flag must choose.
+/// Uses every flag that takes a handle. A `{public}` or `{private}` marker gives the key class that
+/// the flag must infer.
 const USES: &str = "\
 sign -f message -k {private}@ec -m 17 -out signature
 verify -f message -k {public}@ec -m 17 -s signature
@@ -77,7 +78,7 @@ fn json_lines(output: &str) -> Vec<Value> {
 }
 
 #[test]
-fn ceremony_runs_from_a_pipe_a_script_file_a_recording_and_the_prompt() {
+fn key_ceremony_runs_from_a_pipe_a_script_file_a_recording_and_the_prompt() {
     let scratch = Scratch::new();
     scratch.write("manifest", "release 1.0\n");
     scratch.write("ceremony", CEREMONY);
@@ -138,7 +139,7 @@ fn seeded_run(options: &[&str], script: &str) -> (String, Vec<Option<Vec<u8>>>, 
 }
 
 #[test]
-fn name_gives_the_same_output_files_and_audit_log_as_its_handle() {
+fn key_name_and_handle_produce_the_same_output_files_and_audit_log() {
     let script = format!("{LOGIN}\n{KEYS}{USES}");
     for options in [&["--fault", "find: code 0xbb"][..], &["--fault", "node 1 down"]] {
         let named = seeded_run(options, &with_names(&script));
@@ -148,10 +149,10 @@ fn name_gives_the_same_output_files_and_audit_log_as_its_handle() {
 }
 
 #[test]
-fn name_gives_the_same_output_as_its_handle_if_no_crypto_user_is_logged_in() {
+fn key_name_and_handle_produce_the_same_output_without_a_crypto_user_login() {
     let officer = "loginHSM -u CO -s admin -p admin_pwd";
-    // Runs the commands without a login, after the first `sign` of `example_user` has lost the
-    // session, and as an officer.
+    // Runs the commands three times: before any login, after a lost session has logged
+    // `example_user` out, and as an officer.
     let script = format!("{USES}{LOGIN}\n{KEYS}{USES}{officer}\n{USES}");
     for format in [["--output", "json"], ["--dialect", "classic"], ["--dialect", "v3"]] {
         let options = [&format[..], &["--fault", "sign: session lost user example_user"]].concat();
@@ -170,12 +171,12 @@ fn every_handle_flag_accepts_a_name() {
 }
 
 #[test]
-fn name_selects_exactly_one_key_or_deletes_nothing() {
+fn delete_by_name_deletes_nothing_unless_exactly_one_key_matches() {
     const LABELS: [&str; 8] = ["a", "A", "ab", "a b", "@a", "public@a", "7", "鍵"];
     let (mut deleted, mut refused) = (0, 0);
     for seed in 0..repetitions(4) {
         let (scratch, mut rng) = (Scratch::new(), Rng::new(seed));
-        // The handle, class and label of each key that example_user can name.
+        // The handle, class and label of each key that is visible to `example_user`.
         let mut keys: Vec<(u64, &str, &str)> = Vec::new();
         let (mut script, mut next, mut first_own) = (String::new(), 6, 0);
         for user in ["alice", "example_user"] {
@@ -207,7 +208,7 @@ fn name_selects_exactly_one_key_or_deletes_nothing() {
                 |key: &(u64, &str, &str)| key.2 == *label && ["", key.1].contains(&class);
             let matches: Vec<_> =
                 keys.iter().filter(|key| is_match(key)).map(|key| key.0).collect();
-            // A shared key can be named, but only its owner can delete it.
+            // A name can match a shared key, but only the owner can delete the key.
             if let [only] = matches[..]
                 && only >= first_own
             {
@@ -286,7 +287,7 @@ fn other_flags_take_an_at_sign_literally() {
 }
 
 #[test]
-fn real_tool_name_rejects_names_and_dollar_lines() {
+fn key_names_and_dollar_commands_are_rejected_when_run_as_key_mgmt_util() {
     let scratch = Scratch::new();
     let program = scratch.link("key_mgmt_util");
     let run = |lines: &str| {

@@ -8,7 +8,7 @@ use crate::support::pty::Pty;
 use crate::support::{LOGIN, Scratch};
 
 #[test]
-fn a_command_is_completed_edited_run_and_recalled() {
+fn tab_completion_history_and_line_editing_work() {
     let scratch = Scratch::new();
     let mut pty = scratch.on_terminal(&["--ephemeral"]);
     pty.prompt().send("listUs\t").expect_line("Command:  listUsers ");
@@ -30,7 +30,7 @@ fn fail(mut pty: Pty) -> Pty {
 }
 
 #[test]
-fn failures_are_red() {
+fn failures_are_printed_in_red() {
     let scratch = Scratch::new();
     let pty = fail(scratch.on_terminal(&["--ephemeral"]));
     let red = pty.red_lines().join("\n");
@@ -51,7 +51,7 @@ fn failures_are_red() {
 }
 
 #[test]
-fn real_tool_name_no_color_dumb_terminal_record_and_singlecmd_disable_colors() {
+fn colors_are_disabled_for_plain_terminals_record_singlecmd_and_real_tool_names() {
     let scratch = Scratch::new();
     let mut real = scratch.program(scratch.link("key_mgmt_util"));
     real.args(["--ephemeral", "--editing", "emacs"]).env("TERM", "xterm");
@@ -91,7 +91,7 @@ fn terminal_mode_is_restored_after_a_signal() {
 }
 
 #[test]
-fn a_label_in_an_attribute_file_cannot_control_the_terminal() {
+fn label_in_an_attribute_file_cannot_inject_terminal_escapes() {
     let scratch = Scratch::new();
     scratch.as_user(&[], "genECCKeyPair -i 2 -l x\x1b[2J\u{9b}y");
     for file in ["/dev/stdout", "/dev/stderr", "/dev/tty"] {
@@ -104,7 +104,7 @@ fn a_label_in_an_attribute_file_cannot_control_the_terminal() {
 }
 
 #[test]
-fn a_recalled_login_asks_for_its_password() {
+fn login_recalled_from_history_prompts_for_the_password() {
     let cli = "login --password example_pwd --username alice --role crypto-user";
     for (tool, prompt, login, success) in [
         (&[][..], "Command:  ", LOGIN, "Cfm3LoginHSM returned: 0x00"),
@@ -129,7 +129,7 @@ fn a_recalled_login_asks_for_its_password() {
 }
 
 #[test]
-fn tab_replaces_a_name_with_its_number_and_shows_both() {
+fn tab_replaces_a_curve_or_user_name_with_its_id_and_shows_both() {
     let scratch = Scratch::new();
     let mut pty =
         Pty::spawn(scratch.command(&["--login"]).env("TERM", "xterm").env("NO_COLOR", "1"), None);
@@ -141,7 +141,7 @@ fn tab_replaces_a_name_with_its_number_and_shows_both() {
         pty.screen()
     );
 
-    // The same in a line that wraps.
+    // This also works when the line wraps.
     let label = "x".repeat(90);
     pty.send(format!("-l {label} -u ali\t")).expect("4  alice").expect("-u 4");
     let lines = format!("x -u ali\n4  alice\nCommand:  genECCKeyPair -i 2 -l {label} -u 4");

@@ -26,7 +26,7 @@ fn out_of_memory_does_not_count_as_a_failed_login() {
     let scratch = Scratch::new();
     assert_eq!(scratch.run(&["--state", "state"], LOGIN).status(), 0);
     let mut refused = 0;
-    // From far too little to nearly enough. With the least memory, the program itself can't start.
+    // Try a range of memory limits. At the lowest ones, kmu can't even start.
     for memory in (12_000..100_000).step_by(2_000) {
         let output = log_in_with_memory_limit(&scratch, memory);
         assert!(!output.contains("Cfm3LoginHSM returned: 0xa3"), "{memory}: {output}");
@@ -62,7 +62,8 @@ fn concurrent_logins_cannot_bypass_the_lockout() {
         };
         let (wrong, locked, right) = (count("0xa3"), count("0xa5"), count("0x00"));
         assert_eq!(wrong + locked + right, 12, "{outputs:?}");
-        // A right password in between resets the count; without one, the limit is five.
+        // At most five wrong passwords are checked, or nine if the correct one resets the count
+        // partway through.
         assert!(wrong <= if right == 1 { 9 } else { 5 }, "{wrong} wrong, {right} right");
         assert!(right <= 1);
     }

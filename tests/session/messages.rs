@@ -36,8 +36,8 @@ fn a_message_follows_the_output_of_its_command() {
 }
 
 #[test]
-fn a_strict_run_says_which_line_stopped_it() {
-    // The answer to setAttribute's question is a line, too.
+fn strict_mode_reports_the_line_number_of_the_failure() {
+    // The answer to the `setAttribute` prompt also counts as a line.
     let lines = format!("{LOGIN}\ngenECCKeyPair -i 2 -l x -sess\nsetAttribute -o 7 -a 1\n1\n\n");
     let advice = "kmu: line 6: there is no such key; findKey lists the handles\n";
     let message = "kmu: stopping because line 6 failed (--strict): deleteKey: 0xa8 (HSM Error: Invalid \
@@ -55,14 +55,14 @@ fn a_strict_run_says_which_line_stopped_it() {
 }
 
 #[test]
-fn strict_names_the_command_and_its_error_in_every_tool_but_never_an_unknown_word() {
+fn strict_mode_reports_the_failed_command_but_never_echoes_an_unknown_one() {
     let cli = &["cloudhsm-cli", "interactive"][..];
     let mgmt_util = &["cloudhsm_mgmt_util"][..];
     for (tool, lines, failure) in [
         (&[][..], "\nhunter2_pwd", "unknown command"),
         (&[], "\n$ cat missing", "$ cat: "),
         (&[], "\nfindKey -q", "findKey: invalid arguments"),
-        // The answer to the question is on line 3.
+        // The error is reported for the command on line 2, not for its answer on line 3.
         (&["--login"], "\nsetAttribute -o 99 -a 1\n1", "setAttribute: 0xa8 ("),
         (mgmt_util, "\nhunter2_pwd", "Unknown command"),
         (mgmt_util, "\ndeleteUser CU", "deleteUser: Syntax: deleteUser"),
@@ -119,7 +119,7 @@ fn login_as_a_single_command_warns_that_it_ignores_a_script() {
 }
 
 #[test]
-fn the_help_of_a_subcommand_lists_only_the_options_that_it_uses() {
+fn subcommand_help_lists_only_relevant_options() {
     let scratch = Scratch::new();
     for (command, used, unused) in [
         (&["replay"][..], "--output", "--state"),

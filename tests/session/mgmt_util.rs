@@ -40,7 +40,7 @@ fn each_tool_sees_the_others_changes_immediately() {
     let refused = officer.send("deleteUser CU example_user\nA");
     assert!(refused.contains("This user owns keys"), "{refused}");
     officer.send("deleteUser CU carol");
-    // The session of a deleted user ends with its next command.
+    // A deleted user's next command fails with 0xa0 (not logged in).
     assert_eq!(code(&carol.send("findKey")), 0xa0);
 }
 
@@ -55,7 +55,7 @@ fn user_created_while_a_node_is_down_is_missing_there_until_synced() {
     assert!(reply.contains("createUser failed on server 1(10.0.0.2)"), "{reply}");
     assert!(reply.contains("createUser success on server 2(10.0.0.3)"), "{reply}");
     scratch.write("faults", "node 0 down\n");
-    // A session that talks to node 1 doesn't find the user, one that talks to node 0 does.
+    // The login fails through node 1, which lacks the user, but succeeds through node 0.
     let login = "singlecmd loginHSM -u CU -s carol -p carol_pwd findKey";
     let log_in = |fault: &str| {
         let words: Vec<_> = login.split(' ').collect();
@@ -112,7 +112,7 @@ fn concurrent_user_and_key_creation_loses_no_writes() {
 
 /// Follows Azure's guides: a crypto user generates a wrapping key, and an officer marks it trusted.
 #[test]
-fn a_wrapping_key_wraps_once_an_officer_trusts_it() {
+fn wrapping_key_is_usable_only_after_an_officer_marks_it_trusted() {
     let scratch = Scratch::new();
     scratch.write("rsa.pem", keys::file("rsa.pem"));
     let azure = ["--state", "s", "--profile", "azure"];
@@ -169,7 +169,7 @@ fn two_factor_login_requires_a_signed_digest_file() {
     }
 }
 
-/// Expect scripts depend on the exact prompts, confirmations and error messages.
+/// `expect` scripts depend on the exact prompts, confirmations and error messages.
 #[test]
 #[ignore = "needs expect"]
 fn expect_script_activates_a_cluster_and_creates_a_user() {

@@ -22,7 +22,7 @@ impl Quorum {
         let scratch = Scratch::new();
         let mut admin = Repl::officer(&scratch, &STATE);
         for (name, _) in &OFFICERS[1..] {
-            // Crypto users have these names already.
+            // The default cluster has crypto users with these names, so delete them first.
             admin.send(&format!("deleteUser CU {name}"));
             admin.send(&format!("createUser CO {name} officer_pwd\ny"));
         }
@@ -48,14 +48,14 @@ impl Quorum {
         assert!(reply.contains("success on server 2"), "{line}: {reply}");
     }
 
-    /// Sends `line`, confirms it, and checks that it fails on the first server. Aborts it there.
+    /// Sends and confirms `line`, aborts at the first error, and checks that server 0 failed.
     fn fail(&mut self, line: &str) -> String {
         let reply = self.admin.send(&format!("{line}\ny\nA"));
         assert!(reply.contains("failed on server 0"), "{line}: {reply}");
         reply
     }
 
-    /// Runs lines on one server.
+    /// Runs `lines` in server mode on server `number`, then returns to global mode.
     fn on_server(&mut self, number: u8, lines: &str) -> String {
         self.admin.send(&format!("server {number}\n{lines}\nexit"))
     }

@@ -7,8 +7,8 @@ use crate::text_encodings::for_each_encoding;
 const PUBLIC: &str = "importPubKey";
 const PRIVATE: &str = "importPrivateKey -w 4";
 
-/// Runs the script `make` to create `a file`, which must fail to import. Then runs the conversion
-/// command that the error suggests, and imports the result.
+/// Runs the shell script `make`, which creates a file named `a file` that must fail to import. Then
+/// runs the conversion command that the error suggests, and imports the result.
 fn follow_advice(make: &str, import: &str, description: &str) {
     let scratch = Scratch::new();
     for name in ["rsa.pem", "rsa.pub", "encrypted.pem"] {
@@ -27,7 +27,7 @@ fn follow_advice(make: &str, import: &str, description: &str) {
     let advice = said.lines().find_map(|line| line.split_once("; this gets its key out: "));
     let (reason, command) = advice.unwrap_or_else(|| panic!("{make}: {said}"));
     assert_eq!(reason, format!("kmu: line 2: a file: {description}"));
-    // A user would type the password.
+    // Pass the password as an option, since nobody is there to type it.
     shell(&command.replacen(" -in ", " -passin pass:example_pwd -in ", 1));
     let made = ["public.pem", "private.pem", "key.pem"];
     let made = made.into_iter().find(|file| scratch.path(file).exists()).unwrap();

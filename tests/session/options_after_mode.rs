@@ -14,7 +14,7 @@ fn options_are_accepted_after_the_mode() {
     assert_eq!(run("singlecmd findKey --strict --ephemeral").status(), 1);
     scratch.write("script", "findKey\n");
     assert_eq!(run("scriptfile script --ephemeral --strict").status(), 1);
-    // The word after a flag is its value.
+    // After a flag such as `-l`, `--strict` is that flag's value rather than a kmu option.
     let label =
         format!("singlecmd {LOGIN} genSymKey -t 31 -s 16 -l --strict --state s --output json");
     assert!(run(&label).stdout().contains(r#""handle":6"#));
@@ -52,7 +52,7 @@ fn options_are_accepted_after_record_and_replay() {
 }
 
 #[test]
-fn real_tool_name_does_not_parse_options_after_the_mode() {
+fn options_after_the_mode_are_not_parsed_under_a_real_tool_name() {
     let scratch = Scratch::new();
     let mut command = scratch.command(&["--ephemeral", "singlecmd", "findKey", "--strict"]);
     let output = command.arg0("azcloudhsm_util").output().unwrap();

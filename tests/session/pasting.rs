@@ -9,7 +9,8 @@ use crate::support::{LOGIN, Scratch};
 const PASTE_START: &str = "\x1b[200~";
 const PASTE_END: &str = "\x1b[201~";
 
-/// The keys that exist before a script runs. Completion could turn a `6` or a `master` into key 7.
+/// Creates the initial keys. Unwanted tab completion could expand `6` or `master` to refer to key
+/// 7.
 const SETUP: &str = "genSymKey -t 31 -s 16 -l old\ngenSymKey -t 31 -s 16 -l master-aes256\n\
                      genECCKeyPair -i 2 -l pair\ndeleteKey -k 6";
 
@@ -167,7 +168,7 @@ fn keys(lines: &[Vec<u8>], delivery: Delivery) -> Vec<u8> {
         Delivery::Bracketed => {
             [PASTE_START.as_bytes(), &lines.concat(), PASTE_END.as_bytes()].concat()
         }
-        // After an editing key, a login without a password would ask for one.
+        // Logins get no Ctrl-E, because an edited login without a password would prompt for one.
         Delivery::Edited => lines
             .iter()
             .flat_map(|line| [&b"\x05"[..usize::from(!line.starts_with(b"login"))], line].concat())
@@ -223,7 +224,7 @@ fn terminal_has_the_same_line_limit_as_a_pipe() {
 }
 
 #[test]
-fn long_line_sent_before_the_start_is_rejected_rather_than_truncated() {
+fn long_line_typed_before_startup_is_rejected_rather_than_truncated() {
     let scratch = Scratch::new();
     scratch.link("key_mgmt_util");
     let script = "until [ -e go ]; do sleep 0.1; done; exec ./key_mgmt_util --ephemeral";
@@ -235,7 +236,7 @@ fn long_line_sent_before_the_start_is_rejected_rather_than_truncated() {
 }
 
 #[test]
-fn input_sent_before_the_start_is_echoed_once_and_can_end_with_control_d() {
+fn input_typed_before_startup_is_echoed_once_and_can_end_with_ctrl_d() {
     let scratch = Scratch::new();
     scratch.link("key_mgmt_util");
     let script = "read line; exec ./key_mgmt_util --ephemeral";
@@ -245,7 +246,7 @@ fn input_sent_before_the_start_is_echoed_once_and_can_end_with_control_d() {
 }
 
 #[test]
-fn password_can_be_pasted_with_crlf_and_markers() {
+fn password_prompt_accepts_bracketed_paste_with_crlf() {
     let login = "loginHSM -u CU -s alice -hpswd\r\nexample_pwd\r\nloginStatus\r\n";
     for command in ["./kmu", "TERM=xterm ./kmu", "./key_mgmt_util", "./kmu | cat"] {
         let scratch = Scratch::new();
@@ -277,7 +278,7 @@ fn command_reads_a_file_from_the_terminal_up_to_control_d() {
 }
 
 #[test]
-fn real_tool_has_the_editing_keys_and_echo_of_a_canonical_terminal() {
+fn key_mgmt_util_editing_and_echo_behave_like_canonical_mode() {
     let scratch = Scratch::new();
     scratch.link("key_mgmt_util");
     let start = |script| Pty::spawn(scratch.program("sh").args(["-c", script]), None);

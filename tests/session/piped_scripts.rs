@@ -46,7 +46,7 @@ fn shown_on_terminal(scratch: &Scratch, mut command: Command, script: &str) -> S
 }
 
 #[test]
-fn a_terminal_shows_piped_commands_without_their_passwords() {
+fn piped_commands_are_echoed_to_a_terminal_with_passwords_masked() {
     let scratch = Scratch::new();
     let script = format!(
         "{LOGIN}\ngenSymKey  -t 31 -s 32 -l x -sess\nsetAttribute -o 6 -a 1\n1\n# A comment\n\
@@ -74,7 +74,7 @@ fn a_terminal_shows_piped_commands_without_their_passwords() {
 }
 
 #[test]
-fn terminal_output_matches_piped_output_with_echo_json_or_a_real_name() {
+fn terminal_and_piped_output_match_with_echo_json_or_a_real_tool_name() {
     let scratch = Scratch::new();
     let real = scratch.link("key_mgmt_util");
     for (program, option) in [
@@ -121,7 +121,7 @@ fn likely_typos_get_a_warning_but_still_run() {
 }
 
 #[test]
-fn white_space_after_a_password_gets_a_warning_in_every_tool() {
+fn whitespace_after_a_password_gets_a_warning_in_every_tool() {
     let scratch = Scratch::new();
     let file = scratch.write("password", "example_pwd \r\n");
     std::fs::set_permissions(file, std::os::unix::fs::PermissionsExt::from_mode(0o600)).unwrap();

@@ -1,10 +1,11 @@
-//! kmu's own options and shortcuts, under its own name and under those of the real tools.
+//! kmu's own options and shortcuts, when it is invoked as `kmu` or under a real tool's name.
 
 use std::fs::File;
 
 use crate::support::{Finished, LOGIN, Scratch};
 
-/// Every name of a tool, with arguments and input that change the cluster.
+/// Returns each program name, with arguments and input that create a key or user called
+/// `throwaway`.
 fn tools() -> Vec<(&'static str, &'static str, String)> {
     let key = format!("{LOGIN}\ngenSymKey -t 31 -s 32 -l throwaway\n");
     let user = "loginHSM CO admin admin_pwd\ncreateUser CU throwaway some_pwd1\ny\nquit\n";
@@ -25,7 +26,7 @@ fn run_as(scratch: &Scratch, name: &str, arguments: &str, input: &str) -> Finish
 }
 
 #[test]
-fn options_work_under_every_name() {
+fn options_work_under_every_program_name() {
     for (name, words, input) in tools() {
         let scratch = Scratch::new();
         scratch.link(name);
@@ -43,7 +44,7 @@ fn options_work_under_every_name() {
 }
 
 #[test]
-fn options_may_surround_the_configuration_file() {
+fn options_may_come_before_or_after_the_config_file() {
     let scratch = Scratch::new();
     scratch.link("cloudhsm_mgmt_util");
     for arguments in ["--ephemeral x.cfg", "x.cfg --ephemeral"] {
@@ -54,7 +55,7 @@ fn options_may_surround_the_configuration_file() {
 }
 
 #[test]
-fn a_command_as_the_first_word_runs_like_singlecmd() {
+fn command_as_the_first_argument_runs_like_singlecmd() {
     let scratch = Scratch::new();
     for line in [
         "genECCKeyPair -h",

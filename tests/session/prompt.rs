@@ -48,7 +48,8 @@ fn inline_hint_is_gray_and_only_shown_with_colors() {
     for pty in &mut ptys {
         pty.prompt().send("genECCKeyPair ").expect("genECCKeyPair ").idle();
     }
-    // The other two got their input earlier, so they have had at least as long to show a hint.
+    // The other two terminals got their input earlier, so they have had at least as long to show a
+    // hint.
     ptys[2].expect("\x1b[90m-i <EC curve id>\x1b[0m");
     let [plain, dumb, _] = ptys.map(|mut pty| pty.send("\x03").exit());
     for text in [&plain, &dumb] {
@@ -100,7 +101,7 @@ fn typos_get_a_suggestion() {
 }
 
 #[test]
-fn login_advice_does_not_deny_that_users_exist_when_they_cannot_be_read() {
+fn generic_login_hint_is_shown_if_the_user_table_is_unreadable() {
     let scratch = Scratch::new();
     assert_eq!(scratch.run(&["--state", "s"], "").status(), 0);
     let database = rusqlite::Connection::open(scratch.path("s/cluster.sqlite")).unwrap();
@@ -119,7 +120,7 @@ fn resizing_the_window_keeps_the_current_line() {
 }
 
 #[test]
-fn a_pipe_gets_no_escape_bytes_whatever_the_terminal() {
+fn piped_output_has_no_escape_sequences_regardless_of_term() {
     let scratch = Scratch::new();
     let mut command = scratch.command(&["--ephemeral", "singlecmd", "listUsers"]);
     let output = command.env("TERM", "xterm-256color").env("CLICOLOR_FORCE", "1").output().unwrap();
@@ -181,7 +182,7 @@ fn slow_command_shows_progress_only_on_a_capable_terminal() {
 }
 
 #[test]
-fn a_label_with_escape_sequences_does_not_reach_the_terminal_by_completion() {
+fn completion_escapes_control_characters_in_labels() {
     let scratch = Scratch::new();
     scratch.as_user(&[], "genECCKeyPair -i 2 -l \x1b]0;title\x07\ngenECCKeyPair -i 2 -l plain");
     let mut pty = scratch.on_plain_terminal("xterm", &[]);

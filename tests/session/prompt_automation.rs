@@ -103,7 +103,7 @@ expect_end
 }
 
 #[test]
-fn a_command_that_is_longer_than_the_window_is_shown_once() {
+fn command_wider_than_the_terminal_is_echoed_once() {
     let scratch = Scratch::new();
     let label = "a-label-that-is-long-enough-to-pass-the-right-edge-of-the-window-twice-or-more";
     for (name, arguments, prompt, command) in [

@@ -3,8 +3,8 @@
 use crate::support::repl::Repl;
 use crate::support::{LOGIN, Scratch, keys, user_entry};
 
-/// Defines two nodes, one of which gets keys after 601 seconds, and the users. Only carol has no
-/// public key.
+/// Returns a cluster file with two nodes, one of which receives keys after 601 seconds. Every user
+/// except carol has a quorum public key.
 fn cluster_file() -> String {
     let nodes = "[[node]]\nid = 0\n[[node]]\nid = 1\nsynchronization_delay = 601000\n";
     let key = |name| format!("quorum_public_key = '{name}.pem'\n");
@@ -156,13 +156,14 @@ fn invalid_approvals_are_rejected_and_not_counted() {
     let mut session = quorum.with_key(2);
     assert!(succeeded(&session.send(&get_token(7, 5, "token"))));
     let cases: [(&[(&str, &str)], &str); 8] = [
-        // A valid signature from a user without access to the key, alone and with a valid approval.
+        // trent's signature is valid, but he has no access to the key. A valid approval alongside
+        // his doesn't help.
         (&[("trent", "trent")], "0xc6"),
         (&[("alice", "alice"), ("trent", "trent")], "0xc6"),
-        // One user's signature under another's name.
+        // A signature is submitted under another user's name.
         (&[("alice", "bob")], "0x1b"),
         (&[("alice", "alice"), ("bob", "alice")], "0x1b"),
-        // The same user twice.
+        // The same user approves twice.
         (&[("alice", "alice"), ("alice", "alice")], "0xc4"),
         (&[("nobody", "alice")], "0x9d"),
         (&[("carol", "alice")], "0xc5"),
@@ -175,7 +176,7 @@ fn invalid_approvals_are_rejected_and_not_counted() {
         assert!(output.contains(&format!("Cfm3ApproveToken returned: {code}")), "{output}");
         assert!(session.send("listTokens").contains("Approvals       : 0 of 2\n"), "{code}");
     }
-    // A signature of something else.
+    // The signature covers a different file than the token.
     let wrong = quorum.sign("alice", "message");
     let output = session.send(&quorum.template("token", &[("alice", wrong)]));
     assert!(output.contains("Cfm3ApproveToken returned: 0x1b"), "{output}");
@@ -190,7 +191,7 @@ fn invalid_approvals_are_rejected_and_not_counted() {
     );
     let output = session.send("approveToken -af template");
     assert!(output.contains("Cfm3ApproveToken returned: 0xdb"), "{output}");
-    // A second approval by the same user, in a separate `approveToken`.
+    // A user can't approve again in a separate `approveToken` command.
     assert!(succeeded(&session.send(&quorum.approval("token", &["alice"]))));
     let output = session.send(&quorum.approval("token", &["alice"]));
     assert!(output.contains("Cfm3ApproveToken returned: 0xc4"), "{output}");
@@ -202,7 +203,7 @@ fn invalid_approvals_are_rejected_and_not_counted() {
 }
 
 #[test]
-fn a_changed_token_is_refused() {
+fn tampered_token_is_rejected() {
     let quorum = Quorum::new();
     let mut session = quorum.with_key(2);
     assert!(succeeded(&session.send(&get_token(7, 5, "token"))));
@@ -229,7 +230,7 @@ fn token_expires_after_ten_minutes_and_can_be_replaced() {
     assert!(succeeded(&session.send(&quorum.approval("token", &["alice", "bob"]))));
     let output = session.send(&format!("{} -F 4", get_token(7, 5, "again")));
     assert!(output.contains("Cfm3GetToken returned: 0xbb"), "there is one in use: {output}");
-    // Waiting for the slow node takes ten minutes and a second of the virtual clock.
+    // Waiting for the slow node advances the virtual clock by just over ten minutes.
     let waited = session.send("genECCKeyPair -i 2 -l slow -min_srv 2");
     assert!(waited.contains("Checking private key status (600 seconds)"), "{waited}");
 
@@ -411,7 +412,7 @@ fn tampered_database_rows_are_detected() {
     let database = rusqlite::Connection::open(database).unwrap();
     database.execute_batch("CREATE TABLE saved AS SELECT * FROM tokens").unwrap();
     for change in [
-        // Copy or forge a token's approvals or record.
+        // Overwrite a token's `approvals` or `record` column with copied or forged data.
         "UPDATE tokens SET approvals = (SELECT approvals FROM tokens WHERE id = 1) WHERE id = 2",
         "UPDATE tokens SET record = (SELECT record FROM tokens WHERE id = 1) WHERE id = 2",
         "UPDATE tokens SET record = zeroblob(96) WHERE id = 2",
@@ -468,7 +469,7 @@ fn invalid_token_requests_are_rejected() {
 }
 
 #[test]
-fn a_template_may_be_indented() {
+fn approval_template_may_be_indented() {
     let quorum = Quorum::new();
     let mut session = quorum.with_key(2);
     session.send(&get_token(7, 5, "token"));

@@ -1,4 +1,4 @@
-//! A read-only state directory can still be read.
+//! A cluster remains readable when its state directory is read-only.
 
 use std::os::unix::fs::{PermissionsExt, chown};
 use std::os::unix::process::CommandExt;
@@ -33,7 +33,7 @@ fn run(scratch: &Scratch, arguments: &[&str]) -> Finished {
 }
 
 #[test]
-fn a_state_that_cannot_be_written_can_be_read() {
+fn read_only_cluster_allows_reads_and_rejects_writes() {
     let scratch = Scratch::new();
     let lines = format!("{LOGIN}\ngenECCKeyPair -i 2 -l x\n");
     assert_eq!(scratch.run(&["--strict", "--state", "a state?"], lines).status(), 0);
@@ -69,9 +69,10 @@ fn a_state_that_cannot_be_written_can_be_read() {
     set_owner_and_mode(&state, 0o700);
 }
 
-/// The first login normally migrates a format 1 cluster's keys, which it can't do here.
+/// The first login normally migrates keys from storage format 1, which a read-only database
+/// prevents.
 #[test]
-fn read_only_format_1_state_is_read_without_migration() {
+fn read_only_format_1_cluster_opens_without_migration() {
     let scratch = Scratch::new();
     let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/promises/clusters/format-1");
     std::fs::create_dir(scratch.path("s")).unwrap();

@@ -10,7 +10,7 @@ use crate::support::{LOGIN, Scratch, handle, with_default_signals};
 const FAILURE: &str = "deleteKey -k 99";
 
 #[test]
-fn piped_prompts_are_printed_and_input_is_not() {
+fn piped_session_prints_prompts_but_does_not_echo_input() {
     let scratch = Scratch::new();
     let input = format!("{LOGIN}\ngenECCKeyPair -i 12 -l ecc12\nexit\n");
     let output = scratch.run(&["--ephemeral"], input).stdout();
@@ -38,7 +38,7 @@ Command:  ";
 }
 
 #[test]
-fn end_of_input_exits_with_0() {
+fn end_of_input_exits_with_status_0() {
     let finished = Scratch::new().run(&["--ephemeral"], "loginStatus");
     assert_eq!(finished.status(), 0);
     assert!(finished.stdout().ends_with("No user has logged-in\n\nCommand:  "));
@@ -89,7 +89,7 @@ fn singlecmd_runs_without_a_login() {
 }
 
 #[test]
-fn a_failed_login_ends_singlecmd_with_255() {
+fn failed_login_makes_singlecmd_exit_with_status_255() {
     let words = "--ephemeral singlecmd loginHSM -u CU -s example_user -p wrong_pwd findKey";
     let arguments: Vec<_> = words.split(' ').collect();
     let finished = Scratch::new().run(&arguments, "");
@@ -99,7 +99,7 @@ fn a_failed_login_ends_singlecmd_with_255() {
 }
 
 #[test]
-fn invalid_login_arguments_fail_singlecmd_except_as_the_real_tool() {
+fn invalid_login_arguments_fail_singlecmd_except_under_a_real_tool_name() {
     let scratch = Scratch::new();
     scratch.link("key_mgmt_util");
     let words = "singlecmd loginHSM -u cu -s example_user -p example_pwd listECCCurveIds";
@@ -140,7 +140,7 @@ fn tool_names_are_accepted_as_modes() {
 }
 
 #[test]
-fn a_script_shows_its_lines_and_comments() {
+fn scriptfile_echoes_commands_and_comments() {
     let scratch = Scratch::new();
     scratch
         .write("script", format!("# a test\n\n{LOGIN}\r\ngenECCKeyPair -i 2 -l x\nexit\nfindKey"));
@@ -183,7 +183,7 @@ fn a_script_runs_programs_only_when_allowed() {
 }
 
 #[test]
-fn strict_runs_end_at_the_first_failure_with_1() {
+fn strict_mode_exits_with_status_1_on_the_first_failure() {
     let scratch = Scratch::new();
     let input = format!("{LOGIN}\n{FAILURE}\nlistAttributes\n");
     let relaxed = scratch.run(&["--ephemeral"], &input);
@@ -267,7 +267,7 @@ fn seed_makes_output_reproducible_and_prints_a_warning() {
 }
 
 #[test]
-fn usage_error_exits_with_2_but_with_0_under_a_real_tool_name() {
+fn usage_error_exit_status_is_2_for_kmu_and_0_under_a_real_tool_name() {
     let scratch = Scratch::new();
     scratch.link("key_mgmt_util");
     for line in [
@@ -298,7 +298,7 @@ fn usage_error_exits_with_2_but_with_0_under_a_real_tool_name() {
 }
 
 #[test]
-fn invalid_options_exit_with_2_and_run_nothing() {
+fn invalid_options_exit_with_status_2_and_run_nothing() {
     let scratch = Scratch::new();
     for words in [
         &["--stritc"][..],
@@ -343,7 +343,7 @@ fn usage_errors_are_explained_on_stderr() {
         let finished = scratch.run(&["--ephemeral", "--strict"], format!("{line}\n"));
         let stderr = finished.stderr();
         assert!(stderr.starts_with("kmu: ") && stderr.contains(expected), "{line}: {stderr}");
-        // The second line names the line that stopped the run.
+        // The second message says which input line stopped the run.
         assert_eq!(stderr.lines().count(), 2, "{stderr}");
         assert_eq!(finished.status(), 1, "{line}");
         assert!(!finished.stdout().contains("kmu:"));
@@ -382,7 +382,7 @@ fn unwritable_stdout_and_stderr_are_handled_without_a_panic() {
 }
 
 #[test]
-fn empty_lines_before_an_answer_are_skipped() {
+fn blank_lines_before_the_answer_to_a_prompt_are_skipped() {
     let scratch = Scratch::new();
     let input = format!(
         "{LOGIN}\ngenECCKeyPair -i 2 -l x -sess\nsetAttribute -o 7 -a 1\n\n \n1\nloginStatus\n"

@@ -15,7 +15,7 @@ fn seed_is_rejected_for_an_unseeded_cluster() {
     assert_eq!(refused.status(), 255);
     assert!(refused.stderr().contains("set up without --seed"), "{}", refused.stderr());
     assert_eq!(refused.stdout(), "");
-    // Nothing was changed: the state still opens, with its key.
+    // The rejected run changed nothing: the cluster still opens and has its key pair.
     let found = scratch.run(&["--state", "state"], format!("{LOGIN}\nfindKey -l real\n"));
     assert!(found.stdout().contains("keys present 2\n"), "{}", found.stdout());
 }
@@ -43,7 +43,7 @@ fn seeded_nonces_differ_between_runs_but_repeat_on_a_fresh_cluster() {
 }
 
 #[test]
-fn masked_objects_of_two_runs_share_no_key_stream() {
+fn masked_objects_from_separate_seeded_runs_use_different_nonces() {
     let scratch = Scratch::new();
     run(&scratch, "state", "7", "genSymKey -t 31 -s 32 -l one\ngenSymKey -t 31 -s 32 -l two");
     for (key, name) in [(6, "one"), (7, "two")] {

@@ -1,4 +1,4 @@
-//! Follows cluster setup guides to the first signature, using the scripts in scripts/guides.
+//! Runs the cluster setup guides in scripts/guides, from a new cluster through the first signature.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -25,7 +25,7 @@ fn new_machine() -> Scratch {
     scratch
 }
 
-/// Runs a guide, whose commands must all succeed.
+/// Runs the script `guide` with `sh -eu`, so it stops at the first failure.
 fn follow(machine: &Scratch, guide: &str) -> Output {
     let installed = machine.path("root/opt/cloudhsm");
     let text = guide.replace("/opt/cloudhsm", installed.to_str().unwrap());
@@ -44,7 +44,7 @@ fn guides() -> Vec<PathBuf> {
 
 #[test]
 #[ignore = "needs openssl, opensc, expect and jq"]
-fn guides_lead_from_a_new_cluster_to_a_signature() {
+fn setup_guides_run_and_produce_a_valid_signature() {
     let guides = guides();
     assert!(guides.len() > 4);
     let failure = |guide: &PathBuf| {
@@ -59,7 +59,7 @@ fn guides_lead_from_a_new_cluster_to_a_signature() {
 
 #[test]
 #[ignore = "needs openssl and jq"]
-fn translated_sdk_3_guide_leads_to_a_signature() {
+fn translated_sdk_3_guide_produces_a_valid_signature() {
     let machine = new_machine();
     let guide = guides().into_iter().find(|guide| guide.ends_with("aws_2018.sh")).unwrap();
     let text = fs::read_to_string(guide).unwrap();

@@ -1,4 +1,4 @@
-//! File size limits: whatever one command writes, its counterpart reads, and larger files are
+//! File size limits. Any file that a command writes can be read back, and an oversized file is
 //! rejected with an error that states the limit.
 
 use crate::support::{LOGIN, Scratch, keys};
@@ -46,7 +46,8 @@ fn single_wrapped_block_is_rejected_with_the_wrong_iv() {
 #[test]
 fn shortest_and_longest_secrets_round_trip_with_every_mechanism() {
     let bare = "-noheader -l copy -kc 4 -kt 16";
-    // The wrapping and unwrapping keys, the mechanism, and the limits without and with a header.
+    // Each row has the wrapping key, the unwrapping key, the mechanism, and the shortest and
+    // longest secret in bytes, first without a header and then with one.
     let mechanisms = [
         (6, 6, "4", [1, 3584], [1, 3584]),
         (6, 6, "5", [16, 3584], [8, 3584]),
@@ -90,7 +91,7 @@ fn shortest_and_longest_secrets_round_trip_with_every_mechanism() {
 }
 
 #[test]
-fn a_file_above_a_limit_is_rejected_with_that_limit() {
+fn oversized_file_error_states_the_size_limit() {
     let scratch = Scratch::new();
     let bundle = |name| [keys::file(name), vec![b'\n'; 64 << 10]].concat();
     scratch.write("private.pem", bundle("rsa.pem"));

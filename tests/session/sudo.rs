@@ -72,7 +72,7 @@ fn sudo_does_not_fall_back_to_roots_cluster() {
 
 #[test]
 #[ignore = "needs root"]
-fn root_uses_the_state_of_another_user_and_its_files_stay_theirs() {
+fn root_can_use_another_users_cluster_without_changing_file_ownership() {
     let scratch = scratch();
     assert!(with_sudo(&scratch, "--state s cluster init").status.success());
     let line = "--state s singlecmd loginHSM -u CU -s example_user -p example_pwd listUsers";

@@ -353,7 +353,7 @@ fn notes_are_translated_in_plain_text_markdown_and_html() {
 }
 
 #[test]
-fn sentences_of_notes_become_comments_and_commands_stay() {
+fn prose_in_notes_is_commented_out_and_shell_commands_are_kept() {
     let clusters = Clusters::new();
     let translated = |line: &str, between: &str| {
         let session = format!("key_mgmt_util\n{between}{LOGIN}\n{between}findKey\nexit\n");
@@ -376,9 +376,9 @@ fn sentences_of_notes_become_comments_and_commands_stay() {
     }
 }
 
-/// A user who followed such advice would lose the command's effect.
+/// A user who removed the call would lose whatever it did.
 #[test]
-fn no_comment_advises_to_remove_a_call() {
+fn translation_never_advises_removing_a_tool_call() {
     let clusters = Clusters::new();
     let call = "/opt/cloudhsm/bin/cloudhsm_mgmt_util /opt/cloudhsm/etc/cloudhsm_mgmt_util.cfg";
     for line in [
@@ -399,7 +399,7 @@ fn no_comment_advises_to_remove_a_call() {
     }
 }
 
-/// A translation does nothing that the old session didn't do.
+/// A translation must not run commands that the original session skipped.
 #[test]
 fn declined_commands_and_commands_after_quit_are_omitted() {
     let clusters = Clusters::new();
@@ -421,7 +421,7 @@ fn translated_find_key_filters_match_the_same_number_of_keys() {
         genRSAKeyPair -m 2048 -e 65537 -l pair\ngetAttribute -o 8 -a 288 -out modulus\n\
         getAttribute -o 6 -a 371 -out check";
     new.run(&[], format!("{LOGIN}\n{keys}\nexit\n"));
-    // The second line has the value.
+    // `getAttribute` writes the value on the second line of its output file.
     let value = |name: &str| new.read(name).lines().nth(1).unwrap().to_owned();
     new.write("m", value("modulus"));
     let check_value = value("check");
@@ -533,7 +533,7 @@ fn configure_keeps_its_hsm_address_when_translated() {
     }
 }
 
-/// SDK 3's `configure` also configured the libraries.
+/// In Client SDK 3, one `configure` call also covered the libraries.
 #[test]
 fn translated_configure_also_configures_the_libraries_that_the_script_uses() {
     let clusters = Clusters::new();

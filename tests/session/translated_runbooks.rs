@@ -4,7 +4,8 @@
 use crate::support::rng::{Rng, env_or, repetitions};
 use crate::support::{Finished, LOGIN, Scratch};
 
-/// In every template, `@` stands for a word that is unique to its line.
+/// Prose lines for generated runbooks. Here and below, `@` is replaced with a word unique to the
+/// line.
 const PROSE: [&str; 7] = [
     "Two custodians must witness step @.",
     "Don't run this twice (see @); it costs $5 and `breaks` things \\",
@@ -15,7 +16,7 @@ const PROSE: [&str; 7] = [
     "Ask <the owner> about @ && don't continue",
 ];
 
-/// Lines that a translator could take for commands, although they would fail.
+/// Lines that could be mistaken for commands, but would fail if run.
 const UNCLEAR: [&str; 13] = [
     "rotate keys quarterly @",
     "=========== @",
@@ -199,13 +200,13 @@ fn translate(scratch: &Scratch, runbook: &str) -> (i32, String) {
     (translated.status(), translated.stdout())
 }
 
-/// The variables that a script tells its reader to set.
+/// Returns the variables that `script` requires through `${NAME:?}` checks.
 fn listed_variables(script: &str) -> Vec<&str> {
     let checked = script.split("${").skip(1).filter_map(|rest| rest.split_once(":?"));
     checked.map(|(name, _)| name).filter(|name| !name.contains('}')).collect()
 }
 
-/// Runs a script with its listed variables, and stops at the first command that fails.
+/// Runs `script` with its required variables set, stopping at the first failure.
 fn run(scratch: &Scratch, script: &str) -> Finished {
     std::fs::create_dir(scratch.path("bin")).unwrap();
     scratch.link("bin/cloudhsm-cli");
@@ -267,7 +268,7 @@ fn prompts_output_and_prose_keep_their_order() {
 }
 
 #[test]
-fn a_runbook_needs_no_confirmation_but_piped_input_does() {
+fn confirmations_are_implied_in_a_runbook_but_required_in_piped_input() {
     let commands =
         "loginHSM CO admin admin_pwd\ncreateUser CU a example_pwd\nchangePswd CU a <new>\nquit\n";
     let (status, script) = translate(&Scratch::new(), &format!("cloudhsm_mgmt_util\n{commands}"));
@@ -280,7 +281,7 @@ fn a_runbook_needs_no_confirmation_but_piped_input_does() {
 }
 
 #[test]
-fn placeholders_never_become_variables_that_are_in_use() {
+fn placeholder_variables_never_collide_with_existing_ones() {
     let runbook = "$ LABEL=other\n$ key_mgmt_util\nloginHSM -u CU -s <user> -p <pwd>\n\
         genSymKey -t 31 -s 32 -l <label>\nlogoutHSM\nloginHSM -u CU -s bob -p secret-one\n\
         findKey -l <bob password>\nexit\n";
@@ -291,7 +292,7 @@ fn placeholders_never_become_variables_that_are_in_use() {
 }
 
 #[test]
-fn unclear_lines_get_a_todo_wherever_they_are() {
+fn ambiguous_lines_get_a_todo_in_any_position() {
     let session = format!("$ key_mgmt_util\nCommand: {LOGIN}\nCommand: exit\n");
     let single = format!("key_mgmt_util singlecmd {LOGIN} listUsers\n");
     let unclear = UNCLEAR.iter().flat_map(|line| {
@@ -335,7 +336,7 @@ fn password_in_a_quoted_command_is_not_copied() {
 }
 
 #[test]
-fn inspection_lines_get_a_todo() {
+fn dollar_commands_get_a_todo() {
     for line in ["$ cat f", "$ hex f", "$ cmp a b", "$ ls", "$ keys", "$ keys root"] {
         for source in [
             format!("{LOGIN}\n{line}\n"),

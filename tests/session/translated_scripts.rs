@@ -31,7 +31,7 @@ const PROGRAMS: [(&str, &str); 4] = [
     ),
 ];
 
-/// The effects of a script.
+/// What a script and its translation must agree on: output, files and cluster contents.
 #[derive(Debug, PartialEq, Eq)]
 struct Effects {
     shown: String,
@@ -190,7 +190,7 @@ fn translated_scripts_have_the_same_effects() {
 
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
-fn unfinished_translations_say_so_and_do_nothing() {
+fn unfinished_translations_print_a_notice_and_do_nothing() {
     check("todo", |file| {
         let translation = translate(file);
         let text = String::from_utf8_lossy(&translation.0.stdout).into_owned();
@@ -201,7 +201,7 @@ fn unfinished_translations_say_so_and_do_nothing() {
         scratch.write("script", &translation.0.stdout);
         let output = scratch.shell("sh script; ls -A");
         let says_so = String::from_utf8_lossy(&output.stderr).contains("Not finished");
-        // The script itself is the only file.
+        // The script must not have created any files.
         if says_so && output.stdout == b"script\n" { Ok(()) } else { Err(format!("{output:?}")) }
     });
 }

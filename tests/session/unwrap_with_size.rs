@@ -14,7 +14,7 @@ const OTHER: &str = "0001020304050607";
 const WRAPPED: [(&str, &str); 5] = [
     // -id-aes256-wrap, DEFAULT, the secret and four zeros
     ("bare", "1d0c766d47fcc2c1fc6acaddf85fc65cb8cadc96a27e44acda9b4390560f77aa"),
-    // -id-aes256-wrap, OTHER, the same
+    // -id-aes256-wrap, OTHER, the secret and four zeros
     ("other", "1bbe1f858cccdfa06e4fa8931b1b0acb6d8693373efed6054bc6fa252c8ce52f"),
     // -id-aes256-wrap-pad, A65959A6, the secret
     ("with-length", "cf0be4ef72e26cf8ba5c72fd843018e70a8e48dd0d2de2b4f09f36893eeb5aa4"),

@@ -6,7 +6,7 @@
 
 use crate::support::{Finished, LOGIN, Scratch, kmu, library_path};
 
-/// Runs under `sh -e`, so nothing else happens if a mount fails.
+/// Hides `/proc` and mounts a private `/dev`. Runs under `sh -e`, so a failed mount stops the test.
 const SETUP: &str = "
 mount -t tmpfs none /dev
 mknod -m 666 /dev/null c 1 3
@@ -55,7 +55,7 @@ fn export_to_a_descriptor_works_as_root() {
 
 #[test]
 #[ignore = "needs root"]
-fn no_command_changes_an_entry_of_dev_as_root() {
+fn commands_never_create_or_replace_files_in_dev_as_root() {
     let commands = [
         "\"$KMU\" --ephemeral --strict < export",
         "\"$KMU\" --ephemeral record --force \"$path\" < script",

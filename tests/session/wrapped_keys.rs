@@ -201,7 +201,7 @@ fn wrap_mechanism_has_a_default_in_aws_classic_but_not_in_aws_3() {
 }
 
 #[test]
-fn private_key_import_needs_unwrap_and_encrypt_and_export_needs_wrap_and_decrypt() {
+fn private_key_import_and_export_check_the_wrapping_keys_usage_attributes() {
     let import = "importPrivateKey -f key.pem -l copy -w 8";
     let export = "exportPrivateKey -k 7 -out copy.pem -w 8";
     for (attributes, imports, exports) in [

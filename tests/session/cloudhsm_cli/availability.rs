@@ -3,7 +3,7 @@
 use super::Cluster;
 
 #[test]
-fn one_hsm_is_not_enough_until_the_check_is_disabled() {
+fn single_hsm_fails_the_availability_check_unless_it_is_disabled() {
     let Cluster { scratch } = Cluster::new();
     scratch.run(&["install", "--root", "root"], "").succeeded();
     scratch.write("cluster.toml", "[[node]]\nid = 0\n");

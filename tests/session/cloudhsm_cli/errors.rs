@@ -69,7 +69,7 @@ fn failed_commands_report_the_cause_in_json() {
 }
 
 #[test]
-fn a_locked_account_is_unlocked_by_an_admin() {
+fn admin_can_unlock_an_account_by_changing_its_password() {
     let cluster = Cluster::new();
     for _ in 0..5 {
         cluster.fail(Some(("crypto-user", "alice:wrong_pwd")), "key list");
@@ -82,7 +82,7 @@ fn a_locked_account_is_unlocked_by_an_admin() {
 }
 
 #[test]
-fn usage_errors_exit_with_2_and_print_no_json() {
+fn usage_errors_exit_with_status_2_and_print_no_json() {
     let cluster = Cluster::new();
     for line in
         ["", "key", "key lists", "key delete", "key list --max-items x", "login --username x"]

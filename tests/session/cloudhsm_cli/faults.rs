@@ -1,9 +1,9 @@
-//! Fault injection, by the command names of any tool.
+//! Fault injection in `cloudhsm-cli`. A fault can use any tool's name for a command.
 
 use super::{ADMIN, Cluster, OWNER, Response, User};
 use crate::support::{Finished, LOGIN};
 
-/// Runs a single command with these faults.
+/// Runs a single command, passing each of `faults` as a `--fault` option.
 fn run(cluster: &Cluster, faults: &[&str], (role, pin): User, line: &str) -> Finished {
     let options = faults.iter().flat_map(|fault| ["--fault", fault]);
     let words: Vec<_> = options.chain(["cloudhsm-cli"]).chain(line.split(' ')).collect();
@@ -13,7 +13,7 @@ fn run(cluster: &Cluster, faults: &[&str], (role, pin): User, line: &str) -> Fin
 }
 
 #[test]
-fn command_triggers_a_fault_once_under_any_of_its_names() {
+fn fault_triggers_once_whichever_command_name_it_uses() {
     let cluster = Cluster::new();
     let pair = "key generate-asymmetric-pair ec --curve secp256r1 --public-label a --private-label b \
                 --private-attributes sign=true";
@@ -35,7 +35,7 @@ fn command_triggers_a_fault_once_under_any_of_its_names() {
 }
 
 #[test]
-fn a_session_that_is_lost_in_any_command_needs_a_new_login() {
+fn lost_session_requires_a_new_login() {
     let login = "login --username admin --role admin --password admin_pwd\n";
     let create = "user create --role crypto-user --password long_enough --username dan\n";
     for (fault, losing) in [("user create", create), ("user list", "user list\n")] {

@@ -60,11 +60,11 @@ fn activation_mtls_quorum_and_signing_work_in_sequence() {
     };
     assert_eq!(coverage(), "inconsistent");
 
-    // Thursday: the HSM is back, and the same command repairs the user.
+    // Thursday: the HSM is back up, and rerunning the command creates the user there too.
     with_approval("user", create, "");
     assert_eq!(coverage(), "full");
 
-    // Friday: the first keys, and a second trust anchor, which also needs approval.
+    // Friday: generate the first keys, and add a second trust anchor, which also needs approval.
     let pair = "key generate-asymmetric-pair ec --curve prime256v1 --public-label p \
                 --private-label q --private-attributes sign=true --public-attributes verify=true";
     cluster.succeed(SIGNER, pair);

@@ -109,7 +109,7 @@ fn owner_can_modify_share_and_delete_a_key() {
     let unshared = cluster.succeed(OWNER, &share("unshare"));
     assert_eq!(unshared.text_at("/data/message"), "Key unshared successfully");
     cluster.fail(Some(ALICE), &format!("key delete {key}"));
-    // From here on, the key can't change.
+    // Once `modifiable` is false, the key's attributes can't be changed.
     cluster.succeed(OWNER, &set("--name modifiable --value false"));
     assert_eq!(attribute("modifiable"), false);
     cluster.fail(Some(OWNER), &set("--name encrypt --value false"));

@@ -67,7 +67,7 @@ fn mfa_login_requires_freshly_signed_tokens() {
 }
 
 #[test]
-fn change_mfa_needs_change_quorum_to_replace_a_quorum_key() {
+fn change_mfa_requires_the_change_quorum_flag_to_replace_a_quorum_key() {
     let cluster = Cluster::new();
     cluster.scratch.write("public.pem", keys::file("rsa.pub"));
     cluster.run(None, "user list");

@@ -53,7 +53,7 @@ fn at_most_two_trust_anchors_can_be_registered() {
 }
 
 #[test]
-fn unsuitable_certificates_are_refused() {
+fn invalid_trust_anchor_certificates_are_rejected() {
     let cluster = Cluster::new();
     let [own, other] = [certificate("rsa", "rsa"), certificate("alice", "alice")];
     for (content, reason) in [

@@ -109,7 +109,7 @@ fn help_lists_exactly_the_documented_options() {
     }
 }
 
-/// The long name of the option that a line of a help text describes.
+/// Extracts the long option name, without `--`, from a line of help output.
 fn option(line: &str) -> Option<&str> {
     let line = line.trim_start();
     let line =

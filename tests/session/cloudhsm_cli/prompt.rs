@@ -20,7 +20,7 @@ fn piped_interactive_mode_prints_only_json() {
     assert!(answers[4].text_at("/data").starts_with("Login is required"));
 }
 
-/// Expect scripts and users type ahead. If the command failed before prompting, the password would
+/// Users and `expect` scripts type ahead. If a command failed before prompting, the password would
 /// run as the next command.
 #[test]
 fn commands_prompt_for_the_password_before_failing() {
@@ -40,7 +40,7 @@ fn commands_prompt_for_the_password_before_failing() {
 }
 
 #[test]
-fn a_terminal_has_a_prompt_completion_and_a_history_without_passwords() {
+fn interactive_mode_completes_commands_and_omits_passwords_from_history() {
     let cluster = Cluster::new();
     let mut pty = cluster.on_terminal();
     pty.expect(
@@ -61,7 +61,7 @@ fn a_terminal_has_a_prompt_completion_and_a_history_without_passwords() {
 }
 
 #[test]
-fn continued_command_is_one_history_entry_without_its_password() {
+fn multiline_command_is_one_history_entry_without_its_password() {
     let cluster = Cluster::new();
     let mut pty = cluster.on_terminal();
     pty.enter(
@@ -81,7 +81,7 @@ fn continued_command_is_one_history_entry_without_its_password() {
 }
 
 #[test]
-fn continued_command_is_completed_as_a_whole_and_discarded_by_control_c() {
+fn multiline_command_supports_tab_completion_and_ctrl_c() {
     let cluster = Cluster::new();
     let mut pty = cluster.on_terminal();
     pty.enter("key list \\").expect("\n> ").send("--ver\t").expect_line("> --verbose ");
@@ -89,7 +89,7 @@ fn continued_command_is_completed_as_a_whole_and_discarded_by_control_c() {
 }
 
 #[test]
-fn filter_on_a_label_with_spaces_is_completed() {
+fn tab_completes_a_filter_on_a_label_with_spaces() {
     let cluster = Cluster::new();
     cluster.scratch.as_user(&[], "genSymKey -t 31 -s 16 -l 'my key'");
     let mut pty = cluster.on_terminal();

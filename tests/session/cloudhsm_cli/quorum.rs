@@ -67,7 +67,7 @@ fn user_management_needs_the_admin_quorum() {
     approve(&cluster, "token", &[("admin", "admin", "rsa")]);
     assert!(cluster.fail(Some(ADMIN), &create).contains("approval is required"));
     approve(&cluster, "token", &[("admin", "admin", "rsa"), ("admin2", "admin", "alice")]);
-    // The guide shows signatures without roles, and signed files without a service.
+    // The guide's examples omit the `role` and `service` fields, so both must be optional.
     let mut token = read(&cluster, "token");
     assert_eq!(token.as_object_mut().unwrap().remove("service").unwrap(), "user-management");
     token["signatures"][1].as_object_mut().unwrap().remove("role");
@@ -192,7 +192,8 @@ fn logout_or_lost_session_invalidates_the_tokens_of_that_login() {
             cluster.succeed(user, &generate("other"));
             let script = format!("{login}\n{}\n{ending}\n", generate("token"));
             cluster.scratch.run(&["--fault", fault, "cloudhsm-cli", "interactive"], &script);
-            // Using an admin's token would also use up the other one.
+            // Spending one of an admin's tokens also consumes the other, so try `other` only when
+            // `token` is invalid.
             let other = (!survives).then_some(("other", true));
             for (file, is_valid) in [("token", survives)].into_iter().chain(other) {
                 approve(&cluster, file, &approvers);

@@ -19,7 +19,7 @@ fn a_label_keeps_its_quotes() {
 }
 
 #[test]
-fn the_value_of_an_attribute_may_be_in_quotes() {
+fn attribute_values_may_be_quoted() {
     let cluster = Cluster::new();
     cluster.aes_key("x", "id=\"0x1f\"");
     for filter in ["attr.label=\"x\"", "attr.label='x'", "attr.label=x attr.id=\"0x1f\""] {

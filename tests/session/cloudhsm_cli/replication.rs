@@ -52,7 +52,7 @@ fn users_and_keys_replicate_only_to_a_cloned_cluster() {
     assert!(cluster.fail(Some(("crypto-user", "carol:carol_pwd")), list).contains("Incorrect"));
     cluster.succeed(CAROL, list);
 
-    // A user with whom the key is only shared can't replicate it.
+    // A user who only has shared access to the key can't replicate it.
     assert!(cluster.fail(Some(CAROL), &format!("{key} cluster-2")).contains("permissions"));
     let copied = cluster.succeed(OWNER, &format!("{key} cluster-2"));
     assert_eq!(copied.text_at("/data/message"), "Successfully replicated key");
@@ -117,7 +117,7 @@ fn cluster_id_is_required_with_several_clusters() {
 }
 
 #[test]
-fn admins_replicate_keys_of_others_and_log_in_to_both_clusters() {
+fn admin_logged_in_to_both_clusters_can_replicate_another_users_key() {
     let cluster = clusters();
     let key = "key generate-symmetric aes --label k --key-length-bytes 32 --cluster-id cluster-1";
     cluster.succeed(OWNER, key);

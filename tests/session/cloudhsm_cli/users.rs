@@ -7,7 +7,7 @@ use super::{ADMIN, Cluster, Response};
 use crate::support::Finished;
 
 #[test]
-fn admins_manage_users() {
+fn admin_can_create_and_delete_users_and_change_their_passwords() {
     let cluster = Cluster::new();
     let account = "--username New_User --role crypto-user";
     let created = cluster.succeed(ADMIN, &format!("user create {account} --password new_pwd1"));
@@ -16,7 +16,7 @@ fn admins_manage_users() {
     let again = cluster.fail(Some(ADMIN), &format!("user create {account} --password new_pwd1"));
     assert_eq!(again, "User already exists");
     cluster.succeed(("crypto-user", "new_user:new_pwd1"), "key list");
-    // Users change their own passwords, and admins those of all users.
+    // Users can change their own password, and admins can change anyone's.
     let change = format!("user change-password {account} --password");
     cluster.succeed(("crypto-user", "new_user:new_pwd1"), &format!("{change} new_pwd2"));
     cluster.succeed(ADMIN, &format!("{change} new_pwd3"));
@@ -28,7 +28,7 @@ fn admins_manage_users() {
 
 /// The user is created separately on each node, with different passwords and roles.
 #[test]
-fn a_user_who_differs_between_nodes_can_be_deleted() {
+fn user_that_is_inconsistent_across_nodes_can_be_deleted() {
     let cluster = Cluster::new();
     let officer = "loginHSM CO admin admin_pwd\n";
     let create = |node: u8| format!("server {node}\ncreateUser CU part part_pwd{node}\ny\nexit\n");
@@ -141,7 +141,8 @@ fn new_password_needs_at_least_8_characters() {
     cluster.succeed(("crypto-user", "eve:short_1"), "key list");
 }
 
-/// `CLOUDHSM_PIN` is split at its first colon, so an existing password with a colon still works.
+/// Only new passwords are checked. An existing password with a colon still works, because
+/// `CLOUDHSM_PIN` is split at its first colon.
 #[test]
 fn new_password_with_a_colon_is_rejected() {
     let cluster = Cluster::new();
@@ -168,7 +169,7 @@ fn user_names_are_case_insensitive_and_listed_in_lowercase() {
 }
 
 #[test]
-fn a_new_cluster_is_activated_once() {
+fn cluster_can_be_activated_only_once() {
     let cluster = Cluster::new();
     cluster.scratch.run(&["cluster", "init", "--factory"], "");
     let list = Response::new(cluster.run(None, "user list").stdout());
@@ -186,7 +187,7 @@ fn a_new_cluster_is_activated_once() {
 
 #[test]
 fn user_list_and_hsm_info_match_the_published_output() {
-    // The published cluster has HSMs of the older type.
+    // The published output comes from a cluster with the older HSM type.
     let cluster = Cluster::with_cluster_file("hsm_type = \"hsm1.medium\"\n");
     let users = Response::new(cluster.run(None, "user list").stdout());
     let user = |answer: &Response| answer.text.lines().take(12).collect::<Vec<_>>().join("\n");
@@ -194,7 +195,7 @@ fn user_list_and_hsm_info_match_the_published_output() {
     assert_eq!(user(&users), user(&published));
     let hsms = Response::new(cluster.run(None, "cluster hsm-info").stdout());
     assert_eq!(hsms.json["data"]["hsms"].as_array().unwrap().len(), 3);
-    // The published cluster has only one HSM, so compare just the first.
+    // The published output lists only one HSM, so compare just the first.
     let (mut lines, end) =
         (hsms.text.lines().take(15).collect::<Vec<_>>(), ["      }", "    ]", "  }", "}"]);
     lines.extend(end);

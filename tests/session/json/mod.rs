@@ -133,7 +133,7 @@ fn schema() -> Schema {
 }
 
 #[test]
-fn every_status_of_replay_matches_the_schema() {
+fn replay_output_matches_the_schema_for_every_status() {
     let schema = Schema(json!({ "$ref": "#/$defs/replay", "$defs": schema().0["$defs"] }));
     let scratch = Scratch::new();
     scratch.write("a.txt", "# copy: b.txt\n# fault: sign: down\nCommand:  exit\n");
@@ -179,8 +179,8 @@ fn objects(output: &str) -> Vec<Value> {
     output.lines().map(object).collect()
 }
 
-/// Checks that each message is a single trimmed line other than the `returned` line, and that a
-/// failure with no code or result has a message.
+/// Checks that each message is a single trimmed line that doesn't repeat the `returned` status
+/// line, and that a failure with no code or result has a message.
 fn check_messages(object: &Value) {
     let told = |name: &str| object[name].as_array().cloned().unwrap_or_default();
     for message in told("messages").iter().chain(&told("details")) {
@@ -213,10 +213,10 @@ fn the_schema_describes_every_command() {
 }
 
 #[test]
-fn every_command_succeeds_and_fails_as_the_schema_says() {
+fn success_and_failure_output_of_every_command_matches_the_schema() {
     let (scratch, succeeded) = run(SUCCESSES);
     let (_, failed) = run(FAILURES);
-    // Each line gives an object, except the answer to setAttribute's question.
+    // Each input line produces one object, except the answer to the `setAttribute` prompt.
     assert_eq!(succeeded.len(), SUCCESSES.lines().filter(|line| !line.is_empty()).count() - 1);
     assert_eq!(failed.len(), FAILURES.lines().filter(|line| !line.is_empty()).count());
     let mut seen: BTreeMap<&str, [bool; 2]> = BTreeMap::new();

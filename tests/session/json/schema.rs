@@ -5,7 +5,7 @@ use serde_json::Value;
 pub struct Schema(pub Value);
 
 impl Schema {
-    /// Checks a value. The error gives the reason.
+    /// Validates `value` against the schema, and returns the reason if it doesn't conform.
     pub fn check(&self, value: &Value) -> Result<(), String> {
         self.apply(&self.0, value)
     }

@@ -17,8 +17,8 @@ const COMMANDS: [&str; 8] = [
     "# a comment",
 ];
 
-/// Lines that a replay would take for expected output, although a person or a Git conflict put them
-/// there.
+/// Lines that a replay would mistake for expected output, although they come from a manual edit or
+/// a Git conflict.
 const MISPLACED: [&str; 12] = [
     "deleteKey -k private@a",
     "Command  findKey",
@@ -34,7 +34,7 @@ const MISPLACED: [&str; 12] = [
     "<<<<<<< HEAD\nCommand:  listUsers\n||||||| base\n=======\n>>>>>>> other",
 ];
 
-/// How an editor saved a file.
+/// The text encoding and line endings that an editor saved a file with.
 #[derive(Clone, Copy, Debug)]
 struct Style {
     encoding: &'static str,
@@ -78,7 +78,7 @@ fn line_number(text: &str, part: &str) -> usize {
 }
 
 #[test]
-fn blessing_outdated_output_restores_every_byte_or_leaves_the_file_alone() {
+fn bless_restores_the_recording_byte_for_byte_or_leaves_it_untouched() {
     let (scratch, mut rng) = (Scratch::new(), Rng::from_environment("REPLAY_SEED", 4));
     let saved = || std::fs::read(scratch.path("s.txt")).unwrap();
     for round in 0..repetitions(18) {
@@ -112,7 +112,7 @@ fn blessing_outdated_output_restores_every_byte_or_leaves_the_file_alone() {
 }
 
 #[test]
-fn blessing_warns_about_exactly_the_handles_that_mean_another_key() {
+fn bless_warns_exactly_when_a_handle_now_refers_to_a_different_key() {
     let (scratch, mut rng) = (Scratch::new(), Rng::from_environment("REPLAY_SEED", 5));
     let mut retargeted = 0;
     for round in 0..repetitions(6) {
@@ -200,7 +200,7 @@ fn masked_password_replays_as_wrong_only_if_recorded_as_rejected() {
 }
 
 #[test]
-fn extra_empty_lines_differ_unless_next_to_a_comment_or_the_layout_is_free() {
+fn extra_blank_lines_fail_unless_next_to_a_comment_or_layout_is_ignored() {
     let scratch = Scratch::new();
     let padded = |text: &str| {
         SESSION.replace("Command:  exit", &format!("{}{text}Command:  exit", "\n".repeat(50)))

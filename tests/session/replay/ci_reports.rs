@@ -5,7 +5,7 @@ use std::os::unix::fs::symlink;
 use super::SESSION;
 use crate::support::{Finished, Scratch, kmu};
 
-/// A recording in which the commands on lines 2, 6 and 10 differ.
+/// Returns a recording with wrong expected output for the commands on lines 2, 6 and 10.
 fn differing() -> String {
     let command = SESSION.replace("violates", "breaks").replace("Command:  exit\n", "");
     format!("## A comment\n{}Command:  exit\n", command.repeat(3))
@@ -18,7 +18,8 @@ fn step(scratch: &Scratch, directory: &str, arguments: &[&str]) -> Finished {
     Finished(command.current_dir(scratch.path(directory)).output().unwrap())
 }
 
-/// The workflow commands that GitHub's runner finds in a stream, without their messages.
+/// Returns the workflow commands that GitHub's runner would parse from `stream`, without their
+/// messages.
 fn workflow_commands(stream: &str) -> Vec<&str> {
     let (mut commands, mut resume) = (Vec::new(), None);
     for line in stream.lines() {
@@ -94,7 +95,7 @@ fn user_text_never_becomes_a_workflow_command() {
         for format in ["text", "json"] {
             let run = step(&scratch, "", &[&["replay", "--output", format], arguments].concat());
             assert!(run.stderr().contains("forged"), "{arguments:?}: {}", run.stderr());
-            // A fence on one stream could hide annotations on the other.
+            // `::stop-commands::` on one stream could suppress annotations on the other.
             assert!(!run.stderr().contains("::stop-commands::"));
             for stream in [run.stdout(), run.stderr()] {
                 let is_ours = |command: &&str| command.starts_with("error file=");
@@ -149,7 +150,7 @@ fn junit_overwrites_only_empty_files_and_reports() {
 }
 
 #[test]
-fn junit_appends_to_redirected_output_and_is_not_taken_for_a_recording() {
+fn junit_report_appends_to_redirected_stdout_and_is_not_replayed_as_a_recording() {
     let scratch = Scratch::new();
     scratch.write("s.txt", SESSION);
     run_after(&scratch, "echo earlier > log", "replay -q --junit /dev/stdout s.txt >> log")
@@ -163,7 +164,7 @@ fn junit_appends_to_redirected_output_and_is_not_taken_for_a_recording() {
 }
 
 #[test]
-fn a_failed_run_never_leaves_an_earlier_report() {
+fn failed_run_never_leaves_a_stale_report() {
     let scratch = Scratch::new();
     scratch.write("s.txt", SESSION);
     for (setup, options, status) in [
@@ -190,7 +191,7 @@ fn copy_streams_a_file_that_is_larger_than_memory() {
     let scratch = Scratch::new();
     scratch.write("s.txt", format!("# copy: big\n{SESSION}"));
     std::fs::File::create(scratch.path("big")).unwrap().set_len(4 << 30).unwrap();
-    // The limit on file size ends the copy early.
+    // The file size limit ends the copy early.
     let run = run_after(&scratch, "ulimit -v 600000; ulimit -f 1000", "replay s.txt");
     assert_eq!(run.status(), 2);
     assert!(run.stderr().contains("(TMPDIR): File too large"), "{}", run.stderr());

@@ -1,5 +1,5 @@
-//! However `kmu record` ends, the file holds the whole session, is the previous file, or is rejected
-//! by `kmu replay`.
+//! No matter how `kmu record` exits, the output file is complete, unchanged, or rejected by
+//! `kmu replay`.
 
 use std::io::Write;
 use std::process::Stdio;
@@ -33,7 +33,7 @@ enum Interruption {
 }
 
 impl Interruption {
-    /// Records `lines`, of which the first `count` run undisturbed.
+    /// Records `lines`, and interrupts the session partway through. `count` controls how early.
     fn record(self, scratch: &Scratch, lines: &[&str], count: usize) {
         let script = |lines: &[&str]| lines.iter().flat_map(|it| [it, "\n"]).collect::<String>();
         let (start, rest) = (script(&lines[..count]), script(&lines[count..]));
@@ -71,7 +71,7 @@ impl Interruption {
 }
 
 #[test]
-fn an_interrupted_session_never_leaves_a_fragment_that_replays() {
+fn interrupted_session_never_leaves_a_partial_recording_that_replays() {
     use Interruption::*;
     let mut rng = Rng::from_environment("REPLAY_SEED", 3);
     for round in 0..repetitions(20) {
@@ -109,7 +109,7 @@ fn an_interrupted_session_never_leaves_a_fragment_that_replays() {
 }
 
 #[test]
-fn a_recording_from_a_pipe_is_rejected_unless_all_of_it_arrived() {
+fn recording_written_to_a_pipe_is_rejected_if_truncated() {
     let scratch = Scratch::new();
     scratch.link("kmu");
     let through_pipe = |script: &str| {
@@ -127,7 +127,7 @@ fn a_recording_from_a_pipe_is_rejected_unless_all_of_it_arrived() {
 }
 
 #[test]
-fn a_write_that_was_cut_short_is_reported_as_an_interruption() {
+fn trailing_nul_bytes_are_reported_as_an_interrupted_recording() {
     let (status, _, errors) = replayed(&Scratch::new(), format!("{SESSION}\0\0\0"));
     assert!(status == 2 && errors.contains("line 6: kmu record was interrupted"), "{errors}");
 }
@@ -164,7 +164,7 @@ fn a_session_without_commands_never_replaces_a_recording() {
 }
 
 #[test]
-fn record_and_every_replay_report_each_line_that_was_left_out() {
+fn record_and_replay_both_warn_about_each_omitted_line() {
     let scratch = Scratch::new();
     let script =
         [LOGIN.as_bytes(), b"\nfindKye\nfindKey\nf\0i\0\n\xff\nlogoutHSM password\n"].concat();
@@ -186,7 +186,7 @@ fn labels_that_look_like_recording_syntax_replay_as_output() {
     });
     let recording = record(&scratch, &[], &lines.collect::<String>());
     assert_eq!(replayed(&scratch, &recording), (0, "ok    s.txt\n".into(), String::new()));
-    // As real output, they can also be replaced by --bless.
+    // `--bless` can also rewrite these lines, like any other output.
     scratch.write("s.txt", recording.replace("-a 3", "-a 0"));
     scratch.run(&["replay", "--bless", "s.txt"], "").succeeded();
 }

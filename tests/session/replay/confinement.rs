@@ -6,9 +6,9 @@ use crate::support::{Finished, LOGIN, Scratch};
 
 const OUTSIDE: &str = "is outside the replay's directory";
 
-/// A tool, and the ways in which a line can reach it.
+/// The ways in which a recording can spell one tool's commands.
 struct Tool {
-    /// What comes before a command in a recording.
+    /// The prefixes that mark a line of a recording as a command: a prompt or `# before:`.
     beginnings: &'static [&'static str],
     /// The prompts that the shell strips from a pasted line.
     pasted: &'static [&'static str],
@@ -33,8 +33,8 @@ const TOOLS: [Tool; 2] = [
     },
 ];
 
-/// Replays `lines` with a key and a login in both tools. The replay's directory is in `tmp`, so the
-/// paths that leave it stay in the test's scratch directory.
+/// Replays `lines` after generating a key and logging in to both tools. `TMPDIR` is set so that
+/// even a path that escapes the replay's directory stays inside the scratch directory.
 fn replay(scratch: &Scratch, lines: &str) -> Finished {
     let setup = format!(
         "# before: {LOGIN}\n# before: genSymKey -t 31 -s 32 -l key\n\
@@ -47,7 +47,7 @@ fn replay(scratch: &Scratch, lines: &str) -> Finished {
 }
 
 #[test]
-fn no_line_writes_outside_the_directory_however_it_reaches_the_tool() {
+fn no_command_syntax_can_write_outside_the_replay_directory() {
     let scratch = Scratch::new();
     let mut rng = Rng::from_environment("REPLAY_SEED", 1);
     let absolute = scratch.path("outside").display().to_string();
@@ -77,7 +77,7 @@ fn no_line_writes_outside_the_directory_however_it_reaches_the_tool() {
 }
 
 #[test]
-fn mgmt_util_reads_no_outside_file_that_a_template_or_an_answer_names() {
+fn mgmt_util_cannot_read_outside_files_through_a_template_or_prompt() {
     let scratch = Scratch::new();
     for lines in [
         "# file: t Token File Path = ../../outside;\naws-cloudhsm>approveToken t",
@@ -99,7 +99,7 @@ fn password_with_a_line_break_is_rejected() {
 }
 
 #[test]
-fn labels_and_passwords_are_not_taken_for_paths() {
+fn labels_and_passwords_are_not_mistaken_for_paths() {
     let lines = "# before: cloudhsm_mgmt_util setAttribute 6 3 /label\n\
                  # before: cloudhsm_mgmt_util changePswd CU example_user /password\n\
                  Command:  exit";

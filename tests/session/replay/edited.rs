@@ -4,7 +4,7 @@ use super::{SESSION, record, replayed};
 use crate::support::{LOGIN, Scratch};
 
 #[test]
-fn trimmed_lines_and_empty_lines_around_comments_pass_unless_the_layout_is_exact() {
+fn trailing_whitespace_and_blank_lines_near_comments_matter_only_with_exact_layout() {
     let scratch = Scratch::new();
     for profile in ["aws-classic", "aws-3", "azure"] {
         let recording =
@@ -48,7 +48,7 @@ fn misspelled_setting_is_reported_but_a_comment_is_not() {
 }
 
 #[test]
-fn pasted_characters_are_named_as_the_cause() {
+fn non_breaking_spaces_and_curly_quotes_are_reported_as_the_cause() {
     let scratch = Scratch::new();
     for (text, cause) in [
         (SESSION.replace("Command:  ", "Command:\u{a0} "), "line 1 has a non-breaking space"),
@@ -86,7 +86,7 @@ fn as_pasted(recording: &str, before: &[&str], handles: &[(&str, &str)]) -> Stri
 }
 
 #[test]
-fn prepared_keys_take_the_handles_of_a_transcript() {
+fn keys_from_before_lines_are_mapped_to_the_transcripts_handles() {
     let scratch = Scratch::new();
     let before = ["genSymKey -t 31 -s 32 -l aes", "genECCKeyPair -i 2 -l pair"];
     let uses = "getKeyInfo -k 99\nexportPrivateKey -k 8 -w 4 -out k\nexportPubKey -k 7 -out p\n\
@@ -114,7 +114,7 @@ fn prepared_keys_take_the_handles_of_a_transcript() {
 }
 
 #[test]
-fn a_prepared_key_keeps_its_own_handle_if_the_recording_has_it() {
+fn key_from_a_before_line_keeps_its_handle_if_the_recording_uses_it() {
     let scratch = Scratch::new();
     let before = ["genSymKey -t 31 -s 32 -l first", "genSymKey -t 31 -s 32 -l second"];
     let recording =
@@ -125,7 +125,7 @@ fn a_prepared_key_keeps_its_own_handle_if_the_recording_has_it() {
 }
 
 #[test]
-fn prepared_keys_take_the_handles_of_a_mgmt_util_transcript() {
+fn keys_from_before_lines_are_mapped_to_a_mgmt_util_transcripts_handles() {
     let scratch = Scratch::new();
     let before = "genSymKey -t 31 -s 32 -l x";
     scratch.as_user(&[], before);
@@ -156,7 +156,7 @@ fn follow_hints(scratch: &Scratch, transcript: &str) -> String {
 }
 
 #[test]
-fn hints_name_the_lines_that_a_transcript_lacks() {
+fn hints_suggest_the_lines_missing_from_a_transcript() {
     let scratch = Scratch::new();
     let users = "[[user]]\nname = 'admin'\ntype = 'PCO'\npassword = 'admin_pwd'\n\
                  [[user]]\nname = 'billing'\ntype = 'CU'\npassword = 'billing_pwd'\n";

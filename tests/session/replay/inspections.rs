@@ -15,7 +15,7 @@ fn assert_replays(scratch: &Scratch, recording: &str) {
 }
 
 #[test]
-fn a_ceremony_with_labels_replays_wherever_it_was_recorded() {
+fn key_ceremony_using_labels_replays_whichever_cluster_recorded_it() {
     let scratch = Scratch::new();
     scratch.write("manifest", "a manifest");
     scratch.write("used.toml", "first_handles = [6, 7, 400, 300, 200, 9]\n");
@@ -35,7 +35,7 @@ fn a_ceremony_with_labels_replays_wherever_it_was_recorded() {
 }
 
 #[test]
-fn the_key_table_is_compared_by_handle_and_without_its_padding() {
+fn key_table_comparison_checks_handles_and_ignores_padding() {
     let scratch = Scratch::new();
     let recording = record(&scratch, &[], "genECCKeyPair -i 2 -l k\n$ keys");
     let (commands, table) = recording.split_once("$ keys\n").unwrap();
@@ -86,7 +86,7 @@ fn only_the_contents_of_public_output_files_are_saved() {
 }
 
 #[test]
-fn a_saved_listing_has_exactly_the_files_of_a_replay() {
+fn recorded_ls_output_lists_only_the_files_that_a_replay_has() {
     let lines = [
         "$ ls",
         "$ ls",
@@ -103,7 +103,8 @@ fn a_saved_listing_has_exactly_the_files_of_a_replay() {
         scratch.shell("mkdir in out; for f in a y '# z' in/b unrelated private; do printf 0123456789abcdef > \"$f\"; done");
         let script: Vec<_> = (0..8).map(|_| *rng.pick(&lines)).collect();
         let keys = "genECCKeyPair -i 2 -l k\ngenSymKey -t 31 -s 32 -l aes";
-        // A new file and a replacement are written in different ways.
+        // `record` writes to an empty file as the session runs, but replaces a nonempty one at the
+        // end. Test both cases.
         scratch.write("s.txt", if round % 2 == 0 { "" } else { "old" });
         let recording = record(&scratch, &[], &format!("$ ls\n{keys}\n{}", script.join("\n")));
         assert!(recording.contains("\n$ ls\n") && !recording.contains("\nprivate\n"));
@@ -126,7 +127,7 @@ fn echoed_lines_replay_but_cannot_read_outside_the_directory() {
 }
 
 #[test]
-fn blessing_warns_about_a_check_that_starts_to_fail() {
+fn bless_warns_about_a_dollar_command_that_starts_to_fail() {
     let scratch = Scratch::new();
     let start = "# file: a 1\n# file: b 2\nCommand:  listUsers\n";
     for (line, fails) in [

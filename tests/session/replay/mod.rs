@@ -15,14 +15,14 @@ use std::path::Path;
 
 use crate::support::{LOGIN, Scratch};
 
-/// Replays this text, and returns the exit status, standard output and standard error.
+/// Replays `text`, and returns the exit status, standard output and standard error.
 fn replayed(scratch: &Scratch, text: impl AsRef<[u8]>) -> (i32, String, String) {
     scratch.write("s.txt", text);
     let finished = scratch.run(&["replay", "s.txt"], "");
     (finished.status(), finished.stdout(), finished.stderr())
 }
 
-/// Records a login and these lines on a new cluster in s.txt, and returns the recording.
+/// Records a login followed by `lines` on a new cluster, and returns the recording (s.txt).
 fn record(scratch: &Scratch, options: &[&str], lines: &str) -> String {
     let arguments = [options, &["--ephemeral", "record", "--force", "s.txt"]].concat();
     scratch.run(&arguments, format!("{LOGIN}\n{lines}\n")).succeeded();
@@ -34,7 +34,7 @@ const SESSION: &str = "Command:  Error2String -r 0xb3\n\n        \
     Command:  exit\n";
 
 #[test]
-fn a_difference_is_shown_with_its_lines_and_can_be_blessed() {
+fn mismatch_is_shown_with_line_numbers_and_can_be_blessed() {
     let scratch = Scratch::new();
     assert_eq!(replayed(&scratch, SESSION).0, 0);
     let crlf = SESSION.replacen('\n', "\r\n", 3);
@@ -107,7 +107,8 @@ fn invalid_recording_is_reported_with_its_line_number() {
     assert_eq!(status, 1);
     assert!(printed.contains("x\" -out /tmp/kmu-xy'"), "{printed}");
     assert!(!std::path::Path::new("/tmp/kmu-xy'\"").exists());
-    // A value in a file counts as a handle only if it is a number. A line may end before its value.
+    // A value in a file is treated as a handle only if it is numeric, and a field such as
+    // `session_handle` may have no value.
     let lines = "# file: f Key handle : 1' -out ../kept \"\n# role: sessions\n\
                  Command: Error2String -r 0\n\nsession_handle \n$ cat f\nKey handle : 7\n\
                  Command: getKeyInfo -k 7\nCommand: exit\n";
@@ -145,7 +146,7 @@ fn prompt_answered_after_an_empty_line_replays() {
 }
 
 #[test]
-fn replay_matches_handles_by_role_and_ignores_encoded_key_lengths() {
+fn replay_tolerates_different_handles_and_encoded_key_lengths() {
     let scratch = Scratch::new();
     let lines = format!(
         "{LOGIN}\ngenRSAKeyPair -m 2048 -e 65537 -l x\nexportPrivateKey -k 10 -w 4 -out key.pem\n\
@@ -217,7 +218,7 @@ fn invalid_answer_to_a_prompt_is_masked_in_the_recording() {
     let mut elsewhere = scratch.command(&["replay", "s.txt"]);
     let finished = elsewhere.env("KMU_PROFILE", "azure").output().unwrap();
     assert!(finished.status.success());
-    // The input may end where an answer should be.
+    // A session whose input ends at a prompt also replays.
     let lines = format!("{LOGIN}\ngenECCKeyPair -i 2 -l x -sess\nsetAttribute -o 7 -a 1\n");
     scratch.run(&["--ephemeral", "record", "--force", "s.txt"], &lines);
     let recording = scratch.read("s.txt");
@@ -262,7 +263,7 @@ fn replay_cannot_read_files_outside_its_directory() {
 }
 
 #[test]
-fn a_recording_names_the_files_that_its_session_reads() {
+fn recording_has_copy_lines_for_its_input_files() {
     let scratch = Scratch::new();
     scratch.write("a message", "a message");
     std::fs::create_dir(scratch.path("out")).unwrap();
@@ -338,7 +339,7 @@ fn record_warns_about_files_and_keys_that_a_replay_will_lack() {
 }
 
 #[test]
-fn recordings_name_only_files_that_a_replay_can_read() {
+fn copy_lines_list_only_files_that_a_replay_can_read() {
     let scratch = Scratch::new();
     let pair = "genECCKeyPair -i 2 -l x";
     let record = |lines: &str| {

@@ -108,7 +108,7 @@ const USER_LINES: [&str; 19] = [
     "",
 ];
 
-/// A random session.
+/// The options, faults and input of a randomly generated session.
 #[derive(Debug)]
 struct Session {
     options: Vec<&'static str>,
@@ -239,7 +239,7 @@ fn deleted_output_line_or_changed_number_fails_the_replay() {
         let lines: Vec<_> = recording.lines().collect();
         let mut all = changes_of(&lines, session.is_seeded());
         assert!(all.len() > 10, "{recording}");
-        // Each change takes a replay, so this tries a sample of the distinct ones.
+        // Each mutation needs its own replay, so drop duplicates and try a random sample.
         all.retain(|(at, new)| seen.insert((lines[*at].to_owned(), new.clone())));
         for _ in 0..env_or("REPLAY_CHANGES", repetitions(7)).min(all.len() as u64) {
             let (at, new) = all.swap_remove(rng.below(all.len() as u64) as usize);
@@ -270,7 +270,7 @@ fn deleted_output_line_or_changed_number_fails_the_replay() {
 /// replacement line, or `None` to delete it.
 fn changes_of(lines: &[&str], is_seeded: bool) -> Vec<(usize, Option<String>)> {
     let is_input = |line: &str| {
-        // The asterisks are a masked answer to a question.
+        // The asterisks are a masked answer to a prompt.
         ["#", "$ ", "Command:", "aws-cloudhsm>", "cloudmgmt>", "server1>", "********"]
             .iter()
             .any(|it| line.starts_with(it))

@@ -46,7 +46,7 @@ fn key_material_is_neither_recorded_nor_blessed() {
 }
 
 #[test]
-fn random_values_of_attribute_files_are_matched_by_role() {
+fn random_kcv_in_an_attribute_file_does_not_fail_the_replay() {
     let scratch = Scratch::new();
     let mut session = Repl::start(&scratch, &["--ephemeral", "record", "s.txt"]);
     for line in [LOGIN, "genSymKey -t 31 -s 32 -l x", "getAttribute -o 6 -a 371 -out kcv"] {
@@ -131,7 +131,7 @@ fn passwords_that_are_typed_at_a_prompt_replay() {
 }
 
 #[test]
-fn record_says_why_a_session_may_not_replay() {
+fn record_warns_when_a_session_may_not_replay() {
     let scratch = Scratch::new();
     scratch.write("template", "Token File Path = token;\n");
     let record = ["--ephemeral", "record", "--force", "s.txt"];
@@ -145,8 +145,8 @@ fn record_says_why_a_session_may_not_replay() {
         let told = scratch.run(&[options, &record].concat(), format!("{LOGIN}\n{line}\n")).stderr();
         assert!(told.contains(reason), "{line}: {told}");
     }
-    // Only a new or empty file is written while the session runs, and the loop waits for its
-    // header.
+    // The loop below waits for the recording's header. `record` only writes during the session if
+    // the file is new or empty, so truncate it first.
     scratch.write("s.txt", "");
     let mut child = scratch
         .spawn(&[&["--faults", "faults"][..], &record].concat(), std::process::Stdio::piped());
@@ -209,7 +209,7 @@ fn an_existing_recording_survives_until_the_new_one_is_complete() {
 }
 
 #[test]
-fn the_fragment_of_a_killed_script_does_not_pass() {
+fn partial_recording_of_a_killed_script_is_rejected() {
     let scratch = Scratch::new();
     let script = scratch.write("script", format!("{LOGIN}\ngenECCKeyPair -i 2 -l x\nfindKey\n"));
     scratch.write("s.txt", "");

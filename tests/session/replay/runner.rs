@@ -173,7 +173,7 @@ fn replay_files_go_in_tmpdir_and_are_removed_on_a_signal() {
 }
 
 #[test]
-fn the_example_prints_the_session_of_the_guide() {
+fn documented_example_replays_with_the_expected_output() {
     let example = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/examples/genECCKeyPair.txt");
     let printed = Scratch::new().run(&["replay", "--verbose", example], "").succeeded();
     for part in [
@@ -203,7 +203,7 @@ fn record_and_replay_help_list_session_options_from_the_main_help() {
 }
 
 #[test]
-fn a_recording_that_may_test_nothing_gets_a_warning() {
+fn ineffective_recordings_and_faults_get_a_warning() {
     let scratch = Scratch::new();
     let warnings = |line: &str| {
         let finished = scratch.run(&line.split(',').collect::<Vec<_>>(), "");

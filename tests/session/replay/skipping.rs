@@ -25,10 +25,10 @@ enum Content {
 
 #[derive(Debug)]
 struct GeneratedFile {
-    /// The path below `golden`.
+    /// The path relative to the `golden` directory.
     name: String,
     content: Content,
-    /// The index of the file that this one's `# copy:` line names.
+    /// The index of the file listed in this file's `# copy:` line.
     input: Option<usize>,
     has_unused_fault: bool,
 }
@@ -67,14 +67,15 @@ impl GeneratedFile {
             (Content::Other, 0) if !is_input => {
                 return symlink("someone@laptop.1234", scratch.path(&path)).unwrap();
             }
-            // Only a recording can claim another file as its input.
+            // A `# copy:` line must have no effect in a file that isn't a recording.
             (Content::Other, 1) => format!("# copy: {}\nnotes\n", files[0].name).into(),
             (Content::Other, _) => b"\0\x05\x16\x07\0\x02\0\0Mac OS X        ".into(),
         };
         scratch.write(&path, bytes);
     }
 
-    /// The status and the number of warnings that the manual promises; `None` if it isn't reported.
+    /// Returns the documented status and warning count for this file, or `None` if it shouldn't be
+    /// reported.
     fn expected(&self, is_input: bool) -> Option<(&'static str, usize)> {
         let name = self.name.rsplit('/').next().unwrap();
         let warnings = usize::from(self.has_unused_fault);
@@ -160,7 +161,7 @@ fn session_with_fault(scratch: &Scratch) -> String {
 }
 
 #[test]
-fn strict_fails_only_if_no_recording_triggers_a_fault_option() {
+fn strict_replay_fails_on_a_fault_option_only_if_no_recording_triggers_it() {
     let scratch = Scratch::new();
     scratch.write("with.txt", session_with_fault(&scratch));
     scratch.write("without.txt", SESSION);
@@ -197,7 +198,7 @@ fn an_untriggered_fault_setting_is_reported_with_its_line() {
     let run = scratch.run(&["replay", "--strict", "s.txt"], "");
     assert_eq!((run.succeeded(), run.stderr()), ("ok    s.txt\n".into(), warning(1, "sign: down")));
 
-    // The option comes first, so it is the recording's identical fault that stays unused.
+    // `--fault` takes precedence, so the identical fault in the recording is never triggered.
     let run = scratch.run(&["replay", "--strict", "--fault", TRIGGERED, "s.txt"], "");
     run.succeeded();
     assert_eq!(run.stderr(), warning(1, "sign: down") + &warning(2, TRIGGERED));
@@ -208,7 +209,7 @@ fn an_untriggered_fault_setting_is_reported_with_its_line() {
 }
 
 #[test]
-fn deny_warnings_keeps_bless_from_writing_only_the_files_with_warnings() {
+fn bless_with_deny_warnings_skips_only_the_files_with_warnings() {
     let scratch = Scratch::new();
     let outdated = SESSION.replace("violates", "breaks");
     let kept = [
@@ -230,7 +231,7 @@ fn deny_warnings_keeps_bless_from_writing_only_the_files_with_warnings() {
 }
 
 #[test]
-fn a_recording_that_is_an_input_runs_when_it_is_named() {
+fn recording_used_as_an_input_file_is_skipped_unless_listed_explicitly() {
     let scratch = Scratch::new();
     scratch.write("a.txt", format!("# copy: b.txt\n{SESSION}"));
     scratch.write("b.txt", SESSION.replace("violates", "breaks"));

@@ -122,7 +122,7 @@ fn unfinished_translations_are_valid_scripts() {
     {
         for before in BEFORE.iter().chain(&BEFORE_ONE) {
             if before.starts_with('>') && after.starts_with('|') {
-                // Nothing reaches the pipe.
+                // Output is already redirected, so the pipe would get nothing.
                 continue;
             }
             let call = format!("{before}key_mgmt_util singlecmd {LOGIN} {command} {after}");
