@@ -117,7 +117,7 @@ impl ShellConsole {
         self.recorder.as_mut().map_or(Ok(()), |recorder| recorder.leave_out(reason))
     }
 
-    /// Records the output of the command that has ended.
+    /// Records the output of the command that just finished.
     pub fn record_end(&mut self, outcome: Outcome) -> io::Result<()> {
         let Some(recorder) = &mut self.recorder else { return Ok(()) };
         if self.interrupts.pressed() {
@@ -202,8 +202,8 @@ impl ShellConsole {
         }
     }
 
-    /// Writes output. On a terminal under the name `kmu`, it is escaped, because labels and file
-    /// names may contain escape sequences.
+    /// Writes output. When running as `kmu` on a terminal, control characters are escaped, because
+    /// labels and file names may contain escape sequences.
     fn write(&mut self, text: &str) {
         match self.presentation.is_kmu_terminal() {
             true => self.write_raw(&Word::new(escape_output(text))),
@@ -406,7 +406,7 @@ impl Console for ShellConsole {
 /// Returns the words of a line that the tool takes as file names.
 fn named_files(line: &str, tool: &dyn Tool) -> Vec<NamedFile> {
     let words = words::split(line).unwrap_or_default();
-    // The recorder has its own rules for the files of a `$` line.
+    // The recorder tracks files in `$` lines separately.
     if Inspection::parse(&words).is_some() {
         return Vec::new();
     }
@@ -422,7 +422,8 @@ fn masked_comment(line: &str, tool: &dyn Tool) -> Option<String> {
     Some(format!("#{}", tool.masked_comment(line.trim_start().strip_prefix('#')?)))
 }
 
-/// Adds a command to the history, without its passwords. A mistyped one isn't saved to the file.
+/// Adds a command to the history with its passwords removed. Mistyped commands are kept in memory
+/// but not saved to the history file.
 fn remember(terminal: &mut Terminal, command: &str, tool: &dyn Tool) {
     let secrecy = |words: &[Word]| tool.secrecy(words);
     if let Some(kept) = secrets::kept(command, secrecy) {
@@ -434,7 +435,7 @@ fn remember(terminal: &mut Terminal, command: &str, tool: &dyn Tool) {
     }
 }
 
-/// Makes a login that was recalled from the history, and so has no password, ask for one.
+/// Rewrites a login recalled from the history so that it prompts for the removed password.
 fn asking_for_password(line: Word, tool: &dyn Tool) -> Word {
     let asking = words::split(&line).ok().and_then(|words| tool.asking_for_password(words));
     asking.map_or(line, |words| words::join(&words))

@@ -4,14 +4,14 @@ use super::outcome::Outcome;
 
 #[derive(Default)]
 pub struct CurrentLine {
-    /// `None` at a terminal and for a single command.
+    /// The line number in a script; `None` at a terminal and for a single command.
     pub number: Option<usize>,
     /// The command's name, for `--strict` messages. `None` if the tool doesn't know it, because an
     /// unknown word may be a password.
     pub command: Option<String>,
     /// Why the line failed, if it has no return code.
     pub error: Option<String>,
-    /// A requirement that the command didn't meet, although it succeeded.
+    /// A requirement such as `-min_srv` that wasn't met even though the command succeeded.
     pub unmet: Option<String>,
 }
 

@@ -1,4 +1,5 @@
-//! The `$` lines, which show files and keys without leaving the session. They start no program.
+//! Built-in `$` commands, such as `$ cat` and `$ keys`, which inspect files and keys from within a
+//! session. They never start an external program.
 
 use std::io;
 use std::path::Path;
@@ -20,11 +21,11 @@ pub const SYNTAX: [(&str, &str); 5] =
 
 const BYTES_PER_HEX_LINE: usize = 32;
 
-/// A `$` line.
+/// A parsed `$` command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Inspection<'a> {
     Files(FileInspection<'a>),
-    /// `$ keys`, with its label. Only a tool can run it.
+    /// `$ keys [LABEL]`. The tool runs this one, because it needs the cluster.
     Keys(Option<&'a str>),
 }
 
@@ -77,7 +78,7 @@ impl<'a> Inspection<'a> {
     }
 }
 
-/// Lists the valid lines, for an error message.
+/// Lists the supported `$` commands, for an error message.
 pub fn usage() -> String {
     let lines = SYNTAX.map(|(name, rest)| format!("{PREFIX} {name} {rest}").trim_end().to_owned());
     let [others @ .., last] = &lines;
@@ -85,7 +86,7 @@ pub fn usage() -> String {
 }
 
 impl<'a> FileInspection<'a> {
-    /// The names of the files that it reads.
+    /// Returns the command's file arguments.
     pub fn files(self) -> Vec<&'a str> {
         match self {
             Self::Cat(file) | Self::Hex(file) => vec![file],
@@ -136,7 +137,7 @@ fn read(name: &str) -> Result<Zeroizing<Vec<u8>>, Failure> {
     contents.map_err(|error| Failure::Unreadable(name.to_owned(), error))
 }
 
-/// The sorted names in the current directory.
+/// Lists the current directory, sorted by name.
 fn names() -> io::Result<Vec<String>> {
     let mut names = std::fs::read_dir(".")?
         .map(|entry| Ok(entry?.file_name().to_string_lossy().into_owned()))

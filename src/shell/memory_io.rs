@@ -72,7 +72,7 @@ impl Write for MemoryIo {
         let mut buffers = self.buffers.borrow_mut();
         if buffers.output.len() + text.len() > MAX_OUTPUT_LENGTH {
             buffers.overflowed = true;
-            // Otherwise a command that waits and prints would never end.
+            // Interrupt the command, or one that polls and prints in a loop would never finish.
             self.interrupts.press();
             return Err(io::ErrorKind::FileTooLarge.into());
         }

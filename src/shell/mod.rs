@@ -70,12 +70,12 @@ pub struct ShellOptions {
     /// Whether a failed command fails the run. Unless the session is interactive, it also stops the
     /// run.
     pub strict: bool,
-    /// Whether a script's shell lines are run.
+    /// Whether `shell` lines in a script file may run (`--allow-shell`).
     pub allow_shell: bool,
 }
 
 impl ShellOptions {
-    /// Returns how a run ends if its command line is invalid. The real tools treat that as success.
+    /// Returns the result for an invalid command line. The real tools treat that as success.
     pub fn refused(self) -> Ended {
         match (self.strict, self.presentation.persona) {
             (true, _) => Ended::CommandFailed,
@@ -111,7 +111,8 @@ impl Shell {
         Self::with_source(tool, options, source, sink, Interrupts::default())
     }
 
-    /// A shell for a single command or a script file, which reads only answers from standard input.
+    /// Creates a shell for a single command or a script file. Standard input is used only to answer
+    /// prompts.
     pub fn on_standard_streams(
         tool: impl Tool + 'static,
         options: ShellOptions,
@@ -171,7 +172,8 @@ impl Shell {
         Ok(())
     }
 
-    /// Sets a command that the tool has already run, so that a recording includes it.
+    /// Registers a command that ran before the shell started, so that it is included in a
+    /// recording.
     pub fn after(self, silent_command: Option<SilentCommand>) -> Self {
         Self { silent_command, ..self }
     }
@@ -289,7 +291,7 @@ impl Shell {
         self.console.check().map(|()| outcome)
     }
 
-    /// Syncs the run's changes to disk and returns how it ended.
+    /// Syncs changes to disk and returns the overall result of the run.
     fn ended(&mut self, failed: bool) -> io::Result<Ended> {
         self.tool.sync()?;
         Ok(if self.options.strict && failed { Ended::CommandFailed } else { Ended::Normally })
@@ -321,7 +323,7 @@ impl Shell {
         ));
     }
 
-    /// Explains why `--strict` will exit with 1 although the command's output shows a success.
+    /// Explains why `--strict` will exit with status 1 even though the command reported success.
     fn warn_of_unmet(&self, outcome: Outcome) {
         let line = &self.console.line;
         if self.options.strict

@@ -4,7 +4,7 @@ use kmu_hsm::return_code::ReturnCode;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Outcome {
-    /// The command ran and ended with this code.
+    /// The command ran and returned this code.
     Ran(ReturnCode),
     /// Help was requested and shown.
     Helped,
@@ -20,7 +20,8 @@ pub enum Outcome {
 }
 
 impl Outcome {
-    /// Whether the line succeeded. `--strict` also fails a line with an unmet requirement.
+    /// Whether the line succeeded. `--strict` can still fail it, for example if `-min_srv` wasn't
+    /// met.
     pub fn is_success(self) -> bool {
         match self {
             Self::Ran(code) => code.is_success(),

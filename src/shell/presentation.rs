@@ -1,4 +1,4 @@
-//! Decides how a session looks, from the options, the program's name and the standard streams.
+//! Chooses a session's output style from the options, the program name and the standard streams.
 
 use std::fmt::Display;
 use std::io::{self, IsTerminal};
@@ -11,7 +11,8 @@ use super::output::messages;
 use super::terminal;
 use super::terminal::editing::Editing;
 
-/// How a session looks. The default suits a pipe: plain text, with warnings on standard error.
+/// A session's input and output style. The default suits a pipe: plain text, with warnings on
+/// standard error.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Presentation {
     pub format: Format,
@@ -37,7 +38,7 @@ pub enum Format {
 pub enum Persona {
     #[default]
     Kmu,
-    /// The name of a real tool, which has none of kmu's conveniences.
+    /// Invoked under a real tool's name, which disables kmu's conveniences.
     RealTool,
 }
 
@@ -47,7 +48,7 @@ pub enum Input {
     /// A pipe or a file.
     #[default]
     Script,
-    /// A terminal, while the output is redirected, as in `kmu | tee log`.
+    /// A terminal, but with output redirected, as in `kmu | tee log`.
     Keyboard,
     /// A terminal without the line editor.
     Terminal,
@@ -55,20 +56,21 @@ pub enum Input {
     Editor(Option<Editing>),
 }
 
-/// How lines that the terminal doesn't echo are printed after their prompts.
+/// Whether and how kmu echoes input that doesn't come from a terminal.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Echo {
     #[default]
     Off,
     Verbatim,
-    /// For a user at a terminal: passwords are masked, and the last prompt gets a newline.
+    /// Echo for a user watching a terminal: masks passwords and ends the last prompt with a
+    /// newline.
     Masked,
 }
 
 /// What standard output can show. The tools' output is never colored in a pipe or a file.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Screen {
-    /// It isn't a terminal.
+    /// Standard output isn't a terminal.
     #[default]
     None,
     Monochrome,
@@ -78,7 +80,8 @@ pub enum Screen {
 /// What kmu prints on standard error besides fatal errors. Each level includes the one before.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Remarks {
-    /// Nothing: a program that drives the real tool on a terminal reads both streams.
+    /// Nothing, because a program that automates the real tool through a terminal sees both
+    /// streams.
     Silent,
     #[default]
     Warnings,
@@ -127,7 +130,7 @@ impl Stream {
 }
 
 impl Presentation {
-    /// The presentation for this process's standard streams and environment.
+    /// Detects the presentation from this process's standard streams and environment.
     pub fn of_process(preferences: Preferences) -> Self {
         let streams = Streams {
             input: Stream::of(io::stdin()),
@@ -139,7 +142,8 @@ impl Presentation {
         Self::resolve(preferences, streams)
     }
 
-    /// The presentation of a replay, whose output must look like a recording.
+    /// Settings for a replay: input is echoed and warnings are off, so the output matches a
+    /// recording.
     pub fn of_replay() -> Self {
         Self { echo: Echo::Verbatim, remarks: Remarks::Silent, ..Self::default() }
     }
@@ -176,14 +180,14 @@ impl Presentation {
         Self { format, persona, input, echo, screen, remarks }
     }
 
-    /// The presentation for commands from the arguments or a script file. Standard input then
-    /// supplies only the answers to questions.
+    /// Adapts the presentation for `singlecmd` or a script file, where standard input only answers
+    /// questions.
     pub(super) fn without_prompt(self) -> Self {
         let echo = if self.echo == Echo::Masked { Echo::Off } else { self.echo };
         Self { input: Input::Script, echo, ..self }
     }
 
-    /// Whether standard output has only JSON, and so no prompts.
+    /// Whether standard output is JSON only, with no prompts.
     pub fn is_json(self) -> bool {
         self.format == Format::Json
     }
@@ -193,14 +197,14 @@ impl Presentation {
         matches!(self.input, Input::Terminal | Input::Editor(_))
     }
 
-    /// Whether this is an interactive session under the name `kmu`, which has a banner and shorter
-    /// help.
+    /// Whether the session is interactive and the program was invoked as `kmu`, which enables the
+    /// banner and shorter help.
     pub fn is_own_prompt(self) -> bool {
         self.persona == Persona::Kmu && self.is_interactive()
     }
 
-    /// Whether the output goes to a terminal under the name `kmu`, so that it may differ from the
-    /// real tool's: control characters are escaped, and help is wrapped.
+    /// Whether the program was invoked as `kmu` and writes to a terminal. Output may then differ
+    /// from the real tool's: control characters are escaped, and help is wrapped.
     pub(super) fn is_kmu_terminal(self) -> bool {
         self.persona == Persona::Kmu && self.screen != Screen::None
     }
@@ -215,12 +219,13 @@ impl Presentation {
         self.remarks != Remarks::Silent
     }
 
-    /// Prints a warning that the real tool doesn't have, unless kmu must be silent.
+    /// Prints a kmu-specific warning, unless warnings are suppressed.
     pub fn warn(self, text: &dyn Display) {
         self.warn_function()(text);
     }
 
-    /// [`Presentation::warn`], for code that doesn't know about presentations.
+    /// Returns [`Presentation::warn`] as a function pointer, for code that doesn't depend on this
+    /// type.
     pub fn warn_function(self) -> fn(&dyn Display) {
         if self.remarks == Remarks::Silent { |_| {} } else { messages::warn }
     }
@@ -265,7 +270,7 @@ mod tests {
     }
 
     #[test]
-    fn warnings_are_silenced_only_for_a_real_tool_with_stderr_on_a_terminal() {
+    fn warnings_are_suppressed_only_under_a_real_tool_name_with_stderr_on_a_tty() {
         for (streams, it) in all_presentations() {
             let is_silent = streams.errors == Stream::Terminal && it.persona == Persona::RealTool;
             assert_eq!(it.remarks == Remarks::Silent, is_silent, "{streams:?}");

@@ -12,7 +12,7 @@ use kmu_cluster_setup::own;
 use kmu_cluster_setup::text::Utf8;
 
 impl Shell {
-    /// Runs the lines of a file until `exit` or its end.
+    /// Runs a script file until `exit` or end of file.
     pub fn run_script(&mut self, file: &Path) -> io::Result<Ended> {
         self.print_text(&self.tool.greeting());
         let opened = match own::open(file) {
@@ -48,7 +48,7 @@ impl Shell {
         self.ended(failed)
     }
 
-    /// Runs a line of a script: a comment, a program for the system's shell, or a command.
+    /// Runs one script line, which may be a comment, a `shell` line or a tool command.
     fn run_script_line(&mut self, text: Word) -> io::Result<Outcome> {
         let text = pasted::without_prompt(text, &*self.tool);
         if text.is_empty() {

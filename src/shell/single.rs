@@ -10,8 +10,7 @@ use super::tool::{Console, Notice, Outcome};
 use super::{Ended, Hint, Shell};
 
 impl Shell {
-    /// Runs one command from the process's arguments. If they begin with a login that another
-    /// command follows, the login runs first.
+    /// Runs one command given on the command line. If a login precedes the command, it runs first.
     pub fn run_single(&mut self, words: &[Word]) -> io::Result<Ended> {
         self.print_text(&self.tool.greeting());
         let (login, command) = words.split_at(self.tool.login_length(words));
@@ -57,7 +56,7 @@ impl Shell {
         self.ended(self.console.line.has_failed(outcome))
     }
 
-    /// Runs words that come from the process's arguments.
+    /// Records and runs a command that is already split into arguments.
     fn run_words(&mut self, words: &[Word]) -> io::Result<Outcome> {
         self.console.record_command(&words::join(words), &*self.tool)?;
         self.run_split(words)

@@ -17,7 +17,7 @@ pub fn open() -> Box<dyn Read> {
     }
     match io::stdin().as_fd().try_clone_to_owned() {
         Ok(descriptor) => Box::new(std::fs::File::from(descriptor)),
-        // Standard input still works without a duplicate, although its buffer isn't wiped.
+        // If `dup` fails, fall back to the standard library's buffered reader, which isn't wiped.
         Err(_) => Box::new(io::stdin()),
     }
 }
@@ -42,7 +42,7 @@ pub fn is_ready() -> bool {
 pub struct WipingReader<R> {
     source: R,
     buffer: Zeroizing<Vec<u8>>,
-    /// The bytes in the buffer that have not been consumed yet.
+    /// `start..end` is the unread part of the buffer.
     start: usize,
     end: usize,
 }

@@ -46,7 +46,8 @@ pub fn ask_hidden(question: &str, presentation: Presentation) -> io::Result<Word
         .inspect(|password| check_password("the password", password, presentation))
 }
 
-/// Warns if a password has a character that is hard to see. `source` names it in the warning.
+/// Warns if a password contains a hard-to-see character. `source` is how the warning refers to the
+/// password.
 pub fn check_password(source: &str, password: &str, presentation: Presentation) {
     if let Some(remark) = password_remark(source, password) {
         presentation.warn(&remark);

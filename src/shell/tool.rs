@@ -12,10 +12,10 @@ use super::output::progress::ProgressHook;
 use super::presentation::{Format, Presentation};
 use super::recorder::Recorder;
 
-/// Returns the input on a line that begins with a prompt; `None` for other lines.
+/// Strips the prompt from a line. Returns `None` if the line doesn't start with one.
 pub type AfterPrompt = fn(&str) -> Option<&str>;
 
-/// Whether a word asks for help, in place of a command or after one.
+/// Whether a word is a help request, either on its own or after a command.
 pub fn asks_for_help(word: &str) -> bool {
     ["?", "-h", "--help"].contains(&word)
 }
@@ -44,12 +44,12 @@ pub trait Tool {
         String::new()
     }
 
-    /// The lines that a recording needs so that a replay sets the tool up in the same way.
+    /// Extra header lines that let a replay configure the tool the same way.
     fn recorded_settings(&self) -> String {
         String::new()
     }
 
-    /// The text for an event outside of commands.
+    /// Formats the tool's message for a `Notice`. The default is no message.
     fn notice(&self, _notice: Notice<'_>, _format: Format) -> String {
         String::new()
     }
@@ -57,8 +57,8 @@ pub trait Tool {
     /// Runs a line that has been split into words.
     fn run(&mut self, words: &[Word], console: &mut dyn Console) -> Outcome;
 
-    /// The command that this line would complete, together with the lines that it continues.
-    /// Returns `None` if more lines must follow.
+    /// Joins this line with any preceding continuation lines to form the full command. Returns
+    /// `None` if the command is still incomplete.
     fn whole_command(&self, line: &str) -> Option<Word> {
         Some(Word::new(line.to_owned()))
     }
@@ -88,10 +88,11 @@ pub trait Tool {
         None
     }
 
-    /// The secrecy of each word; `None` if the line is not a command.
+    /// Classifies each word as safe to show, secret or suspect. Returns `None` if the line isn't a
+    /// command.
     fn secrecy(&self, words: &[Word]) -> Option<Vec<Secrecy>>;
 
-    /// The text of a comment, with everything masked that may be a password.
+    /// Masks anything in a comment that may be a password.
     fn masked_comment(&self, text: &str) -> String;
 
     /// Whether the file after this flag is only written, never read.
@@ -111,7 +112,7 @@ pub trait Tool {
     fn sync(&mut self) -> io::Result<()>;
 }
 
-/// An event outside of commands.
+/// A shell event that the tool may announce, such as a script line or a missing script file.
 #[derive(Clone, Copy)]
 pub enum Notice<'a> {
     SingleCommand(&'a [Word]),
@@ -123,13 +124,13 @@ pub enum Notice<'a> {
     ShellRefused,
 }
 
-/// The console as commands see it: it prints text and asks questions.
+/// The interface that commands use to print output and prompt the user.
 pub trait Console {
     fn presentation(&self) -> Presentation {
         Presentation::default()
     }
 
-    /// Prints without buffering. On a terminal under the name `kmu`, control characters are
+    /// Prints without buffering. When running as `kmu` on a terminal, control characters are
     /// escaped.
     fn print(&mut self, text: &str);
 
@@ -157,8 +158,8 @@ pub trait Console {
         None
     }
 
-    /// Prints text that was wrapped to [`Console::width`]. A recording gets the `original`, because
-    /// a replay has no window.
+    /// Prints text that was wrapped to [`Console::width`]. The unwrapped `original` is recorded
+    /// instead, because a replay has no terminal.
     fn print_wrapped(&mut self, _text: &str, original: &str) {
         self.print(original);
     }
@@ -192,12 +193,12 @@ pub trait Console {
     /// Records why the command failed without a return code, for the `--strict` error message.
     fn note_error(&mut self, _error: &str) {}
 
-    /// Notes a requirement that the command didn't meet, although the real tool reports success.
-    /// Only `--strict` treats that as a failure.
+    /// Notes that a requirement such as `-min_srv` wasn't met, although the real tool reports
+    /// success. Only `--strict` treats this as a failure.
     fn note_unmet(&mut self, _requirement: &str) {}
 
-    /// Begins a wait. Until the end of the command, Ctrl-C doesn't end the process: the command
-    /// checks [`Console::interrupted`], and leaves nothing unfinished.
+    /// Keeps Ctrl-C from terminating the process until the command ends. The command must poll
+    /// [`Console::interrupted`] and clean up after itself.
     fn begin_wait(&mut self);
 
     /// Whether Ctrl-C was pressed since the command began. After this has returned true, the

@@ -1,12 +1,11 @@
-//! A completion candidate, with the aliases that users can search for it by.
+//! Completion candidates and their searchable aliases.
 
-/// A completion candidate.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Choice {
     pub value: String,
     /// The description shown next to the value; empty if the value needs none.
     pub meaning: String,
-    /// Normalized aliases that the value can be searched by.
+    /// Normalized aliases that also match this value.
     names: Vec<String>,
 }
 

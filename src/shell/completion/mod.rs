@@ -49,7 +49,7 @@ pub struct Completions {
     /// Where the word starts in the line.
     pub start: usize,
     pub pairs: Vec<Pair>,
-    /// The text that replaces the word: the only candidate, or the start that all of them share.
+    /// The text that replaces the word: the only candidate, or the candidates' common prefix.
     pub inserted: String,
     /// Lines to print below the input: the meaning of an inserted value, or the candidates if
     /// nothing was inserted.
@@ -59,13 +59,14 @@ pub struct Completions {
 struct Candidate {
     value: String,
     display: String,
-    /// What follows the value and its closing quote.
+    /// Text appended after the value and any closing quote, such as a space or a slash.
     suffix: &'static str,
 }
 
 /// Completes the word at the end of a line, ignoring case.
 ///
-/// A number is never replaced by another number: the user may have meant a key that is gone.
+/// A typed number is never completed to a different number, because the user may have meant a key
+/// that no longer exists.
 pub fn candidates(line: &str, completer: &Completer) -> Completions {
     let of_value = with_quote_moved(line).map(|line| complete(&line, completer));
     let mut completions =
@@ -158,7 +159,7 @@ fn values(mut choices: Vec<Choice>, typed: &str, suffix: &'static str) -> Comple
 
 /// Builds the completions for `typed`, the raw word including any quotes.
 fn extend(typed: &str, candidates: impl IntoIterator<Item = Candidate>) -> Completions {
-    // Control characters in the line would reach the terminal.
+    // Skip values with control characters, which would reach the terminal unescaped.
     let candidates: Vec<_> =
         candidates.into_iter().filter(|it| !it.value.contains(char::is_control)).collect();
     let pair = |Candidate { value, display, suffix }: &Candidate| Pair {
@@ -194,7 +195,7 @@ fn common_start(typed: &str, candidates: &[Candidate]) -> Option<String> {
     })
 }
 
-/// Lists the candidates instead of inserting one if that would turn the typed number into another.
+/// Lists the candidates without inserting if completion would change one number into another.
 fn keep_number(typed: &str, completions: Completions) -> Completions {
     let word = words::last_word(typed).text;
     let inserted = words::last_word(completions.inserted.trim_end()).text;
@@ -221,8 +222,8 @@ fn is_number(word: &str) -> bool {
     !digits.is_empty() && digits.chars().all(|digit| digit.is_digit(radix))
 }
 
-/// The files whose names begin with the word. A directory is completed with a slash instead of a
-/// space, so that a file in it can follow.
+/// Completes file names. A directory gets a trailing slash instead of a space, so that the user can
+/// continue the path.
 fn files(word: &str) -> Vec<Candidate> {
     let (directory, begin) = word.split_at(word.rfind('/').map_or(0, |slash| slash + 1));
     let folder = if directory.is_empty() { Path::new(".") } else { Path::new(directory) };
@@ -344,7 +345,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn number_is_never_replaced_by_another(
+        fn typed_number_is_never_completed_to_a_different_number(
             keys in prop::collection::vec(("[1-3]{1,3}", "[a1-3x0-]{0,4}"), 0..5),
             number in "(-|0|0x)?[1-3]{1,2}",
             quote in "['\"]?",
@@ -359,7 +360,7 @@ mod tests {
         }
 
         #[test]
-        fn tab_keeps_every_candidate_reachable(
+        fn inserted_prefix_never_rules_out_a_candidate(
             values in prop::collection::btree_set("[abé '\"\\\\]{1,6}", 1..4),
         ) {
             let values: Vec<_> = values.iter().map(|value| format!("k{value}")).collect();

@@ -40,9 +40,9 @@ const SYNONYMS: [&[&str]; 17] = [
     &["out", "output", "outfile"],
 ];
 
-/// The name that a word most likely stands for, judged by meaning rather than by letters alone:
-/// `exportPrivKey` is `exportPrivateKey`, although `exportPubKey` is spelled more like it. Each
-/// name comes with its aliases. `None` if no name is close, or if several are equally close.
+/// Returns the closest name, taking synonyms and aliases into account: `exportPrivKey` suggests
+/// `exportPrivateKey`, even though `exportPubKey` has a smaller edit distance. `names` yields each
+/// name with its aliases. Returns `None` if nothing is close or there is a tie.
 pub fn by_meaning<'n>(
     word: &str,
     names: impl Iterator<Item = (&'n str, Vec<String>)>,
@@ -69,7 +69,7 @@ pub fn by_meaning<'n>(
     close.iter().all(|other| other.0 > *cost || other.1 == *own).then_some(name)
 }
 
-/// All spellings of a name in which any of its parts is replaced by a synonym.
+/// Generates every variant of a name by substituting synonyms for its parts.
 fn synonym_spellings(name: &str) -> Vec<String> {
     parts(name).iter().fold(vec![String::new()], |starts, part| {
         let own = [part.as_str()];

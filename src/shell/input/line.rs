@@ -11,7 +11,7 @@ pub const MAX_LINE_LENGTH: usize = 64 * 1024;
 #[derive(Clone, PartialEq, Eq)]
 pub enum Line {
     Text(Word),
-    /// The line was rejected for this reason.
+    /// The line was too long, possibly truncated, or not valid text.
     Unreadable(Unreadable),
     /// Ctrl-C was pressed before the end of the line.
     Interrupted,
@@ -152,7 +152,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn arbitrary_bytes_yield_the_expected_number_of_lines(bytes: Vec<u8>) {
+        fn line_count_matches_newlines_for_arbitrary_input(bytes: Vec<u8>) {
             let mut input = bytes.as_slice();
             let newlines = bytes.iter().filter(|byte| **byte == b'\n').count();
             let mut lines = 0;

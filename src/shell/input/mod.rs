@@ -1,4 +1,5 @@
-//! Turns input into lines and words, and finds the passwords and pasted typography in them.
+//! Splits input into lines and words, and detects passwords and pasted characters such as curly
+//! quotes.
 
 pub mod line;
 pub mod secrets;

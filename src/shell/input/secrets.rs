@@ -37,14 +37,14 @@ pub fn mistyped(
     Some(without_secrets(line, &words, &secrecy(&corrected(&words, nearest)?)?))
 }
 
-/// Splits a line that may lack a closing quote. It is then split at every space, so that no word
-/// holds a password together with other text.
+/// Splits a line into words. If a quote is unclosed, splits at all whitespace instead, so that a
+/// password never shares a word with other text.
 fn split_leniently(line: &str) -> Vec<Word> {
     let split = |_| line.split_whitespace().map(|word| Word::new(word.to_owned())).collect();
     words::split(line).unwrap_or_else(split)
 }
 
-/// The words with the first one replaced by the `nearest` command.
+/// Replaces the first word with the `nearest` command name.
 fn corrected(words: &[Word], nearest: impl Fn(&str) -> Option<&'static str>) -> Option<Vec<Word>> {
     let (first, rest) = words.split_first()?;
     Some([&[Word::new(nearest(first)?.to_owned())], rest].concat())
@@ -58,11 +58,11 @@ fn without_secrets(line: &str, words: &[Word], secrecy: &[Secrecy]) -> String {
     plain.map(|(word, _)| words::quoted(word)).collect::<Vec<_>>().join(" ")
 }
 
-/// The line for a recording, with masked passwords. `None` if the line isn't a known command,
+/// Masks the passwords in a line for recording. Returns `None` if the line isn't a known command,
 /// contains a line break, or has a misplaced word that may be a password.
 pub fn masked(line: &str, secrecy: impl Fn(&[Word]) -> Option<Vec<Secrecy>>) -> Option<String> {
     let words = words::split(line).ok()?;
-    // A line that was read never contains a line break, but a process argument can.
+    // Lines read from input never contain a line break, but command-line arguments can.
     if line.contains(['\n', '\r']) {
         return None;
     }

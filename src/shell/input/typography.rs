@@ -43,8 +43,8 @@ fn trailing_space(value: &str) -> Option<&'static str> {
     }
 }
 
-/// Returns a warning if a password from outside a command line has trailing whitespace or a
-/// typographic character. `source` names the password in the warning.
+/// Returns a warning if a password supplied separately from a command has trailing whitespace or a
+/// typographic character. `source` is how the warning refers to the password.
 pub fn password_remark(source: &str, password: &str) -> Option<String> {
     let what = trailing_space(password).map(str::to_owned).or_else(|| in_line(password))?;
     Some(format!("{source} {what}"))

@@ -87,7 +87,7 @@ pub fn join(words: &[Word]) -> Word {
     Word::new(words.iter().map(|word| quoted(word)).collect::<Vec<_>>().join(" "))
 }
 
-/// The rest of a line whose first word is `shell`.
+/// Returns the rest of the line if its first word is `shell`.
 pub fn after_shell(line: &str) -> Option<&str> {
     let rest = line.trim_start_matches(' ').strip_prefix("shell")?;
     (rest.is_empty() || rest.starts_with(' ')).then(|| rest.trim_start_matches(' '))

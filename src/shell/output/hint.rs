@@ -2,8 +2,8 @@
 
 use std::fmt;
 
-/// Advice, optionally with a command. It is displayed on one line, as JSON and logs need it. The
-/// alternate form (`{:#}`), which terminals get, has the command on its own, indented line.
+/// Advice, optionally with a command to run. It is displayed on one line, for JSON and logs. The
+/// alternate form (`{:#}`), used on terminals, puts the command on its own indented line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Hint {
     text: String,

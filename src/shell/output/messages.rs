@@ -9,8 +9,8 @@ use super::wrap;
 
 const PREFIX: &str = "kmu: ";
 
-/// Prints a message on standard error, with kmu's prefix and with URL passwords masked. A terminal
-/// gets the alternate form of the reason, which puts the command of a [`Hint`](crate::shell::Hint)
+/// Prints a message on standard error, prefixed with `kmu: ` and with URL passwords masked. On a
+/// terminal, `reason` is formatted with `{:#}`, which puts a [`Hint`](crate::shell::Hint)'s command
 /// on its own line.
 pub fn report_error(reason: &dyn Display) {
     let width = wrap::window_width(io::stderr());
@@ -62,13 +62,13 @@ pub fn exit_with(error: &clap::Error) -> ! {
     std::process::exit(if is_lost { error.exit_code().max(1) } else { error.exit_code() })
 }
 
-/// Prints a warning unconditionally, as kmu's own subcommands do. The emulated tools warn through
-/// their console or their presentation, which may have to be silent.
+/// Prints a warning unconditionally, for kmu's own subcommands. The emulated tools use
+/// `Console::warn` or `Presentation::warn` instead, which can suppress the warning.
 pub fn warn(text: &dyn Display) {
     report_error(text);
 }
 
-/// Warns that a replay can't repeat what the session does.
+/// Warns that the session being recorded may not replay correctly.
 pub fn warn_of_replay(reason: &dyn Display) {
     warn(&format_args!("the recording may not replay: {reason}"));
 }

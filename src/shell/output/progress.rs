@@ -31,7 +31,7 @@ impl Spinner {
     fn line(&mut self) -> Option<&ProgressBar> {
         if self.bar.is_none() && self.begin.elapsed() > DELAY {
             let bar = ProgressBar::new_spinner().with_elapsed(self.begin.elapsed());
-            // The templates are constants, and the default style is an adequate fallback.
+            // The templates are constants. If one fails to parse, the default style is good enough.
             if let Ok(style) = ProgressStyle::with_template(self.template) {
                 bar.set_style(style);
             }
@@ -88,7 +88,6 @@ impl LineCounter {
         }
     }
 
-    /// Updates the line number.
     pub fn count(&mut self, done: usize) {
         if let Some(line) = self.0.as_mut().and_then(Spinner::line) {
             line.set_position(done as u64);

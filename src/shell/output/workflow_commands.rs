@@ -9,14 +9,14 @@ use sha2::{Digest, Sha256};
 
 use crate::hexadecimal;
 
-/// Starts a command anywhere in a line.
+/// The legacy workflow command prefix, which the runner recognizes anywhere in a line.
 pub const LEGACY_PREFIX: &str = "##[";
 
 pub fn is_github_actions() -> bool {
     std::env::var_os("GITHUB_ACTIONS").is_some_and(|value| value == "true")
 }
 
-/// Under GitHub Actions, breaks up each command in `text` with a backslash.
+/// Under GitHub Actions, neutralizes each workflow command in `text` by inserting a backslash.
 pub fn defused(text: &str) -> String {
     if !is_github_actions() {
         return text.to_owned();
@@ -28,18 +28,18 @@ pub fn defused(text: &str) -> String {
     text.split_inclusive('\n').map(defuse).collect::<String>().replace(LEGACY_PREFIX, "##\\[")
 }
 
-/// Under GitHub Actions, returns equivalent JSON that contains no command.
+/// Under GitHub Actions, escapes workflow commands in JSON without changing its value.
 pub fn defused_json(json: &str) -> String {
     if is_github_actions() { json.replace(LEGACY_PREFIX, "#\\u0023[") } else { json.to_owned() }
 }
 
-/// Under GitHub Actions, turns off commands around `lines` if they contain one.
+/// Under GitHub Actions, wraps `lines` in `::stop-commands::` if they contain a workflow command.
 pub fn fenced(lines: &str) -> String {
     let has_command = lines.contains(LEGACY_PREFIX) || lines.lines().any(starts_with_command);
     if !has_command || !is_github_actions() {
         return lines.to_owned();
     }
-    // No text contains its own hash, so the text can't turn commands back on.
+    // The text can't contain its own hash, so it can't use the token to re-enable commands.
     let token = hexadecimal::encode(&Sha256::digest(lines));
     format!("::stop-commands::{token}\n{lines}::{token}::\n")
 }

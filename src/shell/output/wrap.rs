@@ -1,4 +1,4 @@
-//! Breaks kmu's own text between words, so that it fits the terminal's window.
+//! Word-wraps kmu's own messages and help to the terminal width.
 
 use std::os::fd::AsFd;
 
@@ -31,8 +31,8 @@ pub fn fill(line: &str, width: usize, indent: usize) -> String {
     filled
 }
 
-/// Wraps the overlong lines of a help text. A table row continues under its last column if that
-/// leaves at least half of the window's width.
+/// Wraps long lines in help text. A table row wraps within its last column if that column gets at
+/// least half of the terminal width.
 pub fn fit(text: &str, width: usize) -> String {
     let fitted = |line: &str| {
         let expanded = line.replace('\t', "        ");
@@ -60,7 +60,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn table_row_continues_under_its_last_column() {
+    fn table_row_wraps_within_its_last_column() {
         assert_eq!(fit("  -l  the label of a key\n", 20), "  -l  the label of a\n      key\n");
         assert_eq!(fit("  -l          the label of a key", 20), "  -l the label of a\n    key");
     }

@@ -28,13 +28,13 @@ const MAY_BE_SECRET: &str = "it isn't a known command, or may contain a password
 pub struct Header {
     /// The first lines of the recording.
     pub text: String,
-    /// The files whose content is embedded in these lines.
+    /// The files whose contents are embedded in `text`.
     pub sources: Vec<PathBuf>,
     pub replay: Replay,
 }
 
 impl Header {
-    /// The names of the files that a replay creates from these lines.
+    /// Returns the names of the files that a replay creates from the header's `# hex:` lines.
     fn created_files(&self) -> impl Iterator<Item = String> {
         self.text.lines().filter_map(|line| match LineKind::of(line) {
             LineKind::Comment(name, value) if name == "hex" => {
@@ -52,9 +52,9 @@ pub struct Recorder {
     /// Whether the input is a terminal, in which case the recording is complete after every
     /// command.
     is_typed: bool,
-    /// The empty line that the tool prints before its prompt, if it does.
+    /// The empty line, if any, that the tool prints before its prompt.
     spacing: String,
-    /// Whether the spacing before the next prompt has been written, because a comment follows it.
+    /// Whether `spacing` has already been written for the next prompt, ahead of a comment.
     is_spaced: bool,
     /// How the current line is recorded, if a line is in progress.
     line_state: Option<LineState>,
@@ -73,11 +73,11 @@ pub struct Recorder {
 enum LineState {
     Recorded,
     LeftOut,
-    /// A `$ keys`, whose table may list keys that a replay won't have.
+    /// A `$ keys` command. Its output may list keys that a replay won't have.
     Keys,
-    /// A `$ ls`, whose output is replaced by the names that a replay will list.
+    /// A `$ ls` command. Its output is replaced with the files that a replay will see.
     Listing,
-    /// A `$ cmp` of these files.
+    /// A `$ cmp` command and its two files.
     Comparison([PathBuf; 2]),
     /// A word of the line may be a password. The line is recorded only if the command prompts for
     /// its password and succeeds, which rules that out.
@@ -89,7 +89,7 @@ enum LineState {
 }
 
 impl Recorder {
-    /// Begins a recording for a tool with this prompt.
+    /// Starts a recording at `path`. `prompt` determines the spacing between commands.
     pub fn create(path: &Path, force: bool, header: &Header, prompt: &str) -> io::Result<Self> {
         let file = RecordingFile::open(path, force)?;
         own::keep_recording(path);
@@ -111,8 +111,8 @@ impl Recorder {
         Ok(recorder)
     }
 
-    /// Notes that kmu, not the user, ran the commands so far, so that the recording still counts as
-    /// empty.
+    /// Marks the commands so far as run by kmu rather than the user, so that the recording still
+    /// counts as empty.
     pub fn note_automatic_commands(&mut self) {
         self.has_commands = false;
     }
@@ -123,9 +123,9 @@ impl Recorder {
         }
     }
 
-    /// Records the answer to a question. All numbers but 0 have the same effect, so they become 1.
-    /// Anything else that is longer than a letter is masked: it may be a line with a password,
-    /// typed in the wrong place.
+    /// Records the answer to a question. All nonzero numbers are equivalent, so they are recorded
+    /// as 1. Any other answer longer than one character is masked, because it may contain a
+    /// password typed at the wrong prompt.
     pub fn answer(&mut self, text: &str) {
         let text = text.trim();
         let kept = match text.parse::<i64>() {
@@ -190,14 +190,14 @@ impl Recorder {
         Ok(())
     }
 
-    /// Leaves out a line that can't be replayed, and its output.
+    /// Omits an unreplayable line and its output from the recording, and warns the user.
     pub fn leave_out(&mut self, reason: &str) -> io::Result<()> {
         self.flush_output()?;
         warn(&format_args!("this line is left out of the recording: {reason}"));
         self.write_comment(&format!("{}{reason}\n", line::LEFT_OUT))
     }
 
-    /// Writes the files and the output of the command that has ended.
+    /// Records the `# copy:` lines and output for the command that just finished.
     pub fn end_command(&mut self, outcome: Outcome) -> io::Result<()> {
         match self.line_state.take() {
             Some(LineState::Suspect { prompt, line, has_prompted: true })
@@ -244,13 +244,14 @@ impl Recorder {
         self.flush_output()
     }
 
-    /// Notes that all input so far has been run and recorded. More may follow from a pipe, so this
-    /// completes the recording only at a terminal.
+    /// Called when all input so far has been recorded. Marks the recording as complete only if the
+    /// input is a terminal, because a pipe may still deliver more.
     pub fn note_idle(&self) -> io::Result<()> {
         if self.is_typed { self.file.mark_complete() } else { Ok(()) }
     }
 
-    /// Ends the recording. If it has no prompt, adds an empty one, because a replay requires one.
+    /// Finishes the recording. If it contains no prompt, appends a bare one, because a replay needs
+    /// at least one.
     pub fn finish(mut self, prompt: &str, is_complete: bool) -> io::Result<()> {
         if !self.has_prompt {
             self.flush_output()?;
@@ -275,7 +276,6 @@ impl Recorder {
         self.write_spaced(comment)
     }
 
-    /// Writes a prompt with its input.
     fn write_command(&mut self, prompt: &str, line: &str) -> io::Result<()> {
         let prompt = prompt.trim_start_matches('\n');
         self.write_spaced(&format!("{prompt}{}\n", with_trailing_tab_quoted(line)))?;
@@ -307,7 +307,7 @@ impl Recorder {
         self.write(&format!("{spacing}{text}"))
     }
 
-    /// Writes the output so far to the file.
+    /// Escapes the buffered output and appends it to the recording.
     fn flush_output(&mut self) -> io::Result<()> {
         let pending_output = std::mem::take(&mut self.pending_output);
         let mut written = String::with_capacity(pending_output.len() + 64);
@@ -327,7 +327,7 @@ fn not_written(error: io::Error) -> io::Error {
     io::Error::other(format!("can't write the recording: {error}"))
 }
 
-/// Quotes a last word that ends with a TAB, because a replay trims its input.
+/// Quotes the last word if it ends with a tab, which a replay would otherwise trim.
 fn with_trailing_tab_quoted(line: &str) -> String {
     let mut words = words::split(line).unwrap_or_default();
     let is_unquoted = line.trim_end_matches(' ').ends_with('\t');

@@ -27,7 +27,7 @@ pub struct RecordedFiles {
     known: BTreeSet<String>,
     /// The non-secret files that the session wrote, with their versions after the write.
     public: BTreeMap<PathBuf, Version>,
-    /// The names in a replay's directory before its first command.
+    /// The files that exist in the replay directory before the first command.
     initial: BTreeSet<String>,
 }
 
@@ -58,13 +58,14 @@ impl RecordedFiles {
         Self { directory, embedded, command_files, used, known, public, initial }
     }
 
-    /// Whether a replay can read a file with this name, or find it missing, as the session does.
+    /// Whether a replay can access this path the same way the session does, whether or not it
+    /// exists.
     pub fn is_usable(name: &str) -> bool {
         why_unusable(Path::new(name), true).is_none()
     }
 
-    /// Whether the session wrote this file under this name, without a secret, and nothing has
-    /// changed it since.
+    /// Whether the session wrote this exact path, the file contains no secret, and it hasn't
+    /// changed since.
     pub fn is_public_output(&self, path: &Path) -> bool {
         let written = std::env::current_dir().ok().and_then(|it| self.public.get(&it.join(path)));
         is_plain(path) && written.is_some_and(|written| version(path) == Some(*written))
@@ -74,7 +75,7 @@ impl RecordedFiles {
         &self.initial
     }
 
-    /// The names in a replay's directory at this point of the session.
+    /// Returns what `$ ls` would list at this point in a replay.
     pub fn replay_listing(&self) -> BTreeSet<String> {
         let current = std::env::current_dir().unwrap_or_default();
         let written = self.used.iter().filter(|(_, (access, _))| *access == FileUse::Written);
@@ -83,7 +84,7 @@ impl RecordedFiles {
         written.chain(self.initial.iter().cloned()).collect()
     }
 
-    /// The name and the content of an output file, if a replay can show it with `$ cat`.
+    /// Returns an output file's name and contents, if a replay can show it with `$ cat`.
     pub fn text_of(path: &Path) -> Option<(String, String)> {
         let name = path.to_str().filter(|_| is_plain(path) && path.is_file())?;
         let text = std::fs::read_to_string(path).ok()?;
@@ -97,7 +98,7 @@ impl RecordedFiles {
         journal::start();
     }
 
-    /// Notes more files that the running command reads.
+    /// Adds further input files for the running command.
     pub fn add_inputs(&mut self, files: Vec<PathBuf>) {
         let names = files.iter().map(|file| Word::new(file.to_string_lossy().into_owned()));
         self.command_files
@@ -136,7 +137,7 @@ impl RecordedFiles {
                 self.initial.extend(first_component(Path::new(&needed)));
             }
         }
-        // The journal also has files whose names the command chose, such as `wrapped_key`.
+        // The journal also covers output files with default names, such as `wrapped_key`.
         for (path, readers) in journal::finish().written {
             // A file that is already gone can't be read by a later command.
             let Some((path, version)) = path.canonicalize().ok().zip(version(&path)) else {
@@ -151,7 +152,8 @@ impl RecordedFiles {
         lines
     }
 
-    /// The file, or the directory with a trailing slash, that a replay needs for this file.
+    /// Returns the `# copy:` entry that a replay needs for `file`, if any: the file itself, or a
+    /// directory name with a trailing slash.
     fn needed_for(
         &mut self,
         file: &NamedFile,
@@ -195,7 +197,7 @@ impl RecordedFiles {
             }
             _ => {}
         }
-        // A replay begins in an empty directory.
+        // A replay starts in an empty directory, so an output file's parent must be created.
         if is_own { directory_entry(path.parent()?) } else { Some(file.name.to_string()) }
     }
 
@@ -218,7 +220,7 @@ fn versioned(file: NamedFile) -> (NamedFile, Option<Version>) {
     (file, version)
 }
 
-/// Returns why a replay can't use this file the way the session did, if it can't.
+/// Returns the reason, if any, that a replay can't use this file as the session did.
 fn why_unusable(path: &Path, is_output: bool) -> Option<&'static str> {
     if path.exists() && !path.is_file() && !path.is_dir() {
         Some("it isn't a regular file")

@@ -14,10 +14,10 @@ use super::recording_file::RecordingFile;
 use crate::recording::line;
 use crate::shell::inspect::{FileInspection, Inspection};
 
-/// What is known about a replay of the session.
+/// The information needed to predict whether a replay will reproduce some output.
 #[derive(Clone, Copy, Debug)]
 pub struct Replay {
-    /// Whether the session's cluster is new, like that of a replay.
+    /// Whether the session started on a new cluster, as a replay always does.
     pub is_new: bool,
     /// Whether a replay generates the same keys and tokens.
     pub is_seeded: bool,
@@ -33,9 +33,9 @@ pub struct RecordedInspections {
     listings: Vec<Listing>,
 }
 
-/// The saved output of a `$ ls`.
+/// The recorded output of a `$ ls` command.
 struct Listing {
-    /// Its position in the recording, in bytes.
+    /// The listing's byte offset in the recording.
     offset: usize,
     names: BTreeSet<String>,
 }

@@ -1,4 +1,4 @@
-//! A signal's default action, preceded by restoring the terminal.
+//! Restores the terminal before performing a signal's default action.
 #![allow(unsafe_code)]
 
 use std::io;

@@ -13,7 +13,7 @@ use signal_hook::flag;
 
 use super::default_action::{register_default_action, take_default_action};
 
-/// The effect of Ctrl-C, and whether it was pressed.
+/// Tracks whether Ctrl-C was pressed, and controls whether it terminates the process.
 #[derive(Clone, Default)]
 pub struct Interrupts {
     pressed: Arc<AtomicBool>,
@@ -24,7 +24,7 @@ pub struct Interrupts {
     handled: Arc<AtomicBool>,
     /// Whether Ctrl-C terminates the process immediately.
     fatal: Arc<AtomicBool>,
-    /// The value of `fatal` outside of waits.
+    /// The value that `end_wait` restores `fatal` to.
     fatal_by_default: bool,
 }
 
@@ -35,8 +35,7 @@ impl Interrupts {
     pub fn caught() -> io::Result<Self> {
         let interrupts = Self::default();
         if !is_ignored(SIGINT) {
-            // Order matters: the first handler must see the flag only as the previous Ctrl-C left
-            // it.
+            // Order matters: the first handler must test the flag before the second one sets it.
             register_default_action(SIGINT, Arc::clone(&interrupts.unchecked))?;
             flag::register(SIGINT, Arc::clone(&interrupts.unchecked))?;
         }
@@ -52,7 +51,8 @@ impl Interrupts {
 
     fn registered(self) -> io::Result<Self> {
         if !is_ignored(SIGINT) {
-            // The order matters: a Ctrl-C that ends the process needs no flag.
+            // Handlers run in order, so a fatal Ctrl-C terminates the process before the flag is
+            // set.
             register_default_action(SIGINT, Arc::clone(&self.fatal))?;
             flag::register(SIGINT, Arc::clone(&self.pressed))?;
         }
@@ -86,13 +86,13 @@ impl Interrupts {
         }
     }
 
-    /// Begins a wait, in which Ctrl-C only sets a flag.
+    /// Defers termination: until `end_wait`, Ctrl-C only sets a flag.
     pub fn begin_wait(&self) {
         self.fatal.store(false, Ordering::Relaxed);
     }
 
-    /// Ends a wait, if one began. If Ctrl-C was pressed meanwhile, the process ends now, unless the
-    /// session is interactive.
+    /// Restores normal Ctrl-C handling. In a non-interactive run, a deferred Ctrl-C terminates the
+    /// process now.
     pub fn end_wait(&self) {
         self.fatal.store(self.fatal_by_default, Ordering::Relaxed);
         if self.fatal_by_default && self.pressed() {

@@ -26,8 +26,8 @@ pub fn fatal_and(others: &[i32]) -> Vec<i32> {
     signals.filter(|signal| !is_ignored(*signal)).collect()
 }
 
-/// Runs `clean_up` on another thread when one of these signals arrives, and then takes the signal's
-/// default action. A thread can act while a command sleeps or computes.
+/// Runs `clean_up` when one of `signals` arrives, and then takes the signal's default action. It
+/// uses a separate thread, so that it works even while a command is sleeping or busy.
 pub fn before_exit(
     signals: Vec<i32>,
     clean_up: impl FnOnce(i32) + Send + 'static,
@@ -44,7 +44,7 @@ pub fn before_exit(
         }
     })?;
     for (index, signal) in signals.into_iter().enumerate() {
-        // Handlers run in the order of their registration.
+        // Handlers run in registration order, so the index is stored before the thread wakes up.
         flag::register_usize(signal, Arc::clone(&received), index)?;
         low_level::pipe::register(signal, waker.try_clone()?)?;
     }

@@ -14,7 +14,7 @@ static SAVED: OnceLock<(OwnedFd, Termios)> = OnceLock::new();
 static IS_RAW: AtomicBool = AtomicBool::new(false);
 static WAS_BACKGROUNDED: AtomicBool = AtomicBool::new(false);
 
-/// Saves the settings, unless earlier ones are saved. Returns true the first time.
+/// Saves the terminal settings on the first call and returns true. Later calls return false.
 pub fn save(terminal: impl AsFd, settings: &Termios) -> io::Result<bool> {
     Ok(SAVED.set((terminal.as_fd().try_clone_to_owned()?, settings.clone())).is_ok())
 }
@@ -24,7 +24,8 @@ pub fn set_raw(is_raw: bool) -> bool {
     IS_RAW.swap(is_raw, Ordering::SeqCst)
 }
 
-/// Returns true once after the process was resumed in the background, without raw mode.
+/// Returns and clears the flag that is set when the process resumes in the background, where it
+/// can't reenter raw mode.
 pub fn take_backgrounded() -> bool {
     WAS_BACKGROUNDED.swap(false, Ordering::SeqCst)
 }

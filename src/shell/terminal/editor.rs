@@ -47,7 +47,7 @@ impl LineEditor {
             .completion_type(CompletionType::List)
             .edit_mode(editing.map_or_else(inputrc::editing_mode, Into::into))
             .bracketed_paste(false)
-            // Without colors, the editor wouldn't let `Screen` draw the prompt.
+            // rustyline calls `highlight_prompt`, which `Screen` relies on, only if colors are on.
             .color_mode(ColorMode::Forced);
         // Like bracketed paste, synchronized output would surround the prompt with escape
         // sequences.
@@ -68,8 +68,8 @@ impl LineEditor {
         Ok(Self { editor, history_file, screen, had_editing_keys: false })
     }
 
-    /// Prints a prompt and reads a line. A line that arrives in one piece needs no editing, so it
-    /// is only echoed: rustyline would redraw all of it for each row that it fills.
+    /// Prints a prompt and reads a line. A line that arrives all at once is echoed directly,
+    /// bypassing rustyline, which would redraw the whole line every time it wraps.
     pub fn read(
         &mut self,
         keyboard: &mut Keyboard,
@@ -87,7 +87,8 @@ impl LineEditor {
         match key {
             Some(Key::Hangup) => Ok(Line::End),
             Some(Key::Enter) => {
-                // Ctrl-C must interrupt the command from the moment that its line has ended.
+                // Re-enable SIGINT as soon as the line ends, so that Ctrl-C can interrupt the
+                // command.
                 keyboard.enter_raw_mode(SpecialKeys::Kernel)?;
                 let mut echo = String::new();
                 text.chars().for_each(|character| plain::push_echo(&mut echo, character));
@@ -110,7 +111,7 @@ impl LineEditor {
 
     /// Adds a line to the session's history, and also to the history file if `saved` is true.
     pub fn remember(&mut self, line: &str, saved: bool) {
-        // At worst, the line can't be recalled, which shouldn't end the session.
+        // Ignore errors: at worst, the line can't be recalled.
         let _ = self.editor.add_history_entry(line);
         if let Some(file) = self.history_file.as_ref().filter(|_| saved) {
             // Failing to save the history shouldn't end the session.

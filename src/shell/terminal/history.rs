@@ -20,7 +20,8 @@ pub fn load(path: &Path) -> io::Result<Vec<String>> {
     Ok(parse(&read(&mut file)?))
 }
 
-/// Adds a command, unless it repeats the last one. Other sessions may do so at the same time.
+/// Appends a command unless it repeats the last one. The file is locked, so concurrent sessions are
+/// safe.
 pub fn append(path: &Path, command: &str) -> io::Result<()> {
     let mut file = File::options()
         .read(true)
@@ -77,7 +78,7 @@ mod tests {
     use proptest::prelude::*;
 
     #[test]
-    fn only_the_newest_commands_are_kept_and_only_the_owner_can_read_them() {
+    fn history_keeps_the_newest_commands_and_has_mode_600() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("history");
         let old: String = (0..MAX_ENTRIES).map(|number| format!("{number}\n")).collect();

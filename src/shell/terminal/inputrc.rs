@@ -7,16 +7,17 @@ use std::path::{Path, PathBuf};
 
 use rustyline::EditMode;
 
-/// The name that `$if` compares with an application name.
+/// The application name that `$if` matches against.
 const APPLICATION: &str = "kmu";
 
-/// The version of readline that `$if version` sees.
+/// The readline version reported to `$if version`.
 const VERSION: (u32, u32) = (8, 2);
 
 /// Limits `$include` nesting, so that a cycle terminates.
 const MAX_DEPTH: usize = 8;
 
-/// Reads the file that `INPUTRC` names, or else `~/.inputrc`, or else `/etc/inputrc`.
+/// Reads the editing mode from `$INPUTRC` if it is set, and otherwise from `~/.inputrc`, falling
+/// back to `/etc/inputrc`.
 pub fn editing_mode() -> EditMode {
     let home = std::env::var_os("HOME").map(PathBuf::from);
     let terminal = std::env::var("TERM").unwrap_or_default();
@@ -79,7 +80,7 @@ impl Parser {
         }
     }
 
-    /// Evaluates the lowercase condition of an `$if`.
+    /// Evaluates an `$if` condition, which must already be lowercase.
     fn holds(&self, condition: &str) -> bool {
         let mode = if self.mode == EditMode::Vi { "vi" } else { "emacs" };
         let (word, rest) = first_word(condition);
@@ -101,7 +102,8 @@ impl Parser {
     }
 }
 
-/// Evaluates an operator and its right operand. `order` compares the left operand with that one.
+/// Evaluates a comparison such as `>= 7.0`. `order` compares the implicit left operand with the
+/// given right operand.
 fn compare(comparison: &str, order: impl Fn(&str) -> Option<Ordering>) -> bool {
     let comparison = comparison.trim_start();
     let operand = comparison.trim_start_matches(['=', '!', '<', '>']);
@@ -141,7 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn last_setting_that_applies_selects_the_mode() {
+    fn last_applicable_setting_selects_the_editing_mode() {
         for (text, is_vi) in [
             (&b"set editing-mode vi"[..], true),
             (b"\tSET  Editing-Mode\tVi # always\r\n", true),
@@ -163,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn conditions_test_the_application_terminal_mode_and_version() {
+    fn if_directive_supports_application_term_mode_and_version() {
         let true_conditions = "KMU,term=xterm,term=xterm-256color,mode=emacs,version >= 7.0,\
                                version>8,editing-mode == emacs,editing-mode != vi";
         let false_conditions = ",Bash,term=rxvt,mode=vi,version < 7,version,editing-mode = vi";

@@ -1,4 +1,4 @@
-//! Decodes a terminal's input into keys, so that pasted text means the same as in a pipe.
+//! Decodes terminal input into keys, so that pasted text behaves the same as piped text.
 //!
 //! Commands, answers and passwords are all read through a [`Keyboard`]. It reads one byte at a
 //! time, so the input after a line stays in the terminal for whoever reads next.
@@ -46,13 +46,13 @@ const SEQUENCE_GAP: Duration = Duration::from_secs(1);
 /// How often a blocking wait polls for cancellation.
 const TICK: Duration = Duration::from_millis(200);
 
-/// Whether the last byte was a carriage return. It is global because a password prompt may read
-/// the second half of a CRLF with a keyboard of its own.
+/// Whether the last byte was a carriage return. This is global because a password prompt may read
+/// the LF of a CRLF through a separate `Keyboard`.
 static FOLLOWS_RETURN: AtomicBool = AtomicBool::new(false);
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Key {
-    /// A character of the line. This includes pasted tabs.
+    /// A character to insert, including a pasted tab.
     Text(char),
     /// An editing key, or the first byte of an escape sequence.
     Control(u8),
@@ -62,7 +62,7 @@ pub enum Key {
     Hangup,
 }
 
-/// A terminal in raw mode.
+/// Reads keys from a terminal in raw mode.
 pub struct Keyboard {
     mode: RawMode,
     special_keys: SpecialKeys,
@@ -72,7 +72,7 @@ pub struct Keyboard {
     is_in_paste: bool,
     /// The number of bytes read since the input last paused.
     burst: usize,
-    /// The number of waiting bytes that arrived in canonical mode.
+    /// The number of unread bytes that arrived while the terminal was in canonical mode.
     canonical_bytes: usize,
     was_canonical: bool,
     line: LineState,
@@ -80,10 +80,10 @@ pub struct Keyboard {
 
 #[derive(Default)]
 struct LineState {
-    /// The bytes of text since the start of the line or the last editing key.
+    /// The number of text bytes since the start of the line or the last editing key.
     length: usize,
     may_be_truncated: bool,
-    /// What the line's [`PLACEHOLDER`] stands for.
+    /// Why a [`PLACEHOLDER`] was inserted into the line.
     defect: Option<Unreadable>,
 }
 
@@ -109,7 +109,8 @@ impl Keyboard {
         if self.mode.enter(special_keys)? {
             let waiting = ioctl_fionread(&self.mode.terminal)?;
             self.canonical_bytes = usize::try_from(waiting).unwrap_or(usize::MAX);
-            // A truncated line fills the kernel's buffer, so it can only be the first.
+            // A truncated line fills the kernel's buffer, so only the first pending line can be
+            // affected.
             self.line.may_be_truncated = self.canonical_bytes >= CANONICAL_LIMIT;
         }
         Ok(())
@@ -124,8 +125,8 @@ impl Keyboard {
         })
     }
 
-    /// Leaves raw mode until the next line is read if a command names the terminal as a file, as in
-    /// `-f /dev/stdin`. Only in canonical mode does Ctrl-D end such a file.
+    /// Leaves raw mode until the next line is read if the command uses the terminal as a file, as
+    /// in `-f /dev/stdin`. Ctrl-D signals end of file only in canonical mode.
     pub fn lend_to(&self, command: &str) {
         let device = |file: io::Result<Metadata>| file.ok().map(|file| file.rdev());
         let is_terminal = |path: &str| {
@@ -156,7 +157,7 @@ impl Keyboard {
     pub fn wait_for_key(&mut self, is_canceled: impl Fn() -> bool) -> io::Result<Option<Key>> {
         while !is_canceled() {
             if saved_terminal::take_backgrounded() {
-                // This stops the process until it is in the foreground again.
+                // In the background, this blocks until the process returns to the foreground.
                 self.enter_raw_mode(self.special_keys)?;
             }
             if let Some(key) = self.queued_key()? {
@@ -179,7 +180,7 @@ impl Keyboard {
             let text = match byte {
                 b'\n' if follows_return => continue,
                 b'\n' | b'\r' => return Ok(Some(Key::Enter)),
-                // Linux stores the end-of-file key of canonical mode as a NUL byte.
+                // In canonical mode, Linux stores the EOF key as a NUL byte.
                 0 if self.was_canonical => {
                     return Ok(Some(Key::Control(
                         self.settings().special_codes[SpecialCodeIndex::VEOF],
@@ -265,7 +266,7 @@ impl Keyboard {
                 _ => gap,
             };
             if !is_readable(&self.mode.terminal, gap)? {
-                // The end marker is lost if Ctrl-C discards the rest of a paste.
+                // A timeout also ends a paste, because Ctrl-C may have discarded the end marker.
                 (self.burst, self.is_in_paste, self.canonical_bytes) = (0, false, 0);
                 break;
             }

@@ -62,7 +62,7 @@ impl Terminal {
         }
     }
 
-    /// Whether the last line may come from the history, because it wasn't merely typed or pasted.
+    /// Whether the last line used editing keys, and so may have been recalled from the history.
     pub fn may_be_recalled(&self) -> bool {
         self.editor.as_ref().is_some_and(|editor| editor.had_editing_keys())
     }
@@ -81,7 +81,7 @@ impl Terminal {
         self.read(prompt, Some(completer), interrupts)
     }
 
-    /// Asks a command's question and reads the answer.
+    /// Prompts for the answer to a question, without completion.
     pub fn ask(&mut self, question: &str, interrupts: &Interrupts) -> io::Result<Line> {
         self.read(question, None, interrupts)
     }

@@ -27,7 +27,7 @@ pub fn ask(question: &str, shows_length: bool) -> io::Result<Word> {
     }
 }
 
-/// Like [`ask`], on a terminal that is open already. Ctrl-C raises no signal.
+/// Like [`ask`], but uses an already open terminal and doesn't raise SIGINT on Ctrl-C.
 pub fn read(
     keyboard: &mut Keyboard,
     output: &mut dyn Write,

@@ -1,4 +1,4 @@
-//! Reads a line with the echo and editing keys of a terminal in canonical mode, but without its
+//! A minimal line reader that emulates canonical mode's echo and editing keys, without its line
 //! length limit. It prints no escape sequences.
 
 use std::io::{self, Write};

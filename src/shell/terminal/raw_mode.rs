@@ -19,7 +19,7 @@ use crate::shell::signals::saved_terminal;
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum SpecialKeys {
     Kernel,
-    /// They are read like any other key.
+    /// kmu reads them as ordinary input.
     Reader,
 }
 

@@ -18,14 +18,14 @@ use zeroize::Zeroizing;
 use super::keyboard::{Key, Keyboard, is_readable};
 use super::raw_mode::SpecialKeys;
 
-/// Follows each key that may end the line. If the editor is still running, it reads this key and
-/// calls [`acknowledge`]; otherwise its terminal is closed.
+/// Sent after each key that might end the line. If rustyline is still editing, it reads the probe
+/// and calls [`acknowledge`]. Otherwise the pseudo-terminal is closed.
 const PROBE: u8 = 0;
 
 /// Ctrl-V, which makes the editor insert the next character literally.
 const QUOTE: u8 = 0x16;
 
-/// What the relay saw while a line was edited.
+/// Whether editing keys were used, or the terminal hung up, while a line was being edited.
 #[derive(Default)]
 pub struct Relayed {
     pub has_editing_keys: bool,
@@ -37,8 +37,8 @@ pub fn is_available() -> bool {
     nix::pty::openpty(None, None).is_ok()
 }
 
-/// Runs `edit` with a standard input that delivers `keys`, and then the keyboard's keys up to the
-/// end of the line.
+/// Runs `edit` with standard input redirected to a pseudo-terminal, which receives `keys` and then
+/// keyboard input until the line ends.
 pub fn run<T>(
     keyboard: &mut Keyboard,
     keys: Vec<Key>,
@@ -114,7 +114,7 @@ fn relay_line(keyboard: &mut Keyboard, keys: Vec<Key>, mut editor: File) -> io::
                 }
             }
             Some(Key::Enter) => {
-                // Ctrl-C must interrupt the command from the moment that the editor ends the line.
+                // Re-enable SIGINT before the line ends, so that Ctrl-C can interrupt the command.
                 keyboard.enter_raw_mode(SpecialKeys::Kernel)?;
                 batch.push(b'\r');
             }

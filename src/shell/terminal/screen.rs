@@ -24,7 +24,7 @@ use crate::shell::output::escape::escape_controls;
 /// The pause in typing before a hint appears.
 const PAUSE: Duration = Duration::from_millis(300);
 
-/// The terminal as the line editor uses it.
+/// Controls how the prompt and hints are drawn while rustyline is running.
 #[derive(Clone)]
 pub struct Screen {
     shared: Arc<ScreenInner>,
@@ -51,7 +51,7 @@ struct ScreenState {
 enum LastLine {
     #[default]
     Output,
-    /// The prompt. The editor's own drawing is discarded.
+    /// Only the prompt is shown, and rustyline's output is being discarded.
     Prompt,
     Line,
     Hint,
@@ -75,8 +75,8 @@ impl Screen {
         Ok(Self { shared, hints })
     }
 
-    /// Discards the editor's first drawing of the prompt, which is on the screen already. Returns
-    /// the text to draw in place of the prompt.
+    /// Discards rustyline's first rendering of the prompt, which is already on screen. Returns the
+    /// text that rustyline should draw as the prompt.
     pub fn draw_prompt(&self, prompt: &str) -> String {
         let mut state = self.shared.state();
         state.prompt_width = prompt.chars().count();

@@ -22,7 +22,7 @@ pub struct TypedInput {
 }
 
 impl TypedInput {
-    /// Returns `None` unless standard input is a terminal that can show the echo.
+    /// Returns `None` unless standard input is a terminal that kmu can echo to.
     pub fn open() -> Option<Self> {
         let stdin = Some(io::stdin()).filter(IsTerminal::is_terminal)?;
         let echo = match fcntl_getfl(&stdin).ok()?.contains(OFlags::RDWR) {
@@ -43,7 +43,7 @@ impl TypedInput {
             missing => missing.insert(Keyboard::new(io::stdin())?),
         };
         keyboard.enter_raw_mode(SpecialKeys::Kernel)?;
-        // A line that isn't text is replaced by bytes that are rejected for the same reason.
+        // Replace an unreadable line with bytes that the piped reader rejects with the same error.
         let mut bytes = match plain::read_line(keyboard, &mut self.echo, "", Echo::Text, || false)?
         {
             Line::End => return Ok(Vec::new()),
