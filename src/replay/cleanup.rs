@@ -16,7 +16,7 @@ const ATTEMPTS: usize = 100;
 
 pub struct Cleanup {
     is_watching: bool,
-    /// The directory to delete.
+    /// The current scratch directory, if a replay is running.
     pub directory: Option<PathBuf>,
 }
 
@@ -56,10 +56,10 @@ fn clean_up(signal: i32) {
     if let Some(directory) = &cleanup.directory {
         delete(directory);
     }
-    // The lock is never released, so that no other replay begins.
+    // Never release the lock, so that no other replay can start.
     std::mem::forget(cleanup);
     if signal == SIGINT {
-        // Ctrl-C exits with the same status as a recording that differs.
+        // Ctrl-C exits with status 1, like a failed comparison.
         report_error(&"operation interrupted");
         low_level::exit(1);
     }

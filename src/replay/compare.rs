@@ -14,14 +14,15 @@ use crate::tools::key_mgmt_util::output::Item;
 /// How long to search for a minimal diff before settling for an approximate one.
 const DIFF_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// A run of lines in a diff.
+/// A group of consecutive lines in a diff.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Hunk {
     /// Indexes of expected lines that were printed, or that are optional empty lines.
     Same(Vec<usize>),
     /// Indexes of expected lines that weren't printed.
     Missing(Vec<usize>),
-    /// Unexpected lines, with the run's values mapped to the recording's.
+    /// Unexpected lines, with handles and other varying values converted to their recorded
+    /// equivalents.
     Added(Vec<String>),
 }
 
@@ -48,11 +49,11 @@ pub fn compare_step(
 ) -> Vec<Hunk> {
     let is_trimmed = modes.of(Item::Layout) == MatchMode::Trimmed;
     let empty = printed.iter().rev().take_while(|line| line.trim().is_empty()).count();
-    // A run of empty lines can't match more lines than were printed, so don't compare the rest.
+    // Cap each run of expected empty lines, since it can't match more lines than were printed.
     let (expected, mut surplus) = shorten_empty_runs(step.trimmed(empty), printed.len() + 1);
     let (lines, texts): (Vec<usize>, Vec<String>) = expected.into_iter().unzip();
     if is_trimmed && step.is_last() {
-        // Editors remove the empty lines at the end of a file.
+        // Tolerate missing empty lines at the end of the file, because editors strip them.
         let kept = texts.iter().rev().take_while(|line| line.trim().is_empty()).count();
         printed = &printed[..printed.len() - empty.saturating_sub(kept)];
     }
@@ -73,7 +74,7 @@ pub fn compare_step(
         .collect()
 }
 
-/// Diffs the output, and binds the run's values to the recording's in `roles`.
+/// Diffs the output, and stores the mapping between recorded and actual values in `roles`.
 fn compare(
     expected: &[String],
     printed: &[String],
@@ -118,8 +119,8 @@ fn skeletons(segments: &[Segment]) -> Vec<&str> {
     segments.iter().map(|segment| segment.skeleton.as_str()).collect()
 }
 
-/// Binds the values of two segments with the same skeleton. Returns false if a value that must map
-/// consistently conflicts with another binding.
+/// Maps recorded values to actual values for two segments whose fixed text matches. Returns false
+/// if a `strict` value conflicts with an existing mapping.
 fn bind(wanted: &Segment, got: &Segment, roles: &mut Roles) -> bool {
     let pairs = || wanted.values.iter().zip(&got.values);
     let text =
@@ -133,7 +134,8 @@ fn bind(wanted: &Segment, got: &Segment, roles: &mut Roles) -> bool {
     roles.bind_all(strict.iter().map(|(item, recorded, run)| (*item, &**recorded, &**run)))
 }
 
-/// Binds the values of lines that differ, if both sides have the same items in the same order.
+/// Maps recorded values to actual values for lines that differ, provided that both sides contain
+/// the same kinds of values in the same order.
 fn bind_loosely(wanted: &[Segment], got: &[Segment], roles: &mut Roles) {
     let values = |segments: &[Segment]| -> Vec<_> {
         segments
@@ -151,8 +153,8 @@ fn bind_loosely(wanted: &[Segment], got: &[Segment], roles: &mut Roles) {
     }
 }
 
-/// Returns a segment's printed lines with the run's values replaced by the recording's. A segment
-/// of several lines is returned unchanged.
+/// Returns a segment's output with actual values replaced by their recorded equivalents. Multi-line
+/// segments are returned unchanged.
 fn with_recorded_values(
     segment: &Segment,
     printed: &[String],
@@ -208,7 +210,7 @@ mod tests {
     }
 
     #[test]
-    fn differing_lines_still_bind_their_handles() {
+    fn handles_are_mapped_even_if_the_lines_differ() {
         let mut roles = Roles::default();
         assert!(differ(&compared("Made. Key Handle: 21", "Made!  Key Handle: 6", &mut roles)));
         assert!(!differ(&compared("Key Handle: 21", "Key Handle: 6", &mut roles)));

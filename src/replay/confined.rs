@@ -1,7 +1,7 @@
 //! Keeps a replay's commands inside its scratch directory.
 //!
-//! A line changes on its way to the tool: the replay restores passwords and maps handles, and the
-//! shell strips pasted prompts. So the paths are checked last, in the words that the tool receives.
+//! The replay restores passwords and maps handles, and the shell strips pasted prompts. Paths are
+//! therefore checked after all rewriting, in the arguments that the tool actually receives.
 
 use std::cell::{Cell, RefCell};
 use std::io;
@@ -13,13 +13,13 @@ use crate::shell::input::words::Word;
 use crate::shell::output::progress::ProgressHook;
 use crate::shell::tool::{AfterPrompt, Console, Outcome, Tool};
 
-/// Checks the paths in a command's words, and in the answers to its questions.
+/// Validates the paths in a command's arguments and in the responses to its prompts.
 pub type CheckPaths = fn(&[Word], &str) -> Result<(), String>;
 
 /// The state that a replay shares with its confined tools.
 #[derive(Default)]
 pub struct Confinement {
-    /// The answers that the next command can read, one per line.
+    /// The prompt responses available to the next command, one per line.
     pub answers: RefCell<String>,
     /// Why the last command wasn't run.
     pub refusal: Cell<Option<String>>,

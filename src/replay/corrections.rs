@@ -1,6 +1,6 @@
 //! Known errors in the output of earlier kmu versions. Recordings that contain them still pass.
 
-/// The corrected part of a line, and what earlier versions printed in its place.
+/// Pairs of (current text, text that earlier versions printed).
 const REPLACED: [(&str, &str); 2] = [
     ("MaxKeys                     :16666", "MaxKeys                     : 3300"),
     ("GCM mechanisms: 8 or 12 to 16", "GCM mechanisms: 4, 8 or 12 to 16"),
@@ -9,7 +9,7 @@ const REPLACED: [(&str, &str); 2] = [
 /// A flag that was missing from the help of Azure's key pair commands.
 const ADDED_FLAG: &str = "-wrap_with_trusted";
 
-/// Reverts corrections in the printed lines where the expected lines still have the old text.
+/// Rewrites the actual output to its older form wherever the recording still expects that form.
 pub fn undo(printed: &[String], expected: &[String]) -> Vec<String> {
     // Ignore whitespace, because the recording may have `# free: layout`.
     let squeezed = |text: &str| text.split_whitespace().collect::<String>();

@@ -32,7 +32,7 @@ pub enum Row<'a> {
 }
 
 impl Difference {
-    /// The lines that were expected, and not printed.
+    /// The lines that were expected but not printed.
     pub fn missing(&self) -> impl Iterator<Item = &str> {
         self.rows.iter().filter_map(|row| match row {
             DiffLine::Missing(_, line) => Some(line.as_str()),
@@ -40,7 +40,7 @@ impl Difference {
         })
     }
 
-    /// The lines that were printed, and not expected.
+    /// The lines that were printed but not expected.
     pub fn added(&self) -> impl Iterator<Item = &str> {
         self.rows.iter().filter_map(|row| match row {
             DiffLine::Added(line) => Some(line.as_str()),

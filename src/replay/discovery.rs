@@ -23,7 +23,7 @@ pub enum Action {
     Fail(Diagnostic),
 }
 
-/// Returns `path` itself, or if it is a directory, the recordings below it in order of name.
+/// Returns `path` itself or, for a directory, every recording under it, sorted by name.
 pub fn recordings(path: &Path, options: &ReplayOptions) -> Vec<(PathBuf, Action)> {
     if !path.is_dir() {
         return vec![(path.to_owned(), Action::Replay)];
@@ -70,7 +70,8 @@ pub fn recordings(path: &Path, options: &ReplayOptions) -> Vec<(PathBuf, Action)
     found
 }
 
-/// Collects the `*.txt` files, in any case. Links are followed, so `visited` prevents loops.
+/// Recursively collects `*.txt` files, ignoring case. Symbolic links are followed, so `visited`
+/// guards against cycles.
 fn search(directory: &Path, visited: &mut HashSet<PathBuf>, found: &mut Vec<(PathBuf, Action)>) {
     if directory.canonicalize().is_ok_and(|directory| !visited.insert(directory)) {
         return;
@@ -122,7 +123,8 @@ fn may_be_recording(file: &Path) -> bool {
     String::from_utf8_lossy(&utf8(&bytes)).lines().any(is_evidence)
 }
 
-/// The other files that a recording copies, as canonical paths.
+/// Returns the canonical paths of the files in a recording's `# copy:` lines, excluding the
+/// recording itself.
 fn inputs_of(file: &Path, options: &ReplayOptions) -> Vec<PathBuf> {
     // An unreadable recording or a missing input file is reported when the recording is replayed.
     let recording = Recording::read(file).unwrap_or_default();

@@ -1,14 +1,14 @@
-//! Tracks which of a replay's faults are triggered, so that the others can be reported.
+//! Tracks injected faults during a replay, in order to report any that were never triggered.
 
 use super::Diagnostic;
 use crate::tools::start::{unused_fault_warning, unused_faults};
 use kmu_hsm::Cluster;
 
-/// The faults of one replay: those of `--fault`, followed by the recording's own.
+/// The faults injected into a replay: `--fault` options first, then those set in the recording.
 #[derive(Clone, Default)]
 pub struct InjectedFaults {
     faults: Vec<String>,
-    /// The recording's line that each fault comes from; `None` for `--fault`.
+    /// The line number in the recording for each fault; `None` for a `--fault` option.
     lines: Vec<Option<usize>>,
 }
 
@@ -22,7 +22,7 @@ pub struct FaultUse {
 }
 
 impl InjectedFaults {
-    /// Attributes to `line` the faults that have been appended to `all` since the last call.
+    /// Adds the faults appended to `all` since the last call, with `line` as their source.
     pub fn update(&mut self, all: &[String], line: Option<usize>) {
         self.faults.extend_from_slice(&all[self.faults.len()..]);
         self.lines.resize(all.len(), line);

@@ -19,7 +19,7 @@ use kmu_cluster_setup::read_whole::read_text;
 use kmu_cluster_setup::{DIALECTS, Options, PROFILES, Word, own, read_settings};
 use kmu_hsm::crypto::pem;
 
-/// Builds the header for a session with these options. `is_new` says whether its cluster is new.
+/// Builds the recording header for a session. `is_new` is true if the cluster was just created.
 ///
 /// If an in-memory cluster has time-dependent nodes and no clock was chosen, this switches it to
 /// the virtual clock that a replay uses.
@@ -40,8 +40,8 @@ pub fn header(session: &SessionOptions, cluster: &mut Options, is_new: bool) -> 
     if let Some((_, table)) = &description {
         inherit_profile(&mut session, table);
     }
-    // Record the profile even if it is the default, because a replay may have another program name
-    // or environment.
+    // Record even the default profile, because the program name or environment may select a
+    // different one at replay time.
     if description.is_some() || cluster_file.is_none() {
         session.profile = Some(session.profile.or(session.name).unwrap_or_default());
     }
@@ -73,7 +73,7 @@ pub fn header(session: &SessionOptions, cluster: &mut Options, is_new: bool) -> 
     Header { text, sources, replay }
 }
 
-/// The options of a `# kmu:` line, as words of a command line.
+/// Returns the command-line arguments to write in the `# kmu:` line.
 pub fn option_words(session: &SessionOptions) -> Vec<String> {
     let options = [
         ("--seed", session.seed.map(|seed| seed.to_string())),
@@ -113,7 +113,7 @@ fn depends_on_time(cluster: &Options) -> bool {
     })
 }
 
-/// The items that are the same in every session on a new cluster.
+/// Lists the kinds of values that are deterministic on a new cluster, for the `# exact:` line.
 fn repeatable_items(session: &SessionOptions) -> String {
     let mut items = String::from("handles, sessions");
     if session.seed.is_some() {
@@ -125,7 +125,7 @@ fn repeatable_items(session: &SessionOptions) -> String {
     items
 }
 
-/// Copies the profile and the dialect of a cluster file to the options, unless these override them.
+/// Takes the profile and dialect from the cluster file, unless the session options override them.
 fn inherit_profile(session: &mut SessionOptions, table: &Table) {
     if session.profile.is_none() {
         session.profile = value_in(&PROFILES, table.get("profile"));

@@ -25,16 +25,16 @@ use kmu_hsm::user::UserType;
 /// How many failing commands to examine. Later failures are usually caused by these.
 const MAX_EXAMINED_FAILURES: usize = 5;
 
-/// The `# free:` lists to try, in order, for a transcript from another cluster.
+/// Candidate `# free:` settings for a transcript from another cluster, in the order they are tried.
 const FOREIGN_ITEMS: [&str; 5] =
     ["node-order", "node-count", "layout", "layout, node-order", "layout, node-order, node-count"];
 
 const CONFLICT: &str = "this is a conflict marker; resolve the merge conflict first";
 
-/// A command that differs, with its result.
+/// A step whose output didn't match, and its result.
 type Failure<'a> = (&'a ReplayStep, &'a StepResult);
 
-/// The hints for a run that differs. Each may have several lines.
+/// Returns hints for a failed replay. A hint may span several lines.
 pub fn hints(recording: &Recording, plan: &Plan, ran: &RunResult) -> Vec<String> {
     let failures = plan.steps.iter().zip(&ran.steps).filter(|(_, it)| differ(&it.hunks));
     let failures: Vec<Failure<'_>> = failures.take(MAX_EXAMINED_FAILURES).collect();
@@ -51,7 +51,8 @@ pub fn hints(recording: &Recording, plan: &Plan, ran: &RunResult) -> Vec<String>
     login.into_iter().chain(others.into_iter().flatten()).collect()
 }
 
-/// The first line that counts as missing output, but that a person or Git probably wrote.
+/// Finds the first unmatched line of expected output that looks like a mistyped command or setting,
+/// or like a conflict marker.
 pub fn misplaced_line(recording: &Recording, ran: &RunResult) -> Option<Diagnostic> {
     let markers = conflict_markers(recording.lines());
     let hunks = ran.steps.iter().flat_map(|result| &result.hunks);
@@ -89,7 +90,8 @@ fn is_command_without_prompt(line: &str) -> bool {
 /// Appends likely causes to an error: a pasted character or a merge conflict.
 pub fn with_cause(mut diagnostic: Diagnostic, recording: &Recording) -> Diagnostic {
     let is_suspect = |line: &str, number: usize| match line.strip_prefix('#') {
-        // An error in a `# cluster:` or `# fault:` setting isn't reported at its own line.
+        // Errors in `# cluster:` and `# fault:` settings don't carry the exact line number, so
+        // check all such lines.
         Some(comment) => {
             let setting = comment.trim_start();
             diagnostic.line == Some(number)
@@ -107,7 +109,7 @@ pub fn with_cause(mut diagnostic: Diagnostic, recording: &Recording) -> Diagnost
     diagnostic
 }
 
-/// Whether only a pasted character, such as a no-break space, keeps a line from being a prompt.
+/// Whether a line would start with a prompt if not for a pasted character such as a no-break space.
 fn has_damaged_prompt(line: &str) -> bool {
     prompt::after_any(line).is_none() && prompt::after_any(&typography::as_typed(line)).is_some()
 }
@@ -153,7 +155,7 @@ fn missing_login(
     Some(add("no user is logged in", &[line]))
 }
 
-/// The hint for a login that succeeded in the recording, and failed in the run.
+/// Suggests a fix for a login that succeeded in the recording but failed in the replay.
 fn failed_login((step, result): Failure<'_>, plan: &Plan, users: &[InitialUser]) -> Option<String> {
     let StepAction::Command(line) = &step.action else { return None };
     let RecordedLogin { user_type, name, password } = match plan.mgmt_util {
@@ -201,7 +203,7 @@ fn officer_login(user: &InitialUser) -> String {
     format!("before: {MGMT_UTIL}loginHSM CO {} {password}", quoted(&user.name))
 }
 
-/// The hint for a `cloudhsm_mgmt_util` recording whose server names differ from the run's.
+/// Suggests settings for a `cloudhsm_mgmt_util` recording that was made with other server names.
 fn other_servers((step, result): Failure<'_>) -> Option<String> {
     let (expected, printed) = (servers_in(&step.texts()), servers_in(&result.printed));
     let has_failed = !result.outcome?.is_success();
@@ -225,15 +227,15 @@ fn servers_in(lines: &[String]) -> Vec<String> {
     names
 }
 
-/// The hint for a command that differs only in its nodes or its whitespace.
+/// Suggests a `# free:` setting if the output differs only in node order, node count or whitespace.
 fn foreign_items((step, result): Failure<'_>) -> Option<String> {
     let passes = |items: &&str| {
         let mut modes = step.modes.clone();
         modes.set(items, MatchMode::Free).is_ok()
             && !differ(&compare_step(step, &result.printed, &modes, &mut Roles::default()))
     };
-    // Without the earlier commands' bindings, the step may pass with nothing freed. Give no hint
-    // then.
+    // This comparison ignores the value mappings from earlier commands, so the step may pass
+    // without any `# free:` setting. Give no hint in that case.
     let items = FOREIGN_ITEMS.into_iter().find(passes).filter(|_| !passes(&""))?;
     let reason = "only nodes or whitespace differ, as in a transcript from another cluster";
     Some(add(reason, &[format!("free: {items}")]))

@@ -22,12 +22,12 @@ use kmu_hsm::settings::InitialUser;
 /// The error printed when a login can't prompt for the password.
 const NO_TERMINAL: &str = "-hpswd needs a terminal";
 
-/// The password for a login that was refused in the recording.
+/// The password sent to reproduce a failed login.
 pub const WRONG_PASSWORD: &str = "a wrong password";
 
 pub struct CommandInput {
     pub line: Word,
-    /// The line for display, with masked passwords still masked.
+    /// The line for display, without the real password substituted for the mask.
     pub shown: String,
     /// The answers to password prompts.
     pub passwords: Vec<Word>,
@@ -46,8 +46,8 @@ impl CommandInput {
         Self { line: word(line), shown: line.to_owned(), passwords: Vec::new() }
     }
 
-    /// Builds the input for `line`, whose `recorded` words were rewritten to `words`. `unmasked` is
-    /// the index of a masked word and the password to put there.
+    /// Builds the input for `line`. `recorded` holds its original words and `words` the rewritten
+    /// ones. `unmasked` gives the index of a masked password and the real password to substitute.
     pub fn new(
         line: &str,
         recorded: &[Word],
@@ -67,7 +67,7 @@ impl CommandInput {
         if line.contains(['\r', '\n']) {
             return Err(String::from("can't replay a password that contains a line break"));
         }
-        // The shell must split the line into the same words.
+        // Make sure that the quoting round-trips.
         if words::split(&line).as_ref() != Ok(&words) {
             return Err(String::from(
                 "can't replay an argument that contains both kinds of quotes",
@@ -81,8 +81,8 @@ pub fn word(text: &str) -> Word {
     Word::new(text.to_owned())
 }
 
-/// Converts a recorded line to input for this run. The expected output of `step` shows whether a
-/// masked password was correct; without a step, it is assumed to be.
+/// Converts a recorded line to input for this run. The expected output of `step` determines whether
+/// a masked password should be accepted. If `step` is `None`, the correct password is used.
 pub fn typed(
     line: &str,
     step: Option<&ReplayStep>,
@@ -118,13 +118,13 @@ pub fn typed(
     CommandInput::new(line, &parsed.words, &words, unmasked, prompted.into_iter().collect())
 }
 
-/// The key handles that a line uses.
+/// Returns the key handles in a command's arguments.
 pub fn handles(line: &str) -> Vec<String> {
     let Some(parsed) = Parsed::of(line) else { return Vec::new() };
     parsed.values().filter_map(|(at, _)| parsed.handle_at(at)).collect()
 }
 
-/// The login on a line, if it succeeded in the recording.
+/// Parses a login command. Returns `None` unless the login succeeded in the recording.
 pub fn login(line: &str, step: &ReplayStep) -> Option<RecordedLogin> {
     let parsed = Parsed::of(line).filter(|it| it.is_login() && step.expects(SUCCEEDED))?;
     Some(RecordedLogin {
@@ -166,7 +166,7 @@ pub fn answers(step: &ReplayStep, output: OutputFormat) -> String {
     answers
 }
 
-/// A line that begins with a command.
+/// A command line whose first word is a known command.
 struct Parsed {
     command: &'static Command,
     words: Vec<Word>,
@@ -178,7 +178,7 @@ impl Parsed {
         Some(Self { command: commands::find(words.first()?)?, words })
     }
 
-    /// The index of each word that follows a flag, with that flag.
+    /// Yields the index of each flag value, along with the flag's declaration.
     fn values(&self) -> impl Iterator<Item = (usize, &Declaration)> {
         let flag_before =
             |at: usize| Some((at, self.command.flag(&self.words[at - 1])?.declaration()));
@@ -189,7 +189,8 @@ impl Parsed {
         self.values().find(|(_, flag)| is_wanted(flag)).map(|(at, _)| &self.words[at])
     }
 
-    /// Returns the handle at this index in decimal. The accepted notations depend on the command.
+    /// Parses the word at index `at` as a handle and formats it in decimal. The accepted number
+    /// formats depend on the command.
     fn handle_at(&self, at: usize) -> Option<String> {
         let flag = self.command.flag(&self.words[at - 1]);
         let flag = flag.filter(|flag| flag.declaration().hint == ValueHint::Handle)?;
@@ -204,9 +205,9 @@ impl Parsed {
         self.value(|flag| flag.hint == ValueHint::UserName)
     }
 
-    /// The password that a mask stands for.
+    /// Returns the password to send in place of `********`.
     fn password(&self, step: Option<&ReplayStep>, users: &[InitialUser]) -> Word {
-        // A login can succeed although some nodes refuse it.
+        // A login can succeed even if some nodes reject it.
         if self.is_login()
             && step.is_some_and(|it| it.shows_refused_login() && !it.expects(SUCCEEDED))
         {
@@ -219,8 +220,9 @@ impl Parsed {
     }
 }
 
-/// Maps a recorded handle to the run's. An unmapped handle is kept, unless that number is already
-/// mapped to another recorded handle. It then gets an unused number, so that it refers to no key.
+/// Translates a recorded handle for this run. An unmapped handle passes through unchanged, unless
+/// another recorded handle already maps to that number. In that case it is given an unused number,
+/// so that it can't refer to the wrong key.
 pub fn handle(recorded: &str, roles: &mut Roles) -> String {
     if let Some(run) = roles.run(Item::Handles, recorded) {
         return run.to_owned();
@@ -235,7 +237,7 @@ pub fn handle(recorded: &str, roles: &mut Roles) -> String {
     run
 }
 
-/// Checks every file that a command or a `$` line names.
+/// Rejects a command or `$` line if any of its paths may lead outside the scratch directory.
 pub fn check_paths(words: &[Word]) -> Result<(), String> {
     if let Some(Inspection::Files(inspection)) = Inspection::parse(words) {
         return inspection.files().into_iter().try_for_each(check_path);
@@ -297,7 +299,7 @@ mod tests {
     }
 
     #[test]
-    fn masked_password_is_wrong_only_if_the_login_was_refused() {
+    fn mask_is_replaced_by_the_real_password_unless_the_recorded_login_failed() {
         let login = |expected: &str| {
             line("loginHSM -u CU -s Alice -p ********", expected, &mut Roles::default()).unwrap()
         };

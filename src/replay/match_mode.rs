@@ -3,16 +3,16 @@
 use crate::recording::settings::MODE_SETTINGS;
 use crate::tools::key_mgmt_util::output::Item;
 
-/// How an item is compared.
+/// How one kind of value, such as handles or moduli, is compared.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MatchMode {
-    /// Byte by byte.
+    /// Must match byte for byte.
     Exact,
-    /// For the layout: ignores trailing whitespace and the empty lines around comments.
+    /// Ignores trailing whitespace and empty lines around comments. Applies only to `layout`.
     Trimmed,
     /// Values may differ, but each recorded value must always map to the same value in the run.
     ByRole,
-    /// Any value matches, but the item must be present.
+    /// Any value matches, as long as one is present.
     Free,
 }
 
@@ -26,7 +26,7 @@ impl MatchMode {
     }
 }
 
-/// Every item, with its name in settings and its default mode.
+/// Each kind of value, with the name used in settings and its default mode.
 const ITEMS: [(Item, &str, MatchMode); 11] = [
     (Item::Handles, "handles", ByRole),
     (Item::CheckValues, "check-values", ByRole),
@@ -69,7 +69,7 @@ impl MatchModes {
         }
     }
 
-    /// Whether this item is not compared.
+    /// Whether differences in this kind of value are ignored.
     pub fn frees(&self, item: Item) -> bool {
         self.of(item) == Free
     }

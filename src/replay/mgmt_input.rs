@@ -17,13 +17,13 @@ use kmu_hsm::fault::Operation;
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::settings::InitialUser;
 
-/// The questions that are repeated after an empty answer.
+/// Prompts that repeat if the answer is empty.
 const CHOICES: [&str; 2] = [QUESTION, RETRY_PROMPT.trim_ascii_start()];
 
-/// The question that accepts an empty answer.
+/// The only prompt that accepts an empty answer.
 const FILE_QUESTION: &str = "Enter filename:";
 
-/// The word in the output of a command that has succeeded on a server.
+/// Appears in the output when a command succeeds on a server.
 const SUCCEEDED: &str = "success";
 
 /// Tracks users' passwords during a replay. The initial users' passwords are known. A new password
@@ -36,12 +36,12 @@ pub struct Passwords {
 }
 
 impl Passwords {
-    /// The passwords of a new cluster.
+    /// Starts with the passwords of the cluster's initial users.
     pub fn new(users: Vec<InitialUser>) -> Self {
         Self { users, changed: Vec::new(), changing: None }
     }
 
-    /// The input for a recorded line.
+    /// Converts a recorded line to input for this run.
     pub fn typed(
         &mut self,
         line: &str,
@@ -73,7 +73,7 @@ impl Passwords {
         CommandInput::new(line, &recorded, &words, masked.map(|at| (at, password)), prompted)
     }
 
-    /// Notes the actual output of the current command, which may have changed a password.
+    /// Updates the known passwords if the output shows that the current command set one.
     pub fn note_output(&mut self, printed: &str) {
         self.changed.extend(self.changing.take().filter(|_| printed.contains(SUCCEEDED)));
     }
@@ -85,7 +85,7 @@ impl Passwords {
     }
 }
 
-/// Returns the answers to a command's password prompts that reproduce its expected output.
+/// Chooses responses to a command's password prompts so as to reproduce the recorded outcome.
 fn prompted(step: &ReplayStep, password: &Word) -> Vec<Word> {
     if step.expects(NO_PASSWORD) {
         // Only the last prompt was left unanswered.
@@ -109,7 +109,7 @@ pub fn check_paths(words: &[Word], answers: &str) -> Result<(), String> {
     let others = arguments.iter().enumerate().filter(|(at, _)| !is_text(*at));
     let mut paths: Vec<&str> = others.map(|(_, word)| word.as_str()).collect();
     if let Some([_, file]) = arguments.windows(2).find(|pair| pair[0].as_str() == "-2fa") {
-        // The command also asks for a file, and any of the answers may reach that question.
+        // With `-2fa`, the command also prompts for a file name, so check every response too.
         paths.push(file);
         paths.extend(answers.lines());
     }
@@ -121,13 +121,13 @@ pub fn check_paths(words: &[Word], answers: &str) -> Result<(), String> {
     Ok(())
 }
 
-/// The key handles that a line uses.
+/// Returns the command's key handle argument, if it has one.
 pub fn handles(line: &str) -> Vec<String> {
     let words = words::split(line).unwrap_or_default();
     handle_in(&words).map(|(_, handle)| handle).into_iter().collect()
 }
 
-/// Returns the position and value of a command's key handle argument.
+/// Finds the key handle argument, and returns its index and value.
 fn handle_in(words: &[Word]) -> Option<(usize, String)> {
     let Lookup::Command(command) = find(words.first()?) else { return None };
     let takes_handle = command.syntax.trim_start_matches("[-k] ").starts_with("<key");
@@ -136,7 +136,7 @@ fn handle_in(words: &[Word]) -> Option<(usize, String)> {
     Some((at, word.to_string()))
 }
 
-/// The login on a line, if it succeeded in the recording.
+/// Parses a login command. Returns `None` unless the login succeeded in the recording.
 pub fn login(line: &str, step: &ReplayStep) -> Option<RecordedLogin> {
     let words = words::split(line).ok()?;
     let Lookup::Command(command) = find(words.first()?) else { return None };
@@ -157,7 +157,7 @@ pub fn answers(step: &ReplayStep) -> String {
         questions.find_map(|question| Some((*question, line.split_once(question)?.1.to_owned())))
     };
     let mut answers: Vec<_> = step.expected.iter().filter_map(|(_, line)| answer(line)).collect();
-    // If the question wasn't repeated, the input ended there.
+    // An empty answer that isn't followed by a repeated prompt means end of input.
     answers.pop_if(|(question, answer)| CHOICES.contains(question) && answer.is_empty());
     answers.into_iter().map(|(_, answer)| answer + "\n").collect()
 }

@@ -81,13 +81,13 @@ pub struct ReplayOptions {
 }
 
 impl ReplayOptions {
-    /// Replaces an earlier run's JUnit report with one that says that this run didn't finish. Call
-    /// this before anything that can fail.
+    /// Overwrites any previous JUnit report with a placeholder that marks this run as unfinished.
+    /// Call this before anything that can fail.
     pub fn reserve_report(&self) -> Result<(), ReplayError> {
         self.junit.as_deref().map_or(Ok(()), report::junit_file::reserve)
     }
 
-    /// The directory from which this recording copies files.
+    /// The directory containing a recording's `# copy:` files: `--files`, or the recording's own.
     fn files_of<'a>(&'a self, recording: &'a Path) -> &'a Path {
         self.files.as_deref().unwrap_or_else(|| kmu_cluster_setup::own::directory(recording))
     }
@@ -130,7 +130,7 @@ impl fmt::Display for Diagnostic {
     }
 }
 
-/// The result of a replay, ordered from best to worst. The result of several is the worst one.
+/// The result of a replay, ordered from best to worst. Combining results takes the worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ReplayResult {
     Same,
@@ -148,8 +148,7 @@ pub enum ReplayError {
     System(String),
 }
 
-/// Replays these recordings and those in these directories, one after another, and reports to
-/// `sink`.
+/// Replays each recording in `paths` in turn, searching any directories, and reports to `sink`.
 ///
 /// The options of `session` apply unless a recording sets them. The process's current directory
 /// changes while a session runs.

@@ -14,10 +14,10 @@ pub type Setting = (usize, String, String);
 
 #[derive(Clone, Debug)]
 pub struct Plan {
-    /// The settings of the cluster and its files.
+    /// The setup settings, such as `# cluster:` and `# copy:`, in file order.
     pub settings: Vec<Setting>,
     pub steps: Vec<ReplayStep>,
-    /// The wording of `cloudhsm_mgmt_util`; `None` for a session of `key_mgmt_util`.
+    /// Which variant of `cloudhsm_mgmt_util` was recorded; `None` for a `key_mgmt_util` session.
     pub mgmt_util: Option<Wording>,
     /// Warnings about lines that `record` left out, and about comments that were probably meant to
     /// be settings.
@@ -25,13 +25,13 @@ pub struct Plan {
 }
 
 impl Plan {
-    /// The line and the value of each setting with this name.
+    /// Yields the line number and value of every setting called `name`.
     pub fn values_of(&self, name: &str) -> impl Iterator<Item = (usize, &str)> {
         let named = self.settings.iter().filter(move |(_, known, _)| known == name);
         named.map(|(line, _, value)| (*line, value.as_str()))
     }
 
-    /// Adds a setting or another comment. `name` is empty unless it has the form of a setting.
+    /// Processes a `#` line. `name` is empty unless the line has the form `# NAME: VALUE`.
     fn add_comment(
         &mut self,
         step: &mut ReplayStep,

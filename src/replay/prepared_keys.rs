@@ -1,13 +1,13 @@
-//! Maps the keys that `# before:` lines create to the handles that they had on another cluster.
+//! Matches keys created by `# before:` lines to the handles in a recording from another cluster.
 //!
-//! If the recording prints a handle first, the output identifies the key. If a command uses the
-//! handle first, the replay guesses, and retries with another guess when the output differs.
+//! If a handle first appears in output, that output identifies the key. If it first appears as an
+//! argument, the replay guesses the key, and backtracks if the output doesn't match.
 
 use super::roles::Roles;
 use crate::tools::key_mgmt_util::output::Item::Handles;
 use kmu_hsm::names::FIRST_SERIAL;
 
-/// The keys of `# before:` lines whose handles in the recording aren't certain yet.
+/// Keys created by `# before:` lines that haven't been firmly matched to a recorded handle yet.
 #[derive(Default)]
 pub struct PreparedKeys {
     keys: Vec<PreparedKey>,
@@ -15,18 +15,18 @@ pub struct PreparedKeys {
 }
 
 struct PreparedKey {
-    /// Its handle in the run.
+    /// The key's actual handle in this run.
     handle: String,
-    /// The line of the command that first printed it. Keys that were listed together may be in a
-    /// different order in the recording.
+    /// The line number of the first command that printed the key. Keys listed by the same command
+    /// may appear in a different order in the recording.
     listed_at: Option<usize>,
 }
 
-/// The guesses of one run, in order.
+/// Backtracking state: the key chosen for each ambiguous handle, in order of use.
 #[derive(Clone, Debug, Default)]
 pub struct Guesses {
     choices: Vec<Guess>,
-    /// The number of guesses that the run has used.
+    /// How many entries of `choices` the current run has consumed.
     used: usize,
 }
 
@@ -38,7 +38,7 @@ struct Guess {
 }
 
 impl PreparedKeys {
-    /// Adds a key whose own handle doesn't appear in the recording.
+    /// Adds a key whose actual handle doesn't appear in the recording.
     pub fn add(&mut self, handle: String) {
         self.keys.push(PreparedKey { handle, listed_at: None });
     }
@@ -51,7 +51,7 @@ impl PreparedKeys {
     pub fn note_use(&mut self, recorded: &str, line: usize, roles: &mut Roles) {
         let current = roles.run(Handles, recorded).map(str::to_owned);
         let listed_at = match &current {
-            // The lowest handles are the same on every cluster.
+            // Reserved handles are the same on every cluster.
             None if recorded.parse().is_ok_and(|handle: u64| handle < FIRST_SERIAL) => return,
             None => None,
             Some(current) => match self.keys.iter().find(|key| key.handle == *current) {
@@ -76,8 +76,8 @@ impl PreparedKeys {
         self.keys.retain(|key| key.handle != chosen);
     }
 
-    /// Notes the handles in the expected output of the command on `line`, after it was compared. A
-    /// key is certain once it has been printed twice.
+    /// Updates the keys from the handles in a step's expected output. Call this after comparing the
+    /// step. A key's mapping becomes final once the key has been printed twice.
     pub fn note_output(&mut self, recorded: &[String], line: usize, roles: &Roles) {
         self.keys.retain_mut(|key| {
             let name = roles.recorded(Handles, &key.handle);
@@ -88,7 +88,7 @@ impl PreparedKeys {
 }
 
 impl Guesses {
-    /// The index of the candidate that this run tries.
+    /// Returns the index of the candidate to try in this run.
     fn next(&mut self, line: usize, candidates: usize) -> usize {
         if self.used == self.choices.len() {
             self.choices.push(Guess { line, chosen: 0, candidates });
@@ -97,7 +97,8 @@ impl Guesses {
         self.choices[self.used - 1].chosen.min(candidates - 1)
     }
 
-    /// The guesses for the next run if the command on `line` differs; `None` if all were tried.
+    /// Backtracks after a mismatch on `line`. Returns the guesses for the next run, or `None` if
+    /// every combination has been tried.
     pub fn after_difference(mut self, line: usize) -> Option<Self> {
         let is_open = |guess: &Guess| guess.line <= line && guess.chosen + 1 < guess.candidates;
         let last = self.choices.iter().rposition(is_open)?;

@@ -4,7 +4,7 @@ use std::collections::{HashMap, HashSet};
 
 use crate::tools::key_mgmt_util::output::Item;
 
-/// A one-to-one mapping between recorded values and the run's values, per item.
+/// A one-to-one mapping between recorded and actual values, kept separately for each kind of value.
 #[derive(Clone, Debug, Default)]
 pub struct Roles {
     run: HashMap<(Item, String), String>,
@@ -59,12 +59,12 @@ impl Roles {
         }
     }
 
-    /// Maps a recorded value to the run's.
+    /// Looks up the actual value for a recorded value.
     pub fn run(&self, item: Item, recorded: &str) -> Option<&str> {
         self.run.get(&(item, recorded.to_owned())).map(String::as_str)
     }
 
-    /// Maps a value from the run to the recorded one.
+    /// Looks up the recorded value for an actual value.
     pub fn recorded(&self, item: Item, run: &str) -> Option<&str> {
         self.recorded.get(&(item, run.to_owned())).map(String::as_str)
     }
@@ -115,7 +115,7 @@ mod tests {
     }
 
     #[test]
-    fn unmapped_value_gets_an_unused_name() {
+    fn unmapped_value_is_renumbered_only_if_it_collides() {
         let mut roles = Roles::default();
         roles.bind(HANDLES, "7", "6");
         assert_eq!(roles.name(HANDLES, "6"), "7");

@@ -43,7 +43,7 @@ const MAX_RETRIES: usize = 50;
 pub struct RunContext<'a> {
     /// The directory in which kmu was started.
     pub start_dir: &'a Path,
-    /// The directory of the files that the recording copies.
+    /// The source directory for `# copy:` lines.
     pub files: &'a Path,
     pub session: SessionOptions,
     pub allow_shell: bool,
@@ -51,7 +51,6 @@ pub struct RunContext<'a> {
 
 pub struct RunResult {
     pub steps: Vec<StepResult>,
-    /// The users that the cluster began with.
     pub users: Vec<InitialUser>,
     /// Warnings about the command-line options that had no effect.
     pub warnings: Vec<String>,
@@ -61,7 +60,7 @@ pub struct RunResult {
 
 #[derive(Default)]
 pub struct StepResult {
-    /// The prompt and the command, with the run's handles and the recording's passwords.
+    /// The prompt and command line for display, with handles translated and passwords as recorded.
     heading: String,
     pub printed: Vec<String>,
     /// The outcome, unless the step is the text before the first prompt.
@@ -132,7 +131,7 @@ fn run_once(
 }
 
 impl RunResult {
-    /// The session as it ran, with the comments of the recording.
+    /// Formats a transcript of this run, including the recording's comments.
     pub fn transcript(&self, plan: &Plan) -> String {
         let (mut text, mut comments) = (String::new(), String::new());
         for (step, result) in plan.steps.iter().zip(&self.steps) {
@@ -147,7 +146,7 @@ impl RunResult {
         text + &comments
     }
 
-    /// The index of the first step that differs, or the number of steps.
+    /// The index of the first mismatched step, or the number of steps if all of them match.
     pub fn first_difference(&self) -> usize {
         self.steps.iter().take_while(|step| !differ(&step.hunks)).count()
     }
@@ -174,7 +173,7 @@ struct Run {
     roles: Roles,
     prepared: PreparedKeys,
     users: Vec<InitialUser>,
-    /// The passwords of a session of `cloudhsm_mgmt_util`.
+    /// Password tracking; `Some` only for a `cloudhsm_mgmt_util` recording.
     mgmt_passwords: Option<Passwords>,
     ended: bool,
 }
@@ -189,7 +188,7 @@ impl Run {
         let confinement = Rc::new(Confinement::default());
         let tool = Confined {
             tool: KeyMgmtUtil::new(session, output),
-            // No question of this tool asks for a file.
+            // `key_mgmt_util` never prompts for a file name, so the answers need no check.
             check: |words, _| input::check_paths(words),
             confinement: Rc::clone(&confinement),
         };
@@ -325,7 +324,7 @@ impl Run {
         self.run(line, &CommandInput::unchanged(&typed), "").map(Some)
     }
 
-    /// Runs a command of the session.
+    /// Runs one recorded command and captures its output.
     fn command(&mut self, line: &str, step: &ReplayStep) -> Result<StepResult, Diagnostic> {
         if self.ended {
             return Err(Diagnostic::at(step.line, "the session has already ended at this line"));

@@ -22,8 +22,8 @@ pub struct ScratchDir {
 }
 
 impl ScratchDir {
-    /// Creates the directory and changes into it. If `TMPDIR` isn't writable, it is created in
-    /// `start_dir`, which becomes the current directory again on drop.
+    /// Creates the directory and changes into it. Falls back to creating it in `start_dir` if
+    /// `TMPDIR` isn't writable. Dropping it changes back to `start_dir`.
     pub fn enter(start_dir: &Path) -> io::Result<Self> {
         let mut cleanup = cleanup::lock();
         cleanup.watch_signals()?;
@@ -124,8 +124,8 @@ impl ScratchDir {
 
 impl Drop for ScratchDir {
     fn drop(&mut self) {
-        // After a signal, this waits for the process to end, so that the session's failure in a
-        // deleted directory is neither reported nor blessed.
+        // After a fatal signal, this blocks until the process exits, so that failures caused by the
+        // deleted directory are neither reported nor saved by `--bless`.
         let mut cleanup = cleanup::lock();
         // `drop` can't return an error. If this fails, the next use of a relative path reports one.
         let _ = std::env::set_current_dir(&self.start_dir);
@@ -135,7 +135,7 @@ impl Drop for ScratchDir {
     }
 }
 
-/// The names in a `# copy:` line.
+/// Parses the file names in a `# copy:` line.
 pub fn copied_names(value: &str) -> Vec<String> {
     split(value).into_iter().filter(|name| !name.is_empty()).collect()
 }

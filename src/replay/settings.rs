@@ -8,11 +8,12 @@ use crate::tools::find_command;
 /// The options that belong in a `# kmu:` line.
 const OPTIONS: [&str; 5] = ["seed", "clock", "profile", "dialect", "indent"];
 
-/// The minimum length of a name whose typos `near_miss` detects. A misspelling of a shorter name
-/// may be an ordinary word.
+/// `near_miss` ignores typos in setting names shorter than this, because they may be ordinary
+/// words.
 const MIN_TYPO_NAME_LENGTH: usize = 5;
 
-/// The error for `# NAME: …` with an unknown name; `None` if the line is prose, such as a URL.
+/// Returns an error if `name` is a misspelled setting or a `# kmu:` option. Any other name is
+/// treated as ordinary text, such as a URL.
 pub fn unknown(name: &str) -> Option<String> {
     if OPTIONS.contains(&name) {
         return Some(format!("unknown setting {name:?}; write \"# kmu: --{name} …\""));

@@ -27,7 +27,7 @@ pub struct Setup {
     /// Warnings about the command-line options that the recording overrides.
     pub warnings: Vec<String>,
     pub faults: InjectedFaults,
-    /// The servers of `cloudhsm_mgmt_util`.
+    /// The `cloudhsm_mgmt_util` servers from `# server:` lines.
     pub servers: Vec<ServerEntry>,
 }
 
@@ -47,7 +47,8 @@ struct RecordedOptions {
     program: Option<OsString>,
 }
 
-/// Applies the settings on top of `session`. Files are copied from `files` to `directory`.
+/// Starts the cluster, with the recording's settings overriding `session`. Input files are copied
+/// from `files` to `directory`.
 pub fn start(
     plan: &Plan,
     session: SessionOptions,
@@ -112,7 +113,7 @@ fn embedded_file(text: &str, line: usize, options: &Options) -> Result<NamedTemp
     Ok(file)
 }
 
-/// Checks that `# cluster:` lines name only files of the session.
+/// Rejects `# cluster:` lines whose quorum key paths may lead outside the scratch directory.
 fn check_files(cluster: &str) -> Result<(), String> {
     // Other errors are reported when the cluster file is read.
     let Ok(table) = cluster.parse::<toml::Table>() else { return Ok(()) };
@@ -137,7 +138,7 @@ fn server(value: &str) -> Result<ServerEntry, String> {
 impl RecordedOptions {
     /// Applies the options of a `# kmu:` line.
     fn add(&mut self, words: &str) -> Result<(), String> {
-        // The environment must not affect the options of a recording.
+        // Ignore environment variables when parsing a recording's options.
         let command = Self::command().mut_args(|option| option.env(Resettable::Reset));
         let matches = command.try_get_matches_from(words.split_ascii_whitespace());
         let Self { session: added, brief_help, program } = matches

@@ -28,15 +28,15 @@ pub struct ReplayStep {
     pub modes: MatchModes,
     /// The comments in `region` that aren't settings.
     pub comments: Vec<String>,
-    /// The indexes of the empty lines in runs directly before or after a comment.
+    /// The indexes of empty lines that are adjacent to a comment, including consecutive ones.
     pub around_comments: BTreeSet<usize>,
     next: Terminator,
 }
 
-/// What follows a step.
+/// The kind of line that ends a step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Terminator {
-    /// A prompt, which begins with an empty line of its own.
+    /// The next prompt. The empty line before it belongs to the prompt, not to this step.
     Prompt,
     Inspect,
     End,
@@ -66,8 +66,8 @@ impl ReplayStep {
         self.expected.iter().any(|(_, line)| reports(line, ReturnCode::LOGIN_FAILURE))
     }
 
-    /// Whether key bytes are compared unmasked: the recording has no placeholder for them, and
-    /// either contains bytes or compares everything exactly.
+    /// Whether to compare raw key bytes instead of masking them. True if the recording has no
+    /// placeholder for the key, and either contains raw bytes or uses `# exact: all`.
     pub fn shows_key_material(&self) -> bool {
         !self.expects(KEY_MATERIAL)
             && (self.modes == MatchModes::exact()

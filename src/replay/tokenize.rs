@@ -11,14 +11,14 @@ use crate::tools::key_mgmt_util::output::varying::{
 };
 use crate::tools::key_table;
 
-/// A line, or several that are one value, such as the rows of a modulus.
+/// The unit of comparison: one line, or several lines that form one value, such as a modulus.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Segment {
-    /// The text that must be the same.
+    /// The text that must match exactly, with placeholders for the varying values.
     pub skeleton: String,
-    /// The values that the skeleton leaves out. Free values are omitted, except for handles.
+    /// The values behind the placeholders. Those set to `# free:` are omitted, except for handles.
     pub values: Vec<VaryingValue>,
-    /// The 0-based indexes of its lines.
+    /// The 0-based indexes of the lines in this segment.
     pub lines: Vec<usize>,
 }
 
@@ -27,9 +27,9 @@ pub struct Segment {
 pub struct VaryingValue {
     pub item: Item,
     pub text: String,
-    /// Its byte range in the line, or `None` if it spans several lines.
+    /// The value's byte range within its line, or `None` if it spans several lines.
     pub span: Option<Range<usize>>,
-    /// Whether it must map consistently to the recorded value.
+    /// Whether the value must map one-to-one to its recorded counterpart.
     pub strict: bool,
 }
 
@@ -72,14 +72,14 @@ pub fn tokenize(lines: &[String], modes: &MatchModes) -> Vec<Segment> {
     normalize_node_lines(segments, &nodes, modes)
 }
 
-/// The key handles in lines of output.
+/// Extracts every key handle from a command's output.
 pub fn handles_in(lines: &[String]) -> Vec<String> {
     let values =
         tokenize(lines, &MatchModes::default()).into_iter().flat_map(|segment| segment.values);
     values.filter(|value| value.item == Item::Handles).map(|value| value.text).collect()
 }
 
-/// The handles that lines of output announce for new keys.
+/// Extracts the handles of newly created keys from a command's output.
 pub fn created_handles(lines: &[String]) -> Vec<String> {
     let handles = |line: &String| -> Vec<String> {
         created_handle_spans(line).into_iter().map(|span| line[span].to_owned()).collect()
@@ -87,13 +87,13 @@ pub fn created_handles(lines: &[String]) -> Vec<String> {
     lines.iter().flat_map(handles).collect()
 }
 
-/// Whether lines of output contain a value that may differ between runs.
+/// Whether the output contains any value that may differ between runs.
 pub fn has_varying_values(lines: &[String]) -> bool {
     tokenize(lines, &MatchModes::default()).iter().any(|it| it.skeleton.contains(PLACEHOLDER_MARK))
 }
 
-/// Splits the table of `$ keys`. Its padding depends on the handles, and so does the order of its
-/// rows.
+/// Tokenizes the `$ keys` table. Padding and row order are normalized, because both depend on the
+/// handles.
 fn key_rows(lines: &[String], modes: &MatchModes) -> Vec<Segment> {
     let row = |(at, line): (usize, &String)| {
         let handle = Some((Item::Handles, 0..digits(line))).filter(|(_, span)| !span.is_empty());
@@ -127,7 +127,7 @@ fn rows_after(before: &str, next: &[String], modes: &MatchModes) -> Option<(Item
     (length > 0 && modes.of(item) != MatchMode::Exact).then_some((item, length))
 }
 
-/// Whether a length can be that of an encoded RSA or DSA key, which depends on the key's numbers.
+/// Whether a row could be the length of an encoded RSA or DSA key, which varies from key to key.
 /// AES and EC keys are shorter.
 fn is_random_length(row: &str) -> bool {
     let length = row.strip_prefix("0x").and_then(|digits| u32::from_str_radix(digits, 16).ok());
@@ -159,7 +159,7 @@ fn multiline_segment(
 ) -> Segment {
     let separator = if modes.frees(Item::Layout) { "" } else { "\n" };
     let text = rows.iter().map(|row| row.trim()).collect::<Vec<_>>().join(separator);
-    // The indentation is compared, unless the layout is free.
+    // Indentation must match, except with `# free: layout`.
     let indent = rows.first().map_or(0, |row| row.len() - row.trim_start().len());
     let indent = if modes.frees(Item::Layout) { "" } else { &" ".repeat(indent) };
     let skeleton = format!("{indent}{}", placeholder(item));
@@ -209,7 +209,7 @@ fn placeholder(item: Item) -> String {
     format!("{PLACEHOLDER_MARK}{item:?}{PLACEHOLDER_MARK}")
 }
 
-/// The positions of the values in a line, from left to right.
+/// Finds the varying values in a line, from left to right.
 fn spans(line: &str, in_list: bool) -> Vec<(Item, Range<usize>)> {
     if in_list {
         return numbers(line).map(|span| (Item::Handles, span)).collect();
@@ -222,7 +222,7 @@ fn spans(line: &str, in_list: bool) -> Vec<(Item, Range<usize>)> {
     if let Some((name, value)) = line.split_once(':')
         && let Some((_, item)) = ROWS.iter().find(|(known, _)| *known == name.trim())
     {
-        // An empty value is in the same place with and without trailing whitespace.
+        // Give an empty value the same position with or without trailing whitespace.
         let from = (line.len() - value.trim_start().len()).min(line.trim_end().len());
         if *item == Item::Handles && digits(value.trim()) != value.trim().len() {
             // A value from a file may not be a number, in which case it isn't a handle.
@@ -240,7 +240,7 @@ fn spans(line: &str, in_list: bool) -> Vec<(Item, Range<usize>)> {
     created_handle_spans(line).into_iter().map(|span| (Item::Handles, span)).collect()
 }
 
-/// The positions of the handles of new keys in a line, from left to right.
+/// Finds the handles of newly created keys in a line, from left to right.
 fn created_handle_spans(line: &str) -> Vec<Range<usize>> {
     let mut spans: Vec<_> = BEFORE_HANDLES
         .iter()
@@ -257,7 +257,7 @@ fn digits(text: &str) -> usize {
     text.bytes().take_while(u8::is_ascii_digit).count()
 }
 
-/// The positions of the numbers in a text.
+/// Yields the byte range of each run of digits in `text`.
 pub fn numbers(text: &str) -> impl Iterator<Item = Range<usize>> + '_ {
     let mut at = 0;
     std::iter::from_fn(move || {
@@ -267,15 +267,15 @@ pub fn numbers(text: &str) -> impl Iterator<Item = Range<usize>> + '_ {
     })
 }
 
-/// The node that a line of a cluster block describes.
+/// Parses the node ID from a `Node id N …` status line.
 fn node_of(trimmed: &str) -> Option<u64> {
     let (id, rest) = trimmed.strip_prefix("Node id ")?.split_once(' ')?;
     let known = ["and err state ", "status: "].iter().any(|known| rest.starts_with(known));
     id.parse().ok().filter(|_| known)
 }
 
-/// Sorts the lines of each cluster block if the order of nodes is free, and merges the lines that
-/// differ only in their node ID if the node count is free.
+/// Normalizes each block of per-node status lines: `# free: node-order` sorts them, and
+/// `# free: node-count` merges lines that differ only in node ID.
 fn normalize_node_lines(
     segments: Vec<Segment>,
     nodes: &[Option<u64>],
@@ -331,7 +331,7 @@ mod tests {
     }
 
     #[test]
-    fn handles_check_values_and_moduli_are_extracted() {
+    fn tokenize_extracts_handles_kcvs_and_moduli() {
         let handles = |texts: &[&str]| -> Vec<(Item, String)> {
             texts.iter().map(|text| (Item::Handles, (*text).to_owned())).collect()
         };
@@ -357,7 +357,7 @@ mod tests {
     }
 
     #[test]
-    fn free_layout_joins_rows_and_drops_empty_lines() {
+    fn ignoring_layout_joins_wrapped_values_and_drops_empty_lines() {
         let mut modes = MatchModes::default();
         modes.set("layout", MatchMode::Free).unwrap();
         let lines = ["", "  OBJ_ATTR_MODULUS", "ab", "cd", "", "a   b"].map(str::to_owned);
@@ -371,7 +371,7 @@ mod tests {
     }
 
     #[test]
-    fn node_order_and_count_are_ignored_when_free() {
+    fn node_order_and_node_count_can_be_ignored() {
         let line = |node: u64| format!("  Node id {node} and err state 0x00000000 : fine");
         let skeletons = |nodes: &[u64], free: &str| -> Vec<String> {
             let mut modes = MatchModes::default();

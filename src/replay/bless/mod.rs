@@ -1,7 +1,7 @@
 //! `--bless`: replaces a recording's expected output with the actual output.
 //!
-//! It changes expected output and nothing else, and the result passes its own replay. If it can't
-//! ensure both, it leaves the file alone.
+//! Only expected output is changed, and the updated recording must replay successfully. If either
+//! can't be guaranteed, the file is left untouched.
 
 mod warnings;
 
@@ -26,7 +26,7 @@ pub struct Blessed {
     pub warnings: Vec<Diagnostic>,
 }
 
-/// Returns the recording updated with the output of `ran`, once the update passes its own replay.
+/// Updates the recording with the output of `ran`, and verifies the result by replaying it.
 pub fn bless(
     original: &Recording,
     plan: &Plan,
@@ -57,7 +57,7 @@ pub fn bless(
 }
 
 impl Blessed {
-    /// Replaces `file`, unless it no longer holds the `original` recording.
+    /// Overwrites `file`, unless it has changed since `original` was read.
     pub fn write(&self, file: &Path, original: &Recording) -> Result<(), Diagnostic> {
         if Recording::read(file)? != *original {
             return Err(Diagnostic::whole(

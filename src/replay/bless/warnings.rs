@@ -16,7 +16,8 @@ use crate::tools::key_mgmt_util::output::varying::reports;
 /// that step's keys.
 type Origin = (usize, usize);
 
-/// Compares the `old` recording and its run with the `new` ones. Both have the same steps.
+/// Returns warnings about the changes between the `old` and `new` recordings, which must have the
+/// same steps.
 pub fn collect(
     old: &Plan,
     old_run: &RunResult,
@@ -79,8 +80,8 @@ fn retargeted_handles(old: &Plan, new: &Plan, new_run: &RunResult) -> Vec<Diagno
                         moved.map(|it| format!(", whose new handle is {it}")).unwrap_or_default()
                     )
                 }
-                // If the recording shows no handle for the creating command, the handle's original
-                // key is unknown.
+                // If the old recording doesn't show the handle that the key was created with, there
+                // is nothing to compare against.
                 (None, Some(&(creator, _)))
                     if !created_handles(&old.steps[creator].texts()).is_empty() =>
                 {

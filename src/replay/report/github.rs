@@ -9,7 +9,7 @@ use crate::shell::output::messages::without_passwords;
 use crate::shell::output::workflow_commands::defused;
 use kmu_cluster_setup::own::directory;
 
-/// One line for each error, differing command and warning, in that order.
+/// Returns one annotation per error, mismatched command and warning, in that order.
 pub fn annotations(report: &ReplayReport) -> Vec<String> {
     let file = path_in_workspace(&report.file).unwrap_or_else(|| report.name());
     let file = escaped(&escape_controls(file.trim_start_matches("./")))

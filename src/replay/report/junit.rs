@@ -8,13 +8,13 @@ use crate::shell::output::escape::escape_controls;
 use crate::shell::output::messages::without_passwords;
 use crate::shell::output::workflow_commands::{LEGACY_PREFIX, starts_with_command};
 
-/// The report of a run. Each of `run_failures` becomes a failed test case without a file.
+/// Builds the XML document. Each entry in `run_failures` becomes a failed test case with no file.
 pub fn document(reports: &[ReplayReport], run_failures: &[String]) -> String {
     let failures = run_failures.iter().map(|reason| TestCase::of_run(Verdict::Failure, reason));
     test_suite(&reports.iter().map(TestCase::of_recording).chain(failures).collect::<Vec<_>>())
 }
 
-/// The report that CI finds if a run ends before it has written its results.
+/// A placeholder report, which CI sees if the run ends before writing its results.
 pub fn unfinished() -> String {
     test_suite(&[TestCase::of_run(Verdict::Error, "kmu replay didn't finish; see the job's log")])
 }

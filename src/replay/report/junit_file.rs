@@ -1,5 +1,5 @@
-//! The file that `--junit` names. It never replaces anything but a report, and never keeps the
-//! results of an earlier run.
+//! Writes the `--junit` file. A file that isn't a JUnit report is never overwritten, and results
+//! from a previous run are never left in place.
 
 use std::fs::{self, File};
 use std::io::{self, Read};
@@ -10,10 +10,10 @@ use crate::files::write_file::{Readers, is_stream, write_file};
 use crate::replay::ReplayError;
 use kmu_cluster_setup::own::{self, directory};
 
-/// How much of an existing file is searched for the root element of a report.
+/// How many bytes of an existing file to read when looking for the JUnit root element.
 const HEAD_LENGTH: u64 = 1024;
 
-/// Creates the file and its directory, with a report that says that the run didn't finish.
+/// Writes a placeholder report that marks the run as unfinished, creating its directory if needed.
 pub fn reserve(file: &Path) -> Result<(), ReplayError> {
     write_placeholder(file).map_err(|error| failed(file, &error))
 }

@@ -29,7 +29,7 @@ pub struct ReportStyle {
 }
 
 impl ReportStyle {
-    /// The style that suits this process's standard output and environment.
+    /// Detects color support and GitHub Actions from standard output and the environment.
     pub fn from_process(is_json: bool) -> Self {
         let is_colored = color::is_wanted();
         Self { is_json, is_colored, is_annotated: workflow_commands::is_github_actions() }
@@ -54,7 +54,7 @@ pub enum ReplayStatus {
     Same,
     Rewritten(Vec<Difference>),
     Different(Vec<Difference>),
-    /// Not replayed, for the reason that a warning gives.
+    /// The recording wasn't replayed. A warning explains why.
     Skipped,
     Error(Diagnostic),
 }
@@ -104,14 +104,14 @@ impl ReplayReport {
     }
 }
 
-/// Prints each report as it arrives, and the summary of all of them.
+/// Prints each recording's result as it arrives, and a summary at the end.
 pub struct Reporter<'a> {
     options: &'a ReplayOptions,
     session: &'a SessionOptions,
     sink: &'a mut dyn Write,
     reports: Vec<ReplayReport>,
-    /// Every annotation but the first of each recording. GitHub shows only ten of each level per
-    /// step, so these are printed last.
+    /// Annotations other than each recording's first. They are printed last because GitHub shows
+    /// only ten per severity level in each step.
     deferred_annotations: String,
 }
 
@@ -199,7 +199,8 @@ impl<'a> Reporter<'a> {
     }
 
     fn annotate(&mut self, lines: &str) -> io::Result<()> {
-        // GitHub also reads standard error, which leaves standard output to JSON.
+        // In JSON mode, keep standard output clean. GitHub reads annotations from standard error
+        // too.
         let sink = if self.options.style.is_json { &mut io::stderr() } else { &mut *self.sink };
         sink.write_all(lines.as_bytes())
     }

@@ -42,7 +42,7 @@ pub fn report(report: &ReplayReport, is_colored: bool) -> String {
     text + &line(&result, color, is_colored)
 }
 
-/// The differences of a recording, and its hints.
+/// Formats a recording's diffs, followed by any hints.
 pub fn details(report: &ReplayReport, differences: &[Difference], is_colored: bool) -> String {
     let mut text = String::new();
     for difference in differences {
@@ -58,7 +58,7 @@ pub fn details(report: &ReplayReport, differences: &[Difference], is_colored: bo
     text
 }
 
-/// The number of commands that differ, as text.
+/// Formats a count such as "2 commands differ".
 pub fn count(differences: &[Difference]) -> String {
     match differences.len() {
         1 => String::from("1 command differs"),
@@ -94,7 +94,7 @@ pub fn diff(difference: &Difference, is_colored: bool) -> String {
     text
 }
 
-/// The counts, the names of the failed recordings, and the command that accepts their new output.
+/// Formats the final summary: totals, failed recordings, and the `--bless` command to update them.
 pub fn summary(
     reports: &[ReplayReport],
     options: &ReplayOptions,
@@ -114,7 +114,7 @@ pub fn summary(
     let files: Vec<_> = different.map(|it| argument(&it.file)).collect();
     if !files.is_empty() {
         let mut words = repeated_options(options, session);
-        // With --bless, a recording still differs only if its warnings were denied.
+        // With `--bless`, a recording is left unchanged only if `--deny-warnings` failed it.
         let despite = if options.bless { " despite the warnings" } else { "" };
         if options.deny_warnings && !options.bless {
             words.push(String::from("--deny-warnings"));
@@ -126,7 +126,7 @@ pub fn summary(
     text
 }
 
-/// A line with the number of recordings for each outcome.
+/// Formats the totals, such as "3 same, 1 different, 0 not replayed".
 fn counts(reports: &[ReplayReport]) -> String {
     let [mut same, mut different, mut errors, mut rewritten, mut skipped, mut denied] = [0; 6];
     for report in reports {
@@ -145,7 +145,8 @@ fn counts(reports: &[ReplayReport]) -> String {
     format!("{same} same, {different} different, {errors} not replayed{rare}\n")
 }
 
-/// The options of this run that affect the output of sessions.
+/// Returns the options that affect session output, which the suggested `--bless` command must
+/// repeat.
 fn repeated_options(options: &ReplayOptions, session: &SessionOptions) -> Vec<String> {
     let mut words = option_words(session);
     let files = [
