@@ -5,21 +5,22 @@ use std::borrow::Cow;
 use super::lookalike::{self, Lookalike};
 use super::prompt;
 
-/// The last line of a file until `kmu record` has written the whole session.
+/// Marks a recording as incomplete. It remains the last line until `kmu record` has written the
+/// whole session.
 pub const UNFINISHED: &str = "# kmu record has not finished writing this file.";
 
-/// The first line of a recording that was written to a pipe or a device, where [`UNFINISHED`]
-/// couldn't be removed again. Such a recording is complete only if it contains [`STREAM_END`].
+/// The first line of a recording written to a pipe or a device, where an [`UNFINISHED`] marker
+/// couldn't be removed later. Such a recording is complete only if it contains [`STREAM_END`].
 pub const STREAM_START: &str = "# kmu record started writing to a pipe.";
 
 pub const STREAM_END: &str = "# kmu record finished writing to a pipe.";
 
-/// The start of the comment that replaces a line that couldn't be recorded. The reason follows.
+/// The prefix of the comment that replaces an unrecordable line. It is followed by the reason.
 pub const LEFT_OUT: &str = "# A line is left out here: ";
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum LineKind {
-    /// `# NAME: VALUE`, or another comment, whose name is empty.
+    /// The name and value of a `# NAME: VALUE` line. For any other comment, the name is empty.
     Comment(String, String),
     /// A prompt, with what was typed after it.
     Prompt(String),
@@ -76,7 +77,7 @@ pub fn comment(text: &str) -> String {
     format!("##{text}\n")
 }
 
-/// The first character of `line` that a recording can't contain.
+/// Returns the first control character other than a tab. Recordings can't contain these.
 pub fn control_character(line: &str) -> Option<char> {
     line.chars().find(|character| character.is_control() && *character != '\t')
 }
@@ -89,7 +90,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn lines_are_classified_by_their_start() {
+    fn lines_are_classified_by_prefix() {
         for (line, kind) in [
             ("# kmu: --seed 1", LineKind::Comment("kmu".into(), "--seed 1".into())),
             ("# A note: x", LineKind::Comment(String::new(), " A note: x".into())),
@@ -106,7 +107,7 @@ mod tests {
         #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..Default::default() })]
 
         #[test]
-        fn escaped_output_round_trips_and_is_never_a_lookalike(
+        fn escaped_output_round_trips_and_never_resembles_other_syntax(
             output in "[\\\\#$ \t]{0,2}(Command: |server ?[0-9]>|aws-cloudhsm>|cloudmgmt>|fault:)?\\PC*"
         ) {
             let line = escaped(&output);

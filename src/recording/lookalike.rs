@@ -1,5 +1,6 @@
-//! Detects lines that count as expected output, but were probably meant as something else. kmu
-//! escapes real output of this form, so `--bless` can assume that a person or Git wrote the line.
+//! Detects lines that parse as expected output but look like a mistyped command, a mistyped setting
+//! or a conflict marker. kmu escapes real output of this form, so `--bless` can assume that such a
+//! line came from a manual edit or a merge.
 
 use std::collections::BTreeSet;
 
@@ -10,7 +11,7 @@ use kmu_cluster_setup::typography::as_typed;
 /// The default length of Git's conflict markers. They can be configured to be longer.
 const MARKER_LENGTH: usize = 7;
 
-/// What a line resembles.
+/// The kind of recording syntax that a line resembles.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Lookalike {
     SettingOrComment,
@@ -19,7 +20,8 @@ pub enum Lookalike {
 }
 
 impl Lookalike {
-    /// Also matches the lines that really are settings, comments, `$` lines or commands.
+    /// Classifies a line by what it resembles. Well-formed settings, comments, `$` lines and
+    /// commands match too.
     pub fn of(line: &str) -> Option<Self> {
         if line.starts_with('\\') {
             return None;
@@ -86,7 +88,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn lookalikes_are_detected_but_ordinary_output_is_not() {
+    fn mistyped_syntax_is_detected_but_ordinary_output_is_not() {
         for (lines, expected) in [
             (
                 &["  # fault: x", "\u{a0}# note", "\u{feff}# kmu: x", "fault: x", "// free : x"][..],

@@ -1,8 +1,8 @@
 //! The format of recordings, described in docs/reference/recordings.md. `record`, `replay`,
 //! `--bless` and `translate` all read or write it through this module.
 //!
-//! Parsing loses nothing: [`Recording::to_bytes`] returns the bytes that were parsed, with their
-//! encoding, byte-order mark and line ends.
+//! Parsing is lossless: [`Recording::to_bytes`] returns the original bytes, including the encoding,
+//! byte-order mark and line endings.
 
 mod encoding;
 pub mod line;
@@ -25,8 +25,8 @@ pub const MAX_LENGTH: u64 = 16 * 1024 * 1024;
 /// for a short line than the line takes in the file.
 pub const MAX_LINES: usize = 2_000_000;
 
-/// How many of the empty lines at the end of a file are treated as lines. The rest can't be the
-/// output of a command, so they are only preserved, and don't count toward [`MAX_LINES`].
+/// The maximum number of trailing empty lines that are parsed. Any more can't be command output, so
+/// they are kept as raw bytes and don't count toward [`MAX_LINES`].
 const MAX_TRAILING_LINES: usize = 1000;
 
 /// Why a file can't be read as a recording. Line numbers are 1-based.
@@ -67,7 +67,7 @@ pub struct Recording {
     lines: Vec<String>,
     /// Each line's ending. Only the last line can lack one.
     ends: Vec<Option<LineEnd>>,
-    /// The encoded empty lines after the first [`MAX_TRAILING_LINES`].
+    /// The raw bytes of any trailing empty lines beyond [`MAX_TRAILING_LINES`].
     tail: Vec<u8>,
 }
 
@@ -98,7 +98,7 @@ impl Recording {
         recording.check_finished().map(|()| recording)
     }
 
-    /// Parses text in any encoding, and with any line ends, that kmu accepts for text input.
+    /// Parses a recording in UTF-8 or UTF-16, with LF, CRLF or CR line endings.
     pub fn parse(bytes: &[u8]) -> Result<Self, Error> {
         if bytes.len() as u64 > MAX_LENGTH {
             return Err(Error::TooLong);
@@ -132,8 +132,8 @@ impl Recording {
         self.encode((0..self.lines.len()).map(EditedLine::Kept))
     }
 
-    /// Builds a recording from `lines`, in this one's encoding. A kept line keeps its bytes, and a
-    /// new line ends like the original line in its position.
+    /// Builds a new recording from `lines`, using the same encoding. Kept lines are copied byte for
+    /// byte, and each new line takes the line ending of the original line at that position.
     pub fn edited<'a>(&self, lines: impl Iterator<Item = EditedLine<'a>>) -> Result<Self, Error> {
         Self::parse(&self.encode(lines))
     }
@@ -142,12 +142,12 @@ impl Recording {
         self.lines.iter().map(|line| LineKind::of(line))
     }
 
-    /// The lines as they appear in the file, without their line ends.
+    /// The lines as they appear in the file, without line endings.
     pub fn lines(&self) -> &[String] {
         &self.lines
     }
 
-    /// Whether the last line has no line end, which may mean that the file was truncated.
+    /// Whether the final line ending is missing, which may mean that the file was truncated.
     pub fn lacks_end(&self) -> bool {
         self.ends.last() == Some(&None)
     }
@@ -219,7 +219,7 @@ mod tests {
     }
 
     #[test]
-    fn new_lines_end_like_their_neighbors() {
+    fn inserted_lines_use_the_surrounding_line_ending() {
         use EditedLine::{Kept, Output};
         for (original, edit, expected) in [
             ("a\nb\r\nc\n", &[Kept(0), Output("x"), Kept(2)][..], "a\nx\r\nc\n"),
@@ -240,7 +240,7 @@ mod tests {
         #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..Default::default() })]
 
         #[test]
-        fn any_accepted_bytes_round_trip(
+        fn any_input_that_parses_round_trips(
             mark in "(\u{feff})?",
             text in "[a \t\r\n\u{feff}\u{d0a}\u{a0d}\u{1f511}]{0,12}",
             encoding in 0..4_usize,
@@ -253,7 +253,7 @@ mod tests {
         }
 
         #[test]
-        fn every_encoding_and_line_end_round_trips(
+        fn every_encoding_and_line_ending_round_trips(
             lines in proptest::collection::vec(("\\PC+", any::<bool>()), 1..9),
             ends in proptest::sample::select(&[["\n", "\r\n"], ["\r", "\r"]][..]),
             is_open: bool,

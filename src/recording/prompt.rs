@@ -1,5 +1,5 @@
-//! Recognizes the prompts that introduce commands in a recording. A recording doesn't say which
-//! tool made it, so a reader or writer must always consider the prompts of both.
+//! Recognizes the prompts that introduce commands in a recording. A recording doesn't state whether
+//! it came from `key_mgmt_util` or `cloudhsm_mgmt_util`, so both tools' prompts always apply.
 
 /// The prompt of AWS's `cloudhsm_mgmt_util`.
 pub const AWS_MGMT_UTIL: &str = "aws-cloudhsm>";
@@ -9,18 +9,18 @@ pub const AZURE_MGMT_UTIL: &str = "cloudmgmt>";
 
 const WHITESPACE: [char; 2] = [' ', '\t'];
 
-/// The input on a line that begins with the prompt of either tool.
+/// Strips either tool's prompt from a line. Returns `None` if there is no prompt.
 pub fn after_any(line: &str) -> Option<&str> {
     after_key_mgmt_util(line).or_else(|| after_mgmt_util(line))
 }
 
-/// The input after `Command:`. AWS's guide indents this prompt, and varies the space after it.
+/// Strips the `Command:` prompt. AWS's guide indents it and varies the spacing after it.
 pub fn after_key_mgmt_util(line: &str) -> Option<&str> {
     let typed = line.trim_start_matches(WHITESPACE).strip_prefix("Command:")?;
     (typed.is_empty() || typed.starts_with(WHITESPACE)).then(|| typed.trim_matches(WHITESPACE))
 }
 
-/// The input after a prompt of `cloudhsm_mgmt_util`, including that of a single server.
+/// Strips a `cloudhsm_mgmt_util` prompt, including a per-server prompt such as `server0>`.
 pub fn after_mgmt_util(line: &str) -> Option<&str> {
     let global = [AWS_MGMT_UTIL, AZURE_MGMT_UTIL];
     let typed = global.iter().find_map(|prompt| line.strip_prefix(prompt)).or_else(|| {

@@ -1,4 +1,4 @@
-//! The names of the settings that a recording can have.
+//! The valid names for a recording's `# NAME: VALUE` settings.
 
 /// The settings that describe the cluster and its files. They appear before the first prompt. Only
 /// `copy` may also appear at the command that reads the file.
