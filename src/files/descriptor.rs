@@ -9,13 +9,13 @@ use std::path::Path;
 use kmu_client::posix;
 use kmu_cluster_setup::own::{self, directory};
 
-/// The paths of descriptors 0, 1 and 2.
+/// The standard streams, indexed by file descriptor.
 const STANDARD_STREAMS: [&str; 3] = ["/dev/stdin", "/dev/stdout", "/dev/stderr"];
 
-/// The directories whose entries are named after descriptors.
+/// Directories that contain one entry per open file descriptor.
 const DIRECTORIES: [&str; 2] = ["/dev/fd", "/proc/self/fd"];
 
-/// The most symbolic links that Linux follows in one path.
+/// Linux's limit on symbolic links followed while resolving a path.
 const MAX_LINKS: usize = 40;
 
 /// The descriptor that a path refers to, directly or through symbolic links.
@@ -35,7 +35,7 @@ pub fn named_by(path: &Path) -> Option<RawFd> {
         if number.is_some() && DIRECTORIES.iter().any(|it| is_same(parent, Path::new(it))) {
             return number;
         }
-        // This fails if the path isn't a link, and then there is nothing left to follow.
+        // Stop if the path isn't a symbolic link.
         path = parent.join(path.read_link().ok()?);
     }
     None

@@ -10,7 +10,7 @@ use tempfile::{Builder, NamedTempFile};
 
 use kmu_cluster_setup::own;
 
-/// The name prefix for temporary files that need a name.
+/// The file name prefix, used when a temporary file can't be anonymous.
 const PREFIX: &str = ".kmu-";
 
 /// Who may read a file.

@@ -56,7 +56,8 @@ impl NewFile {
         if let Some(stream) = open_stream(path, readers)? {
             return Ok(Self::Stream(stream));
         }
-        // A missing file is created. Any other error recurs below, where it is reported.
+        // It's fine if the file is missing. Any other error occurs again below and is reported
+        // there.
         let existing = path.metadata().ok();
         if existing.as_ref().is_some_and(|existing| !existing.is_file()) {
             check_owner(path)?;
@@ -67,7 +68,7 @@ impl NewFile {
         }
         own::check_outside_dev(path)?;
         let target = resolved(path)?;
-        // The permissions of any new file; the umask reduces them.
+        // The mode to create the file with, before the umask is applied.
         let mode = if readers == Readers::Owner { 0o600 } else { 0o666 };
         let mut file = match TempFile::create(directory(&target), mode).map_err(without_path) {
             Err(error) if existing.is_some() && is_irreplaceable(&error) => {
@@ -91,7 +92,7 @@ impl NewFile {
             Self::Replacement(file, .., copy) => {
                 copy.extend_from_slice(content);
                 file.file().write_all(content)?;
-                // A file that is reported as written must survive a crash.
+                // Sync before reporting success, so that the file survives a crash.
                 file.file().sync_all()
             }
             Self::InPlace(.., new) => {
@@ -191,9 +192,9 @@ fn incomplete(error: io::Error) -> io::Error {
     io::Error::new(error.kind(), format!("{error}; the file may be incomplete"))
 }
 
-/// Duplicates the descriptor that a path such as `/dev/stdout` or `/dev/fd/3` refers to. The copy
-/// shares its position, so later output follows kmu's. Standard input and kmu's own descriptors are
-/// rejected.
+/// Duplicates the descriptor that a path such as `/dev/stdout` or `/dev/fd/3` refers to. The
+/// duplicate shares the file offset, so later writes don't overwrite kmu's output. Standard input
+/// and kmu's internal descriptors are rejected.
 fn open_stream(path: &Path, readers: Readers) -> io::Result<Option<File>> {
     let file = match descriptor::named_by(path) {
         None => return Ok(None),
@@ -213,7 +214,7 @@ fn open_stream(path: &Path, readers: Readers) -> io::Result<Option<File>> {
     Ok(Some(file))
 }
 
-/// Resolves links. The file itself may be missing.
+/// Resolves symbolic links in a path whose last component may not exist yet.
 fn resolved(path: &Path) -> io::Result<PathBuf> {
     if path.as_os_str().as_encoded_bytes().ends_with(b"/") {
         return Err(io::ErrorKind::IsADirectory.into());
@@ -254,7 +255,7 @@ fn inherited_permissions(permissions: Permissions) -> Permissions {
     Permissions::from_mode(permissions.mode() & 0o777)
 }
 
-/// Strips the temporary file's path from an error, because it means nothing to the user.
+/// Strips the temporary file's path from an error, since the user never specified that path.
 fn without_path(error: io::Error) -> io::Error {
     // `tempfile` wraps the OS error to add the path, so keep only its kind.
     if error.get_ref().is_some() { error.kind().into() } else { error }
@@ -280,7 +281,7 @@ mod tests {
     }
 
     #[test]
-    fn overwriting_in_place_is_noted_in_the_journal() {
+    fn in_place_write_is_recorded_in_the_journal() {
         let existing = tempfile::NamedTempFile::new().unwrap();
         let path = existing.path().to_owned();
         let commit = |file| {
@@ -347,7 +348,7 @@ mod tests {
 
     #[test]
     #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
-    fn devices_are_writable_but_stdin_and_own_descriptors_are_not() {
+    fn devices_are_writable_but_stdin_and_internal_descriptors_are_not() {
         use std::os::fd::AsRawFd;
         write_file(Path::new("/dev/null"), b"x", Readers::Anybody).unwrap();
         assert!(write_file(Path::new("/dev/full"), b"x", Readers::Anybody).is_err());
