@@ -26,7 +26,7 @@ fn session_with_new_key(cluster: &Arc<Cluster>) -> Session {
 }
 
 #[test]
-fn abandon_in_a_forked_child_uses_no_freed_connection_and_leaves_the_parent_intact() {
+fn abandon_in_forked_child_avoids_use_after_free_and_leaves_parent_intact() {
     // Makes glibc overwrite freed memory, so that a use after free crashes.
     #[cfg(target_env = "gnu")]
     // SAFETY: no other thread is allocating.

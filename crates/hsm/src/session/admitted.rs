@@ -1,5 +1,4 @@
-//! The start and end of a request: applies any injected fault, selects a node, and builds the
-//! response.
+//! Begins and ends requests: applies any injected fault, selects a node, and builds the response.
 
 use std::cell::Cell;
 
@@ -14,16 +13,16 @@ use crate::types::{
     UserType,
 };
 
-/// A request that has begun. Operations on the cluster are methods of this type, and only
-/// [`Session::begin`] and its variants create it, so that no request skips its fault by accident.
+/// A request in progress. Cluster operations are methods of this type, and only [`Session::begin`]
+/// and its variants create it, so that no request bypasses fault injection by accident.
 ///
-/// Several operations on one value are one request, with one fault.
+/// Several operations on the same `Admitted` count as one request and share one fault.
 pub struct Admitted<'s> {
     pub(crate) session: &'s mut Session,
     pub(crate) nodes: Nodes,
     /// Why the request was rejected, if a fault or unreachable nodes caused that.
     refusal: Option<Refusal>,
-    /// The code that a fault returns after the request has taken effect.
+    /// The error code that an injected fault returns after the request has taken effect.
     fault_after: Option<ReturnCode>,
     /// True once the node has confirmed that the user still exists.
     is_known: Cell<bool>,
@@ -47,9 +46,9 @@ impl Session {
         answer
     }
 
-    /// Sends a request that needs no login and has no effect. Only the faults for `command` apply:
-    /// programs make such requests incidentally, so they must not consume a fault meant for a
-    /// group.
+    /// Sends a request that needs no login and has no effect. Only faults that name `command`
+    /// apply: programs make such requests incidentally, so they must not consume a fault that
+    /// targets a whole category of requests.
     #[must_use]
     pub fn ping(&mut self, command: &str) -> Answer<()> {
         let request = RequestInfo { command, operation: Operation::Read, user: None };
@@ -73,8 +72,8 @@ impl Session {
         if self.is_pinned { Recipients::Only } else { Recipients::First }
     }
 
-    /// Begins a request with the `common` fault, or else with the next matching one, which is then
-    /// stored in `common` unless it is limited to one node.
+    /// Begins a request with the fault in `common`, if any, or else with the next matching fault.
+    /// Stores the fault in `common` for the remaining nodes, unless it is limited to one node.
     fn begin_with(
         &mut self,
         request: RequestInfo<'_>,
@@ -89,7 +88,7 @@ impl Session {
         let mut delay = fault.as_ref().map_or(0, |fault| fault.delay);
         let refusal = fault.as_ref().and_then(|fault| fault.refusal(node));
         if refusal == Some((ReturnCode::IN_PROGRESS, Stop::Before)) {
-            // The HSM stays busy, so the client retries until its limit.
+            // The HSM stays busy, so the client keeps retrying until it times out.
             delay = delay.saturating_add(self.retry_limit);
         }
         // The nodes answer in parallel, so wait only once.
@@ -105,7 +104,8 @@ impl Session {
         self.admit(nodes.with_fault(fault), request.operation, waited)
     }
 
-    /// Begins a request without a fault, for requests that the client makes by itself.
+    /// Begins a request that bypasses fault injection, for requests that the client makes on its
+    /// own.
     pub fn begin_without_fault(&mut self) -> Admitted<'_> {
         let nodes = self.find_nodes();
         self.admit(nodes, Operation::Read, Ok(()))
@@ -130,8 +130,8 @@ impl Session {
         }
     }
 
-    /// The current nodes. If the session's node has gone down, the session switches to another one,
-    /// stays there, and loses the session keys of the old node.
+    /// Returns the nodes' current status. If the session's node has gone down, the session fails
+    /// over to another node, stays there, and loses the old node's session keys.
     fn find_nodes(&mut self) -> Nodes {
         self.notice_loss();
         let nodes = self.nodes();
@@ -151,7 +151,7 @@ pub(crate) struct Officer<'a> {
 }
 
 impl Admitted<'_> {
-    /// Fails if the request was rejected on admission.
+    /// Fails if the request was rejected when it began.
     pub(crate) fn check(&self) -> Outcome<()> {
         self.refusal.clone().map_or(Ok(()), Err)
     }
@@ -174,7 +174,7 @@ impl Admitted<'_> {
         Ok(login)
     }
 
-    /// The crypto user who is logged in.
+    /// Returns the logged-in user. Fails unless that is a crypto user.
     pub(crate) fn user(&self) -> Outcome<CryptoUser<'_>> {
         let login = self.login()?;
         if login.user_type() != UserType::CryptoUser {
@@ -183,12 +183,11 @@ impl Admitted<'_> {
         Ok(login.as_crypto_user())
     }
 
-    /// Whether the user who is logged in is a crypto officer.
     pub(crate) fn is_officer(&self) -> Outcome<bool> {
         Ok(LoginType::of(self.login()?.user_type()) == LoginType::CryptoOfficer)
     }
 
-    /// The crypto officer who is logged in.
+    /// Returns the logged-in user. Fails unless that is a crypto officer.
     pub(crate) fn officer(&self) -> Outcome<Officer<'_>> {
         if !self.is_officer()? {
             return Err(ReturnCode::INVALID_USER_TYPE.into());
@@ -201,8 +200,8 @@ impl Admitted<'_> {
         self.nodes.settings().fips_mode
     }
 
-    /// Builds the response to a request that involves all nodes. On success, it has the given node
-    /// statuses; on failure, those that the client shows for the error code.
+    /// Builds the response to a request that involves all nodes. On success, the per-node statuses
+    /// come from `outcome`; on failure, they are what the client shows for that error code.
     pub(crate) fn answer<T>(&self, outcome: Outcome<(T, Vec<NodeStatus>)>) -> Answer<T> {
         self.end_event(|| match &outcome {
             Ok((_, nodes)) => nodes.clone(),
@@ -242,7 +241,7 @@ impl Admitted<'_> {
         self.answer_everywhere(outcome)
     }
 
-    /// As [`Admitted::answer`], with success on every node.
+    /// Like [`Admitted::answer`], but a successful outcome reports success on every node.
     pub(crate) fn answer_everywhere<T>(&self, outcome: Outcome<T>) -> Answer<T> {
         let nodes = self.nodes.everywhere(ReturnCode::SUCCESS);
         self.answer(outcome.map(|value| (value, nodes)))

@@ -23,11 +23,11 @@ use crate::types::{Answer, Handle, LoginType, NodeStatus, Outcome, ReturnCode};
 /// The number of requests that the log keeps.
 const LIMIT: u32 = 100_000;
 
-/// How many requests a process logs between checks of the limit.
+/// How many requests a process logs between checks of the log's size.
 const TRIM_INTERVAL: u32 = 1000;
 
 impl Cluster {
-    /// Enables the audit log, unless the state is read-only. Call this before the first session
+    /// Enables the audit log, unless the database is read-only. Call this before the first session
     /// begins.
     ///
     /// # Errors
@@ -78,7 +78,7 @@ fn trim(state: &mut Store, limit: u32) -> Result<(), store::Error> {
 pub(crate) struct AuditSession {
     /// The session's ID in the log, or `None` if logging is disabled.
     pub number: Option<u32>,
-    /// True if the login came from another session, which also logs its end.
+    /// True if the login is shared from another session, which is responsible for logging its end.
     pub is_companion: bool,
 }
 
@@ -86,7 +86,7 @@ impl AuditSession {
     /// Assigns a session ID if the cluster has an audit log.
     pub fn new(cluster: &Cluster) -> Result<Self, getrandom::Error> {
         let is_kept = cluster.log.is_kept.load(Ordering::Relaxed);
-        // Session IDs aren't secret, and are independent of any seed.
+        // Session IDs aren't secret, and don't come from the seeded generator.
         let number = is_kept.then(getrandom::u32).transpose()?.map(|bits| bits >> 4);
         Ok(Self { number, is_companion: false })
     }
@@ -147,7 +147,7 @@ impl Admitted<'_> {
         self.answer_locally(outcome)
     }
 
-    /// Writes the event of a request that only the session's node handled.
+    /// Writes the audit event for a request that only the session's node handled.
     pub(crate) fn end_event_locally<T>(&self, outcome: &Outcome<T>) {
         let code = outcome.as_ref().map_or_else(|refusal| refusal.code, |_| ReturnCode::SUCCESS);
         self.end_event(|| vec![NodeStatus { node: self.nodes.session_node(), code }]);
@@ -167,7 +167,7 @@ impl Admitted<'_> {
         // If key creation succeeded without a transaction, the key already existed: don't log it.
         let is_event = |code: ReturnCode| !(code.is_success() && event.action.makes_keys());
         for code in codes.into_iter().filter(|code| is_logged_by_hsm(*code) && is_event(*code)) {
-            // The log must not make a request fail.
+            // A logging failure must not fail the request.
             let event = event.answered(code, &nodes).encode();
             let _ = self.session.state().add_event_autocommit(self.nodes.now(), &event);
         }
@@ -181,7 +181,8 @@ fn printable(name: &str) -> String {
     name.chars().take(MAX_NAME_LENGTH).map(|it| if ends_line(it) { '?' } else { it }).collect()
 }
 
-/// Whether `code` comes from an HSM that was able to write to its log.
+/// Whether an HSM would log a request with this result. Client errors, cluster errors and storage
+/// failures aren't logged.
 fn is_logged_by_hsm(code: ReturnCode) -> bool {
     code.is_success() || (0x80..=0xff).contains(&code.0) && code != ReturnCode::STORAGE_FAILURE
 }
@@ -192,7 +193,7 @@ impl Session {
         let log = &self.cluster.log;
         if self.audit.number.is_some() && log.written.load(Ordering::Relaxed) >= TRIM_INTERVAL {
             log.written.store(0, Ordering::Relaxed);
-            // A failure is harmless: the log just stays longer.
+            // A failure is harmless: the log is trimmed later.
             let _ = trim(self.stores.state_mut(), LIMIT);
         }
     }
@@ -252,7 +253,8 @@ mod tests {
         let all = read(&state);
         trim(&mut state, 10).unwrap();
         assert_eq!(read(&state), all);
-        // Generated and extracted on one node, inserted in the other.
+        // Each row yields three events: the key is generated and extracted on one node, and
+        // inserted on the other.
         assert_eq!(all.len(), 3 * TRIM_INTERVAL as usize);
         for _ in 0..2 {
             add(&mut state, u64::from(TRIM_INTERVAL) + 1);

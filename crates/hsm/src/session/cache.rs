@@ -11,10 +11,10 @@ use crate::types::{Handle, NodeId, OpenKey};
 /// The maximum number of cached keys.
 const LIMIT: usize = 256;
 
-/// The versions of both stores: the cluster's, and the one with session keys.
+/// The data versions of the cluster's database and the session key store, in that order.
 pub(crate) type Versions = (u64, u64);
 
-/// Data that were read from one version of the state.
+/// Cached query results, valid until either store changes.
 #[derive(Default)]
 pub(crate) struct ReadCache {
     versions: Versions,
@@ -36,7 +36,7 @@ impl ReadCache {
         }
     }
 
-    /// Drops the cached keys and certificates, but keeps the login checks.
+    /// Drops the cached keys and certificates, but remembers which nodes the user exists on.
     pub fn forget_secrets(&mut self) {
         *self = Self {
             versions: self.versions,
@@ -68,8 +68,8 @@ impl ReadCache {
         self.keys.insert(key.key.handle, key);
     }
 
-    /// The cached certificate record, if it matches `start`, the handle before its first
-    /// certificate.
+    /// Returns the cached record if it was stored under `start`, the handle just before the
+    /// record's first certificate.
     pub fn certificates(&self, start: Handle) -> Option<CertificateRecord> {
         let (known, record) = self.certificates.as_ref()?;
         (*known == start).then(|| Arc::clone(record))

@@ -30,7 +30,8 @@ impl Session {
 
     fn with_login(&self, mut session: Self) -> Result<Self, StartError> {
         if let Some(login) = &self.login {
-            // A read-only state must be converted again for each connection.
+            // A read-only database is migrated in memory, so each connection must repeat the
+            // migration.
             session.upgrade(&login.cluster_key)?;
         }
         session.login = self.login.as_ref().map(Login::duplicate);
@@ -57,8 +58,8 @@ impl Session {
         }
     }
 
-    /// Abandons the session in a process that has inherited it by `fork`. It belongs to the parent,
-    /// whose connection and files aren't touched.
+    /// Abandons a session inherited through `fork`, without touching the parent's connection or
+    /// files.
     pub fn abandon(mut self) {
         if let Some(state) = self.public_keys.take() {
             state.abandon();

@@ -10,18 +10,18 @@ use crate::types::{Class, Handle, UserId, UserType};
 /// The maximum number of keys to suggest.
 const MAX_KEYS: usize = 200;
 
-/// Keys and users that can be suggested.
+/// Candidates for tab completion.
 #[derive(Clone, Debug, Default)]
 pub struct CompletionData {
-    /// The newest keys that the user may see, ascending, with their classes and labels.
+    /// The handle, class and label of the most recent keys visible to the user, in creation order.
     pub keys: Vec<(Handle, Class, String)>,
-    /// All users with their names.
+    /// The ID and name of every user.
     pub users: Vec<(UserId, String)>,
 }
 
 impl Session {
-    /// The keys that the user may see, and all users. There are keys only if a crypto user is
-    /// logged in. A list that can't be read is empty, because these are only suggestions.
+    /// Returns the keys visible to the user, and all users. Keys are listed only if a crypto user
+    /// is logged in. Read errors yield an empty list, because these are only suggestions.
     #[must_use]
     pub fn completion_data(&self) -> CompletionData {
         let visible = |user| KeyFilter {
@@ -45,8 +45,8 @@ impl Session {
         users.into_iter().map(|user| (user.id, user.name)).collect()
     }
 
-    /// The IDs and names of the users with whom a key can be shared: the crypto users other than
-    /// the one who is logged in. Empty if they can't be read.
+    /// The IDs and names of all crypto users except the logged-in one, as candidates for sharing a
+    /// key. Empty on a read error.
     #[must_use]
     pub fn other_crypto_users(&self) -> Vec<(UserId, String)> {
         let current = self.login.as_ref().map(|login| login.user);

@@ -1,5 +1,5 @@
-//! Guest sessions. A standard PKCS#11 token lets a program create and use session keys without
-//! logging in, as long as they aren't marked private.
+//! Guest sessions, which have no logged-in user. A standard PKCS#11 token lets a program create and
+//! use session keys without logging in, as long as the keys aren't marked private.
 
 use std::sync::Arc;
 
@@ -16,8 +16,8 @@ use crate::session::login::{GUEST, Login};
 use crate::store::{Store, UserRow};
 use crate::types::{Handle, UserType};
 
-/// Guest keys get serial numbers above this one. No cluster has that many keys, so they can keep
-/// their handles when a user takes them over.
+/// Keys created without a login get serial numbers above this one. No cluster has that many keys,
+/// so their handles stay unique when a user logs in and takes them over.
 const LAST_SERIAL: u64 = 1 << 39;
 
 impl Session {
@@ -27,12 +27,12 @@ impl Session {
 }
 
 impl Cluster {
-    /// Begins a session for session keys without a login. They are in memory, sealed under a random
-    /// key. Of the cluster's token keys, the session sees only public keys that aren't private, and
-    /// it can't change them.
+    /// Begins a session that can create and use session keys without a login. These keys are held
+    /// in memory, encrypted under a random key. The only token keys that it can see are public keys
+    /// not marked private, and it can't modify them.
     ///
     /// # Errors
-    /// As [`Cluster::session`].
+    /// Same as [`Cluster::session`].
     pub fn guest_session(self: &Arc<Self>) -> Result<Session, StartError> {
         let mut session = self.session()?;
         let mut key: Box<SealingKey> = Box::new(Zeroizing::new([0; KEY_LENGTH]));

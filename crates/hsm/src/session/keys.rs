@@ -14,10 +14,10 @@ use crate::types::{Class, Handle, Key, KeyId, OpenKey, Outcome, ReturnCode, User
 /// The encryption context for key records.
 const CONTEXT: &[u8] = b"kmu key 1";
 
-/// The context in which the key that hides check values is derived from the cluster key.
+/// The context for deriving the check value MAC key from the cluster key.
 const CHECK_VALUE_CONTEXT: &[u8] = b"kmu check values 1";
 
-/// The length of a hidden check value in bytes.
+/// Check value MACs are truncated to this many bytes.
 const HIDDEN_LENGTH: usize = 8;
 
 /// Builds a key's database row, with its record encrypted under the cluster key.
@@ -43,7 +43,7 @@ pub(crate) fn to_row_with(
     Ok(KeyRow { index: index(key, hidden), sealed })
 }
 
-/// Builds a key's searchable columns. `check_value` must already be hidden.
+/// Builds a key's searchable columns. `check_value` must come from `hidden_check_value`.
 pub(super) fn index(key: &Key, check_value: Vec<u8>) -> KeyIndex {
     KeyIndex {
         handle: key.handle.0,
@@ -60,20 +60,21 @@ pub(super) fn index(key: &Key, check_value: Vec<u8>) -> KeyIndex {
     }
 }
 
-/// MACs a check value for the index, because the plain value would help to guess a short secret.
+/// MACs a key check value for the index, because the plain value would help an attacker guess a
+/// short secret.
 pub(crate) fn hidden_check_value(value: &[u8], cluster_key: &SealingKey) -> Vec<u8> {
     let key = seal::derived_key(CHECK_VALUE_CONTEXT, cluster_key);
     mac::authenticate(&key, value)[..HIDDEN_LENGTH].to_vec()
 }
 
-/// Matches the keys that have the ID of `key`. `None` if it has no ID.
+/// Returns a filter for keys with the same ID as `key`, or `None` if `key` has no ID.
 pub(crate) fn same_id(key: &Key) -> Option<KeyFilter> {
     let id = (key.id != KeyId::default()).then(|| key.id.as_bytes().to_vec())?;
     Some(KeyFilter { id: Some(id), ..KeyFilter::default() })
 }
 
-/// Whether a key in the store already has the id of a new key. The other half of the same pair may
-/// have it, and any number of keys may have no id.
+/// Whether a stored key already uses `key`'s ID. The other half of the same pair doesn't count, and
+/// empty IDs never conflict.
 pub(crate) fn id_is_taken(view: &View<'_>, key: &Key) -> Outcome<bool> {
     let Some(filter) = same_id(key) else { return Ok(false) };
     for handle in view.find_keys(&filter)? {
@@ -90,7 +91,7 @@ pub(crate) fn id_is_taken(view: &View<'_>, key: &Key) -> Outcome<bool> {
 }
 
 impl Session {
-    /// The row of a key, and whether it is a token key.
+    /// Looks up a key in both stores. The flag is true for a token key.
     pub(crate) fn key_row(&self, handle: Handle) -> Result<Option<(KeyRow, bool)>, store::Error> {
         let in_session = self.session_keys().read().key(handle.0)?.map(|row| (row, false));
         let stored = || Ok(self.state().read().key(handle.0)?.map(|row| (row, true)));
@@ -193,7 +194,7 @@ impl Admitted<'_> {
         }
     }
 
-    /// Decrypts any key for a crypto officer, and only their own keys for other users.
+    /// Decrypts a key. Crypto officers can open any key; other users can open only their own.
     pub(crate) fn open_as_owner_or_officer(&self, handle: Handle) -> Outcome<OpenKey> {
         if self.is_officer()? {
             self.open_key_as_officer(handle)

@@ -1,5 +1,5 @@
-//! The proof that a user is logged in. Operations reach the login only through this module, which
-//! returns 0xa0 if there is none.
+//! Access to the current login. Operations get it only through this module, which fails with 0xa0
+//! (not logged in) if there is none.
 
 use crate::crypto::random::Random;
 use crate::crypto::signing_key::SigningKey;
@@ -16,7 +16,7 @@ pub(crate) struct LoggedIn<'s> {
     pub random: &'s mut Random,
 }
 
-/// A transaction on the cluster's state, in which the logged-in user is known to exist.
+/// A transaction on the cluster's database, in which the logged-in user is known to exist.
 pub(crate) struct UserChange<'s> {
     pub change: Change<'s>,
     pub login: &'s Login,
@@ -45,7 +45,8 @@ impl Session {
         Ok(LoggedIn { login: require(login.as_mut())?, stores, random })
     }
 
-    /// The login, the cluster's state and the random generator, for a write that needs no login.
+    /// Borrows the login (if any), the database and the random generator for a write that needs no
+    /// login.
     pub(crate) fn with_optional_login(&mut self) -> (Option<&Login>, &mut Store, &mut Random) {
         (self.login.as_ref(), self.stores.state_mut(), &mut self.random)
     }

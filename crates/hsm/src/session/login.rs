@@ -1,4 +1,4 @@
-//! The logged-in user, and password and second-factor checks.
+//! Tracks the logged-in user, and verifies passwords and second factors.
 
 use std::cell::{Cell, RefCell};
 use std::sync::{Arc, Mutex};
@@ -22,12 +22,13 @@ pub(crate) const GUEST: UserId = UserId::MAX;
 
 pub(crate) struct Login {
     pub user: UserId,
-    /// Mutable because the PRECO becomes a CO when its password is first changed.
+    /// Mutable because the precrypto officer (PRECO) becomes a crypto officer (CO) on the first
+    /// password change.
     user_type: Cell<UserType>,
     name: String,
     /// Boxed so that moves don't leave copies of the key on the stack.
     pub cluster_key: Box<SealingKey>,
-    /// The session ID in this session's quorum tokens, set when the first one is requested.
+    /// Identifies this session in its quorum tokens. Set when the first token is requested.
     pub session: Option<SessionId>,
     /// The IDs of all sessions that share this login and have requested tokens.
     pub all_sessions: Arc<Mutex<Vec<SessionId>>>,
@@ -49,7 +50,7 @@ impl Login {
         Self { user, user_type, name, cluster_key, session, all_sessions, signing_keys, cache }
     }
 
-    /// The user's type.
+    /// The user's current role, which can change while the user is logged in.
     pub fn user_type(&self) -> UserType {
         self.user_type.get()
     }
@@ -59,7 +60,7 @@ impl Login {
         self.user_type.set(user_type);
     }
 
-    /// The user's name.
+    /// The user name as stored in the database. Empty in a session from `guest_session`.
     pub fn name(&self) -> &str {
         &self.name
     }
@@ -77,7 +78,7 @@ impl Login {
         Ok(())
     }
 
-    /// The query behind [`Login::check`].
+    /// The query that [`Login::check`] runs, for prefetching.
     pub fn query(&self, node: NodeId) -> Query<'static> {
         Query::TypeOfUser { node, user: self.user }
     }
@@ -127,8 +128,8 @@ pub struct Attempt<'a> {
 }
 
 impl Session {
-    /// Checks a user's password and second factor. Returns the login and the rows of all users.
-    /// Requests on behalf of a user who isn't logged in are checked here, too.
+    /// Checks a user's password and second factor, and returns the login along with all user rows.
+    /// Also authenticates requests made on behalf of a user who isn't logged in.
     pub(crate) fn authenticate(
         &mut self,
         login_type: LoginType,
@@ -142,8 +143,8 @@ impl Session {
         Ok((login, users))
     }
 
-    /// Checks a password. A wrong one counts toward lockout, unless it is repeated from another
-    /// node or can't be a real guess.
+    /// Checks a password. A wrong password counts toward lockout, unless another node has already
+    /// counted it or it can't be a real guess.
     fn check_password(
         &mut self,
         login_type: LoginType,
@@ -181,9 +182,8 @@ impl Session {
         Ok((login, list.rows))
     }
 
-    /// Updates the count of wrong passwords. It is read again under the lock, so that processes
-    /// that guess in parallel share one count. Without write access to the state, wrong passwords
-    /// can't lock an account.
+    /// Updates the failed login count. The count is reread under the lock, so that concurrent
+    /// attempts all add up. If the database is read-only, wrong passwords can't lock an account.
     fn count_login(&mut self, user: &UserRow, success: bool) -> Outcome<()> {
         let failures = |rows: Vec<UserRow>| {
             rows.into_iter().find(|row| row.id == user.id).map_or(0, |row| row.login_failures)
@@ -203,7 +203,7 @@ impl Session {
     }
 }
 
-/// Checks the second factor, if the user has one in the latest version or in the node's version.
+/// Verifies the second factor if either the user's latest row or the node's row requires one.
 fn check_factor(
     login: &Login,
     users: &[UserRow],

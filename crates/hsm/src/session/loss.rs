@@ -42,10 +42,11 @@ impl Session {
     pub(super) fn notice_loss(&mut self) {
         let losses = self.losses();
         let is_new = std::mem::replace(&mut self.losses.noticed, losses) != losses;
-        // A guest has no credentials to log in again with, so keep its login.
+        // A session without a logged-in user has no credentials to log in again with, so keep its
+        // placeholder login.
         if is_new && self.login.as_ref().is_some_and(|login| login.user != GUEST) {
             self.log_end();
-            // The login ends even if there is no memory for a new store of session keys.
+            // The user is logged out even if allocating a new session key store fails.
             let _ = self.end_login();
         }
     }
@@ -66,7 +67,7 @@ mod tests {
     }
 
     #[test]
-    fn session_loss_logs_out_all_sessions_of_one_client_only() {
+    fn session_loss_logs_out_the_whole_client_but_not_other_clients() {
         let (node, user, code, stop) = (None, None, None, None);
         let target = Target::Operation(Operation::Find);
         let fault = Fault { target, node, user, times: Some(1), code, delay: 0, down: false, stop };

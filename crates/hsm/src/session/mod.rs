@@ -55,15 +55,16 @@ pub use progress::ProgressHook;
 pub struct Session {
     cluster: Arc<Cluster>,
     stores: Stores,
-    /// A guest's connection to the cluster's state, which is used only to read public keys.
+    /// Set only in a session from `guest_session`: a connection to the cluster's database, used
+    /// only to read public keys.
     public_keys: Option<Store>,
     random: Random,
     login: Option<Login>,
-    /// The node that the session uses until it stops responding.
+    /// The node that receives this session's requests, for as long as it responds.
     node: NodeId,
-    /// Whether the session keeps its node even if that is down.
+    /// If true, the session doesn't fail over when its node goes down.
     is_pinned: bool,
-    /// The client SDK, on which some validation rules depend.
+    /// Some validation rules depend on the client SDK.
     client: ClientSdk,
     /// Whether the client allows duplicate key IDs. The HSM type may still forbid them.
     allows_same_ids: bool,
@@ -79,15 +80,15 @@ impl Cluster {
     /// Begins a session without a login.
     ///
     /// # Errors
-    /// If the state can't be opened again, or the system provides no random bytes.
+    /// If the database can't be reopened, or the system's random number generator fails.
     pub fn session(self: &Arc<Self>) -> Result<Session, StartError> {
         self.session_with(self.snapshot().settings.session_node, false)
     }
 
-    /// Begins a session with a single node. Changes to users then affect only this node.
+    /// Begins a session that is pinned to `node`. Changes to users then affect only that node.
     ///
     /// # Errors
-    /// As [`Cluster::session`].
+    /// Same as [`Cluster::session`].
     pub fn session_on(self: &Arc<Self>, node: NodeId) -> Result<Session, StartError> {
         self.session_with(node, true)
     }
@@ -120,13 +121,13 @@ impl Cluster {
 }
 
 impl Session {
-    /// The cluster's clock.
+    /// The clock shared by all of the cluster's sessions, which may be real or simulated.
     #[must_use]
     pub fn clock(&self) -> &Clock {
         self.cluster.clock()
     }
 
-    /// The FIPS mode of the partition.
+    /// The FIPS state as the HSM reports it. For a simple on/off check, use `fips_mode`.
     #[must_use]
     pub fn fips_state(&self) -> FipsState {
         self.cluster.fips_state()
@@ -146,7 +147,8 @@ impl Session {
         hsm_type::read(&self.state().read())
     }
 
-    /// The vendor of the cluster.
+    /// Whether the cluster emulates AWS or Azure, which determines the available commands and
+    /// curves.
     #[must_use]
     pub fn vendor(&self) -> Vendor {
         self.cluster.snapshot().settings.vendor
@@ -158,14 +160,14 @@ impl Session {
         self.cluster.snapshot().settings.firmware
     }
 
-    /// The user who is logged in.
+    /// The logged-in user's type and name, or `None` if nobody is logged in.
     #[must_use]
     pub fn user(&self) -> Option<(UserType, &str)> {
         let login = self.login_unless_lost().ok()?;
         Some((login.user_type(), login.name()))
     }
 
-    /// Fills a buffer with random bytes.
+    /// Fills `bytes` from the session's generator. This isn't a request, so no fault applies.
     pub fn fill_random(&mut self, bytes: &mut [u8]) {
         self.random.fill_bytes(bytes);
     }
@@ -177,14 +179,14 @@ impl Session {
         (message, Sha256::digest(message).into())
     }
 
-    /// Sets the client software of the session. The default is the SDK 3 tools.
+    /// Selects which client SDK's rules apply to this session. The default is Client SDK 3.
     pub fn set_client(&mut self, client: ClientSdk) {
         self.client = client;
         self.set_allows_same_ids(client == ClientSdk::Five);
     }
 
-    /// Sets how long the client retries a busy HSM (0xbb) before it gives up. By default, it
-    /// doesn't retry.
+    /// Sets how long the client retries when the HSM is busy (0xbb, operation in progress). By
+    /// default, it doesn't retry.
     pub fn set_patience(&mut self, retry_limit: Milliseconds) {
         self.retry_limit = retry_limit;
     }
@@ -224,7 +226,6 @@ impl Session {
         overwrite_stack();
     }
 
-    /// The cluster's state.
     pub(crate) fn state(&self) -> &Store {
         self.stores.state()
     }
@@ -247,7 +248,7 @@ impl Session {
         &self,
         keys: impl IntoIterator<Item = &'k Key>,
     ) -> Result<bool, store::Error> {
-        // Keys without an ID can't conflict, which saves the query for the HSM type.
+        // Keys without an ID can't conflict, so skip the HSM type query for them.
         let has_id = keys.into_iter().any(|key| key.id != KeyId::default());
         Ok(!self.allows_same_ids || has_id && hsm_type::is_hsm1(&self.state().read())?)
     }
@@ -256,8 +257,8 @@ impl Session {
         self.allows_same_ids = is_allowed;
     }
 
-    /// The read cache, cleared first if the state has changed. `None` if nobody is logged in, or
-    /// the database can't report changes.
+    /// Returns the read cache, after clearing it if the stored data has changed. `None` if nobody
+    /// is logged in, or the database can't report changes.
     pub(crate) fn cache(&self) -> Result<Option<RefMut<'_, ReadCache>>, store::Error> {
         let Some(login) = &self.login else { return Ok(None) };
         let Some(versions) = self.state().version()?.zip(self.session_keys().version()?) else {
@@ -268,9 +269,9 @@ impl Session {
         Ok(Some(cache))
     }
 
-    /// Records that the user existed on `node` in the transaction that was just committed. This
-    /// saves the next request a query, unless the state changes first. After an error, that request
-    /// just makes the query.
+    /// Records that the user existed on `node` in the transaction that was just committed, so that
+    /// the next request can skip that query unless the database changes first. Errors are ignored:
+    /// the next request then runs the query.
     pub(crate) fn remember_login_check(&self, node: NodeId) {
         if let Some(login) = &self.login
             && let Some(state) = self.state().committed_version()
@@ -282,13 +283,13 @@ impl Session {
         }
     }
 
-    /// The cryptographic implementation. With a seed, it is the portable one, so that every run
-    /// gives the same results.
+    /// Selects the crypto backend. A seeded cluster uses the portable one, so that runs are
+    /// reproducible.
     pub(crate) fn engine(&self) -> Engine {
         if self.cluster.is_seeded() { Engine::Portable } else { Engine::AwsLc }
     }
 
-    /// Whether the session belongs to a single node.
+    /// Whether the session talks to one node only and never fails over.
     pub(crate) fn is_pinned(&self) -> bool {
         self.is_pinned
     }
@@ -303,7 +304,7 @@ impl Session {
         self.migrate_public_keys();
     }
 
-    /// Ends the login, and deletes its session keys and the tokens that end with it.
+    /// Logs out, and deletes the session keys and any quorum tokens that don't outlive the login.
     pub(crate) fn end_login(&mut self) -> Result<(), store::Error> {
         let tokens_ended = self.end_login_tokens();
         self.login = None;
@@ -312,7 +313,7 @@ impl Session {
     }
 }
 
-/// Overwrites the stack below the caller, deeper than any operation uses it.
+/// Zeroes the stack below the caller, to a greater depth than any operation reaches.
 #[inline(never)]
 fn overwrite_stack() {
     std::hint::black_box(&mut [0u8; 128 * 1024]);
@@ -349,7 +350,8 @@ mod tests {
         request.generate_key(KeyType::Aes, 16, &template).into_result().unwrap()
     }
 
-    /// Two users create and share keys on separate threads. Each sees the other's at once.
+    /// Two users on separate threads create keys and share them. Each must see the other's keys
+    /// immediately.
     fn users_on_two_threads(state: Store) {
         let cluster = Cluster::open(Settings::default(), state, Clock::System, None).unwrap();
         let (to_alice, from_owner) = mpsc::channel();
@@ -376,19 +378,19 @@ mod tests {
     }
 
     #[test]
-    fn sessions_on_two_threads_see_each_other_in_memory() {
+    fn shared_keys_are_visible_across_threads_in_memory() {
         users_on_two_threads(Store::in_memory().unwrap());
     }
 
     #[test]
-    fn sessions_on_two_threads_see_each_other_on_disk() {
+    fn shared_keys_are_visible_across_threads_on_disk() {
         let directory = tempfile::tempdir().unwrap();
         let state = Store::open(&directory.path().join("s"), std::time::Duration::from_secs(10));
         users_on_two_threads(state.unwrap());
     }
 
     #[test]
-    fn reserved_handles_are_used_once() {
+    fn preallocated_handles_are_never_assigned_twice() {
         let directory = tempfile::tempdir().unwrap();
         let state = Store::open(&directory.path().join("s"), std::time::Duration::from_secs(10));
         let cluster =

@@ -1,5 +1,5 @@
-//! Lists a user's own and shared keys for kmu's additions to the tools, such as naming a key by its
-//! label. This isn't a request: it triggers no fault, writes no audit event and uses no randomness.
+//! Lists a user's own and shared keys for kmu's extensions, such as referring to a key by label.
+//! This isn't a request: it triggers no fault, writes no audit event and uses no randomness.
 
 use crate::cluster::nodes::KeyPlacement;
 use crate::session::Session;
@@ -18,10 +18,10 @@ pub struct OwnKey {
 }
 
 impl Session {
-    /// The keys that the user owns or that are shared with the user, oldest first, whether or not
-    /// their nodes are up. With a `label`, only the keys that have exactly this label.
+    /// Lists the keys that the user owns or that are shared with the user, oldest first, even if
+    /// their nodes are down. If `label` is given, it must match exactly.
     ///
-    /// Fails with the code that a request would get unless a crypto user is logged in.
+    /// Requires a logged-in crypto user, and otherwise fails with the same code as a request would.
     #[must_use]
     pub fn own_keys(&self, label: Option<&str>) -> Answer<Vec<OwnKey>> {
         Answer::local(self.read_own_keys(label))
@@ -41,7 +41,8 @@ impl Session {
         for (store, token) in [(self.session_keys(), false), (self.state(), true)] {
             for row in store.read().rows_of_keys(&KeySearch::from(&filter))? {
                 let (handle, created) = (Handle(row.index.handle), row.index.created);
-                // A session key that went down with its node is only deleted by the next request.
+                // Skip session keys that were lost with their node. They aren't deleted until the
+                // next request.
                 if token || !nodes.have_lost(KeyPlacement { handle, token, created }) {
                     let key = open_row(&row, token, &login.cluster_key).ok().map(|open| open.key);
                     keys.push(OwnKey { index: row.index, key });

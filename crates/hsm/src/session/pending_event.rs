@@ -28,8 +28,8 @@ impl PendingEvent {
         Ok(())
     }
 
-    /// Sets the handles of new keys, each given with whether it is a token key. A pair has the
-    /// public key first.
+    /// Records the new keys' handles in the event. Each flag is true for a token key. For a key
+    /// pair, pass the public key first.
     pub fn name_keys(&self, keys: &[(Handle, bool)]) {
         if let Some(event) = &mut *self.event.borrow_mut() {
             let number = |(handle, token): &(Handle, bool)| if *token { handle.0 } else { 0 };
@@ -41,7 +41,7 @@ impl PendingEvent {
         }
     }
 
-    /// Discards the event of a request that isn't logged, such as one on a session key.
+    /// Discards the pending event, for requests that aren't logged, such as those on session keys.
     pub fn withdraw(&self) {
         self.event.take();
     }

@@ -22,7 +22,7 @@ pub(crate) struct QuorumPermit {
     redeemed: Vec<(Service, Handle)>,
 }
 
-/// The approvals that a service needs, for a key or in general.
+/// The quorum that one service requires, either for a specific key or in general.
 #[derive(Clone)]
 struct Requirement {
     service: Service,
@@ -32,7 +32,7 @@ struct Requirement {
 }
 
 impl QuorumPermit {
-    /// Adds the approvals that a service needs for a key, if the key has a quorum.
+    /// Adds a requirement for using `key` with `service`, if that needs quorum approval.
     pub(crate) fn require(&mut self, key: &Key, service: Service) {
         let wanted = (service, key.handle);
         let is_listed =
@@ -56,8 +56,8 @@ impl QuorumPermit {
         }
     }
 
-    /// Consumes the tokens for all requirements within `change`, which must not be committed after
-    /// an error.
+    /// Consumes the tokens for all requirements within `change`. On error, the caller must not
+    /// commit `change`.
     pub(crate) fn redeem(
         &mut self,
         change: &Change<'_>,
@@ -86,8 +86,8 @@ impl QuorumPermit {
             if given < usize::from(needed) {
                 return Err(Reason::TooFewApprovals { given, needed }.into());
             }
-            // Officers have one token for each node, which are approved together. They allow only
-            // one change, so all of them are used up.
+            // Officers get one token per node, all approved together. The set authorizes only one
+            // change, so consume all of them.
             let is_used_up = |other: &&StoredToken| {
                 other.row == best.row
                     || required.service.is_officers()

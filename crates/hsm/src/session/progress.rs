@@ -11,7 +11,7 @@ use crate::types::{Milliseconds, Outcome, Refusal, ReturnCode};
 /// at the end. Returns `true` to cancel the wait.
 pub type ProgressHook = Box<dyn Fn(Option<&str>) -> bool + Send>;
 
-/// The interval between two calls of the hook.
+/// How often the progress hook is called.
 const TICK: Duration = Duration::from_millis(50);
 
 impl Session {
@@ -20,7 +20,8 @@ impl Session {
         self.progress = Some(hook);
     }
 
-    /// Waits for some time on the cluster's clock.
+    /// Advances simulated time, or sleeps if the clock is real. The progress hook can cancel a
+    /// sleep.
     pub(super) fn wait(&self, what: &str, time: Milliseconds) -> Outcome<()> {
         let clock = self.clock();
         let Some(hook) = self.progress.as_ref().filter(|_| !clock.is_virtual()) else {
@@ -38,8 +39,8 @@ impl Session {
         if is_cancelled { Err(cancelled()) } else { Ok(()) }
     }
 
-    /// Runs a computation that may take seconds, in its own thread if there is a hook. If the hook
-    /// cancels it, the thread still runs to its end, and its result is dropped.
+    /// Runs a computation that may take seconds, on a separate thread if there is a progress hook.
+    /// If the hook cancels, the thread still runs to completion, and its result is dropped.
     pub(crate) fn compute<T: Send + 'static>(
         &self,
         what: &str,

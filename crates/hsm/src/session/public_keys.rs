@@ -1,12 +1,13 @@
-//! Public token keys without a login.
+//! Lets sessions read public token keys without logging in.
 //!
-//! Only a password opens a key's record, so each public key that isn't private also has an
-//! unencrypted copy. Only guests read copies; after a login, the sealed record is all that counts.
+//! Decrypting a key's record takes a password, so each public key not marked private also has an
+//! unencrypted copy. Only guest sessions (those without a login) read the copies; after a login,
+//! only the encrypted record is used.
 //!
-//! A copy starts with a digest of itself and the sealed record, and is valid only beside that exact
-//! record. Versions of kmu that don't know about copies can therefore share the state: when they
-//! change or delete a key, its copy becomes invalid. The digest also detects damage, but not
-//! forgery, because a guest has no secret to check it with.
+//! Each copy starts with a digest of its contents and the encrypted record, so it is valid only for
+//! that exact record. Versions of kmu that don't know about copies can therefore share the
+//! database: when they change or delete a key, its copy becomes invalid. The digest also detects
+//! damage, but not forgery, because a guest has no secret to check it with.
 
 use std::collections::BTreeMap;
 
@@ -19,7 +20,7 @@ use crate::session::{Admitted, Session, keys};
 use crate::store::{self, Change, KeyRow, KeySearch, Store, View};
 use crate::types::{Answer, Attribute, Class, Handle, Key, OpenKey, Outcome, record};
 
-/// The length of a copy's digest in bytes.
+/// Each copy starts with a SHA-256 digest.
 const DIGEST_LENGTH: usize = 32;
 
 impl Session {
@@ -27,7 +28,7 @@ impl Session {
     /// versions created or changed, and repairs modified copies. Does nothing if the state is
     /// read-only.
     ///
-    /// Fails with 0xa0 if nobody is logged in.
+    /// Fails with 0xa0 (not logged in) if there is no login.
     pub fn refresh_public_keys(&mut self) -> Answer<()> {
         Answer::of(|| {
             let LoggedIn { login, stores, .. } = self.logged_in()?;
@@ -35,25 +36,27 @@ impl Session {
         })
     }
 
-    /// Adds the public key copies, in one transaction, if the state is from a version without them.
+    /// Adds the public key copies in one transaction, if the database predates them.
     pub(super) fn migrate_public_keys(&mut self) {
         if let Ok(false) = self.state().read().has_copies() {
-            // The login doesn't depend on the copies, and the next one tries again.
+            // Logging in works without the copies, and the next login tries again.
             let _ = self.refresh_public_keys();
         }
     }
 }
 
 impl Admitted<'_> {
-    /// The token key with this handle, if the session is a guest's and may see the key.
+    /// Looks up a public token key for a session without a login. `None` for any other session, or
+    /// if the key isn't visible.
     pub(crate) fn public_key_of_guest(&self, handle: Handle) -> Outcome<Option<OpenKey>> {
         let Some(state) = &self.session.public_keys else { return Ok(None) };
         let found = state.read().key_with_copy(handle.0)?;
         Ok(found.and_then(|(row, copy)| self.open_copy(&row, &copy)))
     }
 
-    /// For a guest, the public token keys that match `search` and have this `check_value`. A guest
-    /// lacks the cluster key that hides check values in the index, so they are compared here.
+    /// Finds the public token keys that match `search` and `check_value`, for a session without a
+    /// login. Such a session can't compute the index's check value MACs, so check values are
+    /// compared here.
     pub(crate) fn public_keys_of_guest(
         &self,
         search: &KeySearch,
@@ -87,7 +90,7 @@ pub(crate) fn copy(key: &Key, material: &[u8], row: &KeyRow) -> Option<Vec<u8>> 
     })
 }
 
-/// Writes the copy of a key that has changed, or deletes it if the key must not have one.
+/// Updates a modified key's unencrypted copy, or deletes the copy if the key no longer qualifies.
 pub(crate) fn update(
     change: &Change<'_>,
     key: &Key,

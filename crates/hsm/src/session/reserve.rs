@@ -1,4 +1,5 @@
-//! Handles that a session can give to its session keys without locking the cluster's state.
+//! Preallocates handles, so that session keys can be created without locking the cluster's
+//! database.
 
 use crate::session::Session;
 use crate::types::{Handle, NodeId};
@@ -13,7 +14,7 @@ pub(super) struct Reserve {
 
 impl Session {
     /// Allocates session key handles in batches of `count`, so that creating a session key rarely
-    /// waits for the state's lock. Leftover handles are never used.
+    /// waits for the database lock. Leftover handles are never used.
     pub fn reserve_handles(&mut self, count: u64) {
         self.reserve.size = count;
     }
@@ -27,14 +28,16 @@ impl Session {
         self.reserve.handles = handles;
     }
 
-    /// Takes `count` preallocated handles of `node`. `None` if there are too few.
+    /// Takes `count` preallocated handles that belong to `node`. Returns `None` if there are too
+    /// few.
     pub(crate) fn take_reserved(&mut self, node: NodeId, count: usize) -> Option<Vec<Handle>> {
         let handles = &mut self.reserve.handles;
         handles.retain(|handle| handle.node() == node);
         (count <= handles.len()).then(|| handles.drain(..count).collect())
     }
 
-    /// Handles for session keys if the state is read-only, and so can't record that any were taken.
+    /// Assigns session key handles from a separate range if the database is read-only and so can't
+    /// record allocations. Returns `None` if it is writable.
     pub(crate) fn unplanned_handles(&self, node: NodeId, count: usize) -> Option<Vec<Handle>> {
         (!self.state().is_writable()).then(|| self.cluster.unplanned_handles(node, count))
     }

@@ -31,7 +31,7 @@ impl SigningKeys {
         Ok(self.0.entry(handle).insert_entry(key).into_mut())
     }
 
-    /// Removes a deleted key.
+    /// Evicts a key that has been deleted.
     pub fn forget(&mut self, handle: Handle) {
         self.0.remove(&handle);
     }

@@ -3,7 +3,7 @@
 use crate::store::{Change, Store};
 use crate::types::Outcome;
 
-/// The cluster's state and a session's own keys.
+/// The cluster's database and the session key store.
 ///
 /// Threads can share both, so they would deadlock if they locked them in different orders. A lock
 /// on either store borrows this whole value, which leaves [`Stores::transact`] as the only way to
@@ -18,7 +18,7 @@ impl Stores {
         Self { state, session_keys }
     }
 
-    /// The cluster's state.
+    /// The cluster's database, which holds the users and token keys.
     pub fn state(&self) -> &Store {
         &self.state
     }
@@ -27,7 +27,7 @@ impl Stores {
         &mut self.state
     }
 
-    /// The keys that end with the session. They are never written to disk.
+    /// The in-memory store for session keys, which are never written to disk.
     pub fn session_keys(&self) -> &Store {
         &self.session_keys
     }
@@ -36,8 +36,8 @@ impl Stores {
         &mut self.session_keys
     }
 
-    /// Locks the state and runs `body`, which may then lock the session keys. It is retried as in
-    /// [`Store::transact`].
+    /// Locks the cluster's database and runs `body`, which may then lock the session key store.
+    /// Retries like [`Store::transact`].
     pub fn transact<T>(
         &mut self,
         mut body: impl FnMut(Change<'_>, &mut Store) -> Outcome<T>,

@@ -12,18 +12,18 @@ pub(crate) struct StoredToken {
     /// The database row ID.
     pub row: i64,
     pub token: Token,
-    /// The users who have approved it, each once.
+    /// The users who have approved the token, without duplicates.
     pub approvers: Vec<UserId>,
     /// The content of the token file.
     pub record: Vec<u8>,
 }
 
-/// The users who can approve the use of a key: its owner, and those with whom it is shared.
+/// The users who can approve a key's use: its owner and everyone it is shared with.
 pub(crate) fn users_of(key: &Key) -> Vec<UserId> {
     std::iter::once(key.owner).chain(key.shared_with.iter().copied()).collect()
 }
 
-/// The number of existing users who can approve the use of a key.
+/// Counts the key's possible approvers, excluding deleted users.
 pub(crate) fn count_approvers(key: &Key, users: &[UserRow]) -> usize {
     let exists = |id: &&UserId| users.iter().any(|row| row.id == **id);
     users_of(key).iter().filter(exists).count()
@@ -35,7 +35,7 @@ pub(crate) fn has_approvers(view: &View<'_>, key: &Key) -> Outcome<bool> {
     Ok(m_value < 2 || count_approvers(key, &view.users()?) >= m_value)
 }
 
-/// Reads all tokens in the state.
+/// Reads and decodes all stored quorum tokens.
 pub(crate) fn load(view: &View<'_>, cluster_key: &SealingKey) -> Outcome<Vec<StoredToken>> {
     let stored = |row: TokenRow| {
         let token = Token::decode(&row.record, cluster_key).ok_or(ReturnCode::RECORD_DAMAGED)?;
@@ -46,7 +46,7 @@ pub(crate) fn load(view: &View<'_>, cluster_key: &SealingKey) -> Outcome<Vec<Sto
     view.tokens()?.into_iter().map(stored).collect()
 }
 
-/// Whether there is any token for a key.
+/// Whether any quorum token exists for `key`.
 pub(crate) fn has_token(view: &View<'_>, cluster_key: &SealingKey, key: Handle) -> Outcome<bool> {
     Ok(view.tokens()?.iter().any(|row| is_for(row, cluster_key, key)))
 }
@@ -69,7 +69,7 @@ pub(crate) fn forget_key(
     Ok(())
 }
 
-/// Seals the list of users who have approved a token.
+/// Encrypts the list of users who have approved a token.
 pub(crate) fn seal_approvers(
     approvers: &[UserId],
     record: &[u8],
@@ -86,17 +86,16 @@ pub(crate) fn approvals_context(record: &[u8]) -> Vec<u8> {
 }
 
 impl Session {
-    /// Deletes the session's tokens if it belongs to `cloudhsm_mgmt_util`, where tokens end with
-    /// the session. Other tokens outlive it, so that each step of a script can be a separate
-    /// process.
+    /// Deletes the session's quorum tokens if the client is `cloudhsm_mgmt_util`. Other clients'
+    /// tokens outlive the session, so that each step of a script can be a separate process.
     pub(crate) fn end_session_tokens(&mut self) -> Result<(), store::Error> {
         let is_mgmt_util = self.is_pinned && self.client == ClientSdk::Three;
         let session = self.login.as_ref().and_then(|login| login.session);
         self.delete_tokens_of(session.filter(|_| is_mgmt_util).as_slice())
     }
 
-    /// Deletes the tokens that end with the login. In `cloudhsm-cli`, these are all that the login
-    /// has requested, on any node.
+    /// Deletes the quorum tokens that don't survive a logout. For `cloudhsm-cli`, that is every
+    /// token requested under this login, on any node.
     pub(crate) fn end_login_tokens(&mut self) -> Result<(), store::Error> {
         match &self.login {
             Some(login) if self.client == ClientSdk::Five => {

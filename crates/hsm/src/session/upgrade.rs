@@ -10,12 +10,13 @@ use crate::types::format_1;
 use zeroize::Zeroizing;
 
 impl Session {
-    /// Converts the keys, the identity keys and the handle plan to the current format in one
-    /// transaction. After an error, nothing has changed, and the next login tries again. A damaged
-    /// key doesn't affect the others.
+    /// Migrates the keys, the identity keys and the handle allocator to the current format in one
+    /// transaction. On error, nothing changes, and the next login tries again. A damaged key
+    /// doesn't affect the others.
     pub(super) fn upgrade(&mut self, cluster_key: &SealingKey) -> Result<(), store::Error> {
         let Some(change) = self.stores.state_mut().begin_upgrade()? else { return Ok(()) };
-        // With a seed, the next keys must be the same whether or not the state was converted.
+        // Use a separate stream, so that migrating doesn't change the keys that a seeded run
+        // generates.
         let random = &mut random::beside(&self.random);
         handle_plan::upgrade(&change)?;
         open_identities(&change, cluster_key)?;
@@ -52,7 +53,7 @@ pub(crate) fn open_identity(
     seal::unseal(cluster_key, &stored, context.as_bytes()).unwrap_or(Zeroizing::new(stored))
 }
 
-/// A key's row in the current format, or `None` if it is damaged.
+/// Converts a format 1 key to a row in the current format. Returns `None` if the key is damaged.
 fn converted_row(
     change: &Change<'_>,
     handle: i64,

@@ -36,12 +36,12 @@ pub trait Backend: Send {
         false
     }
 
-    /// The statements to run before and after an empty state is filled with keys, if any.
+    /// The statements to run before and after bulk-loading keys into an empty database, if any.
     fn around_bulk_load(&self) -> Option<[String; 2]> {
         None
     }
 
-    /// Distinguishes the cluster from an earlier one in the same tables.
+    /// An ID that distinguishes this cluster from a deleted one that used the same tables.
     fn identity(&self) -> &str {
         ""
     }
@@ -54,7 +54,7 @@ pub trait Backend: Send {
     /// to disk unless `is_durable` is set.
     fn commit(&self, is_durable: bool) -> Result<(), Error>;
 
-    /// Rolls back the transaction.
+    /// Discards the transaction's writes and releases the write lock.
     fn roll_back(&self);
 
     /// Whether the last transaction failed only because the connection broke and another
@@ -63,16 +63,15 @@ pub trait Backend: Send {
         false
     }
 
-    /// Queues the queries that the closure makes, without returning rows to it. A remote backend
-    /// sends them with the next query and caches the results until the next write. A local backend
-    /// does nothing.
+    /// Queues the closure's queries without returning rows to it. A remote backend sends them with
+    /// the next query and caches the results until the next write. A local backend does nothing.
     fn prefetch(&self, _queries: &dyn Fn()) {}
 
     /// Discards the prefetched rows and the cached data version.
     fn forget(&self) {}
 
-    /// The time on the database's clock in milliseconds since 1970, if that may differ from this
-    /// machine's.
+    /// The database server's time in milliseconds since 1970, or `None` if it shares this machine's
+    /// clock.
     fn time(&self) -> Result<Option<u64>, Error> {
         Ok(None)
     }
@@ -87,8 +86,8 @@ pub trait Backend: Send {
         Ok(false)
     }
 
-    /// A number that changes with the state, if the database can tell without a round trip. The
-    /// result is cached until [`Backend::forget`] or the next transaction.
+    /// A number that changes whenever the data does, or `None` if that can't be determined without
+    /// a round trip. The result is cached until [`Backend::forget`] or the next transaction.
     fn version(&self) -> Result<Option<u64>, Error> {
         Ok(None)
     }
@@ -108,13 +107,13 @@ pub trait Backend: Send {
         Ok(())
     }
 
-    /// Abandons the connection in a process that has inherited it by `fork`, without disturbing the
-    /// parent, which still uses it.
+    /// Abandons a connection inherited through `fork`, without disturbing the parent, which still
+    /// uses it.
     fn abandon(self: Box<Self>) {
         std::mem::forget(self);
     }
 
-    /// Whether the state can be changed.
+    /// False if the database was opened read-only.
     fn is_writable(&self) -> bool {
         true
     }

@@ -13,14 +13,15 @@ const TABLES: [(&str, &str); 5] = [
 ];
 
 impl Store {
-    /// Copies the state to an empty one, holding the source's write lock throughout.
+    /// Copies the cluster into the empty store `target`, holding the source's write lock
+    /// throughout.
     ///
     /// # Errors
-    /// [`Error::NotEmpty`] if the other state has a cluster, and the errors of
-    /// [`Store::check_upgraded`] if the other state is in PostgreSQL. The rows are copied in one
+    /// [`Error::NotEmpty`] if `target` already holds a cluster, and any error from
+    /// [`Store::check_upgraded`] if `target` is in PostgreSQL. The rows are copied in one
     /// transaction, so the copy is never partial.
     pub fn copy_to(&mut self, target: &mut Self) -> Result<(), Error> {
-        // A read-only state needs no lock.
+        // A read-only source needs no lock.
         let is_locked = self.is_writable();
         if is_locked {
             self.backend.begin()?;
@@ -31,7 +32,8 @@ impl Store {
         }
         outcome?;
         if target.backend.is_upgrading()? {
-            // The table of keys was replaced, and the connection still expects its indexes.
+            // Reconnect, because the `keys` table was replaced and the connection still expects its
+            // indexes.
             target.backend = target.endpoint.connect()?;
         }
         target.mark_set_up();

@@ -1,4 +1,4 @@
-//! Keeps states and output files out of `/dev`.
+//! Keeps state directories and output files out of `/dev`.
 
 use std::io;
 use std::path::{Component, Path, PathBuf};
@@ -9,9 +9,9 @@ use std::path::{Component, Path, PathBuf};
 /// are allowed.
 ///
 /// # Errors
-/// If it would.
+/// If an entry directly in `/dev` would be created or replaced.
 pub fn check_outside_dev(path: &Path) -> io::Result<()> {
-    // An existing device or pipe is only written to.
+    // An existing device or pipe is written to in place, never replaced.
     if path.metadata().is_ok_and(|found| !found.is_file()) {
         return Ok(());
     }
@@ -27,7 +27,7 @@ pub fn check_outside_dev(path: &Path) -> io::Result<()> {
         resolved.push(component);
         match (resolved.canonicalize(), resolved.read_link()) {
             (Ok(real), _) => resolved = real,
-            // The descriptor of a deleted file has no path.
+            // A link to a deleted file's descriptor exists, but can't be resolved to a path.
             (Err(_), _) if resolved.exists() => return Ok(()),
             // Opening a dangling link creates its target.
             (Err(error), Ok(target)) if error.kind() == io::ErrorKind::NotFound => {
@@ -48,7 +48,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn missing_entry_of_dev_is_rejected_under_every_spelling() {
+    fn nonexistent_dev_path_is_rejected_even_via_symlinks_or_dot_components() {
         let scratch = tempfile::tempdir().unwrap();
         let link = |name: &str, target: &str| {
             std::os::unix::fs::symlink(target, scratch.path().join(name)).unwrap();

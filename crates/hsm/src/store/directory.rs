@@ -11,22 +11,21 @@ use super::{Contents, Endpoint, Error, Store, permissions, sqlite};
 /// How many times to try creating the directory if other processes keep deleting it.
 const ATTEMPTS: u32 = 100;
 
-/// The name of the database in the state directory.
 const FILE_NAME: &str = "cluster.sqlite";
 
-/// The name of the file with the command history of `key_mgmt_util`, in the state directory.
+/// The command history file for `key_mgmt_util`, relative to the state directory.
 pub const HISTORY_NAME: &str = "history";
 
-/// The name of the history file of `cloudhsm_mgmt_util`.
+/// The command history file for `cloudhsm_mgmt_util`, relative to the state directory.
 pub const MGMT_HISTORY_NAME: &str = "history-cloudhsm_mgmt_util";
 
-/// The name of the history file of `cloudhsm-cli`.
+/// The command history file for `cloudhsm-cli`, relative to the state directory.
 pub const CLI_HISTORY_NAME: &str = "history-cloudhsm-cli";
 
 impl Store {
-    /// Opens the state in a directory. If it doesn't exist, it is created with access only for its
-    /// owner (directory 0700, file 0600). Requests wait for other connections for at most
-    /// `lock_timeout`. A state that can't be written can still be read.
+    /// Opens a state directory, creating it with owner-only access (directory 0700, file 0600) if
+    /// it doesn't exist. Requests wait up to `lock_timeout` for other connections' locks. Without
+    /// write access, the database is opened read-only.
     ///
     /// # Errors
     /// Any [`Error`]. Existing files are not changed.
@@ -39,7 +38,7 @@ impl Store {
                 .map_err(|cause| Error::Directory { path: directory.to_owned(), cause })
                 .and_then(|()| permissions::check(directory, &file));
             match made {
-                // Another process may have deleted the directory that was just made.
+                // Another process may have deleted the newly created directory.
                 Err(Error::Directory { cause, .. })
                     if cause.kind() == ErrorKind::NotFound && attempts < ATTEMPTS =>
                 {
@@ -50,23 +49,24 @@ impl Store {
             let opened = permissions::identity(file.metadata());
             let endpoint = sqlite::Endpoint::on_disk(directory, file.clone(), lock_timeout);
             let store = Self::connect(Endpoint::Sqlite(endpoint));
-            // While this process waited for the lock, another one may have deleted or replaced the
-            // state.
+            // Another process may have deleted or replaced the database while we waited for the
+            // lock.
             if permissions::identity(file.metadata()) == opened {
                 return store;
             }
         }
     }
 
-    /// Whether a directory has a database.
+    /// Whether `directory` contains a cluster database file.
     #[must_use]
     pub fn exists(directory: &Path) -> bool {
         let found = directory.join(FILE_NAME).metadata();
-        // A file that can't be examined counts as existing. Opening it then shows the error.
+        // A file that can't be examined counts as existing, so that opening it reports the error.
         !found.is_err_and(|error| error.kind() == std::io::ErrorKind::NotFound)
     }
 
-    /// All files that can belong to a state, whether they exist or not.
+    /// The paths of the database, its journal files and the history files, whether or not they
+    /// exist.
     #[must_use]
     pub fn files(directory: &Path) -> Vec<PathBuf> {
         let database = ["", "-wal", "-shm", "-journal"].map(|end| format!("{FILE_NAME}{end}"));
@@ -75,22 +75,21 @@ impl Store {
         names.map(|name| directory.join(name)).collect()
     }
 
-    /// The size of the database in a directory in bytes, including the write-ahead log.
+    /// The database's size on disk in bytes, including the write-ahead log.
     #[must_use]
     pub fn size(directory: &Path) -> u64 {
         let parts = [FILE_NAME.to_owned(), format!("{FILE_NAME}-wal")];
         parts.iter().filter_map(|part| Some(directory.join(part).metadata().ok()?.len())).sum()
     }
 
-    /// Counts the contents of a state before it is deleted, without changing anything.
+    /// Counts the users and keys in a state directory that is about to be deleted. Changes nothing.
     ///
     /// # Errors
-    /// [`Error::NotAFile`] and [`Error::NotAState`] if the directory doesn't have the state of a
-    /// cluster, [`Error::Directory`] if it can't be written, and [`Error::Locked`] if it stays
-    /// locked.
+    /// [`Error::NotAFile`] or [`Error::NotAState`] if the directory doesn't hold a cluster,
+    /// [`Error::Directory`] if it isn't writable, and [`Error::Locked`] if it stays locked.
     pub fn examine(directory: &Path) -> Result<Contents, Error> {
         let file = directory.join(FILE_NAME);
-        // Deleting a link would leave the state behind.
+        // Deleting a symlink would leave the database behind.
         if !file.symlink_metadata().is_ok_and(|found| found.is_file()) {
             return Err(Error::NotAFile(file));
         }
@@ -100,16 +99,17 @@ impl Store {
         }
         count(&file).map_err(|error| match error {
             Error::Locked => error,
-            // SQLite has various errors for other files and for other programs' databases.
+            // SQLite reports a variety of errors for non-database files and other programs'
+            // databases.
             _ => Error::NotAState(directory.to_owned()),
         })
     }
 
-    /// Deletes the state's files in a directory. Processes that try to open the state meanwhile
-    /// wait, and then find no state.
+    /// Deletes the database and history files in `directory`. Processes that try to open the
+    /// database in the meantime wait, and then find it gone.
     ///
     /// # Errors
-    /// [`Error::InUse`] if another process has the state open.
+    /// [`Error::InUse`] if another process has the database open.
     pub fn delete(directory: &Path) -> Result<(), Error> {
         let claimed = claim(&directory.join(FILE_NAME))?;
         for file in Self::files(directory) {
@@ -125,7 +125,7 @@ impl Store {
     }
 }
 
-/// Counts the contents of a database without writing to it. Fails if it isn't a state.
+/// Counts a database's users and keys without writing to it. Fails if it isn't a kmu database.
 fn count(file: &Path) -> Result<Contents, Error> {
     let flags = OpenFlags::SQLITE_OPEN_READ_ONLY | OpenFlags::SQLITE_OPEN_NO_MUTEX;
     let connection = Connection::open_with_flags(file, flags)?;
@@ -133,7 +133,7 @@ fn count(file: &Path) -> Result<Contents, Error> {
     if format == 0 {
         return Err(Error::UnknownFormat(format));
     }
-    // These two tables identify a state. Later formats are expected to keep them.
+    // These two tables identify a kmu database. Later formats are expected to keep them.
     let counts = "SELECT (SELECT count(sealed) FROM users), (SELECT count(sealed) FROM keys)";
     let counts = connection
         .query_row(counts, [], |row| Ok(Contents { users: row.get(0)?, keys: row.get(1)? }))?;
@@ -141,7 +141,7 @@ fn count(file: &Path) -> Result<Contents, Error> {
 }
 
 /// Locks a database until the connection is dropped. Fails if any other process has it open,
-/// because only a single process can leave WAL mode.
+/// because SQLite can leave WAL mode only with exclusive access.
 fn claim(file: &Path) -> Result<Connection, Error> {
     let flags = OpenFlags::SQLITE_OPEN_READ_WRITE | OpenFlags::SQLITE_OPEN_NO_MUTEX;
     let connection = Connection::open_with_flags(file, flags)?;
@@ -164,7 +164,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn examining_a_locked_state_reports_the_lock() {
+    fn examine_fails_with_locked_if_the_database_is_locked() {
         let scratch = tempfile::tempdir().unwrap();
         let directory = scratch.path().join("state");
         drop(Store::open(&directory, Duration::from_secs(1)).unwrap());

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use crate::types::{Reason, Refusal, ReturnCode};
 
-/// Advice for a process whose user can't open the state, such as a worker of a web server.
+/// A hint to append to permission errors, such as those that a web server's worker process gets.
 fn advice(cause: &std::io::Error) -> &'static str {
     match cause.kind() {
         std::io::ErrorKind::PermissionDenied => {
@@ -14,39 +14,39 @@ fn advice(cause: &std::io::Error) -> &'static str {
     }
 }
 
-/// The reasons why a state can't be used.
+/// An error in opening, reading or writing a cluster's database.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// The directory, or a file in it, can't be created, accessed or deleted.
     #[error("the cluster's state {} cannot be used: {cause}{}", path.display(), advice(cause))]
     Directory {
-        /// The directory.
+        /// The directory or file that the operation failed on.
         path: PathBuf,
-        /// The system's error.
+        /// The underlying I/O error.
         cause: std::io::Error,
     },
-    /// The state was deleted while it was open.
+    /// The cluster was deleted while it was open.
     #[error("{}", Reason::StateDeleted(.0.clone()))]
     Deleted(String),
     /// The host program closed file descriptors that belong to kmu.
     #[error("this program has closed the files of the cluster's state: nothing was changed")]
     Closed,
-    /// The database is down, or refuses the user.
+    /// The database server is down or rejected the login.
     #[error("the database can't be reached: {0}")]
     Unreachable(String),
-    /// The connection broke during the commit.
+    /// The connection broke during the commit, so the transaction may or may not have taken effect.
     #[error("the connection to the database broke, and the change may have happened or not: {0}")]
     Uncertain(String),
     /// Other users may write to the directory or the file.
     #[error("{} can be written by other users: take that right away first (chmod go-w)", .0.display())]
     Unprotected(PathBuf),
-    /// The directory has files, but not the state of a cluster.
+    /// The directory contains files, but no cluster database.
     #[error("{} is not the state of a cluster", .0.display())]
     NotAState(PathBuf),
     /// The destination of a copy already has a cluster.
     #[error("there is a cluster already")]
     NotEmpty,
-    /// Another process has the state open.
+    /// Another process has the database open.
     #[error("another process is using the cluster")]
     InUse,
     /// The directory or the file belongs to another user, who could write to it.
@@ -58,7 +58,7 @@ pub enum Error {
     /// The file is another program's database.
     #[error("the database in the state directory is not a cluster state")]
     OtherProgram,
-    /// The state was written by a later version of kmu.
+    /// The database was written by a later version of kmu.
     #[error("the state has format {0}, which this kmu doesn't know")]
     UnknownFormat(i64),
     /// Other processes locked the database for the whole lock timeout.
@@ -89,7 +89,7 @@ impl Error {
     }
 }
 
-/// Turns the error for a damaged record into `None`, and passes on all other errors.
+/// Maps a damaged-record error to `None`, and propagates all other errors.
 pub(crate) fn unless_damaged<T>(read: Result<T, Error>) -> Result<Option<T>, Error> {
     match read {
         Err(Error::Record) => Ok(None),

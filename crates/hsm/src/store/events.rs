@@ -13,22 +13,22 @@ const CREATE: &str = "CREATE TABLE IF NOT EXISTS audit_log (
     event   TEXT    NOT NULL
 )";
 
-/// Adds a row. Only one process at a time may do this.
+/// Appends a row with the next ID, so only one process at a time may run it.
 const ADD: &str = "INSERT INTO audit_log (id, cluster, at, event)
     SELECT coalesce(max(id), 0) + 1, ?1, ?2, ?3 FROM audit_log";
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct EventRow {
-    /// The sequence number.
+    /// The row ID, which increases with each event.
     pub id: i64,
     /// The time in milliseconds since 1970.
     pub at: u64,
-    /// The encoded event.
+    /// The output of `Event::encode`.
     pub event: String,
 }
 
 impl View<'_> {
-    /// Whether the table exists.
+    /// Whether the `audit_log` table exists.
     pub(crate) fn has_log(&self) -> Result<bool, Error> {
         let tables: Option<u64> = self.first(self.backend.count_tables(), &["audit_log".into()])?;
         Ok(tables.is_some_and(|count| count > 0))
@@ -52,7 +52,8 @@ impl View<'_> {
 
     /// The lowest and highest event IDs, including rows left by other clusters.
     pub(crate) fn range_of_events(&self) -> Result<(i64, i64), Error> {
-        // SQLite scans the table for a query that has both aggregates.
+        // Use two subqueries, because SQLite scans the whole table if one query has both `min` and
+        // `max`.
         let sql = "SELECT coalesce((SELECT min(id) FROM audit_log), 0),
                           coalesce((SELECT max(id) FROM audit_log), 0)";
         let row = self.backend.query(sql, &[])?.into_iter().next();
@@ -62,7 +63,7 @@ impl View<'_> {
 }
 
 impl Change<'_> {
-    /// Creates the table if it doesn't exist.
+    /// Creates the `audit_log` table if it doesn't exist.
     pub(crate) fn create_log(&self) -> Result<(), Error> {
         self.backend.execute(CREATE, &[])
     }
@@ -84,7 +85,7 @@ impl Change<'_> {
 
 impl Store {
     /// Adds an event in its own transaction. This doesn't sync to disk and waits only briefly for
-    /// the lock, so the event is lost if another process keeps the state locked.
+    /// the lock, so the event is lost if another process keeps the database locked.
     pub(crate) fn add_event_autocommit(&self, at: u64, event: &str) -> Result<(), Error> {
         if !self.is_writable() {
             return Ok(());

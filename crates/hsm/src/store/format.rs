@@ -1,6 +1,6 @@
 //! Creates the SQLite schema in an empty database, and migrates format 1.
 //!
-//! The migration has two steps, because decrypting keys takes a password. Opening the state
+//! The migration has two steps, because decrypting keys takes a password. Opening the database
 //! migrates the users, and the first login migrates the keys in one transaction (`old_keys.rs`).
 
 use rusqlite::{Connection, TransactionBehavior};
@@ -8,7 +8,7 @@ use rusqlite::{Connection, TransactionBehavior};
 use super::schema::{FORMAT, KEYS, TABLES, UPGRADING, USERS};
 use super::{Error, keys, users};
 
-/// Converts the users of format 1, where they were the same on all nodes.
+/// Migrates the `users` table from format 1, which had no per-node rows.
 const CONVERT_USERS: [&str; 3] = [
     "ALTER TABLE users RENAME TO old_users",
     USERS,
@@ -17,13 +17,13 @@ const CONVERT_USERS: [&str; 3] = [
      DROP TABLE old_users",
 ];
 
-/// Whether the keys are in format 1. In that format, only a key's bytes were sealed, with all
-/// columns as the context.
+/// Detects format 1 keys. That format encrypted only the key material, with all columns as the
+/// encryption context.
 pub const HAS_OLD_KEYS: &str =
     "SELECT count(*) FROM pragma_table_info('keys') WHERE name = 'm_value'";
 
-/// Creates the tables in an empty database, converts the users of format 1, and checks any other
-/// format. A state of another program or of a later version stays as it is.
+/// Creates the tables in an empty database, migrates format 1 users, and rejects unknown formats. A
+/// database from another program or a later version of kmu is left untouched.
 pub fn prepare(connection: &mut Connection) -> Result<(), Error> {
     if !connection.is_readonly("main")? && is_behind(connection)? {
         let change = connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
@@ -42,7 +42,7 @@ pub fn prepare(connection: &mut Connection) -> Result<(), Error> {
     }
 }
 
-/// Whether a state is at least partly in format 1.
+/// Whether any part of the database is still in format 1.
 pub fn is_old(connection: &Connection) -> Result<bool, Error> {
     let format = number(connection)?;
     Ok(format == UPGRADING || format != 0 && is_behind(connection)?)
@@ -66,7 +66,7 @@ fn has_old_keys(connection: &Connection) -> Result<bool, Error> {
 /// transaction, because its queries must see a consistent state.
 fn next_step(connection: &Connection) -> Result<Option<(&[&str], i64)>, Error> {
     let count = |sql| connection.query_row(sql, [], |row| row.get::<_, i64>(0));
-    // If this fails, the state isn't migrated, and `prepare` rejects its format.
+    // If this fails, the database isn't migrated, and `prepare` rejects its format.
     let has_keys = || connection.prepare(&format!("SELECT {} FROM keys", keys::COLUMNS)).is_ok();
     let step: (&[&str], _) = match number(connection)? {
         0 if count("SELECT count(*) FROM sqlite_schema")? > 0 => return Err(Error::OtherProgram),

@@ -4,22 +4,24 @@
 //! *group*. Triggers keep the size of each group in the table `key_groups`. A count adds up the
 //! matching groups, and a search reads only their keys, through the index `keys_by_group`.
 //!
-//! None of this is part of the format. Older versions of kmu don't know about it, but their writes
-//! fire the triggers, too. A backend adds the indexes when it opens a state for writing; without
-//! them, queries scan the keys and return the same results.
+//! None of this is part of the storage format. Older versions of kmu don't know about it, but their
+//! writes fire the triggers, too. A backend adds the indexes when it opens a database for writing;
+//! without them, queries scan the keys and return the same results.
 
 /// The columns that define a group.
 pub const GROUP: &str = "owner, shared_with, class, key_type";
 
-/// The indexed part of a modulus.
+/// The SQL expression for the indexed part of a modulus: its first 8 bytes.
 pub fn modulus_prefix(modulus: &str) -> String {
     format!("substr({modulus}, 1, 8)")
 }
 
-/// Creates the indexes and the table of groups, without the triggers, whose syntax differs.
+/// SQL that creates the indexes and `key_groups`. Triggers are left to each backend, because their
+/// syntax differs.
 ///
-/// The class comes last in `keys_by_group`, so that storing a pair writes one page of it instead of
-/// two. In return, a search for one half of a pair skips the entries of the other half.
+/// The class comes last in `keys_by_group`, so that storing a key pair writes one index page
+/// instead of two. The tradeoff is that a search for one half of a pair has to skip over the other
+/// half's entries.
 pub fn create() -> String {
     let prefix = modulus_prefix("modulus");
     format!(
@@ -40,7 +42,7 @@ pub fn create() -> String {
     )
 }
 
-/// Fills the empty table of groups.
+/// SQL that populates an empty `key_groups` table from `keys`.
 pub fn count_all() -> String {
     format!("INSERT INTO key_groups SELECT {GROUP}, count(*) FROM keys GROUP BY {GROUP}")
 }

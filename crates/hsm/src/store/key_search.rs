@@ -8,28 +8,29 @@ use super::keys::{COLUMNS, key_of, users_of_list};
 use super::value::{Row, Value};
 use super::{Error, KeyRow, View};
 
-/// The criteria of a search. `None` matches every key.
+/// Search criteria. A field that is `None` matches every key.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KeyFilter {
-    /// A user who must be able to see the key, and the class that is visible to all users.
+    /// `(user, class)`: matches keys that `user` owns or that are shared with `user`, plus all keys
+    /// of `class`.
     pub visible_to: Option<(u16, u8)>,
-    /// The key class's numeric code.
+    /// The PKCS#11 object class, such as 4 for `CKO_SECRET_KEY`.
     pub class: Option<u32>,
-    /// The key type's numeric code.
+    /// The key type number, such as 31 for `CKK_AES`.
     pub key_type: Option<u32>,
-    /// The exact label.
+    /// Must match the whole label, including case.
     pub label: Option<String>,
-    /// The exact key ID.
+    /// Must match the whole `CKA_ID` value.
     pub id: Option<Vec<u8>>,
     /// The key must be shared with all of these users.
     pub shared_with: Vec<u16>,
     /// The modulus, without leading zero bytes.
     pub modulus: Option<Vec<u8>>,
-    /// The masked key check value, as in `KeyIndex`.
+    /// The MAC of the key check value, as stored in `KeyIndex`.
     pub check_value: Option<Vec<u8>>,
 }
 
-/// A [`KeyFilter`] with the criteria that aren't part of the public interface.
+/// A [`KeyFilter`] plus criteria that aren't part of the public API.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct KeySearch {
     pub filter: KeyFilter,
@@ -55,7 +56,7 @@ pub(super) enum Take {
 struct Condition {
     sql: String,
     values: Vec<Value>,
-    /// Whether it names only the columns that define a group.
+    /// Whether the clause refers only to the columns that define a group.
     selects_groups: bool,
 }
 
@@ -78,14 +79,15 @@ impl KeySearch {
         .into_iter()
         .filter_map(|(column, value)| Some((column, value?)))
         .collect();
-        // The first term chooses the index, so it should be the most selective one. Many keys have
-        // empty values, and of those only labels are indexed.
+        // The first term chooses the index, so put the most selective one first. Empty values sort
+        // last, because many keys have them. Of those, prefer the label, whose index includes empty
+        // values.
         by_value.sort_by_key(|(column, value)| {
             (value.is_empty(), value.is_empty() && *column != "label")
         });
         for (number, (column, value)) in (1..).zip(&by_value) {
             terms.push(match *column {
-                // Neither database uses an index for this form.
+                // `IS TRUE` keeps both SQLite and PostgreSQL from using an index for this term.
                 _ if number > 1 => format!("({column} = ?{number}) IS TRUE"),
                 "modulus" if !value.is_empty() => {
                     let [stored, wanted] = ["modulus", "?1"].map(modulus_prefix);
@@ -100,8 +102,8 @@ impl KeySearch {
         Condition { sql: terms.join(" AND "), values, selects_groups }
     }
 
-    /// The terms for the columns that define a group. They contain only numbers, which are safe in
-    /// the SQL text.
+    /// The `WHERE` terms for the group columns. Their values are all numbers, so they are safe to
+    /// inline in the SQL.
     fn group_terms(&self) -> Vec<String> {
         let filter = &self.filter;
         let shared_with = |user: &u16| format!("shared_with LIKE '%,{user},%'");
@@ -135,7 +137,7 @@ impl Take {
 }
 
 impl View<'_> {
-    /// The number of keys.
+    /// Counts all keys in this store, regardless of owner.
     ///
     /// # Errors
     /// When the state cannot be read.
@@ -186,7 +188,7 @@ impl View<'_> {
         rows.into_iter().map(key).collect()
     }
 
-    /// The handles of the matching keys, ascending by serial number: all, or the first `limit`.
+    /// The handles of the matching keys in serial number order, truncated to `limit` if given.
     pub(crate) fn find_matches(
         &self,
         search: &KeySearch,
@@ -211,8 +213,7 @@ impl View<'_> {
         rows.map(|Row(columns)| key_of(&mut columns.into_iter())).collect()
     }
 
-    /// The handle of each matching key, its owner, and the users with whom it is shared, ascending
-    /// by serial number.
+    /// Returns `(handle, owner, shared_with)` for each matching key, in serial number order.
     pub(crate) fn users_of_keys(
         &self,
         search: &KeySearch,
@@ -251,8 +252,9 @@ impl View<'_> {
         );
         let mostly = "owner = g_owner AND shared_with = g_shared_with AND class = g_class";
         if self.backend.has_lateral_joins() {
-            // With an equality for the type, PostgreSQL would assume that every group is large, and
-            // scan the table or `keys_by_serial`. Only `keys_by_group` has this range and order.
+            // Given `key_type = ...`, PostgreSQL would assume that every group is large, and scan
+            // the table or `keys_by_serial`. Only `keys_by_group` can serve this range and sort
+            // order.
             let take = if matches!(take, Take::Unordered) { Take::All } else { take };
             let order = take.clauses(["key_type", "serial"]);
             return format!(

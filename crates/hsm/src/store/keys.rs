@@ -1,39 +1,39 @@
-//! The rows of the `keys` table.
+//! Reads and writes the `keys` table.
 
 use super::value::{Row, Value};
 use super::{Change, Error, View};
 
-/// The row of a key: the columns for searches, and the sealed key.
+/// A row in the `keys` table: the searchable columns plus the encrypted record.
 #[derive(Clone, PartialEq, Eq)]
 pub struct KeyRow {
     /// The columns that can be read without the cluster key.
     pub index: KeyIndex,
-    /// The complete record of the key, sealed under the cluster key.
+    /// The complete key record, encrypted under the cluster key.
     pub sealed: Vec<u8>,
 }
 
-/// The searchable columns. They duplicate parts of the sealed record, so tampering is detected.
+/// The searchable columns. They duplicate parts of the encrypted record, so tampering is detected.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KeyIndex {
-    /// The handle.
+    /// The key handle, which is the table's primary key.
     pub handle: u64,
     /// The serial number in the handle, by which rows are sorted.
     pub serial: u64,
-    /// The key class's numeric code.
+    /// The PKCS#11 object class, such as 4 for `CKO_SECRET_KEY`.
     pub class: u8,
-    /// The key type's numeric code.
+    /// The key type number, such as 31 for `CKK_AES`.
     pub key_type: u8,
-    /// The label.
+    /// `CKA_LABEL`, which needn't be unique.
     pub label: String,
-    /// The id, which may be empty.
+    /// `CKA_ID`, which may be empty.
     pub id: Vec<u8>,
     /// The owner's user ID.
     pub owner: u16,
     /// The IDs of the users with whom the key is shared.
     pub shared_with: Vec<u16>,
-    /// The key check value (KCV), masked so that it can only be computed with the cluster key.
+    /// A MAC of the key check value (KCV), which can only be computed with the cluster key.
     pub check_value: Vec<u8>,
-    /// Modulus, prime or point.
+    /// The RSA modulus, DSA prime, EC point or ML-DSA public key. Empty for a secret key.
     pub modulus: Vec<u8>,
     /// The time of creation, in milliseconds since 1970.
     pub created: u64,
@@ -47,8 +47,8 @@ fn list_of_users(users: &[u16]) -> String {
     users.iter().fold(String::from(","), |list, user| format!("{list}{user},"))
 }
 
-/// Decodes a list of user IDs. A malformed list gets the nonexistent user 0 appended, so that the
-/// tampering is detected when the record is unsealed.
+/// Decodes a list of user IDs. If the list is malformed, appends the nonexistent user 0, so that
+/// the tampering is detected when the record is decrypted.
 pub(super) fn users_of_list(list: &str) -> Vec<u16> {
     let mut users = list.split(',').filter_map(|user| user.parse().ok()).collect::<Vec<_>>();
     if list_of_users(&users) != list {
@@ -92,7 +92,7 @@ fn values_of(KeyRow { index, sealed }: &KeyRow) -> [Value; 12] {
 }
 
 impl View<'_> {
-    /// The row of a key.
+    /// Looks up a key by handle, without decrypting it.
     ///
     /// # Errors
     /// When the state cannot be read.
@@ -102,7 +102,7 @@ impl View<'_> {
         row.map(|Row(columns)| key_of(&mut columns.into_iter())).transpose()
     }
 
-    /// The owner in a key's row. The other columns may be damaged.
+    /// Reads only a key's owner, which works even if its other columns are damaged.
     ///
     /// # Errors
     /// When the state cannot be read.
@@ -126,7 +126,7 @@ impl View<'_> {
 }
 
 impl Change<'_> {
-    /// Adds a key.
+    /// Inserts a key. Its handle must not be in use.
     ///
     /// # Errors
     /// When the state cannot be written.
@@ -134,8 +134,8 @@ impl Change<'_> {
         self.insert_keys(std::slice::from_ref(key))
     }
 
-    /// Adds keys, two in each statement, because SQLite saves every page that a statement with a
-    /// trigger is about to change.
+    /// Inserts keys two at a time, because SQLite journals the affected pages for every statement
+    /// that fires a trigger.
     pub(crate) fn insert_keys(&self, keys: &[KeyRow]) -> Result<(), Error> {
         const FIRST: &str = "(?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12)";
         const SECOND: &str = ", (?13, ?14, ?15, ?16, ?17, ?18, ?19, ?20, ?21, ?22, ?23, ?24)";

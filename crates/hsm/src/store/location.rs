@@ -1,4 +1,4 @@
-//! Parses the location of a cluster's state: a directory or a PostgreSQL URL.
+//! Parses the location where a cluster is stored: a directory or a PostgreSQL URL.
 
 use std::ffi::OsStr;
 use std::fmt;
@@ -10,7 +10,7 @@ use super::{Contents, Error, Store};
 #[cfg(feature = "postgres")]
 use super::{Endpoint, postgres};
 
-/// The location of a cluster's state.
+/// Where a cluster's users and keys are stored.
 #[derive(Clone, Debug)]
 pub enum Location {
     /// A directory on this machine.
@@ -30,7 +30,7 @@ impl Location {
     /// # Errors
     /// A message for the user that says what is wrong with the URL.
     pub fn parse(text: &OsStr) -> Result<Self, String> {
-        // An empty path would be the current directory.
+        // Reject an empty path, which would otherwise mean the current directory.
         if text.is_empty() {
             return Err(String::from("expected a directory or a URL, found nothing"));
         }
@@ -60,7 +60,7 @@ impl Location {
         })
     }
 
-    /// The directory, or `None` if the state is in a database.
+    /// The state directory, or `None` if the cluster is in PostgreSQL.
     #[must_use]
     pub fn directory(&self) -> Option<&Path> {
         match self {
@@ -70,7 +70,7 @@ impl Location {
         }
     }
 
-    /// Opens the state, and creates it if it doesn't exist, as [`Store::open`] does.
+    /// Opens the store, creating it if it doesn't exist, like [`Store::open`].
     ///
     /// # Errors
     /// Any [`Error`]. Existing files are not changed.
@@ -84,7 +84,7 @@ impl Location {
         }
     }
 
-    /// Whether the state exists. One that can't be examined counts as existing.
+    /// Whether a cluster exists at this location. A file that can't be examined counts as existing.
     ///
     /// # Errors
     /// If the database can't be reached.
@@ -98,10 +98,10 @@ impl Location {
         }
     }
 
-    /// Counts the contents of a state before it is deleted, without changing anything.
+    /// Counts the users and keys in a cluster that is about to be deleted. Changes nothing.
     ///
     /// # Errors
-    /// If it isn't a state, or can't be written.
+    /// If the location doesn't hold a cluster, or isn't writable.
     pub fn examine(&self, lock_timeout: Duration) -> Result<Contents, Error> {
         match self {
             Self::Directory(path) => Store::examine(path),
@@ -113,10 +113,10 @@ impl Location {
         }
     }
 
-    /// Deletes the state.
+    /// Deletes the cluster's files, or drops its PostgreSQL tables.
     ///
     /// # Errors
-    /// [`Error::InUse`] if another process has the directory open, and errors of the database.
+    /// [`Error::InUse`] if another process has the directory open, or any database error.
     pub fn delete(&self, lock_timeout: Duration) -> Result<(), Error> {
         match self {
             Self::Directory(path) => Store::delete(path),
@@ -149,7 +149,7 @@ fn is_url(text: &str) -> bool {
         || ["host=", "dbname=", "user="].iter().any(|option| text.starts_with(option))
 }
 
-/// Writes the location without a database's password.
+/// Omits the password from a database URL.
 impl fmt::Display for Location {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -216,7 +216,7 @@ mod tests {
     }
 
     #[test]
-    fn additional_cluster_uses_same_directory_or_database() {
+    fn named_cluster_is_stored_under_the_same_directory_or_database() {
         assert_eq!(further("state", "b").unwrap(), "state/clusters/b");
         #[cfg(feature = "postgres")]
         assert_eq!(

@@ -47,25 +47,26 @@ pub use sqlite::{close_inherited, has as is_open};
 pub use tokens::TokenRow;
 pub use users::{UserList, UserRow, known_to};
 
-/// Called when a transaction on a persistent state begins and when it ends.
+/// Called at the start and end of each transaction on a persistent store.
 static WATCHER: OnceLock<fn(bool)> = OnceLock::new();
 
-/// Registers a callback for the start and end of each transaction. Other processes wait for the
-/// write lock, so the program shouldn't be stopped in between. Only the first call has an effect.
+/// Registers a callback for the start and end of each transaction. The program shouldn't be
+/// suspended in between, because other processes would be stuck waiting for the write lock. Only
+/// the first call has an effect.
 pub fn watch_changes(watcher: fn(is_changing: bool)) {
     let _ = WATCHER.set(watcher);
 }
 
-/// How many users and keys a state holds.
+/// A summary of what a cluster holds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Contents {
-    /// The number of users.
+    /// The number of rows in the `users` table, including those for deleted users.
     pub users: u64,
-    /// The number of keys.
+    /// The number of token keys. A key pair counts as two.
     pub keys: u64,
 }
 
-/// Everything needed to open another connection to a state.
+/// Everything needed to open another connection to the same database.
 #[derive(Clone)]
 pub(crate) enum Endpoint {
     Sqlite(sqlite::Endpoint),
@@ -83,7 +84,7 @@ impl Endpoint {
     }
 }
 
-/// A connection to a state. Each thread has its own.
+/// A connection to a cluster's database. Each thread has its own.
 pub struct Store {
     backend: Box<dyn Backend>,
     endpoint: Endpoint,
@@ -93,10 +94,10 @@ pub struct Store {
 }
 
 impl Store {
-    /// The format in which this version of kmu writes the state.
+    /// The storage format version that this version of kmu writes.
     pub const FORMAT: i64 = schema::FORMAT;
 
-    /// Creates a state in memory. It disappears with its last connection.
+    /// Creates an in-memory database, which is discarded when its last connection closes.
     ///
     /// # Errors
     /// If there isn't enough memory.
@@ -115,19 +116,18 @@ impl Store {
         Ok(Self { backend, endpoint, is_new, is_logged: false })
     }
 
-    /// Opens another connection. It copies `is_new`, because a store for session keys never has
-    /// users.
+    /// Opens another connection. `is_new` is copied instead of recomputed, because a session key
+    /// store never has users.
     pub(crate) fn reconnect(&self) -> Result<Self, Error> {
         let backend = self.endpoint.connect()?;
         Ok(Self { backend, endpoint: self.endpoint.clone(), is_new: self.is_new, is_logged: false })
     }
 
-    /// The location of the state.
     pub(crate) fn endpoint(&self) -> Endpoint {
         self.endpoint.clone()
     }
 
-    /// Whether the state remains after its connections are closed.
+    /// Whether the data persists after all connections are closed.
     #[must_use]
     pub fn is_on_disk(&self) -> bool {
         match &self.endpoint {
@@ -137,19 +137,19 @@ impl Store {
         }
     }
 
-    /// Whether the state can be changed.
+    /// False if the database was opened read-only.
     #[must_use]
     pub fn is_writable(&self) -> bool {
         self.backend.is_writable()
     }
 
-    /// Whether the state is still empty, without a cluster.
+    /// Whether the database is still empty, with no cluster set up in it.
     #[must_use]
     pub fn is_new(&self) -> bool {
         self.is_new
     }
 
-    /// Marks the state as set up.
+    /// Records that a cluster has been set up, so that `is_new` returns false.
     pub fn mark_set_up(&mut self) {
         self.is_new = false;
     }
@@ -158,8 +158,8 @@ impl Store {
     /// committing rolls it back.
     ///
     /// # Errors
-    /// [`Error::Locked`] if other processes lock the state for longer than the lock timeout, and
-    /// [`Error::Deleted`] if its files were deleted.
+    /// [`Error::Locked`] if other processes hold the lock for longer than the lock timeout, and
+    /// [`Error::Deleted`] if the database files were deleted.
     pub fn change(&mut self) -> Result<Change<'_>, Error> {
         let watched = self.watch();
         self.backend.begin()?;
@@ -168,7 +168,7 @@ impl Store {
         Ok(change)
     }
 
-    /// Notifies the watcher that a transaction is starting, unless the state is in memory.
+    /// Notifies the watcher that a transaction is starting, unless the store is in memory.
     fn watch(&self) -> Option<Watched> {
         WATCHER.get().filter(|_| self.is_on_disk()).map(Watched::new)
     }
@@ -192,8 +192,8 @@ impl Store {
         }
     }
 
-    /// Writes committed changes to disk, so that they survive a power failure. Without this, they
-    /// survive only the end of the process.
+    /// Writes committed changes to disk, so that they survive a power failure. Until then, they
+    /// survive only a process exit.
     ///
     /// # Errors
     /// If the disk can't be written.
@@ -204,7 +204,7 @@ impl Store {
     /// Scans a local database for corruption. Does nothing for PostgreSQL.
     ///
     /// # Errors
-    /// [`Error::Database`] if the state is damaged.
+    /// [`Error::Database`] if the database is corrupt.
     pub fn check(&self) -> Result<(), Error> {
         self.backend.check()
     }
@@ -214,7 +214,8 @@ impl Store {
         self.backend.forget();
     }
 
-    /// A number that changes with the state, if the database can tell without a round trip.
+    /// A number that changes whenever the data does, or `None` if that can't be determined without
+    /// a round trip.
     pub(crate) fn version(&self) -> Result<Option<u64>, Error> {
         self.backend.version()
     }
@@ -225,19 +226,19 @@ impl Store {
         self.backend.committed_version()
     }
 
-    /// The database server's time, or `None` if the state is local.
+    /// The database server's time, or `None` for SQLite.
     pub(crate) fn time(&self) -> Result<Option<u64>, Error> {
         self.backend.time()
     }
 
-    /// Returns a read-only view of the state.
+    /// Returns a view for running read-only queries.
     #[must_use]
     pub fn read(&self) -> View<'_> {
         View { backend: &*self.backend }
     }
 }
 
-/// Read access to the state. Separate queries don't share a snapshot.
+/// Read-only access to a store. Separate queries don't share a snapshot.
 pub struct View<'a> {
     backend: &'a dyn Backend,
 }
@@ -331,7 +332,7 @@ mod tests {
         );
     }
 
-    /// A state that is open can't be deleted, and opening one during its deletion creates a new
+    /// An open database can't be deleted, and opening one while it is being deleted creates a new
     /// one.
     #[test]
     fn open_racing_with_delete_never_loses_writes() {

@@ -10,10 +10,11 @@ use crate::types::{Booleans, Class, Handle, Key, KeyId, KeyType, Label};
 const OLD_COLUMNS: &str = "m_value, booleans, value_length, modulus_bits, public_exponent";
 
 impl Store {
-    /// Checks that the state can be copied to a PostgreSQL database.
+    /// Checks that the keys have been migrated, which is required before copying them to
+    /// PostgreSQL.
     ///
     /// # Errors
-    /// [`Error::Database`] if its keys are still in format 1.
+    /// [`Error::Database`] if the keys are still in format 1.
     pub fn check_upgraded(&self) -> Result<(), Error> {
         if self.backend.is_upgrading()? {
             let reason = "its keys have an older format. Copy it to a directory, log in there once, \
@@ -32,8 +33,7 @@ impl Store {
 }
 
 impl Change<'_> {
-    /// Recreates the `keys` table with the format 1 schema of `source`, and returns its column
-    /// list.
+    /// Recreates the `keys` table with `source`'s format 1 schema, and returns the column list.
     pub(super) fn create_old_keys_table(&self, source: &View<'_>) -> Result<String, Error> {
         self.backend.execute("DROP TABLE keys", &[])?;
         let sql = "SELECT sql FROM sqlite_schema WHERE tbl_name = 'keys' AND type IN ('table', 'index') AND sql IS NOT NULL
@@ -46,7 +46,7 @@ impl Change<'_> {
         source.first(sql, &[])?.ok_or(Error::Record)
     }
 
-    /// Renames the table with the keys of format 1, and creates the current one. Returns the old
+    /// Renames the format 1 `keys` table and creates one in the current format. Returns the old
     /// keys' handles.
     pub(crate) fn replace_keys_table(&self) -> Result<Vec<i64>, Error> {
         // Some development versions wrote keys in the current form, but with format number 1.
@@ -63,7 +63,7 @@ impl Change<'_> {
         handles.into_iter().map(Row::only).collect()
     }
 
-    /// Reads a format 1 key and its sealed key material. Returns `None` if the row is damaged.
+    /// Reads a format 1 key and its encrypted key material. Returns `None` if the row is damaged.
     pub(crate) fn old_key(&self, handle: i64) -> Result<Option<(Key, Vec<u8>)>, Error> {
         let sql =
             format!("SELECT {}, {OLD_COLUMNS} FROM damaged_keys WHERE handle = ?1", keys::COLUMNS);
@@ -92,8 +92,8 @@ impl Change<'_> {
         self.backend.query(sql, &[])?.into_iter().map(identity).collect()
     }
 
-    /// Marks the state as converted. Damaged old rows are kept for a possible repair, until their
-    /// keys are deleted.
+    /// Marks the migration as complete. Damaged format 1 rows are kept for possible repair until
+    /// their keys are deleted.
     pub(crate) fn end_upgrade(&self, damaged: &[i64]) -> Result<(), Error> {
         if damaged.is_empty() {
             self.backend.execute("DROP TABLE IF EXISTS damaged_keys", &[])?;

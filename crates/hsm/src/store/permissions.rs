@@ -1,6 +1,6 @@
-//! Checks the permissions of the state directory. Only its owner may have write access, because
-//! anyone who can write to it could roll the state back. Root may use any state, and leaves its
-//! files owned by the same user, because web servers start as root and then drop their privileges.
+//! Checks the state directory's permissions. Only its owner may have write access, because anyone
+//! who can write to it could roll the cluster back. Root may use any user's directory, and leaves
+//! the files owned by that user, because web servers start as root and then drop their privileges.
 
 use std::fs::Metadata;
 use std::io;
@@ -9,12 +9,13 @@ use std::sync::OnceLock;
 
 use super::Error;
 
-/// The user and group for whom root runs this process.
+/// The user and group that should own newly created files when running as root.
 static STATE_OWNER: OnceLock<(u32, Option<u32>)> = OnceLock::new();
 
-/// Makes `user` the owner of any state that this process creates. Requires root.
+/// Makes `user` the owner of any state directory or database that this process creates. Requires
+/// root.
 pub fn work_for(user: u32, group: Option<u32>) {
-    // Only the first call has an effect, because a process runs for one user.
+    // Only the first call has an effect, because a process acts on behalf of a single user.
     let _ = STATE_OWNER.set((user, group));
 }
 
@@ -29,14 +30,14 @@ pub fn make(directory: &Path, file: &Path) -> std::io::Result<()> {
         if let Some((user, group)) = STATE_OWNER.get() {
             missing.iter().try_for_each(|created| lchown(created, Some(*user), *group))?;
         }
-        // SQLite syncs the entries in the directory, but not the directory's own entry in its
-        // parent. A user may be allowed to write to the parent, but not to open it.
+        // SQLite syncs the directory's contents, but not its entry in the parent. Skip the sync if
+        // the parent can't be opened, since it may be writable but not readable.
         let parent = directory.parent().filter(|parent| !parent.as_os_str().is_empty());
         if let Ok(parent) = std::fs::File::open(parent.unwrap_or(Path::new("."))) {
             sync_directory(&parent)?;
         }
     }
-    // SQLite creates its journal files with the permissions and the owner of the database.
+    // SQLite's journal files inherit the database file's permissions and owner.
     match std::fs::OpenOptions::new().write(true).create_new(true).mode(0o600).open(file) {
         Ok(created) => match STATE_OWNER.get() {
             Some((user, group)) => fchown(created, Some(*user), *group),
@@ -51,7 +52,7 @@ pub fn make(directory: &Path, file: &Path) -> std::io::Result<()> {
     }
 }
 
-/// Writes the entries of an open directory to disk, if its file system can.
+/// Syncs a directory to disk. Succeeds if the file system doesn't support that.
 pub fn sync_directory(directory: &std::fs::File) -> io::Result<()> {
     match directory.sync_all() {
         Err(error) if error.kind() == io::ErrorKind::InvalidInput => Ok(()),
@@ -64,7 +65,7 @@ pub fn sync_directory(directory: &std::fs::File) -> io::Result<()> {
 pub fn check(directory: &Path, file: &Path) -> Result<(), Error> {
     use std::os::unix::fs::MetadataExt;
     let failed = |cause| Error::Directory { path: directory.to_owned(), cause };
-    // A link could lead to a file that others can write. The directory itself may be a link.
+    // A symlink could point to a file that others can write. The directory itself may be a symlink.
     if !file.symlink_metadata().map_err(failed)?.is_file() {
         return Err(Error::NotAFile(file.to_owned()));
     }
@@ -81,13 +82,13 @@ pub fn check(directory: &Path, file: &Path) -> Result<(), Error> {
     Ok(())
 }
 
-/// Whether `user` may use a state owned by `owner`. Users may use their own and root's; root may
-/// use any.
+/// Whether `user` may use a file owned by `owner`. Users may use their own files and root's; root
+/// may use any.
 fn may_use(owner: u32, user: u32) -> bool {
     owner == user || owner == 0 || user == 0
 }
 
-/// Whether the user can write a file and its directory, which SQLite needs for its journal.
+/// Whether both `file` and its directory are writable. SQLite needs the latter for its journal.
 pub fn is_writable(file: &Path) -> bool {
     use rustix::fs::{Access, access};
     let directory = file.parent().filter(|parent| !parent.as_os_str().is_empty());
@@ -106,7 +107,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn other_users_state_is_rejected_unless_owner_or_user_is_root() {
+    fn another_users_files_are_rejected_unless_either_user_is_root() {
         assert!(may_use(1000, 1000));
         assert!(may_use(0, 1000));
         assert!(may_use(1000, 0));

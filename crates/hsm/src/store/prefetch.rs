@@ -19,8 +19,7 @@ pub(crate) enum Query<'a> {
 }
 
 impl Query<'_> {
-    /// Passes the query to a backend that only queues it, so there is neither a result nor an
-    /// error.
+    /// Queues the query. The backend doesn't run it yet, so there is no result or error to handle.
     fn queue(self, view: &View<'_>) {
         match self {
             Self::Users => drop(view.users()),

@@ -8,16 +8,16 @@ use super::{Change, Error, KeyFilter, KeyRow, KeySearch, View};
 /// A copy's blob name is this prefix followed by the handle.
 const PREFIX: &str = "public key ";
 
-/// The setting that records that keys created by older versions have been copied.
+/// A setting whose presence means that copies have been added for keys from older versions.
 const MIGRATED: &str = "public keys copied";
 
 impl View<'_> {
-    /// Whether the keys that older versions created have been copied.
+    /// Whether copies have been added for the keys that older versions created.
     pub(crate) fn has_copies(&self) -> Result<bool, Error> {
         Ok(self.setting(MIGRATED)?.is_some())
     }
 
-    /// The row of a key and its copy, if the key has one.
+    /// Returns a key's row and its unencrypted copy, or `None` if it has no copy.
     pub(crate) fn key_with_copy(&self, handle: u64) -> Result<Option<(KeyRow, Vec<u8>)>, Error> {
         let sql =
             format!("SELECT value, {COLUMNS} FROM keys, blobs WHERE handle = ?1 AND name = ?2");
@@ -25,7 +25,7 @@ impl View<'_> {
         Ok(self.backend.query(&sql, &values)?.into_iter().find_map(row_with_copy))
     }
 
-    /// The rows of the matching keys that have a copy, each with its copy.
+    /// Returns the row and the unencrypted copy for each matching key that has a copy.
     pub(crate) fn keys_with_copies(
         &self,
         search: &KeySearch,
@@ -36,7 +36,7 @@ impl View<'_> {
         Ok(rows.into_iter().filter_map(row_with_copy).collect())
     }
 
-    /// The rows of all keys of a class, except for rows that can't be decoded.
+    /// Returns all keys of `class`, skipping rows that can't be decoded.
     pub(crate) fn readable_keys(&self, class: u8) -> Result<Vec<KeyRow>, Error> {
         let filter = KeyFilter { class: Some(class.into()), ..KeyFilter::default() };
         let rows = self.select(COLUMNS, &KeySearch::from(&filter), Take::Unordered)?.into_iter();
@@ -56,17 +56,17 @@ impl View<'_> {
 }
 
 impl Change<'_> {
-    /// Records that the keys of older versions have been copied.
+    /// Records that copies have been added for the keys that older versions created.
     pub(crate) fn mark_copied(&self) -> Result<(), Error> {
         self.set_setting(MIGRATED, "1")
     }
 
-    /// Writes the copy of a key, replacing an earlier one.
+    /// Inserts or replaces a key's unencrypted copy.
     pub(crate) fn set_copy(&self, handle: u64, copy: &[u8]) -> Result<(), Error> {
         self.set_blob(&name(handle), copy)
     }
 
-    /// Deletes the copy of a key, if it has one.
+    /// Deletes a key's unencrypted copy, if it has one.
     pub(crate) fn delete_copy(&self, handle: u64) -> Result<(), Error> {
         self.delete_blob(&name(handle))
     }
@@ -76,8 +76,8 @@ fn name(handle: u64) -> String {
     format!("{PREFIX}{handle}")
 }
 
-/// Returns `None` for a key without a copy, and for a damaged row, so that it doesn't hide the
-/// other keys.
+/// Returns `None` if the key has no copy or the row is damaged, so that one bad row doesn't fail
+/// the whole search.
 fn row_with_copy(Row(columns): Row) -> Option<(KeyRow, Vec<u8>)> {
     let mut columns = columns.into_iter();
     let copy = Row::next(&mut columns).ok()?;

@@ -1,5 +1,4 @@
-//! Test hooks that let another session interfere at the point where a race would cause harm, and
-//! that make a query fail.
+//! Test hooks for provoking races between sessions and for injecting query failures.
 
 use std::cell::Cell;
 
@@ -21,7 +20,7 @@ thread_local! {
     static FAILING: Cell<Option<(&'static str, usize)>> = const { Cell::new(None) };
 }
 
-/// Runs `action` at `moment` in this thread's next transaction on a persistent state.
+/// Runs `action` at `moment` in this thread's next transaction on a persistent store.
 pub(crate) fn interrupt(moment: Hook, action: impl FnOnce() + 'static) {
     watch_changes(|is_changing| {
         let now = if is_changing { Hook::Begin } else { Hook::End };
@@ -33,8 +32,8 @@ pub(crate) fn interrupt(moment: Hook, action: impl FnOnce() + 'static) {
     NEXT.set(Some((moment, Box::new(action))));
 }
 
-/// Makes one of this thread's SQLite queries fail: the one that contains `fragment`, after
-/// `skipped` others that do.
+/// Injects a failure into this thread's next SQLite query that contains `fragment`, after letting
+/// `skipped` such queries succeed.
 pub(crate) fn fail_query(fragment: &'static str, skipped: usize) {
     FAILING.set(Some((fragment, skipped)));
 }

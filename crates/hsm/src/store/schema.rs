@@ -3,8 +3,8 @@
 /// The format that this version of kmu writes. Later versions must still be able to open it.
 pub const FORMAT: i64 = 2;
 
-/// The format between 1 and 2: the keys are still in format 1, until the first login seals them
-/// again. The next format is 4.
+/// Marks a partial migration from format 1 to 2: the keys stay in format 1 until the first login
+/// re-encrypts them. Because this number is taken, the next format must be 4.
 pub const UPGRADING: i64 = 3;
 
 const _: () = assert!(FORMAT != UPGRADING);
@@ -28,10 +28,10 @@ CREATE TABLE tokens (
 ) STRICT;
 ";
 
-/// The table of keys. Only the searchable columns are unencrypted; `sealed` holds the whole key.
+/// The `keys` table. Only the searchable columns are unencrypted; `sealed` holds the whole key.
 ///
-/// Many keys have no ID, and leaving them out of its index saves writing a page for each. In older
-/// states, that index has all keys.
+/// `keys_by_id` omits the many keys that have no ID, which saves a page write for each. In older
+/// databases, it covers all keys.
 pub const KEYS: &str = "
 CREATE TABLE keys (
     handle      INTEGER PRIMARY KEY,
@@ -53,7 +53,7 @@ CREATE INDEX keys_by_label  ON keys (label);
 CREATE INDEX keys_by_id     ON keys (id) WHERE length(id) > 0;
 ";
 
-/// The table of users. Node -1 stands for all nodes without a row of their own.
+/// The `users` table. A row with node -1 applies to every node that has no row of its own.
 pub const USERS: &str = "
 CREATE TABLE users (
     id             INTEGER NOT NULL,

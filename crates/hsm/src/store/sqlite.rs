@@ -1,4 +1,4 @@
-//! The SQLite backend, for a local state in a file or in memory.
+//! The SQLite backend, for a cluster stored in a local file or in memory.
 
 mod connections;
 mod files;
@@ -28,10 +28,10 @@ use wal::Wal;
 pub use connections::{close_inherited, has};
 pub use read_only::connect;
 
-/// The interval between two attempts to get the write lock.
+/// How often to poll for the write lock.
 const RETRY_INTERVAL: Duration = Duration::from_millis(1);
 
-/// The lock timeout for an in-memory state, where only this process's threads compete.
+/// The lock timeout for an in-memory database, where only this process's threads compete.
 const MEMORY_LOCK_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The number of prepared statements that a connection keeps, enough for all frequent ones.
@@ -42,15 +42,15 @@ const STATEMENTS: usize = 64;
 /// read the whole WAL.
 const LONG_WAL: u64 = 2 << 20;
 
-/// The location of a state and its lock timeout.
+/// Connection settings, plus the counters that all connections from this endpoint share.
 #[derive(Clone)]
 pub struct Endpoint {
-    /// The directory, or `None` for a state in memory.
+    /// The state directory, or `None` for an in-memory database.
     directory: Option<PathBuf>,
     /// The path or URI that is passed to SQLite.
     database: PathBuf,
     lock_timeout: Duration,
-    /// The number of changes by this process.
+    /// Counts this process's writes, so that cached reads can be invalidated.
     changes: Arc<AtomicU32>,
     commits: Arc<Commits>,
 }
@@ -65,7 +65,8 @@ struct Commits {
 }
 
 impl Endpoint {
-    /// Creates a new location in memory. Its state disappears with its last connection.
+    /// Creates an endpoint for a new in-memory database, which is discarded when its last
+    /// connection closes.
     pub fn in_memory() -> Self {
         static NUMBER: AtomicU64 = AtomicU64::new(0);
         let number = NUMBER.fetch_add(1, Ordering::Relaxed);
@@ -74,14 +75,14 @@ impl Endpoint {
         Self { directory: None, database, lock_timeout: MEMORY_LOCK_TIMEOUT, changes, commits }
     }
 
-    /// Creates a location for the database `file` in `directory`.
+    /// Creates an endpoint for the database `file` in `directory`, without opening it.
     pub fn on_disk(directory: &Path, file: PathBuf, lock_timeout: Duration) -> Self {
         let directory = Some(directory.to_owned());
         let (changes, commits) = Default::default();
         Self { directory, database: file, lock_timeout, changes, commits }
     }
 
-    /// Whether the state remains after its connections are closed.
+    /// Whether the data persists after all connections are closed.
     pub fn is_on_disk(&self) -> bool {
         self.directory.is_some()
     }
@@ -89,8 +90,8 @@ impl Endpoint {
     /// Connects, and creates the tables if they don't exist.
     pub fn connect(&self) -> Result<Sqlite, Error> {
         connections::close_inherited()?;
-        // SQLite fails without waiting if several processes create the database at the same time,
-        // or the last one closes it. So try again.
+        // SQLite fails without waiting if several processes create the database at once, or while
+        // the last connection is closing, so retry.
         let (connection, is_writable, has_indexes) = retry_while_locked(self.lock_timeout, || {
             let mut connection = open(&self.database, self.is_on_disk(), self.lock_timeout)?;
             let is_writable = !connection.is_readonly("main")?;
@@ -107,7 +108,7 @@ impl Endpoint {
         // Without the query planner stability guarantee, SQLite prepares some statements again
         // whenever a bound value changes. kmu gathers no statistics, so the plan would be the same.
         connection.set_db_config(DbConfig::SQLITE_DBCONFIG_ENABLE_QPSG, true)?;
-        // A read-only state has no log to sync.
+        // A read-only database has no WAL to sync.
         let directory = self.directory.as_ref().filter(|_| is_writable);
         let wal = directory.map(|directory| Wal::open(directory, &self.database)).transpose()?;
         let lock_timeout = self.lock_timeout;
@@ -133,20 +134,20 @@ impl Endpoint {
     }
 }
 
-/// A connection to an SQLite database.
+/// The `Backend` implementation for SQLite.
 pub struct Sqlite {
     connection: Registered,
     lock_timeout: Duration,
     is_writable: bool,
     has_indexes: bool,
-    /// `None` if the state is in memory or read-only.
+    /// `None` if the database is in memory or read-only.
     wal: Option<Wal>,
     commits: Arc<Commits>,
-    /// The number of changes by this process.
+    /// Counts this process's writes, so that cached reads can be invalidated.
     changes: Arc<AtomicU32>,
     /// The last WAL index header seen, and a sequence number that increases whenever it differs.
     last_header: Cell<(Option<wal_index::Header>, u32)>,
-    /// That sequence number, cached for the current request.
+    /// The sequence number from `last_header`, cached for the current request.
     others: Cell<Option<u32>>,
     /// See [`Backend::committed_version`].
     committed_version: Cell<Option<u64>>,
@@ -176,11 +177,12 @@ impl Sqlite {
         number
     }
 
-    /// Returns the connection if the state's files are still open. The program may have closed all
-    /// of its file descriptors, and opened another file with the same number.
+    /// Returns the connection if the database files are still open. The host program may have
+    /// closed all of its file descriptors and reused their numbers for other files.
     fn check_open(&self) -> Result<&Connection, Error> {
         let connection = self.connection.get()?;
-        // A transaction was checked when it began, and ends before the program gets control again.
+        // Skip the check inside a transaction: it ran when the transaction began, and the host
+        // program doesn't regain control until the transaction ends.
         let is_open = !connection.is_autocommit() || self.wal.as_ref().is_none_or(Wal::is_open);
         if is_open { Ok(connection) } else { Err(Error::Closed) }
     }
@@ -253,7 +255,7 @@ impl Backend for Sqlite {
         if !self.is_writable {
             return Ok(None);
         }
-        // Other processes can't change a state in memory.
+        // Other processes can't modify an in-memory database.
         if let (None, Some(wal)) = (self.others.get(), &self.wal) {
             let connection = self.connection.get()?;
             if !wal.was_open() {
@@ -284,7 +286,7 @@ impl Backend for Sqlite {
         Ok(format::number(self.connection.get()?)? == schema::UPGRADING)
     }
 
-    /// For a read-only state, this migrates the in-memory copy.
+    /// For a read-only database, this migrates the in-memory copy.
     fn begin_upgrade(&self) -> Result<bool, Error> {
         if !self.is_upgrading()? {
             return Ok(false);
@@ -301,9 +303,9 @@ impl Backend for Sqlite {
     fn commit(&self, is_durable: bool) -> Result<(), Error> {
         let (header_before, changes_before) = (self.header(), self.changes.load(Ordering::Acquire));
         let committed = self.run("COMMIT");
-        // Count it only now: a sync that began before the commit doesn't cover it.
+        // Count the commit only now, because a sync that began earlier doesn't cover it.
         self.commits.done.fetch_add(is_durable.into(), Ordering::AcqRel);
-        // Count the change only now, because other connections could read the old state until the
+        // Count the change only now, because other connections still saw the old data until the
         // commit.
         let changes = self.count_change();
         // The lock is released, so other threads and processes may have written since.
@@ -347,7 +349,8 @@ impl Backend for Sqlite {
 
     /// Leaves an inherited connection to [`close_inherited`], which may have freed it already.
     fn abandon(self: Box<Self>) {
-        // The last connection would checkpoint and delete the WAL, but the parent still uses it.
+        // Closing the last connection would checkpoint and delete the WAL, which the parent still
+        // uses.
         let keep_log = DbConfig::SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE;
         if !self.connection.get().is_ok_and(|it| it.set_db_config(keep_log, true).is_ok()) {
             std::mem::forget(self);
@@ -392,7 +395,7 @@ fn value_of(value: ValueRef<'_>) -> Result<Value, Error> {
     })
 }
 
-/// The error for writing to a read-only state, worded as SQLite words it.
+/// The error for writing to a read-only database, in SQLite's own wording.
 fn refused() -> Error {
     Error::Database(String::from("attempt to write a readonly database"))
 }
@@ -420,7 +423,7 @@ mod tests {
     use super::wal::wal_path;
     use super::*;
 
-    /// A connection to the database in this directory, which is created if it is missing.
+    /// Connects to the database in `directory`, creating it if necessary.
     fn open_in(directory: &Path) -> Sqlite {
         let file = directory.join("database");
         File::options().create(true).append(true).open(&file).unwrap();
@@ -449,8 +452,8 @@ mod tests {
         assert!(setting.unwrap());
     }
 
-    /// A program may have used up its file descriptors. If the change succeeded and the sync
-    /// failed, the program would get an error for a key that exists.
+    /// A program may run out of file descriptors. If the commit succeeded and only the sync failed,
+    /// the program would get an error for a key that was in fact created.
     #[test]
     fn begin_fails_if_directory_cannot_be_opened_for_sync() {
         let directory = tempfile::tempdir().unwrap();

@@ -3,14 +3,14 @@
 use super::value::Row;
 use super::{Change, Error, View};
 
-/// The row of a token.
+/// A quorum token as stored in the `tokens` table.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TokenRow {
-    /// The row's number, ascending in the order of creation.
+    /// The row ID. Newer tokens have higher IDs.
     pub id: i64,
-    /// The token's record, as in its file.
+    /// The encoded token, as written to the token file.
     pub record: Vec<u8>,
-    /// The sealed list of users who have approved it.
+    /// The encrypted list of users who have approved the token.
     pub approvals: Vec<u8>,
 }
 
@@ -35,7 +35,7 @@ impl View<'_> {
 }
 
 impl Change<'_> {
-    /// Adds a token.
+    /// Inserts a token with the next row ID.
     ///
     /// # Errors
     /// When the state cannot be written.
@@ -45,7 +45,7 @@ impl Change<'_> {
         self.backend.execute(sql, &[record.into(), approvals.into()])
     }
 
-    /// Sets the sealed list of users who have approved a token.
+    /// Replaces a token's encrypted list of approvers.
     ///
     /// # Errors
     /// When the state cannot be written.
@@ -54,7 +54,7 @@ impl Change<'_> {
         self.backend.execute(sql, &[id.into(), approvals.into()])
     }
 
-    /// Deletes a token.
+    /// Deletes the token with row ID `id`, if it exists.
     ///
     /// # Errors
     /// When the state cannot be written.

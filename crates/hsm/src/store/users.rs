@@ -6,64 +6,64 @@ use super::value::{Column, Row, Value};
 use super::{Change, Error, View};
 use crate::crypto::password::Cost;
 
-/// The row of a user.
+/// A row in the `users` table: one version of a user, for one node or for all.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UserRow {
-    /// The user ID.
+    /// The user ID, which is the same in all of the user's rows.
     pub id: u16,
     /// The node that missed a change and has this version of the user. `None` for the latest
     /// version, which all other nodes have.
     pub node: Option<u8>,
-    /// The user's name.
+    /// The name used to log in.
     pub name: String,
-    /// The user type's numeric code.
+    /// The user's role, as returned by `UserType::number`.
     pub user_type: u8,
     /// The number of failed logins since the last successful one.
     pub login_failures: u32,
-    /// The Argon2id memory for the password slot, in KiB.
+    /// The Argon2id memory cost for the password, in KiB.
     pub memory: u32,
-    /// The Argon2id passes for the password slot.
+    /// The Argon2id iteration count for the password.
     pub passes: u32,
-    /// The salt of the password slot.
+    /// The Argon2id salt for the password.
     pub salt: Vec<u8>,
-    /// The cluster key, sealed under a key that Argon2id derives from the password. Empty if the
-    /// user doesn't exist. Such rows remain, so that their IDs aren't reused.
+    /// The cluster key, encrypted under a key that Argon2id derives from the password. Empty if the
+    /// user doesn't exist; such rows are kept so that their IDs aren't reused.
     pub sealed: Vec<u8>,
-    /// The user's sealed public key for token approvals, if there is one.
+    /// The user's public key for quorum approvals, encrypted. `None` if none is registered.
     pub quorum_key: Option<Vec<u8>>,
-    /// Whether a login also needs a signature with that key.
+    /// Whether logging in also requires a signature that `quorum_key` verifies.
     pub second_factor: bool,
 }
 
 impl UserRow {
-    /// Whether the password was hashed at the lowest cost. In a persistent state, that means that
-    /// it is printed in the documentation.
+    /// Whether the password was hashed at the lowest cost. In a persistent cluster, that is done
+    /// only for passwords that are published in the documentation.
     #[must_use]
     pub fn has_published_password(&self) -> bool {
         !self.sealed.is_empty() && self.memory == Cost::LOWEST.memory
     }
 }
 
-/// A consistent snapshot of all users and the records that protect them.
+/// A consistent snapshot of all users, plus the records that protect their integrity.
 #[derive(Clone, Debug, Default)]
 pub struct UserList {
-    /// All rows of all users, ordered by ID.
+    /// Every row in the `users` table, ordered by ID.
     pub rows: Vec<UserRow>,
-    /// The two requested records, if they exist.
+    /// The two blobs requested from `users_with`, if they exist.
     pub records: [Option<Vec<u8>>; 2],
 }
 
 pub(super) const COLUMNS: &str = "id, node, name, user_type, login_failures, memory, passes, salt, sealed, \
      quorum_key, second_factor";
 
-/// 2 if there are users, 1 if there is anything else, 0 in a new state. This is a single query, so
-/// that no other process can set up the state in the middle.
+/// Yields 2 if there are users, 1 if there is other data but no users, and 0 for a new database.
+/// This is a single query, so that another process can't set up the cluster partway through.
 pub(super) const CONTENTS: &str = "SELECT CASE WHEN EXISTS (SELECT 1 FROM users) THEN 2
          WHEN EXISTS (SELECT 1 FROM keys) OR EXISTS (SELECT 1 FROM settings)
               OR EXISTS (SELECT 1 FROM blobs) THEN 1
          ELSE 0 END";
 
-/// The value of the column `node` in a row for all nodes.
+/// The `node` value for a row that applies to all nodes.
 const ALL_NODES: i64 = -1;
 
 fn user_of(columns: &mut impl Iterator<Item = Value>) -> Result<UserRow, Error> {
@@ -91,7 +91,7 @@ pub fn known_to(rows: &[UserRow], node: Option<u8>) -> Vec<UserRow> {
 }
 
 impl View<'_> {
-    /// All users in the latest version, ascending by id.
+    /// The latest version of each existing user, ordered by ID.
     ///
     /// # Errors
     /// When the state cannot be read.
@@ -107,7 +107,7 @@ impl View<'_> {
         Ok(known_to(&self.user_rows()?, Some(node)))
     }
 
-    /// All rows of all users, including deleted ones.
+    /// Reads every row in the `users` table, including per-node rows and deleted users.
     ///
     /// # Errors
     /// When the state cannot be read.
@@ -117,7 +117,7 @@ impl View<'_> {
         rows.map(|Row(columns)| user_of(&mut columns.into_iter())).collect()
     }
 
-    /// All rows of all users, and two of the cluster's records, read in a single query for
+    /// Reads every user row and the two blobs named in `records`, in a single query for
     /// consistency.
     ///
     /// # Errors
@@ -135,8 +135,8 @@ impl View<'_> {
         Ok(list)
     }
 
-    /// Whether there are users. Other data without users are an error: a new cluster would make the
-    /// old keys unusable.
+    /// Whether there are any users. Fails if there is other data but no users, because setting up a
+    /// new cluster would make the old keys unusable.
     pub(super) fn has_users(&self) -> Result<bool, Error> {
         match self.first::<u8>(CONTENTS, &[])? {
             Some(1) => Err(Error::NoUsers),
@@ -161,7 +161,7 @@ impl View<'_> {
         Ok(self.first(sql, &[user.into(), node.into()])?.filter(|number| *number != 0))
     }
 
-    /// The value of a setting.
+    /// Reads a value from the `settings` table. Returns `None` if it isn't set.
     ///
     /// # Errors
     /// When the state cannot be read.
@@ -169,7 +169,7 @@ impl View<'_> {
         self.first("SELECT value FROM settings WHERE name = ?1", &[name.into()])
     }
 
-    /// The value of a named binary record. Callers seal the records that are secret.
+    /// Reads a value from the `blobs` table. Callers are responsible for encrypting secret blobs.
     ///
     /// # Errors
     /// When the state cannot be read.
@@ -177,7 +177,7 @@ impl View<'_> {
         self.first("SELECT value FROM blobs WHERE name = ?1", &[name.into()])
     }
 
-    /// The only column of the first row, if there is one.
+    /// Runs a single-column query and returns the first row's value, if any.
     pub(super) fn first<T: Column>(&self, sql: &str, values: &[Value]) -> Result<Option<T>, Error> {
         self.backend.query(sql, values)?.into_iter().next().map(Row::only).transpose()
     }
@@ -210,7 +210,7 @@ impl Change<'_> {
         self.backend.execute(&sql, &values)
     }
 
-    /// Deletes a user's row for one node, or the one for all nodes.
+    /// Deletes a user's row for `node`, or the row that applies to all nodes if `node` is `None`.
     ///
     /// # Errors
     /// When the state cannot be written.
@@ -220,7 +220,7 @@ impl Change<'_> {
         self.backend.execute(sql, &[user.into(), node.into()])
     }
 
-    /// Writes a binary record, replacing an earlier one with the same name.
+    /// Inserts or replaces a value in the `blobs` table.
     ///
     /// # Errors
     /// When the state cannot be written.
@@ -230,12 +230,12 @@ impl Change<'_> {
         self.backend.execute(sql, &[name.into(), value.into()])
     }
 
-    /// Deletes a binary record, if it exists.
+    /// Deletes a blob, if it exists.
     pub(crate) fn delete_blob(&self, name: &str) -> Result<(), Error> {
         self.backend.execute("DELETE FROM blobs WHERE name = ?1", &[name.into()])
     }
 
-    /// Sets a user's count of failed logins.
+    /// Sets a user's failed login count on all nodes.
     ///
     /// # Errors
     /// When the state cannot be written.
@@ -244,7 +244,7 @@ impl Change<'_> {
         self.backend.execute(sql, &[user.into(), failures.into()])
     }
 
-    /// Sets a user's sealed public key for approvals.
+    /// Sets a user's encrypted public key for quorum approvals on all nodes.
     ///
     /// # Errors
     /// When the state cannot be written.
@@ -253,7 +253,7 @@ impl Change<'_> {
         self.backend.execute(sql, &[user.into(), sealed.into()])
     }
 
-    /// Sets the value of a setting.
+    /// Inserts or replaces a value in the `settings` table.
     ///
     /// # Errors
     /// When the state cannot be written.

@@ -2,16 +2,16 @@
 
 use super::Error;
 
-/// The value of a column.
+/// A query parameter or a column value.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Value {
     /// SQL `NULL`.
     Null,
-    /// An integer.
+    /// `INTEGER` in SQLite, `BIGINT` in PostgreSQL.
     Integer(i64),
-    /// A UTF-8 string.
+    /// `TEXT`, in UTF-8.
     Text(String),
-    /// A byte string.
+    /// `BLOB` in SQLite, `BYTEA` in PostgreSQL.
     Blob(Vec<u8>),
 }
 
@@ -31,7 +31,7 @@ macro_rules! integers {
     ($($number:ty),*) => {$(
         impl From<$number> for Value {
             fn from(number: $number) -> Self {
-                // All numbers that kmu stores fit into a database's integers.
+                // Every number that kmu stores fits in an `i64`.
                 Self::Integer(i64::try_from(number).unwrap_or(i64::MAX))
             }
         }
@@ -69,7 +69,7 @@ impl From<&[u8]> for Value {
 
 /// A Rust type that can be read from a column.
 pub trait Column: Sized {
-    /// Converts a value, if it has this type.
+    /// Converts `value`, or returns `None` if it has the wrong type or is out of range.
     fn of(value: Value) -> Option<Self>;
 }
 
@@ -113,12 +113,12 @@ impl<T: Column> Column for Option<T> {
 pub struct Row(pub Vec<Value>);
 
 impl Row {
-    /// Converts the next column.
+    /// Takes the next column as a `T`. Fails if it is missing or can't be converted.
     pub fn next<T: Column>(columns: &mut impl Iterator<Item = Value>) -> Result<T, Error> {
         columns.next().and_then(T::of).ok_or(Error::Record)
     }
 
-    /// Converts the only column.
+    /// Returns the value of a single-column row as a `T`.
     pub fn only<T: Column>(self) -> Result<T, Error> {
         Self::next(&mut self.0.into_iter())
     }

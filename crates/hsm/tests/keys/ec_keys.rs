@@ -1,4 +1,4 @@
-//! Has OpenSSL check PKCS#8 and SubjectPublicKeyInfo keys on all sixteen curves.
+//! Validates PKCS#8 and SubjectPublicKeyInfo encodings with OpenSSL on all sixteen curves.
 
 use kmu_hsm::crypto::curve::CURVES;
 use kmu_hsm::crypto::{ec_key, random};
@@ -6,7 +6,7 @@ use kmu_test_support::{Scratch, openssl};
 
 #[test]
 #[ignore = "needs openssl"]
-fn openssl_checks_every_pair_and_derives_the_same_public_key() {
+fn openssl_accepts_keys_on_every_curve_and_derives_the_same_public_key() {
     let scratch = Scratch::new();
     let directory = scratch.path("");
     let mut random = random::from_system().unwrap();
@@ -30,7 +30,7 @@ fn openssl_checks_every_pair_and_derives_the_same_public_key() {
         );
         assert!(checked.contains("Key is valid"), "{}: {checked}", curve.name);
 
-        // OpenSSL's own encoding of both keys is identical.
+        // OpenSSL must re-encode both keys to the same bytes.
         let read = ["-inform", "DER", "-in", "private.der", "-outform", "DER", "-out"];
         openssl(&directory, &[&["pkey"], &read[..], &["derived.der", "-pubout"]].concat());
         assert_eq!(std::fs::read(scratch.path("derived.der")).unwrap(), public, "{}", curve.name);
@@ -63,7 +63,7 @@ fn openssl_rejects_a_mismatched_key_pair() {
 }
 
 #[test]
-fn a_private_key_of_prime256v1_has_the_documented_length() {
+fn prime256v1_private_key_has_the_documented_length() {
     let curve = &CURVES[1];
     let secret = curve.generate_secret(&mut random::from_seed(6, 0));
     let point = curve.public_point(&secret).unwrap();

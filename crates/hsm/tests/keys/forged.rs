@@ -15,7 +15,7 @@ pub const DSA: ObjectIdentifier = ObjectIdentifier::new_unwrap("1.2.840.10040.4.
 /// id-ecPublicKey, RFC 5480 section 2.1.1.
 pub const EC: ObjectIdentifier = ObjectIdentifier::new_unwrap("1.2.840.10045.2.1");
 
-/// DER of a NULL, which is the parameter of RSA.
+/// A DER-encoded NULL, which RSA uses as its algorithm parameters.
 pub const NULL: &[u8] = &[5, 0];
 
 /// Encodes a SEQUENCE of numbers as DER.

@@ -39,13 +39,13 @@ impl Tally {
     }
 }
 
-/// Checks that an accepted public key can be read again with the same result.
+/// Checks that an accepted public key round-trips through DER.
 fn check_public(key: &PublicKey) {
     assert_eq!(PublicKey::from_der(&key.der).as_ref(), Ok(key));
 }
 
-/// Checks that an accepted private key can be read again with the same result, and signs for its
-/// public half.
+/// Checks that an accepted private key round-trips through DER, and that its public key verifies
+/// its signatures.
 fn check_private(key: &PrivateKey) {
     check_public(&key.public);
     let again = PrivateKey::from_der(&key.der).unwrap();
@@ -109,7 +109,7 @@ fn mutated_rsa_keys_are_rejected_or_valid() {
     let tally = run(&key);
     println!("RSA: {} mutations, {} accepted", tally.tried, tally.accepted);
     assert!(tally.tried > 7_000 / stride(), "{}", tally.tried);
-    // Some changes of a public key's modulus or exponent make another valid key.
+    // Some mutations of a public key's modulus or exponent yield another valid key.
     assert!((1..1_500).contains(&tally.accepted), "{}", tally.accepted);
 }
 
@@ -118,7 +118,7 @@ fn mutated_dsa_keys_are_rejected_or_valid() {
     let key = PrivateKey::generate_dsa(1024, &mut random::from_seed(62, 0)).unwrap();
     let mut tally = run(&key);
 
-    // OpenSSL's own form: version, p, q, g, y, x.
+    // OpenSSL's traditional format: version, p, q, g, y, x.
     let [p, q, g] = numbers::read(&parameters(&key.der)).unwrap();
     let y = inner_public(&key.public.der);
     let x = inner(&key.der);
@@ -129,7 +129,7 @@ fn mutated_dsa_keys_are_rejected_or_valid() {
     });
     println!("DSA: {} mutations, {} accepted", tally.tried, tally.accepted);
     assert!(tally.tried > 5_000 / stride(), "{}", tally.tried);
-    // Only a change of x can make another valid key.
+    // Only a mutation of x can yield another valid key.
     assert!((1..150).contains(&tally.accepted), "{}", tally.accepted);
 }
 
@@ -174,7 +174,7 @@ fn mutated_pem_files_are_rejected_or_valid() {
     }
 }
 
-/// Length fields of several gigabytes must not allocate memory.
+/// A length field that claims several gigabytes must not cause an allocation.
 #[test]
 fn der_lengths_beyond_the_input_are_rejected() {
     for length in [&[0x84, 0x7f, 0xff, 0xff, 0xff][..], &[0x88, 0xff, 0xff, 0xff, 0xff], &[0x80]] {

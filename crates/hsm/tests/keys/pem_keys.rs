@@ -32,7 +32,7 @@ fn ec_keys_are_read_in_every_format_on_every_curve() {
     let scratch = Scratch::new();
     let directory = scratch.path("");
     for curve in &CURVES {
-        // With EC PARAMETERS before the key, as ecparam writes it.
+        // `ecparam` writes an EC PARAMETERS block before the key.
         let make = ["ecparam", "-name", curve.openssl_name, "-genkey", "-out", "sec1.pem"];
         openssl(&directory, &make);
         openssl(
@@ -51,7 +51,7 @@ fn ec_keys_are_read_in_every_format_on_every_curve() {
         let refused = read_private_key(&text(&scratch, "explicit.pem")).err();
         assert_eq!(refused, Some(Error::ExplicitCurve), "{}", curve.name);
 
-        // Points in the other forms of SEC 1, in private and public keys.
+        // SEC 1's other point encodings must work in both private and public keys.
         for form in ["compressed", "hybrid"] {
             let convert = ["ec", "-in", "sec1.pem", "-conv_form", form, "-out"];
             openssl(&directory, &[&convert[..], &["old.pem"]].concat());
@@ -98,7 +98,7 @@ fn laid_out(pem: &str, width: usize, line_end: &str) -> String {
     text + last + line_end
 }
 
-/// Layouts that OpenSSL accepts must be accepted here, too. The test checks both.
+/// Runs each layout through both OpenSSL and kmu's parser.
 #[test]
 #[ignore = "needs openssl"]
 fn pem_layouts_that_openssl_accepts_are_accepted() {
@@ -182,7 +182,7 @@ fn malformed_pem_blocks_are_rejected() {
     }
 }
 
-/// Other blocks before and after the key, as in the output of `ecparam -genkey` and in bundles.
+/// A key may be surrounded by other blocks, as in bundles and the output of `ecparam -genkey`.
 #[test]
 #[ignore = "needs openssl"]
 fn unrelated_pem_blocks_are_skipped() {
@@ -300,7 +300,7 @@ proptest! {
     }
 }
 
-/// A DSA key whose generator and public number are much shorter than its prime.
+/// A DSA key whose generator and public value are much shorter than its prime.
 const SHORT_GENERATOR: &str = "\
 -----BEGIN PUBLIC KEY-----\n\
 MIIBQjCCATgGByqGSM44BAEwggErAoIBAQD/////////////////////////////\n\

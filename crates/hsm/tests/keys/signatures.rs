@@ -21,7 +21,7 @@ fn digest_option(hash: Hash) -> &'static str {
     }
 }
 
-/// The options of `openssl dgst` for a mechanism.
+/// The `openssl dgst` options that correspond to `mechanism`.
 fn options(mechanism: &Mechanism) -> Vec<&'static str> {
     let mut options = vec!["dgst", digest_option(mechanism.hash)];
     if mechanism.scheme == Scheme::Pss {
@@ -91,8 +91,8 @@ fn check(scratch: &Scratch, engine: Engine, key: &PrivateKey, name: &str) {
     assert_eq!(used, expected);
 }
 
-/// Zero bytes up to the maximum length are padding, as in the HSM's own signatures. Other bytes, or
-/// more of them, make a signature invalid.
+/// Checks that a signature may be zero-padded up to the maximum length, as the HSM's own signatures
+/// are. Nonzero or excess padding makes it invalid.
 fn check_padding(key: &PublicKey, mechanism: &Mechanism, message: &[u8], signature: &[u8]) {
     let room = padded_length(key.curve().unwrap()) - signature.len();
     for (tail, expected) in [
@@ -119,8 +119,8 @@ fn ecdsa_agrees_with_openssl_on_every_curve() {
     }
 }
 
-/// Includes moduli whose length isn't a multiple of 8 bits, or is one bit more than that. For the
-/// latter, the encoded message of PSS is a byte shorter than the modulus.
+/// Includes modulus sizes that aren't a multiple of 8 bits. At 8n + 1 bits, the PSS encoded message
+/// is a byte shorter than the modulus.
 #[test]
 #[ignore = "needs openssl"]
 fn rsa_agrees_with_openssl() {
@@ -133,15 +133,15 @@ fn rsa_agrees_with_openssl() {
             check(&scratch, engine, &key, &format!("RSA {bits}"));
         }
     }
-    // SHA-512 with a salt of the same length is just too long for 1024 bits.
+    // A 1024-bit modulus is slightly too small for PSS with SHA-512 and a 64-byte salt.
     let key = PrivateKey::generate_rsa(1024, 65_537, &mut random).unwrap();
     assert!(sign(&key.der, &MECHANISMS[8], b"x", &mut random).is_err());
 }
 
-/// OpenSSL signs raw blocks with valid and invalid padding.
+/// Uses OpenSSL to sign raw blocks with valid and invalid padding.
 #[test]
 #[ignore = "needs openssl"]
-fn other_digest_verdict_requires_valid_pkcs1_padding() {
+fn verify_reports_wrong_digest_only_if_pkcs1_padding_is_valid() {
     let scratch = Scratch::new();
     let directory = scratch.path("");
     let mut random = random::from_seed(7, 0);
@@ -165,7 +165,8 @@ fn other_digest_verdict_requires_valid_pkcs1_padding() {
             (block(&[0, 0], 30, &[0]), Mismatch),
         ] {
             scratch.write("block", &block);
-            // The same calculation as signing, but pkeyutl refuses to sign long input.
+            // Raw decryption is the same operation as signing, and `pkeyutl` won't sign input this
+            // long.
             let sign = ["-decrypt", "-keyform", "DER", "-inkey", "private.der", "-in", "block"];
             let raw = ["-out", "signature", "-pkeyopt", "rsa_padding_mode:none"];
             openssl(&directory, &[&["pkeyutl"], &sign[..], &raw].concat());

@@ -149,7 +149,7 @@ fn dsa_keys_pass_cavp_vectors() {
         let public = PublicKey::from_der(&spki(DSA, Some(&parameters), &y));
         assert_eq!(private(None).unwrap().public, *public.as_ref().unwrap(), "{}", case.name);
         case.check(private(Some(&y)).is_ok());
-        // The public half of the previous key, whose parameters may differ.
+        // Pairing with the previous case's public key, whose parameters may differ, must fail.
         if let Some(other) = last.replace(y) {
             assert_eq!(private(Some(&other)).err(), Some(Error::Mismatch), "{}", case.name);
         }
@@ -195,8 +195,8 @@ fn opens(
     }
 }
 
-/// Checks that unwrapping matches the case's verdict. [`opens`] expects a valid case with an empty
-/// key to be rejected.
+/// Checks that unwrapping gives the case's expected result. If a valid case wraps an empty key,
+/// [`opens`] expects it to be rejected.
 fn check_opening(
     case: &Case<'_>,
     mechanism: u32,
@@ -259,7 +259,7 @@ fn aes_gcm_passes_published_vectors() {
         };
         let key = WrappingKey::Aes(key);
         check_opening(case, 10, &parameters, key, (blob, plaintext));
-        // Mechanism 11 is the same, with the IV prepended.
+        // Mechanism 11 (`CLOUDHSM_AES_GCM`) is AES-GCM with the IV prepended to the ciphertext.
         if vector.len() == 12 {
             let whole = [&vector[..], blob].concat();
             check_opening(case, 11, &parameters, key, (&whole, plaintext));

@@ -30,7 +30,7 @@ const SESSIONS: usize = 4;
 const STEPS: usize = 150;
 const SEQUENCES: u64 = 100;
 
-/// The kind of cluster: whether FIPS mode is on, and whether it is in a database.
+/// Whether the cluster under test is in FIPS mode, and whether it is stored in PostgreSQL.
 #[derive(Clone, Copy)]
 struct ClusterConfig {
     fips_mode: bool,
@@ -219,10 +219,10 @@ fn run(kind: ClusterConfig, seed: u64, steps: &[Step], codes: &mut Codes) -> Res
     Ok(())
 }
 
-/// The number of times that each code was returned.
+/// Counts how often each return code occurred.
 type Codes = std::collections::BTreeMap<u32, usize>;
 
-/// Removes steps as long as the rest still fails.
+/// Minimizes a failing sequence by removing steps for as long as it still fails.
 fn shrink(kind: ClusterConfig, seed: u64, mut steps: Vec<Step>) -> Vec<Step> {
     let mut length = steps.len() / 2;
     while length > 0 {
@@ -281,7 +281,7 @@ fn compare(sequences: u64, is_shared: bool) {
         hexadecimal.join(", ")
     );
     assert!(steps >= 10_000 || sequences < SEQUENCES, "{steps}");
-    // Every rule of the model was tested.
+    // Check that the run exercised every rule in the model.
     let rules = [
         rules::SUCCESS,
         rules::ALREADY_LOGGED_IN,

@@ -3,7 +3,8 @@
 use super::rules::{Class, USERS};
 use crate::rng::Rng;
 
-/// An operation. The model maps its numbers to masked objects or to handles, which may be invalid.
+/// One user action. The model maps its numeric arguments to masked objects or to key handles, which
+/// may be invalid.
 #[derive(Clone, Debug)]
 pub enum Operation {
     LogIn {
@@ -13,12 +14,12 @@ pub enum Operation {
     },
     LogOut,
     ListUsers,
-    /// A pair on P-256, or on P-192, which FIPS mode refuses.
+    /// Generates a P-256 key pair, or P-192 if `weak`. FIPS mode rejects P-192.
     GeneratePair {
         weak: bool,
         options: Options,
     },
-    /// An AES key, or an RC4 key, which FIPS mode refuses.
+    /// Generates an AES key, or RC4 if `rc4`. FIPS mode rejects RC4.
     GenerateSecret {
         rc4: bool,
         options: Options,
@@ -40,7 +41,7 @@ pub enum Operation {
 #[derive(Clone, Debug)]
 pub struct Options {
     pub label: u8,
-    /// 0 stands for no id.
+    /// 0 means that the key has no ID.
     pub id: u8,
     pub session: bool,
     pub extractable: bool,
@@ -75,7 +76,8 @@ pub fn draw_login(rng: &mut Rng) -> Operation {
     Operation::LogIn { user_type, name, password }
 }
 
-/// Generates a random operation. With `guesses`, many are logins as one user with a wrong password.
+/// Generates a random operation. If `guesses` is set, many are logins as the same user, usually
+/// with a wrong password.
 pub fn draw(rng: &mut Rng, guesses: bool) -> Operation {
     let handle = rng.next() >> 16;
     if guesses && rng.one_in(4) {

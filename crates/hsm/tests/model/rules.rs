@@ -24,7 +24,7 @@ pub const INVALID_USER_TYPE: u32 = 0xdb;
 pub const INVALID_USER_INPUT: u32 = 0x32;
 pub const ARGUMENTS_BAD: u32 = 0x33;
 
-/// The users of the default cluster: name, type and password. They are numbered from 1.
+/// The default cluster's users as (name, type, password). User IDs start at 1.
 pub const USERS: [(&str, &str, &str); 6] = [
     ("admin", "CO", "admin_pwd"),
     ("app_user", "AU", "app_user_pwd"),
@@ -47,7 +47,7 @@ pub struct Key {
     pub options: Options,
     pub owner: u16,
     pub session: Option<usize>,
-    /// The same for both keys of a pair, and for their copies.
+    /// An identifier shared by both halves of a key pair and by any copies of them.
     pub pair: u64,
 }
 
@@ -57,8 +57,8 @@ pub struct Expected {
     pub code: u32,
     /// The handles that are created or found.
     pub handles: Vec<u64>,
-    /// The returned numbers: a key's owner, shared users and m value, its token attribute, or the
-    /// users' failed login counts.
+    /// Other returned values: a key's owner, shared users and quorum size (m value), its token
+    /// attribute, or the users' failed login counts.
     pub numbers: Vec<u64>,
 }
 
@@ -94,13 +94,13 @@ impl Model {
         }
     }
 
-    /// Maps an operation's number to a handle, which may also be one that doesn't exist yet.
+    /// Maps a random number to a handle, which may not have been assigned yet.
     pub fn handle(&self, number: u64) -> u64 {
         let given = self.next - 6;
         6 + number % (given + 2)
     }
 
-    /// The number of masked objects.
+    /// How many masked objects have been extracted so far.
     pub fn masked(&self) -> usize {
         self.masked.len()
     }
@@ -282,8 +282,8 @@ impl Model {
         Ok(())
     }
 
-    /// Whether another key already has the id, except for the other half of the same pair. Counts
-    /// the token keys and, if `session` is given, the keys of that session.
+    /// Whether another key already uses this ID, not counting the other half of the same pair.
+    /// Checks the token keys and, if `session` is given, that session's keys.
     fn id_is_taken(&self, key: &Key, except: Option<u64>, session: Option<usize>) -> bool {
         let id = key.options.id;
         let others = self.keys.iter().filter(|(handle, _)| Some(**handle) != except);

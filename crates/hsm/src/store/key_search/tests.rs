@@ -7,7 +7,7 @@ use rusqlite::Connection;
 use super::*;
 use crate::store::{KeyIndex, Store};
 
-/// Turns a state into one that an older version could have created.
+/// Drops the search indexes, to simulate a database created by an older version.
 const DROP_INDEXES: &str = "DROP TRIGGER keys_insert; DROP TRIGGER keys_delete;
     DROP TRIGGER keys_update; DROP TABLE key_groups; DROP INDEX keys_by_group;
     DROP INDEX keys_by_check_value; DROP INDEX keys_by_modulus";
@@ -20,7 +20,7 @@ fn connect(directory: &Path) -> Connection {
     Connection::open(directory.join("state/cluster.sqlite")).unwrap()
 }
 
-/// A new state. It needs a user, because a state with only keys counts as damaged.
+/// Creates a store with one user, because a database with keys but no users counts as damaged.
 fn create(directory: &Path) -> Store {
     let store = open(directory);
     let user = "INSERT INTO users VALUES (3, -1, 'user', 1, 0, 8, 1, x'', x'01', NULL, 0)";
@@ -28,7 +28,8 @@ fn create(directory: &Path) -> Store {
     store
 }
 
-/// Some values share the indexed prefix of a modulus.
+/// Picks a byte string. Two of the choices share their first 8 bytes, which is all that the modulus
+/// index covers.
 fn bytes(rng: &mut Rng) -> Vec<u8> {
     rng.pick(&[&b""[..], b"\0", b"a", b"same prefix 1", b"same prefix 2"]).to_vec()
 }
@@ -86,7 +87,7 @@ fn matches(search: &KeySearch, key: &KeyIndex) -> bool {
         && search.owner.is_none_or(|owner| owner == key.owner)
 }
 
-/// Adds and deletes keys in `store` and in `keys`.
+/// Applies the same random inserts and deletes to `store` and `keys`.
 fn churn(rng: &mut Rng, store: &mut Store, keys: &mut Vec<KeyIndex>) {
     let change = store.change().unwrap();
     for _ in 0..100 {
@@ -132,7 +133,7 @@ fn searches_and_counts_match_a_scan_with_and_without_indexes() {
     let other = connect(directory);
     other.execute_batch(DROP_INDEXES).unwrap();
 
-    // While another process holds the lock, the state opens without indexes.
+    // While another process holds the lock, the store opens without indexes.
     other.execute_batch("BEGIN IMMEDIATE").unwrap();
     let mut unindexed = open(directory);
     other.execute_batch("COMMIT").unwrap();
@@ -143,7 +144,7 @@ fn searches_and_counts_match_a_scan_with_and_without_indexes() {
     assert!(indexed.backend.has_indexes());
     assert_searches_match(&mut rng, &indexed, &keys);
 
-    // Writers that don't know about the indexes keep them up to date.
+    // The triggers keep the indexes current, even for writers that don't know about them.
     churn(&mut rng, &mut unindexed, &mut keys);
     other.execute_batch("UPDATE keys SET owner = 4 WHERE owner = 44 AND class = 3").unwrap();
     keys.iter_mut().filter(|key| key.owner == 44 && key.class == 3).for_each(|key| key.owner = 4);
@@ -157,7 +158,7 @@ fn searches_and_counts_match_a_scan_with_and_without_indexes() {
 }
 
 #[test]
-fn opening_a_state_rebuilds_the_counts_if_a_trigger_was_dropped() {
+fn open_rebuilds_key_counts_if_a_trigger_was_dropped() {
     let mut rng = Rng::new(1);
     let directory = tempfile::tempdir().unwrap();
     let (mut store, mut keys) = (create(directory.path()), Vec::new());

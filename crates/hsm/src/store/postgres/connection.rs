@@ -22,8 +22,8 @@ use crate::forks;
 use crate::store::Error;
 use crate::store::value::{Row, Value};
 
-/// How long the server may take to authenticate a connection, or to respond beyond the lock
-/// timeout.
+/// How long to wait for authentication, and how much longer than the lock timeout to wait for a
+/// response.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// How long a client may be idle in a transaction before the server ends its session.
@@ -33,7 +33,8 @@ const IDLE_TIMEOUT: Duration = Duration::from_secs(5);
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The escape sequence for NUL, which PostgreSQL's text type can't store. Earlier versions of kmu
-/// accepted it in labels, and a copy of a cluster must keep them. Unicode uses neither character.
+/// accepted NUL in labels, and copying a cluster must preserve it. Both code points are Unicode
+/// noncharacters.
 const NUL: &str = "\u{10fffe}\u{10ffff}";
 
 /// A statement with its parameters. It may be several statements separated by semicolons, but then
@@ -55,9 +56,9 @@ impl Statement {
     }
 }
 
-/// The reasons why the server didn't carry out a request.
+/// Why a request failed, classified by how the caller can recover.
 pub enum PgError {
-    /// The connection is lost, and it is unknown what the server has done.
+    /// The connection was lost, so the request may or may not have been executed.
     Lost(String),
     /// The server rolled back the transaction because of a conflict or a cancellation.
     RolledBack,
@@ -67,7 +68,7 @@ pub enum PgError {
     Fatal(Error),
 }
 
-/// A connection to a cluster in a database.
+/// A connection to one cluster's schema, opened on demand.
 pub struct PgConnection {
     hosts: Vec<Config>,
     tls: Tls,
@@ -77,12 +78,11 @@ pub struct PgConnection {
     shown: String,
 }
 
-/// An open connection.
 struct Socket {
     client: Client,
     running: JoinHandle<()>,
     runtime: Runtime,
-    /// The process that opened it. A forked child inherits a copy.
+    /// The ID of the process that opened the connection, to detect use in a forked child.
     process: u32,
 }
 
@@ -120,13 +120,13 @@ impl PgConnection {
         })
     }
 
-    /// Disables bitmap scans, which read all matches even if a query has a limit, and visit deleted
-    /// rows again and again until the next vacuum.
+    /// Disables bitmap scans, which read all matches even if a query has a limit, and keep
+    /// revisiting deleted rows until the next vacuum.
     pub fn prefer_index_scans(&mut self) {
         self.begin.sql += "; SET LOCAL enable_bitmapscan = off";
     }
 
-    /// Whether the last connection is still open.
+    /// Whether a connection has been established and is still open.
     pub fn is_open(&self) -> bool {
         self.open.as_ref().is_some_and(|open| !open.client.is_closed())
     }
@@ -173,7 +173,7 @@ impl PgConnection {
         results
     }
 
-    /// Connects to the first host that accepts the user.
+    /// Tries each host in turn until one accepts the login.
     fn connect(&mut self) -> Result<(), PgError> {
         self.open = None;
         let runtime = Builder::new_current_thread().enable_all().build();
@@ -208,7 +208,8 @@ impl PgConnection {
             };
             reasons.push(format!("{}: {reason}", url::host_name(&config)));
         }
-        // A server without TLS rejects both attempts for the same reason.
+        // A server without TLS rejects the TLS attempt and the plaintext fallback for the same
+        // reason.
         reasons.dedup();
         Err(PgError::Lost(reasons.join("; ")))
     }
@@ -249,7 +250,7 @@ impl Drop for PgConnection {
     fn drop(&mut self) {
         let Some(open) = self.open.take() else { return };
         if open.process != forks::process() {
-            // The parent still uses it.
+            // The parent process still uses the socket, so don't close it.
             return std::mem::forget(open);
         }
         let Socket { client, running, runtime, .. } = open;
@@ -335,8 +336,8 @@ mod tests {
 
     #[test]
     fn disconnect_sqlstates_are_classified_as_lost_connection() {
-        // From the manual's table of error codes: connections, shutdowns, and the timeouts of
-        // sessions and transactions.
+        // From PostgreSQL's table of error codes: connection exceptions, shutdowns, and session and
+        // transaction timeouts.
         for code in ["08006", "08P01", "57P01", "57P02", "57P03", "57P05", "25P03", "25P04"] {
             assert!(is_disconnect(code), "{code}");
         }

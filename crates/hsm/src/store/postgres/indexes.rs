@@ -9,7 +9,7 @@ use crate::store::backend::AUTOCOMMIT_TIMEOUT;
 use crate::store::indexes;
 use crate::store::value::Row;
 
-/// Whether this database user can use the indexes, and whether the user could add them.
+/// Queries whether the current role can use the indexes, and whether it is allowed to create them.
 const STATUS: &str = "SELECT
     (SELECT count(*) FROM pg_trigger
      WHERE tgrelid = to_regclass('keys') AND tgname = 'count_keys' AND tgenabled <> 'D'
@@ -47,8 +47,8 @@ fn status(connection: &mut PgConnection) -> Option<(bool, bool)> {
     Some((Row::next(columns).ok()?, Row::next(columns).ok()?))
 }
 
-/// The trigger runs as its owner, so that other database users who were granted access to the keys
-/// can still write them.
+/// SQL that creates the indexes and their trigger. The trigger runs with its owner's privileges, so
+/// that other roles with access to `keys` can still write to that table.
 fn add(schema: &str, timeout: u128) -> String {
     format!(
         "SET LOCAL lock_timeout = {timeout};

@@ -5,9 +5,9 @@ use super::url::Url;
 use crate::store::value::Row;
 use crate::store::{Error, schema};
 
-/// The tables that only PostgreSQL needs. `cluster` has the row that every transaction locks, with
-/// the format and a random identity. `writers` has each connection's last committed transaction
-/// number.
+/// The tables that only PostgreSQL needs. `cluster` has a single row, which every transaction
+/// locks, with the format version and a random cluster ID. `writers` records each connection's last
+/// committed transaction number.
 const SHARED: &str = "
 CREATE TABLE cluster (
     id       BIGINT PRIMARY KEY,
@@ -22,30 +22,31 @@ CREATE TABLE writers (
 );
 ";
 
-/// Reads the cluster's identity and format.
+/// Reads the cluster's random ID and format version.
 pub const IDENTIFY: &str = "SELECT identity, format FROM cluster WHERE id = 1";
 
 /// Like [`IDENTIFY`], but also takes the cluster's write lock.
 pub const LOCK: &str = "SELECT identity, format FROM cluster WHERE id = 1 FOR UPDATE";
 
-/// Upper limit for the attempts to create the tables, in case several machines try at once.
+/// How many times to try creating the tables, in case several machines do so at once.
 const ATTEMPTS: usize = 20;
 
-/// Translates a definition from SQLite's dialect to PostgreSQL's.
+/// Translates DDL from SQLite's dialect to PostgreSQL's.
 pub fn translate(sql: &str) -> String {
     let sql = sql.replace(" STRICT, WITHOUT ROWID", "").replace(" STRICT", "");
     sql.replace("INTEGER", "BIGINT").replace("BLOB", "BYTEA")
 }
 
-/// The tables in PostgreSQL's dialect.
+/// The schema's DDL statements in PostgreSQL's dialect.
 fn tables() -> impl Iterator<Item = String> {
     let all = translate(&[schema::TABLES, schema::KEYS, schema::USERS].concat()) + SHARED;
     schema::statements(&all).map(str::to_owned).collect::<Vec<_>>().into_iter()
 }
 
-/// The identity of the cluster, if there is one.
+/// Returns the cluster's random ID, or `None` if the cluster doesn't exist.
 pub fn identity(connection: &mut PgConnection, url: &Url) -> Result<Option<String>, PgError> {
-    // Use the schema's name, so that a missing permission isn't mistaken for a missing cluster.
+    // Qualify the table with its schema, so that a missing permission isn't mistaken for a missing
+    // cluster.
     let sql = IDENTIFY.replace("cluster", &format!("\"{}\".cluster", url.schema()));
     match connection.transact(&[Statement::new(&sql, &[])]) {
         Ok(results) => read_identity(results.into_iter().flatten().next()).map(Some),
@@ -66,8 +67,7 @@ pub fn read_identity(row: Option<Row>) -> Result<String, PgError> {
     }
 }
 
-/// Returns the cluster's identity. If there is no cluster, creates its tables, with the identity
-/// `new`.
+/// Returns the cluster's ID. If the cluster doesn't exist, creates its tables with `new` as the ID.
 pub fn prepare(connection: &mut PgConnection, url: &Url, new: &str) -> Result<String, PgError> {
     let mut failure = None;
     for _ in 0..ATTEMPTS {
@@ -91,7 +91,7 @@ fn create(connection: &mut PgConnection, schema: &str, identity: &str) -> Result
     let queries = [Statement::new(there, &[schema.into()]), Statement::new(encoding, &[])];
     let there = connection.transact(&queries)?;
     let encoding = there.get(1).and_then(|rows| rows.first()?.clone().only::<String>().ok());
-    // Names of users and keys may have any characters.
+    // User names and key labels may contain any Unicode character.
     if let Some(other) = encoding.filter(|name| !["UTF8", "SQL_ASCII"].contains(&name.as_str())) {
         return Err(PgError::Fatal(Error::Database(format!(
             "the database's encoding is {other}, and kmu needs UTF-8 (createdb --encoding UTF8 \

@@ -26,23 +26,22 @@ use transaction::{Queued, Transaction};
 
 pub use url::{FORM, Url};
 
-/// The pause before another attempt.
 const RETRY_INTERVAL: Duration = Duration::from_millis(50);
 
 /// The maximum number of statements that a transaction buffers before sending them.
 const MAX_STEPS: usize = 500;
 
-/// The location of a cluster and its lock timeout.
+/// Connection settings: the cluster's URL and the lock timeout.
 #[derive(Clone)]
 pub struct Endpoint {
     url: Url,
     lock_timeout: Duration,
-    /// The identity of the cluster, once a connection has found it.
+    /// The cluster's random ID, known after the first connection.
     identity: Option<String>,
 }
 
 impl Endpoint {
-    /// Creates an endpoint for `url`.
+    /// Creates an endpoint without connecting to the server.
     pub fn new(url: &Url, lock_timeout: Duration) -> Self {
         Self { url: url.clone(), lock_timeout, identity: None }
     }
@@ -83,7 +82,7 @@ impl Endpoint {
         })
     }
 
-    /// The contents of the cluster, or `None` if there isn't one.
+    /// Counts the cluster's users and keys. Returns `None` if the cluster doesn't exist.
     pub fn contents(&self) -> Result<Option<Contents>, Error> {
         let mut connection = PgConnection::new(&self.url, self.lock_timeout)?;
         let count = "SELECT (SELECT count(*) FROM users), (SELECT count(*) FROM keys)";
@@ -100,7 +99,7 @@ impl Endpoint {
         Ok(Some(Contents { users: Row::next(columns)?, keys: Row::next(columns)? }))
     }
 
-    /// Deletes the cluster.
+    /// Drops the cluster's tables, but not its schema.
     pub fn delete(&self) -> Result<(), Error> {
         let mut connection = PgConnection::new(&self.url, self.lock_timeout)?;
         layout::drop_all(&mut connection).map_err(store_error)
@@ -115,7 +114,7 @@ fn store_error(failure: PgError) -> Error {
     }
 }
 
-/// A connection to a cluster in a database.
+/// The `Backend` implementation for PostgreSQL.
 pub struct Postgres {
     endpoint: Endpoint,
     connection: RefCell<PgConnection>,
@@ -142,8 +141,8 @@ struct Prefetch {
 }
 
 impl Postgres {
-    /// Repeats an attempt until it succeeds or the lock timeout is over. The first time, a lost
-    /// connection is replaced at once, because the server may have closed it while it was unused.
+    /// Retries `attempt` until it succeeds or the lock timeout expires. The first reconnect is
+    /// immediate, because the server may simply have closed an idle connection.
     fn retry<T>(&self, mut attempt: impl FnMut() -> Result<T, PgError>) -> Result<T, Error> {
         let begin = Instant::now();
         let mut is_first = true;

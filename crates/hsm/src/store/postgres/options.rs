@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-/// The values of options, by their names.
+/// Maps option names to values.
 pub type ConnectionOptions = BTreeMap<String, String>;
 
 /// The environment variables, and the options that they set.
@@ -39,7 +39,7 @@ const VARIABLES: [(&str, &str); 30] = [
     ("PGLOADBALANCEHOSTS", "load_balance_hosts"),
 ];
 
-/// The supported options that have no variable.
+/// Supported options that have no environment variable.
 const MORE_OPTIONS: [&str; 7] = [
     "cluster",
     "fallback_application_name",
@@ -50,8 +50,8 @@ const MORE_OPTIONS: [&str; 7] = [
     "tcp_user_timeout",
 ];
 
-/// The options that kmu doesn't implement, with the values that ask for nothing beyond what it
-/// does. Any other value is an error, because ignoring it could drop a security check.
+/// Options that kmu doesn't implement, each with the values that are safe to ignore. Any other
+/// value is an error, because ignoring it could drop a security check.
 const UNSUPPORTED: [(&str, &[&str]); 12] = [
     ("client_encoding", &["auto", "UTF8"]),
     ("gssdelegation", &["0"]),
@@ -67,8 +67,8 @@ const UNSUPPORTED: [(&str, &[&str]); 12] = [
     ("sslpassword", &[]),
 ];
 
-/// The options that count as unset if they are empty, as URL templates leave them. As in `psql`,
-/// the empty value still overrides the option's variable.
+/// Options that count as unset when empty, since URL templates often leave them blank. As in
+/// `psql`, an empty value still overrides the environment variable.
 const UNSET_IF_EMPTY: [&str; 13] = [
     "client_encoding",
     "gssdelegation",
@@ -85,11 +85,11 @@ const UNSET_IF_EMPTY: [&str; 13] = [
     "sslrootcert",
 ];
 
-/// The defaults if neither the URL nor a variable sets an option. Times are in seconds.
+/// Defaults for options that neither the URL nor the environment sets. Times are in seconds.
 const DEFAULTS: [(&str, &str); 3] =
     [("application_name", "kmu"), ("connect_timeout", "2"), ("keepalives_idle", "60")];
 
-/// The option and value that a parameter of a URL stands for, or `None` if it is unknown.
+/// Maps a URL parameter to its canonical option name and value. Returns `None` if it is unknown.
 pub fn resolve<'a>(name: &'a str, value: &'a str) -> Option<(&'a str, &'a str)> {
     let is_known = VARIABLES.iter().any(|(_, option)| *option == name)
         || UNSUPPORTED.iter().any(|(option, _)| *option == name)
@@ -110,8 +110,8 @@ fn is_utf8(encoding: &str) -> bool {
     name == "utf8" || name == "unicode"
 }
 
-/// Adds the missing options from environment variables and defaults, and removes those without
-/// effect.
+/// Fills in missing options from environment variables and defaults, and removes options that have
+/// no effect.
 ///
 /// # Errors
 /// If an option asks for something that kmu doesn't implement.
@@ -148,7 +148,8 @@ pub fn complete(
     Ok(())
 }
 
-/// An option's name for messages, with its variable, since either may have set it.
+/// Formats an option's name for error messages. Includes its environment variable, since the value
+/// may have come from either.
 pub fn name_of(option: &str) -> String {
     match VARIABLES.iter().find(|(_, known)| *known == option) {
         Some((variable, _)) => format!("{option} ({variable})"),

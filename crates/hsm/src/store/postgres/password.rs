@@ -8,17 +8,17 @@ use zeroize::Zeroizing;
 
 use super::url::Url;
 
-/// The directories where PostgreSQL's programs look for a socket if no host is given. Their
-/// passwords are listed under the name `localhost`.
+/// PostgreSQL's default socket directories. In `.pgpass`, the host name `localhost` matches them.
 const SOCKET_DIRECTORIES: [&str; 2] = ["/tmp", "/var/run/postgresql"];
 
-/// Finds the password for a host.
+/// Looks up `config` in the password file. Fails if it has a match but is accessible to other
+/// users.
 pub fn find(config: &Config, url: &Url) -> Result<Option<Zeroizing<String>>, String> {
     let home = || Some(PathBuf::from(std::env::var_os("HOME")?).join(".pgpass"));
     let Some(file) = url.password_file.clone().or_else(home) else {
         return Ok(None);
     };
-    // Even without a readable file, the database may accept the user.
+    // A missing or unreadable file isn't an error, because the server may not require a password.
     let Ok(text) = std::fs::read(&file).map(Zeroizing::new) else { return Ok(None) };
     // Lines may end with LF, CRLF or CR.
     let lines = text.split(|byte| b"\r\n".contains(byte));
@@ -31,7 +31,7 @@ pub fn find(config: &Config, url: &Url) -> Result<Option<Zeroizing<String>>, Str
     Ok(found)
 }
 
-/// The host, port, database and user, with all names that a line of the file may use.
+/// The values that match this connection in each `.pgpass` field: host, port, database and user.
 fn wanted(config: &Config) -> [Vec<String>; 4] {
     let hosts = match config.get_hosts().first() {
         Some(Host::Tcp(host)) => vec![host.clone()],
@@ -48,7 +48,7 @@ fn wanted(config: &Config) -> [Vec<String>; 4] {
     [hosts, vec![port.to_string()], vec![database.to_owned()], vec![user.to_owned()]]
 }
 
-/// The password in a line, if the line matches the host, port, database and user.
+/// Returns the line's password if its host, port, database and user all match.
 fn password_of(line: &str, wanted: &[Vec<String>; 4]) -> Option<Zeroizing<String>> {
     if line.starts_with('#') {
         return None;

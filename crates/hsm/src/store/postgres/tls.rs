@@ -30,7 +30,7 @@ pub struct Tls {
 }
 
 impl Tls {
-    /// Reads the files that the options name, and the default ones in `~/.postgresql`.
+    /// Loads the certificate and key files given in `options`, or the defaults in `~/.postgresql`.
     pub fn new(options: &TlsOptions) -> Result<Self, String> {
         let is_encrypted = options.mode != TlsMode::Disable;
         let root_file = if is_encrypted { root_file(options)? } else { None };
@@ -62,12 +62,12 @@ impl Tls {
             None => builder.with_no_client_auth(),
         };
         config.enable_sni = options.sends_name;
-        // Without this name, PostgreSQL refuses `sslnegotiation=direct`.
+        // PostgreSQL requires this ALPN protocol name for `sslnegotiation=direct`.
         config.alpn_protocols = vec![b"postgresql".to_vec()];
         Ok(Self { connector: MakeRustlsConnect::new(config), mode: options.mode, root_file })
     }
 
-    /// A hint that names the setting behind a failed handshake. Empty for other errors.
+    /// Returns a hint about which setting caused a failed handshake. Empty for other errors.
     pub fn advice(&self, error: &Error) -> String {
         match handshake_error(error) {
             Some(rustls::Error::InvalidCertificate(cause)) => {
@@ -116,13 +116,13 @@ fn default_file(name: &str) -> Option<PathBuf> {
     Some(std::env::home_dir()?.join(".postgresql").join(name)).filter(|file| file.exists())
 }
 
-/// The file with the trusted certificates. If there is one, every TLS handshake verifies the
-/// server.
+/// Locates the root certificate file. If there is one, every TLS handshake verifies the server.
 fn root_file(options: &TlsOptions) -> Result<Option<PathBuf>, String> {
     let file = match &options.roots {
         Roots::Default => default_file("root.crt"),
         Roots::System => None,
-        // `require` verifies the server only if the file exists. The stricter modes report it.
+        // `require` verifies the server only if the file exists. In stricter modes, a missing file
+        // is an error.
         Roots::File(file) if options.mode == TlsMode::Require && !file.exists() => None,
         Roots::File(file) => Some(file.clone()),
     };
@@ -138,7 +138,7 @@ fn root_file(options: &TlsOptions) -> Result<Option<PathBuf>, String> {
     }
 }
 
-/// The client's certificate with its key, if there is one.
+/// Loads the client certificate and its private key, if there is one.
 fn identity(
     options: &TlsOptions,
     provider: &CryptoProvider,
@@ -152,7 +152,7 @@ fn identity(
         format!("{} needs {}, or ~/.postgresql/postgresql.key", file.display(), name_of("sslkey"))
     })?;
     let failed = |reason: &str| format!("the private key in {}: {reason}", key_file.display());
-    // Root may share a key with a group.
+    // A key owned by root may be group-readable.
     let forbidden = |owner| if owner == 0 { 0o037 } else { 0o077 };
     if key_file.metadata().is_ok_and(|found| found.mode() & forbidden(found.uid()) != 0) {
         return Err(failed("others may read it: run chmod 600 on it first"));
@@ -174,7 +174,7 @@ fn read_certificates(file: &Path) -> Result<Vec<CertificateDer<'static>>, String
     }
 }
 
-/// The content of a PEM file, without the byte-order mark that OpenSSL skips.
+/// Reads a PEM file, skipping any byte-order mark as OpenSSL does.
 fn read_pem(file: &Path) -> io::Result<Zeroizing<Vec<u8>>> {
     let text = Zeroizing::new(std::fs::read(file)?);
     Ok(text.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&text).to_vec().into())

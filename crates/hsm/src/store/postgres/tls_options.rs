@@ -11,15 +11,15 @@ use super::options::{ConnectionOptions, name_of};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum TlsMode {
     Disable,
-    /// Also `allow`, which only tries the two kinds of connection in the other order.
+    /// Also used for `allow`, which in libpq differs only in trying plaintext before TLS.
     Prefer,
     Require,
     VerifyCa,
     VerifyFull,
 }
 
-/// The values of `ssl_min_protocol_version` and `ssl_max_protocol_version`, in order, and the
-/// versions that rustls implements.
+/// The values of `ssl_min_protocol_version` and `ssl_max_protocol_version`, oldest first, each with
+/// its rustls equivalent, if any.
 const VERSIONS: [(&str, Option<&SupportedProtocolVersion>); 4] =
     [("TLSv1", None), ("TLSv1.1", None), ("TLSv1.2", Some(&TLS12)), ("TLSv1.3", Some(&TLS13))];
 
@@ -42,14 +42,15 @@ pub struct TlsOptions {
     pub sends_name: bool,
     /// Whether the client presents its certificate, if it has one.
     pub sends_certificate: bool,
-    /// The client's certificate, unless it is in the default place.
+    /// The `sslcert` file. `None` means `~/.postgresql/postgresql.crt`.
     pub certificate: Option<PathBuf>,
-    /// The client's private key, unless it is in the default place.
+    /// The `sslkey` file. `None` means `~/.postgresql/postgresql.key`.
     pub key: Option<PathBuf>,
 }
 
 impl TlsOptions {
-    /// Removes the TLS options from `options`. Without a TCP host, nothing is encrypted.
+    /// Parses the TLS options and removes them from `options`. TLS is disabled if there is no TCP
+    /// host.
     pub fn take(options: &mut ConnectionOptions, has_tcp_host: bool) -> Result<Self, String> {
         let roots = match options.remove("sslrootcert").as_deref() {
             None => Roots::Default,
@@ -68,7 +69,7 @@ impl TlsOptions {
                 return Err(format!("{} must be {modes}", name_of("sslmode")));
             }
         };
-        // Anybody can get a certificate from a public authority, so the name must be checked, too.
+        // Anyone can get a certificate from a public CA, so the host name must be checked, too.
         if roots == Roots::System && mode != TlsMode::VerifyFull {
             return Err(String::from("sslrootcert=system needs sslmode=verify-full"));
         }
@@ -107,7 +108,8 @@ fn take_switch(
     }
 }
 
-/// Removes the limits of the protocol version, and returns the versions between them.
+/// Removes the minimum and maximum TLS version from `options`, and returns the versions in that
+/// range.
 fn take_versions(
     options: &mut ConnectionOptions,
 ) -> Result<Vec<&'static SupportedProtocolVersion>, String> {

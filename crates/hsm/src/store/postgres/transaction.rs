@@ -52,8 +52,8 @@ impl Postgres {
         let mut statements = Vec::new();
         if !was_open {
             transaction.done = 0;
-            // A statement sees only data that were committed before it began, so get the lock
-            // before any query.
+            // A statement sees only data committed before it began, so take the lock before running
+            // any query.
             let last = "SELECT changes FROM writers WHERE id = ?1";
             statements.push(self.connection.borrow().begin());
             statements.push(Statement::new(layout::LOCK, &[]));
@@ -86,8 +86,8 @@ impl Postgres {
         }
         for step in &mut transaction.steps[transaction.done..] {
             let result = next()?;
-            // A replayed query returned different rows, so another transaction has modified them.
-            // Check this before a write fails for the same reason.
+            // If a replayed query returns different rows, another transaction has modified them.
+            // Detect that before a later write fails for the same reason.
             if step.result.as_ref().is_some_and(|before| *before != result) {
                 return Err(PgError::Conflict);
             }
@@ -99,7 +99,7 @@ impl Postgres {
         Ok(())
     }
 
-    /// Checks that the cluster is still the one that was opened.
+    /// Checks that the cluster hasn't been deleted and recreated since it was opened.
     pub(super) fn check_identity(&self, row: Option<Row>) -> Result<(), PgError> {
         if layout::read_identity(row)? == self.identity {
             return Ok(());
@@ -115,8 +115,8 @@ impl Postgres {
         }
     }
 
-    /// The statements that commit a transaction. They record its sequence number in `writers`,
-    /// which shows whether it committed if the response is lost.
+    /// The statements that commit a transaction. They record its sequence number in `writers`, so
+    /// that if the response is lost, we can still tell whether it committed.
     pub(super) fn end(&self) -> Vec<Statement> {
         let number = "INSERT INTO writers (id, changes) VALUES (?1, ?2)
                       ON CONFLICT (id) DO UPDATE SET changes = excluded.changes, at = now()";

@@ -22,11 +22,11 @@ pub const FORM: &str = "a database is written as postgresql://user@host/database
 
 const DEFAULT_CLUSTER: &str = "main";
 
-/// The characters that have a meaning in a URL.
+/// The characters to percent-encode when displaying a URL.
 const RESERVED: &AsciiSet =
     &CONTROLS.add(b' ').add(b'%').add(b'/').add(b'?').add(b'@').add(b':').add(b'&').add(b'=');
 
-/// The location of a cluster in a database.
+/// A parsed PostgreSQL URL: the connection settings and the cluster name.
 #[derive(Clone)]
 pub struct Url {
     /// The configuration for each host, in the order in which they are tried.
@@ -38,7 +38,7 @@ pub struct Url {
 }
 
 impl Url {
-    /// Reads a URL, and adds missing options from environment variables.
+    /// Parses a URL, and fills in missing options from environment variables.
     ///
     /// # Errors
     /// A message for the user that says what is wrong.
@@ -76,13 +76,13 @@ impl Url {
         Self { cluster: name.to_owned(), ..self }
     }
 
-    /// The name of the schema with the cluster's tables.
+    /// The name of the schema that holds the cluster's tables.
     pub(super) fn schema(&self) -> String {
         format!("kmu_{}", self.cluster)
     }
 }
 
-/// The configuration for each host in a list of names.
+/// Builds a `Config` for each host in the comma-separated list `names`.
 fn hosts(
     names: &str,
     mut options: ConnectionOptions,
@@ -114,7 +114,7 @@ fn hosts(
     names.split(',').enumerate().map(configure).collect()
 }
 
-/// Whether a host is the directory of a Unix socket, which is never encrypted.
+/// Whether `host` is a Unix socket directory. Socket connections never use TLS.
 fn is_socket(host: &str) -> bool {
     host.starts_with('/')
 }
@@ -171,7 +171,7 @@ fn options_of(text: &str) -> Result<ConnectionOptions, String> {
                 "the URL's {name} has an =: write it as %3D, and separate options by &"
             ));
         }
-        // JDBC's URLs often have `ssl=true` next to a stricter `sslmode`.
+        // JDBC URLs often combine `ssl=true` with a stricter `sslmode`, which must take precedence.
         if name != "ssl" || !all.get(option).is_some_and(|mode| mode.starts_with("verify-")) {
             all.insert(option.to_owned(), text.to_owned());
         }
@@ -187,7 +187,8 @@ fn host_and_port(text: &str) -> (&str, &str) {
     }
 }
 
-/// The value of an option for one host in a list. A single value applies to all hosts.
+/// Picks the value for host number `at` from a comma-separated list. A single value applies to all
+/// hosts.
 fn part<'a>(option: &str, list: &'a str, at: usize, hosts: usize) -> Result<&'a str, String> {
     let parts: Vec<_> = list.split(',').collect();
     match parts.as_slice() {
@@ -205,10 +206,10 @@ fn quoted(name: &str, value: &str) -> String {
     format!("{name}='{}' ", value.replace('\\', "\\\\").replace('\'', "\\'"))
 }
 
-/// A host with its port, unless that is the default.
+/// Formats `host:port`, omitting the default port.
 pub(super) fn host_name(config: &Config) -> String {
     let host = match config.get_hosts().first() {
-        // The colons of an IPv6 address would look like that of a port.
+        // Bracket an IPv6 address, so that its colons aren't mistaken for the port separator.
         Some(Host::Tcp(name)) if name.contains(':') => format!("[{name}]"),
         Some(Host::Tcp(name)) => name.clone(),
         Some(Host::Unix(path)) => path.display().to_string(),
@@ -220,11 +221,11 @@ pub(super) fn host_name(config: &Config) -> String {
     }
 }
 
-/// Writes the URL without its password.
+/// Omits the password.
 impl fmt::Display for Url {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let escaped = |text| utf8_percent_encode(text, RESERVED);
-        // The directory of a socket has slashes.
+        // Escape the slashes in a socket directory.
         let hosts = self.hosts.iter().map(|config| host_name(config).replace('/', "%2F"));
         let hosts: Vec<_> = hosts.collect();
         let first = self.hosts.first();
@@ -250,7 +251,7 @@ mod tests {
     use super::*;
     use crate::store::postgres::tls_options::Roots;
 
-    /// Reads a URL with only these environment variables.
+    /// Parses a URL with `variables` in place of the real environment.
     fn read(text: &str, variables: &[(&str, &str)]) -> Result<Url, String> {
         let find = |name: &str| variables.iter().find(|(known, _)| *known == name);
         Url::complete(options_of(text)?, |name| find(name).map(|(_, value)| String::from(*value)))
@@ -261,7 +262,7 @@ mod tests {
     }
 
     #[test]
-    fn a_url_is_shown_without_its_password() {
+    fn url_display_omits_the_password() {
         let text = "postgres://ann:s%40cret@a:5433,b/db?sslmode=verify-full&cluster=blue";
         assert_eq!(shown(text, &[]), "postgresql://ann@a:5433,b/db?cluster=blue");
         let url = read(text, &[]).unwrap();
@@ -332,7 +333,7 @@ mod tests {
     }
 
     #[test]
-    fn options_of_psql_that_change_nothing_are_accepted() {
+    fn no_op_psql_options_are_accepted() {
         for options in [
             "gssencmode=disable",
             "sslsni=1",
@@ -373,7 +374,7 @@ mod tests {
             ("postgresql://bob@i:8/e", "bob@i:8/e"),
             ("postgresql://i", "ann@i:7/d"),
             ("postgresql://i:8?port=9&user=it's", "it's@i:9/d"),
-            // As with psql, ports for a list of hosts come only from that list.
+            // As in `psql`, `PGPORT` is ignored if the URL lists several hosts.
             ("postgresql://i,j:9", "ann@i,j:9/d"),
             ("postgresql://[::1]:9/?dbname=e&host=%2Ftmp", "ann@%2Ftmp:9/e"),
         ] {
@@ -416,7 +417,7 @@ mod tests {
     }
 
     #[test]
-    fn unsupported_security_setting_is_rejected_by_name() {
+    fn unsupported_security_option_is_rejected_and_named_in_the_error() {
         for (variable, value) in [
             ("PGGSSENCMODE", "require"),
             ("PGMINPROTOCOLVERSION", "3.2"),

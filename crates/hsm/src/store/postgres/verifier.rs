@@ -39,8 +39,8 @@ impl AnyName {
     ) -> Result<(), rustls::Error> {
         let current = current_version(certificate, now);
         let mut roots = roots.iter().filter(|root| current_version(root, now).is_some());
-        // webpki rejects both kinds of certificate that PostgreSQL's manual creates: a self-signed
-        // authority, and one of version 1.
+        // webpki rejects both kinds of certificate that the PostgreSQL manual's examples create:
+        // self-signed CA certificates and X.509 v1 certificates.
         if roots.clone().any(|root| root == certificate) {
             return Ok(());
         }
@@ -88,7 +88,7 @@ impl AnyName {
     }
 }
 
-/// The X.509 version of a certificate, if it is valid at this time.
+/// Returns the certificate's X.509 version, or `None` if it is malformed or not valid at `now`.
 fn current_version(certificate: &[u8], now: UnixTime) -> Option<Version> {
     let certificate = Certificate::from_der(certificate).ok()?;
     let validity = certificate.tbs_certificate().validity();
@@ -139,9 +139,9 @@ impl ServerCertVerifier for AnyName {
     }
 }
 
-/// The verifier for `verify-full` with a file of roots. It is rustls's own, except that it also
-/// accepts a root itself as the server's certificate: `openssl req -x509` marks a self-signed
-/// certificate as an authority, which webpki rejects.
+/// The verifier for `verify-full` with a root certificate file. It wraps rustls's verifier, but
+/// also accepts a trusted root as the server's certificate: `openssl req -x509` marks self-signed
+/// certificates as CAs, which webpki rejects.
 #[derive(Debug)]
 pub struct SameName {
     roots: Vec<CertificateDer<'static>>,

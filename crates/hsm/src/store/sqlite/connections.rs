@@ -13,7 +13,6 @@ use rusqlite::{Connection, ffi};
 use super::Error;
 use crate::forks;
 
-/// The open connections.
 static OPEN: Mutex<List> = Mutex::new(List { process: 0, connections: Vec::new() });
 
 /// How often [`close_inherited`] has closed all connections. The process ID alone can't tell
@@ -22,9 +21,9 @@ static OPEN: Mutex<List> = Mutex::new(List { process: 0, connections: Vec::new()
 static GENERATION: AtomicU64 = AtomicU64::new(0);
 
 struct List {
-    /// The process that opened them.
+    /// The ID of the process that opened the connections.
     process: u32,
-    /// Each connection, with the device and the inode of its file if it has one.
+    /// Each connection, with its database file's device and inode numbers if it is on disk.
     connections: Vec<(RawHandle, Option<(u64, u64)>)>,
 }
 
@@ -66,14 +65,15 @@ impl Registered {
 
 impl Drop for Registered {
     fn drop(&mut self) {
-        // A child closes what it has inherited with `close_inherited`.
+        // In a forked child, `close_inherited` closes the connection instead.
         if !self.is_own() {
             return;
         }
         let closed = handle(&self.connection);
         // SAFETY: nobody uses the field after this.
         unsafe { ManuallyDrop::drop(&mut self.connection) };
-        // SQLite may have given the address to a new connection meanwhile: remove only one.
+        // SQLite may already have reused the address for a new connection, so remove only one
+        // entry.
         let mut open = open();
         if let Some(at) = open.connections.iter().position(|(handle, _)| *handle == closed) {
             open.connections.remove(at);
@@ -115,12 +115,13 @@ pub fn close_inherited() -> Result<(), Error> {
     open.process = process;
     GENERATION.fetch_add(1, Ordering::Relaxed);
     for (RawHandle(connection), _) in open.connections.drain(..) {
-        // SAFETY: the process has forked while no thread was inside SQLite (`forks`), so the
-        // child's copy of the connection is whole. The child has none of the threads that used it,
-        // and `Registered` neither hands out nor drops a `Connection` of an earlier generation.
+        // SAFETY: the process forked while no thread was inside SQLite (see `forks`), so the
+        // child's copy of the connection is consistent. The threads that used it don't exist in the
+        // child, and `Registered` neither hands out nor drops a `Connection` from an earlier
+        // generation.
         unsafe {
-            // The last connection would checkpoint and delete the WAL, but the parent still uses
-            // it.
+            // Closing the last connection would checkpoint and delete the WAL, which the parent
+            // still uses.
             let keep = ffi::SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE;
             let nowhere = null_mut::<std::ffi::c_int>();
             if ffi::sqlite3_db_config(connection, keep, 1, nowhere) != ffi::SQLITE_OK {

@@ -9,12 +9,11 @@ use rusqlite::{Connection, OpenFlags};
 use super::wal::wal_path;
 use crate::store::{Error, permissions};
 
-/// The page size of a new database. Storing a key changes a page of each index, and each one is
-/// copied to the log as a whole. Larger pages take longer to write, and smaller ones longer to
-/// search.
+/// The page size for new databases. Storing a key modifies one page in each index, and the WAL
+/// stores whole pages. Larger pages slow down writes, and smaller ones slow down searches.
 const PAGE_SIZE: u32 = 2048;
 
-/// Opens a database that other connections use at the same time.
+/// Opens a database and configures it for concurrent access.
 pub fn open(database: &Path, on_disk: bool, lock_timeout: Duration) -> Result<Connection, Error> {
     let flags = OpenFlags::SQLITE_OPEN_READ_WRITE | OpenFlags::SQLITE_OPEN_NO_MUTEX;
     if !on_disk {
@@ -48,8 +47,8 @@ fn has_wal(database: &Path) -> bool {
     wal_path(database).metadata().is_ok_and(|wal| wal.len() > 0)
 }
 
-/// Opens a database in a read-only directory, where SQLite can't create the files that connections
-/// share. SQLite assumes that the file never changes, so [`super::read_only`] checks that.
+/// Opens a database in a read-only directory, where SQLite can't create its WAL and shared-memory
+/// files. SQLite assumes that the file never changes, so [`super::read_only`] watches for changes.
 fn open_read_only(database: &Path) -> Result<Connection, Error> {
     let mut uri = String::from("file:");
     for byte in database.as_os_str().as_encoded_bytes() {
@@ -65,7 +64,7 @@ fn open_read_only(database: &Path) -> Result<Connection, Error> {
     Ok(Connection::open_with_flags(uri + "?immutable=1", flags)?)
 }
 
-/// Copies a read-only state in an old format to memory, where it can be converted.
+/// Copies a read-only database in an old format into memory, where it can be migrated.
 pub fn copy_to_memory(state: &Connection) -> Result<Connection, Error> {
     let mut copy = Connection::open_in_memory()?;
     Backup::new(state, &mut copy)?.run_to_completion(i32::MAX, Duration::ZERO, None)?;

@@ -20,8 +20,7 @@ pub fn prepare(connection: &mut Connection, lock_timeout: Duration) -> Result<bo
         return Ok(false);
     }
     connection.busy_timeout(lock_timeout.min(AUTOCOMMIT_TIMEOUT))?;
-    // A locked state or a full disk must not keep the user from reading. The next connection tries
-    // again.
+    // A locked database or a full disk must not prevent reading. The next connection tries again.
     let is_added = add(connection).is_ok();
     connection.busy_timeout(lock_timeout)?;
     Ok(is_added)

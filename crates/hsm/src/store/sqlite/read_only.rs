@@ -1,4 +1,4 @@
-//! The backend for a read-only state without a WAL. SQLite treats the file as immutable, but its
+//! The backend for a read-only database without a WAL. SQLite treats the file as immutable, but its
 //! owner can still modify it. When that happens, this backend reopens the file and repeats the
 //! query.
 
@@ -12,8 +12,7 @@ use crate::store::Error;
 use crate::store::backend::Backend;
 use crate::store::value::{Row, Value};
 
-/// Detects writes: the length and the modification time of the database and of its log, if that
-/// isn't empty.
+/// The size and modification time of the database and its WAL (if nonempty), used to detect writes.
 #[derive(PartialEq)]
 struct FileStamp([Option<(u64, SystemTime)>; 2]);
 
@@ -31,7 +30,7 @@ impl FileStamp {
     }
 }
 
-/// Connects to a state.
+/// Connects, and wraps the connection in `ReadOnly` if SQLite wouldn't notice changes to the file.
 pub fn connect(endpoint: &Endpoint) -> Result<Box<dyn Backend>, Error> {
     let (backend, stamp) = open(endpoint)?;
     Ok(match stamp {
@@ -42,8 +41,8 @@ pub fn connect(endpoint: &Endpoint) -> Result<Box<dyn Backend>, Error> {
     })
 }
 
-/// Opens a connection. Also returns a stamp of the state if the connection doesn't notice changes
-/// by itself.
+/// Opens a connection. Also returns a `FileStamp` if the connection can't detect changes on its
+/// own.
 fn open(endpoint: &Endpoint) -> Result<(Sqlite, Option<FileStamp>), Error> {
     loop {
         let before = FileStamp::of(&endpoint.database);

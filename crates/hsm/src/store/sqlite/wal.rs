@@ -17,9 +17,9 @@ const RECHECK_INTERVAL: Duration = Duration::from_millis(1);
 /// while any process has the database open.
 pub struct Wal {
     pub file: File,
-    /// The file's identity when it was opened.
+    /// The file's device and inode numbers when it was opened.
     identity: Option<(u64, u64)>,
-    /// When the file was last found open.
+    /// When the descriptor was last confirmed to be open.
     checked: Cell<Option<Instant>>,
     pub directory: PathBuf,
     name: Cell<DirectoryEntry>,
@@ -30,15 +30,15 @@ pub struct Wal {
 enum DirectoryEntry {
     /// The entry may not have been synced yet.
     New,
-    /// Like `New`, but with the directory opened for syncing. It is opened before the commit, so
-    /// that a failure to open it can't report an error for a transaction that took effect.
+    /// Like `New`, but with the directory already open for syncing. Opening it before the commit
+    /// ensures that a failure to open it can't fail a transaction that has already taken effect.
     Opened(File),
     #[default]
     Synced,
 }
 
 impl Wal {
-    /// Opens the log of a database in a directory.
+    /// Opens `database`'s WAL file, which must already exist.
     pub fn open(directory: &Path, database: &Path) -> Result<Self, Error> {
         let directory = directory.to_owned();
         let file = File::open(wal_path(database))
@@ -53,7 +53,8 @@ impl Wal {
         })
     }
 
-    /// Whether the file is still open.
+    /// Whether the descriptor still refers to the WAL. The host program may have closed or reused
+    /// it.
     pub fn is_open(&self) -> bool {
         let is_open = permissions::identity(self.file.metadata()) == self.identity;
         self.checked.set(is_open.then(Instant::now));

@@ -1,5 +1,5 @@
-//! Reads the header of SQLite's WAL index. The header is in shared memory and changes with every
-//! commit, so it shows whether the state has changed without taking a lock.
+//! Reads SQLite's WAL index header. The header is in shared memory and changes with every commit,
+//! so it reveals whether the database has changed without taking a lock.
 #![allow(unsafe_code)]
 
 use std::ffi::{c_int, c_void};
@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 
 use rusqlite::{Connection, ffi};
 
-/// The header in words of 32 bits: a counter, the size of the log, and checksums.
+/// The header as 32-bit words, which include a commit counter, the WAL's size and checksums.
 pub type Header = [u32; 12];
 
 /// Whether exactly one commit separates two headers.
@@ -18,10 +18,10 @@ pub fn is_next(before: &Header, after: &Header) -> bool {
     after[COMMITS] == before[COMMITS].wrapping_add(1)
 }
 
-/// The size of a region of the index, in bytes. SQLite has the same number in `WALINDEX_PGSZ`.
+/// The size of a WAL index region in bytes (`WALINDEX_PGSZ` in SQLite).
 const REGION: c_int = 32_768;
 
-/// Reads the header. It is `None` before the first query, and if the database has no index.
+/// Reads the header. Returns `None` before the first query, or if the database has no WAL index.
 pub fn header(connection: &Connection) -> Option<Header> {
     let mut file: *mut ffi::sqlite3_file = null_mut();
     let mut region: *mut c_void = null_mut();
@@ -51,7 +51,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_commit_of_another_connection_changes_the_header() {
+    fn header_changes_whenever_another_connection_commits() {
         let directory = tempfile::tempdir().unwrap();
         let open = || Connection::open(directory.path().join("database")).unwrap();
         let (reader, writer) = (open(), open());

@@ -10,7 +10,7 @@ use super::{Numbers, bytes, large, plus, read};
 use crate::forged::{self, DSA, inner, inner_public, integer, pkcs8, sequence, spki};
 use kmu_test_support::{Scratch, openssl};
 
-/// A key with the 1024-bit domain parameters.
+/// Generates a fixed 1024-bit DSA key.
 fn key() -> PrivateKey {
     PrivateKey::generate_dsa(1024, &mut random::from_seed(46, 0)).unwrap()
 }
@@ -20,7 +20,7 @@ pub fn parameters() -> Vec<u8> {
     forged::parameters(&key().der)
 }
 
-/// Checks that domain parameters are refused in private and public keys.
+/// Checks that both a private and a public key with these domain parameters are rejected.
 fn refuse_domain(domain: &Numbers<3>, x: &[u8], y: &[u8], what: &str) {
     let parameters = sequence(domain);
     let private = pkcs8(DSA, Some(&parameters), &integer(x), None);
@@ -75,7 +75,7 @@ fn prime_above(divisor: &BoxedUint, bits: u32, random: &mut random::Random) -> B
     }
 }
 
-/// An element of order `q`. `group` is the order of the group modulo `modulus`.
+/// Returns an element of order `q`. `group` is the order of the multiplicative group mod `modulus`.
 fn of_order(q: &BoxedUint, group: &BoxedUint, modulus: &BoxedUint) -> BoxedUint {
     let bits = modulus.bits_precision();
     let q = NonZero::new(q.resize(bits)).unwrap();
@@ -168,7 +168,7 @@ fn out_of_range_dsa_components_are_rejected() {
         let public = spki(DSA, Some(&parameters), &integer(&y));
         assert_eq!(PublicKey::from_der(&public).err(), Some(Error::InvalidKey), "{y:02x?}");
     }
-    // A traditional key with the y of another key.
+    // In OpenSSL's traditional format, y must match x.
     let [p, q, g]: Numbers<3> = read(&parameters);
     let x = numbers::read_one(&inner(&key.der)).unwrap().to_vec();
     let whole = |y: &[u8]| {

@@ -49,7 +49,7 @@ fn out_of_range_ec_scalars_are_rejected() {
         for scalar in [&[1][..], &plus(&order, -1)] {
             assert!(read(scalar).is_ok(), "{name}");
         }
-        // Leading zero bytes aren't part of the number.
+        // Leading zero bytes don't change the scalar's value.
         let (_, scalar) = PrivateKey::scalar(&key.der).unwrap();
         for padded in [[&[0; 5], &scalar[..]].concat(), bytes(&large(&scalar))] {
             assert_eq!(read(&padded).unwrap().der, key.der, "{name}");

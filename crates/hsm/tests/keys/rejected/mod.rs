@@ -14,7 +14,7 @@ use kmu_test_support::{Scratch, openssl};
 /// The big-endian INTEGERs of a SEQUENCE.
 pub type Numbers<const COUNT: usize> = [Vec<u8>; COUNT];
 
-/// Reads the numbers of a SEQUENCE.
+/// Decodes a DER SEQUENCE of INTEGERs.
 pub fn read<const COUNT: usize>(der: &[u8]) -> Numbers<COUNT> {
     numbers::read(der).unwrap().map(|number| number.to_vec())
 }

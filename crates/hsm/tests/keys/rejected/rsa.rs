@@ -10,7 +10,7 @@ use super::{Numbers, bytes, large, plus, read};
 use crate::forged::{NULL, RSA, inner, pkcs8, sequence, spki};
 use kmu_test_support::{Scratch, openssl};
 
-/// Checks that a key is refused, as PKCS#8 and as PKCS#1 in PEM.
+/// Checks that a key is rejected both as PKCS#8 and as PKCS#1 PEM.
 fn refuse_rsa(numbers: &Numbers<9>, what: &str) {
     let key = sequence(numbers);
     let whole = pkcs8(RSA, Some(NULL), &key, None);
@@ -32,7 +32,7 @@ fn rsa_private_key_with_inconsistent_components_is_rejected() {
         for addend in [1, 2, 65_536] {
             let mut changed = good.clone();
             changed[at] = plus(&good[at], addend);
-            // Version 1 without more primes is a different error.
+            // Skip version 1 (multi-prime), which fails with a different error.
             if at > 0 || addend > 1 {
                 refuse_rsa(&changed, &format!("{name} + {addend}"));
             }
@@ -58,7 +58,7 @@ fn rsa_private_key_with_inconsistent_components_is_rejected() {
     refuse_rsa(&unfactored, "p = n, q = 1");
 }
 
-/// The rsa crate doesn't check that the factors are prime. All other relations are right here.
+/// The `rsa` crate doesn't check that the factors are prime. This key is otherwise consistent.
 #[test]
 fn rsa_private_key_with_a_composite_factor_is_rejected() {
     let mut random = random::from_seed(41, 0);
@@ -70,7 +70,7 @@ fn rsa_private_key_with_a_composite_factor_is_rejected() {
     let key = loop {
         let composite = prime(256).concatenating_mul(&prime(256));
         let made = rsa::PrivateKey::from_p_q(composite, prime(512), 65_537u64.into());
-        // Some products are too short, and some exponents have no inverse.
+        // Retry if the modulus is too short or the exponent has no inverse.
         if let Ok(key) = made
             && key.validate().is_ok()
             && numbers::bits(&bytes(rsa::traits::PublicKeyParts::n(&key))) == 1024
@@ -137,7 +137,7 @@ fn invalid_rsa_public_keys_are_rejected() {
         assert_eq!(PublicKey::from_pkcs1(&inner).err(), Some(Error::InvalidKey));
         assert_eq!(PublicKey::from_rsa(modulus, exponent).err(), Some(Error::InvalidKey));
     }
-    // Leading zeros aren't part of a number.
+    // Leading zeros don't change a component's value.
     let padded = PublicKey::from_rsa(&[&[0; 9], &n[..]].concat(), &[&[0; 9], &e[..]].concat());
     assert_eq!(padded, Ok(key));
 }
