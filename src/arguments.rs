@@ -22,7 +22,8 @@ impl Cli {
     pub fn from_process(arguments: Vec<OsString>) -> Self {
         let name = arguments.first().and_then(|name| Profile::of_program(name));
         let mut arguments = arguments;
-        // Every tool except `key_mgmt_util` is a mode, so turn its program name into that mode.
+        // Tools other than `key_mgmt_util` are selected by a mode argument. If kmu was invoked
+        // under one of their names, insert that name as the mode.
         let stem = arguments.first().and_then(|name| Path::new(name).file_stem());
         let is_mode =
             |stem: &&OsStr| *stem == cloudhsm_cli::NAME || mode::mgmt_util_wording(stem).is_some();
@@ -38,8 +39,8 @@ impl Cli {
         }
         let arguments = without_client_name(arguments);
         let mut cli = Self::parse_or_exit(&arguments);
-        // Under a real tool's name, every word after the mode belongs to that tool. The same goes
-        // for `cloudhsm-cli`, whose options look like kmu's.
+        // If kmu was invoked under a real tool's name, every argument after the mode belongs to
+        // that tool. The same goes for the `cloudhsm-cli` mode, whose options look like kmu's.
         if name.is_none() && cli.mode.first().is_none_or(|mode| mode != cloudhsm_cli::NAME) {
             // Extract unknown options too, so that clap rejects them.
             let (options, words) =
@@ -138,7 +139,7 @@ fn options_of_tool(tool: &OsStr, words: &[OsString]) -> (Vec<OsString>, Vec<OsSt
     (options.to_vec(), others.to_vec())
 }
 
-/// Whether a word is a command of `key_mgmt_util`, or the `$` that starts a `$` line.
+/// Whether a word is a `key_mgmt_util` command or the `$` prefix, as in `$ keys`.
 fn is_command(word: &OsStr) -> bool {
     word == inspect::PREFIX || word.to_str().and_then(commands::find).is_some()
 }
@@ -152,8 +153,8 @@ fn takes_value(name: &str) -> Option<bool> {
     Some(value.is_none() && option.get_action().takes_values())
 }
 
-/// Removes a `Cfm3Util` that precedes the mode, so that options can follow it. The name itself has
-/// no effect.
+/// Removes `Cfm3Util`, the real client's internal name, from before the mode so that options can
+/// follow it. The name has no effect.
 fn without_client_name(mut arguments: Vec<OsString>) -> Vec<OsString> {
     let mode = |word: &OsString| {
         word == cloudhsm_cli::NAME || MODES.iter().any(|mode| word == mode) || is_command(word)
@@ -207,7 +208,7 @@ mod tests {
     }
 
     #[test]
-    fn words_after_the_options_choose_the_mode() {
+    fn positional_arguments_select_the_run_mode() {
         let lines = RunMode::KeyMgmtUtil(InputMode::Lines);
         assert_eq!(
             (mode(&[]), mode(&["Cfm3Util"])),

@@ -22,7 +22,7 @@ use kmu_cluster_setup::{Options, environment};
 /// The version, with the commit that a release was built from.
 const VERSION: &str = env!("KMU_VERSION");
 
-/// The layout of the help: examples come first.
+/// A clap help template that puts the examples before the usage line.
 const HELP_TEMPLATE: &str =
     "{about}\n\n{before-help}{usage-heading} {usage}\n\n{all-args}{after-help}";
 
@@ -355,14 +355,14 @@ mod tests {
     }
 
     #[test]
-    fn the_short_help_fits_on_a_screen() {
+    fn short_help_fits_an_80_by_24_terminal() {
         let help = Cli::command().term_width(80).render_help().to_string();
         // One line is left for the next prompt.
         assert!(help.lines().count() < 24, "{help}");
     }
 
     #[test]
-    fn invalid_options_are_refused() {
+    fn invalid_options_are_rejected() {
         for words in [&["--bogus"][..], &["--strict", "--bogus"], &["-x"], &["--seed", "x"]] {
             assert!(Cli::try_parse_from([&["kmu"], words].concat()).is_err(), "{words:?}");
         }

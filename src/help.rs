@@ -3,7 +3,7 @@
 use crate::shell::output::wrap::{fit, window_width};
 use kmu_cluster_setup::environment;
 
-/// A term or a command line, and what it does.
+/// A row in a help section: a term or example command, and its description.
 pub type HelpRow = (&'static str, &'static str);
 
 /// The examples for `--help`. `kmu -h` shows only the first [`SHORT_EXAMPLES`].

@@ -36,7 +36,7 @@ impl Cli {
         self.strict.then(|| format!("the faults file {name} does not exist"))
     }
 
-    /// The error for `--login` where it would have no effect.
+    /// Returns an error if `--login` is used where it would have no effect.
     pub fn login_option_error(&self) -> Option<String> {
         let advice = match (&self.command, self.mode()) {
             (_, RunMode::CloudhsmCli(_)) => {
@@ -52,7 +52,7 @@ impl Cli {
             .then(|| format!("--login applies only to key_mgmt_util and kmu cluster keys{advice}"))
     }
 
-    /// The mode or command that was probably meant by an unknown word.
+    /// Suggests the command line that the user probably meant when the mode is unknown.
     pub fn suggestion(&self) -> Option<String> {
         let word = self.mode.first()?.to_str()?;
         // No mode contains a dot or a slash, so such a word is a file name, even if it doesn't

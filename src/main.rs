@@ -34,9 +34,8 @@ use zeroizing_alloc::ZeroAlloc;
 static ALLOCATOR: ZeroAlloc<System> = ZeroAlloc(System);
 
 fn main() -> ExitCode {
-    // Catch SIGXFSZ, so that exceeding the file size limit is a write error instead of a crash. If
-    // either handler can't be installed, its signal keeps the default action, which is no reason
-    // not to run.
+    // Catch SIGXFSZ, so that exceeding the file size limit is a write error instead of a crash.
+    // Failing to install either handler isn't fatal: the signal just keeps its default action.
     let _ = signal_hook::flag::register(signal_hook::consts::SIGXFSZ, Arc::default());
     let _ = suspension::defer_during_transactions();
     // This program never forks without exec, so its process ID can be cached.

@@ -22,13 +22,13 @@ pub const AZURE_NAME: &str = "azcloudhsm_util";
 
 pub const SINGLE_COMMAND: &str = "singlecmd";
 
-/// The words that select a mode of `key_mgmt_util`. Its name alone opens the prompt.
+/// The arguments that select a `key_mgmt_util` mode. `key_mgmt_util` by itself opens the prompt.
 pub const MODES: [&str; 3] = [SINGLE_COMMAND, "scriptfile", AWS_NAME];
 
 #[derive(Debug, PartialEq, Eq)]
 pub enum RunMode {
     KeyMgmtUtil(InputMode),
-    /// Run `cloudhsm_mgmt_util` with a vendor's wording and an optional configuration file.
+    /// Runs `cloudhsm_mgmt_util` with a vendor's messages and an optional configuration file.
     CloudhsmMgmtUtil(Wording, Option<PathBuf>),
     CloudhsmCli(RawArguments),
     /// The arguments select no mode. Holds the error message.
@@ -68,7 +68,7 @@ impl RunMode {
     }
 }
 
-/// The wording of `cloudhsm_mgmt_util` under this name, if it is one of the tool's names.
+/// If `name` is one of the names for `cloudhsm_mgmt_util`, returns which vendor's messages to use.
 pub fn mgmt_util_wording(name: &OsStr) -> Option<Wording> {
     NAMES.iter().find(|(known, _)| name == *known).map(|(_, wording)| *wording)
 }

@@ -102,7 +102,7 @@ impl SessionOptions {
     }
 }
 
-/// Whether a line would be a valid fault in some cluster.
+/// Whether `line` is a valid fault specification, assuming that every node ID exists.
 pub fn is_fault(line: &str) -> bool {
     let nodes = (0..=u8::MAX).map(Node::new).collect();
     fault_words::apply(line, &mut Settings { nodes, ..Settings::default() }, find_command).is_ok()

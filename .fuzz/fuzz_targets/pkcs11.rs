@@ -74,7 +74,7 @@ impl Program {
             std::env::set_var("KMU_CLUSTER", settings);
         }
         let mut functions = null_mut();
-        // SAFETY: the list lives as long as the process.
+        // SAFETY: the function list lives as long as the process.
         let functions = unsafe {
             assert_eq!(C_GetFunctionList(&mut functions), CKR_OK);
             &*functions

@@ -204,7 +204,7 @@ struct Masker {
     directory: tempfile::TempDir,
 }
 
-/// The first bytes of a masked object.
+/// The magic string that starts every masked object.
 const MASKED_FORMAT: &[u8] = b"kmu masked object 1\n";
 
 impl Masker {
@@ -237,7 +237,7 @@ pub fn masked_object(data: &[u8]) {
             .begin_without_fault()
             .insert_masked_object(&[MASKED_FORMAT, &sealed].concat(), 0);
         if let Some(key) = inserted.value {
-            // An inserted key can be examined like any other.
+            // If the insert succeeded, using the key must not panic either.
             let _ = masker.hsm.begin_without_fault().get_key_info(key);
             masker.hsm.begin_without_fault().sign(key, None, b"");
             masker.hsm.begin_without_fault().export_key(key, KEY_ENCRYPTION_KEY, None);
@@ -454,7 +454,7 @@ pub fn state_file_seeds() -> Vec<Vec<u8>> {
             options,
         });
     }
-    // Closing the state moves everything from its journal into the file.
+    // Closing the database checkpoints its write-ahead log into the main file.
     drop(hsm);
     vec![std::fs::read(directory.path().join("cluster.sqlite")).unwrap()]
 }

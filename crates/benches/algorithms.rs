@@ -1,4 +1,4 @@
-//! The algorithms by themselves, with Criterion's statistics:
+//! Criterion microbenchmarks for the cryptographic algorithms:
 //! `cargo bench --profile dist -p kmu-benches --bench algorithms`.
 #![allow(missing_docs, clippy::unwrap_used)]
 

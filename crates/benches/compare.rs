@@ -1,9 +1,9 @@
-//! kmu and its peers, measured side by side in one run:
+//! Benchmarks kmu side by side with OpenSSL and SoftHSM2:
 //! `cargo bench --profile dist -p kmu-benches --bench compare`.
 //!
-//! It prints a table of medians and ratios, and names missing peers. Nothing is installed, and
-//! nothing is asserted: machines differ. `KMU_COMPARE_RUNS` sets the number of measurements for
-//! each figure (9).
+//! Prints a table of medians and ratios, and reports any of these programs that are missing. It
+//! doesn't install them, and it asserts nothing because results vary by machine. `KMU_COMPARE_RUNS`
+//! sets the number of samples per result (default 9).
 #![allow(missing_docs, clippy::unwrap_used, clippy::expect_used)]
 
 use std::process::{Command, Stdio};
@@ -28,8 +28,8 @@ const LOGIN: &str = "loginHSM -u CU -s example_user -p example_pwd";
 /// How long to repeat an operation for one measurement.
 const TIME: Duration = Duration::from_millis(200);
 
-/// The commands of the scripts, each with a number of repetitions that fits into the default
-/// cluster.
+/// Bulk key generation commands, each with a repeat count that stays within the default cluster's
+/// key limit.
 const BULK: [(&str, usize); 2] =
     [("genECCKeyPair -i 2 -l x", 1_600), ("genSymKey -t 31 -s 32 -l x", 16_000)];
 
@@ -113,7 +113,7 @@ fn openssl_curve_rates(curve: &Curve) -> Option<[f64; 3]> {
     Some([sign, sign, verify])
 }
 
-/// Signatures and verifications per second by `openssl speed`.
+/// Runs `openssl speed`, and returns signatures and verifications per second.
 fn openssl_rates(algorithm: &str) -> Option<[f64; 2]> {
     let output = Command::new("openssl")
         .args(["speed", "-seconds", "1", "-mr", algorithm])
@@ -123,7 +123,7 @@ fn openssl_rates(algorithm: &str) -> Option<[f64; 2]> {
     let text = String::from_utf8_lossy(&output.stdout).into_owned();
     // `+F2:` marks the results for RSA, and `+F4:` those for ECDSA.
     let line = text.lines().find(|line| line.starts_with("+F2:") || line.starts_with("+F4:"))?;
-    // Index, bits, signatures per second, verifications per second.
+    // The fields are index, key size, signatures per second and verifications per second.
     let rates: Vec<f64> =
         line.split(':').skip(3).filter_map(|number| number.parse().ok()).collect();
     Some([*rates.first()?, *rates.get(1)?])
@@ -257,7 +257,7 @@ fn peer_bulk(kind: &str) {
     }
 }
 
-/// The wall time of a program; `None` if it is missing or fails.
+/// Runs a program and returns the elapsed time, or `None` if it is missing or fails.
 fn run(program: &str, words: &[&str], environment: &[(&str, &str)]) -> Option<Duration> {
     let mut command = Command::new(program);
     command.args(words).envs(environment.iter().copied());

@@ -1,10 +1,10 @@
-//! Tests whether the time of operations with a secret depends on it, in the style of dudect
-//! (Reparaz, Balasch, Verbauwhede, "Dude, is my code constant time?", 2017):
+//! Tests for secret-dependent timing, in the style of dudect (Reparaz, Balasch, Verbauwhede, "Dude,
+//! is my code constant time?", 2017):
 //! `cargo bench --profile dist -p kmu-benches --bench constant_time`.
 //!
 //! It times scalar multiplications in random order, with either a small fixed scalar or a random
-//! one, and compares the two classes with Welch's t-test. A t above 4.5 suggests a leak, and above
-//! 10 confirms one. The slowest 10% of the samples are discarded as scheduling noise.
+//! one, and compares the two classes with Welch's t-test. A t-statistic above 4.5 suggests a leak,
+//! and above 10 confirms one. The slowest 10% of the samples are discarded as scheduling noise.
 #![allow(missing_docs, clippy::unwrap_used)]
 
 use std::time::Instant;

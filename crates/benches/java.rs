@@ -10,7 +10,7 @@ use std::process::Command;
 
 use kmu_benches::{SOFTHSM, built, median, softhsm_token};
 
-/// The rows of the table.
+/// Row labels for the results table.
 const FIGURES: [&str; 2] = ["P-256 signatures", "RSA-2048 signatures"];
 
 fn main() {

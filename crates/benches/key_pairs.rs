@@ -1,5 +1,5 @@
-//! Only generates key pairs, so that `crates/benches/instructions` can count the instructions. The
-//! arguments are CURVE COUNT. Without them, it lists the curves.
+//! Generates key pairs and nothing else, so that `crates/benches/instructions` can count CPU
+//! instructions. Takes the arguments `CURVE COUNT`, or lists the curves if there are none.
 #![allow(missing_docs, clippy::unwrap_used)]
 
 use kmu_hsm::crypto::curve::CURVES;

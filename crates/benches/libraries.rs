@@ -1,9 +1,9 @@
-//! kmu's PKCS#11 library and its peers, measured side by side in one run:
+//! Benchmarks kmu's PKCS#11 library side by side with other PKCS#11 libraries:
 //! `cargo bench --profile dist -p kmu-benches --bench libraries`.
 //!
-//! The libraries take turns, each in its own process. It prints medians and ratios, and names
-//! missing peers. Nothing is asserted, because machines differ. `KMU_COMPARE_RUNS` sets the number
-//! of measurements for each figure (default 5).
+//! The libraries take turns, each in its own process. The benchmark prints medians and ratios, and
+//! reports missing libraries. It asserts nothing, because results vary by machine.
+//! `KMU_COMPARE_RUNS` sets the number of samples per result (default 5).
 #![allow(missing_docs, clippy::unwrap_used, clippy::expect_used)]
 
 use std::ffi::CString;
@@ -53,7 +53,7 @@ const FIGURES: [&str; 17] = [
     "load, log in and sign once",
 ];
 
-/// A library with its settings.
+/// A PKCS#11 library to benchmark, and how to configure it.
 struct Peer {
     name: &'static str,
     file: String,
@@ -104,7 +104,7 @@ fn main() {
     }
 }
 
-/// The libraries on this machine, kmu's first.
+/// Sets up the libraries that are available on this machine. kmu's comes first.
 fn peers(scratch: &Path) -> Vec<Peer> {
     let path = |name: &str| scratch.join(name).display().to_string();
     std::fs::write(path("cluster.toml"), "max_keys = 10000000\n").unwrap();
@@ -147,7 +147,8 @@ fn peers(scratch: &Path) -> Vec<Peer> {
 }
 
 impl Peer {
-    /// Runs this program with the library, and returns its output and its time.
+    /// Runs one workload on this library in a child process. Returns the output and the elapsed
+    /// time, or `None` if the child fails.
     fn run(&self, work: &str) -> Option<(String, Duration)> {
         let mut command = Command::new(std::env::current_exe().unwrap());
         command.args([work, &self.file, self.pin, &self.reserved]);

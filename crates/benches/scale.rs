@@ -1,9 +1,9 @@
-//! Compares the time of each command in a default cluster with 1,500 keys and in one with 15,000,
-//! in which another 20,000 were created and deleted:
+//! Times each command on a default cluster with 1,500 keys, and on one with 15,000 keys where
+//! another 20,000 were created and deleted:
 //! `cargo bench --profile dist -p kmu-benches --bench scale [-- postgres]`.
 //!
-//! For SQLite, this is processor time. For PostgreSQL, it is elapsed time, to include the server.
-//! Starting the client and logging in are subtracted.
+//! It measures CPU time for SQLite, and elapsed time for PostgreSQL so that the server's work is
+//! included. Client startup and login time is subtracted.
 #![allow(clippy::unwrap_used)]
 
 use std::path::PathBuf;
@@ -13,7 +13,7 @@ use kmu_test_support::library_name;
 use kmu_test_support::postgres::Server;
 use kmu_test_support::scale::{CASES, Case, FullCluster};
 
-/// The keys that these runs generate must still fit into the larger cluster.
+/// Keep this small: the keys that the runs generate must fit within the larger cluster's key limit.
 const RUNS: usize = 3;
 const COMMANDS_PER_RUN: usize = 100;
 
@@ -37,7 +37,8 @@ fn main() {
     }
 }
 
-/// The time of one command, from the fastest runs with and without the commands.
+/// Milliseconds per command: the fastest run with commands minus the fastest run without any,
+/// divided by the number of commands.
 fn milliseconds(cluster: &FullCluster, case: Case, clock: &dyn Fn() -> f64) -> f64 {
     let fastest = |commands| {
         let seconds = |_| {
@@ -51,7 +52,7 @@ fn milliseconds(cluster: &FullCluster, case: Case, clock: &dyn Fn() -> f64) -> f
     (fastest(COMMANDS_PER_RUN) - fastest(0)) * 1000.0 / COMMANDS_PER_RUN as f64
 }
 
-/// The seconds that this process and its finished children have run.
+/// The CPU time, in seconds, used by this process and its exited children.
 fn processor_time() -> f64 {
     let times = [libc::RUSAGE_SELF, libc::RUSAGE_CHILDREN].into_iter().flat_map(|who| {
         // SAFETY: all zeros are a valid `rusage`, and `getrusage` writes only to that value.

@@ -38,7 +38,7 @@ fn make_key(session: &mut Session) {
     session.sync().unwrap();
 }
 
-/// The median in milliseconds.
+/// Runs `action` repeatedly, and returns its median duration in milliseconds.
 fn median(mut action: impl FnMut()) -> f64 {
     let mut times: Vec<_> = (0..RUNS)
         .map(|_| {
@@ -51,7 +51,7 @@ fn median(mut action: impl FnMut()) -> f64 {
     times[RUNS / 2]
 }
 
-/// Keys per second of several clients together.
+/// The total number of keys that `clients` concurrent clients generate per second.
 fn throughput(place: &str, clients: usize) -> f64 {
     let mut sessions: Vec<_> = (0..clients).map(|_| session(place)).collect();
     sessions.iter_mut().for_each(log_in);

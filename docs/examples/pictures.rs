@@ -16,7 +16,7 @@ const PICTURES: [(&str, &str, &str); 2] = [
     ("replay.svg", "kmu replay shows a diff for a golden test that fails", REPLAY),
 ];
 
-/// The size of the terminal. The picture is as high as its text.
+/// The terminal size. Each picture is cropped to the height of its text.
 const ROWS: NonZeroU16 = NonZeroU16::new(60).unwrap();
 const COLUMNS: NonZeroU16 = NonZeroU16::new(112).unwrap();
 
@@ -48,17 +48,17 @@ spawn -noecho sh -c {
 expect eof
 "#;
 
-/// Draws all pictures with this kmu, and returns their paths and contents.
+/// Draws all pictures using the binary `kmu`, and returns their paths and SVG source.
 ///
 /// # Errors
-/// If a temporary directory can't be created, or `expect` can't be started.
+/// If a temporary directory can't be created, or `expect` can't be started or fails.
 pub fn draw(kmu: &Path) -> io::Result<Vec<(PathBuf, String)>> {
     let images = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/images");
     let draw = |(file, title, script)| Ok((images.join(file), svg(title, &run(kmu, script)?)));
     PICTURES.into_iter().map(draw).collect()
 }
 
-/// What a script prints to its terminal.
+/// Runs an `expect` script, and returns the raw terminal output.
 fn run(kmu: &Path, script: &str) -> io::Result<Vec<u8>> {
     let setup = format!("set timeout 20; set stty_init {{rows {ROWS} cols {COLUMNS}}}");
     let directory = tempfile::tempdir()?;
@@ -123,7 +123,7 @@ text {{ fill: #b7bdc8 }}
     )
 }
 
-/// The column from which a row is colored, and the class of that color.
+/// Finds the first colored cell in a row, and returns its column and CSS class.
 fn color(screen: &vt100::Screen, row: usize) -> Option<(usize, &'static str)> {
     (0..COLUMNS.get()).find_map(|column| {
         let class = match screen.cell(row.try_into().ok()?, column)?.fgcolor() {
@@ -136,7 +136,7 @@ fn color(screen: &vt100::Screen, row: usize) -> Option<(usize, &'static str)> {
     })
 }
 
-/// A row with its typed part and its colored part marked up.
+/// Renders a row as SVG text, wrapping user input and colored output in `<tspan>` elements.
 fn spans(row: &str, color: Option<(usize, &str)>) -> String {
     let (start, class) = color.unwrap_or((row.len(), ""));
     let (row, colored) = row.split_at(start.min(row.len()));

@@ -38,7 +38,7 @@ pub fn list(
     let users = view.users()?.into_iter().map(|user| (user.id, user.name));
     let mut table = KeyTable::new(layout, users.collect());
     for handle in view.find_keys(&KeyFilter::default())? {
-        // Another process may have deleted it.
+        // Another process may have deleted the key since the search.
         let Some(row) = view.key(handle)? else { continue };
         let key = match session.user() {
             Some(_) => opened_key(&mut session, Handle(handle))?,

@@ -17,8 +17,8 @@ use kmu_hsm::store::Store;
 /// How often `--follow` polls for new events.
 const INTERVAL: Duration = Duration::from_millis(200);
 
-/// Prints the events of one HSM, or of all. With `follows`, keeps printing until the output is
-/// closed.
+/// Prints the audit events of one HSM, or of all HSMs. If `follows` is set, keeps printing new
+/// events until standard output is closed.
 pub fn print(
     state: &Store,
     options: &Options,
@@ -76,7 +76,7 @@ fn is_closed(output: &io::Stdout) -> bool {
         && watched[0].revents().intersects(PollFlags::ERR | PollFlags::HUP)
 }
 
-/// Events that are printed together.
+/// Writes one batch of events. In JSON, a batch is a single `{"events": […]}` object.
 struct EventPage<W> {
     output: W,
     format: Format,
@@ -110,7 +110,8 @@ impl<W: Write> EventPage<W> {
         write!(self.output, "{before}{}", escape_json(&object.to_string()))
     }
 
-    /// Ends the page. In JSON, an empty page is printed unless `follows` is set.
+    /// Finishes and flushes the batch. In JSON, an empty batch is still printed unless `follows` is
+    /// set.
     fn end(mut self, follows: bool) -> io::Result<()> {
         if self.format == Format::Json {
             match self.events {

@@ -30,7 +30,7 @@ use kmu_hsm::settings::Settings;
 use kmu_hsm::store::{self, Location, Store, UserRow};
 use kmu_hsm::{Cluster, HsmType, StartError};
 
-/// An error of `kmu cluster`. Its text is shown to the user.
+/// An error from a `kmu cluster` subcommand. Its message is shown to the user.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// The destination already contains a cluster.
@@ -195,8 +195,8 @@ fn initialize(
         return Err(Error::Exists(location.to_string()));
     }
     if let Some(hsm_type) = hsm_type {
-        // Use default settings and no seed: the described cluster may be unreachable, and a seed
-        // would count this as a run.
+        // Use default settings and no seed. The configured settings may make the cluster
+        // unreachable, and a seed would advance the run counter that seeded keys are derived from.
         let reachable = Settings { users: Vec::new(), ..Settings::default() };
         let cluster = Cluster::open(reachable, state, Clock::System, None)?;
         cluster.set_hsm_type(hsm_type)?;
@@ -225,7 +225,7 @@ fn copy(from: &OsStr, to: &OsStr, lock_timeout: Duration) -> Result<String, Erro
     let parse = |text| Location::parse(text).map_err(Error::Refused);
     let (from, to) = (parse(from)?, parse(to)?);
     let mut source = open(&from, lock_timeout)?;
-    // This must fail before anything is created in the database.
+    // Reject a source with unmigrated keys before creating anything in the target database.
     if to.directory().is_none() {
         source.check_upgraded()?;
     }
@@ -263,7 +263,7 @@ fn register_key(options: Options, name: &str, file: &Path) -> Result<String, Err
     let mut session = kmu_cluster_setup::open(options)?.cluster.session()?;
     let password = ask_password(name)?;
     let status = session.begin_without_fault().register_quorum_key(name, &password, &key).status;
-    // A wrong password is a change too, because it counts as a failed login.
+    // Sync even if the password was wrong, because the failed login count has changed.
     session.sync()?;
     if !status.code.is_success() {
         return Err(Error::Refused(error_hints::text(&status)));
@@ -282,7 +282,7 @@ fn ask_password(name: &str) -> io::Result<Word> {
     }
     let password = line.trim_end_matches(['\r', '\n']);
     if password.is_empty() {
-        // Trying it would count as a failed login toward the account lockout.
+        // Trying an empty password would count toward the account lockout.
         return Err(io::Error::other("the password is empty"));
     }
     check_password("the password", password, Presentation::default());

@@ -6,7 +6,7 @@ use serde_json::{Map, Value, json};
 use super::client_options::{BEHAVIOR, CLUSTER, CLUSTER_ID, LOGGING, OPTIONS};
 use kmu_cluster_setup::client_file::NO_ADDRESS;
 
-/// The configuration file of a client as the package installs it.
+/// Returns the default configuration that the package installs for `client`.
 pub fn template(client: &str) -> Value {
     // OpenSSL's engine and provider write to standard error, which is the log of a web server.
     let log_type =

@@ -14,7 +14,7 @@ pub struct ClientOption {
     /// The JSON field that the option sets.
     pub field: &'static str,
     kind: OptionValue,
-    /// Whether the option is only for libraries, so that `configure-cli` lacks it.
+    /// Whether only the tools that configure a library accept this option, and not `configure-cli`.
     is_for_libraries: bool,
     help: &'static str,
 }
@@ -38,11 +38,11 @@ pub const CLUSTER_ID: &str = "cluster-id";
 
 /// The value that an option takes.
 enum OptionValue {
-    /// Any text, with its placeholder in the help.
+    /// Free-form text. Holds the value name shown in `--help`.
     Any(&'static str),
     File,
     Id,
-    /// One of a fixed set of words, with its placeholder in the help.
+    /// One of a fixed set of values. Holds the value name shown in `--help`, and the choices.
     OneOf(&'static str, &'static [&'static str]),
     /// A flag that takes no value and sets the field to this Boolean.
     Is(bool),
@@ -64,7 +64,7 @@ const fn for_libraries(option: ClientOption) -> ClientOption {
     ClientOption { is_for_libraries: true, ..option }
 }
 
-/// The options that change a value in the file.
+/// The options that each set one field in the configuration file.
 #[rustfmt::skip]
 pub const OPTIONS: [ClientOption; 24] = [
     option(CLUSTER_ID, CLUSTER, "cluster_id", Id, "ID of the cluster"),
@@ -99,7 +99,7 @@ fn cluster_id(text: &str) -> Result<String, String> {
 }
 
 impl ClientOption {
-    /// Whether the option applies to a tool with this value of `is_for_libraries`.
+    /// Whether a tool accepts this option. `is_library` says whether the tool configures a library.
     pub fn is_known(&self, is_library: bool) -> bool {
         is_library || !self.is_for_libraries
     }

@@ -26,7 +26,7 @@ struct ConfigureArgs {
     address: Option<String>,
     /// Whether to rebuild the server list of `cloudhsm_mgmt_util` from the cluster (`-m`, `--cmu`).
     servers: bool,
-    /// Whether `cloudhsm_client.cfg` gets the address, too.
+    /// Whether to write the address to `cloudhsm_client.cfg` as well.
     client: bool,
     /// Whether the client gets a new certificate.
     ssl: bool,
@@ -74,7 +74,7 @@ impl ConfigureArgs {
     }
 }
 
-/// Runs `configure` with these arguments.
+/// Runs the `configure` tool. `words` doesn't include the program name.
 pub fn run(words: &[OsString]) -> Result<(), String> {
     if let [word] = words
         && (word == "-h" || word == "--help")

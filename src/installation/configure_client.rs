@@ -20,7 +20,7 @@ use kmu_cluster_setup::typography;
 
 /// A `configure-*` tool, and the client whose configuration file it edits.
 pub struct ConfigureTool {
-    /// The name of the tool.
+    /// The program name, such as `configure-jce`.
     pub name: &'static str,
     client: &'static str,
     about: &'static str,
@@ -48,7 +48,7 @@ const OPENSSL_PROVIDER: ConfigureTool = tool(
     "Configure the OpenSSL provider",
 );
 const JCE: ConfigureTool = ConfigureTool {
-    // Of the options for libraries, it accepts only those for the fields below.
+    // The only library-specific options that this tool accepts are those in `extra_fields`.
     is_for_libraries: false,
     extra_fields: &[CLEAR_EXTRACTION, RAW_ECDH],
     ..tool("configure-jce", "cloudhsm-jce", "Configure the Java provider")
@@ -71,7 +71,7 @@ impl ConfigureTool {
         client_config::template(self.client)
     }
 
-    /// The tool's command line.
+    /// Builds the tool's clap definition.
     #[must_use]
     pub fn command(&self) -> Command {
         let is_known = |option: &&ClientOption| {
@@ -111,7 +111,7 @@ impl ConfigureTool {
         tool.version(env!("CARGO_PKG_VERSION")).disable_version_flag(true).arg(version)
     }
 
-    /// Runs the tool with the arguments of the process.
+    /// Parses `arguments`, which start with the program name, and edits the configuration file.
     pub fn run(&self, arguments: &[OsString]) -> Result<(), String> {
         let arguments = self.command().get_matches_from(arguments);
         let directory = configuration_directory().ok_or("can't locate the etc directory")?;
@@ -141,8 +141,8 @@ impl ConfigureTool {
     }
 }
 
-/// Sets `address` for each unconfigured library that also exists in Client SDK 3, where `configure`
-/// covers all of them.
+/// Writes `address` to the PKCS#11, OpenSSL engine and JCE configuration files that have none yet,
+/// because in Client SDK 3 a single `configure` call sets up all three.
 pub fn share_address(directory: &Path, address: &str) -> Result<(), String> {
     let lacks_address = |tool: &ConfigureTool| {
         let text = read_text(&directory.join(tool.file_name()));

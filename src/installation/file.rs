@@ -17,7 +17,6 @@ pub const PROGRAM: &str = "kmu";
 pub enum File {
     /// A link, whose target is relative to its own directory.
     Link(String),
-    /// A regular file.
     Plain { content: Vec<u8>, mode: u32 },
 }
 
@@ -63,7 +62,7 @@ pub fn fingerprint(path: &Path) -> Option<String> {
     if found.is_symlink() {
         return Some(fingerprint_of_link(&path.read_link().ok()?));
     }
-    // Reading a pipe would wait for its writer.
+    // Only read regular files, because reading a FIFO could block.
     found.is_file().then(|| fs::read(path).ok())?.map(|content| fingerprint_of_content(&content))
 }
 

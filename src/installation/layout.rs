@@ -21,8 +21,8 @@ pub const LOGS: &str = "run";
 /// The C header with the vendor-defined PKCS#11 extensions.
 const VENDOR_HEADER: &str = include_str!("cloudhsm_pkcs11_vendor_defs.h");
 
-/// The tools that collect a client's logs. They are all one script, which checks its own name.
-/// AWS's guide spells the Java one in two ways.
+/// The log collection tools. They share one script, which dispatches on its program name. AWS's
+/// guide uses both `jce_info` and `jce-info`.
 const INFO_TOOLS: [&str; 5] = ["cli_info", "pkcs11_info", "dyn_info", "jce_info", "jce-info"];
 const INFO: &str = include_str!("info.sh");
 
@@ -33,20 +33,20 @@ const SDK_3_JAR: &[u8] = include_bytes!("cloudhsm-3.jar");
 #[cfg(feature = "java")]
 const EMPTY_JAR: &[u8] = b"PK\x05\x06\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0";
 
-/// The jars of AWS's packages. A build without the feature `java` has none.
+/// The JAR files in AWS's packages. Empty unless the `java` feature is enabled.
 const AWS_JARS: &[(&str, &[u8])] = &[
     #[cfg(feature = "java")]
     ("java/cloudhsm-jce-5.18.1.jar", include_bytes!("cloudhsm-jce.jar")),
     #[cfg(feature = "java")]
     ("java/cloudhsm-3.4.4.jar", SDK_3_JAR),
-    // AWS's Client SDK 3 samples don't use these two, but their build copies them.
+    // AWS's Client SDK 3 samples don't use Log4j, but their build copies these two files.
     #[cfg(feature = "java")]
     ("java/log4j-api-2.17.1.jar", EMPTY_JAR),
     #[cfg(feature = "java")]
     ("java/log4j-core-2.17.1.jar", EMPTY_JAR),
 ];
 
-/// The files in AWS's directory that the packages of Client SDK 5 don't have.
+/// The files under `/opt/cloudhsm` that only Client SDK 3 ships.
 pub const SDK_3_FILES: [&str; 12] = [
     "bin/cloudhsm_client",
     "bin/cloudhsm_mgmt_util",
@@ -62,7 +62,7 @@ pub const SDK_3_FILES: [&str; 12] = [
     "lib/libcloudhsm_pkcs11_standard.so",
 ];
 
-/// The files of Azure's package that its guides include, copy or edit.
+/// The configuration files and headers that Azure's guides tell users to include, copy or edit.
 const AZURE_TEXTS: [(&str, &str); 5] = [
     ("bin/azcloudhsm_application.cfg", include_str!("azure/azcloudhsm_application.cfg")),
     ("bin/azcloudhsm_openssl_dynamic.conf", include_str!("azure/azcloudhsm_openssl_dynamic.conf")),
@@ -71,7 +71,7 @@ const AZURE_TEXTS: [(&str, &str); 5] = [
     ("pkcs11_headers/include/pkcs11t.h", include_str!("azure/pkcs11t.h")),
 ];
 
-/// The jars of Azure's package.
+/// The JAR files in Azure's package. Empty unless the `java` feature is enabled.
 const AZURE_JARS: &[(&str, &[u8])] = &[
     #[cfg(feature = "java")]
     ("jce/jce-11/azcloudhsm_jca-11-jar-with-dependencies.jar", SDK_3_JAR),
@@ -82,7 +82,7 @@ const AZURE_JARS: &[(&str, &[u8])] = &[
 /// The library that applications load, and the links to it. All names must resolve to one file,
 /// because a process can't use two copies.
 pub struct LibraryNames {
-    /// Its path, relative to the package directory.
+    /// The library's path, relative to the package directory.
     pub name: &'static str,
     links: &'static [&'static str],
     /// The name under which OpenSSL looks for the engine and the provider.
@@ -109,19 +109,19 @@ const AZURE_LIBRARY: LibraryNames = LibraryNames {
     name: "lib64/libazcloudhsm_pkcs11.so",
     links: &[
         "lib64/azcloudhsm_openssl.so",
-        // Azure's guide names these directories in LD_LIBRARY_PATH.
+        // Azure's guide adds these directories to `LD_LIBRARY_PATH`.
         "jce/jce-11/libcaviumjca.so",
         "jce/jce-1.8.0/libcaviumjca.so",
     ],
     module: "azcloudhsm_openssl.so",
 };
 
-/// The files of a package.
+/// Where a vendor's package is installed, and what it contains.
 pub struct Layout {
     package: Package,
     /// The package directory, relative to the root.
     pub prefix: &'static str,
-    /// Its subdirectories, parents first.
+    /// The package's subdirectories, with parents listed before their children.
     pub directories: &'static [&'static str],
 }
 
@@ -215,7 +215,7 @@ fn target(link: &str, file: &str) -> String {
     }
 }
 
-/// The configuration of the client daemon.
+/// The default contents of `cloudhsm_client.cfg`.
 fn client(address: &str) -> Value {
     json!({
         "client": { "daemon_id": 1, "group_id": "group0", "socket_type": "UNIXSOCKET" },
@@ -223,7 +223,7 @@ fn client(address: &str) -> Value {
     })
 }
 
-/// The configuration of `cloudhsm_mgmt_util`.
+/// The default contents of `cloudhsm_mgmt_util.cfg`.
 fn management() -> Value {
     let scard =
         json!({ "certificate": "cert-sc", "enable": "no", "pkey": "pkey-sc", "port": 2225 });

@@ -9,7 +9,7 @@ use std::path::{Component, Path};
 use super::file::{File, fingerprint};
 use crate::files::write_file::{Readers, write_file};
 
-/// The manifest's file name.
+/// The manifest is stored under this name in the package directory.
 pub const NAME: &str = ".installed-by-kmu";
 
 /// The known fingerprints of each file, by relative path. A file that kmu has replaced has several.
@@ -54,7 +54,6 @@ pub fn configure(file: &Path, content: &[u8]) -> io::Result<()> {
 /// The state of a file that kmu wants to create or remove.
 #[derive(Debug, PartialEq, Eq)]
 pub enum FileState {
-    /// It doesn't exist.
     Missing,
     /// It is unchanged since kmu created it.
     Unchanged,
@@ -71,7 +70,7 @@ impl Manifest {
     /// text, or without valid entries.
     pub fn read(prefix: &Path) -> io::Result<Option<Self>> {
         let file = prefix.join(NAME);
-        // Reading a pipe would wait for its writer.
+        // Only read a regular file, because reading a FIFO could block.
         if !metadata(&file)?.is_some_and(|found| found.is_file()) {
             return Ok(None);
         }

@@ -47,10 +47,10 @@ pub enum Sdk {
 /// An error from installing or removing a package.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    /// There is a file that kmu did not create.
+    /// Installing would overwrite a file that kmu didn't create.
     #[error("{} already exists and wasn't created by kmu; nothing was installed", .0.display())]
     Exists(PathBuf),
-    /// A directory is a link, which could lead out of the root directory.
+    /// A parent directory is a symbolic link, which could point outside the installation root.
     #[error("{} is a symbolic link, and kmu doesn't install or remove files through links", .0.display())]
     Link(PathBuf),
     /// A version of AWS's SDK was chosen for another vendor.
@@ -58,7 +58,7 @@ pub enum Error {
         "--client selects a version of AWS's Client SDK, so it can't be used with another vendor"
     )]
     OtherVendor,
-    /// kmu has installed nothing there.
+    /// There is no kmu installation to remove in this directory.
     #[error("kmu is not installed in {}; use the same --vendor and --root that you installed it \
         with", .0.display())]
     NotInstalled(PathBuf),
@@ -66,7 +66,6 @@ pub enum Error {
     #[error("{}: {cause}{}", path.display(), advice(cause))]
     File {
         path: PathBuf,
-        /// The system's error.
         cause: io::Error,
     },
 }
@@ -181,10 +180,10 @@ fn link_for_openssl(root: &Path, layout: &Layout, report: &mut String) {
     }
 }
 
-/// The path of the PKCS#11 library that belongs to this program.
+/// Finds the PKCS#11 library that was built or installed with this binary.
 ///
 /// # Errors
-/// If the library is missing. The text says how to get it.
+/// If the library is missing. The message says how to install it.
 pub fn library_path() -> Result<PathBuf, String> {
     let program = std::env::current_exe().map_err(|error| error.to_string())?;
     library::find(&program)
@@ -228,8 +227,8 @@ pub fn remove(package: Package, root: &Path) -> Result<String, Error> {
     Ok(report)
 }
 
-/// Deletes the named files that only kmu has written, and reports on each. Returns whether all are
-/// gone.
+/// Deletes the named files, except those that the user created or modified, and adds each result to
+/// `report`. Returns true if none remain.
 fn remove_files<'a>(
     prefix: &Path,
     manifest: &Manifest,

@@ -7,7 +7,8 @@ use std::path::{Path, PathBuf};
 use super::file::create_directory;
 use super::layout::LibraryNames;
 
-/// The directories for libraries, below the root. Debian has a subdirectory for each architecture.
+/// Library directories, relative to the installation root. Debian adds a subdirectory for each
+/// architecture.
 const LIBRARIES: [&str; 7] = [
     "usr/lib",
     "usr/lib64",

@@ -9,13 +9,13 @@ pub struct Heredoc {
     pub start: Range<usize>,
     /// The body, without the closing delimiter.
     pub text: Range<usize>,
-    /// The end of the line with the closing delimiter.
+    /// The offset where the closing delimiter's line ends.
     pub end: usize,
     /// Whether the shell expands the body, which it does unless the delimiter is quoted.
     pub is_expanded: bool,
     /// Whether leading tabs are stripped (`<<-`).
     pub strips_tabs: bool,
-    /// The closing delimiter, until it has been found.
+    /// The closing delimiter to look for, or `None` once it has been found.
     pending_delimiter: Option<String>,
 }
 
@@ -185,7 +185,7 @@ fn scan(source: &str, whole: ScanContext) -> (Vec<Heredoc>, Vec<usize>) {
     (heredocs, quotes)
 }
 
-/// The number of bytes before the first `end`, or all of them.
+/// The offset of the first `end` byte, or the length of `bytes` if there is none.
 fn length_until(bytes: &[u8], end: u8) -> usize {
     bytes.iter().take_while(|byte| **byte != end).count()
 }

@@ -6,7 +6,8 @@ use super::word::ShellWord;
 use crate::tools::cloudhsm_cli::attributes::{self, BOOLEANS};
 use kmu_hsm::attribute::{ALL_ATTRIBUTES, Attribute};
 
-/// Raises the limit of `key list`, 10 by default, above the 16,666 keys that hsm2m.medium can hold.
+/// Makes `key list` return every key. It returns 10 by default, and hsm2m.medium holds up to
+/// 16,666.
 pub const EVERY_KEY: &str = "--max-items 20000";
 
 const CLASSES: [(&str, &str); 3] = [("2", "public-key"), ("3", "private-key"), ("4", "secret-key")];

@@ -85,7 +85,7 @@ pub fn password(
     let is_published = |password: &str| {
         script.users.iter().any(|user| user.published_password() == Some(password))
     };
-    // A word that the shell expands holds no secret, unless a default is written in it.
+    // A shell expansion is safe to copy unless it has a secret default, as in `${PIN:-secret}`.
     let is_copied = |word: &&ShellWord| {
         let text = word.written.trim_matches('"');
         let default = text.strip_prefix("${").and_then(|text| text.split_once(":-"));

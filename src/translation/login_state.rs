@@ -8,7 +8,7 @@ use super::word::ShellWord;
 pub struct LoginState {
     /// The role and name of the logged-in user.
     user: Option<(&'static str, ShellWord)>,
-    /// Whether the user is the PRECO of a cluster that isn't activated yet.
+    /// Whether the user is the precrypto officer (PRECO) of a cluster that isn't activated yet.
     is_preco: bool,
     /// The login to emit before the next command.
     next_login: Option<String>,
@@ -25,7 +25,7 @@ impl LoginState {
         *self = Self { user: Some((role, name.clone())), ..Self::default() };
     }
 
-    /// Logs in the PRECO of a new cluster.
+    /// Records a login as the precrypto officer (PRECO) of a new cluster.
     pub fn begin_preco(&mut self, name: &ShellWord) {
         self.begin("admin", name);
         self.is_preco = true;

@@ -151,7 +151,7 @@ fn cluster_command(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord
     }))
 }
 
-/// The value of an argument; empty if it is missing or unknown.
+/// The argument at index `at`, or an empty string if it is missing or only known at run time.
 fn value(words: &[ShellWord], at: usize) -> &str {
     words.get(at).and_then(|word| word.value.as_deref()).unwrap_or_default()
 }

@@ -42,12 +42,12 @@ pub struct Translation {
     pub data: Option<TrailingData>,
     /// Whether the script contains TODO comments.
     pub needs_attention: bool,
-    /// A description of the first typographic character in the old script.
+    /// Describes the first typographic character in the source, such as a curly quote.
     pub typography: Option<String>,
 }
 
-/// Translates a script or a recorded session. `users` maps user IDs to names. Unless they come from
-/// a cluster file (`are_users_described`), each ID gets a TODO.
+/// Translates a script or a recorded session. `users` maps user IDs to names. Each user ID gets a
+/// TODO unless `are_users_described` says that the users come from a cluster file.
 pub fn translate(
     file: &Path,
     users: &[InitialUser],

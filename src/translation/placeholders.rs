@@ -46,7 +46,7 @@ pub fn remain_in(command: &str) -> bool {
     are_in(command) || command.split('\'').skip(1).step_by(2).any(is_variable)
 }
 
-/// The variables of a runbook.
+/// Tracks the shell variables in a runbook, including those that replace placeholders.
 #[derive(Default)]
 pub struct Variables {
     /// Variables that the reader must set.

@@ -11,7 +11,7 @@ pub fn after_prompt(line: &str) -> Option<&str> {
     prompt::after_any(line).or_else(|| after_other_prompt(line))
 }
 
-/// The lines of a session, even if its prompts don't belong to the SDK 3 tools.
+/// Classifies the lines of a session, recognizing informal prompts as well as the SDK 3 tools' own.
 pub fn lines(source: &Recording) -> impl Iterator<Item = LineKind> {
     source.kinds().map(|line| match &line {
         LineKind::Output(text) => match after_prompt(text) {

@@ -12,12 +12,12 @@ pub const UNCLEAR: &str = "kmu can't tell whether the following lines are comman
 const SHELL_WORDS: &str = "aws case cat cd cp do docker echo else for git grep if kubectl logger ls mkdir \
                            mv printf read rm set ssh sudo touch unset until while";
 
-/// Other common programs.
+/// Common programs that aren't in `SHELL_WORDS`.
 const PROGRAMS: &str = "apt apt-get base64 bash chmod chown cloudhsm-cli cmp curl date diff dnf du env \
                         export gpg head hostname jq ln make openssl pwd scp sed service sh sha256sum \
                         shred sleep source sync systemctl tail tar true umask wc whoami xxd yum";
 
-/// Those of the words above that can also begin a sentence.
+/// Entries in `SHELL_WORDS` and `PROGRAMS` that can also begin an English sentence.
 const ENGLISH: &str =
     "case date do else export head if make read set sleep source touch until while";
 
@@ -29,7 +29,7 @@ const FIRST_WORDS: &str = "add after afterwards before change check create delet
 
 const FUNCTION_WORDS: &str = "and are for from into is of on our that the this to with your";
 
-/// Function words that are also common in commands.
+/// English articles and prepositions that are also common in commands.
 const SHORT_WORDS: &str = "a an as in";
 
 /// Whether a line is a title, its underline, or a sentence that doesn't give a command to run.
@@ -45,12 +45,13 @@ pub fn is_prose(line: &str) -> bool {
         && !quotes_tool_command(line)
 }
 
-/// Whether a line has a code span with a tool's command and its arguments.
+/// Whether a line quotes an SDK 3 command with arguments in backticks.
 pub fn quotes_tool_command(line: &str) -> bool {
     line.split('`').skip(1).step_by(2).any(|code| code.contains(' ') && is_tool_command(code))
 }
 
-/// Whether a text has only plain words, and something that sentences have and commands don't.
+/// Whether `text` reads as a sentence: it has no shell syntax, doesn't start like a command, and
+/// has closing punctuation or typical English words.
 fn is_remark(text: &str) -> bool {
     let is_plain = |letter: char| letter.is_alphanumeric() || " '’,:".contains(letter);
     let words: Vec<_> = text.split([' ', ',', ':', '.']).filter(|it| !it.is_empty()).collect();
@@ -105,7 +106,7 @@ pub fn is_shell_command(line: &str) -> bool {
             || is_program_name && has_shell_arguments && !is_camel_case(first))
 }
 
-/// Whether a line in the position of output could be a command instead.
+/// Whether a line that appears where output is expected could be a command instead.
 pub fn may_be_command(line: &str) -> bool {
     is_shell_command(line) || is_tool_command(line) || has_other_shell_prompt(line)
 }
@@ -129,7 +130,7 @@ pub fn has_option(line: &str) -> bool {
     line.split(' ').any(is_option)
 }
 
-/// A line as a shell comment. Passwords in commands that the line quotes are masked.
+/// Turns a line into a shell comment, masking the passwords in any commands that it quotes.
 pub fn comment(line: &str) -> String {
     let line = masked(line);
     if line.starts_with('#') { line } else { format!("# {line}") }

@@ -20,20 +20,20 @@ const HANDLE_PREFIXES: [(&str, &str); 3] = [
     ("private key handle: ", ".data.private_key"),
 ];
 
-/// The settings that prepare a replay, and that a script would need too.
+/// A recording's `# NAME:` settings that perform setup, which the new script would also need.
 const PREPARATIONS: [&str; 3] = ["before", "file", "hex"];
 
-/// The settings that only configure a replay.
+/// A recording's `# NAME:` settings that only affect how the session is replayed.
 const REPLAY_SETTINGS: [&str; 4] = ["kmu", "cluster", "exact", "copy"];
 
-/// A part of a transcript.
+/// One command or comment from a transcript.
 enum Step {
     /// A tool command, with the handle and JSON path of each key that it created.
     Command(String, Vec<(String, &'static str)>),
     Shell(String),
-    /// A line for the new script, including its `#`.
+    /// A comment for the new script, including its leading `#`.
     Comment(String),
-    /// A TODO, and the comment that it is about.
+    /// A TODO message, and the commented-out line that it refers to.
     Todo(String, String),
 }
 
@@ -110,7 +110,8 @@ fn steps(source: &Recording, is_recording: bool) -> Vec<Step> {
     steps
 }
 
-/// Replaces the command at `latest` with a comment, if it is one that asks for confirmation.
+/// Handles a declined confirmation by replacing the command at `latest` with a comment. Does
+/// nothing if that command doesn't ask for confirmation.
 fn decline(steps: &mut [Step], latest: Option<usize>) {
     if let Some(step) = latest.and_then(|at| steps.get_mut(at))
         && let Step::Command(command, _) = step
@@ -121,7 +122,7 @@ fn decline(steps: &mut [Step], latest: Option<usize>) {
     }
 }
 
-/// The step for the text after a `$`.
+/// Classifies the text after a `$` prompt as a shell command or a TODO.
 fn dollar_step(command: &str, is_in_shell: bool) -> Step {
     let program = command.split(' ').next().unwrap_or_default();
     let todo =
@@ -137,7 +138,7 @@ fn dollar_step(command: &str, is_in_shell: bool) -> Step {
     Step::Todo(todo, prose::comment(&format!("$ {command}")))
 }
 
-/// The step for a line without a prompt; `None` if it has no content.
+/// Classifies a line without a tool prompt. Returns `None` for an empty line or a code fence.
 fn text_step(line: &str, is_in_shell: bool) -> Option<Step> {
     let text = line.trim();
     if text.is_empty() || is_fence(text) {

@@ -10,7 +10,7 @@ use kmu_hsm::settings::InitialUser;
 
 const TODO: &str = "TODO: ";
 
-/// Makes a script without its own login exit unless credentials are set in the environment.
+/// Added to scripts that don't log in, so that they exit unless the environment has credentials.
 const REQUIRE_LOGIN: &str =
     ": \"${CLOUDHSM_ROLE:?Set it first}\"\n: \"${CLOUDHSM_PIN:?Set it first}\"\n";
 
@@ -59,7 +59,7 @@ impl<'a> ScriptWriter<'a> {
         self.write(&format!("# Translated from {name} for cloudhsm-cli."));
     }
 
-    /// A message with the current source line as its subject and `what` as its predicate.
+    /// Prefixes `what` with the current location, such as "Line 3 of the old script".
     pub fn about_line(&self, what: &str) -> String {
         format!("{} {what}", self.line.as_deref().unwrap_or("This line of the old script"))
     }
@@ -130,7 +130,7 @@ impl<'a> ScriptWriter<'a> {
         self.write(&command_lines(command, ""));
     }
 
-    /// The complete script, and whether it needs attention.
+    /// Returns the finished script, and whether it contains TODOs.
     pub fn finish(self) -> (String, bool) {
         (self.text, self.needs_attention)
     }
@@ -177,7 +177,7 @@ impl<'a> ScriptWriter<'a> {
 
 /// Wraps a comment. One that was copied from the source with its `#` stays on one line.
 pub fn comment_lines(comment: &str, indent: &str) -> String {
-    // Text after a line break would be a command.
+    // Replace control characters, because text after a newline would run as a command.
     let comment = comment.replace(char::is_control, " ");
     if comment.starts_with('#') {
         return format!("{indent}{comment}\n");

@@ -62,7 +62,7 @@ impl<'a> Tree<'a> {
         let mut tree = Self::parse(source, &flat.text);
         for _ in 0..MAX_TRIES {
             let Some((_, rest)) = tree.overlooked_line_end(&flat.text) else { break };
-            // A semicolon means the same, and the grammar understands it better.
+            // Replace the newline with a semicolon, which the grammar parses more reliably.
             flat.text.replace_range(rest.clone(), &format!("{:>1$}", ";", rest.len()));
             tree = Self::parse(source, &flat.text);
         }

@@ -37,7 +37,7 @@ const APPROVAL: &str = "Approvals work differently. Generate a token with quorum
     that needs it.";
 const CLONE: &str = "cloudhsm-cli doesn't support masked objects. Use key replicate to copy keys \
     between clusters.";
-/// The TODO for a `$` line, without a subject such as "This line".
+/// The TODO for a line that starts with `$`. Callers prepend a subject, such as "This line".
 pub const INSPECTION: &str = "starts with $, so it is meant for kmu's prompt or for the shell. \
     Replace it with a shell command, or with cloudhsm-cli key list for $ keys.";
 const INFORMATION: &str = "This command is informational and has no equivalent.";
@@ -115,7 +115,8 @@ pub fn translate_lines(script: &mut ScriptWriter<'_>, lines: &[String]) {
     }
 }
 
-/// Keeps the comments after line `number`, where the old tool exited, and marks any other lines.
+/// Handles the lines after the tool exits at line `number`: keeps comments, and replaces everything
+/// else with a single TODO.
 fn add_lines_after_exit(script: &mut ScriptWriter<'_>, lines: &[String], number: usize) {
     let lines = lines.iter().map(|line| line.trim()).filter(|line| !line.is_empty());
     let (comments, others): (Vec<_>, Vec<_>) = lines.partition(|line| line.starts_with('#'));

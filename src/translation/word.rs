@@ -23,7 +23,7 @@ impl ShellWord {
         self.written.trim_matches('"')
     }
 
-    /// The variable that this word consists of, in quotes or not.
+    /// The variable name, if the word is just `$NAME` or `${NAME}`, with or without quotes.
     pub fn variable(&self) -> Option<&str> {
         let name = self.text().strip_prefix('$')?;
         let name = name.strip_prefix('{').and_then(|name| name.strip_suffix('}')).unwrap_or(name);

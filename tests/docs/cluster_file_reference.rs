@@ -10,7 +10,7 @@ use kmu_hsm::settings::Settings;
 
 const PAGE: &str = include_str!("../../docs/reference/cluster-file.md");
 
-/// The heading of each table, and the TOML that must precede one of its keys in a valid file.
+/// Each table's heading, and the TOML that must come before its keys to make a valid file.
 const TABLES: [(&str, &str); 3] = [
     ("## Top-level settings", ""),
     ("## `[[node]]`", "[[node]]\nid = 0\n"),
@@ -53,7 +53,7 @@ fn section(heading: &str) -> &'static str {
     rest.split("\n## ").next().unwrap()
 }
 
-/// Keys and defaults of a section's table.
+/// Parses the table under `heading` into keys and their default values.
 fn rows(heading: &str) -> Vec<(&'static str, &'static str)> {
     let row = |line: &'static str| {
         let (key, rest) = line.strip_prefix("| `")?.split_once("` | ")?;

@@ -21,7 +21,7 @@ fn files(directory: &str) -> Vec<String> {
         .collect()
 }
 
-/// The README and the manual.
+/// Lists README.md and every Markdown file under docs/.
 pub fn documents() -> Vec<String> {
     let manual = files("docs/").into_iter().filter(|name| name.ends_with(".md"));
     manual.chain(["README.md".to_owned()]).collect()
@@ -41,7 +41,7 @@ fn code_excerpts_match_their_source_files() {
     assert!(excerpts >= 5, "{excerpts}");
 }
 
-/// The targets of a document's links to files and headings.
+/// Extracts the targets of a document's Markdown links, except for web URLs.
 fn links(text: &str) -> Vec<&str> {
     let targets = text.split("](").skip(1).filter_map(|rest| rest.split(')').next());
     targets.filter(|target| !target.starts_with("http")).collect()
@@ -99,7 +99,7 @@ fn pages_referenced_in_source_files_exist() {
 
 /// Every path in backticks on the architecture page is relative to the top of the repository.
 #[test]
-fn the_paths_on_the_architecture_page_exist() {
+fn paths_on_the_architecture_page_exist() {
     let page = read("docs/dev/architecture.md");
     let path = regex::Regex::new(r"`([\w.-]+/[\w./-]*|[\w-]+\.rs)`").unwrap();
     let paths: Vec<_> = path.captures_iter(&page).map(|found| found.extract::<1>().1[0]).collect();

@@ -5,7 +5,7 @@ use crate::support::{LOGIN, Scratch, openssl};
 use kmu::tools::key_mgmt_util::commands::COMMANDS;
 use kmu::tools::key_mgmt_util::language::Command;
 
-/// Whether a line runs a command.
+/// Whether `line` starts with the name or an alias of `command`.
 fn runs(command: &Command, line: &str) -> bool {
     command.names.contains(&line.split(' ').next().unwrap_or_default())
 }

@@ -29,7 +29,7 @@ fn options() -> Vec<String> {
 }
 
 #[test]
-fn the_manual_page_has_every_option_and_every_command() {
+fn man_page_lists_every_option_and_command() {
     let page = printed(&["man"]);
     let plain = page.replace('\\', "");
     for option in options() {
@@ -51,7 +51,7 @@ fn the_manual_page_has_every_option_and_every_command() {
 fn packaged_man_page_is_up_to_date() {
     let file = concat!(env!("CARGO_MANIFEST_DIR"), "/packaging/kmu.1");
     let advice = "`cargo run -- man > packaging/kmu.1` writes it again";
-    // Release builds also name their commit.
+    // Strip the commit hash that release builds add to the version.
     let page = printed(&["man"]).replace(env!("KMU_VERSION"), env!("CARGO_PKG_VERSION"));
     assert!(std::fs::read_to_string(file).unwrap() == page, "{file} is old: {advice}");
 }
@@ -76,7 +76,7 @@ fn groff_renders_the_man_page_without_warnings() {
 const SHELLS: [&str; 3] = ["bash", "zsh", "fish"];
 
 #[test]
-fn completions_have_options_and_subcommands() {
+fn completion_scripts_include_options_and_subcommands() {
     for shell in SHELLS {
         let script = printed(&["completions", shell]);
         for words in
@@ -168,7 +168,7 @@ fn help_lists_every_option_within_100_columns() {
 }
 
 #[test]
-fn the_help_begins_with_examples_that_work() {
+fn help_starts_with_working_examples() {
     let help = printed(&["--help"]);
     let screen: Vec<_> = help.lines().take(24).collect();
     assert_eq!(screen[2], "Examples:");

@@ -61,7 +61,7 @@ fn every_page_with_commands_has_a_test() {
     }
 }
 
-/// Extra requests that the page doesn't make, run from a different directory.
+/// Extra AWS CLI calls that aren't on the page. They run from a different working directory.
 const MORE_AWS: &str = r#"cd /
 describe() { aws cloudhsmv2 describe-clusters --query "Clusters[0].$1" --output text; }
 id=$(describe ClusterId)

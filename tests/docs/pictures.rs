@@ -7,7 +7,7 @@ mod program;
 
 #[test]
 #[ignore = "needs expect"]
-fn the_pictures_show_what_kmu_prints() {
+fn screenshots_are_up_to_date() {
     let advice = "run `cargo build && cargo run --example pictures`";
     for (path, drawn) in program::draw(Path::new(env!("CARGO_BIN_EXE_kmu"))).unwrap() {
         let committed = std::fs::read_to_string(&path).unwrap();

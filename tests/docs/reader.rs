@@ -8,7 +8,7 @@ use crate::support::Scratch;
 struct Block<'a> {
     /// The text after the opening fence.
     kind: &'a str,
-    /// The number of its first line in the document, from 1.
+    /// The block's 1-based line number in the document.
     line: usize,
     text: String,
 }
@@ -101,7 +101,7 @@ impl Reader {
         }
     }
 
-    /// Runs the blocks of a page, of which there must be at least one.
+    /// Runs every code block on a page. Panics if there are none.
     pub fn follow(&self, name: &str, page: &str) {
         let blocks = blocks(page);
         assert!(!blocks.is_empty(), "{name} has no code block");
@@ -126,7 +126,8 @@ impl Reader {
                 }
                 "rust" => {
                     self.scratch.write("test.rs", &block.text);
-                    // The compiler that built this test needs no settings from the home directory.
+                    // Call `rustc` next to Cargo directly, because it needs no settings from the
+                    // home directory.
                     let rustc = std::path::Path::new(env!("CARGO")).with_file_name("rustc");
                     let report =
                         self.run(&format!("'{}' --test test.rs; ./test", rustc.display()), &at);
@@ -137,7 +138,7 @@ impl Reader {
                     let report = self.run("bats --tap test.bats", &at);
                     assert!(report.contains("\nok 1 "), "{at}: {report}");
                 }
-                // `documents` compares excerpts with their files.
+                // Skip blocks marked `not-run`, and source excerpts, which `documents.rs` checks.
                 kind if kind.starts_with("rust ") || kind.contains(" not-run: ") => {}
                 kind => panic!("{at}: unknown kind of block: {kind:?}"),
             }

@@ -23,7 +23,7 @@ fn readmes_contain_the_package_description() {
 
 /// Each command runs in a fresh shell.
 #[test]
-fn the_commands_of_the_readmes_table_work() {
+fn commands_in_the_readme_table_succeed() {
     let readme = read("README.md");
     let rows = readme.lines().filter(|line| line.starts_with("| "));
     let commands: Vec<_> =

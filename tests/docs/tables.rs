@@ -7,7 +7,7 @@ const COMMAND_LINE: &str = include_str!("../../docs/reference/command-line.md");
 const COMPATIBILITY: &str = include_str!("../../docs/reference/compatibility.md");
 const RETURN_CODES_PAGE: &str = include_str!("../../docs/reference/return-codes.md");
 
-/// The cells of the table of commands.
+/// Parses the command compatibility table into rows of cells.
 fn rows() -> Vec<Vec<&'static str>> {
     let (_, rest) = COMPATIBILITY.split_once("| Command | Same as the real tool |").unwrap();
     let rows = rest.lines().skip(2).take_while(|line| line.starts_with('|'));
@@ -55,7 +55,7 @@ fn compatibility_table_lists_every_alias_and_no_unknown_flag() {
 }
 
 #[test]
-fn the_tables_of_options_are_complete() {
+fn command_line_reference_lists_every_option_and_subcommand() {
     use clap::CommandFactory;
     let command = kmu::cli::Cli::command();
     for option in command.get_arguments().filter_map(|it| it.get_long()) {
@@ -70,7 +70,7 @@ fn the_tables_of_options_are_complete() {
 }
 
 #[test]
-fn the_table_of_return_codes_is_complete() {
+fn return_code_table_lists_every_code() {
     let rows: Vec<_> = RETURN_CODES_PAGE.lines().filter(|line| line.starts_with("| 0x")).collect();
     for (code, text, origin) in RETURN_CODES {
         let star = if *origin == Origin::Kmu { "*" } else { "" };

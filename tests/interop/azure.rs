@@ -15,7 +15,7 @@ fn installed_library_emulates_azure_unless_a_setting_overrides_it() {
     let machine = installed();
     machine.0.write("program.c", include_str!("azure.c"));
     machine.shell("cc -Wall -Wextra -Werror -I root/opt/azurecloudhsm -o program program.c -ldl");
-    // Keys that were created with AWS's node IDs must remain visible.
+    // Create a key under the AWS profile. It must stay visible with Azure's node IDs.
     machine.shell(
         "kmu singlecmd loginHSM -u CU -s example_user -p example_pwd genECCKeyPair -i 2 -l earlier",
     );
@@ -35,7 +35,7 @@ fn installed_library_emulates_azure_unless_a_setting_overrides_it() {
 
 #[test]
 #[ignore = "needs openssl"]
-fn the_installed_engine_signs_with_engine_impl_and_decrypts_outside_fips_mode() {
+fn azure_engine_signs_hashes_and_decrypts() {
     let machine = installed();
     let with_engine = |script: &str| {
         let setup = "export OPENSSL_ENGINES=$PWD/root/opt/azurecloudhsm/lib64

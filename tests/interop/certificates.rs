@@ -1,4 +1,4 @@
-//! Has OpenSSL verify the X.509 certificates from `getCert`.
+//! Verifies the X.509 certificates from `getCert` with OpenSSL.
 
 use std::process::Command;
 
@@ -20,7 +20,7 @@ fn verifies(scratch: &Scratch, root: &str, between: Option<&str>, certificate: &
 
 #[test]
 #[ignore = "needs openssl"]
-fn both_chains_verify_and_no_other_does() {
+fn certificates_verify_only_against_their_own_chain() {
     let scratch = Scratch::new();
     let output = scratch.session(ALL);
     assert_eq!(output.matches("Cfm3GetCert() returned 0 :HSM Return: SUCCESS").count(), 5);

@@ -4,9 +4,9 @@ use std::path::Path;
 
 use super::web_servers::Machine;
 
-/// A rule, with a command for each front end that is checked. With the cluster file `cluster`, the
-/// commands must fail with `reason` in their output. With the cluster file `free`, if any, they
-/// must succeed.
+/// A Client SDK 5 restriction, with one command per front end to test. Each command must fail with
+/// `reason` in its output when the cluster file is `cluster`, and succeed when it is `free`, if
+/// set.
 struct Rule {
     cluster: &'static str,
     reason: &'static str,
@@ -15,7 +15,7 @@ struct Rule {
 }
 
 const RULES: [Rule; 6] = [
-    // A key must be on two HSMs.
+    // A key can only be used if it exists on at least two HSMs.
     Rule {
         cluster: "[[node]]\nid = 0\n",
         reason: "at least 2 HSMs",
@@ -41,7 +41,7 @@ const RULES: [Rule; 6] = [
         ],
         free: Some("fips_mode = false\n"),
     },
-    // New RSA keys have 2048 bits or more, also outside FIPS mode.
+    // New RSA keys need at least 2048 bits, even outside FIPS mode.
     Rule {
         cluster: "fips_mode = false\n",
         reason: "2048 to 4096 bits",

@@ -5,8 +5,8 @@ use std::process::Command;
 
 use super::support::Scratch;
 
-/// Runs `command` in the scratch directory, which also holds the state, and asserts that it
-/// succeeds.
+/// Runs `command` with the scratch directory as its home and working directory. Asserts that it
+/// succeeds, and returns its standard output.
 fn run(scratch: &Scratch, command: &mut Command) -> String {
     command.current_dir(scratch.path("")).env("HOME", scratch.path(""));
     command.env("KMU_STATE", scratch.path("state")).env("KMU_JAVA_LOG", scratch.path("log"));
@@ -18,7 +18,7 @@ fn run(scratch: &Scratch, command: &mut Command) -> String {
 
 #[test]
 #[ignore = "needs java"]
-fn files_that_a_java_program_encrypted_survive_faults_and_other_tools() {
+fn java_encrypted_files_decrypt_despite_faults_and_key_rewrapping() {
     let scratch = Scratch::new();
     let package = Path::new(env!("CARGO_MANIFEST_DIR"));
     let program = Path::new(env!("CARGO_BIN_EXE_kmu"));

@@ -89,7 +89,7 @@ fn both_ways(
     assert_eq!(verified, 2 * signatures.len(), "{output}");
     for (mechanism, ours, public_file) in &signatures {
         if mechanism.scheme == Scheme::Ecdsa {
-            // OpenSSL wants the DER without the zero bytes after it.
+            // Strip the trailing zero padding, because OpenSSL requires exact DER.
             let padded = bytes(scratch, ours);
             let (_, length) = numbers::read_prefix::<2>(&padded).unwrap();
             assert!(padded[length..].iter().all(|byte| *byte == 0), "{ours}");

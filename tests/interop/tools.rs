@@ -11,7 +11,7 @@ use crate::support::{Scratch, openssl};
 /// The Triple DES wrapping key.
 pub const DES3_KEY: &[u8; 24] = b"first 8 second 8third 8.";
 
-/// Additional data of the GCM mechanisms.
+/// The additional authenticated data (AAD) for the GCM mechanisms.
 pub const ADDITIONAL_DATA: &[u8] = b"twenty bytes of data";
 
 /// The AES wrapping key of `length` bytes.
@@ -19,20 +19,20 @@ pub fn aes_key(length: usize) -> Vec<u8> {
     (0..length).map(|at| (at * 11 + 0x40) as u8).collect()
 }
 
-/// A way to wrap a key.
+/// A key wrapping algorithm and its parameters.
 #[derive(Clone, Copy, Debug)]
 pub enum Tool {
-    /// RFC 3394 with an AES key of this length, with PKCS#5 padding or without.
+    /// AES Key Wrap (RFC 3394) with a `key`-byte key, and optional PKCS#5 padding.
     Rfc3394 { key: usize, padded: bool },
-    /// RFC 5649.
+    /// AES Key Wrap with Padding (RFC 5649) with a `key`-byte key.
     Rfc5649 { key: usize },
-    /// OAEP with a hash.
+    /// RSA-OAEP.
     Oaep { bits: &'static str, hash: &'static str },
     /// RFC 5649 under a temporary AES key of `fresh` bytes, which is wrapped with OAEP.
     RsaAes { bits: &'static str, hash: &'static str, fresh: usize },
-    /// PKCS#1 v1.5.
+    /// RSA with PKCS#1 v1.5 padding.
     Pkcs1 { bits: &'static str },
-    /// SP 800-38F's TKW.
+    /// Triple DES Key Wrap (TKW) from SP 800-38F.
     Tkw,
     /// AES-GCM with a tag and an IV of these lengths.
     Gcm { key: usize, tag: usize, vector: usize },
@@ -60,7 +60,8 @@ fn random(scratch: &Scratch, length: usize) -> Vec<u8> {
     bytes(scratch, "tool.rand")
 }
 
-/// The key wrap of RFC 3394 or RFC 5649.
+/// Wraps (`way` is `-e`) or unwraps (`-d`) using RFC 5649 if `with_length` is set, or else RFC
+/// 3394.
 fn key_wrap(scratch: &Scratch, way: &str, key: &[u8], with_length: bool, input: &[u8]) -> Vec<u8> {
     let (end, vector) = if with_length { ("-pad", "A65959A6") } else { ("", "A6A6A6A6A6A6A6A6") };
     let cipher = format!("-id-aes{}-wrap{end}", 8 * key.len());
@@ -87,7 +88,7 @@ fn pkeyutl(scratch: &Scratch, way: &str, bits: &str, hash: Option<&str>, input: 
     run(scratch, &arguments, input)
 }
 
-/// The padding of RFC 8018 section 6.1.1, to blocks of eight bytes.
+/// Pads to a multiple of 8 bytes with PKCS#5 padding (RFC 8018 section 6.1.1).
 fn padded(plaintext: &[u8]) -> Vec<u8> {
     let missing = 8 - plaintext.len() % 8;
     [plaintext, &vec![missing as u8; missing]].concat()
@@ -167,7 +168,7 @@ fn gcm(
 }
 
 impl Tool {
-    /// Wraps a key.
+    /// Wraps `plaintext`, generating a random IV if the algorithm needs one.
     pub fn seal(self, scratch: &Scratch, plaintext: &[u8]) -> Sealed {
         let blob = match self {
             Self::Rfc3394 { key, padded: false } => {

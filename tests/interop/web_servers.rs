@@ -6,7 +6,7 @@ use std::process::Command;
 
 use super::support::Scratch;
 
-/// A machine on which OpenSSL finds the engine and the provider.
+/// A scratch directory that is set up so that OpenSSL finds kmu's engine and provider.
 pub struct Machine(pub Scratch);
 
 impl Machine {
@@ -45,7 +45,7 @@ impl Machine {
         text
     }
 
-    /// Runs a script that must fail with this reason.
+    /// Runs a script, and asserts that it fails with `reason` in its output.
     pub fn fails(&self, script: &str, reason: &str) {
         let (text, succeeded) = self.run(script);
         assert!(!succeeded && text.contains(reason), "{script}: {text}");
@@ -164,7 +164,7 @@ fn openssl_reports_why_a_reference_pem_fails() {
 
 #[test]
 #[ignore = "needs openssl"]
-fn the_engine_logs_in_again_after_a_lost_session() {
+fn openssl_engine_logs_in_again_after_losing_its_session() {
     let machine = Machine::new();
     machine.shell("touch faults");
     machine.make_ec("prime256v1");

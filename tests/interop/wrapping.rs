@@ -14,8 +14,8 @@ const DES3: usize = 9;
 const HASHES: [(&str, u32); 5] =
     [("SHA1", 2), ("SHA256", 3), ("SHA384", 4), ("SHA512", 5), ("SHA224", 6)];
 
-/// One way to wrap: the mechanism's number, the handles that wrap and unwrap,
-/// and further options.
+/// A wrapping setup to test: the mechanism, the wrapping and unwrapping key handles, and extra
+/// flags.
 struct Method {
     tool: Tool,
     mechanism: u32,
@@ -24,7 +24,7 @@ struct Method {
     options: String,
 }
 
-/// A key to be wrapped: class, type, and its file as it is imported and exported.
+/// A key to wrap. `file` is the key file to import, which an export must reproduce.
 struct Subject {
     class: u32,
     key_type: u32,
@@ -120,8 +120,8 @@ fn prepare(scratch: &Scratch) -> (String, Vec<Subject>) {
                 openssl(&directory, &["ecparam", "-name", "sect409k1", "-genkey", "-out", "ec"]);
                 openssl(&directory, &["pkcs8", "-topk8", "-nocrypt", "-in", "ec", "-out", file]);
             }
-            // A fixed key: the length of a new one varies, and with it the mechanisms that can wrap
-            // it.
+            // Use a fixed key. A generated key's encoded length varies, which would change the set
+            // of mechanisms that can wrap it.
             "rsa.pem" => drop(scratch.write(file, include_str!("../support/keys/rsa.pem"))),
             secret => {
                 let length = secret.trim_start_matches("secret");
@@ -149,7 +149,7 @@ fn plaintext(scratch: &Scratch, subject: &Subject) -> Vec<u8> {
     bytes(scratch, "plain.der")
 }
 
-/// Checks all combinations, and returns their number.
+/// Checks every combination in both directions, and returns how many were checked.
 pub fn both_ways() -> usize {
     let scratch = Scratch::new();
     let (mut lines, subjects) = prepare(&scratch);

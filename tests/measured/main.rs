@@ -171,7 +171,7 @@ fn ask_kmu() {
 
 /// `MEASURE=FILE` runs the queries against another library, as `answers.toml` explains.
 #[test]
-fn unmeasured_queries_all_run() {
+fn unmeasured_queries_each_get_a_response() {
     let questions = read().open;
     let ask = |library: &std::ffi::OsStr| {
         let pin = std::env::var("CLOUDHSM_PIN").expect("CLOUDHSM_PIN is user:password");

@@ -6,7 +6,7 @@ macro_rules! names {
     ($($name:ident)*) => { &[$((stringify!($name), $name)),*] };
 }
 
-/// Standard constants.
+/// Constants from the PKCS#11 standard, by name.
 #[rustfmt::skip]
 const NAMES: &[(&str, CK_ULONG)] = names! {
     CKA_ALLOWED_MECHANISMS CKA_ALWAYS_AUTHENTICATE CKA_ALWAYS_SENSITIVE CKA_CERTIFICATE_TYPE CKA_CHECK_VALUE CKA_CLASS
@@ -31,7 +31,7 @@ const NAMES: &[(&str, CK_ULONG)] = names! {
 /// CloudHSM's vendor-defined constants.
 const VENDOR_HEADER: &str = include_str!("../../src/installation/cloudhsm_pkcs11_vendor_defs.h");
 
-/// The values of `CKA_EC_PARAMS`.
+/// Each curve's DER-encoded OID, for `CKA_EC_PARAMS`.
 pub const CURVES: [(&str, &str); 9] = [
     ("P-224", "0x06052b81040021"),
     ("P-256", "0x06082a8648ce3d030107"),

@@ -56,7 +56,7 @@ struct Steps {
     loaded: Library,
     session: CK_SESSION_HANDLE,
     keys: Vec<Pair>,
-    /// The last result that isn't a key.
+    /// The bytes most recently returned by a step, which later steps can refer to as `data`.
     data: Vec<u8>,
 }
 
@@ -221,7 +221,7 @@ impl Steps {
         given.map(|(attribute, value)| (attribute, &*value.leak())).collect()
     }
 
-    /// The attributes that a word stands for.
+    /// Converts one word of a step, such as `!SIGN` or `P-256`, to template attributes.
     fn attribute(
         &self,
         verb: &str,
@@ -301,7 +301,7 @@ impl Steps {
             "AES_CBC" | "AES_CBC_PAD" => vec![0, 0],
             "DES3_CBC" | "DES3_CBC_PAD" => vec![0],
             "AES_CTR" => vec![32, 0, 0],
-            // The older structure lacks the length in bits.
+            // The older `CK_GCM_PARAMS` layout has no `ulIvBits` field.
             "AES_GCM" if has("short") => vec![address(vec![0_u8; 12]), 12, 0, 0, 128],
             "AES_GCM" | "CLOUDHSM_AES_GCM" => {
                 vec![address(vec![u8::from(has("vector")); 12]), 12, 0, 0, 0, 128]

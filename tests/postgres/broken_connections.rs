@@ -16,8 +16,8 @@ use kmu_hsm::{Clock, Cluster, StartError};
 
 const CLIENTS: usize = 4;
 
-/// Has clients generate key pairs while `happens` disrupts the server, then checks that every
-/// acknowledged pair is on the server `last`.
+/// Generates key pairs from several clients while `happens` disrupts the server, then checks that
+/// every acknowledged pair is stored on the server `last`.
 pub fn check(url: &str, schema: &str, last: &Server, happens: impl FnOnce() + Send) {
     let (is_over, pairs) = (AtomicBool::new(false), AtomicUsize::new(0));
     let wait_for_pairs = || {
@@ -55,7 +55,7 @@ pub fn check(url: &str, schema: &str, last: &Server, happens: impl FnOnce() + Se
             happens();
             wait_for_pairs();
         });
-        // The clients must stop even if the driver has panicked.
+        // Stop the clients even if the thread that disrupts the server has panicked.
         let driven = driver.join();
         is_over.store(true, Ordering::Relaxed);
         driven.unwrap();
@@ -119,7 +119,7 @@ fn commit_with_an_unknown_outcome_is_applied_exactly_once() {
 }
 
 #[test]
-fn retried_commit_gets_a_new_handle_if_another_client_took_it() {
+fn retried_commit_gets_a_new_handle_if_its_handle_was_taken() {
     let server = Server::common();
     let proxy = Proxy::start(server.port, Duration::ZERO);
     let url = format!("postgresql://kmu@127.0.0.1:{}/postgres?cluster=overtaken", proxy.port);
@@ -159,7 +159,7 @@ fn old_session_fails_after_a_cluster_reset() {
 }
 
 #[test]
-fn new_session_on_a_deleted_cluster_fails_even_after_it_is_recreated() {
+fn running_client_cannot_open_sessions_after_its_cluster_is_deleted_or_recreated() {
     let server = Server::common();
     let url = server.url("renewed", "");
     let scratch = Scratch::on_cluster(&url);

@@ -8,7 +8,7 @@ use crate::support::Scratch;
 use crate::support::postgres::{Server, free_port};
 use crate::support::repl::Repl;
 
-/// Certificates as in PostgreSQL's manual: a self-signed one, and one with its own authority.
+/// Scripts that create a server certificate as in PostgreSQL's manual: self-signed, and CA-signed.
 const MANUAL: [&str; 2] = [
     "openssl req -new -x509 -days 365 -nodes -text -out server.crt -keyout server.key -subj /CN=localhost
      cp server.crt root.crt",
@@ -131,7 +131,7 @@ fn compare(server: &Server, place: &str, variables: &str, files: &[(&str, &Path)
     assert!(errors.contains(refusal), "{case}");
 }
 
-/// A self-signed certificate that has nothing to do with the server's.
+/// Creates a self-signed certificate that is unrelated to the server's.
 const OTHER: &str =
     "openssl req -x509 -newkey ed25519 -nodes -subj /CN=other -keyout other.key -out other.crt";
 
@@ -141,7 +141,7 @@ const NAMED: &str = "echo subjectAltName=DNS:localhost > extensions
 
 #[test]
 #[ignore = "needs the openssl command"]
-fn the_default_root_certificate_is_honored_as_by_psql() {
+fn default_root_certificate_handling_matches_psql() {
     let server = Server::start("fsync = off\n");
     for script in [MANUAL[0], MANUAL[1], NAMED] {
         let directory = server.encrypt(&format!("{script}\n{OTHER}"));
@@ -169,7 +169,7 @@ fn the_default_root_certificate_is_honored_as_by_psql() {
 
 #[test]
 #[ignore = "needs the openssl command"]
-fn tls_versions_client_certificates_and_the_fallback_work_as_in_psql() {
+fn tls_versions_client_certificates_and_plaintext_fallback_match_psql() {
     let server = Server::start("fsync = off\nssl_max_protocol_version = 'TLSv1.2'\n");
     server.sql("CREATE ROLE other SUPERUSER LOGIN; CREATE ROLE plain SUPERUSER LOGIN");
     server.sql("ALTER SYSTEM SET ssl_ca_file = 'other.crt'");
@@ -224,7 +224,7 @@ fn verify_full_accepts_a_self_signed_ca_only_if_trusted_and_the_name_matches() {
 
 #[test]
 #[ignore = "needs the openssl command"]
-fn missing_files_and_empty_options_are_treated_as_by_psql() {
+fn missing_tls_files_and_empty_options_are_handled_like_psql() {
     let server = Server::start("fsync = off\n");
     server.encrypt(MANUAL[0]);
     for (options, refusal) in [
@@ -247,7 +247,7 @@ fn missing_files_and_empty_options_are_treated_as_by_psql() {
 }
 
 #[test]
-fn a_revocation_list_is_not_ignored() {
+fn default_certificate_revocation_list_is_reported_instead_of_ignored() {
     let url = format!("postgresql://kmu@127.0.0.1:{}/kmu?sslmode=verify-full", free_port());
     let scratch = Scratch::on_cluster(&url);
     std::fs::create_dir_all(scratch.path("user/.postgresql")).unwrap();

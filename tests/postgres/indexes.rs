@@ -1,4 +1,5 @@
-//! Tests how a cluster gets its search indexes, and that the key counts follow every writer.
+//! Tests that missing search indexes are added, and that key counts stay correct whichever database
+//! role writes.
 
 use crate::support::postgres::Server;
 use crate::support::repl::{Repl, code, found};
@@ -17,7 +18,7 @@ fn add_pair(url: &str) -> Vec<u64> {
 }
 
 #[test]
-fn the_owner_adds_the_indexes_and_other_database_users_keep_the_counts_correct() {
+fn only_the_schema_owner_adds_indexes_but_all_roles_update_key_counts() {
     let server = Server::common();
     let sql = |text: &str| server.sql(&format!("SET search_path = kmu_indexes; {text}"));
     let owner = server.url("indexes", "");
@@ -35,7 +36,7 @@ fn the_owner_adds_the_indexes_and_other_database_users_keep_the_counts_correct()
 }
 
 #[test]
-fn a_copied_cluster_counts_the_copied_keys_and_later_ones() {
+fn key_counts_of_a_copied_cluster_include_copied_and_new_keys() {
     let server = Server::common();
     let url = server.url("copied_counts", "");
     let scratch = Scratch::new();

@@ -63,7 +63,7 @@ fn standard_mode_lists_migrated_public_keys_without_a_login() {
     };
     run("genECCKeyPair -i 2 -l first\ngenECCKeyPair -i 2 -l second");
     assert_eq!(count_objects(), [2, 2]);
-    // This leaves the state as an older version writes it.
+    // Simulate a cluster written by an older version, which has no separate public key records.
     server.sql(
         "SET search_path = kmu_anonymous;
          DELETE FROM blobs WHERE name LIKE 'public key %';

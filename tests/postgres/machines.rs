@@ -53,7 +53,7 @@ fn sixteen_concurrent_clients_lose_and_duplicate_no_keys() {
 
 /// Earlier versions of kmu accepted a NUL in a label, which PostgreSQL can't store.
 #[test]
-fn a_label_with_a_nul_is_the_same_in_both_stores() {
+fn label_with_a_nul_byte_round_trips_between_sqlite_and_postgres() {
     let scratch = Scratch::on_postgres();
     let url = scratch.cluster().unwrap();
     let wait = Duration::from_secs(10);
@@ -95,7 +95,7 @@ fn a_label_with_a_nul_is_the_same_in_both_stores() {
 }
 
 #[test]
-fn a_cluster_is_copied_between_a_directory_and_a_database() {
+fn cluster_can_be_copied_between_a_directory_and_a_database() {
     let scratch = Scratch::on_postgres();
     let url = scratch.cluster().unwrap();
     let run = |arguments: &[&str], input: &str| {

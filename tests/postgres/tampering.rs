@@ -4,7 +4,7 @@ use crate::support::postgres::Server;
 use crate::support::repl::code;
 use crate::support::{LOGIN, Scratch};
 
-/// The code for a stored record that differs from the one that kmu wrote.
+/// The return code for a stored record that was modified outside kmu.
 const RECORD_DAMAGED: u32 = 0xbd;
 
 #[test]
@@ -66,7 +66,7 @@ fn newer_format_is_rejected_and_not_modified() {
     let finished = scratch.run(&[], "");
     assert_eq!(finished.status(), 255);
     assert!(finished.stderr().contains("format 99"), "{}", finished.stderr());
-    // A session that began before the change writes nothing either.
+    // A session that was opened before the format changed can't write either.
     assert_ne!(code(&repl.send("genSymKey -t 31 -s 16 -l a")), 0);
     assert_eq!(rows(), before);
 }

@@ -1,9 +1,10 @@
 //! Clusters written by earlier versions must open without losing anything.
 //!
-//! Each directory in `clusters` holds a state, each tool's input (`.in`) and output (`.out`), and
-//! the files that the tools write (`written`). For a new format, create a directory with the first
-//! version that writes it; `KMU_FREEZE=1` records missing output. The `library` files list what the
-//! PKCS#11 library must find, and are checked by the library's own tests.
+//! Each directory in `clusters` holds a cluster database, each tool's input (`.in`) and output
+//! (`.out`), and the files that the tools write (`written`). For a new storage format, create a
+//! directory using the first kmu version that writes it; `KMU_FREEZE=1` records missing output. The
+//! `library` files list what the PKCS#11 library must find, and are checked by the library's own
+//! tests.
 
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
@@ -14,7 +15,7 @@ use crate::support::postgres::Server;
 use crate::support::repl::Repl;
 use crate::support::{LOGIN, Scratch, keys};
 
-/// A frozen cluster: its directory and the name of its state file.
+/// A checked-in cluster fixture: its directory and the name of its database file.
 pub type Cluster = (&'static str, &'static str);
 
 /// The format 1 clusters. The second was opened by a version of kmu that migrated its users, but
@@ -37,7 +38,7 @@ const TOOLS: [(&str, &[&str]); 3] = [
     ("key_mgmt_util", &[]),
 ];
 
-/// The options for a restored cluster.
+/// The command-line options that open a cluster copied by `restore`.
 pub const OPTIONS: [&str; 4] = ["--state", "s", "--cluster", "cluster.toml"];
 
 fn folder(name: &str) -> PathBuf {
@@ -50,7 +51,7 @@ fn files(folder: &Path) -> Vec<PathBuf> {
     entries.filter(|path| path.is_file()).collect()
 }
 
-/// Copies a frozen cluster, and sets the permissions that Git doesn't preserve.
+/// Copies a cluster fixture, and sets the permissions that Git doesn't preserve.
 pub fn restore((name, state): Cluster) -> Scratch {
     let scratch = Scratch::new();
     for file in files(&folder(name)) {
@@ -66,7 +67,7 @@ pub fn restore((name, state): Cluster) -> Scratch {
 }
 
 /// Runs each tool on a cluster, and compares its output and the files that it writes with the
-/// frozen ones.
+/// checked-in snapshots.
 fn check(scratch: &Scratch, folder: &Path, state: &str) {
     let mut asked = 0;
     for (tool, mode) in TOOLS {
@@ -127,7 +128,7 @@ fn has_all(now: &Value, frozen: &Value) -> bool {
 }
 
 #[test]
-fn old_clusters_reproduce_their_frozen_output() {
+fn old_clusters_match_their_output_snapshots() {
     for cluster in FORMAT_1.into_iter().chain([FORMAT_2, BASELINE]).chain(PLAIN) {
         check(&restore(cluster), &folder(cluster.0), "s");
     }
@@ -135,7 +136,7 @@ fn old_clusters_reproduce_their_frozen_output() {
 
 #[test]
 #[ignore = "needs postgresql"]
-fn old_postgres_cluster_reproduces_its_frozen_output() {
+fn old_postgres_cluster_matches_its_output_snapshots() {
     let server = Server::common();
     let scratch = restore(FORMAT_2);
     server.sql(&scratch.read("postgresql.sql"));
@@ -143,7 +144,7 @@ fn old_postgres_cluster_reproduces_its_frozen_output() {
 }
 
 #[test]
-fn copy_of_an_old_cluster_reproduces_its_frozen_output() {
+fn copy_of_an_old_cluster_matches_its_output_snapshots() {
     for cluster in FORMAT_1.into_iter().chain([BASELINE]).chain(PLAIN) {
         let scratch = restore(cluster);
         scratch.run(&["cluster", "copy", "s", "copy"], "").succeeded();
@@ -153,7 +154,7 @@ fn copy_of_an_old_cluster_reproduces_its_frozen_output() {
 
 #[test]
 #[ignore = "needs postgresql"]
-fn postgres_copy_of_an_old_cluster_reproduces_its_frozen_output() {
+fn postgres_copy_of_an_old_cluster_matches_its_output_snapshots() {
     let server = Server::common();
     let scratch = restore(BASELINE);
     let copy = server.url("copied", "");
@@ -164,7 +165,7 @@ fn postgres_copy_of_an_old_cluster_reproduces_its_frozen_output() {
 /// Only checks the first format 1 cluster: the second lost its certificates when an earlier kmu
 /// opened it.
 #[test]
-fn certificates_of_format_1_stay_the_same() {
+fn format_1_cluster_keeps_its_certificates() {
     let scratch = restore(FORMAT_1[0]);
     let lines = format!("{LOGIN}\ngetCert -f again -s 8\n");
     assert_eq!(scratch.run(&OPTIONS, lines).status(), 0);

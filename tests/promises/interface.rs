@@ -13,10 +13,11 @@ use std::path::Path;
 
 type Names = BTreeSet<String>;
 
-/// Finds the current names. If they can't be enumerated, it probes the promised ones.
+/// Returns the names that exist now. It takes the baseline names, so that it can probe each one
+/// where names can't be enumerated.
 type Find = fn(&Names) -> Names;
 
-/// The lists, and the functions that find their names.
+/// Each baseline file in `interface/`, and the function that finds its current names.
 const LISTS: [(&str, Find); 12] = [
     ("cloudhsm-cli", |_| declared::cloudhsm_cli()),
     ("cloudhsm_mgmt_util", |_| declared::cloudhsm_mgmt_util()),
@@ -34,7 +35,7 @@ const LISTS: [(&str, Find); 12] = [
 
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
-fn every_promised_name_is_still_there() {
+fn public_interface_keeps_every_baseline_name() {
     let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/promises/interface");
     let read = |list: &str| -> Names {
         let text = std::fs::read_to_string(directory.join(list)).unwrap();

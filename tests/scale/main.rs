@@ -1,5 +1,5 @@
-//! Tests that a command reads about as much in a full cluster as in one with a tenth of the keys.
-//! These tests count reads and rows; the benchmark `scale` times the same commands.
+//! Tests that a command reads about the same amount of data when the cluster has ten times as many
+//! keys. These tests count read calls and rows; the `scale` benchmark times the same commands.
 #![cfg(target_os = "linux")]
 #![allow(clippy::unwrap_used)]
 
@@ -8,7 +8,7 @@ use std::sync::{Mutex, PoisonError};
 use kmu_test_support::scale::{CASES, Case, FullCluster};
 use kmu_test_support::{kmu, library_path};
 
-/// The larger cluster is above 3,300 keys, where the HSM type starts to decide how many fit.
+/// Key counts. The larger one exceeds 3,300, above which the key limit depends on the HSM type.
 const SIZES: [usize; 2] = [600, 6_000];
 
 /// The tests change the environment and read the counters of the whole process.
@@ -26,7 +26,8 @@ fn assert_constant_cost(clusters: &[FullCluster; 2], cost: impl Fn(&dyn Fn()) ->
         let run = |cluster: &FullCluster, case: Case| unsafe { cluster.run(case, 1) };
         let [small, large] = clusters.each_ref().map(|it| cost(&|| run(it, *case)));
         println!("{small:>6} {large:>6}  {}", case.name());
-        // Tab reads up to 200 keys of each group, and the small cluster has fewer pairs than that.
+        // Tab completion reads up to 200 keys per key group, and the small cluster has fewer pairs
+        // than that.
         let floor = if case.name().starts_with("Tab") { 500 } else { 0 };
         if large > small.max(floor) * 3 / 2 {
             report += &format!("{}: {small} and {large}\n", case.name());

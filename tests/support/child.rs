@@ -45,7 +45,7 @@ pub fn command(program: impl Fn()) -> Command {
     command
 }
 
-/// Like [`command`], for a user with this home directory and this value of `KMU_PKCS11`.
+/// Like [`command`], but sets `HOME` to `home` and `KMU_PKCS11` to `behavior`.
 pub fn command_in(program: impl Fn(), home: &Path, behavior: &str) -> Command {
     let mut command = command(program);
     command.env_remove("KMU_STATE").env_remove("XDG_DATA_HOME").env_remove("KMU_PKCS11_LOG");

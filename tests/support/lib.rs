@@ -42,8 +42,9 @@ pub fn library_path() -> PathBuf {
     std::env::current_exe().unwrap().with_file_name(library_name())
 }
 
-/// Lets signals reach a command even if the tests inherited them as ignored: `nohup` ignores
-/// SIGHUP, a background job SIGINT and SIGQUIT, and a command substitution the job control signals.
+/// Restores default signal handling in the child, in case the tests inherited ignored signals.
+/// `nohup` ignores SIGHUP, background jobs ignore SIGINT and SIGQUIT, and command substitutions
+/// ignore the job control signals.
 pub fn with_default_signals(command: &mut Command) -> &mut Command {
     use nix::sys::signal::Signal::{SIGHUP, SIGINT, SIGQUIT, SIGTSTP, SIGTTIN, SIGTTOU};
     use nix::sys::signal::{SigHandler, signal};
@@ -214,8 +215,8 @@ impl Finished {
     }
 }
 
-/// Parses the handle that follows `name: ` in `output`. An example of `name` is `public key
-/// handle`.
+/// Parses the handle after a label such as `public key handle: `. `name` is the label without the
+/// colon.
 pub fn handle(output: &str, name: &str) -> u64 {
     let start = output.find(&format!("{name}: ")).unwrap_or_else(|| panic!("{name} in {output}"));
     let digits = &output[start + name.len() + 2..];

@@ -18,7 +18,7 @@ rm -rf $d";
 struct ServerDir {
     programs: PathBuf,
     directory: PathBuf,
-    /// The servers run as long as this is open.
+    /// The watchdog's standard input. Closing it stops the servers.
     _watchdog: ChildStdin,
 }
 

@@ -28,7 +28,8 @@ pub enum Commit {
 
 #[derive(Default)]
 struct State {
-    /// Round trips: how often a client has sent data first, or after a response from the server.
+    /// The number of round trips. One starts with a client's first message, and with each message
+    /// that follows a server response.
     trips: AtomicU64,
     /// How to break the next commit, if at all.
     commit: Mutex<Option<Commit>>,

@@ -18,7 +18,7 @@ use super::Scratch;
 const ROWS: NonZeroU16 = NonZeroU16::new(200).unwrap();
 const COLUMNS: NonZeroU16 = NonZeroU16::new(100).unwrap();
 
-/// How long a test waits for output: many times what any command takes.
+/// How long to wait for output. This is far longer than any command should take.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A process whose controlling terminal is a pseudo-terminal.

@@ -14,10 +14,10 @@ pub const PROMPT: &str = "\nCommand:  ";
 /// The prompt of `cloudhsm_mgmt_util`.
 const MGMT_UTIL_PROMPT: &str = "aws-cloudhsm>";
 
-/// The longest that a test waits for a reply: many times what any command takes.
+/// How long to wait for a reply. This is far longer than any command should take.
 pub const TIMEOUT: Duration = Duration::from_secs(120);
 
-/// A running process.
+/// A kmu child process that is driven through its interactive prompt.
 pub struct Repl {
     child: Child,
     input: Option<ChildStdin>,
@@ -65,7 +65,6 @@ impl Repl {
         repl
     }
 
-    /// The process ID.
     pub fn id(&self) -> u32 {
         self.child.id()
     }

@@ -4,7 +4,7 @@
 pub struct Rng(u64);
 
 impl Rng {
-    /// A generator seeded from an environment variable, or with a default.
+    /// Seeds a generator from the environment variable, or from `otherwise` if it isn't set.
     pub fn from_environment(variable: &str, otherwise: u64) -> Self {
         Self::new(env_or(variable, otherwise))
     }
@@ -22,7 +22,7 @@ impl Rng {
         mixed ^ (mixed >> 31)
     }
 
-    /// A number below `bound`.
+    /// Returns a random number in `0..bound`.
     pub fn below(&mut self, bound: u64) -> u64 {
         self.next() % bound
     }
@@ -32,13 +32,13 @@ impl Rng {
         self.below(count) == 0
     }
 
-    /// One of the items.
+    /// Returns a random element. Panics if `items` is empty.
     pub fn pick<'a, T>(&mut self, items: &'a [T]) -> &'a T {
         &items[self.below(items.len() as u64) as usize]
     }
 }
 
-/// The number in an environment variable, or a default.
+/// Parses an environment variable as a number, or returns `otherwise` if it isn't set.
 pub fn env_or(variable: &str, otherwise: u64) -> u64 {
     match std::env::var(variable) {
         Ok(text) => text.parse().unwrap_or_else(|_| panic!("{variable} is no number: {text}")),
@@ -46,12 +46,13 @@ pub fn env_or(variable: &str, otherwise: u64) -> u64 {
     }
 }
 
-/// How often a slow test repeats: `usual` times, multiplied by `KMU_TEST_EFFORT`, which CI raises.
+/// The iteration count for a slow test: `usual` multiplied by `KMU_TEST_EFFORT`, which CI raises.
 pub fn repetitions(usual: u64) -> u64 {
     usual * env_or("KMU_TEST_EFFORT", 1)
 }
 
-/// A slow test runs every `stride()`th of its generated cases: all of them if the effort is raised.
+/// The step for sampling a slow test's generated cases: 5 by default, or 1 (every case) if
+/// `KMU_TEST_EFFORT` is above 1.
 pub fn stride() -> usize {
     if repetitions(1) > 1 { 1 } else { 5 }
 }

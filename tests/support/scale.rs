@@ -22,11 +22,12 @@ use crate::{LOGIN, Scratch};
 /// A command, and the client that runs it.
 #[derive(Clone, Copy)]
 pub enum Case {
-    /// `key_mgmt_util` as a user.
+    /// A user name, and the `key_mgmt_util` command to run as that user.
     KeyMgmtUtil(&'static str, &'static str),
-    /// `cloudhsm-cli` as a user.
+    /// A user name, and the `cloudhsm-cli` command to run as that user.
     CloudHsmCli(&'static str, &'static str),
-    /// `cloudhsm_mgmt_util` as the officer, with a part of the expected output.
+    /// A `cloudhsm_mgmt_util` command to run as the crypto officer, and part of its expected
+    /// output.
     MgmtUtil(&'static str, &'static str),
     /// `C_FindObjects` by one attribute of the RSA or EC key.
     Pkcs11(&'static str, CK_ATTRIBUTE_TYPE),
@@ -114,7 +115,7 @@ pub struct Keys {
     ec: Key,
 }
 
-/// A default cluster with many keys.
+/// A cluster with default settings that is prefilled with many keys.
 pub struct FullCluster {
     program: PathBuf,
     library: PathBuf,

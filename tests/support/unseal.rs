@@ -13,7 +13,7 @@ use zeroize::Zeroizing;
 /// The keys that can be decrypted with a password.
 pub struct Unsealed {
     pub cluster_key: SealingKey,
-    /// The key that the password's own slot is sealed under.
+    /// The password-derived key that encrypts this user's key slot.
     pub slot_key: SealingKey,
     /// Every key with its material.
     pub keys: Vec<(Key, Zeroizing<Vec<u8>>)>,

@@ -18,7 +18,7 @@ use kmu_hsm::user::LoginType;
 use kmu_hsm::{Cluster, Session};
 use zeroize::Zeroizing;
 
-/// A column of the table, with its login.
+/// A column heading in the access table, and the credentials to log in with, if any.
 type Column = (&'static str, Option<(LoginType, &'static str, &'static str)>);
 
 const COLUMNS: [Column; 6] = [
@@ -58,7 +58,7 @@ impl Console for CapturingConsole {
 
 struct Fixture {
     state: PathBuf,
-    /// The public key with which the sharer approves tokens.
+    /// The quorum public key of `alice`, the user that the keys are shared with.
     quorum_key: QuorumKey,
 }
 

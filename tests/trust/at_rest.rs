@@ -41,7 +41,7 @@ fn hexadecimal(bytes: &[u8]) -> String {
 
 fn base64(bytes: &[u8]) -> String {
     const DIGITS: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-    // An incomplete last group of three is left out.
+    // Drop the last one or two bytes if they don't fill a three-byte group.
     bytes
         .chunks_exact(3)
         .flat_map(|group| {
@@ -90,7 +90,7 @@ impl Secrets {
         self.texts.extend([bytes.to_vec(), hexadecimal(bytes).into(), base64(bytes).into()]);
     }
 
-    /// The positions of secrets in these bytes.
+    /// Returns the offsets in `content` where a secret appears, in any encoding.
     fn find_in(&self, content: &[u8]) -> Vec<usize> {
         let bytes = windows(content).enumerate().filter(|(_, part)| self.bytes.contains(part));
         let mut found: Vec<usize> = bytes.map(|(at, _)| at).collect();
@@ -139,7 +139,7 @@ fn make_files(scratch: &Scratch) -> Vec<(Vec<u8>, Vec<u8>)> {
     [ec, rsa, binary].into_iter().chain(symmetric).collect()
 }
 
-/// A command of every kind that handles a secret.
+/// Covers every kind of command that handles a secret.
 const COMMANDS: &[&str] = &[
     "genECCKeyPair -i 2 -l ec",
     "genECCKeyPair -i 9 -l binary -nex",
@@ -204,7 +204,7 @@ fn secrets_of(opened: &Unsealed, files: &[(Vec<u8>, Vec<u8>)]) -> Secrets {
 }
 
 #[test]
-fn no_secret_is_found_in_the_state_during_or_after_a_session() {
+fn state_directory_has_no_plaintext_secrets_during_or_after_a_session() {
     let scratch = Scratch::new();
     let mut files = make_files(&scratch);
     scratch.write("cluster.toml", "fips_mode = false\n");
@@ -219,7 +219,7 @@ fn no_secret_is_found_in_the_state_during_or_after_a_session() {
         assert_eq!(code(&reply), expected, "{line}: {reply}");
         seen.push((*line, content(&state)));
     }
-    // While the process runs, the journal is there and holds what it wrote.
+    // Confirm that the search covered the write-ahead log, which holds data while kmu is running.
     assert!(seen.iter().any(|(_, files)| {
         files.iter().any(|(name, content)| name.ends_with("-wal") && !content.is_empty())
     }));
@@ -266,7 +266,7 @@ fn no_secret_is_found_in_the_state_during_or_after_a_session() {
 }
 
 #[test]
-fn no_secret_is_found_in_the_state_after_a_session_at_a_terminal() {
+fn state_directory_has_no_plaintext_secrets_after_a_terminal_session() {
     let scratch = Scratch::new();
     scratch.write("cluster.toml", "fips_mode = false\n");
     let mut pty = scratch.on_plain_terminal("dumb", &["--state", "s", "--cluster", "cluster.toml"]);
@@ -286,7 +286,7 @@ fn no_secret_is_found_in_the_state_after_a_session_at_a_terminal() {
 }
 
 #[test]
-fn state_is_owner_only_and_a_symlinked_database_is_rejected() {
+fn state_directory_is_owner_only_and_a_symlinked_database_is_rejected() {
     let scratch = Scratch::new();
     assert_eq!(scratch.run(&["--state", "a/b/s"], "").status(), 0);
     let mode = |name: &str| scratch.path(name).metadata().unwrap().permissions().mode() & 0o777;
@@ -317,7 +317,7 @@ fn state_is_owner_only_and_a_symlinked_database_is_rejected() {
 }
 
 #[test]
-fn a_database_of_another_program_is_left_alone() {
+fn unrelated_sqlite_database_is_rejected() {
     let scratch = Scratch::new();
     std::fs::create_dir(scratch.path("s")).unwrap();
     let connection = rusqlite::Connection::open(scratch.path("s/cluster.sqlite")).unwrap();
@@ -334,7 +334,7 @@ fn a_database_of_another_program_is_left_alone() {
 }
 
 #[test]
-fn a_short_secret_cannot_be_guessed_by_its_check_value() {
+fn stored_check_value_does_not_reveal_a_short_secret() {
     let scratch = Scratch::new();
     scratch.write("pin", "123456");
     let check_value = |state: &str| -> Vec<u8> {

@@ -1,5 +1,5 @@
-//! Concurrent processes on one cluster lose nothing, duplicate nothing, and see each other's
-//! changes immediately.
+//! Tests that concurrent processes on one cluster never lose or duplicate keys, and see each
+//! other's changes immediately.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard};
@@ -24,13 +24,13 @@ const USERS: [(&str, u16); PROCESSES] = [
     ("example_user", 3),
 ];
 
-/// No key that this user may see has this handle.
+/// The key doesn't exist, or isn't visible to this user.
 const INVALID_HANDLE: u32 = 0xa8;
 
-/// Another key has this id.
+/// Another key already has this key ID.
 const DUPLICATE_KEY_ID: u32 = 0xb4;
 
-/// The store is not available: the state was locked for too long.
+/// Returned when waiting for the database lock times out.
 pub const STORAGE_FAILURE: u32 = 0xbc;
 
 /// A key whose creation was acknowledged.
@@ -71,7 +71,7 @@ struct Shared {
 }
 
 impl Shared {
-    /// Records a token key. No other key may have its id.
+    /// Records a token key, and counts a duplicate if another key has the same ID.
     fn keep(&mut self, key: Key) {
         let same_id = |other: &&Key| other.id.is_some() && other.id == key.id;
         let others = self.keys.values().filter(same_id);
@@ -99,7 +99,8 @@ impl Worker<'_> {
         self.shared.lock().unwrap()
     }
 
-    /// Runs a command and counts it. The code is `None` if the state was locked, which is allowed.
+    /// Runs and counts a command. The return code is `None` after a lock timeout, which isn't a
+    /// test failure.
     fn run(&mut self, kind: &'static str, line: &str) -> (Option<u32>, String) {
         let reply = self.repl.send(line);
         self.commands += 1;
@@ -176,7 +177,8 @@ impl Worker<'_> {
         }
     }
 
-    /// Keys that exist before and after the search must be found.
+    /// Runs `findKey`, and checks that it lists every key that existed both before and after the
+    /// search.
     fn find(&mut self) {
         let before = self.shared().visible_to(self.user);
         let (code, reply) = self.run("find", "findKey");
@@ -345,7 +347,7 @@ pub fn mix(scratch: &Scratch, processes: usize, is_enough: impl Fn(usize) -> boo
 }
 
 #[test]
-fn eight_processes_that_start_at_once_set_up_one_cluster() {
+fn eight_processes_racing_to_initialize_create_one_cluster() {
     for _ in 0..10 {
         let scratch = crate::new_scratch();
         let handles = all_at_once(|number| {

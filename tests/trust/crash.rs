@@ -21,7 +21,7 @@ const STATES: u64 = 2;
 /// The number of commands for each child: more than it can run before it is killed.
 const COMMANDS: usize = 3_000;
 
-/// The cluster file raises the limit of keys.
+/// Uses a cluster file, so that a test can raise `max_keys`.
 const OPTIONS: [&str; 4] = ["--state", "s", "--cluster", "cluster.toml"];
 
 /// What the test expects a state directory to contain.
@@ -34,11 +34,11 @@ struct Ledger {
     stats: Stats,
 }
 
-/// The figures that are printed at the end.
+/// Counters that are printed at the end of the test.
 #[derive(Default, Debug)]
 struct Stats {
     kills: u64,
-    /// Kills before the first command after the login was echoed.
+    /// Children that were killed before they echoed their first command after the login.
     early: u64,
     acknowledged_keys: u64,
     acknowledged_deletions: u64,
@@ -59,7 +59,7 @@ impl Stats {
     }
 }
 
-/// A command of a child, and the reply that was received.
+/// A command sent to a child, and whatever reply arrived before the child was killed.
 struct Exchange {
     line: String,
     reply: String,
@@ -211,7 +211,7 @@ impl Ledger {
         self.kept.insert(handle, label.to_owned());
     }
 
-    /// Compares the state with the ledger.
+    /// Compares the keys in the cluster with the ledger, and counts any discrepancies.
     fn check(&mut self, scratch: &Scratch, unacknowledged: &[Exchange], new: &[u64]) {
         let mut lines = format!("{LOGIN}\nfindKey\n");
         for command in unacknowledged {
@@ -338,7 +338,7 @@ fn start_with_blocked_output(scratch: &Scratch, line: &str) -> (Child, UnixStrea
 
 /// Few random kills land between a commit and its reply, so this test stops the child there.
 #[test]
-fn a_change_that_is_committed_but_never_reported_is_complete() {
+fn committed_but_unacknowledged_change_is_fully_applied() {
     let scratch = crate::new_scratch();
     scratch.write("cluster.toml", "");
     let mut ledger = Ledger::default();

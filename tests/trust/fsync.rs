@@ -57,7 +57,7 @@ fn keys_are_synced_before_the_prompt_waits_for_input() {
 
 #[test]
 #[ignore = "needs strace"]
-fn a_script_syncs_at_its_end_and_not_for_each_key() {
+fn script_syncs_at_the_end_instead_of_after_each_key() {
     let scratch = Scratch::new();
     let script = format!("{LOGIN}\n{}", "genSymKey -l x -t 31 -s 32\n".repeat(100));
     let script = scratch.write("script", script);
@@ -72,7 +72,7 @@ fn a_script_syncs_at_its_end_and_not_for_each_key() {
 
 #[test]
 #[ignore = "needs strace"]
-fn a_single_command_syncs_before_it_exits() {
+fn singlecmd_syncs_before_it_exits() {
     let scratch = Scratch::new();
     let line = format!("--state s singlecmd {LOGIN} genSymKey -l x -t 31 -s 32");
     let words: Vec<_> = line.split(' ').collect();

@@ -9,7 +9,7 @@ use std::path::Path;
 
 use crate::support::rng::{Rng, env_or, repetitions, stride};
 
-/// A target: its name, its entry point, its seeds, and the number of its inputs.
+/// A fuzz target's name, entry point, seed inputs, and number of mutated inputs to run.
 type Target = (&'static str, fn(&[u8]), fn() -> Vec<Vec<u8>>, u64);
 
 const TARGETS: [Target; 15] = [
@@ -35,7 +35,7 @@ const TARGETS: [Target; 15] = [
     ("certificates", entry_points::certificates, || files(".fuzz/seeds/certificates"), 1_200),
 ];
 
-/// The seeds of a target that are kept as files.
+/// Reads the seed files in `directory`.
 fn files(directory: &str) -> Vec<Vec<u8>> {
     let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join(directory);
     let mut paths: Vec<_> =
@@ -122,7 +122,7 @@ fn write_corpus() {
 }
 
 #[test]
-fn no_input_makes_an_entry_point_panic() {
+fn fuzz_targets_do_not_panic_on_mutated_seeds() {
     if std::env::var_os("KMU_WRITE_CORPUS").is_some() {
         write_corpus();
     }

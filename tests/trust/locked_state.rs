@@ -1,4 +1,4 @@
-//! Commands that run while another process holds the lock on the state.
+//! Tests commands while another process holds the lock on the cluster database.
 
 use std::process::Stdio;
 use std::time::{Duration, Instant};
@@ -49,7 +49,7 @@ fn lock_timeout_is_reported_and_the_session_continues() {
 }
 
 #[test]
-fn lock_timeout_on_a_new_state_fails_startup() {
+fn startup_fails_if_a_new_database_stays_locked() {
     let scratch = Scratch::new();
     std::fs::create_dir(scratch.path("s")).unwrap();
     let connection = rusqlite::Connection::open(scratch.path("s/cluster.sqlite")).unwrap();

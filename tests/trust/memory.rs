@@ -44,7 +44,7 @@ fn count(content: &[u8], part: &[u8]) -> usize {
 }
 
 #[test]
-fn after_logout_no_secret_is_left_in_memory() {
+fn secrets_are_wiped_from_memory_after_logout() {
     let scratch = Scratch::new();
     scratch.write("ec.pem", keys::file("ec.pem"));
     let (der, _) = keys::der("ec");
@@ -67,7 +67,8 @@ fn after_logout_no_secret_is_left_in_memory() {
     let mut repl = Repl::start(&scratch, &arguments);
     let wrong = format!("loginHSM -u CU -s user -p {WRONG_PASSWORD}");
     assert_eq!(code(&repl.send(&wrong)), 0xa3);
-    // Only shorter lines follow the last login, so that none of them overwrites it in memory.
+    // Every line after the last login is shorter, so that none overwrites the login line in memory
+    // by accident.
     for line in [
         login.as_str(),
         "importPrivateKey -f ec.pem -l x -w 4",
@@ -122,7 +123,7 @@ fn after_logout_no_secret_is_left_in_memory() {
 }
 
 #[test]
-fn between_two_commands_no_key_is_in_memory() {
+fn key_material_is_not_kept_in_memory_between_commands() {
     let scratch = Scratch::new();
     let mut rng = Rng::new(9);
     let key: Vec<u8> = (0..32).map(|_| rng.next() as u8).collect();

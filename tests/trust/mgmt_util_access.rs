@@ -22,7 +22,7 @@ use kmu_hsm::user::LoginType;
 use kmu_hsm::{Cluster, GenerateSymmetricKey, KeyOptions};
 use zeroize::Zeroizing;
 
-/// The columns, with the line that logs in.
+/// Each column heading in the access table, and the command that starts its session.
 const COLUMNS: [(&str, &str); 5] = [
     ("owner", "loginHSM CU example_user example_pwd"),
     ("stranger", "loginHSM CU bob example_pwd"),

@@ -55,7 +55,7 @@ fn user_lockout_persists_across_processes() {
 }
 
 #[test]
-fn a_seed_does_not_repeat_keys_on_one_state() {
+fn same_seed_generates_different_keys_on_each_run_against_one_cluster() {
     let scratch = crate::new_scratch();
     let point = || {
         let lines = format!("{LOGIN}\ngenECCKeyPair -i 2 -l x\n");
@@ -82,7 +82,7 @@ fn cluster_file_users_are_only_created_with_a_new_cluster() {
 }
 
 #[test]
-fn a_node_that_was_down_has_the_key_when_it_is_back() {
+fn recovered_node_has_keys_created_while_it_was_down() {
     let scratch = crate::new_scratch();
     let nodes = |up: bool| format!("[[node]]\nid = 0\n[[node]]\nid = 1\nup = {up}\n");
     scratch.write("down.toml", nodes(false));
@@ -96,7 +96,7 @@ fn a_node_that_was_down_has_the_key_when_it_is_back() {
 }
 
 #[test]
-fn first_handles_of_a_nonexistent_node_work_for_session_keys() {
+fn session_keys_work_when_first_handles_encode_a_nonexistent_node() {
     let scratch = crate::new_scratch();
     scratch.write("cluster.toml", "first_handles = [2100177, 2100426]\n");
     let lines = format!(

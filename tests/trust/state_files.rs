@@ -6,7 +6,7 @@ use crate::state::run;
 use crate::support::{LOGIN, Scratch};
 
 #[test]
-fn state_is_owner_only_and_has_no_plaintext_secrets() {
+fn state_files_are_owner_only_and_have_no_plaintext_secrets() {
     let scratch = Scratch::new();
     scratch.run(&["--state", "s", "--seed", "1"], format!("{LOGIN}\ngenECCKeyPair -i 2 -l mark\n"));
     let mode = |name: &str| scratch.path(name).metadata().unwrap().permissions().mode() & 0o777;
@@ -25,7 +25,7 @@ fn state_is_owner_only_and_has_no_plaintext_secrets() {
 }
 
 #[test]
-fn a_state_that_others_can_write_is_refused() {
+fn world_writable_state_directory_is_rejected() {
     let scratch = Scratch::new();
     run(&scratch, "findKey");
     let directory = scratch.path(".local/share/kmu");
@@ -36,7 +36,7 @@ fn a_state_that_others_can_write_is_refused() {
 }
 
 #[test]
-fn damaged_state_is_reported_and_not_modified() {
+fn damaged_database_is_reported_and_not_modified() {
     let scratch = Scratch::new();
     run(&scratch, "genECCKeyPair -i 2 -l x");
     let file = ".local/share/kmu/cluster.sqlite";
@@ -53,7 +53,7 @@ fn damaged_state_is_reported_and_not_modified() {
 }
 
 #[test]
-fn a_state_of_a_later_format_is_refused() {
+fn database_with_a_newer_format_is_rejected() {
     let scratch = Scratch::new();
     run(&scratch, "findKey");
     let file = scratch.path(".local/share/kmu/cluster.sqlite");
@@ -93,7 +93,7 @@ fn modified_key_record_is_detected() {
 }
 
 #[test]
-fn a_full_disk_changes_nothing() {
+fn full_disk_is_reported_and_leaves_the_keys_unchanged() {
     let scratch = Scratch::new();
     run(&scratch, "genECCKeyPair -i 2 -l first");
     // `ulimit -f` simulates a full disk. SIGXFSZ is ignored, so that the write fails with an error

@@ -4,13 +4,13 @@ use crate::support::repl::code;
 use crate::support::{LOGIN, Scratch};
 use rusqlite::Connection;
 
-/// The code for a stored record that differs from the one that kmu wrote.
+/// The return code for a stored record that was modified outside kmu.
 const RECORD_DAMAGED: u32 = 0xbd;
 
 /// Two clusters: one to tamper with, and one to copy foreign rows from.
 struct Clusters {
     scratch: Scratch,
-    /// The database file of the first, as kmu left it.
+    /// The first cluster's database file, before any tampering.
     untouched: Vec<u8>,
 }
 
@@ -46,7 +46,7 @@ impl Clusters {
         connection.execute_batch(sql).unwrap_or_else(|error| panic!("{sql}: {error}"));
     }
 
-    /// Restores the state, tampers with it, runs `lines`, and returns their return codes.
+    /// Restores the database, runs `sql` on it, then runs `lines` and returns their return codes.
     fn codes_after(&self, sql: &str, lines: &str) -> Vec<u32> {
         self.restore();
         self.tamper(sql);
@@ -109,7 +109,7 @@ fn tampering_with_any_key_column_is_detected() {
                 "{LOGIN}\ngetAttribute -o {handle} -a 512 -out never\ndeleteKey -k {handle}"
             );
             let codes = clusters.codes_after(&sql, &lines);
-            // A key with another owner isn't found.
+            // If the key now belongs to another user, the lookup fails with 0xa8 (invalid handle).
             let expected = if sql.contains("owner = 4 ") { 0xa8 } else { RECORD_DAMAGED };
             // A damaged key can still be deleted, unless its owner was changed.
             let deleted = if column == "owner" { expected } else { 0 };
@@ -134,7 +134,7 @@ fn swapped_and_foreign_key_records_are_detected() {
         "UPDATE keys SET sealed = (SELECT sealed FROM keys WHERE handle = 9) WHERE handle = 7",
         // The row with the same handle from another cluster.
         "DELETE FROM keys WHERE handle = 7; INSERT INTO keys SELECT * FROM other.keys WHERE handle = 7",
-        // A key shared with the attacker, and one given to the attacker.
+        // The attacker shares a key with themselves, or takes ownership of it.
         "UPDATE keys SET shared_with = ',3,4,' WHERE handle = 7",
         "UPDATE keys SET owner = 4, shared_with = ',3,' WHERE handle = 7",
     ] {
@@ -265,7 +265,7 @@ fn damaged_key_slot_fails_login_as_a_damaged_record() {
     // kmu doesn't start if a user's row can't be parsed.
     let sql = "UPDATE users SET memory = -1 WHERE id = 3";
     assert_eq!(clusters.codes_after(sql, other_user), [0; 0]);
-    // A user with a valid slot notices that another one is damaged.
+    // Login also fails for a user whose own key slot is intact.
     let sql = "UPDATE users SET sealed = x'00' WHERE id = 3";
     assert_eq!(clusters.codes_after(sql, other_user), [RECORD_DAMAGED]);
 }
@@ -292,7 +292,7 @@ fn damaged_key_slot_does_not_count_as_a_failed_login() {
 }
 
 #[test]
-fn state_without_users_is_rejected_instead_of_reinitialized() {
+fn database_without_users_is_rejected_instead_of_reinitialized() {
     let clusters = Clusters::new();
     clusters.tamper("DELETE FROM users");
     let before = std::fs::read(clusters.scratch.path(FILE)).unwrap();
@@ -308,16 +308,16 @@ fn state_without_users_is_rejected_instead_of_reinitialized() {
 fn row_deletion_and_rollback_go_undetected_as_documented() {
     let clusters = Clusters::new();
     let look = format!("{LOGIN}\ngetKeyInfo -k 7\ngetKeyInfo -k 10");
-    // A deleted row.
+    // A deleted row looks like a deleted key.
     assert_eq!(clusters.codes_after("DELETE FROM keys WHERE handle = 7", &look), [0, 0xa8, 0]);
-    // A deleted key whose row is put back.
+    // Reinserting a deleted key's row brings the key back.
     clusters.restore();
     clusters.tamper("CREATE TABLE other.kept AS SELECT * FROM keys WHERE handle = 7");
     assert_eq!(clusters.codes(&format!("{LOGIN}\ndeleteKey -k 7")), [0, 0]);
     assert_eq!(clusters.codes(&look), [0, 0xa8, 0]);
     clusters.tamper("INSERT INTO keys SELECT * FROM other.kept");
     assert_eq!(clusters.codes(&look), [0, 0, 0]);
-    // An older copy of the whole file.
+    // Restoring an older copy of the whole file isn't detected.
     assert_eq!(clusters.codes(&format!("{LOGIN}\ndeleteKey -k 10")), [0, 0]);
     clusters.restore();
     assert_eq!(clusters.codes(&look), [0, 0, 0]);

@@ -4,10 +4,10 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-/// SoftHSM2, as Debian's package installs it.
+/// Where Debian installs SoftHSM2's PKCS#11 library.
 pub const SOFTHSM: &str = "/usr/lib/softhsm/libsofthsm2.so";
 
-/// The program to measure: `KMU_PROGRAM`, or the `kmu` that `cargo build --profile dist` made.
+/// The binary to benchmark: `KMU_PROGRAM` if set, or else `kmu` from `cargo build --profile dist`.
 #[must_use]
 pub fn program() -> String {
     match std::env::var_os("KMU_PROGRAM") {
@@ -53,7 +53,7 @@ pub fn rate(time: Duration, mut operation: impl FnMut()) -> f64 {
     f64::from(count) / start.elapsed().as_secs_f64()
 }
 
-/// The median of figures, if there are any.
+/// Returns the median (the upper one for an even count), or `None` if `figures` is empty.
 #[must_use]
 pub fn median(mut figures: Vec<f64>) -> Option<f64> {
     figures.sort_by(f64::total_cmp);

@@ -20,7 +20,7 @@ use crate::translation::word::ShellWord;
 
 const JSON: &str = "The output is now JSON. Update the commands that parse it.";
 
-/// The JSON path of the key references in the output of each command's translation.
+/// For each SDK 3 command, the `jq` path to the key references in its replacement's output.
 const HANDLES: [(&str, &str); 6] = [
     ("findKey", ".data.matched_keys[]?[\"key-reference\"]"),
     ("genSymKey", ".data.key[\"key-reference\"]"),
@@ -100,7 +100,7 @@ impl CallTranslator<'_, '_, '_> {
         }
     }
 
-    /// Translates a variable that holds the start of a call, such as `login="loginHSM -u CU …"`.
+    /// Translates a variable that holds a command prefix, such as `login="loginHSM -u CU …"`.
     fn translate_variable(&mut self, at: usize) {
         let tree = self.tree;
         let Some(value) = tree.after(at + 1).next() else { return };
@@ -115,7 +115,7 @@ impl CallTranslator<'_, '_, '_> {
             }
             "word" | "concatenation" => tree.text(value),
             "command_substitution" => {
-                // KMU=$(command -v key_mgmt_util)
+                // Recognize a path lookup, such as `KMU=$(command -v key_mgmt_util)`.
                 let text = tree.text(value).trim_matches(['$', '(', ')', '`']);
                 if let Some((finder, program)) = text.rsplit_once(' ')
                     && mentions::FINDERS.iter().any(|name| finder.starts_with(name))
@@ -161,7 +161,8 @@ impl CallTranslator<'_, '_, '_> {
         }
     }
 
-    /// Adds a TODO where a variable that holds the start of a call is assigned some other value.
+    /// Adds a TODO wherever a variable that holds a tool's command prefix is assigned something
+    /// else.
     fn mark_variables(&mut self) {
         for at in self.tree.all("variable_assignment") {
             let Some(value) = self.tree.after(at + 1).next() else { continue };
@@ -185,7 +186,7 @@ impl CallTranslator<'_, '_, '_> {
         else {
             return;
         };
-        // `2>&1` may follow.
+        // Allow redirections of standard error, such as `2>&1`.
         let leaves_output = |part| tree.text(part).starts_with('2');
         let is_redirected = tree.kind(command) == "redirected_statement"
             && tree.parts(command).skip(1).all(leaves_output);
@@ -296,7 +297,7 @@ impl CallTranslator<'_, '_, '_> {
         words: &[ShellWord],
     ) {
         let is_translated = self.try_session(at, tool, start, words);
-        // If the call names the tool directly, `mentions` adds the TODO.
+        // If the call names the tool directly, `mentions::mark` adds the TODO.
         let is_named =
             words[..start.length].iter().any(|word| invocations::names_tool(&word.written));
         if !is_translated && !is_named {

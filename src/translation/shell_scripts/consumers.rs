@@ -128,7 +128,7 @@ impl<'a> DataFlow<'a> {
         Consumers { output: self.output_consumer(command), status: self.status_consumer(command) }
     }
 
-    /// A node and its ancestors below the root, each with its parent.
+    /// Yields `(child, parent)` pairs from `node` up to the root.
     fn ancestry(&self, node: usize) -> impl Iterator<Item = (usize, usize)> {
         let nodes = std::iter::successors(Some(node), |at| Some(self.tree.parent(*at)));
         nodes.take_while(|at| *at != 0).map(|at| (at, self.tree.parent(at)))
@@ -275,7 +275,7 @@ impl<'a> DataFlow<'a> {
                 return None;
             }
         }
-        // An element of an array has no name of its own.
+        // Only track plain variables, not array elements.
         let is_plain = |parent: &usize| {
             nodes[*parent].kind == "variable_assignment"
                 && nodes[parent + 1].kind == "variable_name"

@@ -51,7 +51,7 @@ impl<'a> Edits<'a> {
         self.explain(position, [format!("{TODO}: {request}")]);
     }
 
-    /// Whether there is a TODO where the comments about `position` go.
+    /// Whether a TODO has already been added above the statement at `position`.
     pub fn has_todo(&self, position: usize) -> bool {
         let gap = self.tree.gap_before(position);
         self.comments.get(&gap).into_iter().flatten().any(|comment| comment.starts_with(TODO))

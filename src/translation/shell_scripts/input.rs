@@ -53,7 +53,8 @@ impl SessionInput {
         let mut positions = Vec::new();
         let text = if let Some(feeder) = feeder {
             let range = tree.start(feeder)..tree.start(command);
-            // Give up if there is a comment between the two, because it would be lost.
+            // Give up if there is a comment between the two sides of the pipe, because it would be
+            // lost.
             let between = tree.source.get(tree.nodes[feeder].range.end..range.end)?;
             positions.push(range);
             printed(tree, feeder, &mut positions).filter(|_| !between.contains('#'))?

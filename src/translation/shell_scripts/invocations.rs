@@ -10,9 +10,9 @@ use crate::translation::word::{ShellWord, quoted};
 /// One of the SDK 3 tools.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LegacyTool {
-    /// `key_mgmt_util`, for keys.
+    /// `key_mgmt_util`, which manages keys.
     Keys,
-    /// `cloudhsm_mgmt_util`, for users.
+    /// `cloudhsm_mgmt_util`, which manages users.
     Users,
 }
 
@@ -34,7 +34,7 @@ const WRAPPERS: [&str; 9] =
 /// every shell.
 const BARRIERS: [&str; 7] = ["-", "-i", "--ignore-environment", "--login", "-l", "exec", "time"];
 
-/// What the start of a call, or a variable or function that holds one, expands to.
+/// How much of a tool call a command prefix covers. The prefix may be in a variable or a function.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum InvocationKind {
     /// The program itself.
@@ -46,9 +46,10 @@ pub enum InvocationKind {
 
 /// The translation of the words that precede an SDK 3 tool's command.
 pub struct Invocation {
-    /// The variable assignments that log in, to put before the new command.
+    /// The credential variable assignments to put before the new command.
     pub login: String,
-    /// Whether variables assigned before the whole call reach the program.
+    /// Whether variable assignments in front of the call reach the program. `env -i` blocks them,
+    /// for example.
     pub takes_variables: bool,
     /// The new program, with any wrappers such as `sudo`.
     pub program: String,

@@ -12,9 +12,9 @@ pub struct Line {
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Place {
-    /// In a text without code blocks.
+    /// An ordinary line in a file that has no code blocks.
     Plain,
-    /// In a here-document of a text without code blocks.
+    /// A line inside a here-document, in a file that has no code blocks.
     Heredoc,
     Code,
     /// Between code blocks. Fences count as empty lines there.
@@ -27,7 +27,7 @@ impl Line {
     }
 }
 
-/// The lines of a shell script, with their carriage returns.
+/// Splits a shell script into lines, keeping any carriage returns.
 pub fn script_lines(source: &str) -> Vec<Line> {
     let (heredocs, mut end) = (Flattened::new(source).heredocs, 0);
     let line = |text: &str| {
@@ -39,7 +39,7 @@ pub fn script_lines(source: &str) -> Vec<Line> {
     source.split_inclusive('\n').map(line).collect()
 }
 
-/// The lines of a runbook.
+/// Splits a runbook into lines. If it has code blocks, the prose between them becomes comments.
 pub fn lines(source: &str) -> Vec<Line> {
     let mut lines =
         script_lines(&source.trim_start_matches('\u{feff}').replace(CARRIAGE_RETURN, ""));
@@ -55,7 +55,7 @@ pub fn lines(source: &str) -> Vec<Line> {
             continue;
         }
         is_html |= !is_fenced && line.text.contains("<pre>");
-        // A command that was left out of a code block must not become a comment.
+        // Treat a command as code even outside a code block, so that it isn't commented out.
         let is_command = line.trimmed().starts_with("$ ")
             || prose::is_tool_command(line.trimmed())
             || line.text.starts_with(['\t', ' ']) && prose::is_shell_command(&line.text);

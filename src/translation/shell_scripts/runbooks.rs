@@ -10,7 +10,7 @@ use crate::translation::script::comment_lines;
 use crate::translation::syntax::Tree;
 use crate::translation::{command_names, prompts, prose};
 
-/// The most lines that one shell command can span.
+/// The maximum number of lines that one shell command can span.
 const MAX_COMMAND_LINES: usize = 200;
 
 /// `$` commands that exist at kmu's prompt but not in the shell.
@@ -28,7 +28,7 @@ fn has_tool_output(text: &str) -> bool {
     text.contains("HSM Return:") || text.split(" on server ").skip(1).any(is_numbered)
 }
 
-/// A runbook as a shell script.
+/// The result of converting a runbook to a shell script.
 #[derive(Default)]
 pub struct Runbook {
     pub text: String,
@@ -38,12 +38,12 @@ pub struct Runbook {
     pub has_todo: bool,
 }
 
-/// What the previous line was.
+/// How the previous line was classified.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Previous {
     /// A command after a prompt, or its output.
     Prompted,
-    /// A line with this TODO.
+    /// A line that was marked with this TODO.
     Marked(&'static str),
     Other,
 }
@@ -72,7 +72,8 @@ impl Runbook {
         runbook
     }
 
-    /// Converts only the sessions, because the rest is known to be for the shell.
+    /// Adds a shell script. Only interactive tool sessions are converted; other lines are already
+    /// shell code.
     fn add_script(&mut self, mut lines: &[Line]) {
         while let Some(line) = lines.first() {
             let length = self.add_session(lines).unwrap_or_else(|| {
@@ -115,7 +116,7 @@ impl Runbook {
         has_root_prompt: bool,
     ) -> (usize, Previous) {
         let (line, text) = (&lines[0], lines[0].trimmed());
-        // Outside a code block, an empty line ends the output.
+        // Outside a code block, an empty line ends the previous command's output.
         let is_output = previous == Previous::Prompted
             && line.place != Place::Outside
             && (line.place == Place::Code || !text.is_empty());

@@ -16,17 +16,17 @@ pub struct TypedSession<'a> {
     entries: Vec<Entry<'a>>,
 }
 
-/// A line of a session.
+/// A runbook line inside an interactive tool session.
 #[derive(Clone, Copy)]
 enum Entry<'a> {
     Blank,
-    /// Text for the reader.
+    /// Explanatory text that isn't typed into the tool.
     Comment(&'a str),
     /// Input for the tool, without its prompt. A line that isn't a command gets a TODO later.
     Typed(&'a str),
 }
 
-/// The session that the first of these lines starts, if it starts one.
+/// Finds the interactive session that starts on the first line, if any.
 pub fn find(lines: &[Line]) -> Option<TypedSession<'_>> {
     let (first, rest) = lines.split_first().filter(|(first, _)| first.place != Place::Heredoc)?;
     let launch = after_shell_prompt(first.trimmed());
@@ -132,8 +132,8 @@ fn has_no_effect(text: &str) -> bool {
     matches!(words[..], ["help", ..] | ["exit" | "quit", _, ..]) || words.contains(&"-h")
 }
 
-/// Removes the answer from the lines after a command, and turns the tool's question into comments.
-/// A runbook may leave out the `y`, because its reader sees the question.
+/// Removes and returns the reply to a confirmation prompt, and turns the prompt itself into
+/// comments. Defaults to `y`, because runbooks often leave the reply out.
 fn take_answer<'a>(entries: &mut [Entry<'a>]) -> &'a str {
     let is_command = |entry: &Entry<'_>| entry.name().is_some_and(command_names::is_known);
     let end = entries.iter().position(is_command).unwrap_or(entries.len());

@@ -85,7 +85,7 @@ fn example(command: &Command) -> String {
     format!("\nExample{cluster}{setup}:\n\n```text\n{}\n```\n", shown(command, first))
 }
 
-/// Runs the example, and returns the terminal's text from the line at index `first` on.
+/// Runs the example, and returns its transcript starting at input line `first`.
 fn shown(command: &Command, first: usize) -> String {
     let example = &command.example;
     let typed = format!("Command:  {}", example.lines[first]);

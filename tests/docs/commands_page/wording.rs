@@ -11,8 +11,8 @@ impl Rewording {
         Self(pairs.map(|(help, reference)| (help, reference, false)).collect())
     }
 
-    /// The wording for these lines of the help. Several lines must have a replacement, because
-    /// joining text that was laid out for a terminal can garble it.
+    /// Returns the reference's wording for these help lines. Multiline text must have an entry in
+    /// `wording.txt`, because joining lines that were laid out for a terminal can garble them.
     pub fn of(&mut self, lines: &[&str]) -> String {
         let help = lines.join(" ").split_whitespace().collect::<Vec<_>>().join(" ");
         let Some((_, reference, is_used)) = self.0.iter_mut().find(|it| it.0 == help) else {

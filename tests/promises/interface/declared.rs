@@ -25,7 +25,8 @@ pub fn configure_client() -> Names {
     TOOLS.iter().flat_map(|tool| command_line(tool.command())).collect()
 }
 
-/// Includes the key attributes, which options and filters parse themselves.
+/// The `cloudhsm-cli` subcommands, options and values, plus the key attribute names, which clap
+/// doesn't know about.
 pub fn cloudhsm_cli() -> Names {
     let message = attributes::check_name("").unwrap_err().text();
     let (_, attributes) = message.split_once("The key attributes are ").unwrap();
@@ -82,7 +83,8 @@ pub fn key_mgmt_util(promised: &Names) -> Names {
             let name = format!("key_mgmt_util {} {}", command.name(), flag.declaration().name);
             let values = values(*flag).into_iter().map(|value| format!("{name} {value}"));
             let values: Vec<_> = values.collect();
-            // Most flags take any text, or any number of a wide range.
+            // Most flags accept any text or a wide range of numbers. For those, keep only the
+            // values that are in the baseline.
             let are_few = values.len() < 20;
             names.extend(values.into_iter().filter(|value| are_few || promised.contains(value)));
             names.insert(name);

@@ -1,4 +1,4 @@
-//! Names that can't be enumerated, so the promised and documented ones are tried one by one.
+//! Names that can't be enumerated. Each candidate from the baseline or the docs is probed instead.
 
 use std::process::Command;
 
@@ -9,7 +9,8 @@ use kmu_hsm::settings::Settings;
 use super::Names;
 use crate::support::{Finished, kmu, library_path};
 
-/// The promised and documented variables whose names occur in the program or the library.
+/// The environment variables from the baseline or the docs whose names appear in the kmu binary or
+/// the library.
 pub fn environment(promised: &Names) -> Names {
     let page = include_str!("../../../docs/reference/command-line.md");
     let mut names = working("environment", page, promised, |name| {
@@ -25,7 +26,7 @@ pub fn environment(promised: &Names) -> Names {
     found.lines().map(|name| format!("environment {name}")).collect()
 }
 
-/// Fault lines, and the words of which they consist.
+/// The fault specifications and keywords that the fault parser still accepts.
 pub fn faults(promised: &Names) -> Names {
     let is_understood = |words: &str| {
         let words = words.replace("NAME", "alice").replace("MS", "1").replace('N', "1");
@@ -42,7 +43,7 @@ pub fn faults(promised: &Names) -> Names {
     working("fault", include_str!("../../../docs/guides/faults.md"), promised, is_understood)
 }
 
-/// The names under which kmu behaves like another program.
+/// The program names that make kmu emulate a specific tool.
 pub fn programs(promised: &Names) -> Names {
     let pages = concat!(
         include_str!("../../../docs/reference/profiles.md"),
@@ -51,7 +52,8 @@ pub fn programs(promised: &Names) -> Names {
     working("program", pages, promised, |name| Profile::of_program(name.as_ref()).is_some())
 }
 
-/// Of the promised names and those in the tables of `page`, returns the ones that `works` accepts.
+/// Collects candidate names from the baseline (`promised`) and the tables in `page`, and returns
+/// those that `works` accepts.
 fn working(kind: &str, page: &str, promised: &Names, works: impl Fn(&str) -> bool) -> Names {
     let rows = page.lines().filter(|line| line.starts_with('|'));
     let documented = rows.flat_map(|row| row.split('`').skip(1).step_by(2));

@@ -12,14 +12,15 @@ use crate::support::{Finished, LOGIN, Scratch, keys};
 const VARIANTS: [&str; 5] =
     [" -attest", " -min_srv 3 -timeout 1", " -min_srv 5", " -no_such_flag", " -k 99"];
 
-/// Commands for fields that no example shows. If an example changes, its old fields belong here.
+/// Extra commands that produce JSON fields that no help example does. If an example changes, cover
+/// its old fields here.
 const OTHERS: &str = include_str!("sessions/others");
 
 /// `cloudhsm-cli` at its prompt, as a crypto user and as an admin.
 const CLOUDHSM_CLI: &str = include_str!("sessions/cloudhsm-cli");
 
-/// The promised command lines that still exit with their promised status. All installed programs
-/// are on the `PATH`.
+/// Runs each command line in the baseline, and returns those whose exit status still matches. All
+/// installed programs are on the `PATH`.
 pub fn exit_statuses(promised: &Names) -> Names {
     let machine = Scratch::new();
     for vendor in ["aws", "azure"] {
