@@ -9,7 +9,7 @@ use crate::session::{Admitted, Session};
 use crate::types::{Answer, Attribute, Class, Handle};
 
 impl Session {
-    /// Allows keys to have the same ID, except for new keys on hsm1.medium.
+    /// Allows duplicate key IDs, except for new keys on hsm1.medium.
     #[deprecated(note = "use `set_client`")]
     pub fn allow_same_ids(&mut self) {
         self.set_allows_same_ids(true);
@@ -23,7 +23,7 @@ impl Admitted<'_> {
         self.sign_with(key, SignatureScheme::Hash(scheme), hash)
     }
 
-    /// Signs a block with a private RSA key.
+    /// Signs a caller-padded block with an RSA private key (raw RSA).
     #[deprecated(note = "use `sign_with`")]
     pub fn sign_block(&mut self, key: Handle, block: &[u8]) -> Answer<Vec<u8>> {
         self.sign_with(key, SignatureScheme::Block, block)
@@ -51,7 +51,7 @@ impl Admitted<'_> {
         self.sign_with(key, SignatureScheme::Mac(scheme), message)
     }
 
-    /// Verifies a hash's signature with a public key.
+    /// Verifies a signature over a precomputed hash with a public key.
     #[deprecated(note = "use `verify_with`")]
     #[must_use]
     pub fn verify_hash(
@@ -64,7 +64,7 @@ impl Admitted<'_> {
         self.verify_with_public_key(key, SignatureScheme::Hash(scheme), hash, signature)
     }
 
-    /// Verifies a block's signature with a public RSA key.
+    /// Verifies a raw RSA signature over a caller-padded block.
     #[deprecated(note = "use `verify_with`")]
     #[must_use]
     pub fn verify_block(&self, key: Handle, block: &[u8], signature: &[u8]) -> Answer<bool> {
@@ -121,7 +121,7 @@ mod tests {
     use crate::types::{ChosenAttributes, ChosenHalf, KeyId, Label};
     use crate::{GenerateEccKeyPair, GenerateRsaKeyPair, GenerateSymmetricKey, KeyOptions};
 
-    /// Options for keys that sign and verify, all with the same id.
+    /// Options for keys that sign and verify, all with the same ID.
     fn options() -> KeyOptions {
         let half = |label, usage| ChosenHalf {
             label: Label::new(label).unwrap(),

@@ -27,7 +27,7 @@ static HAS_FORK_HANDLERS: AtomicBool = AtomicBool::new(false);
 /// Whether this process was forked by a thread that was using a cluster.
 static IS_TORN: AtomicBool = AtomicBool::new(false);
 
-/// The polling interval while a thread waits for a fork, or a fork for a thread.
+/// How often to poll while a thread waits for a fork to finish, or a fork waits for a thread.
 const POLL_INTERVAL: Duration = Duration::from_micros(100);
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -160,7 +160,7 @@ pub fn watch() {
     HAS_FORK_HANDLERS.store(true, Ordering::Relaxed);
 }
 
-/// The process ID.
+/// Returns the current process ID, which is cached once `watch` has been called.
 #[must_use]
 pub fn process() -> u32 {
     match CACHED_PID.load(Ordering::Relaxed) {
@@ -182,7 +182,7 @@ mod tests {
 
     /// A single test, because the fork state is global to the process.
     #[test]
-    fn fork_excludes_working_threads_but_not_waiting_ones() {
+    fn fork_ignores_blocked_threads_and_pauses_new_work() {
         let (wake, sleeper) = mpsc::channel::<()>();
         let (ready, is_waiting) = mpsc::channel();
         let waiter = thread::spawn(move || {
@@ -191,7 +191,7 @@ mod tests {
                 ready.send(()).unwrap();
                 sleeper.recv().unwrap();
             });
-            // The fork is over, or this would still be waiting.
+            // The thread can resume only after the fork has finished, so this must be 0.
             FORKING.load(Ordering::SeqCst)
         });
         is_waiting.recv().unwrap();

@@ -39,7 +39,7 @@ pub use session::login::Attempt;
 pub use session::{Admitted, CompletionData, OwnKey, ProgressHook, Session};
 pub use types::*;
 
-/// Checked by the compiler: threads can share a cluster, and a session can move between them.
+/// Compile-time check that `Cluster` is `Send + Sync` and `Session` is `Send`.
 const _: () = {
     const fn shared<T: Send + Sync>() {}
     const fn sent<T: Send>() {}

@@ -26,7 +26,7 @@ pub fn on_disk(seed: Option<u64>) -> (tempfile::TempDir, Arc<Cluster>) {
     (directory, Cluster::open(Settings::default(), store, Clock::new_virtual(), seed).unwrap())
 }
 
-/// A session of a user who has the default password. Only `admin` is an officer.
+/// Opens a session and logs `name` in with the default password. Only `admin` is an officer.
 pub fn logged_in(cluster: &Arc<Cluster>, name: &str) -> Session {
     let (login_type, password) = match name {
         "admin" => (LoginType::CryptoOfficer, "admin_pwd"),

@@ -17,20 +17,20 @@ use messages::{certificate, message, steps};
 
 const ROWS_PER_QUERY: u64 = 1000;
 
-/// The longest that a request plausibly waits for the lock, in milliseconds. A timestamp that is
-/// further out of order is attributed to a wrong clock.
+/// The longest plausible wait for the database lock, in milliseconds. A timestamp that is further
+/// out of order is attributed to a wrong clock.
 const LONGEST_WAIT: u64 = 60_000;
 
 /// The index of the cluster's own stream, after those of the HSMs.
 const CLUSTER_STREAM: usize = MAX_CLUSTER_SIZE as usize;
 
-/// The source of an event.
+/// The log stream that an event belongs to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Stream {
-    /// An HSM.
+    /// Events logged by the HSM with this node ID.
     Hsm(NodeId),
-    /// The cluster, which logs its certificates.
+    /// Cluster-level events, which record certificate operations.
     Cluster,
 }
 
@@ -43,17 +43,17 @@ impl fmt::Display for Stream {
     }
 }
 
-/// An event of the audit log.
+/// One formatted entry in the audit log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct LogEvent {
-    /// The source.
+    /// The HSM or cluster that logged the event.
     pub stream: Stream,
-    /// The number of the event in its stream, from 0.
+    /// The event's zero-based position in its stream.
     pub sequence: u64,
-    /// The time in microseconds since 1970.
+    /// Microseconds since the Unix epoch.
     pub time: u64,
-    /// The text. An HSM writes one field on each line, the cluster writes a JSON object.
+    /// The formatted entry: one field per line for HSM events, or a JSON object for cluster events.
     pub message: String,
 }
 
@@ -68,7 +68,7 @@ pub(crate) struct AuditStatus {
 /// Whether audit logging was ever enabled for a cluster.
 ///
 /// # Errors
-/// When the state cannot be read.
+/// Fails if the database can't be read.
 pub fn is_kept(state: &Store) -> Result<bool, store::Error> {
     state.read().has_log()
 }
@@ -92,11 +92,11 @@ impl Default for Reader {
 }
 
 impl Reader {
-    /// The next events, in the order in which they happened. Empty if there are no more yet, or the
-    /// cluster has never kept a log.
+    /// Returns the next batch of events in chronological order. The batch is empty if there are no
+    /// new events, or if logging was never enabled.
     ///
     /// # Errors
-    /// When the state cannot be read.
+    /// Fails if the database can't be read.
     pub fn read(&mut self, state: &Store) -> Result<Vec<LogEvent>, store::Error> {
         let view = state.read();
         if self.last == 0 && !view.has_log()? {
@@ -108,7 +108,8 @@ impl Reader {
             let is_end = rows.is_empty();
             for row in rows {
                 self.last = row.id;
-                // Skip rows that this version doesn't recognize, such as those from a later one.
+                // Skip rows that this version doesn't recognize, such as those written by a newer
+                // kmu.
                 let Some(event) = Event::decode(&row.event) else { continue };
                 self.expand_row(row.at, &event, |event| events.push(event));
             }
@@ -137,7 +138,7 @@ impl Reader {
         }
     }
 
-    /// The summary row that replaces all events read so far, with its time.
+    /// Returns a timestamp and a summary row that stands in for all events read so far.
     pub(crate) fn summary(&self) -> (u64, Event) {
         let counts: Vec<_> = self.counts.iter().map(u64::to_string).collect();
         let event = Event {
@@ -155,7 +156,7 @@ impl Reader {
     /// Expands a row into its events, and passes each to `emit`.
     fn expand_row(&mut self, at: u64, event: &Event, mut emit: impl FnMut(LogEvent)) {
         if event.action == Action::Removed {
-            // A damaged count only restarts that stream's sequence numbers.
+            // An unparsable count restarts that stream's sequence numbers at 0.
             let counts = event.name.split(' ').map(|count| count.parse().unwrap_or(0));
             self.times = [at, event.numbers[0]];
             self.counts.iter_mut().zip(counts).for_each(|(current, count)| *current = count);

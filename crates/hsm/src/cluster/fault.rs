@@ -31,7 +31,7 @@ pub enum Operation {
     Read,
 }
 
-/// The operations and their names in a fault.
+/// Maps the operation names used in fault specifications to operations.
 pub const OPERATIONS: [(&str, Operation); 9] = [
     ("create", Operation::Create),
     ("delete", Operation::Delete),
@@ -45,7 +45,7 @@ pub const OPERATIONS: [(&str, Operation); 9] = [
 ];
 
 impl Operation {
-    /// Whether the request goes to every node, rather than only to the session's.
+    /// Whether the request goes to every node, rather than only to the session's node.
     fn reaches_every_node(self) -> bool {
         !matches!(self, Self::Use | Self::Read)
     }
@@ -64,7 +64,7 @@ pub enum Target {
     Any,
     /// Requests with this operation, whatever command sends them.
     Operation(Operation),
-    /// Requests of the command with this name.
+    /// Requests sent by the named command.
     Command(&'static str),
 }
 
@@ -77,18 +77,18 @@ pub enum Stop {
     After,
 }
 
-/// An injected fault. One with no effect set lets its request succeed.
+/// An injected fault. If no effect is configured, the matching request succeeds normally.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Fault {
-    /// The requests that it applies to.
+    /// Which requests trigger the fault.
     pub target: Target,
-    /// The faulty node; `None` for the request as a whole.
+    /// The node that fails, or `None` to affect the whole request.
     pub node: Option<NodeId>,
     /// The name of the user whose requests fail, case-insensitive; `None` for all users.
     pub user: Option<String>,
-    /// The number of requests that it applies to; `None` for all.
+    /// How many times the fault can trigger, or `None` for no limit.
     pub times: Option<u32>,
-    /// The return code.
+    /// The error code to inject, if any.
     pub code: Option<ReturnCode>,
     /// How long the response is delayed.
     pub delay: Milliseconds,
@@ -99,7 +99,7 @@ pub struct Fault {
 }
 
 impl Fault {
-    /// The same fault, which also ends the session: its login and its session keys are gone.
+    /// Makes the fault also end the session, which discards its login and session keys.
     #[must_use]
     pub fn losing_session(self) -> Self {
         // Adding a field would break programs that construct this struct, so session loss is
@@ -113,10 +113,10 @@ impl Fault {
         self.down && self.stop == Some(Stop::Before)
     }
 
-    /// Checks that the fault's settings make sense together.
+    /// Validates the combination of settings.
     ///
     /// # Errors
-    /// A message for the user that says what is wrong.
+    /// Returns a user-facing message that describes the problem.
     pub fn check(&self) -> Result<(), &'static str> {
         let responds = !self.loses_session() && (self.code.is_some() || self.stop.is_some());
         match self {
@@ -131,9 +131,8 @@ impl Fault {
         }
     }
 
-    /// The return code for the whole request and the moment at which it ends, if the fault makes
-    /// the request fail. By default, the code says that the cluster is unreachable, or that the
-    /// session is gone.
+    /// If the fault fails the whole request, returns the overall return code and the abort point.
+    /// The code defaults to `DAEMON_UNREACHABLE`, or to `INVALID_SESSION` if the session is lost.
     pub(crate) fn refusal(&self, session_node: NodeId) -> Option<(ReturnCode, Stop)> {
         let refuses = match self.node {
             None => self.code.is_some() || self.down || self.stop.is_some(),
@@ -151,11 +150,11 @@ impl Fault {
 /// The properties of a request that faults are matched against.
 #[derive(Clone, Copy, Debug)]
 pub struct RequestInfo<'a> {
-    /// The client's command; empty if the request belongs to none.
+    /// The name of the client command that sent the request, or empty if there is none.
     pub command: &'a str,
-    /// The kind of request.
+    /// The request's category, which `Target::Operation` is compared with.
     pub operation: Operation,
-    /// The name of the user who logs in or, for other requests, of the session's user.
+    /// The user name being logged in or, for other requests, the session's current user.
     pub user: Option<&'a str>,
 }
 
@@ -188,11 +187,11 @@ impl Fault {
 /// The nodes that a session talks to.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Recipients {
-    /// This node, which forwards requests that concern all nodes.
+    /// The given node, which forwards cluster-wide requests to the others.
     First(NodeId),
-    /// Only this node.
+    /// Only the given node.
     Only(NodeId),
-    /// Only this node, and only faults that name the request's command apply.
+    /// Only the given node. In addition, a fault applies only if it targets the command by name.
     ByName(NodeId),
 }
 
@@ -206,14 +205,14 @@ pub(crate) struct FaultQueue {
     shared: LostSessions,
 }
 
-/// How often each fault has been triggered, whether it ends a session or not. A program may recover
-/// from a fault by opening the cluster again, so this outlives the cluster.
+/// Trigger counts for all faults, not only those that end a session. The counts outlive the
+/// cluster, because a program may recover from a fault by reopening it.
 #[derive(Clone, Debug, Default)]
 pub struct LostSessions(Arc<Mutex<Vec<Counted>>>);
 
 impl FaultQueue {
     /// Replaces the list. Faults that were in the old list keep their counts, so that adding a
-    /// fault doesn't restart the others.
+    /// fault doesn't reset the others.
     pub fn replace(&mut self, faults: Vec<Fault>) {
         let mut shared = locked(&self.shared.0);
         let mut old = VecDeque::from(std::mem::take(&mut *shared));
@@ -225,7 +224,7 @@ impl FaultQueue {
         shared.clone_from(&self.entries);
     }
 
-    /// Shares the counts with the other queues of the same cluster, past and present.
+    /// Shares trigger counts with the queues from other times that this cluster was opened.
     pub fn share_counts(&mut self, shared: LostSessions) {
         self.shared = shared;
         self.replace(self.entries.iter().map(|(fault, _)| fault.clone()).collect());
@@ -361,7 +360,7 @@ mod tests {
     }
 
     #[test]
-    fn fault_fails_request_with_its_code_or_as_unreachable() {
+    fn fault_returns_its_error_code_or_defaults_to_unreachable() {
         let nobody = ReturnCode::DAEMON_UNREACHABLE;
         let silent = Fault { code: None, ..fault(0) };
         assert_eq!(silent.refusal(0), None);

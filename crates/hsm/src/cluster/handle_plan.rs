@@ -6,7 +6,7 @@ use crate::crypto::mac::MAC_LENGTH;
 use crate::store::{self, Change, Query, View};
 use crate::types::{FIRST_SERIAL, Handle, NodeId, Outcome, ReturnCode};
 
-/// Upper limit for a plan's serial number. No cluster creates that many keys.
+/// Upper bound on a stored serial number. No cluster creates that many keys.
 const MAX_SERIAL: u64 = 1 << 40;
 
 const RECORD_NAME: &str = "handles";
@@ -14,24 +14,24 @@ const RECORD_NAME: &str = "handles";
 /// The handle allocator: preset handles first, then consecutive serial numbers.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HandlePlan {
-    /// The serial number to continue with after the planned handles.
+    /// The next serial number to assign once the preset handles are used up.
     next_serial: u64,
     /// The handles specified in the cluster file that haven't been assigned yet.
     planned: Vec<Handle>,
 }
 
 impl HandlePlan {
-    /// The queries behind [`HandlePlan::load`].
+    /// The queries that [`HandlePlan::load`] runs, for prefetching.
     pub(crate) const QUERIES: &[Query<'static>] = &[Query::Blob(RECORD_NAME), Query::HighestSerial];
 
-    /// The plan of a new cluster.
+    /// Creates an allocator that assigns the `planned` handles first.
     pub fn new(planned: &[Handle]) -> Self {
         let after = planned.iter().map(|handle| handle.serial() + 1).max();
         Self { next_serial: after.unwrap_or(0).max(FIRST_SERIAL), planned: planned.to_vec() }
     }
 
-    /// Loads the plan, verifies its MAC, and checks that it wasn't rolled back behind an existing
-    /// key.
+    /// Loads the allocator and verifies its MAC. Fails if it was rolled back, that is, if an
+    /// existing key has a serial number that the allocator hasn't reached.
     pub fn load(view: &View<'_>, mac_key: &MacKey) -> Outcome<Self> {
         let blob = view.blob(RECORD_NAME)?.unwrap_or_default();
         let (tag, text) = blob.split_at_checked(MAC_LENGTH).ok_or(ReturnCode::RECORD_DAMAGED)?;
@@ -44,14 +44,14 @@ impl HandlePlan {
         Ok(plan)
     }
 
-    /// Writes the plan with its MAC in the given transaction.
+    /// Writes the allocator with its MAC in the given transaction.
     pub fn save(&self, change: &Change<'_>, mac_key: &MacKey) -> Result<(), store::Error> {
         let text = self.to_text();
         let tag = mac_key.compute(&mac_input(text.as_bytes()));
         change.set_blob(RECORD_NAME, &[&tag, text.as_bytes()].concat())
     }
 
-    /// Takes the next handle for a key that this node creates.
+    /// Allocates the next handle for a key created on `node`.
     pub fn take(&mut self, node: NodeId) -> Handle {
         if self.planned.is_empty() {
             self.next_serial += 1;
@@ -68,9 +68,8 @@ impl HandlePlan {
         (0..count).map(|_| self.take(node)).collect()
     }
 
-    /// Whether this plan could have evolved from one that began with `first`, assigning `keys` on
-    /// the way. `keys` must hold only the keys whose serial numbers don't exceed the highest in
-    /// `first`.
+    /// Whether an allocator seeded with `first` could have reached this state after assigning
+    /// `keys`. Pass only keys whose serial numbers don't exceed the highest in `first`.
     fn can_follow(&self, first: &[Handle], keys: &[Handle]) -> bool {
         let start = Self::new(first).next_serial;
         let Some(assigned) = first.strip_suffix(self.planned.as_slice()) else { return false };
@@ -97,12 +96,13 @@ impl HandlePlan {
     }
 }
 
-/// Whether a state was certainly not created with `first` as its first handles. It doesn't record
-/// them, so this is inferred from its plan and its keys. Nothing is authenticated: use it only for
-/// warnings. Returns false if the state can't be read.
+/// Returns true if the cluster definitely wasn't created with `first` as its preset handles. The
+/// original list isn't stored, so this is inferred from the handle allocator and the existing keys.
+/// Nothing is authenticated, so use the result only for warnings. Returns false if the database
+/// can't be read.
 #[must_use]
 pub fn contradicts_first_handles(state: &View<'_>, first: &[Handle]) -> bool {
-    // Read the keys before the plan, so that the plan covers any key created concurrently.
+    // Read the keys first, so that the allocator accounts for any key created concurrently.
     let Ok(keys) = state.keys_before(HandlePlan::new(first).next_serial) else { return false };
     let keys: Vec<_> = keys.into_iter().map(Handle).collect();
     let blob = state.blob(RECORD_NAME).ok().flatten().unwrap_or_default();
@@ -110,8 +110,8 @@ pub fn contradicts_first_handles(state: &View<'_>, first: &[Handle]) -> bool {
     text.and_then(HandlePlan::parse).is_some_and(|plan| !plan.can_follow(first, &keys))
 }
 
-/// Migrates the plan from format 1, which stored it as a setting, with its MAC in a separate
-/// record.
+/// Migrates the allocator from database format 1, which stored it as a setting and kept its MAC in
+/// a separate record.
 pub fn upgrade(change: &Change<'_>) -> Result<(), store::Error> {
     let view = change.read();
     let tag = store::unless_damaged(view.blob(RECORD_NAME))?.flatten();
@@ -120,7 +120,7 @@ pub fn upgrade(change: &Change<'_>) -> Result<(), store::Error> {
         (Some(tag), Some(text)) if tag.len() == MAC_LENGTH => {
             change.set_blob(RECORD_NAME, &[&tag, text.as_bytes()].concat())
         }
-        // If the plan is missing or damaged, existing keys can be used, but none can be created.
+        // Without an intact allocator, existing keys still work, but none can be created.
         _ => Ok(()),
     }
 }
@@ -135,7 +135,7 @@ mod tests {
     use crate::store::{Store, races};
 
     #[test]
-    fn planned_handles_are_assigned_first_then_serials_continue() {
+    fn preset_handles_are_assigned_before_sequential_ones() {
         let mut plan = HandlePlan::new(&[Handle(262_179), Handle(262_177)]);
         assert_eq!(plan.take(0), Handle(262_179));
         let mut plan = HandlePlan::parse(&plan.to_text()).unwrap();
@@ -145,12 +145,12 @@ mod tests {
     }
 
     #[test]
-    fn first_handle_of_an_empty_plan_is_6() {
+    fn first_handle_is_6_without_preset_handles() {
         assert_eq!(HandlePlan::new(&[]).take(0), Handle(6));
     }
 
     #[test]
-    fn reserve_returns_nothing_until_planned_handles_are_used_up() {
+    fn reserve_returns_nothing_until_preset_handles_are_used_up() {
         let mut plan = HandlePlan::new(&[Handle(7)]);
         assert_eq!(plan.reserve(0, 2), []);
         plan.take(0);
@@ -159,21 +159,21 @@ mod tests {
     }
 
     #[test]
-    fn malformed_plan_fails_to_parse() {
+    fn malformed_allocator_record_fails_to_parse() {
         for text in ["", "6", "x ", "6 7,x", "-6 ", "18446744073709551615 "] {
             assert_eq!(HandlePlan::parse(text), None, "{text}");
         }
     }
 
     #[test]
-    fn upgrade_fails_if_the_plan_cannot_be_read() {
+    fn upgrade_fails_if_the_allocator_record_cannot_be_read() {
         let mut store = Store::in_memory().unwrap();
         let change = store.change().unwrap();
         for table in ["FROM blobs", "FROM settings"] {
             races::fail_query(table, 0);
             assert!(matches!(upgrade(&change), Err(store::Error::Database(_))), "{table}");
         }
-        // A missing plan isn't an error.
+        // A missing allocator record isn't an error.
         upgrade(&change).unwrap();
     }
 }

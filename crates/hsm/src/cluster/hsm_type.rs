@@ -4,13 +4,13 @@ use crate::cluster::{Cluster, locked};
 use crate::store::{self, Change, Query, View};
 use crate::types::HsmType;
 
-/// The setting's name. States of earlier versions don't have it.
+/// Databases created by older kmu versions don't have this setting.
 const SETTING: &str = "hsm_type";
 
-/// The query behind [`read`] and [`is_hsm1`].
+/// The query that [`read`] and [`is_hsm1`] run, for prefetching.
 pub(crate) const QUERY: Query<'static> = Query::Setting(SETTING);
 
-/// Reads the HSM type. Defaults to hsm1.medium for states from versions that didn't record it.
+/// Reads the HSM type. Defaults to hsm1.medium for older databases that don't record it.
 pub fn read(state: &View<'_>) -> Result<HsmType, store::Error> {
     Ok(stored(state)?.unwrap_or(HsmType::Hsm1))
 }
@@ -22,23 +22,23 @@ fn stored(state: &View<'_>) -> Result<Option<HsmType>, store::Error> {
     Ok(types.into_iter().find(|hsm_type| name.as_deref() == Some(hsm_type.name())))
 }
 
-/// Whether hsm1.medium is recorded explicitly. States without a type return false, so that they
-/// keep the features that they had.
+/// Whether hsm1.medium is recorded explicitly. Returns false for older databases that record no
+/// type, so that they don't lose any features.
 pub fn is_hsm1(state: &View<'_>) -> Result<bool, store::Error> {
     Ok(stored(state)? == Some(HsmType::Hsm1))
 }
 
-/// Writes the HSM type of a state.
+/// Records the HSM type as part of the given transaction.
 pub fn write(change: &Change<'_>, hsm_type: HsmType) -> Result<(), store::Error> {
     change.set_setting(SETTING, hsm_type.name())
 }
 
 impl Cluster {
-    /// Records the type of the cluster's HSMs in the state. Does nothing if the state is read-only.
-    /// Call this before the first session begins.
+    /// Stores the cluster's HSM type. Does nothing if the database is read-only. Call this before
+    /// opening the first session.
     ///
     /// # Errors
-    /// When the state cannot be read or written.
+    /// Fails if the database can't be read or written.
     pub fn set_hsm_type(&self, hsm_type: HsmType) -> Result<(), store::Error> {
         let mut first = locked(&self.initial_store);
         let Some(state) = first.as_mut().filter(|state| state.is_writable()) else { return Ok(()) };

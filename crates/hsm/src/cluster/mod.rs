@@ -32,46 +32,46 @@ pub enum StartError {
     /// No node is up, so the client can't connect.
     #[error("no node of the cluster is up")]
     Unreachable,
-    /// The state cannot be used.
+    /// The cluster's database can't be read or written.
     #[error(transparent)]
     Store(#[from] store::Error),
-    /// The operating system provides no random bytes.
+    /// The operating system's random number generator failed.
     #[error("the system gives no random bytes: {0}")]
     Randomness(#[from] getrandom::Error),
-    /// The settings name a user who is missing in the existing state.
+    /// The settings list a user who isn't in the existing database.
     #[error("the state was set up without user {0}: users are created with the state")]
     UnknownUser(String),
-    /// A seed was given for a state that was created without one.
+    /// A seed was given for a cluster that was created without one.
     #[error("the state was set up without a seed, and a seed would endanger its keys")]
     NotSeeded,
-    /// A password cannot be hashed, for example because memory is short.
+    /// Password hashing failed, for example for lack of memory.
     #[error("a password cannot be hashed: {0}")]
     Hashing(String),
-    /// A record of the state wasn't written by kmu.
+    /// A database record is corrupt or was modified outside kmu.
     #[error("the cluster state is damaged: {0}")]
     Damaged(&'static str),
 }
 
-/// Returns the new settings if they have changed since the last call.
+/// A callback that returns the new settings if they have changed since the last call.
 pub type Watch = Box<dyn FnMut() -> Option<Settings> + Send>;
 
-/// The first serial number for handles assigned outside the plan. No cluster creates enough keys
-/// for a plan to reach it.
+/// The first serial number for session key handles that bypass the stored allocator. No cluster
+/// creates enough keys for the allocator to reach it.
 const FIRST_UNPLANNED: u64 = 1 << 38;
 
 /// A cluster: opened once, and shared by its sessions, which may run on several threads.
 pub struct Cluster {
     clock: Clock,
     seeded: bool,
-    /// The random number generator for the next session.
+    /// The random number generator reserved for the next session.
     random: Mutex<Random>,
     endpoint: Endpoint,
-    /// The connection that opened the state. The first session takes it, unless the state is in
-    /// memory: then it must stay open, because the state disappears with the last connection.
+    /// The initial database connection. The first session takes it over, unless the database is in
+    /// memory: an in-memory database disappears when its last connection closes.
     pub(crate) initial_store: Mutex<Option<Store>>,
     live: Mutex<LiveState>,
     pub(crate) log: AuditStatus,
-    /// The number of handles assigned outside the plan.
+    /// The number of handles assigned without the stored allocator.
     unplanned: AtomicU64,
 }
 
@@ -82,7 +82,7 @@ struct LiveState {
     watch: Option<Watch>,
 }
 
-/// The current settings, and the history of each node in the same order.
+/// The current settings, plus one timeline per node, in the order of `settings.nodes`.
 #[derive(Clone)]
 pub(crate) struct Snapshot {
     pub settings: Settings,
@@ -95,14 +95,14 @@ pub(crate) fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 impl Cluster {
-    /// Opens a cluster, and sets it up if its state is new.
+    /// Opens a cluster, initializing its database on first use.
     ///
-    /// With a `seed`, all random bytes are derived from the seed and the number of earlier runs on
-    /// the state, so that no two runs create the same keys.
+    /// With a `seed`, all random bytes are derived from the seed and the number of earlier runs
+    /// against this database, so that no two runs create the same keys.
     ///
     /// # Errors
-    /// Any [`StartError`]. An existing state is not changed, except that a seeded run may already
-    /// have been counted.
+    /// Any [`StartError`]. An existing database is left unchanged, except that the count of seeded
+    /// runs may already have been incremented.
     pub fn open(
         mut settings: Settings,
         mut state: Store,
@@ -131,7 +131,7 @@ impl Cluster {
         {
             return Err(StartError::UnknownUser(missing.name.clone()));
         }
-        // The state has the users now, and their passwords are not needed again.
+        // The users are stored by now, so their passwords are no longer needed.
         settings.users.clear();
         let mut faults = FaultQueue::default();
         faults.replace(std::mem::take(&mut settings.faults));
@@ -148,12 +148,12 @@ impl Cluster {
         }))
     }
 
-    /// Sets a function that every request calls to find out whether the cluster has changed.
+    /// Registers a callback that every request polls for changed settings.
     pub fn watch(&self, watch: Watch) {
         locked(&self.live).watch = Some(watch);
     }
 
-    /// The cluster's clock.
+    /// The clock that all sessions share, which may be real or simulated.
     #[must_use]
     pub fn clock(&self) -> &Clock {
         &self.clock
@@ -170,7 +170,7 @@ impl Cluster {
         self.snapshot().settings.nodes.iter().map(|node| node.id).collect()
     }
 
-    /// The FIPS mode of the partition.
+    /// Whether the cluster runs in FIPS mode, in the form that the HSM reports.
     #[must_use]
     pub fn fips_state(&self) -> FipsState {
         self.snapshot().settings.fips_state()
@@ -207,8 +207,8 @@ impl Cluster {
         locked(&self.live).faults.targets(command)
     }
 
-    /// Counts triggered faults in `counts`, so that one that is used up stays so when the program
-    /// opens the cluster again. Call this before the first request.
+    /// Keeps fault trigger counts in `counts`, so that exhausted faults stay exhausted when the
+    /// program reopens the cluster. Call this before the first request.
     pub fn remember(&self, counts: &LostSessions) {
         locked(&self.live).faults.share_counts(counts.clone());
     }
@@ -219,14 +219,14 @@ impl Cluster {
         locked(&self.live).faults.unused()
     }
 
-    /// Opens a connection to the state for one session.
+    /// Opens a database connection for one session.
     pub(crate) fn connect(&self) -> Result<Store, store::Error> {
         let first = locked(&self.initial_store).take_if(|first| first.is_on_disk());
         first.map_or_else(|| Store::connect(self.endpoint.clone()), Ok)
     }
 
-    /// Assigns session key handles when the state is read-only, from a range that the plan never
-    /// uses.
+    /// Assigns session key handles when the database is read-only, from a range that the stored
+    /// allocator never uses.
     pub(crate) fn unplanned_handles(&self, node: NodeId, count: usize) -> Vec<Handle> {
         let next = || FIRST_UNPLANNED + self.unplanned.fetch_add(1, Ordering::Relaxed);
         (0..count).map(|_| Handle::new(node, next())).collect()

@@ -22,7 +22,7 @@ impl From<&Key> for KeyPlacement {
     }
 }
 
-/// The nodes, with the fault that one of them may have during a request.
+/// A request's view of the nodes, including any fault injected into the request.
 #[derive(Clone)]
 pub(crate) struct Nodes {
     cluster: Arc<Cluster>,
@@ -35,13 +35,13 @@ pub(crate) struct Nodes {
 }
 
 impl Nodes {
-    /// The current nodes, for a session that used `last`.
+    /// Takes a snapshot of the nodes for a session whose most recent node was `last`.
     pub fn new(cluster: &Arc<Cluster>, last: NodeId, is_pinned: bool) -> Self {
         let snapshot = cluster.current_snapshot();
         Self { cluster: Arc::clone(cluster), snapshot, last, is_pinned, fault: None }
     }
 
-    /// The same nodes, during a request with this fault.
+    /// Applies an injected fault to this view.
     pub fn with_fault(self, fault: Option<Fault>) -> Self {
         Self { fault, ..self }
     }
@@ -71,7 +71,7 @@ impl Nodes {
         !settings.unreachable && settings.nodes.iter().any(|node| self.responds(node))
     }
 
-    /// Whether the firmware of the session's node, or of another that responds, was tampered with.
+    /// Whether the session's node or any other responding node has tampered firmware.
     pub fn any_is_tampered(&self) -> bool {
         let mut tampered = self.settings().nodes.iter().filter(|node| node.tampered);
         tampered.any(|node| node.id == self.session_node() || self.responds(node))
@@ -84,14 +84,14 @@ impl Nodes {
         Some((code, if operation.changes_something() { stop } else { Stop::Before }))
     }
 
-    /// The status of every node: `code`, unless the node doesn't respond or has an injected code.
+    /// Reports `code` for every node, except those that don't respond or have an injected error.
     pub fn everywhere(&self, code: ReturnCode) -> Vec<NodeStatus> {
         self.statuses(|_| code)
     }
 
-    /// The node statuses to report for an error: none if access is denied, because no node was
-    /// contacted; the first node, as unavailable, after a policy violation; only the session's node
-    /// if it alone rejected the request; otherwise all nodes.
+    /// Returns the node statuses to report for an error. Access denied lists no nodes, because none
+    /// was contacted. A policy violation lists the first node as unavailable. If only the session's
+    /// node rejected the request, only that node is listed. Other errors list all nodes.
     pub fn refused_on(&self, code: ReturnCode) -> Vec<NodeStatus> {
         let node = self.session_node();
         match code {
@@ -108,8 +108,8 @@ impl Nodes {
         }
     }
 
-    /// Success on the nodes that hold the key, and `absent` on the others that are up. For a
-    /// session key, only its own node is listed.
+    /// Reports success for nodes that hold the key, and `absent` for other nodes that are up. For a
+    /// session key, lists only the node that created it.
     pub fn held_on(&self, key: &Key, absent: ReturnCode) -> Vec<NodeStatus> {
         self.key_statuses(key, |_| absent)
     }
@@ -154,7 +154,7 @@ impl Nodes {
         self.has_no_outages() && self.settings().nodes.iter().all(everywhere)
     }
 
-    /// Whether no node has a period of being down or read-only, past or future.
+    /// Whether every node is always up and writable, with no past or scheduled outage.
     pub fn has_no_outages(&self) -> bool {
         self.snapshot.timelines.iter().all(Timeline::is_empty)
     }
@@ -167,7 +167,7 @@ impl Nodes {
         timeline.is_some_and(|timeline| timeline.went_down_since(key.created, self.now()))
     }
 
-    /// The time until all nodes are synchronized, if the cluster isn't changed meanwhile.
+    /// The time until all nodes are in sync, assuming no further changes to the cluster.
     pub fn time_to_settle(&self) -> Milliseconds {
         let now = self.now();
         let timelines = &self.snapshot.timelines;
@@ -176,8 +176,8 @@ impl Nodes {
         (changes.max().unwrap_or(now) - now).saturating_add(delays.max().unwrap_or(0))
     }
 
-    /// The node that created a key: the one in its handle or, if the cluster file specified a
-    /// handle for a nonexistent node, the session's node.
+    /// Returns the node that created a key, which is encoded in the handle. Falls back to the
+    /// session's node if a handle from the cluster file refers to a nonexistent node.
     fn home(&self, handle: Handle) -> NodeId {
         let known = self.settings().nodes.iter().any(|node| node.id == handle.node());
         if known { handle.node() } else { self.session_node() }
@@ -199,8 +199,8 @@ impl Nodes {
         Some((fault.node?, fault.code?))
     }
 
-    /// Whether a node responds and holds the key. The key's home node has it immediately, the
-    /// others after synchronization. A session key is lost when its node goes down.
+    /// Whether a node responds and holds the key. The node that created the key has it immediately,
+    /// and the others get it after synchronization. A session key is lost when its node goes down.
     fn holds(&self, node: &Node, key: KeyPlacement) -> bool {
         let Some(timeline) = self.timeline(node).filter(|_| self.responds(node)) else {
             return false;
@@ -225,8 +225,8 @@ impl Nodes {
         self.snapshot.timelines.get(at)
     }
 
-    /// Success on the nodes that hold the key, and the code from `absent` on the others. For a
-    /// session key, only its own node is listed.
+    /// Reports success for nodes that hold the key, and the result of `absent` for the others. For
+    /// a session key, lists only the node that created it.
     fn key_statuses(&self, key: &Key, absent: impl Fn(&Node) -> ReturnCode) -> Vec<NodeStatus> {
         let mut statuses = self.statuses(|node| {
             if self.holds(node, key.into()) { ReturnCode::SUCCESS } else { absent(node) }

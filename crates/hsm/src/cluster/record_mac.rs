@@ -6,7 +6,7 @@ use aws_lc_rs::hmac;
 use crate::crypto::seal::{self, SealingKey};
 use crate::types::{Outcome, ReturnCode};
 
-/// Separates the MAC key from other keys derived from the cluster key.
+/// Domain separation label for deriving the MAC key from the cluster key.
 const KEY_CONTEXT: &[u8] = b"kmu proof key 1";
 
 /// The key that authenticates records.
@@ -18,12 +18,12 @@ impl MacKey {
         Self(hmac::Key::new(hmac::HMAC_SHA256, derived.as_ref()))
     }
 
-    /// Computes the MAC of a record.
+    /// Returns the HMAC-SHA-256 tag for `content`.
     pub fn compute(&self, content: &[u8]) -> Vec<u8> {
         hmac::sign(&self.0, content).as_ref().to_vec()
     }
 
-    /// Verifies the MAC of a record. A missing one is invalid.
+    /// Fails with `RECORD_DAMAGED` if `tag` is missing or doesn't match `content`.
     pub fn verify(&self, content: &[u8], tag: Option<&[u8]>) -> Outcome<()> {
         let valid = tag.is_some_and(|tag| hmac::verify(&self.0, content, tag).is_ok());
         if valid { Ok(()) } else { Err(ReturnCode::RECORD_DAMAGED.into()) }

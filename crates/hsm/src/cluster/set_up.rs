@@ -14,16 +14,16 @@ use crate::crypto::seal::{KEY_LENGTH, SealingKey};
 use crate::store::{Store, UserRow};
 use crate::types::{HsmType, UserId, UserType};
 
-/// Sets a cluster up if its state is new. Returns the random number generator for this process, and
-/// whether this process did the setup. If several processes try at once, the first one wins, and
-/// the others use its state.
+/// Initializes the cluster's database if it is new. Returns this process's random number generator,
+/// and whether this process did the initialization. If several processes race, the first one wins
+/// and the others use its data.
 ///
-/// With a `seed`, all random bytes are derived from the seed and the number of earlier runs on the
-/// state.
+/// With a `seed`, all random bytes are derived from the seed and the number of earlier runs against
+/// this database.
 ///
 /// # Errors
-/// When the state cannot be read or written, the system provides no random bytes, a password cannot
-/// be hashed, or `seed` is given for a state that was set up without one.
+/// Fails if the database can't be read or written, the system's random number generator fails, a
+/// password can't be hashed, or `seed` is given for a cluster that was created without one.
 pub fn set_up(
     settings: &Settings,
     state: &mut Store,
@@ -38,26 +38,26 @@ pub fn set_up(
     if let Some(seed) = seed
         && !first
     {
-        // Another process set up the state with the same random bytes.
+        // Another process won the race using the same random stream, so switch to a new one.
         random = next_run(state, seed)?;
     }
     Ok((random, first))
 }
 
-/// The setting that marks a cluster as created unactivated, with a PRECO. Its users are created
-/// later, so they may differ from those in the cluster file.
+/// Marks a cluster that was created unactivated, with a precrypto officer (PRECO). Its users are
+/// added later, so they may differ from those in the cluster file.
 pub const DELIVERED: &str = "delivered";
 
 fn from_system() -> Result<Random, StartError> {
     Ok(random::from_system()?)
 }
 
-/// The setting that counts the runs on a seeded state.
+/// The setting that counts how many times a seeded cluster has been opened.
 const SEEDED_RUNS: &str = "seeded_runs";
 
-/// The generator for another run on a seeded state. No two runs share random bytes, but the same
-/// run on a fresh state repeats them. A state that was set up without a seed is rejected: its keys
-/// are secret, and a repeating stream would reveal them.
+/// Returns the random number generator for the next run of a seeded cluster. Each run gets its own
+/// stream, and the same run on a fresh cluster reproduces it. Rejects a cluster created without a
+/// seed, because a reproducible stream would expose its secret keys.
 fn next_run(state: &mut Store, seed: u64) -> Result<Random, StartError> {
     let change = state.change()?;
     let runs = change.read().setting(SEEDED_RUNS)?.ok_or(StartError::NotSeeded)?;
@@ -67,8 +67,8 @@ fn next_run(state: &mut Store, seed: u64) -> Result<Random, StartError> {
     Ok(random::from_seed(seed, run))
 }
 
-/// Writes the users and the handle plan, unless another process already has. Returns whether this
-/// call wrote them.
+/// Writes the users and the handle allocator, unless another process already has. Returns whether
+/// this call wrote them.
 fn write_initial_state(
     settings: &Settings,
     state: &mut Store,
@@ -77,7 +77,7 @@ fn write_initial_state(
 ) -> Result<bool, StartError> {
     let mut cluster_key: SealingKey = Zeroizing::new([0; KEY_LENGTH]);
     random.fill_bytes(cluster_key.as_mut());
-    // Hashing is slow on purpose, so do it before the state is locked.
+    // Hashing is deliberately slow, so do it before locking the database.
     let mut rows: Vec<UserRow> = Vec::new();
     for (id, user) in (1..=UserId::MAX).zip(&settings.users) {
         rows.push(new_row(id, user, state.is_on_disk(), &cluster_key, random)?);
@@ -127,8 +127,8 @@ fn new_row(
     Ok(row)
 }
 
-/// The hashing cost for a password. It is minimal for in-memory states and published passwords,
-/// where the hash protects nothing.
+/// Chooses the Argon2 cost. Uses the minimum for in-memory databases and for documented default
+/// passwords, where the hash protects nothing.
 pub fn cost(password: &str, on_disk: bool) -> Cost {
     if on_disk && !is_published(password) { Cost::AT_REST } else { Cost::LOWEST }
 }

@@ -13,19 +13,19 @@ use crate::types::{
 /// The upper limit for durations in a node's settings: one year.
 const LONGEST_TIME: Milliseconds = 365 * 24 * 60 * 60 * 1000;
 
-/// One node of the cluster.
+/// The configuration of one HSM in the cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Node {
-    /// The node's number.
+    /// Identifies the node in responses and in the handles of keys that it creates.
     pub id: NodeId,
-    /// Whether the node is up.
+    /// Set to false to simulate an outage.
     pub up: bool,
-    /// The time until the node goes down by itself.
+    /// Schedules an outage to start after this delay.
     pub down_after: Option<Milliseconds>,
-    /// The time until the node comes up by itself. The outage starts after `down_after` if that is
-    /// set, and immediately otherwise.
+    /// Schedules the node to recover after this delay. The outage starts after `down_after` if that
+    /// is set, and immediately otherwise.
     pub up_after: Option<Milliseconds>,
-    /// Whether the node responds, but refuses to create, change and delete keys.
+    /// Whether the node responds, but refuses to create, change or delete keys.
     pub read_only: bool,
     /// How long a key created on another node takes to arrive here.
     pub synchronization_delay: Milliseconds,
@@ -48,10 +48,10 @@ impl Node {
         }
     }
 
-    /// Checks that the node's settings make sense together.
+    /// Validates the combination of settings.
     ///
     /// # Errors
-    /// A message for the user that says what is wrong.
+    /// Returns a user-facing message that describes the problem.
     pub fn check(&self) -> Result<(), &'static str> {
         let times = [self.down_after, self.up_after, Some(self.synchronization_delay)];
         if times.into_iter().flatten().any(|time| time > LONGEST_TIME) {
@@ -67,33 +67,33 @@ impl Node {
     }
 }
 
-/// A user of a new cluster. IDs are assigned in list order, starting at 1.
+/// A user to create when the cluster is initialized. IDs are assigned in list order, starting at 1.
 #[derive(Clone)]
 pub struct InitialUser {
-    /// The login name.
+    /// The login name, which is stored in lowercase.
     pub name: String,
     /// The user's type, which decides their permissions.
     pub user_type: UserType,
-    /// The login password.
+    /// The plaintext password, which is zeroized on drop.
     pub password: Zeroizing<String>,
     /// The public key for token approvals, if the user has one.
     pub quorum_key: Option<QuorumKey>,
 }
 
-/// A generation of the HSM's firmware.
+/// The HSM firmware generation, which affects some defaults and return codes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Firmware {
-    /// PRIVATE and WRAP are 0 on a new RSA public key. A login with an unknown name fails with
-    /// 0x9d.
+    /// New RSA public keys have PRIVATE and WRAP set to false. Logging in with an unknown name
+    /// fails with 0x9d (`UNKNOWN_USER_NAME`).
     #[default]
     First,
-    /// PRIVATE and WRAP are 1 on a new RSA public key. A login with an unknown name fails with
-    /// 0xce.
+    /// New RSA public keys have PRIVATE and WRAP set to true. Logging in with an unknown name fails
+    /// with 0xce (`UNKNOWN_USER`).
     Later,
 }
 
 impl Firmware {
-    /// The return code of a login with an unknown name.
+    /// The return code for logging in with an unknown user name.
     pub(crate) fn unknown_user(self) -> ReturnCode {
         match self {
             Self::First => ReturnCode::UNKNOWN_USER_NAME,
@@ -102,13 +102,13 @@ impl Firmware {
     }
 }
 
-/// The vendor of the cluster. Some commands, flags and curves exist only at one vendor.
+/// The cloud provider to emulate. Some commands, flags and curves are vendor-specific.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Vendor {
-    /// AWS.
+    /// AWS CloudHSM.
     #[default]
     Aws,
-    /// Azure.
+    /// Azure Cloud HSM, which adds Ed25519 to the list of curves.
     Azure,
 }
 
@@ -131,22 +131,23 @@ impl Vendor {
 /// The settings of a whole cluster.
 #[derive(Clone)]
 pub struct Settings {
-    /// The nodes, ascending by id.
+    /// The nodes, sorted by ID.
     pub nodes: Vec<Node>,
     /// The node that sessions use and that creates their keys, while it is up.
     pub session_node: NodeId,
     /// Whether SP 800-131A is enforced.
     pub fips_mode: bool,
-    /// The generation of the firmware.
+    /// The firmware generation that all nodes emulate.
     pub firmware: Firmware,
-    /// The vendor.
+    /// The cloud provider whose behavior is emulated.
     pub vendor: Vendor,
-    /// The users of a new cluster. Later users are only in its state.
+    /// The users to create when the cluster is initialized. Users added later exist only in the
+    /// database.
     pub users: Vec<InitialUser>,
-    /// The first handles of a new cluster, in this order.
+    /// Preset handles that a new cluster assigns to its first keys, in order.
     pub first_handles: Vec<Handle>,
-    /// The limit for token keys in the cluster, and also for session keys in a session. With
-    /// [`MAX_KEYS_OF_TYPE`], the type of the HSMs decides.
+    /// The maximum number of token keys per cluster, and of session keys per session.
+    /// [`MAX_KEYS_OF_TYPE`] selects the HSM type's own limit.
     pub max_keys: u64,
     /// Whether the whole cluster is unreachable, whatever the state of its nodes.
     pub unreachable: bool,
@@ -162,7 +163,8 @@ impl Settings {
     }
 }
 
-/// The passwords of the default cluster and of new clusters. They are printed in the documentation.
+/// The default passwords, for both the default cluster and unactivated ones. They appear in the
+/// documentation, so they aren't secret.
 const PUBLISHED_PASSWORDS: [&str; 5] =
     ["admin_pwd", "app_user_pwd", "example_pwd", "password", "tenantadmin"];
 
@@ -176,7 +178,8 @@ fn user(name: &str, user_type: UserType, password: &str) -> InitialUser {
 }
 
 impl Vendor {
-    /// The users of a new, unactivated cluster. Changing the first officer's password activates it.
+    /// The users of a new, unactivated cluster. Changing the `admin` password activates the
+    /// cluster.
     #[must_use]
     pub fn first_users(self) -> Vec<InitialUser> {
         let [_, appliance_user, _, aws, azure] = PUBLISHED_PASSWORDS;
@@ -188,13 +191,13 @@ impl Vendor {
     }
 }
 
-/// Whether a password is printed in the documentation.
+/// Whether `password` is one of the documented defaults.
 pub(crate) fn is_published(password: &str) -> bool {
     PUBLISHED_PASSWORDS.contains(&password)
 }
 
 impl InitialUser {
-    /// The user's password, if it is printed in the documentation.
+    /// Returns the password if it is one of the documented defaults, and therefore not secret.
     #[must_use]
     pub fn published_password(&self) -> Option<&str> {
         Some(self.password.as_str()).filter(|password| is_published(password))

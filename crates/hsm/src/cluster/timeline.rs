@@ -7,7 +7,7 @@ use crate::types::Milliseconds;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Period {
     from: Milliseconds,
-    /// The end, if it is known.
+    /// The exclusive end time, or `None` if the period is open-ended.
     until: Option<Milliseconds>,
 }
 
@@ -82,7 +82,7 @@ impl Timeline {
         self.read_only.cover(now)
     }
 
-    /// Whether there is no period of being down or read-only, past or future.
+    /// Whether the node has no past or scheduled period of being down or read-only.
     pub fn is_empty(&self) -> bool {
         self.down.0.is_empty() && self.read_only.0.is_empty()
     }
@@ -95,7 +95,7 @@ impl Timeline {
         delay: Milliseconds,
         now: Milliseconds,
     ) -> bool {
-        // Clocks of several processes can differ: a key from the future counts as received.
+        // Processes can have different clocks, so a key with a future timestamp counts as received.
         now < created || self.arrival(created, delay).is_some_and(|arrival| arrival <= now)
     }
 

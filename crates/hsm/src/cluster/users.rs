@@ -15,21 +15,21 @@ use crate::store::{self, Change, UserList, UserRow, View};
 use crate::types::{LoginType, NodeId, Outcome, QuorumKey, Refusal, ReturnCode, UserId, UserType};
 use zeroize::Zeroizing;
 
-/// Upper limit for Argon2 costs read from the state, far above those that kmu uses, so that a
+/// Upper limit for Argon2 costs read from the database, far above those that kmu uses, so that a
 /// tampered row can't exhaust memory or time.
 const MAXIMUM_COST: Cost = Cost { memory: 1 << 20, passes: 64 };
 
-/// A hashed new password. Hashing is slow on purpose, so it is done once for all nodes, and before
-/// the state is locked.
+/// A newly hashed password. Hashing is deliberately slow, so it is done once for all nodes, before
+/// the database is locked.
 pub struct HashedPassword {
     cost: Cost,
-    /// Unique for each password, so it shows whether a node has this one already.
+    /// Unique per password, so it also tells whether a node already has this password.
     salt: [u8; SALT_LENGTH],
     key: Box<Zeroizing<[u8; 32]>>,
 }
 
 impl HashedPassword {
-    /// Hashes a password.
+    /// Derives a key from `password` with Argon2id and a fresh random salt.
     pub fn hash(password: &str, cost: Cost, random: &mut Random) -> Result<Self, argon2::Error> {
         let mut salt = [0; SALT_LENGTH];
         random.fill_bytes(&mut salt);
@@ -41,7 +41,7 @@ impl HashedPassword {
         user.salt == self.salt
     }
 
-    /// A user's row with this password, whose slot holds the cluster key.
+    /// Builds a user row whose key slot holds the cluster key, encrypted under this password.
     pub fn row(
         &self,
         id: UserId,
@@ -120,7 +120,7 @@ pub fn open_slot(user: &UserRow, password: &str) -> Outcome<Option<Box<SealingKe
     if opened.len() != KEY_LENGTH {
         return Err(ReturnCode::RECORD_DAMAGED.into());
     }
-    // Copied to its final place on the heap: a moved value would leave copies on the stack.
+    // Copy straight to the heap, because moving the key would leave copies on the stack.
     let mut cluster_key: Box<SealingKey> = Box::default();
     cluster_key.copy_from_slice(&opened);
     Ok(Some(cluster_key))
@@ -135,12 +135,13 @@ pub fn unhashable(error: argon2::Error) -> Refusal {
     Refusal::explained(code, format!("the password cannot be hashed: {error}"))
 }
 
-/// Binds a slot to its user: another user's slot, or one with a changed type, doesn't open.
+/// The encryption context that binds a key slot to its user. Decryption fails if the slot is moved
+/// to another user, or if the user's type is changed.
 fn slot_context(id: UserId, name: &str, user_type: u8) -> Vec<u8> {
     [&b"kmu user 1"[..], &id.to_be_bytes(), &[user_type], name.as_bytes()].concat()
 }
 
-/// Seals a user's public key for approvals, as the user's row stores it.
+/// Encrypts a user's quorum public key for storage in their row.
 pub fn seal_quorum_key(
     key: &QuorumKey,
     user: UserId,
@@ -151,7 +152,7 @@ pub fn seal_quorum_key(
     seal::seal(cluster_key, key.der(), &quorum_key_context(user, name), random)
 }
 
-/// Decrypts the public key for approvals in a user's row.
+/// Decrypts the quorum public key in a user's row.
 pub fn quorum_key(user: &UserRow, cluster_key: &SealingKey) -> Outcome<QuorumKey> {
     let sealed = user.quorum_key.as_ref().ok_or(ReturnCode::NO_QUORUM_KEY)?;
     let opened = seal::unseal(cluster_key, sealed, &quorum_key_context(user.id, &user.name))?;
@@ -175,8 +176,8 @@ pub fn check_key_is_unique(
     Ok(())
 }
 
-/// Registers a user's public key for approvals, replacing an earlier one, and recomputes the MAC of
-/// the user list.
+/// Registers a user's quorum public key, replacing an earlier one, and recomputes the MAC of the
+/// user list.
 pub fn register_key(
     change: &Change<'_>,
     key: &QuorumKey,
@@ -201,7 +202,7 @@ const USERS_MAC: &str = "users";
 /// The name of the record that stores the digest of the user list.
 const USERS_DIGEST: &str = "users digest";
 
-/// The users with their digest and MAC.
+/// Reads all user rows, along with the list's digest and MAC.
 pub fn list(view: &View<'_>) -> Result<UserList, store::Error> {
     view.users_with([USERS_DIGEST, USERS_MAC])
 }
@@ -213,9 +214,10 @@ pub fn update_mac(change: &Change<'_>, cluster_key: &SealingKey) -> Result<(), s
     change.set_blob(USERS_MAC, &MacKey::new(cluster_key).compute(&content))
 }
 
-/// The users on `node`, checked against the digest because the cluster key isn't known before a
-/// login. The digest reveals accidental damage, which would otherwise look like a wrong password.
-/// An attacker could rewrite the digest; [`check`] protects against that.
+/// Returns the users on `node`. The cluster key isn't available before login, so the list is
+/// checked against its digest instead of its MAC. This detects accidental corruption, which would
+/// otherwise look like a wrong password. An attacker could rewrite the digest; [`check`] protects
+/// against that.
 pub fn intact_rows(list: &UserList, node: NodeId) -> Outcome<Vec<UserRow>> {
     let [digest, _] = &list.records;
     // A missing digest is accepted: accidental damage doesn't remove it.
@@ -239,8 +241,8 @@ pub fn check_before_update(change: &Change<'_>, cluster_key: &SealingKey) -> Out
     check(&list(&change.read())?, cluster_key)
 }
 
-/// The data of the users that the MAC covers. Failed logins are left out: they are counted while
-/// the cluster key isn't known.
+/// Serializes the user fields that the MAC covers. Failed login counts are excluded, because they
+/// are updated while the cluster key isn't available.
 fn users_content(users: &[UserRow]) -> Vec<u8> {
     let mut content = b"kmu users 1".to_vec();
     for user in users {
@@ -251,7 +253,7 @@ fn users_content(users: &[UserRow]) -> Vec<u8> {
             content.extend_from_slice(&(part.len() as u64).to_be_bytes());
             content.extend_from_slice(part);
         }
-        // Without a node and a second factor, the content is the same as in format 1. These tags
+        // A row with no node and no second factor serializes as in database format 1. These tags
         // can't be mistaken for the next user's length prefix, which begins with a zero byte.
         if let Some(node) = user.node {
             content.extend_from_slice(&[b'n', node]);

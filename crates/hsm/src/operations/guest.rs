@@ -1,4 +1,5 @@
-//! Moves session keys between a guest and the user who logs in or out.
+//! Moves session keys between a guest session, which needs no login, and a user's session when the
+//! user logs in or out.
 
 use crate::session::logged_in::LoggedIn;
 use crate::session::{Session, keys};
@@ -6,16 +7,16 @@ use crate::store::KeySearch;
 use crate::types::{Answer, Attribute, OpenKey};
 
 impl Session {
-    /// Takes over the session keys of another session that aren't private. They keep their handles.
-    /// After an error, `other` still has them. The sessions must not share their session keys, as
-    /// those from [`Session::another`] do.
+    /// Moves all non-private session keys from `other` to this session, keeping their handles. On
+    /// error, the keys stay in `other`. The two sessions must not share their session keys, as
+    /// sessions created by [`Session::another`] do.
     ///
-    /// 0xa0 if nobody is logged in to this session.
+    /// Fails with 0xa0 (not logged in) if this session has no login.
     pub fn take_public_keys(&mut self, other: &mut Self) -> Answer<()> {
         Answer::of(|| {
             let to = self.logged_in()?;
-            // Session keys end with their login. If the cluster can't confirm the login, they are
-            // moved anyway: they are in memory, and a logout would destroy them.
+            // Session keys don't outlive their login. If the login can't be verified, move them
+            // anyway: they exist only in memory, and a logout would destroy them.
             let has_ended = other.begin_without_fault().login_status().value == Some(None);
             if has_ended || other.user().is_none() {
                 return Ok(());
@@ -64,7 +65,7 @@ mod tests {
     }
 
     #[test]
-    fn public_session_keys_outlive_logins() {
+    fn non_private_session_keys_survive_login_and_logout() {
         let cluster = cluster();
         let mut guest = cluster.guest_session().unwrap();
         let mut user = cluster.session().unwrap();
@@ -86,7 +87,7 @@ mod tests {
     }
 
     #[test]
-    fn keys_stay_with_the_guest_if_they_cannot_be_moved() {
+    fn keys_stay_in_the_source_session_if_the_move_fails() {
         let cluster = cluster();
         let mut guest = cluster.guest_session().unwrap();
         let key = generate(&mut guest, false);
@@ -101,12 +102,12 @@ mod tests {
     }
 
     #[test]
-    fn keys_are_moved_even_if_the_state_cannot_be_read() {
+    fn keys_are_moved_even_if_the_database_cannot_be_read() {
         let cluster = cluster();
         let (mut guest, mut user) =
             (cluster.guest_session().unwrap(), logged_in(&cluster, "alice"));
         let key = generate(&mut user, false);
-        // Another user's key outdates the cached login check.
+        // Creating a key as another user invalidates the cached login check.
         generate(&mut logged_in(&cluster, "bob"), false);
         races::fail_query("FROM users", 0);
         guest.take_public_keys(&mut user).into_result().unwrap();

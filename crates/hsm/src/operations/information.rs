@@ -9,7 +9,8 @@ use crate::types::{
 };
 
 impl Admitted<'_> {
-    /// Describes the session's node. No login is needed.
+    /// Returns the serial number, FIPS state and memory usage of the session's node. No login is
+    /// needed.
     #[must_use]
     pub fn hsm_information(&self) -> Answer<HsmInformation> {
         Answer::local(self.partition().map(|partition| {
@@ -31,7 +32,7 @@ impl Admitted<'_> {
         }))
     }
 
-    /// Describes the partition. No login is needed.
+    /// Returns the partition's FIPS state, and its user and key capacity. No login is needed.
     #[must_use]
     pub fn partition_information(&self) -> Answer<PartitionInformation> {
         Answer::local(self.partition())

@@ -12,7 +12,7 @@ use crate::types::{NodeId, ReturnCode, UserType};
 /// The reboot counter. It is constant, because emulated HSMs never restart.
 const REBOOTS: u32 = 0x107;
 
-/// One event of a request: an operation and its details.
+/// An operation to log, with its details. One request can produce several.
 #[derive(Clone, Copy)]
 pub struct LoggedOperation {
     pub operation: &'static str,
@@ -23,14 +23,14 @@ pub struct LoggedOperation {
 enum Details {
     Bare,
     User,
-    /// The private or secret key, and the public key.
+    /// The private or secret key's handle, then the public key's.
     Keys([u64; 2]),
 }
 
-/// The HSMs that log a request.
+/// Which HSMs log a request.
 enum LoggedOn {
     SessionNode,
-    /// Every HSM that returned the event's code.
+    /// Every HSM that responded with the event's return code.
     Everywhere,
     /// The session's HSM, which then sends these keys to the others.
     Copied([u64; 2]),
@@ -160,7 +160,7 @@ pub fn message(time: u64, sequence: u64, event: &Event, step: &LoggedOperation) 
     text
 }
 
-/// The attributes of certificates with their PKCS#11 numbers.
+/// Maps PKCS#11 certificate attribute types to the names used in the log.
 const ATTRIBUTES: [(u32, &str); 18] = [
     (0x001, "Token"),
     (0x002, "Private"),

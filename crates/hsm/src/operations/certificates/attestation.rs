@@ -33,8 +33,8 @@ impl Admitted<'_> {
         Some(self.attest(&handle.0.to_be_bytes()).unwrap_or(false))
     }
 
-    /// Checks the attestations of an attribute's size and then of its value. Stops at the first
-    /// failure.
+    /// Verifies two attestations, one for the attribute's size and one for its value. Stops at the
+    /// first failure.
     pub fn attest_attributes(&mut self, dump: &AttributeDump) -> Vec<bool> {
         let value = dump.attested_bytes();
         let mut verdicts = Vec::new();
@@ -85,7 +85,7 @@ impl Answer<KeyPair> {
     }
 }
 
-/// The return code of a command, taking its attestations into account.
+/// Returns `ATTESTATION_CHECK` if any attestation failed, and `code` otherwise.
 #[must_use]
 pub fn attested_code(code: ReturnCode, verdicts: &[bool]) -> ReturnCode {
     if verdicts.contains(&false) { ReturnCode::ATTESTATION_CHECK } else { code }

@@ -18,7 +18,7 @@ use crate::types::{Answer, NodeId, Outcome, Refusal, ReturnCode, UserType};
 /// The size of all identity keys in bits, as in the real HSM.
 const KEY_BITS: usize = 2048;
 
-/// The holder of a key.
+/// A party in the certificate hierarchy that has its own identity key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Holder {
     /// The manufacturer of the HSMs.
@@ -42,7 +42,7 @@ impl Holder {
         }
     }
 
-    /// The holder's name in certificates (RFC 4514).
+    /// The holder's distinguished name (RFC 4514).
     fn name(self) -> String {
         match self {
             Self::Manufacturer => String::from("CN=kmu manufacturer root,OU=emulated HSMs,O=kmu"),
@@ -69,7 +69,7 @@ fn stored_certificate(subject: u32) -> String {
     format!("certificate {subject}")
 }
 
-/// The holder and the issuer of a certificate.
+/// A certificate's subject and issuer.
 type Certified = (Holder, Holder);
 
 impl Admitted<'_> {
@@ -86,16 +86,17 @@ impl Admitted<'_> {
         })
     }
 
-    /// The DER of the certificate with this number: 1 is the manufacturer's root, 2 the hardware of
-    /// the session's node, 4 the customer's root, 8 the cluster, issued by the customer's root, and
-    /// 16 the cluster, issued by the node's hardware.
+    /// Returns a DER certificate. `subject` selects the manufacturer root (1), the hardware
+    /// certificate of the session's node (2), the customer root (4), or the cluster certificate as
+    /// issued by the customer root (8) or by the node's hardware (16).
     ///
-    /// 0xa0 if nobody is logged in, 0x33 for any other number.
+    /// Fails with 0xa0 (not logged in) without a login, or 0x33 (bad arguments) for any other
+    /// `subject`.
     pub fn get_certificate(&mut self, subject: u32) -> Answer<Vec<u8>> {
         Answer::of(|| {
             self.check()?;
-            // Pinned sessions need no login, because they initialize the cluster before one is
-            // possible.
+            // Sessions pinned to one node need no login, because they are used to initialize the
+            // cluster before anyone can log in.
             if !self.session.is_pinned() {
                 self.session.login()?;
             }
@@ -115,11 +116,11 @@ impl Admitted<'_> {
         self.answer_everywhere(outcome)
     }
 
-    /// Stores a certificate of the customer: 4 for the root, then 8 for the cluster, issued by that
-    /// root. Only for officers, including the first one of a new cluster.
+    /// Stores a customer certificate: first the root (`subject` 4), then the cluster certificate
+    /// that it issued (`subject` 8). Requires an officer, which may be a new cluster's PRECO.
     ///
-    /// 0xa0 if nobody is logged in, 0xdb for other users, 0x84 for any other number, and for a
-    /// certificate that doesn't match.
+    /// Fails with 0xa0 (not logged in) without a login, 0xdb (invalid user type) for other users,
+    /// or 0x84 (invalid parameters) for any other `subject` or a certificate that doesn't match.
     pub fn store_certificate(&mut self, subject: u32, der: &[u8]) -> Answer<()> {
         self.answering_everywhere(|hsm| {
             hsm.check()?;
@@ -147,9 +148,9 @@ impl Admitted<'_> {
         })
     }
 
-    /// Whether the cluster is new: its first officer isn't activated, and the customer hasn't
-    /// stored the cluster's certificate. False if the state can't be read, which the next request
-    /// reports.
+    /// Whether the cluster is uninitialized: it still has a precrypto officer (PRECO), and the
+    /// customer hasn't stored the cluster certificate. Returns false if the database can't be read;
+    /// the next request reports that error.
     #[must_use]
     pub fn is_new(&self) -> bool {
         let view = self.session.state().read();
@@ -182,14 +183,15 @@ impl Admitted<'_> {
         Ok(certificate::issue(&statement, &Issuer { name: &name, private_key: &private_key })?)
     }
 
-    /// A holder's key (PKCS#8), generated when it is first needed. It is stored unencrypted,
-    /// because certificates must be available without a login, and the key protects nothing.
+    /// Returns a holder's private key (PKCS#8), generating it on first use. It is stored
+    /// unencrypted, because certificates must be available without a login, and the key protects
+    /// nothing.
     pub(crate) fn identity_key(&mut self, holder: Holder) -> Outcome<Zeroizing<Vec<u8>>> {
         let record = holder.record();
         let engine = self.session.engine();
         if let Some(stored) = self.session.state().read().blob(&record)? {
-            // The key may be encrypted: by format 1, or by an older kmu that still has the state
-            // open.
+            // The key may be encrypted if it dates from database format 1, or was written by an
+            // older kmu that still has the database open.
             return match self.session.login() {
                 Ok(login) => Ok(open_identity(&record, stored, &login.cluster_key)),
                 Err(_) if rsa::public_key_of(&stored).is_ok() => Ok(Zeroizing::new(stored)),

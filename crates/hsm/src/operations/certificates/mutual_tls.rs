@@ -17,7 +17,7 @@ const MAX_TRUST_ANCHORS: u8 = 2;
 /// The maximum length of a trust anchor with its chain as PEM, in bytes.
 const MAX_LENGTH: usize = 6980;
 
-/// The record with the trust anchors. They are public, so it isn't sealed.
+/// The record that stores the trust anchors. They are public, so it isn't encrypted.
 const RECORD: &str = "mutual TLS";
 
 /// The tag of the entry that says whether mutual TLS is enforced. All other entries are tagged with
@@ -33,14 +33,13 @@ const IS_WANTED: AttributeNumber = 2;
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct TrustAnchor {
-    /// The anchor's number, from 1.
+    /// The anchor's reference number, starting at 1.
     pub reference: u8,
     /// The PEM certificate, followed by its issuer chain.
     pub certificate: String,
-    /// The nodes that have it.
+    /// The nodes on which the anchor is registered.
     pub nodes: Vec<NodeId>,
-    /// Whether the last change was the registration. Otherwise, the anchor was removed, but some
-    /// nodes still have it.
+    /// False if the anchor has been deregistered, but some nodes still have it.
     is_wanted: bool,
 }
 
@@ -57,7 +56,8 @@ impl ClientCertificate {
     /// Parses a PEM certificate chain, client certificate first, and its PEM private key.
     ///
     /// # Errors
-    /// [`Error::Mismatch`] if the key doesn't belong to the certificate, and the errors of [`pem`].
+    /// Returns [`Error::Mismatch`] if the key doesn't match the certificate, or an error from
+    /// [`pem`] if parsing fails.
     pub fn new(chain: &[u8], private_key: &[u8]) -> Result<Self, Error> {
         let chain = pem::read_certificates(chain)?;
         let key = pem::read_private_key(private_key)?;
@@ -65,7 +65,7 @@ impl ClientCertificate {
         if certified == key.public { Ok(Self(chain)) } else { Err(Error::Mismatch) }
     }
 
-    /// Whether the chain leads to `anchor`. An anchor that can't be parsed admits nobody.
+    /// Whether the certificate chains to `anchor`. Returns false if the anchor can't be parsed.
     fn leads_to(&self, anchor: &TrustAnchor) -> bool {
         let Ok(anchors) = pem::read_certificates(anchor.certificate.as_bytes()) else {
             return false;
@@ -94,9 +94,9 @@ fn is_mutual(anchors: &[TrustAnchor], client: Option<&ClientCertificate>) -> boo
 }
 
 impl Admitted<'_> {
-    /// The trust anchors that at least one node has. No login is needed.
+    /// Lists the trust anchors registered on at least one node. No login is needed.
     ///
-    /// Like all mutual TLS requests, this fails with a kmu-specific code on hsm1.medium.
+    /// Like all mutual TLS requests, fails with 0x82 (invalid state) on hsm1.medium.
     #[must_use]
     pub fn trust_anchors(&self) -> Answer<Vec<TrustAnchor>> {
         let anchors = self.check_hsm2m().and_then(|()| load(&self.session.state().read()));
@@ -106,7 +106,8 @@ impl Admitted<'_> {
     /// Registers a trust anchor on the session's node. Returns its reference, and whether it is new
     /// on the node.
     ///
-    /// 0x84 for invalid certificates, and kmu's code if there are already two other anchors.
+    /// Fails with 0x84 (invalid parameters) for invalid certificates, or 0x82 (invalid state) if
+    /// two other anchors are already registered.
     pub fn register_trust_anchor(&mut self, chain: &str) -> Answer<(u8, bool)> {
         let node = self.nodes.session_node();
         let registered = read_chain(chain).and_then(|chain| {
@@ -143,7 +144,7 @@ impl Admitted<'_> {
 
     /// Removes a trust anchor from the session's node. Returns whether the node had it.
     ///
-    /// kmu's code for the last anchor while mutual TLS is enforced.
+    /// Fails with 0x82 (invalid state) if this is the last anchor and mutual TLS is enforced.
     pub fn deregister_trust_anchor(&mut self, reference: u8) -> Answer<bool> {
         let node = self.nodes.session_node();
         let removed = self.change_mutual_tls(|mutual| {
@@ -178,7 +179,8 @@ impl Admitted<'_> {
     /// Sets whether the HSMs refuse clients without mutual TLS. Only the officer named `admin` may
     /// do this, and only from a `client` whose certificate chains to a trust anchor.
     ///
-    /// 0xdb for other users, and kmu's code if the request isn't made over mutual TLS.
+    /// Fails with 0xdb (invalid user type) for other users, or 0x82 (invalid state) if the request
+    /// isn't made over mutual TLS.
     pub fn enforce_mutual_tls(
         &mut self,
         is_enforced: bool,
@@ -200,7 +202,7 @@ impl Admitted<'_> {
         self.answer_everywhere(outcome)
     }
 
-    /// Checks that the state records the HSM type hsm2m.medium.
+    /// Fails unless the cluster's recorded HSM type is hsm2m.medium.
     pub(crate) fn check_hsm2m(&self) -> Outcome<()> {
         self.check()?;
         match self.session.hsm_type()? {

@@ -19,13 +19,13 @@ use crate::types::{
     Answer, Attribute, AttributeNumber, Handle, Outcome, Reason, Refusal, ReturnCode, UserId,
 };
 
-/// The maximum number of certificates in a cluster, and of private objects of a user.
+/// The maximum number of certificates per cluster, and of private objects per user.
 pub const MAX_CERTIFICATES: usize = 60;
 
 /// The attribute that stores the handle. Callers can't set it.
 const HANDLE: AttributeNumber = 1 << 31;
 
-/// The bit that marks the handle of a certificate or private object. Handles of keys don't have it.
+/// The bit that marks the handle of a certificate or private object. Key handles never set it.
 const MARK: u64 = 1 << 48;
 
 /// The additional bit that marks a private object's handle. The owner's ID is in bits 32 to 47.
@@ -44,7 +44,7 @@ enum Collection {
 }
 
 impl Collection {
-    /// The record that has the object with this handle.
+    /// Returns the collection that `handle` belongs to.
     fn of(handle: Handle) -> Self {
         match handle.0 & PRIVATE {
             0 => Self::Public,
@@ -53,7 +53,7 @@ impl Collection {
         }
     }
 
-    /// The handle before the first one.
+    /// The base value for this collection's handles. The first object gets the base plus 1.
     fn start(self) -> u64 {
         match self {
             Self::Public => MARK,
@@ -112,7 +112,7 @@ struct Certificates {
 /// A certificate with its attributes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StoredCertificate {
-    /// The certificate's handle.
+    /// The object handle, which never collides with a key handle.
     pub handle: Handle,
     /// The attributes by PKCS#11 type, sorted and without duplicates.
     pub attributes: Vec<(AttributeNumber, Vec<u8>)>,
@@ -125,7 +125,7 @@ impl StoredCertificate {
         handle.0 & MARK != 0
     }
 
-    /// Whether the object is in the record that everybody can read.
+    /// Whether anyone can read the object, as opposed to only its owner.
     #[must_use]
     pub fn is_shared(&self) -> bool {
         self.handle.0 & PRIVATE == 0
@@ -168,9 +168,9 @@ impl Admitted<'_> {
         Answer::local(self.user().and_then(load).map(|objects| objects.all))
     }
 
-    /// The certificate with this handle, or the private object of the crypto user who is logged in.
+    /// Looks up a certificate, or one of the logged-in crypto user's private objects, by handle.
     ///
-    /// 0xa8 if there is no such object, or it isn't the user's.
+    /// Fails with 0xa8 (invalid handle) if there is no such object, or another user owns it.
     #[must_use]
     pub fn find_certificate(&self, handle: Handle) -> Answer<StoredCertificate> {
         let find = || {
@@ -216,7 +216,8 @@ impl Admitted<'_> {
 
     /// Stores a certificate.
     ///
-    /// 0xac if there are already [`MAX_CERTIFICATES`], and 0x82 on hsm1.medium.
+    /// Fails with 0xac (key store full) if there are already [`MAX_CERTIFICATES`], or 0x82 (invalid
+    /// state) on hsm1.medium.
     pub fn add_certificate(&mut self, attributes: &[(AttributeNumber, &[u8])]) -> Answer<Handle> {
         let collection = match hsm_type::is_hsm1(&self.session.state().read()) {
             Ok(true) => Err(Reason::FirstType.into()),
@@ -226,9 +227,9 @@ impl Admitted<'_> {
         self.add(collection, attributes)
     }
 
-    /// Stores an object that only the crypto user who is logged in can read, change and delete.
+    /// Stores an object that only the logged-in crypto user can read, change or delete.
     ///
-    /// 0xac if the user already has [`MAX_CERTIFICATES`].
+    /// Fails with 0xac (key store full) if the user already has [`MAX_CERTIFICATES`] objects.
     pub fn add_private_object(
         &mut self,
         attributes: &[(AttributeNumber, &[u8])],
@@ -259,10 +260,10 @@ impl Admitted<'_> {
         self.answer_everywhere(stored)
     }
 
-    /// Sets these attributes of a certificate or of a private object, and keeps the others.
+    /// Updates the given attributes of a certificate or private object.
     ///
-    /// 0xa8 if there is no such object, or another user owns it; 0xc6 if its attribute MODIFIABLE
-    /// is 0.
+    /// Fails with 0xa8 (invalid handle) if there is no such object or another user owns it, or 0xc6
+    /// (access denied) if its MODIFIABLE attribute is false.
     pub fn change_certificate(
         &mut self,
         handle: Handle,
@@ -288,8 +289,8 @@ impl Admitted<'_> {
 
     /// Deletes a certificate or a private object.
     ///
-    /// 0xa8 if there is no such object, or another user owns it; kmu's code if its attribute
-    /// DESTROYABLE is 0.
+    /// Fails with 0xa8 (invalid handle) if there is no such object or another user owns it, or 0xb8
+    /// (use not permitted) if its DESTROYABLE attribute is false.
     pub fn delete_certificate(&mut self, handle: Handle) -> Answer<()> {
         if let Collection::Public = Collection::of(handle) {
             self.announce(Action::DeleteCertificate, [handle, Handle(0)]);
@@ -307,7 +308,7 @@ impl Admitted<'_> {
         self.answer_everywhere(deleted.map(drop))
     }
 
-    /// Changes a record, and returns the handle of the object that `edit` has changed.
+    /// Applies `edit` to a collection in one transaction, and returns the affected object's handle.
     fn change_certificates(
         &mut self,
         collection: Collection,
@@ -327,7 +328,7 @@ impl Admitted<'_> {
         let key = owner.map(|login| &*login.cluster_key);
         state.prefetch(owner.map(|login| login.query(node)).as_slice());
         state.transact(|change| {
-            // An officer may have deleted the user, and with them their objects.
+            // An officer may have deleted the user, along with the user's objects.
             owner.map_or(Ok(()), |login| login.check(&change.read(), node))?;
             let mut certificates = collection.load(&change.read(), key)?;
             let handle = edit(&mut certificates)?;

@@ -1,11 +1,11 @@
-//! The limit on the number of keys in a store.
+//! Enforces the maximum number of keys in a store.
 
 use crate::cluster::hsm_type;
 use crate::store::View;
 use crate::types::{Class, Key, MAX_KEYS, MAX_KEYS_OF_TYPE, Outcome, ReturnCode};
 
-/// Checks that the `new` keys fit into `stored`. If no limit is configured, it depends on the HSM
-/// type, which is read from the cluster's `state`.
+/// Checks that `stored` has room for the `new` keys. If no limit is configured, the HSM type
+/// recorded in `state` determines it.
 pub(crate) fn check_capacity<'a>(
     stored: &View<'_>,
     state: &View<'_>,

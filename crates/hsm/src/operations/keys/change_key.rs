@@ -10,15 +10,17 @@ use crate::types::{
     OpenKey, Outcome, Reason, Refusal, ReturnCode, UserId, UserType,
 };
 
-/// The boolean attributes that a key's owner may change, besides the permitted uses.
+/// The boolean attributes that a key's owner may change, in addition to the key usage flags.
 const SET_BY_OWNER: [Attribute; 2] = [Attribute::Destroyable, Attribute::WrapWithTrusted];
 
 impl Admitted<'_> {
     /// Shares a token key with a crypto user, or stops sharing it.
     ///
-    /// 0xa8 if the user may not see the key, 0xc6 if they don't own it; 0xce if the other user
-    /// doesn't exist, 0xdb if they aren't a crypto user, 0xb6 if they are the owner; 0x84 for a
-    /// public key, for more users than a key can have, and if too few would remain for its quorum.
+    /// Fails with 0xa8 (invalid handle) if the caller can't see the key, or 0xc6 (access denied) if
+    /// the caller doesn't own it. Fails with 0xce (unknown user) if `user` doesn't exist, 0xdb
+    /// (invalid user type) if `user` isn't a crypto user, or 0xb6 (shared with owner) if `user` is
+    /// the owner. Fails with 0x84 (invalid parameters) for a public key, if the key would be shared
+    /// with too many users, or if too few would remain for its quorum.
     pub fn share_key(&mut self, handle: Handle, user: UserId, shared: bool) -> Answer<()> {
         self.announce(Action::Share, [handle, Handle(0)]);
         self.answering(|hsm| {
@@ -47,8 +49,8 @@ impl Admitted<'_> {
     /// Sets an attribute of a token key. TRUSTED can be set only by crypto officers, all others
     /// only by the key's owner.
     ///
-    /// 0xaa for an attribute that never changes, and for WRAP_WITH_TRUSTED once it is 1; 0x84 for
-    /// an invalid value.
+    /// Fails with 0xaa (attribute read-only) for an immutable attribute or an attempt to clear
+    /// WRAP_WITH_TRUSTED, or 0x84 (invalid parameters) for an invalid value.
     pub fn change_attribute(
         &mut self,
         handle: Handle,
@@ -91,7 +93,8 @@ impl Admitted<'_> {
                 if key.key_type == KeyType::Rsa {
                     allowed.clone()?;
                 }
-                // Otherwise, the owner could remove the key's protection.
+                // WRAP_WITH_TRUSTED can't be cleared, or the owner could remove the key's
+                // protection.
                 if attribute == Attribute::WrapWithTrusted && key.booleans.has(attribute) && !value
                 {
                     return Err(ReturnCode::ATTRIBUTE_READ_ONLY.into());
@@ -102,9 +105,10 @@ impl Admitted<'_> {
         })
     }
 
-    /// Sets the ID of a token key, which other keys may have, too.
+    /// Sets a token key's ID, which doesn't have to be unique.
     ///
-    /// Fails with a kmu-specific code on hsm1.medium, and with 0xaa if the key isn't modifiable.
+    /// Fails with 0x82 (invalid state) on hsm1.medium, or 0xaa (attribute read-only) if the key
+    /// isn't modifiable.
     pub fn change_id(&mut self, handle: Handle, id: &KeyId) -> Answer<()> {
         self.announce(Action::Modify, [handle, Handle(0)]);
         let outcome = self.check_not_hsm1().and_then(|()| {

@@ -7,11 +7,11 @@ use crate::types::event::Action;
 use crate::types::{Answer, Attribute, Handle, NodeStatus, OpenKey, Outcome, Reason, ReturnCode};
 
 impl Admitted<'_> {
-    /// Deletes a key from every node, together with its tokens. Its handle is never used again.
-    /// This needs no approvals, so that the owner can delete a key that has become unusable.
+    /// Deletes a key and its quorum tokens from every node. The handle is never reused. No
+    /// approvals are needed, so that the owner can delete a key that has become unusable.
     ///
-    /// 0xa8 if the user may not see such a key, 0xc6 if another user owns it, 0xb8 if its attribute
-    /// DESTROYABLE is 0.
+    /// Fails with 0xa8 (invalid handle) if the user can't see the key, 0xc6 (access denied) if
+    /// another user owns it, or 0xb8 (use not permitted) if its DESTROYABLE attribute is false.
     pub fn delete_key(&mut self, handle: Handle) -> Answer<()> {
         self.answering(|hsm| {
             loop {
@@ -25,7 +25,7 @@ impl Admitted<'_> {
     /// Deletes a key, or returns `None` if it changed between the check and the deletion.
     fn try_delete_key(&mut self, handle: Handle) -> Outcome<Option<Vec<NodeStatus>>> {
         self.announce(Action::Delete, [handle, Handle(0)]);
-        // The values that this request has already read may be outdated.
+        // Discard cached query results, which may be stale.
         self.session.state().forget();
         self.session.state().prefetch(&[Query::Key(handle.0)]);
         self.user()?;
@@ -125,7 +125,8 @@ mod tests {
         let mut session = logged_in(&cluster, "alice");
         let mut request = session.begin(Operation::Delete);
         let template = KeyTemplate::initial(Class::Secret, KeyType::Aes);
-        // The key is read before and under the lock. Its check reads both stores in between.
+        // Fail the read before the lock (1), then the read under the lock (4). The two queries in
+        // between are the permission check, which reads both stores.
         for skipped in [1, 4] {
             let key = request.generate_key(KeyType::Aes, 32, &template).into_result().unwrap();
             races::fail_query("FROM keys WHERE handle", skipped);

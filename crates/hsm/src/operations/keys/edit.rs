@@ -12,7 +12,7 @@ use crate::types::{Handle, Key, NodeStatus, OpenKey, Outcome, ReturnCode, Servic
 
 /// A key before and after an edit.
 struct Edit {
-    /// The key's row when it was read.
+    /// The key's row as originally read, used to detect concurrent changes.
     seen: Option<KeyRow>,
     before: Key,
     key: Key,
@@ -21,8 +21,8 @@ struct Edit {
 }
 
 impl Admitted<'_> {
-    /// Edits a key, retrying if it is modified concurrently. `check` runs on the locked state right
-    /// before a token key is written.
+    /// Edits a key, retrying if it is modified concurrently. `check` runs under the database lock,
+    /// right before a token key is written.
     ///
     /// If `edit` sets `token`, a session key becomes a token key. It keeps its handle, and is in at
     /// least one of the two stores at all times.
@@ -52,7 +52,7 @@ impl Admitted<'_> {
         edit: impl Fn(&mut Key) -> Outcome<()>,
     ) -> Outcome<Edit> {
         self.announce(action, [handle, Handle(0)]);
-        // The values that this request has already read may be outdated.
+        // Discard cached query results, which may be stale.
         self.session.state().forget();
         let seen = self.session.key_row(handle)?.map(|(row, _)| row);
         let OpenKey { key: before, material } = open(self, handle)?;

@@ -15,10 +15,11 @@ const READ_ONLY: [Attribute; 4] =
     [Attribute::Local, Attribute::Trusted, Attribute::AlwaysSensitive, Attribute::NeverExtractable];
 
 impl Admitted<'_> {
-    /// Sets the label, the id, the boolean attributes and the client's own attributes of a key to
-    /// those of a template. Session keys can be changed, too.
+    /// Sets a key's label, ID, boolean attributes and client-defined attributes from a template.
+    /// Works on both token keys and session keys.
     ///
-    /// 0xaa for a key that can't be changed, and if the key would lose a protection.
+    /// Fails with 0xaa (attribute read-only) if the key isn't modifiable, or if the change would
+    /// weaken its protection.
     pub fn edit_key(&mut self, handle: Handle, template: &KeyTemplate) -> Answer<()> {
         let outcome = self.edit_own_key(handle, |key| edit(key, template));
         self.answer(outcome)
@@ -28,7 +29,7 @@ impl Admitted<'_> {
     /// modified concurrently, `change` is called again, so that no update is lost.
     ///
     /// # Errors
-    /// The error of `change`, and the return codes of [`Admitted::edit_key`].
+    /// Returns any error from `change`, and otherwise fails like [`Admitted::edit_key`].
     pub fn edit_key_with<E: From<Status>>(
         &mut self,
         handle: Handle,
@@ -46,11 +47,10 @@ impl Admitted<'_> {
         refusal.into_inner().map_or_else(|| Ok(answer?), Err)
     }
 
-    /// Copies a key, with the attributes that [`Admitted::edit_key`] would give it. The copy has
-    /// the same users, and needs the same approvals. A key that can't be changed is copied only as
-    /// it is.
+    /// Copies a key, applying `template` as [`Admitted::edit_key`] does. The copy has the same
+    /// users and quorum. A non-modifiable key can only be copied unchanged.
     ///
-    /// Return codes as for [`Admitted::edit_key`].
+    /// Fails with the same codes as [`Admitted::edit_key`].
     pub fn copy_key(&mut self, handle: Handle, template: &KeyTemplate) -> Answer<Handle> {
         self.announce_new(Action::Create, template.token);
         let copied = self.open_own_key(handle).and_then(|mut open| {

@@ -23,29 +23,30 @@ const MINIMUM_EXPONENT: u32 = 65_537;
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub enum PairKind {
-    /// EC, with this curve.
+    /// An elliptic curve key pair on the given curve.
     Ec(&'static Curve),
-    /// RSA.
+    /// An RSA key pair within CloudHSM's limits.
     Rsa {
-        /// The length of the modulus in bits.
+        /// The modulus size in bits: a multiple of 256 from 1024 (2048 in FIPS mode) to 4096.
         modulus_bits: u32,
-        /// The public exponent.
+        /// The public exponent, which must be odd and at least 65537.
         exponent: u32,
     },
-    /// RSA with a length or an exponent that CloudHSM refuses. FIPS mode forbids it.
+    /// An RSA key pair with a size or exponent that CloudHSM rejects. Not allowed in FIPS mode.
     WeakRsa {
-        /// The length of the modulus in bits, 512 to 4096. Keys below 1024 only sign and verify.
+        /// The modulus size in bits, from 512 to 4096. Keys below 1024 bits can only sign and
+        /// verify.
         modulus_bits: u32,
         /// The public exponent, odd and at least 3.
         exponent: u32,
     },
-    /// DSA.
+    /// A classic (finite field) DSA key pair.
     Dsa {
-        /// The length of the prime in bits.
+        /// The size of the prime in bits: 2048 or 3072, or 1024 outside FIPS mode.
         modulus_bits: u32,
     },
-    /// ML-DSA. These keys have the type of DSA keys
-    /// ([`Key::parameter_set`](crate::Key::parameter_set)).
+    /// An ML-DSA key pair. It uses the DSA key type, and is distinguished by
+    /// [`Key::parameter_set`](crate::Key::parameter_set).
     MlDsa(ParameterSet),
 }
 
@@ -63,21 +64,22 @@ impl PairKind {
 
 /// A request for a DES3 key that is derived from a password.
 pub struct GeneratePasswordBasedKey {
-    /// The password.
+    /// The PBKDF2 password, used as UTF-8 bytes.
     pub password: Zeroizing<String>,
-    /// The salt.
+    /// The PBKDF2 salt, used as UTF-8 bytes.
     pub salt: String,
-    /// The iterations of PBKDF2, 1 to 10000.
+    /// The PBKDF2 iteration count, from 1 to 10000.
     pub iterations: u32,
-    /// The options of the key.
+    /// The label, ID, sharing and other settings for the new key.
     pub options: KeyOptions,
 }
 
 impl Admitted<'_> {
     /// Generates a key pair and stores it on the cluster. Each key has its own template.
     ///
-    /// 0xb3 for an unsupported length and for a key that FIPS mode forbids, 0x33 for an RSA
-    /// exponent that is even or below 65537, and the codes for an invalid [`KeyTemplate`].
+    /// Fails with 0xb3 (policy violation) for an unsupported size or a key that FIPS mode forbids,
+    /// or 0x33 (bad arguments) for an RSA exponent that is even or below 65537. Also fails if a
+    /// [`KeyTemplate`] is invalid.
     pub fn generate_key_pair(
         &mut self,
         kind: PairKind,
@@ -90,8 +92,9 @@ impl Admitted<'_> {
 
     /// Generates a secret key with `length` bytes and stores it on the cluster.
     ///
-    /// 0xb3 if FIPS mode forbids the type, 0x33 if the type isn't symmetric or doesn't allow the
-    /// length, and the codes for an invalid [`KeyTemplate`].
+    /// Fails with 0xb3 (policy violation) if FIPS mode forbids the type, or 0x33 (bad arguments) if
+    /// the type isn't symmetric or doesn't allow the length. Also fails if the [`KeyTemplate`] is
+    /// invalid.
     pub fn generate_key(
         &mut self,
         key_type: KeyType,
@@ -104,8 +107,8 @@ impl Admitted<'_> {
 
     /// Derives a DES3 key with PBKDF2-HMAC-SHA1 and stores it on the cluster.
     ///
-    /// 0xb3 in FIPS mode, 0x33 for an iteration count out of range, and the codes for invalid
-    /// [`KeyOptions`].
+    /// Fails with 0xb3 (policy violation) in FIPS mode, or 0x33 (bad arguments) if the iteration
+    /// count is out of range. Also fails if the [`KeyOptions`] are invalid.
     pub fn generate_password_based_key(
         &mut self,
         request: &GeneratePasswordBasedKey,
@@ -206,7 +209,8 @@ impl Admitted<'_> {
         self.create_key(new_key::secret(template, owner, origin, key_type, check_value, bytes))
     }
 
-    /// Converts a key type to the kind of a secret key.
+    /// Maps a key type to its symmetric algorithm. Fails if the type isn't symmetric, or if FIPS
+    /// mode forbids it.
     pub(crate) fn symmetric_kind(&self, key_type: KeyType) -> Outcome<Kind> {
         let number = key_type.number().into();
         let kind = Kind::from_number(number).ok_or_else(|| not_symmetric(number))?;

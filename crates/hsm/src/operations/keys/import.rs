@@ -19,34 +19,34 @@ use crate::types::{
 /// The mechanism that protects keys between the client and the HSM.
 const TRANSPORT: Mechanism = Mechanism::NistAesWrapPad;
 
-/// An imported key in the clear.
+/// Plaintext key material to import.
 #[non_exhaustive]
 pub enum KeyMaterial {
-    /// A public key.
+    /// The public half of a key pair.
     Public(PublicKey),
-    /// The PKCS#8 DER of a private key.
+    /// A private key in PKCS#8 DER format.
     Private(Zeroizing<Vec<u8>>),
-    /// The type and the bytes of a secret key.
+    /// A secret key's type and raw bytes.
     Secret(KeyType, Zeroizing<Vec<u8>>),
 }
 
-/// A key in the clear, held by the client.
+/// A plaintext key that the client wraps for import.
 pub enum Incoming {
-    /// The type number and the bytes of a symmetric key.
+    /// A symmetric key's numeric type and raw bytes.
     Symmetric(u32, Zeroizing<Vec<u8>>),
-    /// The PKCS#8 of a private key.
+    /// A private key in PKCS#8 DER format.
     Private(Zeroizing<Vec<u8>>),
 }
 
 /// A request to import a private or secret key, wrapped with another key.
 pub struct ImportKey {
-    /// The key.
+    /// The plaintext key to import.
     pub incoming: Incoming,
-    /// The key that unwraps it in the HSM.
+    /// The AES key that the HSM uses to unwrap the imported key.
     pub wrapping_key: Handle,
     /// The wrapping key's bytes, if the client does the wrapping itself.
     pub host_key: Option<Zeroizing<Vec<u8>>>,
-    /// The options of the new key.
+    /// The label, ID, sharing and other settings for the new key.
     pub options: KeyOptions,
 }
 
@@ -73,8 +73,9 @@ pub enum ExportStep {
 impl Admitted<'_> {
     /// Imports a key. Its LOCAL attribute is false.
     ///
-    /// 0xb3 if FIPS mode forbids the key, 0x33 if the curve is unknown or the type doesn't allow
-    /// the length, and the codes for an invalid [`KeyTemplate`].
+    /// Fails with 0xb3 (policy violation) if FIPS mode forbids the key, or 0x33 (bad arguments) if
+    /// the curve is unknown or the type doesn't allow the length. Also fails if the [`KeyTemplate`]
+    /// is invalid.
     pub fn create_object(
         &mut self,
         material: KeyMaterial,
@@ -84,13 +85,13 @@ impl Admitted<'_> {
         self.answer(outcome)
     }
 
-    /// Imports a private or secret key: wraps it for transport, and unwraps and stores it in the
-    /// HSM. Its LOCAL attribute is false. Also returns the last step.
+    /// Imports a private or secret key by wrapping it for transport and unwrapping it in the HSM.
+    /// The new key's LOCAL attribute is false. Also returns the last step reached.
     ///
-    /// The wrapping key needs UNWRAP. Unless the client wraps, it also needs ENCRYPT for a private
-    /// key, and WRAP for a secret one.
+    /// The wrapping key needs UNWRAP. Unless the client does the wrapping, it also needs ENCRYPT to
+    /// import a private key, or WRAP to import a secret key.
     pub fn import_key(&mut self, request: &ImportKey) -> (ImportStep, Answer<Handle>) {
-        // Both steps together need only one approval of the wrapping key.
+        // One quorum approval for the wrapping key covers both steps.
         let mut permit = self.permit();
         let wrapped = match self.wrap_for_transport(request, &mut permit) {
             Ok(wrapped) => wrapped,
@@ -107,11 +108,11 @@ impl Admitted<'_> {
         (ImportStep::Unwrap, self.answer_created(outcome, request.options.minimum_servers))
     }
 
-    /// Exports the bytes of a secret key or the PKCS#8 of a private key, only to its owner. With
-    /// `host_key`, the client unwraps by itself. Also returns the last step.
+    /// Exports a secret key as raw bytes, or a private key as PKCS#8. Only the owner may do this.
+    /// With `host_key`, the client does the unwrapping. Also returns the last step reached.
     ///
-    /// The wrapping key needs WRAP. Unless the client unwraps, it also needs DECRYPT for a private
-    /// key, and UNWRAP for a secret one.
+    /// The wrapping key needs WRAP. Without `host_key`, it also needs DECRYPT to export a private
+    /// key, or UNWRAP to export a secret key.
     pub fn export_key(
         &mut self,
         handle: Handle,
@@ -136,9 +137,10 @@ impl Admitted<'_> {
         (ExportStep::Unwrap, Answer::local(unwrapped))
     }
 
-    /// The SubjectPublicKeyInfo of a public key that the user may see.
+    /// Exports a public key that the user can see, as a DER SubjectPublicKeyInfo.
     ///
-    /// 0xa8 if there is no such key, 0x33 if it isn't a public key.
+    /// Fails with 0xa8 (invalid handle) if there is no such key, or 0x33 (bad arguments) if it
+    /// isn't a public key.
     pub fn export_public_key(&self, handle: Handle) -> Answer<Vec<u8>> {
         Answer::local(self.public_key_der(handle))
     }

@@ -10,13 +10,14 @@ use crate::types::{Answer, Class, Handle, ReturnCode, Service};
 /// The prefix of a masked object. It is also the encryption context.
 const FORMAT: &[u8] = b"kmu masked object 1\n";
 
-/// The context in which the masking key is derived from the cluster key.
+/// Domain separation label for deriving the masking key from the cluster key.
 const MASKING_KEY_CONTEXT: &[u8] = b"kmu masking key 1";
 
 impl Admitted<'_> {
-    /// Exports a key as a masked object, only for its owner.
+    /// Exports a key as a masked object. Only the owner may do this.
     ///
-    /// 0xa8 if the user may not see such a key, 0xc6 if another user owns it.
+    /// Fails with 0xa8 (invalid handle) if the user can't see the key, or 0xc6 (access denied) if
+    /// another user owns it.
     pub fn extract_masked_object(&mut self, handle: Handle) -> Answer<Vec<u8>> {
         self.announce(Action::Extract, [handle, Handle(0)]);
         self.answering_locally(|hsm| {
@@ -34,11 +35,11 @@ impl Admitted<'_> {
         })
     }
 
-    /// Stores the key of a masked object with a new handle. The key keeps its owner, sharing,
+    /// Restores a key from a masked object under a new handle. The key keeps its owner, sharing,
     /// quorum and attributes, except for TRUSTED.
     ///
-    /// 0xbe if the object wasn't masked by this cluster, 0xc6 if another user owns the key, 0xb4 if
-    /// the key's ID is taken.
+    /// Fails with 0xbe (unwrap failed) if the object wasn't masked by this cluster, 0xc6 (access
+    /// denied) if another user owns the key, or 0xb4 (duplicate key ID) if the key's ID is taken.
     pub fn insert_masked_object(&mut self, masked: &[u8], minimum_servers: u8) -> Answer<Handle> {
         self.announce_new(Action::Insert, true);
         self.creating(minimum_servers, |hsm| {

@@ -11,19 +11,19 @@ use crate::types::{
     UserId,
 };
 
-/// The codes for a key that is missing, another user's or damaged, and so can't serve as a replica.
+/// Errors that rule a key out as a replica: it is missing, owned by another user, or damaged.
 const NO_REPLICA: [ReturnCode; 3] =
     [ReturnCode::INVALID_HANDLE, ReturnCode::ACCESS_DENIED, ReturnCode::RECORD_DAMAGED];
 
 impl Admitted<'_> {
-    /// Copies a token key to another cluster, with its attributes, owner and sharing. The copy
-    /// isn't trusted until an officer sets TRUSTED there. Only the key's owner and officers may do
-    /// this. Returns the handle of the copy. If the other cluster has the same key already, nothing
-    /// changes.
+    /// Copies a token key to another cluster with its attributes, owner and sharing, and returns
+    /// the copy's handle. The copy isn't trusted until an officer sets TRUSTED on it. Only the
+    /// key's owner and officers may do this. Does nothing if the destination already has the key.
     ///
-    /// 0xce if the owner or a user with whom it is shared doesn't exist there, 0xc6 for another
-    /// user's key, and kmu's code if the clusters aren't copies of each other, if an HSM of this
-    /// cluster lacks the key, or if the key has other attributes there.
+    /// Fails with 0xce (unknown user) if the destination lacks the owner or a user that the key is
+    /// shared with, or 0xc6 (access denied) if another user owns the key. Fails with 0x82 (invalid
+    /// state) if the clusters aren't clones, a source HSM lacks the key, or the destination has the
+    /// key with different attributes.
     pub fn replicate_key(&mut self, key: Handle, destination: &mut Admitted<'_>) -> Answer<Handle> {
         destination.announce_new(Action::Insert, true);
         self.announce(Action::Extract, [key, Handle(0)]);
@@ -80,7 +80,7 @@ impl Admitted<'_> {
             ..KeyFilter::default()
         };
         loop {
-            // The values that this request has already read may be outdated.
+            // Discard cached query results, which may be stale.
             self.session.state().forget();
             let alike = self.session.state().read().find_keys(&filter)?;
             if let Some(copy) = self.find_replica(original, &alike)? {

@@ -20,49 +20,49 @@ use crate::types::{
 /// A request for an EC key pair.
 #[derive(Clone, Debug)]
 pub struct GenerateEccKeyPair {
-    /// The curve.
+    /// The elliptic curve to generate the keys on.
     pub curve: &'static Curve,
-    /// The options of both keys.
+    /// The label, ID, sharing and other settings for the pair.
     pub options: KeyOptions,
 }
 
 /// A request for an RSA key pair.
 #[derive(Clone, Debug)]
 pub struct GenerateRsaKeyPair {
-    /// The length of the modulus in bits.
+    /// The modulus size in bits: a multiple of 256 from 1024 (2048 in FIPS mode) to 4096.
     pub modulus_bits: u32,
-    /// The public exponent.
+    /// The public exponent, which must be odd and at least 65537.
     pub exponent: u32,
-    /// The options of both keys.
+    /// The label, ID, sharing and other settings for the pair.
     pub options: KeyOptions,
 }
 
 /// A request for a DSA key pair.
 #[derive(Clone, Debug)]
 pub struct GenerateDsaKeyPair {
-    /// The length of the prime in bits.
+    /// The size of the prime in bits: 2048 or 3072, or 1024 outside FIPS mode.
     pub modulus_bits: u32,
-    /// The options of both keys.
+    /// The label, ID, sharing and other settings for the pair.
     pub options: KeyOptions,
 }
 
 /// A request for a secret key.
 #[derive(Clone, Debug)]
 pub struct GenerateSymmetricKey {
-    /// The key type's number: 16, 18, 21 or 31.
+    /// The numeric key type: 16 (generic secret), 18 (RC4), 21 (Triple DES) or 31 (AES).
     pub key_type: u32,
     /// The length of the key in bytes.
     pub length: u32,
-    /// The options of the key.
+    /// The label, ID, sharing and other settings for the new key.
     pub options: KeyOptions,
 }
 
 impl Admitted<'_> {
-    /// As [`Admitted::generate_key_pair`], for EC.
+    /// Generates an EC key pair. See [`Admitted::generate_key_pair`].
     pub fn generate_ecc_key_pair(&mut self, request: &GenerateEccKeyPair) -> Answer<KeyPair> {
         let GenerateEccKeyPair { curve, options } = request;
         let mut curves = self.nodes.settings().vendor.curves();
-        // On AWS, Ed25519 is available only to clients that choose individual attributes.
+        // On AWS, Ed25519 is available only to clients that supply their own key attributes.
         if options.chosen.is_none() && !curves.any(|known| known == *curve) {
             let unknown = Err(crypto::Error::UnknownAlgorithm.into());
             return self.answer(self.check_crypto_user().and(unknown));
@@ -70,19 +70,20 @@ impl Admitted<'_> {
         self.generate_pair_with(PairKind::Ec(curve), options)
     }
 
-    /// As [`Admitted::generate_key_pair`], for RSA.
+    /// Generates an RSA key pair. See [`Admitted::generate_key_pair`].
     pub fn generate_rsa_key_pair(&mut self, request: &GenerateRsaKeyPair) -> Answer<KeyPair> {
         let GenerateRsaKeyPair { modulus_bits, exponent, ref options } = *request;
         self.generate_pair_with(PairKind::Rsa { modulus_bits, exponent }, options)
     }
 
-    /// As [`Admitted::generate_key_pair`], for DSA.
+    /// Generates a DSA key pair. See [`Admitted::generate_key_pair`].
     pub fn generate_dsa_key_pair(&mut self, request: &GenerateDsaKeyPair) -> Answer<KeyPair> {
         let GenerateDsaKeyPair { modulus_bits, ref options } = *request;
         self.generate_pair_with(PairKind::Dsa { modulus_bits }, options)
     }
 
-    /// As [`Admitted::generate_key`]. 0x33 for a number that isn't the type of a secret key.
+    /// Generates a secret key, like [`Admitted::generate_key`]. Fails with 0x33 (bad arguments) if
+    /// `key_type` isn't a symmetric key type.
     pub fn generate_symmetric_key(&mut self, request: &GenerateSymmetricKey) -> Answer<Handle> {
         let GenerateSymmetricKey { key_type, length, ref options } = *request;
         let outcome = match secret_type(key_type) {
@@ -109,7 +110,7 @@ impl Admitted<'_> {
         self.answer_created(outcome, options.minimum_servers)
     }
 
-    /// The template of a key with these options.
+    /// Converts `options` to a template for a key of the given class and type.
     pub(crate) fn template(
         &self,
         options: &KeyOptions,
@@ -146,7 +147,7 @@ impl Admitted<'_> {
         template
     }
 
-    /// As [`Admitted::check_users`], for the users in the options.
+    /// Runs [`Admitted::check_users`] on the sharing and quorum settings in `options`.
     pub(crate) fn check_options(&self, options: &KeyOptions) -> Outcome<UserId> {
         let manage = options.chosen.as_ref().map_or(0, |chosen| chosen.manage_m_value);
         self.check_users(&options.shared_with, options.m_value.max(manage))

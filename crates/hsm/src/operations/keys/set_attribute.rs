@@ -9,15 +9,18 @@ impl Admitted<'_> {
     /// Sets TOKEN: a session key becomes a token key, keeps its handle and is copied to the other
     /// nodes. A token key can't become a session key again.
     ///
-    /// 0xa8 if the user may not see such a key, 0xc6 if another user owns it, 0xb4 if a token key
-    /// has its ID and duplicates aren't allowed.
+    /// Fails with 0xa8 (invalid handle) if the user can't see the key, 0xc6 (access denied) if
+    /// another user owns it, or 0xb4 (duplicate key ID) if a token key has the same ID and
+    /// duplicates aren't allowed.
     pub fn set_token(&mut self, handle: Handle, token: bool) -> Answer<()> {
         self.set_token_if(handle, token, |_, _| Ok(()))
     }
 
-    /// Turns a session key into a token key, unless the owner can see a token key with its label.
+    /// Turns a session key into a token key, unless the owner can see a token key with the same
+    /// label.
     ///
-    /// Return codes as for [`Admitted::set_token`], and 0x33 if there is such a key.
+    /// Fails with 0x33 (bad arguments) if such a key exists, and otherwise like
+    /// [`Admitted::set_token`].
     pub fn keep_as_only(&mut self, handle: Handle) -> Answer<()> {
         self.set_token_if(handle, true, |state, key| {
             let label = KeyFilter {
@@ -134,7 +137,7 @@ mod tests {
     }
 
     #[test]
-    fn client_5_cannot_persist_a_key_with_a_duplicate_id_on_hsm1() {
+    fn sdk_5_cannot_persist_a_key_with_a_duplicate_id_on_hsm1() {
         for (hsm_type, code) in
             [(HsmType::Hsm1, ReturnCode::DUPLICATE_KEY_ID), (HsmType::Hsm2m, ReturnCode::SUCCESS)]
         {

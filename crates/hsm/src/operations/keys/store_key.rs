@@ -1,4 +1,4 @@
-//! Stores new keys and key pairs atomically: checks them, assigns their handles, seals them, and
+//! Stores new keys and key pairs atomically: checks them, assigns their handles, encrypts them, and
 //! reports which nodes hold them.
 
 use crate::cluster::handle_plan::HandlePlan;
@@ -20,7 +20,7 @@ fn needs_hsm2m(key: &Key) -> bool {
     key.is_edwards() || key.parameter_set().is_some()
 }
 
-/// A check of the cluster's state, made while it is locked.
+/// An extra check that runs while the database is locked.
 type StateCheck<'c> = &'c dyn Fn(&View<'_>) -> Outcome<()>;
 
 /// Keys that are about to be stored, with the rules that apply to them.
@@ -34,7 +34,7 @@ struct NewKeys {
     separates_management: bool,
 }
 
-/// New keys with their handles, and their rows.
+/// New keys with their handles assigned, and their encrypted database rows.
 #[derive(Default)]
 struct Sealed {
     keys: Vec<Key>,
@@ -68,7 +68,7 @@ impl NewKeys {
         Ok(new)
     }
 
-    /// The token keys, or the session keys.
+    /// Iterates over the token keys if `token` is true, and over the session keys otherwise.
     fn of(&self, token: bool) -> impl Iterator<Item = &Key> {
         self.keys.iter().map(|new| &new.key).filter(move |key| key.token == token)
     }
@@ -77,7 +77,7 @@ impl NewKeys {
         self.of(true).next().is_none()
     }
 
-    /// Whether preallocated handles can be used. Checking ID uniqueness requires locking the state.
+    /// Whether preallocated handles can be used. Checking ID uniqueness requires the database lock.
     fn can_use_reserve(&self) -> bool {
         self.are_session_keys() && !self.needs_unique_ids
     }
@@ -91,7 +91,7 @@ impl NewKeys {
         Ok(())
     }
 
-    /// Prefetches the queries of [`NewKeys::plan`].
+    /// Prefetches the queries that [`NewKeys::plan`] runs.
     fn prefetch_plan(&self, state: &Store, login: &Login) {
         state.prefetch(HandlePlan::QUERIES);
         state.prefetch(&[login.query(self.node), hsm_type::QUERY]);
@@ -108,7 +108,7 @@ impl NewKeys {
         }
     }
 
-    /// Checks the keys against the locked state, and returns the plan that assigns their handles.
+    /// Validates the keys under the database lock, and returns the handle allocator.
     fn plan(
         &self,
         state: &View<'_>,
@@ -131,7 +131,7 @@ impl NewKeys {
         HandlePlan::load(state, mac_key)
     }
 
-    /// Gives the keys their handles, and encrypts them under the cluster key.
+    /// Assigns handles to the keys, and encrypts them under the cluster key.
     fn seal(&self, handles: Vec<Handle>, login: &Login, random: &mut Random) -> Outcome<Sealed> {
         let mut sealed = Sealed::default();
         let mut hidden = Vec::new();
@@ -169,14 +169,14 @@ fn mention_handles(error: store::Error, keys: &[Key]) -> Refusal {
 }
 
 impl Admitted<'_> {
-    /// Checks that a user is logged in who can create keys.
+    /// Checks that a crypto user is logged in, because only crypto users can create keys.
     pub(crate) fn check_crypto_user(&self) -> Outcome<()> {
-        // Prefetch the users, because the template may share the key with some.
+        // Prefetch the user list, in case the template shares the key with other users.
         self.session.state().prefetch(&[Query::Users]);
         self.user().map(|_| ())
     }
 
-    /// Checks the users in a template, and returns the owner of the new key.
+    /// Validates a template's sharing and quorum settings, and returns the new key's owner.
     pub(crate) fn check_template(&self, template: &KeyTemplate) -> Outcome<UserId> {
         self.check_users(&template.shared_with, template.m_value.max(template.manage_m_value))
     }
@@ -222,8 +222,8 @@ impl Admitted<'_> {
         self.create_key_if(new, &|_| Ok(()))
     }
 
-    /// Stores a new key if `check` passes on the locked state. A session key may be stored without
-    /// the lock, and then without the check.
+    /// Stores a new key if `check` passes under the database lock. A session key may be stored
+    /// without taking the lock, in which case `check` is skipped.
     pub(crate) fn create_key_if(
         &mut self,
         new: OpenKey,
@@ -243,7 +243,7 @@ impl Admitted<'_> {
         }
     }
 
-    /// Assigns handles to session keys without locking the state, if that is possible.
+    /// Assigns handles to session keys without locking the database, if possible.
     fn handles_without_lock(&mut self, new: &NewKeys) -> Option<Vec<Handle>> {
         if !new.are_session_keys() {
             return None;
@@ -261,7 +261,8 @@ impl Admitted<'_> {
         // Other threads may be adding keys, so check again under the lock.
         let change = stores.session_keys_mut().change()?;
         new.check_ids(&change.read())?;
-        // The HSM type's limit can't be checked again, because the state isn't readable here.
+        // The HSM type's limit can't be rechecked, because the cluster database isn't readable
+        // here.
         if new.max_keys != MAX_KEYS_OF_TYPE {
             check_capacity(&change.read(), &change.read(), new.of(false), new.max_keys)?;
         }
@@ -270,8 +271,8 @@ impl Admitted<'_> {
         Ok(sealed.keys)
     }
 
-    /// Locks the state, assigns handles and stores the keys. All handles of a cluster come from one
-    /// plan, so even session keys briefly lock the state.
+    /// Locks the database, assigns handles and stores the keys. A cluster has a single handle
+    /// allocator, so even session keys briefly take the lock.
     fn store_in_cluster(&mut self, new: &NewKeys, check: StateCheck<'_>) -> Outcome<Vec<Key>> {
         let reserve_size = self.session.reserve_size();
         let LoggedIn { login, stores, random } = self.session.logged_in()?;

@@ -1,4 +1,4 @@
-//! Unwrapping keys, with kmu's header or without it.
+//! Unwrapping keys, with or without kmu's header.
 
 use sha2::{Digest, Sha256};
 use zeroize::Zeroizing;
@@ -20,7 +20,7 @@ use crate::types::{
     NodeStatus, OpenKey, Outcome, Reason, Refusal, ReturnCode, UserId,
 };
 
-/// The length of the header's hash, which precedes the wrapped key, in bytes.
+/// The length in bytes of the header's SHA-256 digest, which precedes the key in the plaintext.
 const DIGEST_LENGTH: usize = 32;
 
 /// The error message for a class that can't be unwrapped.
@@ -29,45 +29,45 @@ const NOT_WRAPPED: &str = "only secret and private keys are wrapped";
 /// The error message for an unwrapped key whose type doesn't match the request.
 const OTHER_TYPE: &str = "the key is of another type";
 
-/// A wrapped key without a header, as other software produces.
+/// A wrapped key without kmu's header, such as one produced by other software.
 #[derive(Clone, Debug)]
 pub struct BareKey {
-    /// The wrapped key.
+    /// The encrypted key material.
     pub wrapped: Vec<u8>,
-    /// The key that unwraps it.
+    /// The handle of the key to decrypt with.
     pub unwrapping_key: Handle,
     /// The mechanism and its parameters.
     pub how: WrapMechanism,
-    /// The class: private or secret.
+    /// The class of the wrapped key, which must be private or secret.
     pub class: Class,
-    /// The key type.
+    /// The expected type of the unwrapped key.
     pub key_type: KeyType,
 }
 
 /// The class and type of a wrapped key without a header.
 #[derive(Clone, Debug)]
 pub struct Described {
-    /// The number of the class.
+    /// The numeric key class: 3 (private) or 4 (secret).
     pub class: u32,
-    /// The number of the key type.
+    /// The numeric key type, such as 31 for AES.
     pub key_type: u32,
 }
 
 /// A request to unwrap a key.
 pub struct UnwrapKey {
-    /// The content of the file.
+    /// The contents of the wrapped key file, including the header if it has one.
     pub wrapped: Vec<u8>,
-    /// The key that unwraps it.
+    /// The handle of the key to decrypt with.
     pub unwrapping_key: Handle,
-    /// The mechanism and its parameters. If there is a header, only the additional data are used.
+    /// The mechanism and its parameters. If there is a header, only the AAD is taken from here.
     pub how: WrapMechanism,
     /// Whether the user specified the mechanism. If so, it must match the header's.
     pub mechanism_given: bool,
     /// The class and type, if there is no header.
     pub described: Option<Described>,
-    /// The options of the new key. By default, its label and id are those of the header.
+    /// Settings for the new key. The label and ID default to those in the header.
     pub options: KeyOptions,
-    /// Whether the user gave a label.
+    /// Whether the user specified a label, which then overrides the one in the header.
     pub labelled: bool,
 }
 
@@ -75,16 +75,17 @@ impl Admitted<'_> {
     /// Unwraps a key without a header and stores it. Attributes in the unwrapping key's own
     /// template override those in `template`.
     ///
-    /// 0xbe if it can't be unwrapped with this key, mechanism and parameters, 0x33 if it has
-    /// another type, and the codes for an invalid [`KeyTemplate`].
+    /// Fails with 0xbe (unwrap failed) if the unwrapping key, mechanism or parameters are wrong, or
+    /// 0x33 (bad arguments) if the key isn't of the expected type. Also fails if the
+    /// [`KeyTemplate`] is invalid.
     pub fn unwrap_bare_key(&mut self, request: &BareKey, template: &KeyTemplate) -> Answer<Handle> {
         self.announce_new(Action::Unwrap, template.token);
         let outcome = self.store_unwrapped(request, None, template);
         self.answer(outcome)
     }
 
-    /// Like [`Admitted::unwrap_bare_key`], for a key that was encrypted as if it were data. The
-    /// scheme takes the place of the request's mechanism.
+    /// Like [`Admitted::unwrap_bare_key`], but for a key that was encrypted with an ordinary
+    /// cipher. `scheme` is used instead of the request's mechanism.
     pub fn unwrap_key_with_cipher(
         &mut self,
         request: &BareKey,
@@ -96,9 +97,9 @@ impl Admitted<'_> {
         self.answer(outcome)
     }
 
-    /// Unwraps a key and stores it. Also returns the last step.
+    /// Unwraps a key and stores it. Also returns the last step reached.
     ///
-    /// 0xbe if it can't be unwrapped with this key, mechanism and parameters.
+    /// Fails with 0xbe (unwrap failed) if the unwrapping key, mechanism or parameters are wrong.
     pub fn unwrap_key(&mut self, request: &UnwrapKey) -> (ImportStep, Answer<Handle>) {
         let owner = match self.check_options(&request.options) {
             Ok(owner) => owner,
@@ -146,7 +147,7 @@ impl Admitted<'_> {
             }
             None => self.unwrap(&request.how, &unwrapping, &request.wrapped)?,
         };
-        // Block ciphers without padding also need zero fill, like unpadded key wrap.
+        // With unpadded key wrap or a block cipher, the key may have been padded with zeros.
         let is_filled = scheme.map_or(
             request.how.mechanism == Mechanism::NistAesWrapNoPad,
             CipherScheme::takes_parts,
@@ -225,7 +226,7 @@ impl Admitted<'_> {
         if template.id == KeyId::default() {
             template.id = header.id;
         }
-        // Restore the key's usage attributes, but not those that describe its history.
+        // Restore the key's usage attributes, but not history attributes such as LOCAL.
         for attribute in USES {
             let value = header.booleans.has(*attribute);
             template.booleans = template.booleans.with(*attribute, value);

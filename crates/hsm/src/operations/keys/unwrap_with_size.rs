@@ -15,28 +15,29 @@ const BLOCK_LENGTH: usize = 8;
 
 /// A request to unwrap a key of a known type and length.
 pub struct UnwrapWithSize {
-    /// The wrapped key.
+    /// The encrypted key material, without a header.
     pub wrapped: Vec<u8>,
-    /// The AES key that unwraps it.
+    /// The handle of the AES key to decrypt with.
     pub unwrapping_key: Handle,
-    /// The mechanism that wrapped it.
+    /// The mechanism that the key was wrapped with.
     pub mechanism: Mechanism,
     /// The initialization vector, if it isn't the mechanism's default.
     pub vector: Option<Vec<u8>>,
-    /// The number of the key type.
+    /// The numeric key type, such as 31 for AES.
     pub key_type: u32,
     /// The length of the key in bytes before it was padded and wrapped.
     pub size: Option<u32>,
-    /// The length of the RSA modulus in bits.
+    /// The expected modulus size in bits. Checked only for RSA keys.
     pub modulus_bits: Option<u32>,
-    /// The options of the new key.
+    /// The label, ID, sharing and other settings for the new key.
     pub options: KeyOptions,
 }
 
 impl Admitted<'_> {
     /// Unwraps a key of a known type and length, and stores it.
     ///
-    /// 0xbe if it can't be unwrapped; 0x33 if it has another type or length.
+    /// Fails with 0xbe (unwrap failed) if the key can't be unwrapped, or 0x33 (bad arguments) if
+    /// its type or length doesn't match the request.
     pub fn unwrap_with_size(&mut self, request: &UnwrapWithSize) -> Answer<Handle> {
         let mut answer = self.answering(|hsm| {
             hsm.announce_new(Action::Unwrap, !request.options.session);

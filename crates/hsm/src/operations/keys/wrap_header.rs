@@ -1,40 +1,41 @@
-//! kmu's header of a wrapped key, with the wrapping mechanism and the key's class, type and
-//! attributes. Its SHA-256 is wrapped together with the key, so that changes are noticed.
+//! The header that kmu prepends to a wrapped key. It records the wrapping mechanism and the key's
+//! class, type and attributes. Its SHA-256 digest is wrapped along with the key, so that tampering
+//! is detected.
 //!
 //! Layout, with big-endian numbers: `KMUW`, version 1; mechanism, hash, tag length, class and key
-//! type, one byte each; boolean attributes, 4 bytes; initialization vector, label and id, each
-//! after its length in one byte.
+//! type, one byte each; boolean attributes, 4 bytes; IV, label and ID, each with a one-byte length
+//! prefix.
 
 use crate::crypto::wrap::{Hash, Mechanism};
 use crate::types::{Booleans, Class, KeyId, KeyType, Label};
 
 const MAGIC: &[u8] = b"KMUW\x01";
 
-/// The header of a wrapped key.
+/// Describes a wrapped key, so that it can be unwrapped without restating its parameters.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WrapHeader {
     /// The wrapping mechanism.
     pub mechanism: Mechanism,
-    /// The hash function of RSA mechanisms.
+    /// The hash function, for RSA mechanisms.
     pub hash: Hash,
-    /// The tag length of GCM mechanisms, in bytes.
+    /// The tag length in bytes, for GCM mechanisms.
     pub tag_length: u8,
-    /// The key's class.
+    /// Whether the wrapped key is private or secret.
     pub class: Class,
-    /// The key's type.
+    /// The wrapped key's algorithm.
     pub key_type: KeyType,
-    /// The key's boolean attributes.
+    /// The key's boolean attributes. Only the usage flags are restored on unwrap.
     pub booleans: Booleans,
     /// The initialization vector, which may be empty.
     pub initialization_vector: Vec<u8>,
-    /// The key's label.
+    /// The default label for the unwrapped key.
     pub label: Label,
-    /// The key's id.
+    /// The default ID for the unwrapped key.
     pub id: KeyId,
 }
 
 impl WrapHeader {
-    /// Encodes the header.
+    /// Serializes the header in the layout described in the module documentation.
     pub fn encode(&self) -> Vec<u8> {
         let mut bytes = MAGIC.to_vec();
         // The conversions are safe: mechanisms are numbered 4 to 12, and hash functions 2 to 6.

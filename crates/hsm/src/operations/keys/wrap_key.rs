@@ -1,4 +1,4 @@
-//! Wrapping keys, with kmu's header, or without it for other software.
+//! Wrapping keys, either with kmu's header or, for use by other software, without it.
 
 use rand_core::Rng;
 use sha2::{Digest, Sha256};
@@ -20,22 +20,22 @@ use crate::types::{
 /// The block length of AES key wrap in bytes.
 const BLOCK_LENGTH: usize = 8;
 
-/// The length of the initialization vector that the HSM generates for AES_GCM, in bytes.
+/// The length in bytes of the IV that the HSM generates for AES-GCM.
 const GCM_VECTOR_LENGTH: usize = 12;
 
 /// A wrapping mechanism with its parameters.
 #[derive(Clone, Debug)]
 pub struct WrapMechanism {
-    /// The mechanism.
+    /// The wrapping algorithm, which determines the other fields that apply.
     pub mechanism: Mechanism,
-    /// The hash function of RSA_AES and RSA_OAEP.
+    /// The hash function, for RSA_AES and RSA_OAEP.
     pub hash: Hash,
     /// The IV, for mechanisms that need one. AES_GCM wraps with a random IV, unless a Client SDK 5
     /// caller supplies one.
     pub initialization_vector: Option<Vec<u8>>,
-    /// The additional authenticated data of the GCM mechanisms.
+    /// Additional authenticated data (AAD), for GCM mechanisms.
     pub additional_data: Vec<u8>,
-    /// The tag length of the GCM mechanisms in bytes.
+    /// The tag length in bytes, for GCM mechanisms.
     pub tag_length: u8,
 }
 
@@ -43,7 +43,7 @@ pub struct WrapMechanism {
 pub struct WrapKey {
     /// The key to wrap.
     pub key: Handle,
-    /// The key that wraps it.
+    /// The handle of the key to encrypt with.
     pub wrapping_key: Handle,
     /// The mechanism and its parameters.
     pub how: WrapMechanism,
@@ -51,7 +51,7 @@ pub struct WrapKey {
     pub header: bool,
 }
 
-/// A wrapped key.
+/// The result of wrapping a key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WrappedKey {
     /// The wrapped key, with the header if there is one.
@@ -65,8 +65,9 @@ pub struct WrappedKey {
 impl Admitted<'_> {
     /// Wraps one of the user's keys.
     ///
-    /// Fails with kmu-specific codes if the key isn't extractable or the wrapping key may not wrap,
-    /// and with 0x33 if the key, mechanism and parameters are incompatible.
+    /// Fails with 0xba (not extractable) if the key isn't extractable, 0xb8 (use not permitted) if
+    /// the wrapping key doesn't allow wrapping, or 0x33 (bad arguments) if the key, mechanism and
+    /// parameters are incompatible.
     pub fn wrap_key(&mut self, request: &WrapKey) -> Answer<WrappedKey> {
         self.announce(Action::Wrap, [request.key, Handle(0)]);
         self.answering_locally(|hsm| {
@@ -115,9 +116,9 @@ impl Admitted<'_> {
         })
     }
 
-    /// Wraps one of the user's keys as if it were data, without a header.
+    /// Encrypts one of the user's keys with an ordinary cipher, and adds no header.
     ///
-    /// Return codes as for [`Admitted::wrap_key`].
+    /// Fails with the same codes as [`Admitted::wrap_key`].
     pub fn wrap_key_with_cipher(
         &mut self,
         key: Handle,
@@ -157,7 +158,7 @@ impl Admitted<'_> {
         self.answer_locally(wrapped)
     }
 
-    /// Checks that FIPS mode, if it is on, allows a mechanism.
+    /// Rejects RSA PKCS#1 v1.5 wrapping if FIPS mode forbids it.
     pub(super) fn check_mechanism(&self, mechanism: Mechanism) -> Outcome<()> {
         if mechanism == Mechanism::RsaPkcs { self.check_legacy(PKCS1) } else { Ok(()) }
     }
@@ -213,7 +214,7 @@ impl Admitted<'_> {
     }
 }
 
-/// The material of a wrapping key, which is wiped when dropped.
+/// A wrapping key's material, which is zeroized on drop.
 pub(crate) enum WrappingSecret {
     Aes(Zeroizing<Vec<u8>>),
     Des3(Zeroizing<Vec<u8>>),

@@ -14,8 +14,8 @@ use crate::types::{
     Answer, Handle, LoginType, Outcome, QuorumKey, ReturnCode, Service, UserId, UserType,
 };
 
-/// A kind of change that officers approve: the service, and the placeholder that its tokens have in
-/// place of a key handle.
+/// A category of change that needs officer approval: the service, and the placeholder that its
+/// quorum tokens carry instead of a key handle.
 pub(crate) type QuorumSubject = (Service, Handle);
 
 /// Changes to users and their keys.
@@ -27,8 +27,8 @@ const QUORUM: QuorumSubject = (Service::ManageQuorum, Handle(0));
 /// Changes to mutual TLS.
 pub(crate) const CLUSTER: QuorumSubject = (Service::ManageQuorum, WHOLE_CLUSTER);
 
-/// All subjects, in the order in which their M values are stored. Older versions don't store the
-/// last one.
+/// All subjects, in the order in which their M values (required approvals) are stored. Older kmu
+/// versions don't store the last one.
 const SUBJECTS: [QuorumSubject; 3] = [USERS, QUORUM, CLUSTER];
 
 /// The name of the encrypted record of M values. It is also the encryption context.
@@ -39,29 +39,31 @@ const PUBLISHED: &str = "m_values";
 
 /// The users who can approve a service, and the number of approvals that it needs.
 pub(crate) struct Quorum {
-    /// The number of approvals.
+    /// The number of approvals required: the M in "M of N".
     pub m_value: u8,
     pub users: Vec<UserId>,
-    /// The users' type.
+    /// The user type that approvers must have.
     pub approver: UserType,
 }
 
 impl Admitted<'_> {
-    /// Sets the number of officers who must approve changes of a service. Lowering it needs at
-    /// least as many approvals as the old number.
+    /// Sets how many officers must approve operations in `service`. Lowering the value needs at
+    /// least as many approvals as the old value.
     ///
-    /// 0x84 for a number outside 2 to 20 (1 to 8 with Client SDK 5), and for services other than 3
-    /// and 4; 0xbf if fewer officers have a registered key.
+    /// Fails with 0x84 (invalid parameters) for a value outside 2 to 20 (1 to 8 with Client SDK 5),
+    /// or a service other than user or quorum management. Fails with 0xbf (too few officers) if
+    /// fewer than `m_value` officers have a registered key.
     pub fn set_m_value(&mut self, service: Service, m_value: u8) -> Answer<()> {
         self.announce_current_user(Action::SetQuorum);
         let outcome = self.change_m_value((service, Handle(0)), m_value);
         self.answer_everywhere(outcome)
     }
 
-    /// Sets the number of officers who must approve changes to mutual TLS. They may register their
+    /// Sets how many officers must approve changes to mutual TLS. The officers may register their
     /// keys later.
     ///
-    /// Return codes as for [`Admitted::set_m_value`], and kmu's code if the HSMs are hsm1.medium.
+    /// Fails with 0x82 (invalid state) on hsm1.medium, and otherwise like
+    /// [`Admitted::set_m_value`].
     pub fn set_cluster_m_value(&mut self, m_value: u8) -> Answer<()> {
         let outcome = self.check_hsm2m();
         let outcome = outcome.and_then(|()| self.change_m_value(CLUSTER, m_value));
@@ -80,7 +82,7 @@ impl Admitted<'_> {
         self.answer_everywhere(self.check().and_then(|()| list()))
     }
 
-    /// The number of officers who must approve changes of a service.
+    /// Returns how many officers must approve operations in `service`.
     #[must_use]
     pub fn get_m_value(&self, service: Service) -> Answer<u8> {
         let outcome = self.officer().and_then(|officer| {
@@ -93,8 +95,8 @@ impl Admitted<'_> {
     /// Registers a user's public key for token approvals, replacing an earlier one. Officers do
     /// this for each other and for crypto users. Like all changes to users, it can need approvals.
     ///
-    /// 0xce if the node doesn't know a user with this type and name, 0x84 if another user has the
-    /// key.
+    /// Fails with 0xce (unknown user) if the node has no user with this type and name, or 0x84
+    /// (invalid parameters) if another user has registered the key.
     pub fn register_key_of(
         &mut self,
         login_type: LoginType,

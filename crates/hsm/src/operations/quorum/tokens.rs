@@ -16,15 +16,15 @@ use crate::types::{
     Token, UserId, UserType,
 };
 
-/// A request for a token.
+/// A request for a quorum token.
 #[derive(Clone, Debug)]
 pub struct GetToken {
-    /// The service that the token approves.
+    /// The kind of operation that the token authorizes.
     pub service: Service,
-    /// The key. For the services of officers, it is 0 or
+    /// The key that the token applies to. For officer services, this is 0 or
     /// [`WHOLE_CLUSTER`](crate::token::WHOLE_CLUSTER).
     pub key: Handle,
-    /// The name of the requester, who must be the user who is logged in.
+    /// The requester's name, which must match the logged-in user.
     pub user_name: String,
     /// Whether to replace the session's earlier token for the same purpose if it has timed out.
     pub recreate: bool,
@@ -33,7 +33,7 @@ pub struct GetToken {
 /// A token and its approvals.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TokenInfo {
-    /// The token.
+    /// The decoded token, including its service, key and creation time.
     pub token: Token,
     /// The name of the user who requested it.
     pub requester: String,
@@ -45,23 +45,23 @@ pub struct TokenInfo {
     pub time_left: Milliseconds,
 }
 
-/// A new token.
+/// A newly issued quorum token.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct IssuedToken {
-    /// The token's description.
+    /// The token's details. It has no approvals yet.
     pub info: TokenInfo,
-    /// The content of the token file, which the users sign.
+    /// The contents of the token file, which approvers sign.
     pub record: Vec<u8>,
 }
 
 /// A user's approval that hasn't been verified yet.
 #[derive(Clone, Debug)]
 pub struct Approval {
-    /// The user's claimed type.
+    /// The user type that the approver claims to have.
     pub user_type: UserType,
-    /// The user's name.
+    /// The approver's user name, which is case-insensitive.
     pub name: String,
-    /// The user's signature of the tokens: PKCS#1 v1.5 with SHA-256.
+    /// The approver's signature over the token file (PKCS#1 v1.5 with SHA-256).
     pub signature: Vec<u8>,
 }
 
@@ -74,7 +74,7 @@ pub enum DeleteTokens<'a> {
     AllOfUser,
 }
 
-/// Reads the tokens in a file.
+/// Decodes the concatenated records in a token file. Fails if there are none, or any is invalid.
 fn tokens_of(records: &[u8], cluster_key: &SealingKey) -> Outcome<Vec<Token>> {
     let tokens: Option<Vec<_>> =
         records.chunks(TOKEN_LENGTH).map(|record| Token::decode(record, cluster_key)).collect();
@@ -82,12 +82,14 @@ fn tokens_of(records: &[u8], cluster_key: &SealingKey) -> Outcome<Vec<Token>> {
 }
 
 impl Admitted<'_> {
-    /// Creates a token for a key that the user owns or shares, or for a change by an officer. A
-    /// session can have one token per key and service at a time.
+    /// Creates a quorum token for a key that the user owns or shares, or for an officer operation.
+    /// A session can have one token per key and service at a time.
     ///
-    /// 0x9d and 0xc6 if the request names another user, 0xa8 if the user may not see such a key,
-    /// 0xbb if there is an earlier token; kmu's codes if that one has timed out, and for a key that
-    /// needs no approvals or more than its users can give.
+    /// Fails with 0x9d (unknown user name) or 0xc6 (access denied) if the request names another
+    /// user, or 0xa8 (invalid handle) if the user can't see the key. Fails with 0xbb (in progress)
+    /// if the session already has such a token, or 0xc3 (token timed out) if that token has expired
+    /// and `recreate` is false. Also fails if the key needs no approvals, or needs more approvals
+    /// than it has users.
     pub fn get_token(&mut self, request: &GetToken) -> Answer<IssuedToken> {
         self.announce_current_user(Action::GetToken);
         self.answering_everywhere(|hsm| {
@@ -148,12 +150,13 @@ impl Admitted<'_> {
         })
     }
 
-    /// Adds approvals to tokens. Either all approvals are added to all tokens, or none. An approval
-    /// is the user's signature of the unchanged `records`.
+    /// Adds all approvals to all tokens, atomically. An approval is a user's signature over the
+    /// exact bytes of `records`.
     ///
-    /// 0x1b if a signature isn't the user's, 0x9d if a user doesn't exist, 0xc6 if a user may not
-    /// use the key, 0xdb if a user has the wrong type; kmu's codes for an invalid token, for a
-    /// token that has expired, and for a user who has already approved or has no public key.
+    /// Fails with 0x1b (bad PKCS data) if a signature doesn't verify, 0x9d (unknown user name) if
+    /// an approver doesn't exist, 0xc6 (access denied) if an approver can't use the key, or 0xdb
+    /// (invalid user type) if an approver has the wrong type. Also fails if a token is invalid or
+    /// expired, or if an approver has already approved or has no public key.
     pub fn approve_tokens(&mut self, records: &[u8], approvals: &[Approval]) -> Answer<()> {
         self.announce_current_user(Action::ApproveToken);
         self.answering_everywhere(|hsm| {
@@ -194,7 +197,8 @@ impl Admitted<'_> {
             let UserChange { change, login, random } = hsm.session.change_as_user(node)?;
             let cluster_key = &login.cluster_key;
             for record in tokens.iter().map(|token| token.encode(cluster_key)) {
-                // Read the state again for each token: a file may contain a token twice.
+                // Reload the stored tokens each time, because a file may contain the same token
+                // twice.
                 let mut stored = find(load(&change.read(), cluster_key)?, &record)?;
                 if stored.token.time_left(now) == 0 {
                     return Err(ReturnCode::TOKEN_TIMED_OUT.into());
@@ -211,10 +215,10 @@ impl Admitted<'_> {
         })
     }
 
-    /// Deletes tokens that the user has requested. Either all of them are deleted, or none.
+    /// Atomically deletes tokens that the user has requested.
     ///
-    /// 0xc6 for a token of another user; kmu's codes for an invalid token, and for one that no
-    /// longer exists.
+    /// Fails with 0xc6 (access denied) for another user's token, 0xc1 (invalid token) for a record
+    /// that can't be decoded, or 0xc2 (unknown token) for a token that no longer exists.
     pub fn delete_tokens(&mut self, which: DeleteTokens<'_>) -> Answer<()> {
         self.announce_current_user(Action::DeleteToken);
         self.answering_everywhere(|hsm| {
@@ -252,8 +256,8 @@ impl Admitted<'_> {
         })
     }
 
-    /// The tokens for keys that the user may see, or an officer's own tokens, oldest first.
-    /// Timed-out tokens of other sessions are left out.
+    /// Lists the tokens for keys that the user can see or, for an officer, the officer's own
+    /// tokens, oldest first. Omits expired tokens from other sessions.
     pub fn list_tokens(&mut self) -> Answer<Vec<TokenInfo>> {
         self.answering_everywhere(|hsm| {
             let is_officer = hsm.check_approver()?;
@@ -291,14 +295,14 @@ impl Admitted<'_> {
         })
     }
 
-    /// Checks that the user may use tokens, and returns whether they do so as an officer. A session
-    /// that is pinned to a node needs an officer, and any other a crypto user.
+    /// Checks that the user may work with quorum tokens, and returns true for an officer. A session
+    /// pinned to one node requires an officer; all other sessions require a crypto user.
     fn check_approver(&self) -> Outcome<bool> {
         let is_officer = self.session.is_pinned();
         if is_officer { self.officer().map(|_| true) } else { self.user().map(|_| false) }
     }
 
-    /// The user who is logged in, if their type may request tokens for a service.
+    /// Returns the logged-in user's ID if their user type may request tokens for `service`.
     fn check_requester(&self, service: Service) -> Outcome<UserId> {
         if service.is_officers() { Ok(self.officer()?.id) } else { Ok(self.user()?.id) }
     }
@@ -316,13 +320,13 @@ impl Admitted<'_> {
     }
 }
 
-/// Finds the token with this record in the state.
+/// Finds the stored token whose encoding is `record`.
 fn find(tokens: Vec<StoredToken>, record: &[u8]) -> Outcome<StoredToken> {
     let found = tokens.into_iter().find(|stored| stored.record == record);
     found.ok_or_else(|| ReturnCode::TOKEN_UNKNOWN.into())
 }
 
-/// Checks an approval and returns its user, who must belong to all of these quorums.
+/// Verifies an approval and returns the approver, who must belong to all of `quorums`.
 fn approver_of(
     approval: &Approval,
     records: &[u8],

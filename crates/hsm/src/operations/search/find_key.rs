@@ -14,35 +14,35 @@ use sha2::{Digest, Sha256};
 use std::collections::{HashMap, HashSet};
 use std::ops::Range;
 
-/// A limit that no cluster's key count reaches.
+/// A result limit that is effectively unlimited.
 const ALL: usize = i32::MAX as usize;
 
-/// The criteria of a search. `None` matches every key.
+/// Key search criteria. A field set to `None` matches every key.
 #[derive(Clone, Debug, Default)]
 pub struct FindKey {
-    /// The number of the class. An unknown number matches no key.
+    /// The numeric key class. An unknown value matches no key.
     pub class: Option<u32>,
-    /// The number of the key type. An unknown number matches no key.
+    /// The numeric key type. An unknown value matches no key.
     pub key_type: Option<u32>,
     /// Only session keys (true) or only token keys (false).
     pub session: Option<bool>,
-    /// The complete label.
+    /// The label, which must match in full.
     pub label: Option<String>,
-    /// The complete id.
+    /// The key ID, which must match in full.
     pub id: Option<Vec<u8>>,
-    /// Crypto users who can all use the key: as its owner, because it is shared with them, or
-    /// because it is a public key. The ID of anybody else matches no key.
+    /// Matches keys that all of these crypto users can use, because they own the key, it is shared
+    /// with them, or it is public. An ID that isn't a crypto user's matches no key.
     pub shared_with: Vec<UserId>,
     /// The modulus or point, big endian, without leading zero bytes.
     pub modulus: Option<Vec<u8>>,
-    /// The key check value.
+    /// The key check value (KCV) to match.
     pub check_value: Option<Vec<u8>>,
 }
 
 /// The keys of a user, as shown to officers.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FoundKeys {
-    /// The keys, each with whether the user owns it. Otherwise, it is shared with the user.
+    /// Each key's handle, with true if the user owns the key and false if it is shared with them.
     pub keys: Vec<(Handle, bool)>,
     /// A hash of the owners and users of all keys on the node.
     pub hash: [u8; 32],
@@ -52,19 +52,20 @@ pub struct FoundKeys {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct KeyPage {
-    /// The keys on the page, ascending by serial number.
+    /// The keys on the page, sorted by serial number.
     pub handles: Vec<Handle>,
     /// The number of matching keys on all pages.
     pub total: usize,
 }
 
 impl Admitted<'_> {
-    /// The token keys that a user owns or shares, ascending by serial number, if a node that is up
-    /// holds them. For user 0, the keys of all users. Only for officers and appliance users.
+    /// Lists the token keys that `user` owns or shares, sorted by serial number. Only keys held by
+    /// a node that is up are included. User 0 means all users. Requires an officer or appliance
+    /// user.
     ///
     /// The hash covers every key. If you don't need it, [`Admitted::find_keys_of`] is faster.
     ///
-    /// 0xce if the node doesn't know the user.
+    /// Fails with 0xce (unknown user) if the user doesn't exist on the session's node.
     pub fn find_all_keys(&self, user: UserId) -> Answer<FoundKeys> {
         let find_all = || {
             self.check_listing(user)?;
@@ -98,15 +99,15 @@ impl Admitted<'_> {
 
     /// Checks that a key exists and belongs to the user. Officers can check the keys of all users.
     ///
-    /// 0xa8 if the user may not see such a key or no responding node holds it, 0xc6 if another user
-    /// owns it.
+    /// Fails with 0xa8 (invalid handle) if the user can't see the key or no responding node holds
+    /// it, or 0xc6 (access denied) if another user owns it.
     #[must_use]
     pub fn find_any_key(&self, handle: Handle) -> Answer<()> {
         self.answer_everywhere(self.open_as_owner_or_officer(handle).map(|_| ()))
     }
 
-    /// The handles of all matching keys that the user may see, ascending by serial number, if a
-    /// node that is up holds them.
+    /// Returns the handles of all matching keys that the user can see, sorted by serial number.
+    /// Only keys held by a node that is up are included.
     #[must_use]
     pub fn find_key(&self, request: &FindKey) -> Answer<Vec<Handle>> {
         self.find_other_keys(request, &[])
@@ -119,8 +120,8 @@ impl Admitted<'_> {
         self.answer(self.matching_handles(request, hidden))
     }
 
-    /// The keys that [`Admitted::find_key`] finds at the positions in `page`, without reading the
-    /// later ones. Officers may search, too, and find the token keys of all users.
+    /// Returns the `page` range of the results of [`Admitted::find_key`], without reading the keys
+    /// after it. Officers may also call this, and see all users' token keys.
     #[must_use]
     pub fn find_key_page(&self, request: &FindKey, page: Range<usize>) -> Answer<KeyPage> {
         let find_page = || {
@@ -132,7 +133,8 @@ impl Admitted<'_> {
         self.answer_everywhere(find_page())
     }
 
-    /// The labels of all keys that [`Admitted::find_key`] finds, in its order. No key is opened.
+    /// Returns the labels of all keys that [`Admitted::find_key`] finds, in the same order, without
+    /// decrypting any key.
     #[must_use]
     pub fn find_labels(&self) -> Answer<Vec<String>> {
         let find_labels = || {
@@ -150,9 +152,9 @@ impl Admitted<'_> {
         self.answer(find_labels())
     }
 
-    /// A key that the user may see, and the nodes that hold it. Officers may see all keys.
+    /// Returns a key's attributes, and which nodes hold it. Officers can see all keys.
     ///
-    /// 0xa8 if there is no such key.
+    /// Fails with 0xa8 (invalid handle) if the key doesn't exist or the user can't see it.
     #[must_use]
     pub fn describe_key(&self, handle: Handle) -> Answer<Key> {
         let describe = || {
@@ -167,7 +169,7 @@ impl Admitted<'_> {
         self.answer(describe())
     }
 
-    /// The keys that [`Admitted::find_key`] finds, in its order, with everything but their secrets.
+    /// Like [`Admitted::find_key`], but returns each key's attributes. Key material isn't included.
     #[must_use]
     pub fn describe_keys(&self, request: &FindKey) -> Answer<Vec<Key>> {
         let describe_keys = || {
@@ -190,8 +192,8 @@ impl Admitted<'_> {
         self.answer(describe_keys())
     }
 
-    /// Looks for a key on every node. The status is 0xa8 on nodes that don't hold it, and as a
-    /// whole if none does.
+    /// Looks for a key on every node. Nodes that don't hold it report 0xa8 (invalid handle), which
+    /// is also the overall return code if no node does.
     #[must_use]
     pub fn find_single_key(&self, handle: Handle) -> Answer<()> {
         let find_single = || {
@@ -221,7 +223,8 @@ impl Admitted<'_> {
         self.check()?;
         let login = self.session.login()?;
         let search = self.search(request, hidden, login);
-        // The stores can't count keys that are missing on some nodes, or that a guest can't open.
+        // A database count would be wrong if some nodes lack keys, or in a guest session (one
+        // without a login), which can't open every key.
         let stores_can_count = self.nodes.hold_everything() && !self.session.is_guest();
         let limit = limit.filter(|_| stores_can_count);
         let (wants_session_keys, wants_token_keys) =
@@ -250,7 +253,7 @@ impl Admitted<'_> {
             handles.extend(found);
         }
         let mut handles = self.held(handles)?;
-        // A guest can't see other users, so a filter by user matches nothing.
+        // A guest session has no login and can't see users, so a filter by user matches nothing.
         if wants_token_keys && search.also_visible_to.is_empty() {
             handles.extend(self.public_keys_of_guest(&search, request.check_value.as_deref())?);
         }
@@ -260,7 +263,7 @@ impl Admitted<'_> {
         Ok(KeyPage { total: handles.len() + unread, handles })
     }
 
-    /// Translates a request into a search of the stores, for the keys that `login` may see.
+    /// Translates a request into a search of the stores, for the keys that `login` can see.
     fn search(&self, request: &FindKey, hidden: &[KeyType], login: &Login) -> KeySearch {
         let visible_to = |user: UserId| (user, Class::Public.number());
         let is_officer = LoginType::of(login.user_type()) == LoginType::CryptoOfficer;
@@ -285,7 +288,8 @@ impl Admitted<'_> {
         }
     }
 
-    /// Checks that the logged-in user may list the keys of `user`, and that the node knows `user`.
+    /// Checks that the logged-in user may list the keys of `user`, and that `user` exists on the
+    /// session's node.
     fn check_listing(&self, user: UserId) -> Outcome<()> {
         if self.login()?.user_type() == UserType::CryptoUser {
             return Err(ReturnCode::INVALID_USER_TYPE.into());
@@ -296,8 +300,8 @@ impl Admitted<'_> {
         Ok(())
     }
 
-    /// The handle, owner and other users of each token key that `user` owns or shares, if a node
-    /// that is up holds it. User 0 stands for all users.
+    /// Returns the handle, owner and sharing list of each token key that `user` owns or shares.
+    /// Only keys held by a node that is up are included. User 0 means all users.
     fn users_of_held_keys(&self, user: UserId) -> Outcome<Vec<(u64, UserId, Vec<UserId>)>> {
         // No key has class 0, so this leaves out the public keys of other users.
         let visible_to = (user != 0).then_some((user, 0));

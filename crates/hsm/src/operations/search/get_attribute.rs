@@ -11,7 +11,7 @@ use crate::types::{
 pub enum AttributeDump {
     /// The requested attribute.
     One(Attribute, AttributeValue),
-    /// All attributes of the key, ascending by number.
+    /// All attributes of the key, sorted by attribute number.
     All(Vec<(Attribute, AttributeValue)>),
 }
 
@@ -38,7 +38,8 @@ impl AttributeDump {
 impl Admitted<'_> {
     /// Reads an attribute, or all of them for [`ALL_ATTRIBUTES`].
     ///
-    /// 0xa8 if the user may not see such a key. kmu's code if the key doesn't have the attribute.
+    /// Fails with 0xa8 (invalid handle) if the user can't see the key, or 0xa9 (attribute not
+    /// found) if the key doesn't have the attribute.
     #[must_use]
     pub fn get_attribute(&self, handle: Handle, number: AttributeNumber) -> Answer<AttributeDump> {
         Answer::of(|| {

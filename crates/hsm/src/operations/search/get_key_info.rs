@@ -3,19 +3,20 @@
 use crate::session::Admitted;
 use crate::types::{Answer, Handle, UserId};
 
-/// The users of a key.
+/// A key's ownership, sharing and quorum settings.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KeyInfo {
-    /// The owner.
+    /// The ID of the crypto user who owns the key.
     pub owner: UserId,
-    /// The users that the key is shared with, ascending.
+    /// The users that the key is shared with, sorted by ID.
     pub shared_with: Vec<UserId>,
-    /// The number of users who must approve a use.
+    /// The number of approvals required to use the key.
     pub m_value: u8,
 }
 
 impl Admitted<'_> {
-    /// The users of a key. 0xa8 if the user may not see such a key.
+    /// Returns a key's owner, sharing list and quorum size. Fails with 0xa8 (invalid handle) if the
+    /// user can't see the key.
     #[must_use]
     pub fn get_key_info(&self, handle: Handle) -> Answer<KeyInfo> {
         Answer::of(|| {

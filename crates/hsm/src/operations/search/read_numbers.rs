@@ -10,13 +10,14 @@ use crate::types::{Answer, Attribute, Class, Handle, Key, KeyType, Outcome, Retu
 const VALUE: AttributeNumber = 0x11;
 const SEED: AttributeNumber = 0x637;
 
-/// PRIVATE_EXPONENT. The other RSA private components follow it in PKCS#1 order.
+/// `CKA_PRIVATE_EXPONENT`. The other RSA private components follow it in PKCS#1 order.
 const PRIVATE_EXPONENT: AttributeNumber = 0x123;
 
 impl Admitted<'_> {
-    /// The secret components of a private key that isn't sensitive. Audited as a key wrap.
+    /// Returns the secret components of a non-sensitive private key. Audited as a key wrap.
     ///
-    /// 0xb8 if the key is sensitive or not extractable, or if only a trusted key may wrap it.
+    /// Fails with 0xb8 (use not permitted) if the key is sensitive, isn't extractable, or may only
+    /// be wrapped by a trusted key.
     pub fn read_numbers(&mut self, handle: Handle) -> Answer<Vec<(AttributeNumber, Number)>> {
         let key = match self.open_own_key(handle) {
             Ok(open) => open.key,
@@ -28,8 +29,8 @@ impl Admitted<'_> {
         }
     }
 
-    /// The lengths in bytes of what [`Admitted::read_numbers`] returns. No key leaves the HSM, so
-    /// this needs no approval, and isn't in the audit log.
+    /// Returns the length in bytes of each component that [`Admitted::read_numbers`] would return.
+    /// No key material leaves the HSM, so this needs no approval and isn't audited.
     #[must_use]
     pub fn number_lengths(&self, handle: Handle) -> Answer<Vec<(AttributeNumber, usize)>> {
         Answer::of(|| {

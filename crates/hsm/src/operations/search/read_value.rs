@@ -7,19 +7,21 @@ use crate::types::event::Action;
 use crate::types::{Answer, Attribute, Class, Handle, Key, ReturnCode};
 
 impl Admitted<'_> {
-    /// The bytes of a secret key that isn't sensitive.
+    /// Returns the raw bytes of a non-sensitive secret key.
     ///
-    /// 0xb8 if the key is sensitive or not extractable, or if only a trusted key may wrap it.
+    /// Fails with 0xb8 (use not permitted) if the key is sensitive, isn't extractable, or may only
+    /// be wrapped by a trusted key.
     pub fn read_value(&mut self, handle: Handle) -> Answer<Zeroizing<Vec<u8>>> {
         let is_readable =
             |key: &Key| key.class == Class::Secret && !key.booleans.has(Attribute::Sensitive);
         self.export(handle, is_readable)
     }
 
-    /// The bytes of a secret key, or the PKCS#8 of a private one, even if it is sensitive. AWS's
-    /// Java provider unwraps such keys outside the HSM.
+    /// Returns a secret key as raw bytes or a private key as PKCS#8, even if the key is sensitive.
+    /// AWS's Java provider unwraps such keys outside the HSM.
     ///
-    /// 0xb8 if the key is not extractable, or if only a trusted key may wrap it.
+    /// Fails with 0xb8 (use not permitted) if the key isn't extractable, or may only be wrapped by
+    /// a trusted key.
     pub fn extract_key(&mut self, handle: Handle) -> Answer<Zeroizing<Vec<u8>>> {
         self.export(handle, |key| key.class != Class::Public)
     }

@@ -8,10 +8,11 @@ use crate::types::event::Action;
 use crate::types::{Answer, Attribute, Class, Handle, KeyTemplate, KeyType, Reason};
 
 impl Admitted<'_> {
-    /// Derives a secret key of `length` bytes from another key.
+    /// Derives a secret key of `length` bytes from the `base` key.
     ///
-    /// 0xb8 if the other key doesn't allow it, 0x33 if its type doesn't suit the scheme or the
-    /// scheme can't derive that many bytes, and the codes for an invalid [`KeyTemplate`].
+    /// Fails with 0xb8 (use not permitted) if the base key doesn't allow derivation, or 0x33 (bad
+    /// arguments) if its type doesn't match the scheme or the scheme can't derive that many bytes.
+    /// Also fails if the [`KeyTemplate`] is invalid.
     pub fn derive_key(
         &mut self,
         base: Handle,

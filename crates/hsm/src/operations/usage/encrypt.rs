@@ -86,10 +86,11 @@ impl Encryption {
 }
 
 impl Admitted<'_> {
-    /// Starts to encrypt or decrypt data with a key.
+    /// Starts an encryption or decryption operation.
     ///
-    /// 0xb8 if the key doesn't allow it, 0x33 if the scheme doesn't suit the key, and 0xb3 if FIPS
-    /// mode forbids the scheme.
+    /// Fails with 0xb8 (use not permitted) if the key doesn't allow the operation, 0x33 (bad
+    /// arguments) if the scheme doesn't match the key, or 0xb3 (policy violation) if FIPS mode
+    /// forbids the scheme.
     pub fn begin_encryption(
         &mut self,
         handle: Handle,
@@ -115,9 +116,9 @@ impl Admitted<'_> {
         })
     }
 
-    /// Processes the next part of the data, and returns the finished output.
+    /// Processes the next part of the data, and returns the output that is ready.
     ///
-    /// 0x33 if the scheme doesn't support parts, or can't process more data.
+    /// Fails with 0x33 (bad arguments) if the scheme is single-part, or can't process more data.
     pub fn encrypt_part(
         &mut self,
         encryption: &mut Encryption,
@@ -135,7 +136,8 @@ impl Admitted<'_> {
 
     /// Processes the last part of the data, and returns the remaining output.
     ///
-    /// 0x33 if the scheme can't process the data, 0xbe if they can't be decrypted.
+    /// Fails with 0x33 (bad arguments) if the scheme can't process the data, or 0xbe (unwrap
+    /// failed) if decryption fails.
     pub fn end_encryption(
         &mut self,
         encryption: Encryption,
@@ -166,7 +168,7 @@ impl Admitted<'_> {
 
     /// Reopens the operation's key, because it may have been deleted since the operation began.
     fn key_of(&self, encryption: &Encryption) -> Outcome<OpenKey> {
-        // The approvals were consumed when the operation began, so the permit is discarded.
+        // Quorum approvals were consumed when the operation began, so none are required here.
         self.key_for(encryption.key, encryption.direction.attribute(), &mut self.permit())
     }
 }

@@ -7,7 +7,7 @@ use crate::session::Admitted;
 use crate::types::event::Action;
 use crate::types::{Answer, Attribute, Handle, KEY_ENCRYPTION_KEY, KeyType, Refusal, ReturnCode};
 
-/// Wrapping or unwrapping.
+/// Whether to wrap or unwrap the client's data.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum HostWrap {
     /// Pads the bytes (PKCS#5) and wraps them (RFC 3394).
@@ -17,8 +17,8 @@ pub enum HostWrap {
 }
 
 impl Admitted<'_> {
-    /// Wraps or unwraps bytes with an AES key that allows it. The key encryption key is refused,
-    /// because it could decrypt the keys that it protects.
+    /// Wraps or unwraps bytes with an AES key that permits the operation. Rejects the built-in key
+    /// encryption key, because it could then be used to decrypt the keys that it protects.
     pub fn wrap_on_host(
         &mut self,
         direction: HostWrap,

@@ -12,8 +12,8 @@ use crate::types::{
 impl Admitted<'_> {
     /// Signs a message with a private key.
     ///
-    /// 0x32 if the mechanism doesn't match the key. The client checks that itself, so the response
-    /// has no node statuses.
+    /// Fails with 0x32 (invalid user input) if the mechanism doesn't match the key. That is a
+    /// client-side check, so the response has no node statuses.
     pub fn sign(
         &mut self,
         handle: Handle,
@@ -40,8 +40,9 @@ impl Admitted<'_> {
 
     /// Verifies a signature with a public key.
     ///
-    /// 0x32 if the mechanism doesn't match the key, 0x1b if the signature is invalid. In the latter
-    /// case, the response still has a verdict.
+    /// Fails with 0x32 (invalid user input) if the mechanism doesn't match the key, or 0x1b (bad
+    /// PKCS data) if the signature is invalid. In the latter case, the response still has a
+    /// verdict.
     #[must_use]
     pub fn verify(
         &self,
@@ -53,7 +54,7 @@ impl Admitted<'_> {
         let mut answer = Answer::of(|| {
             let open = self.open_key(handle)?;
             let mechanism = compatible_mechanism(mechanism, &open.key, Class::Public)?;
-            // All users can use public keys, so no token is needed.
+            // All users can use public keys, so no quorum token is needed.
             let open = self.key_for(handle, Attribute::Verify, &mut self.permit())?;
             Ok(signature::verify(&open.material, mechanism, message, signature)?)
         });
@@ -65,7 +66,8 @@ impl Admitted<'_> {
 
     /// Signs with a private or secret key.
     ///
-    /// kmu's code if the key isn't allowed to sign, 0x33 if it doesn't suit the scheme or the data.
+    /// Fails with 0xb8 (use not permitted) if the key doesn't allow signing, or 0x33 (bad
+    /// arguments) if the scheme is incompatible with the key or the data.
     pub fn sign_with(
         &mut self,
         key: Handle,
@@ -80,7 +82,7 @@ impl Admitted<'_> {
 
     /// Verifies a signature with a public or secret key.
     ///
-    /// Return codes as for [`Admitted::sign_with`].
+    /// Fails with the same codes as [`Admitted::sign_with`].
     pub fn verify_with(
         &mut self,
         key: Handle,
@@ -92,7 +94,7 @@ impl Admitted<'_> {
             let mut permit = self.permit();
             let open = self.key_for(key, Attribute::Verify, &mut permit)?;
             scheme.check(&open.key, Class::Public)?;
-            // All users can use public keys, so these need no approvals.
+            // All users can use public keys, so only secret keys need quorum approvals.
             if open.key.class == Class::Secret {
                 self.redeem(&mut permit)?;
             }
@@ -100,7 +102,7 @@ impl Admitted<'_> {
         })
     }
 
-    /// Signs with a key. `check` runs before approvals are used up.
+    /// Signs with a key. `check` runs before approvals are consumed.
     fn sign_with_permit(
         &mut self,
         handle: Handle,
@@ -116,7 +118,7 @@ impl Admitted<'_> {
     }
 }
 
-/// The mechanism, if it suits the key's type and class.
+/// Returns the mechanism if it matches the key's type, and the key has the required `class`.
 fn compatible_mechanism(
     mechanism: Option<&'static Mechanism>,
     key: &Key,

@@ -10,7 +10,7 @@ use crate::crypto::{bare_rsa, ed25519};
 use crate::session::Session;
 use crate::types::{Class, Key, KeyType, OpenKey, Outcome, Reason, Refusal};
 
-/// What a key signs, and how.
+/// Selects the signing or MAC algorithm, and the form of its input.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SignatureScheme {
     /// A message digest, as computed by [`HashScheme::hash`].
@@ -57,7 +57,7 @@ impl SignatureScheme {
             Self::Hash(_) | Self::Block => true,
             Self::Message(MessageScheme::Ed25519) => key.is_edwards() && key.class == half,
             Self::Message(_) => key.parameter_set().is_some() && key.class == half,
-            // HMAC takes the bytes of any secret key.
+            // HMAC accepts any type of secret key.
             Self::Mac(MacScheme::Hmac(_)) => key.class == Class::Secret,
             Self::Mac(MacScheme::Cmac) => {
                 key.class == Class::Secret && key.key_type == KeyType::Aes

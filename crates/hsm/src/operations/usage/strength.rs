@@ -7,16 +7,16 @@ use crate::crypto::curve::{self, Curve};
 use crate::crypto::symmetric;
 use crate::types::{Attribute, Key, KeyType, Reason};
 
-/// The minimum length of a curve's group order in bits, for a strength of 112 bits.
+/// The minimum group order size in bits that provides 112 bits of security.
 const MINIMUM_ORDER_BITS: u16 = 224;
 
-/// The minimum length of an RSA or DSA modulus in bits, for a strength of 112 bits.
+/// The minimum RSA or DSA modulus size in bits that provides 112 bits of security.
 const MINIMUM_MODULUS_BITS: u32 = 2048;
 
 /// The error text for PKCS#1 v1.5 padding, which FIPS mode forbids.
 pub const PKCS1: &str = "the padding of PKCS #1 v1.5: use OAEP";
 
-/// Whether a curve is strong enough.
+/// Whether a curve provides at least 112 bits of security.
 #[must_use]
 pub fn curve_is_strong(curve: &Curve) -> bool {
     curve.key_bits >= MINIMUM_ORDER_BITS
@@ -54,7 +54,7 @@ pub fn weakness(key: &Key, material: &[u8]) -> Option<Reason> {
     }
 }
 
-/// Whether a usage requires a strong key. Only verification doesn't.
+/// Whether a key usage requires a strong key. All usages except verification do.
 #[must_use]
 pub fn protects(attribute: Attribute) -> bool {
     attribute != Attribute::Verify

@@ -10,7 +10,7 @@ use crate::types::{
     Refusal, ReturnCode, Service,
 };
 
-/// The context in which the key encryption key is derived from the cluster key.
+/// Domain separation label for deriving the key encryption key from the cluster key.
 const KEY_ENCRYPTION_KEY_CONTEXT: &[u8] = b"kmu key encryption key 1";
 
 impl Admitted<'_> {
@@ -23,10 +23,11 @@ impl Admitted<'_> {
         weakness.map_or(Ok(()), |weakness| Err(weakness.into()))
     }
 
-    /// Refuses what FIPS mode has forbidden since 2024 ([`Admitted::refuses_legacy`]).
+    /// Rejects a legacy algorithm that FIPS mode has forbidden since 2024. See
+    /// [`Admitted::refuses_legacy`].
     ///
     /// # Errors
-    /// 0xb3 if this session is subject to those rules.
+    /// Fails with 0xb3 (policy violation) if this session is subject to those rules.
     pub(crate) fn check_legacy(&self, what: &str) -> Outcome<()> {
         if self.refuses_legacy() { Err(Reason::fips_mode(what).into()) } else { Ok(()) }
     }
@@ -39,8 +40,8 @@ impl Admitted<'_> {
         self.fips_mode() && is_current
     }
 
-    /// Opens a key that the user may see, for a use that it allows. The required approvals are
-    /// added to the permit, which must be redeemed before the use.
+    /// Opens a key that the user can see, and checks that `attribute` permits the use. Adds any
+    /// required quorum approvals to `permit`, which the caller must redeem before using the key.
     pub(crate) fn key_for(
         &self,
         handle: Handle,
@@ -64,8 +65,8 @@ impl Admitted<'_> {
         Ok(open)
     }
 
-    /// Opens a key to export it, wrapped with another key. It must belong to the user and be
-    /// extractable. The required approvals are added to the permit.
+    /// Opens a key for export under `wrapping_key`. The key must belong to the user and be
+    /// extractable. Adds any required quorum approvals to `permit`.
     pub(crate) fn key_to_export(
         &self,
         handle: Handle,
@@ -108,12 +109,12 @@ impl Admitted<'_> {
     ) -> Outcome<zeroize::Zeroizing<Vec<u8>>> {
         if handle == KEY_ENCRYPTION_KEY {
             let user = self.user()?;
-            // It isn't stored, because it never leaves the HSM and can be derived from the cluster
-            // key.
+            // This key isn't stored, because it never leaves the HSM and can be derived from the
+            // cluster key.
             let key = seal::derived_key(KEY_ENCRYPTION_KEY_CONTEXT, user.cluster_key);
             return Ok(zeroize::Zeroizing::new(key.to_vec()));
         }
-        // Require the wrapping service's approvals, whichever attribute permits the use.
+        // Always require the quorum for wrapping, even if `attribute` is ENCRYPT or DECRYPT.
         let open = self.key_for(handle, attribute, &mut self.permit())?;
         permit.require(&open.key, self.session.client().wrapping_service(&open.key));
         if open.key.key_type != KeyType::Aes {

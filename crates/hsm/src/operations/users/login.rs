@@ -13,9 +13,10 @@ use crate::types::{
 impl Admitted<'_> {
     /// Logs a user in.
     ///
-    /// 0x9f if a user is already logged in, 0x9d if no user of this type has the name (0xce from
-    /// later firmware), 0xa3 if the password is wrong. The fifth wrong password in a row locks the
-    /// account until it is unlocked. All processes count together.
+    /// Fails with 0x9f (already logged in) if the session has a login, 0x9d (unknown user name) if
+    /// no user of this type has the name (0xce on later firmware), or 0xa3 (login failure) if the
+    /// password is wrong. Five wrong passwords in a row, counted across all processes, lock the
+    /// account until it is unlocked.
     pub fn log_in(&mut self, login_type: LoginType, name: &str, password: &str) -> Answer<()> {
         self.announce_user(Action::LogIn, login_type, name);
         let outcome = self.begin_login(login_type, name, password, Attempt::default());
@@ -41,7 +42,7 @@ impl Admitted<'_> {
     /// Logs the user out. This deletes the session keys and, except in `key_mgmt_util`, the quorum
     /// tokens that were requested during the login.
     ///
-    /// 0xa0 if nobody is logged in.
+    /// Fails with 0xa0 (not logged in) if the session has no login.
     pub fn log_out(&mut self) -> Answer<()> {
         self.announce_current_user(Action::LogOut);
         self.answering_everywhere(|hsm| {
@@ -52,7 +53,7 @@ impl Admitted<'_> {
         })
     }
 
-    /// The type of the user who is logged in, if there is one.
+    /// Returns the logged-in user's type, or `None` if nobody is logged in.
     #[must_use]
     pub fn login_status(&self) -> Answer<Option<UserType>> {
         Answer::local(match self.login() {
@@ -62,15 +63,15 @@ impl Admitted<'_> {
         })
     }
 
-    /// All users that the session's node knows, ascending by id. No login is needed.
+    /// Lists the users on the session's node, sorted by ID. No login is needed.
     #[must_use]
     pub fn list_users(&self) -> Answer<Vec<User>> {
         Answer::local(self.known_users())
     }
 
-    /// Finds a user that the session's node knows. No login is needed.
+    /// Looks up a user by name on the session's node. No login is needed.
     ///
-    /// 0xce if the node doesn't know the name.
+    /// Fails with 0xce (unknown user) if the node has no such user.
     #[must_use]
     pub fn find_user(&self, name: &str) -> Answer<User> {
         let named = |users: Vec<User>| {
@@ -80,11 +81,12 @@ impl Admitted<'_> {
         Answer::local(self.known_users().and_then(named))
     }
 
-    /// Registers a user's public key, replacing an earlier one. The password is checked as at a
-    /// login, and wrong ones are counted.
+    /// Registers a user's quorum public key, replacing any earlier one. The password is verified as
+    /// for a login, and wrong passwords count toward the lockout.
     ///
-    /// 0x9d if the user doesn't exist, 0x84 if another user has the key; otherwise as
-    /// [`Admitted::log_in`]. Users with a second factor are refused.
+    /// Fails with 0x9d (unknown user name) if the user doesn't exist, 0x84 (invalid parameters) if
+    /// another user has registered the key, and otherwise like [`Admitted::log_in`]. Users with a
+    /// second factor are rejected.
     pub fn register_quorum_key(
         &mut self,
         name: &str,
@@ -94,9 +96,10 @@ impl Admitted<'_> {
         Answer::local(self.register_with_password(name, password, key))
     }
 
-    /// Registers a public key of the user who is logged in, replacing an earlier one.
+    /// Registers the logged-in user's quorum public key, replacing any earlier one.
     ///
-    /// 0xa0 if nobody is logged in, 0x84 if another user has the key.
+    /// Fails with 0xa0 (not logged in) without a login, or 0x84 (invalid parameters) if another
+    /// user has registered the key.
     pub fn register_own_key(&mut self, key: &QuorumKey) -> Answer<()> {
         self.answering_everywhere(|hsm| {
             hsm.login()?;
@@ -109,7 +112,7 @@ impl Admitted<'_> {
         })
     }
 
-    /// Logs a user in. Returns all rows of all users at that time.
+    /// Logs a user in, and returns the user table as it was at that moment.
     fn begin_login(
         &mut self,
         login_type: LoginType,
@@ -134,7 +137,7 @@ impl Admitted<'_> {
     }
 
     /// The status of each node after the session's node has accepted a login. On other nodes, the
-    /// user may be missing or have another password.
+    /// user may be missing or have a different password.
     fn login_on_each(
         &self,
         users: &[UserRow],
@@ -198,7 +201,7 @@ impl Admitted<'_> {
         let cluster_key = &login.cluster_key;
         let (_, state, random) = self.session.with_optional_login();
         let change = state.change()?;
-        // The MAC is renewed below, so check the old one first.
+        // The MAC is recomputed below, so check the old one first.
         let now = users::list(&change.read())?;
         users::check(&now, cluster_key)?;
         let version = |rows: &[UserRow]| {
@@ -206,7 +209,7 @@ impl Admitted<'_> {
             known.map(|row| row.salt)
         };
         if version(&now.rows) != version(&before) {
-            // An officer has deleted the user, or given them another password or second factor.
+            // An officer deleted the user, or changed their password or second factor, so retry.
             drop(change);
             return self.register_with_password(name, password, key);
         }

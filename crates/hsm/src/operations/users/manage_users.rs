@@ -16,25 +16,25 @@ use crate::types::{
     ReturnCode, UserId, UserType,
 };
 
-/// When a change to a user needs the approvals of the officers' quorum.
+/// Whether, and how often, a change to a user needs quorum approval from officers.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ApprovalRule {
-    /// Never, because users change their own accounts.
+    /// No approval is needed, because users are changing their own account.
     Never,
     /// Once. Repeating the same change on the next node needs no new approval.
     Once,
-    /// On each node.
+    /// Approval is needed separately for each node.
     Always,
 }
 
 /// A new password for a user, and optionally a second factor.
 pub struct Credentials {
     password: HashedPassword,
-    /// The key of the second factor: each login also needs a signature.
+    /// The public key for two-factor authentication. If set, each login also needs a signature.
     second_factor: Option<QuorumKey>,
-    /// Whether users with a second factor keep it if there is no new one.
+    /// Whether to keep the user's existing second factor if no new one is given.
     keeps_factor: bool,
-    /// Whether users without a second factor lose their registered key.
+    /// Whether to remove the registered quorum key from a user who has no second factor.
     drops_quorum_key: bool,
 }
 
@@ -45,7 +45,7 @@ impl Credentials {
         Self { keeps_factor: true, ..self }
     }
 
-    /// Removes the user's key for approvals.
+    /// Removes the user's registered quorum key.
     #[must_use]
     pub fn without_quorum_key(self) -> Self {
         Self { drops_quorum_key: true, ..self }
@@ -53,9 +53,9 @@ impl Credentials {
 }
 
 impl Session {
-    /// Prepares a new password, which can then be set on several nodes.
+    /// Hashes a new password once, so that it can be set on several nodes.
     ///
-    /// 0x83 if the password is too short or too long.
+    /// Fails with 0x83 (invalid password) if the password is too short or too long.
     pub fn new_credentials(
         &mut self,
         password: &str,
@@ -81,12 +81,12 @@ impl Session {
 }
 
 impl Admitted<'_> {
-    /// Creates a user on the session's node. The HSM stores the name in lower case. A user who
-    /// exists on another node with the same type keeps the ID and name.
+    /// Creates a user on the session's node. The name is stored in lowercase. If another node
+    /// already has a user with this name and type, that user's ID and name are reused.
     ///
-    /// 0x9e if the node already has a user with this name, 0xdb for a type that can't be created,
-    /// 0x84 for a name that is empty, too long, or has characters other than letters, digits and
-    /// `_`.
+    /// Fails with 0x9e (user exists) if the node already has a user with this name, 0xdb (invalid
+    /// user type) for a type that can't be created, or 0x84 (invalid parameters) if the name is
+    /// empty, too long, or has characters other than letters, digits and `_`.
     pub fn create_user(
         &mut self,
         user_type: UserType,
@@ -128,11 +128,11 @@ impl Admitted<'_> {
         })
     }
 
-    /// Changes a user's password on the session's node, and unlocks the account. Officers may do
-    /// this for all users, others only for themselves. The first officer of a new cluster becomes a
-    /// crypto officer by this change, on all nodes.
+    /// Changes a user's password on the session's node, and unlocks the account. Officers can
+    /// change any password, and other users only their own. For a new cluster's precrypto officer
+    /// (PRECO), the change applies to all nodes and promotes the user to crypto officer.
     ///
-    /// 0xce if the node doesn't know a user with this type and name.
+    /// Fails with 0xce (unknown user) if the node has no user with this type and name.
     pub fn change_password(
         &mut self,
         login_type: LoginType,
@@ -147,8 +147,8 @@ impl Admitted<'_> {
             let activates = login.user_type() == UserType::PrecryptoOfficer;
             let current = login.user;
             let rows = hsm.session.state().read().users_on(node)?;
-            // The first officer's change applies to all nodes at once, so the other nodes already
-            // have it.
+            // A PRECO's password change applies to all nodes at once, so this node may already have
+            // it.
             let is_done = |row: &UserRow| {
                 row.name.eq_ignore_ascii_case(name) && credentials.password.is_of(row)
             };
@@ -193,9 +193,9 @@ impl Admitted<'_> {
 
     /// Deletes a user from the session's node.
     ///
-    /// 0xce if the node doesn't know a user with this type and name, 0x9c if the user owns keys,
-    /// 0xb5 if a shared key could no longer reach its quorum, 0x82 if officers try to delete
-    /// themselves.
+    /// Fails with 0xce (unknown user) if the node has no user with this type and name, 0x9c (user
+    /// owns keys) if the user still owns keys, 0xb5 (M value too large) if a shared key could no
+    /// longer reach its quorum, or 0x82 (invalid state) if officers try to delete themselves.
     pub fn delete_user(&mut self, login_type: LoginType, name: &str) -> Answer<()> {
         self.announce_user(Action::DeleteUser, login_type, name);
         self.answering_everywhere(|hsm| {
@@ -222,9 +222,9 @@ impl Admitted<'_> {
         })
     }
 
-    /// Unlocks a user by resetting the count of wrong passwords.
+    /// Unlocks a user by resetting their failed login count.
     ///
-    /// 0xce if the node doesn't know the user.
+    /// Fails with 0xce (unknown user) if the node has no such user.
     pub fn unlock_user(&mut self, name: &str) -> Answer<()> {
         self.answering_everywhere(|hsm| {
             hsm.officer()?;
@@ -238,9 +238,10 @@ impl Admitted<'_> {
         })
     }
 
-    /// Copies a user from the session's node to another one.
+    /// Copies a user from the session's node to `target`.
     ///
-    /// 0xce if the node doesn't know the user, 0x9e if the other node does.
+    /// Fails with 0xce (unknown user) if the session's node has no such user, or 0x9e (user exists)
+    /// if `target` already has the user.
     pub fn copy_user(&mut self, user: UserId, target: NodeId) -> Answer<()> {
         self.answering_everywhere(|hsm| {
             hsm.officer()?;

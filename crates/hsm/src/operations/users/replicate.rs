@@ -1,4 +1,5 @@
-//! Replicates users to a cloned cluster. Only clones share the cluster key, which this requires.
+//! Replicates users to a cloned cluster. Both clusters must have the same cluster key, which is
+//! true only of clones.
 
 use std::cell::Cell;
 
@@ -13,13 +14,14 @@ use crate::types::{
 };
 
 impl Admitted<'_> {
-    /// Copies a user to another cluster, with password, lockout state and public key. Only for
-    /// officers. If the user already exists there with the same role and public key, only the
-    /// password and lockout state are updated.
+    /// Copies a user to another cluster, including the password, lockout state and public key.
+    /// Requires an officer. If the destination already has the user with the same role and public
+    /// key, only the password and lockout state are updated.
     ///
-    /// 0xce if there is no such user, 0x9e if the user's ID is taken there or the user has another
-    /// one, and kmu's code if the user isn't the same on all HSMs of this cluster, or has another
-    /// role or key there.
+    /// Fails with 0xce (unknown user) if there is no such user, or 0x9e (user exists) if the
+    /// destination has assigned the ID to someone else or has the user under a different ID. Fails
+    /// with 0x82 (invalid state) if the user differs between the source HSMs, or has a different
+    /// role or key in the destination.
     pub fn replicate_user(
         &mut self,
         login_type: LoginType,
@@ -37,7 +39,7 @@ impl Admitted<'_> {
         let login_failures = if is_locked(user) { user.login_failures } else { 0 };
         let copy = UserRow { node: None, login_failures, ..user.clone() };
         loop {
-            // The values that this request has already read may be outdated.
+            // Discard cached query results, which may be stale.
             self.session.state().forget();
             let rows = self.session.state().read().user_rows()?;
             if self.has_copy(&rows, &copy)? {
@@ -143,7 +145,7 @@ fn is_locked(user: &UserRow) -> bool {
     user.login_failures >= MAX_LOGIN_FAILURES
 }
 
-/// What replicating never changes: the role, the key for approvals and the second factor.
+/// The fields that replication never overwrites: the role, quorum key and second factor.
 fn account_of(user: &UserRow, cluster_key: &SealingKey) -> Outcome<(u8, Option<QuorumKey>, bool)> {
     let quorum_key = user.quorum_key.as_ref().map(|_| users::quorum_key(user, cluster_key));
     Ok((user.user_type, quorum_key.transpose()?, user.second_factor))

@@ -12,7 +12,7 @@ use crate::test_support::{cluster_with, on_disk};
 use crate::types::{Class, Clock, KeyTemplate, KeyType, Service};
 use std::sync::Arc;
 
-/// An officer's sessions with the three nodes of a new cluster.
+/// Creates a three-node cluster, and logs an officer in to each node.
 fn officer() -> (Arc<Cluster>, Vec<Session>) {
     let store = Store::in_memory().unwrap();
     let cluster = Cluster::open(Settings::default(), store, Clock::new_virtual(), Some(1));
@@ -59,7 +59,7 @@ fn node_that_missed_a_user_change_keeps_the_old_version() {
     assert_eq!(log_in(&cluster, 0, "carol", "first_pwd"), ReturnCode::SUCCESS);
     assert_eq!(log_in(&cluster, 1, "carol", "first_pwd"), ReturnCode::UNKNOWN_USER_NAME);
 
-    // The user now exists on the node, too, so the exception for that node is gone.
+    // Copying the user to node 1 removes that node's override row.
     let copied = officer[0].begin(Operation::Create).copy_user(7, 1).status.code;
     assert_eq!((copied, rows(&officer[0])), (ReturnCode::SUCCESS, vec![(7, None)]));
     let again = officer[0].begin(Operation::Create).copy_user(7, 1).status.code;
@@ -102,7 +102,7 @@ fn password_change_promotes_preco_to_co_in_all_sessions() {
 }
 
 #[test]
-fn private_objects_are_deleted_with_their_user_on_the_last_node() {
+fn private_objects_are_deleted_once_their_owner_is_deleted_from_all_nodes() {
     let (cluster, mut officer) = officer();
     let mut alice = cluster.session().unwrap();
     let mut request = alice.begin(Operation::Login);
@@ -145,7 +145,7 @@ fn deleted_user_is_logged_out_and_id_is_not_reused() {
 }
 
 #[test]
-fn a_password_alone_never_replaces_a_second_factor() {
+fn password_alone_cannot_replace_or_bypass_a_second_factor() {
     let (cluster, mut officer) = officer();
     let key = |seed| {
         let private = rsa::generate(2048, 65_537, &mut random::from_seed(seed, 0)).unwrap();
@@ -245,7 +245,7 @@ fn request_fails_if_its_user_is_deleted_concurrently() {
         assert_eq!(code, ReturnCode::NOT_LOGGED_IN, "{number}");
     }
 
-    // Without a login, the password is checked again.
+    // A request without a login checks the password again after the concurrent deletion.
     delete_meanwhile(&cluster, LoginType::CryptoUser, "bob");
     let mut anybody = cluster.session().unwrap();
     let mut request = anybody.begin(Operation::Set);
@@ -280,7 +280,7 @@ fn concurrent_user_deletion_cannot_leave_key_below_quorum() {
     let deleted = request.delete_user(LoginType::CryptoUser, "trent").status.code;
     assert_eq!(deleted, ReturnCode::M_VALUE_TOO_LARGE);
 
-    // The same goes for new keys, and for keys that are no longer shared.
+    // The quorum is also rechecked when a key is created or unshared.
     let password = credentials(&mut admin, "example_pwd");
     let create = |admin: &mut Session| create(admin, "carol", &password);
     assert_eq!(create(&mut admin), ReturnCode::SUCCESS);
