@@ -38,27 +38,27 @@ const NEEDED_STACK: usize = 512 << 10;
 /// The size of the temporary stack that is allocated when a thread has too little left.
 const EXTRA_STACK: usize = 1 << 20;
 
-/// One front end's client for a cluster.
+/// A connection to one cluster, as used by a front end such as the PKCS#11 library.
 pub struct Client {
     /// The ID of the cluster, if the configuration has one.
     pub cluster_id: Option<String>,
-    /// The cluster.
+    /// The open cluster, shared by all of this client's sessions.
     pub cluster: Arc<Cluster>,
-    /// The client options, with those in the cluster file taking precedence.
+    /// The merged client options. Values in the cluster file take precedence.
     pub rules: Clients,
     /// The options that only the configuration file can set.
     pub behaviour: Behaviour,
-    /// Whether FIPS mode is on.
+    /// Whether the cluster was in FIPS mode when the client was created.
     pub fips_mode: bool,
     /// The certificate that the client presents to the HSMs.
     pub certificate: Option<ClientCertificate>,
     /// The maximum number of concurrent calls, including waiting ones. Further calls are rejected.
     pub max_calls: usize,
-    /// The library that the front end emulates.
+    /// The vendor library to emulate, which determines the checks that the client applies.
     pub emulated: Library,
     /// Whether generated RSA keys can be shorter than 2048 bits outside FIPS mode.
     pub has_short_rsa: bool,
-    /// The tool that edits the client's configuration.
+    /// The name of the configuration tool, such as `configure-pkcs11`, for error messages.
     pub(crate) configure: String,
     /// How long Client SDK 5 keeps retrying a busy HSM.
     retry_limit: Milliseconds,
@@ -72,14 +72,15 @@ pub struct Client {
 /// The pool of sessions that share the primary session's login.
 #[derive(Default)]
 struct Connections {
-    /// The unused connections. Boxed, because each call would otherwise move 1 KiB out and back.
+    /// Idle connections. They are boxed to avoid copying 1 KiB in and out of the pool on every
+    /// call.
     #[allow(clippy::vec_box)]
     idle: Vec<Box<Session>>,
     /// The number of connections in use.
     busy: usize,
     /// The number of calls waiting for a connection.
     waiting: usize,
-    /// Increases at each login and logout, which invalidates older connections.
+    /// Incremented on each login and logout to invalidate older connections.
     generation: u64,
 }
 
@@ -161,18 +162,19 @@ impl Client {
         Policy::of(self.emulated)
     }
 
-    /// The client software that the cluster sees.
+    /// The Client SDK version that this client reports to the cluster.
     pub fn sdk(&self) -> ClientSdk {
         self.policy().sdk
     }
 
-    /// Sets the client software that a session reports, and how long it retries a busy HSM.
+    /// Sets the session's Client SDK version and how long it retries when an HSM is busy.
     fn configure_session(&self, session: &mut Session) {
         session.set_client(self.sdk());
         session.set_patience(if self.sdk() == ClientSdk::Five { self.retry_limit } else { 0 });
     }
 
-    /// Opens a session without the login. A fault that ends the client's sessions ends it, too.
+    /// Opens a session that isn't logged in. An injected fault that drops the client's sessions
+    /// drops this one too.
     pub fn new_session(&self) -> Result<Session, Error> {
         let mut session = self.cluster.session()?;
         self.configure_session(&mut session);
@@ -180,8 +182,8 @@ impl Client {
         Ok(session)
     }
 
-    /// Checks the password of a crypto user, and returns a new session with that login. The
-    /// client's login stays as it is.
+    /// Verifies a crypto user's password and returns a new session logged in as that user. The
+    /// client's own login is unaffected.
     pub fn check_password(
         &self,
         command: &str,
@@ -204,7 +206,7 @@ impl Client {
         LoginGuard { client: self, session: lock(&self.primary) }
     }
 
-    /// Ends the login without contacting the HSMs, which may be unreachable.
+    /// Logs out without contacting the HSMs, which may be unreachable.
     ///
     /// # Errors
     /// If a new session can't be opened.
@@ -285,7 +287,7 @@ impl Client {
     }
 }
 
-/// The right to use one connection.
+/// A permit to use one pooled connection, released on drop.
 struct ConnectionPermit<'a> {
     client: &'a Client,
     /// The pool's generation when the permit was acquired.
@@ -293,7 +295,7 @@ struct ConnectionPermit<'a> {
 }
 
 impl ConnectionPermit<'_> {
-    /// Returns the connection to the pool, unless the pool has enough or the login has changed.
+    /// Returns the connection to the pool, unless enough are already idle or the login has changed.
     fn release(self, session: Box<Session>) {
         let mut connections = lock(&self.client.connections);
         let enough = IDLE_CONNECTIONS.max(connections.busy);
@@ -324,7 +326,7 @@ pub struct LoginGuard<'a> {
 }
 
 impl LoginGuard<'_> {
-    /// Logs a user in. `command` is the name of the request in fault lines.
+    /// Logs a user in. `command` is the name that fault lines use to match this request.
     pub fn log_in(
         &mut self,
         command: &str,
@@ -338,8 +340,8 @@ impl LoginGuard<'_> {
         answer.into_result()
     }
 
-    /// Discards the connections that have the previous login. Call this after every login or
-    /// logout.
+    /// Discards the pooled connections that were opened under the previous login. Call this after
+    /// every login or logout.
     pub fn invalidate_connections(&self) {
         let former = {
             let mut connections = lock(&self.client.connections);
@@ -375,13 +377,12 @@ pub fn update<T, E: From<Error>>(
     Ok(changed)
 }
 
-/// Describes a request. `command` is the name that fault lines match.
+/// Builds the metadata for a request. `command` is the name that fault lines match against.
 #[must_use]
 pub fn request(command: &str, operation: Operation) -> RequestInfo<'_> {
     RequestInfo { command, operation, user: None }
 }
 
-/// The request that logs a user in.
 fn login_request<'a>(command: &'a str, name: &'a str) -> RequestInfo<'a> {
     RequestInfo { command, operation: Operation::Login, user: Some(name) }
 }

@@ -17,24 +17,24 @@ const SDK_3_LIBRARY: &str = "libcloudhsm_pkcs11_standard.so";
 /// The longest chain of symbolic links that Linux follows.
 const MAX_LINKS: usize = 40;
 
-/// The configuration and log of one library that programs load.
+/// The configuration and logger for one of kmu's loadable libraries, such as PKCS#11.
 pub struct Frontend {
     /// The name in `cloudhsm-NAME.cfg` and `configure-NAME`, such as `pkcs11`.
     name: &'static str,
-    /// Its log.
+    /// The logger, which is configured when the configuration file is read.
     pub log: Logger,
-    /// The clusters found most recently, and the process that found them.
+    /// The most recently resolved clusters, tagged with the process that resolved them.
     last: Mutex<Option<(u32, Vec<ClusterConfig>)>>,
 }
 
 impl Frontend {
-    /// Creates a front end. `name` is the library's part of its file names, such as `pkcs11`.
+    /// Creates a front end. `name` is the `NAME` in `cloudhsm-NAME.cfg`, such as `pkcs11`.
     #[must_use]
     pub const fn new(name: &'static str, log: Logger) -> Self {
         Self { name, log, last: Mutex::new(None) }
     }
 
-    /// The tool that edits the configuration file.
+    /// Returns the name of the configuration tool, such as `configure-pkcs11`.
     #[must_use]
     pub fn configure(&self) -> String {
         format!("configure-{}", self.name)
@@ -58,8 +58,9 @@ impl Frontend {
         Ok(clusters)
     }
 
-    /// Accepts any command in a fault line, because only the tools know whether it exists, and logs
-    /// that the line is ignored. `supported` describes this library's targets, other than groups.
+    /// Handles a fault line that targets a CLI command by logging that the rule is ignored. Any
+    /// name is accepted, because only the CLI tools know which commands exist. `supported` tells
+    /// the user which targets this library does support, apart from command groups.
     pub fn ignore_command(&self, command: &str, supported: &str) -> Option<&'static str> {
         let ignored = format!("the fault for {command} is");
         match misspelled_target(command) {
@@ -83,7 +84,7 @@ impl Frontend {
         self.log.reset();
     }
 
-    /// Whether the parent of this process has used the library, and the process itself hasn't yet.
+    /// Whether this is a forked child that hasn't used the library yet, although its parent has.
     pub fn is_inherited(&self) -> bool {
         self.last().as_ref().is_some_and(|(owner, _)| *owner != forks::process())
     }
@@ -118,15 +119,15 @@ impl Frontend {
 /// Why the configuration can't be used.
 #[derive(Debug, thiserror::Error)]
 pub enum ConfigurationError {
-    /// The file still has the package's placeholder for an address.
+    /// The file still contains the placeholder HSM address that it shipped with.
     #[error("{}: {reason}", file.display())]
     NoAddress {
-        /// The configuration file.
+        /// The path of the configuration file.
         file: PathBuf,
-        /// The real client's message, with advice.
+        /// The real client's error message, followed by a hint on how to set an address.
         reason: String,
     },
-    /// Anything else.
+    /// Any other error, such as an unreadable file or an invalid environment variable.
     #[error("{0}")]
     Invalid(String),
 }
@@ -137,8 +138,8 @@ impl From<String> for ConfigurationError {
     }
 }
 
-/// The options for a library loaded from this path. The vendor that the file name implies is only a
-/// default, which an environment variable or the cluster file can override.
+/// Builds the options for the library loaded from `library`. The file name selects a default
+/// vendor, which an environment variable or the cluster file can override.
 pub fn options_of(library: Option<&Path>) -> Result<Options, String> {
     let mut options = Options::from_environment().and_then(Options::lasting)?;
     if is_azure(library) {
@@ -150,7 +151,7 @@ pub fn options_of(library: Option<&Path>) -> Result<Options, String> {
     Ok(options)
 }
 
-/// Whether a library has the name of a file in Azure's package, or is a link to such a file.
+/// Whether the library's file name contains `azcloudhsm`, before or after resolving symlinks.
 #[must_use]
 pub fn is_azure(library: Option<&Path>) -> bool {
     let has_name = |file: &Path| {
@@ -159,9 +160,8 @@ pub fn is_azure(library: Option<&Path>) -> bool {
     library.is_some_and(|file| has_name(file) || file.canonicalize().is_ok_and(|it| has_name(&it)))
 }
 
-/// Whether a library has the name of Client SDK 3's, or is a chain of symbolic links that includes
-/// that name. Every link is checked, because the installed file is itself a link to Client SDK 5's
-/// library.
+/// Whether the path, or any symlink that it resolves through, has the Client SDK 3 file name. Every
+/// link is checked, because the installed file is itself a link to the SDK 5 library.
 fn is_sdk_3(library: &Path) -> bool {
     // `read_link` fails on a file that isn't a link, which ends the chain.
     let target = |link: &PathBuf| Some(link.parent()?.join(link.read_link().ok()?));
@@ -192,13 +192,13 @@ impl ClusterConfig {
 }
 
 impl From<Options> for ClusterConfig {
-    /// A cluster without a configuration file.
+    /// Uses the default client behavior, for when there is no configuration file.
     fn from(options: Options) -> Self {
         Self { options, behaviour: Behaviour::default(), servers: Vec::new() }
     }
 }
 
-/// The clusters of a configuration file.
+/// Returns a `ClusterConfig` for each cluster listed in a configuration file.
 pub fn clusters_in(content: &ClientFile, options: &Options) -> Result<Vec<ClusterConfig>, String> {
     let details = content.behaviours().zip(content.servers());
     let clusters = content.clusters(options)?.into_iter().zip(details);
@@ -224,8 +224,8 @@ fn rebase_log_path(file: &Path, name: &str, log: PathBuf) -> PathBuf {
     }
 }
 
-/// The file that `CLOUDHSM_CONFIG_FILENAME` names, or the one of the installation that the library
-/// belongs to.
+/// Locates the configuration file: `CLOUDHSM_CONFIG_FILENAME` if it is set, or else `../etc/NAME`
+/// relative to the library's directory, if that file exists.
 fn file(name: &str, library: Option<&Path>) -> Option<PathBuf> {
     let named = std::env::var_os("CLOUDHSM_CONFIG_FILENAME").filter(|name| !name.is_empty());
     if let Some(name) = named {

@@ -33,14 +33,15 @@ impl Error {
     }
 }
 
-/// Why FIPS mode forbade a request and how to turn it off, or `None` for any other status.
+/// Explains why FIPS mode rejected a request and how to disable FIPS mode. Returns `None` for any
+/// other status.
 #[must_use]
 pub fn fips_mode_hint(status: &Status) -> Option<String> {
     let reason = status.reason().filter(|reason| matches!(reason, Reason::FipsMode(_)))?;
     Some(format!("{reason}; fips_mode = false in a cluster file turns it off"))
 }
 
-/// Describes a failure for a library's log, with advice if there is any.
+/// Formats a failure for the log, adding a hint if FIPS mode caused it.
 #[must_use]
 pub fn explain(status: &Status) -> String {
     fips_mode_hint(status).unwrap_or_else(|| status.to_string())

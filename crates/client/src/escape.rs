@@ -15,7 +15,7 @@ pub fn escape_controls(text: &str) -> String {
     escaped
 }
 
-/// Control characters, and those that end lines or change the direction of the text.
+/// Whether `character` is a control character, a line separator or a text-direction control.
 #[must_use]
 pub fn needs_escaping(character: char) -> bool {
     character.is_control()

@@ -17,14 +17,14 @@ pub fn curve_oid(curve: &Curve) -> Vec<u8> {
     [&[0x06, name.len() as u8], name].concat()
 }
 
-/// The curve of an EC key.
+/// Returns the key's curve, or `None` if it isn't an EC key on a known curve.
 #[must_use]
 pub fn curve_of(key: &Key) -> Option<&'static Curve> {
     if key.key_type == KeyType::Ec { curve::by_nid(key.modulus_bits) } else { None }
 }
 
-/// Strips the DER OCTET STRING header that PKCS#11 puts around a point, if there is one. This goes
-/// by length, because a raw point can also begin with the tag 0x04.
+/// Strips the DER OCTET STRING header that PKCS#11 puts around a point, if there is one. The header
+/// is detected by length, because a raw point can also begin with 0x04.
 #[must_use]
 pub fn raw_point<'p>(curve: &Curve, value: &'p [u8]) -> &'p [u8] {
     let coordinate = usize::from(curve.key_bits).div_ceil(8);

@@ -19,26 +19,25 @@ use kmu_cluster_setup::client_file::{Level, LogType, Logging};
 
 use crate::escape::escape_controls;
 
-/// A library's log.
+/// Writes a library's log messages to a file or to standard error.
 pub struct Logger {
     /// The library name that appears in log lines.
     name: &'static str,
     /// The environment variable that selects the log file.
     variable: &'static str,
     initial: Destination,
-    /// The destination since the last [`Logger::reset`]. It is leaked, so that no lock is held
-    /// while a line is written: the process may fork meanwhile.
+    /// The destination created by the last [`Logger::reset`]. It is leaked so that lines can be
+    /// written without holding a lock, because the process may fork during a write.
     current: RwLock<Option<&'static Destination>>,
 }
 
-/// Where a log goes.
 struct Destination {
     /// The file from the environment variable. Cached as an absolute path, because some programs
     /// clear their environment or change directory.
     file: OnceLock<Option<PathBuf>>,
-    /// The settings of the configuration file.
+    /// The logging settings from the configuration file.
     configured: OnceLock<Logging>,
-    /// Whether the user was told that the file can't be written.
+    /// Whether a write failure has been reported, so that the user is warned only once.
     has_failed: AtomicBool,
 }
 
@@ -64,7 +63,8 @@ impl Logger {
         self.current.read().unwrap_or_else(PoisonError::into_inner).unwrap_or(&self.initial)
     }
 
-    /// Forgets where the log goes, so that the variable and the configuration are read again.
+    /// Clears the cached destination, so that the environment variable and the configuration file
+    /// are read again.
     pub(crate) fn reset(&self) {
         let destination = Box::leak(Box::new(Destination::new()));
         *self.current.write().unwrap_or_else(PoisonError::into_inner) = Some(destination);
@@ -74,7 +74,8 @@ impl Logger {
     pub fn file(&self) -> Option<&PathBuf> {
         let name = || {
             let name = std::env::var_os(self.variable).filter(|name| !name.is_empty())?;
-            // This fails only without a current directory, where no log could be created.
+            // This fails only if the current directory is gone, in which case the log file couldn't
+            // be created anyway.
             std::path::absolute(name).ok()
         };
         self.destination().file.get_or_init(name).as_ref()
@@ -93,7 +94,7 @@ impl Logger {
             || self.destination().configured.get().is_some_and(|log| level <= log.log_level)
     }
 
-    /// Writes a line.
+    /// Logs `text` as a single line if `level` is enabled.
     pub fn write(&self, level: Level, text: &dyn Display) {
         if !self.is_enabled(level) {
             return;
@@ -121,7 +122,7 @@ impl Logger {
         }
     }
 
-    /// Writes a warning. Without a log, it goes to standard error.
+    /// Logs a warning, or prints it to standard error if logging is off.
     pub fn warn(&self, text: &dyn Display) {
         if !self.is_enabled(Level::Error) {
             return warn_without_log(text);
@@ -161,12 +162,12 @@ fn append(name: &Path, is_shared: bool, line: &str) -> io::Result<()> {
         },
         opened => opened,
     };
-    // One write, so that the lines of several processes don't mix.
+    // Use a single write so that lines from different processes don't interleave.
     file?.write_all(line.as_bytes())
 }
 
-/// Creates a log file. A shared log in a world-writable directory is made world-writable too, or
-/// only the first user could write to it.
+/// Creates a log file. A shared log in a world-writable directory is made world-writable too,
+/// because otherwise only the user who created it could write to it.
 fn create(name: &Path, is_shared: bool) -> io::Result<File> {
     kmu_cluster_setup::own::check_outside_dev(name)?;
     let directory = name.parent().unwrap_or(Path::new("."));
@@ -191,7 +192,7 @@ fn write_stderr(line: &str) -> io::Result<()> {
     let name = Path::new("/dev/stderr");
     if is_pipe(name) {
         let written = append(name, false, line);
-        // A program that has switched users can't reopen its own pipe.
+        // Reopening the pipe can fail after the process has changed its user ID.
         if !written.as_ref().is_err_and(|error| error.kind() == ErrorKind::PermissionDenied) {
             return written;
         }
@@ -199,7 +200,7 @@ fn write_stderr(line: &str) -> io::Result<()> {
     io::stderr().write_all(line.as_bytes())
 }
 
-/// The time, as in `2026-06-23T11:24:38.628Z`.
+/// The current UTC time, formatted like `2026-06-23T11:24:38.628Z`.
 fn now() -> String {
     let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     let seconds =

@@ -14,9 +14,9 @@ use crate::error::Error;
 use crate::posix;
 use crate::process::{PerProcess, lock};
 
-/// The fault counts of each cluster that this process has opened. The lock also serializes opening,
-/// so that one thread doesn't mistake another's open files for those of a second copy of the
-/// library.
+/// Tracks how often faults have fired in each cluster that this process has opened. The lock also
+/// serializes opening, so that files opened by another thread aren't attributed to a second copy of
+/// the library.
 static OPENED: PerProcess<Mutex<HashMap<ClusterIdentity, LostSessions>>> = PerProcess::new();
 
 /// Identifies a cluster together with its fault configuration.
@@ -28,7 +28,7 @@ struct ClusterIdentity {
     fault_files: [Option<PathBuf>; 2],
 }
 
-/// Opens a cluster. All front ends in this copy of the library may open the same one.
+/// Opens a cluster. Front ends in the same copy of the library can safely open the same cluster.
 pub fn open(options: Options) -> Result<Opened, Error> {
     let mut earlier = lock(OPENED.get());
     let open_failed = |reason: String| Error::OpenFailed(reason);
@@ -43,7 +43,8 @@ pub fn open(options: Options) -> Result<Opened, Error> {
     let opened =
         kmu_cluster_setup::open(options).map_err(|error| open_failed(error.to_string()))?;
     let location = opened.location.as_ref();
-    // Not every file system records creation times. Without one, the location must suffice.
+    // Some file systems don't record creation times. There, a recreated cluster can't be told apart
+    // from the deleted one.
     let created = location.and_then(|it| database(it)?.metadata().ok()?.created().ok());
     let identity =
         ClusterIdentity { location: location.map(ToString::to_string), created, fault_files };
@@ -51,18 +52,20 @@ pub fn open(options: Options) -> Result<Opened, Error> {
     Ok(opened)
 }
 
-/// Forgets which faults are used up.
+/// Clears the record of which faults have fired, so that they fire again when a cluster is
+/// reopened.
 pub fn reset_faults() {
     lock(OPENED.get()).clear();
 }
 
-/// The database of a cluster that is stored in a directory.
+/// The path of the database file, or `None` if the cluster isn't stored in a directory.
 fn database(location: &Location) -> Option<PathBuf> {
     Store::files(location.directory()?).into_iter().next()
 }
 
-/// Whether this process has the database open, but not through this copy of the library. `None` if
-/// there is no database file, or its location is invalid, which opening the cluster reports.
+/// Whether this process has the database open other than through this copy of the library. Returns
+/// `None` if there is no database file or the location is invalid; the latter error is reported
+/// when the cluster is opened.
 fn is_open_in_another_copy(options: &Options) -> Option<bool> {
     let database = own::identity(&database(&options.location().ok()?)?)?;
     Some(!store::is_open(database) && posix::is_open(database))

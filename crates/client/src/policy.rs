@@ -11,13 +11,13 @@ pub enum WeakHashes {
     WeakerThanKey,
 }
 
-/// One client's rules.
+/// The key restrictions and checks that one vendor's client enforces.
 pub struct Policy {
-    /// The client software that the cluster sees.
+    /// The Client SDK version reported to the cluster.
     pub sdk: ClientSdk,
     /// Whether the client has a tool such as `configure-pkcs11`, which errors can recommend.
     pub has_configure_tool: bool,
-    /// Whether a token key must be on two HSMs to be used, unless a setting says otherwise.
+    /// Whether, by default, a token key must be on at least two HSMs before it can be used.
     pub checks_availability: bool,
     pub weak_hashes: WeakHashes,
     /// Whether generated RSA keys can have 1024 bits outside FIPS mode.
@@ -34,7 +34,7 @@ pub struct Policy {
     pub min_fips_secret: u32,
     /// The minimum size of a curve, in bits.
     pub min_curve: u16,
-    /// Whether Ed25519 keys exist outside FIPS mode.
+    /// Whether Ed25519 keys are supported outside FIPS mode.
     pub has_ed25519: bool,
 }
 

@@ -6,17 +6,17 @@ use std::fs::File;
 use std::mem::MaybeUninit;
 use std::os::fd::{FromRawFd, RawFd};
 
-/// Bounds the search for open files where `/dev/fd` is missing. The system's limit can be a
-/// billion.
+/// The number of descriptors to scan if `/dev/fd` is missing. The system's own limit can be as high
+/// as a billion.
 const MAX_DESCRIPTORS: RawFd = 65_536;
 
 /// Whether a signal is ignored, as SIGHUP is under `nohup`.
 #[must_use]
 pub fn is_ignored(signal: c_int) -> bool {
     let mut action = MaybeUninit::<libc::sigaction>::zeroed();
-    // SAFETY: without a new action, the call changes nothing and only writes to `action`.
+    // SAFETY: the new action is null, so the call changes nothing and only writes to `action`.
     let result = unsafe { libc::sigaction(signal, std::ptr::null(), action.as_mut_ptr()) };
-    // SAFETY: zeros are a valid `sigaction`.
+    // SAFETY: an all-zero `sigaction` is valid.
     result == 0 && unsafe { action.assume_init() }.sa_sigaction == libc::SIG_IGN
 }
 
@@ -47,7 +47,7 @@ pub fn identity(descriptor: RawFd) -> Option<(u64, u64)> {
     let mut status = MaybeUninit::<libc::stat>::zeroed();
     // SAFETY: the call only writes to `status`, and fails if the descriptor is closed.
     let result = unsafe { libc::fstat(descriptor, status.as_mut_ptr()) };
-    // SAFETY: zeros are a valid `stat`.
+    // SAFETY: an all-zero `stat` is valid.
     let status = unsafe { status.assume_init() };
     (result == 0).then_some((status.st_dev as u64, status.st_ino as u64))
 }
@@ -80,7 +80,7 @@ mod tests {
     }
 
     #[test]
-    fn file_is_open_until_its_descriptor_is_closed() {
+    fn is_open_is_true_until_the_descriptor_is_closed() {
         let (file, path) = tempfile::NamedTempFile::new().unwrap().into_parts();
         let expected = own::identity(&path).unwrap();
         assert_eq!(identity(file.as_raw_fd()), Some(expected));
@@ -90,7 +90,7 @@ mod tests {
     }
 
     #[test]
-    fn own_and_invalid_descriptors_are_not_inherited_outputs() {
+    fn inherited_output_rejects_close_on_exec_and_invalid_descriptors() {
         let own = tempfile::tempfile().unwrap();
         for descriptor in [own.as_raw_fd(), -1, RawFd::MAX] {
             assert!(inherited_output(descriptor).is_none(), "{descriptor}");

@@ -15,8 +15,8 @@ use crate::error::Error;
 pub fn call<T, E: From<Error>>(run: impl FnOnce() -> Result<T, E>) -> Result<T, E> {
     static WATCHED: Once = Once::new();
     WATCHED.call_once(|| {
-        // SAFETY: the three functions live as long as the library, which is never unloaded, and
-        // they only count and wait.
+        // SAFETY: the handlers stay valid because the library is never unloaded, and they only
+        // update counters and wait.
         let failure =
             unsafe { libc::pthread_atfork(Some(before_fork), Some(in_parent), Some(in_child)) };
         // Registration fails only if memory runs out, in which case forks don't wait for calls.

@@ -19,8 +19,8 @@ pub const MIN_HSMS: usize = 2;
 const MIN_EXPONENT: u32 = 65_537;
 
 impl Client {
-    /// Checks that a token key is on enough HSMs, unless the check is turned off. `found` is the
-    /// status of a request for the key.
+    /// Checks that a token key is on enough HSMs, unless the check is disabled. `found` is the
+    /// result of a request for the key, which shows how many HSMs have it.
     pub fn check_availability(&self, is_token: bool, found: &Status) -> Result<(), Error> {
         let by_default = self.policy().checks_availability;
         let is_checked = self.rules.key_availability_check.unwrap_or(by_default);
@@ -37,7 +37,7 @@ impl Client {
         )))
     }
 
-    /// Checks that ECDSA may sign a hash of this length in bytes.
+    /// Checks that a hash of `length` bytes is strong enough for ECDSA with `key`.
     pub fn check_hash(&self, key: &Key, length: usize) -> Result<(), Error> {
         let functions = [Hash::Sha512, Hash::Sha384, Hash::Sha256, Hash::Sha224];
         let hash = functions.into_iter().find(|hash| hash.length() <= length);
@@ -59,7 +59,7 @@ impl Client {
         )))
     }
 
-    /// The tool that edits the client's configuration, if it has one.
+    /// The name of the configuration tool, if the emulated client has one.
     fn configure_tool(&self) -> Option<&str> {
         self.policy().has_configure_tool.then_some(&self.configure)
     }
@@ -149,7 +149,8 @@ impl Client {
     }
 }
 
-/// Validates a new RSA key pair for a plain token outside FIPS mode, which allows weak keys.
+/// Validates the parameters of a new RSA key pair in standard PKCS#11 mode, which allows weak keys
+/// outside FIPS mode.
 fn any_rsa_pair(modulus_bits: u32, exponent: Option<u32>) -> Result<PairKind, Error> {
     if !(512..=4096).contains(&modulus_bits) || !modulus_bits.is_multiple_of(256) {
         return Err(Error::invalid("the RSA modulus must be 512 to 4096 bits, in steps of 256"));

@@ -66,7 +66,7 @@ impl CertificateFiles {
     }
 }
 
-/// Reads the file of the first field that is set.
+/// Reads the file named by the first of `fields` that is set.
 fn read_first_set(
     fields: [(&str, &Option<PathBuf>); 2],
 ) -> Result<Option<Zeroizing<Vec<u8>>>, String> {

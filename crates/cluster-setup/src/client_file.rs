@@ -20,12 +20,12 @@ use crate::typography;
 /// The placeholder for an HSM's address in the configuration file that AWS ships.
 pub const NO_ADDRESS: &str = "%%HSM_IP_ADDRESS%%";
 
-/// The settings that kmu uses. The rest of the file is for the real client.
+/// The parts of the configuration file that kmu uses. Other settings are ignored.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
 pub struct ClientFile {
     clusters: Vec<Entry>,
-    /// The logging configuration.
+    /// The file's `logging` section, which applies to all clusters.
     pub logging: Logging,
 }
 
@@ -98,7 +98,7 @@ struct Switches {
 }
 
 impl Switches {
-    /// The options that kmu knows, for spelling suggestions.
+    /// The known option names, used to suggest corrections for typos.
     const NAMES: [&str; 7] = [
         "aes_key_wrap_mapping",
         "default_retry_mode",
@@ -124,26 +124,26 @@ impl Switches {
     }
 }
 
-/// A client's logging configuration.
+/// The `logging` section of the configuration file.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
 pub struct Logging {
     /// Whether to log to a file or to standard error.
     pub log_type: LogType,
-    /// The path of the log file.
+    /// The file to write to when `log_type` is `File`.
     pub log_file: Option<PathBuf>,
     /// The least severe level that is logged.
     pub log_level: Level,
 }
 
-/// The destination of a log.
+/// Where log messages are written.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum LogType {
-    /// To a file.
+    /// The file named by `log_file`. This is the default.
     #[default]
     File,
-    /// To standard error.
+    /// Standard error.
     Term,
 }
 
@@ -155,7 +155,7 @@ pub enum Level {
     Error,
     /// Problems that the user should fix.
     Warn,
-    /// Informational messages.
+    /// Notices, such as a fault line that a library ignores. This is the default level.
     #[default]
     Info,
     /// Successful calls.
@@ -181,7 +181,7 @@ impl ClientFile {
     /// If the text is invalid.
     pub fn from_text(text: &str) -> Result<Self, String> {
         let mut content = Self::parse(text)?;
-        // Users' tests pass arbitrary paths to Java's `withHsmCAFilePath`, so ignore it.
+        // Users' tests pass arbitrary paths to Java's `withHsmCAFilePath`, so ignore the CA file.
         content.clusters.iter_mut().for_each(|entry| entry.cluster.certificate.hsm_ca_file = None);
         Ok(content)
     }
@@ -199,7 +199,8 @@ impl ClientFile {
         self.check_addresses_of("configure-pkcs11")
     }
 
-    /// Like [`ClientFile::check_addresses`], but the message suggests the tool `configure`.
+    /// Like [`ClientFile::check_addresses`], but `configure` is the tool that the error message
+    /// recommends.
     ///
     /// # Errors
     /// As [`ClientFile::check_addresses`].
@@ -219,7 +220,7 @@ impl ClientFile {
         self.clusters.iter().map(|entry| &entry.cluster.servers[..])
     }
 
-    /// The `Behaviour` of each configured cluster.
+    /// Returns, for each cluster in order, the options that only this file can set.
     pub fn behaviours(&self) -> impl Iterator<Item = Behaviour> {
         let options = self.clusters.iter().map(|entry| &entry.cluster.options);
         options.map(|options| Behaviour {
@@ -280,7 +281,7 @@ impl ClientFile {
 mod tests {
     use super::*;
 
-    /// The directories, relative to `state`, of clusters that are configured with `ids`.
+    /// Configures clusters with the given IDs and returns their directories relative to `state`.
     fn places(state: &Path, ids: &[&str]) -> Vec<String> {
         let entry = |id: &&str| format!(r#"{{"cluster": {{"cluster_id": "{id}"}}}}"#);
         let entries: Vec<_> = ids.iter().map(entry).collect();

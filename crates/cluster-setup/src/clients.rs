@@ -6,14 +6,14 @@ use crate::profile::Library;
 /// those of Client SDK 5.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Clients {
-    /// Whether a token key must be on two HSMs to be used. By default, it must.
+    /// Whether a token key must be on at least two HSMs before it can be used. On by default.
     pub key_availability_check: Option<bool>,
-    /// Whether programs can store certificates. By default, they can't.
+    /// Whether programs can store certificates. Off by default.
     pub certificate_storage: Option<bool>,
-    /// Whether ECDH can return the raw shared secret (`CKD_NULL`). By default, it can't.
+    /// Whether ECDH can return the raw shared secret (`CKD_NULL`). Off by default.
     pub ecdh_without_kdf: Option<bool>,
-    /// Whether `CKM_AES_KEY_WRAP` and `CKM_AES_KEY_WRAP_PAD` work as in Client SDK 3. By default,
-    /// they don't.
+    /// Whether `CKM_AES_KEY_WRAP` and `CKM_AES_KEY_WRAP_PAD` work as in Client SDK 3. Off by
+    /// default.
     pub key_wrap_mapping: Option<bool>,
     /// The PKCS#11 library to emulate.
     pub library: Option<Library>,

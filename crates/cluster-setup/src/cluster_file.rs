@@ -21,7 +21,7 @@ use kmu_hsm::quorum_key::QuorumKey;
 use kmu_hsm::settings::{Firmware, InitialUser, Node, Settings};
 use kmu_hsm::user::{MAX_NAME_LENGTH, PASSWORD_LENGTH, UserType};
 
-/// The content of a cluster file. Everything has a default.
+/// The contents of a cluster file. Every field is optional.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct ClusterFile {
@@ -45,7 +45,7 @@ struct ClusterFile {
     #[serde(default)]
     unreachable: bool,
     node: Option<Vec<NodeEntry>>,
-    /// Fault lines, as in the `--faults` file.
+    /// Fault lines, in the same syntax as the `--faults` file.
     #[serde(default)]
     faults: Vec<String>,
     user: Option<Vec<UserEntry>>,
@@ -57,13 +57,13 @@ struct NodeEntry {
     id: NodeId,
     #[serde(default = "yes")]
     up: bool,
-    /// Milliseconds.
+    /// When the node goes down, in milliseconds.
     down_after: Option<u64>,
-    /// Milliseconds.
+    /// When the node comes up, in milliseconds.
     up_after: Option<u64>,
     #[serde(default)]
     read_only: bool,
-    /// Milliseconds.
+    /// The replication delay, in milliseconds.
     #[serde(default)]
     synchronization_delay: u64,
     #[serde(default)]
@@ -136,14 +136,14 @@ pub enum Error {
     Content(String),
 }
 
-/// A cluster as its file describes it.
+/// The parsed and validated contents of a cluster file.
 #[derive(Clone)]
 pub struct Description {
-    /// The settings of the HSMs.
+    /// The cluster's nodes, users, faults and limits, with defaults taken from the profile.
     pub settings: Settings,
     /// The HSM type, if the file specifies one.
     pub hsm_type: Option<HsmType>,
-    /// The client options.
+    /// The client options that the file sets. The rest are `None`.
     pub clients: Clients,
 }
 
@@ -156,7 +156,7 @@ pub(crate) struct Extras {
     pub has_users: bool,
 }
 
-/// Reads a cluster file.
+/// Reads and validates the cluster file at `path`.
 ///
 /// # Errors
 /// Any [`Error`].
@@ -244,8 +244,8 @@ fn parse_all(
     Ok((Description { settings, hsm_type: file.hsm_type, clients }, extras))
 }
 
-/// Parses the TOML. The legacy `[[fault]]` tables are split off first, so that errors about unknown
-/// fields don't suggest them.
+/// Parses the TOML. The legacy `[[fault]]` tables are split off first, so that unknown-field errors
+/// don't list `fault` as a valid field.
 fn read_toml(text: &str) -> Result<(ClusterFile, Vec<toml::Table>), toml::de::Error> {
     let mut document = DeTable::parse(text)?;
     let tables = document.get_mut().remove("fault").map(ValueDeserializer::from);
@@ -327,7 +327,8 @@ fn handles_of(numbers: &[u64]) -> Result<Vec<Handle>, Error> {
         if numbers[..index].contains(number) {
             return invalid(format!("first_handles: {number} is there twice"));
         }
-        // Serial numbers must be unique, so that there are never more keys than the highest one.
+        // Serial numbers must be unique, so that the highest one is an upper bound on the key
+        // count.
         let serial = Handle(*number).serial();
         if let Some(other) = numbers[..index].iter().find(|it| Handle(**it).serial() == serial) {
             return invalid(format!(

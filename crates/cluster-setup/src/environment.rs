@@ -3,17 +3,17 @@
 use std::env;
 use std::ffi::{OsStr, OsString};
 
-/// The cluster file.
+/// The path of the cluster file.
 pub const CLUSTER: &str = "KMU_CLUSTER";
 /// The output dialect, one of [`DIALECTS`](crate::DIALECTS).
 pub const DIALECT: &str = "KMU_DIALECT";
-/// A file of fault lines.
+/// The path of a file that lists faults to inject, one per line.
 pub const FAULTS: &str = "KMU_FAULTS";
-/// The log file of the Java providers.
+/// The log file path for the Java providers.
 pub const JAVA_LOG: &str = "KMU_JAVA_LOG";
 /// How long to wait for other processes that use the same cluster, in milliseconds.
 pub const LOCK_TIMEOUT: &str = "KMU_LOCK_TIMEOUT";
-/// The log file of the OpenSSL engine and provider.
+/// The log file path for the OpenSSL engine and provider.
 pub const OPENSSL_LOG: &str = "KMU_OPENSSL_LOG";
 /// The password of [`USER`].
 pub const PASSWORD: &str = "KMU_PASSWORD";
@@ -21,16 +21,16 @@ pub const PASSWORD: &str = "KMU_PASSWORD";
 pub const PASSWORD_FILE: &str = "KMU_PASSWORD_FILE";
 /// The PKCS#11 library to emulate, one of [`LIBRARIES`](crate::LIBRARIES).
 pub const PKCS11: &str = "KMU_PKCS11";
-/// The log file of the PKCS#11 library.
+/// The log file path for the PKCS#11 library.
 pub const PKCS11_LOG: &str = "KMU_PKCS11_LOG";
-/// The profile, one of [`PROFILES`](crate::PROFILES).
+/// The vendor profile to emulate, one of [`PROFILES`](crate::PROFILES).
 pub const PROFILE: &str = "KMU_PROFILE";
-/// Directory or URL of the cluster.
+/// Where the cluster is stored: a directory or a database URL.
 pub const STATE: &str = "KMU_STATE";
 /// The crypto user that `--login` and `singlecmd` log in as.
 pub const USER: &str = "KMU_USER";
 
-/// All of these variables.
+/// Every variable name above, used to detect misspellings.
 pub(crate) const NAMES: [&str; 13] = [
     CLUSTER, DIALECT, FAULTS, JAVA_LOG, LOCK_TIMEOUT, OPENSSL_LOG, PASSWORD, PASSWORD_FILE, PKCS11,
     PKCS11_LOG, PROFILE, STATE, USER,

@@ -14,10 +14,10 @@ pub const JAVA_CLASSES: [&str; 10] = [
     "KeyStore", "Mac", "SecretKeyFactory", "Signature",
 ];
 
-/// The Java class for random numbers. A fault line can target it, but no group includes it.
+/// Java's random number class. A fault can target it by name, but it isn't in any command group.
 pub const SECURE_RANDOM: &str = "SecureRandom";
 
-/// Applies a line to the settings. Empty lines, and those that begin with `#`, have no effect.
+/// Applies one fault line to `settings`. Blank lines and `#` comments are ignored.
 ///
 /// # Errors
 /// If the line is invalid, in which case `settings` is unchanged.
@@ -56,7 +56,8 @@ fn apply_trimmed(
             settings.unreachable = state == "unreachable";
             Ok(())
         }
-        // Don't echo the line: this may be the wrong file, and contain passwords.
+        // Don't echo the line: the user may have passed the wrong file, which could contain
+        // passwords.
         _ => {
             let expected = "expected a fault with a colon, or a state such as `node 1 down`";
             Err(String::from(expected))
@@ -64,8 +65,8 @@ fn apply_trimmed(
     }
 }
 
-/// The function, class or group that `word` is probably a misspelling of. Libraries warn only about
-/// such targets, because other unknown ones may be tool commands.
+/// Suggests a correction if `word` looks like a misspelled function, class or group name. Libraries
+/// warn only in that case, because any other unknown target may be a CLI command.
 #[must_use]
 pub fn misspelled_target(word: &str) -> Option<&'static str> {
     let groups = OPERATIONS.map(|(name, _)| name).into_iter().chain(["any"]);
@@ -130,7 +131,7 @@ fn target(word: &str, find_command: FindCommand) -> Result<Target, String> {
     })
 }
 
-/// Reads a fault from the parts of a line before and after the colon.
+/// Parses a fault from its target (`on`, before the colon) and its keywords (`words`, after it).
 ///
 /// # Errors
 /// If a word or a value is invalid.
@@ -259,7 +260,7 @@ mod tests {
     }
 
     #[test]
-    fn later_state_lines_override_earlier_ones() {
+    fn later_cluster_state_directives_override_earlier_ones() {
         let settings = settings(&[
             "node 1 down",
             "node 1 up",

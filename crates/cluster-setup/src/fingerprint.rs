@@ -25,7 +25,7 @@ pub struct Fingerprints {
 type Stamp = ([u64; 3], [i64; 4]);
 
 impl Fingerprints {
-    /// The file's current fingerprint.
+    /// Returns the file's fingerprint, rereading the file only if it may have changed.
     pub fn of(&mut self, file: &Path) -> Fingerprint {
         // Reading a pipe would consume its contents.
         let found = file.metadata().ok().filter(Metadata::is_file)?;

@@ -9,14 +9,14 @@ use kmu_hsm::store::{self, Store};
 
 use crate::{environment, typography};
 
-/// A setting that applies only when a cluster is created, and that the stored cluster lacks.
+/// A creation-time setting that has no effect, because the cluster already exists without it.
 pub enum Ignored<'a> {
     User(&'a str),
     FirstHandles,
 }
 
 impl Ignored<'_> {
-    /// The warning for this setting in the cluster file `file`.
+    /// Formats the warning. `file` is the cluster file that contains the setting.
     pub fn warning(&self, file: &Path) -> String {
         let file = file.display();
         match self {
@@ -31,8 +31,8 @@ impl Ignored<'_> {
     }
 }
 
-/// The settings of a cluster file that a stored cluster ignores. Only the first missing user is
-/// reported, and a deleted user doesn't count as missing.
+/// Lists the cluster file's settings that are ignored because the cluster already exists. Only the
+/// first missing user is reported, and a deleted user doesn't count as missing.
 pub fn in_stored_cluster<'a>(
     store: &Store,
     users: &'a [InitialUser],
@@ -47,7 +47,7 @@ pub fn in_stored_cluster<'a>(
     Ok(user.into_iter().chain(differ.then_some(Ignored::FirstHandles)).collect())
 }
 
-/// Warnings about faults for a user or a node that the cluster doesn't have.
+/// Returns a warning for each nonexistent user or node that a fault refers to.
 pub fn faults(store: &Store, settings: &Settings) -> Result<Vec<String>, store::Error> {
     let mut warnings = Vec::new();
     for fault in &settings.faults {
@@ -71,7 +71,7 @@ pub fn faults(store: &Store, settings: &Settings) -> Result<Vec<String>, store::
     Ok(warnings)
 }
 
-/// Warnings about environment variables that look like misspellings of kmu's.
+/// Returns warnings about environment variables that look like misspelled `KMU_*` names.
 pub fn variables() -> impl Iterator<Item = String> {
     std::env::vars_os().filter(|(_, value)| !value.is_empty()).filter_map(|(name, _)| {
         let name = name.into_string().ok().filter(|name| !environment::NAMES.contains(&&**name))?;

@@ -49,14 +49,15 @@ pub fn read_private_key(file: &Path, content: &[u8]) -> Result<PrivateKey, Unusa
     pem::read_private_key(&utf8(content)).map_err(|error| explain(error, file, content, true))
 }
 
-/// A format that users mistake for a PEM key, and the commands that convert it. `FILE` stands for
-/// the name of the file, and `INPUT` for the options that name it and its encoding.
+/// A format that users mistake for a PEM key, and the commands that convert it. In the commands,
+/// `FILE` is replaced by the path and `INPUT` by OpenSSL's `-inform` and `-in` options.
 struct KeyFormat {
-    /// The description for the message.
+    /// How the error message describes the file.
     description: &'static str,
     /// Substrings that identify this format.
     texts: &'static [&'static str],
-    /// In DER: the number of nested SEQUENCE headers at the start, and the bytes after them.
+    /// Identifies the DER form: the number of leading nested SEQUENCE headers, and the bytes that
+    /// follow them.
     der: Option<(usize, &'static [u8])>,
     /// The command that extracts the public key, or empty if the format has none.
     to_public: &'static str,
@@ -64,7 +65,7 @@ struct KeyFormat {
     to_private: &'static str,
 }
 
-/// The first match wins.
+/// The recognized formats, in priority order: the first match wins.
 static FORMATS: [KeyFormat; 9] = [
     KeyFormat {
         description: "its lines are indented",
@@ -131,7 +132,7 @@ static FORMATS: [KeyFormat; 9] = [
     },
 ];
 
-/// Says why a file is unusable.
+/// Adds an explanation to a parse error, and a conversion command if one is known.
 fn explain(error: Error, file: &Path, content: &[u8], is_private: bool) -> Unusable {
     let bytes = utf8(content);
     if bytes.len() > pem::MAX_LENGTH {
@@ -149,7 +150,8 @@ fn explain(error: Error, file: &Path, content: &[u8], is_private: bool) -> Unusa
     Unusable { error, explanation: typography::explain(&explanation, text) + advice, command }
 }
 
-/// Says what the file is, if it holds no PEM key, and which command converts it.
+/// Identifies the format of a file with no usable PEM key. Returns a description and, if possible,
+/// a conversion command.
 fn describe(file: &Path, content: &[u8], is_private: bool) -> (String, Option<String>) {
     let (wanted, label) = match is_private {
         true => ("private", " PRIVATE KEY-----"),

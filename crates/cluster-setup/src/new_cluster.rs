@@ -6,9 +6,9 @@ use std::path::Path;
 use kmu_hsm::settings::{InitialUser, Settings};
 use kmu_hsm::store::Location;
 
-/// Warns about published passwords if the cluster is on a database server, where other machines can
-/// reach it. Also warns about a directory on a network file system, because SQLite can't safely
-/// share one between machines.
+/// Warns about well-known default passwords if the cluster is on a database server, where other
+/// machines can reach it. Also warns if its directory is on a network file system, because SQLite
+/// databases can't safely be shared between machines.
 pub fn warn_of_risks(location: &Location, published: &[&str], warn: fn(&dyn Display)) {
     let Some(directory) = location.directory() else {
         if !published.is_empty() {
@@ -53,7 +53,7 @@ fn network_file_system(_directory: &Path) -> Option<&'static str> {
     None
 }
 
-/// The names of the initial users whose passwords are published defaults.
+/// The names of the initial users who have a well-known default password.
 #[must_use]
 pub fn published_users(settings: &Settings) -> Vec<&str> {
     let is_published = |user: &&InitialUser| user.published_password().is_some();

@@ -15,19 +15,19 @@ use crate::options::Options;
 use crate::settings_source::SettingsSource;
 use crate::{ineffective, own, sudo};
 
-/// An open cluster.
+/// An open cluster, together with the configuration it was opened with.
 pub struct Opened {
-    /// The running cluster.
+    /// The cluster handle, from which sessions are opened.
     pub cluster: Arc<Cluster>,
-    /// The settings it was opened with, including the initial users' passwords.
+    /// The settings at the time of opening, including the initial users' passwords.
     pub settings: Settings,
-    /// Where its state is stored, or `None` if it is in memory.
+    /// Where the cluster is stored, or `None` if it is in memory.
     pub location: Option<Location>,
-    /// The client options, with those in the cluster file taking precedence.
+    /// The merged client options. Values in the cluster file take precedence.
     pub clients: Clients,
 }
 
-/// The reason why a cluster can't be opened.
+/// An error from opening a cluster.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// An option or a file is invalid.
@@ -36,9 +36,9 @@ pub enum Error {
     /// No node is reachable.
     #[error("no node of the cluster is up")]
     Unreachable {
-        /// The firmware of the cluster.
+        /// The configured firmware generation, which selects the output dialect.
         firmware: Firmware,
-        /// Its vendor.
+        /// The emulated vendor: AWS or Azure.
         vendor: Vendor,
     },
     /// The cluster failed to start for another reason.
@@ -50,9 +50,9 @@ pub enum Error {
 pub const SEED_WARNING: &str =
     "--seed makes every key predictable: nothing in this cluster is secret";
 
-/// Opens the cluster that `options` describes, creating it if necessary. The cluster reloads its
-/// cluster file and faults file when they change. From now on, [`own::open`] refuses to open its
-/// state files.
+/// Opens the cluster that `options` describes, creating it if necessary. The cluster file and the
+/// faults file are reloaded when they change. After this call, [`own::open`] refuses to open the
+/// cluster's database files.
 ///
 /// # Errors
 /// Any [`Error`].

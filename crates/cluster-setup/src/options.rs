@@ -15,13 +15,13 @@ use crate::environment::{self, variable};
 use crate::profile::{DIALECTS, LIBRARIES, Library, PROFILES, Profile, ProfileChoice, Word};
 use crate::sudo;
 
-/// Resolves a command in a fault line to the canonical name that its requests carry.
+/// Maps a command name or alias in a fault line to its canonical name, or `None` if it is unknown.
 pub type FindCommand = fn(&str) -> Option<&'static str>;
 
 /// Where a cluster is stored, how it is configured and which faults to inject.
 #[derive(Clone)]
 pub struct Options {
-    /// Directory or URL of the cluster. Without it, the cluster is in the user's data directory.
+    /// The cluster's directory or database URL. Defaults to `kmu` in the user's data directory.
     pub state: Option<OsString>,
     /// The cluster ID from the client configuration, if any.
     pub cluster_id: Option<String>,
@@ -33,7 +33,7 @@ pub struct Options {
     pub lock_timeout: Duration,
     /// The path of the cluster file.
     pub cluster_file: Option<PathBuf>,
-    /// The profile. It overrides the cluster file.
+    /// The vendor profile to emulate. Overrides the cluster file.
     pub profile: Option<Profile>,
     /// Overrides the profile's firmware.
     pub firmware: Option<Firmware>,
@@ -50,9 +50,9 @@ pub struct Options {
     /// Whether to simulate time, so that waits return immediately. Defaults to true only with a
     /// seed.
     pub virtual_clock: Option<bool>,
-    /// Fault lines.
+    /// Fault lines from `--fault`, applied after those in the cluster file.
     pub faults: Vec<String>,
-    /// A file of fault lines, which is reloaded when it changes.
+    /// A file with one fault line per line, which is reloaded when it changes.
     pub faults_file: Option<PathBuf>,
     /// Resolves the commands that fault lines can target.
     pub find_command: FindCommand,
@@ -61,8 +61,8 @@ pub struct Options {
 }
 
 impl Default for Options {
-    /// The user's default cluster. Fault lines can't target the tools' commands, and warnings are
-    /// discarded.
+    /// Selects the user's default cluster, accepts no CLI commands as fault targets, and discards
+    /// warnings.
     fn default() -> Self {
         Self {
             state: None,
@@ -88,7 +88,7 @@ impl Default for Options {
 }
 
 impl Options {
-    /// The options that [environment variables](environment) set.
+    /// Reads the options from [environment variables](environment).
     ///
     /// # Errors
     /// If a variable has an invalid value. The message says which one.
@@ -115,9 +115,9 @@ impl Options {
         })
     }
 
-    /// The settings of the chosen profile. Options take precedence over the cluster file, and the
-    /// file over the name of the program. A profile determines the firmware, unless the same
-    /// source, or one that takes precedence, specifies a dialect.
+    /// Picks a profile and returns its settings. Explicit options take precedence over the cluster
+    /// file, which takes precedence over the program name. The profile determines the firmware,
+    /// unless a source of equal or higher precedence specifies a dialect.
     pub(crate) fn resolve(&self, file: ProfileChoice) -> Settings {
         let options = ProfileChoice { profile: self.profile, firmware: self.firmware };
         let program = ProfileChoice { profile: self.program, firmware: None };
@@ -158,8 +158,8 @@ impl Options {
         }
     }
 
-    /// Resolves the paths, so that later changes to the current directory or the environment don't
-    /// affect them.
+    /// Makes all paths absolute, so that later changes to the current directory or the environment
+    /// don't affect them.
     ///
     /// # Errors
     /// As [`Options::location`], and if the current directory is gone.
@@ -177,7 +177,7 @@ impl Options {
         Ok(Self { state, cluster_file, faults_file, ..self })
     }
 
-    /// The cluster's clock.
+    /// Returns a simulated or real clock, depending on `virtual_clock` and `seed`.
     #[must_use]
     pub fn clock(&self) -> Clock {
         match self.virtual_clock.unwrap_or(self.seed.is_some()) {

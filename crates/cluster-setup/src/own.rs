@@ -1,5 +1,5 @@
-//! Protects kmu's own files, such as the cluster's database, from being read or written by commands
-//! under any path. Even opening one is unsafe, because closing it would release SQLite's locks.
+//! Stops commands from reading or writing kmu's own files, such as the cluster's database, whatever
+//! path they use. Even opening one is unsafe, because closing it would release SQLite's locks.
 
 use std::fs::File;
 use std::io;
@@ -16,19 +16,19 @@ fn protected_files() -> MutexGuard<'static, Vec<PathBuf>> {
     PROTECTED.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Protects these files from commands from now on. They need not exist yet.
+/// Adds `files` to the set that commands may not access. They need not exist yet.
 pub fn keep(mut files: Vec<PathBuf>) {
     let mut protected = protected_files();
     files.retain(|file| !protected.contains(file));
     protected.append(&mut files);
 }
 
-/// Protects the recording that this process is writing. Only the first call has an effect.
+/// Protects the file that this session is being recorded to. Only the first call has an effect.
 pub fn keep_recording(file: &Path) {
     RECORDING.get_or_init(|| file.to_owned());
 }
 
-/// Creates a directory that only its owner can use, if it is missing.
+/// Creates a directory and any missing parents with mode 0700, unless it already exists.
 ///
 /// # Errors
 /// If the directory can't be created.
@@ -72,7 +72,8 @@ fn is_same(one: &Path, other: &Path) -> bool {
     place(one).is_some_and(|one| place(other) == Some(one))
 }
 
-/// The device and inode numbers, which identify a file under any path, or `None` if it is missing.
+/// A file's device and inode numbers, which identify it regardless of path. Returns `None` if the
+/// file is missing.
 #[must_use]
 pub fn identity(path: &Path) -> Option<(u64, u64)> {
     use std::os::unix::fs::MetadataExt;

@@ -6,7 +6,7 @@ use std::path::Path;
 use kmu_hsm::HsmType;
 use kmu_hsm::settings::{Firmware, Node, Settings, Vendor};
 
-/// A named choice for a setting.
+/// One allowed value of a setting, with its name and help text.
 pub struct Word<T> {
     /// The name used in options and the cluster file.
     pub name: &'static str,
@@ -30,7 +30,7 @@ impl<T: Copy> Word<T> {
     }
 }
 
-/// A combination of a vendor's cluster and client to emulate.
+/// A preset that selects which vendor's cluster and client to emulate.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Profile {
     /// AWS CloudHSM with the 2018 client.
@@ -42,7 +42,7 @@ pub enum Profile {
     Azure,
 }
 
-/// The names of the profiles.
+/// The valid values of `profile` and `KMU_PROFILE`.
 pub const PROFILES: [Word<Profile>; 3] = [
     Word {
         name: "aws-classic",
@@ -71,7 +71,7 @@ pub const DIALECTS: [Word<Firmware>; 2] = [
     Word { name: "v3", value: Firmware::Later, description: "Output as in later clients" },
 ];
 
-/// The names of the HSM types.
+/// The valid values of `hsm_type` in the cluster file.
 pub const HSM_TYPES: [Word<HsmType>; 2] = [
     Word {
         name: "hsm1.medium",
@@ -95,11 +95,11 @@ pub enum Library {
     Aws3,
     /// The Azure Cloud HSM library.
     Azure,
-    /// A generic token that follows the standard.
+    /// A generic token that follows the PKCS#11 standard rather than a vendor's restrictions.
     Standard,
 }
 
-/// The names of the libraries.
+/// The valid values of `pkcs11` in the cluster file and of `KMU_PKCS11`.
 pub const LIBRARIES: [Word<Library>; 4] = [
     Word {
         name: "aws-5",
@@ -137,7 +137,7 @@ impl Profile {
         PROGRAMS.iter().find(|(program, _)| stem == *program).map(|(_, profile)| *profile)
     }
 
-    /// The default settings of the cluster.
+    /// The default cluster settings for this profile.
     pub(crate) fn settings(self) -> Settings {
         let (firmware, vendor, first_node, fips_mode) = match self {
             Self::AwsClassic => (Firmware::First, Vendor::Aws, 0, true),
@@ -154,6 +154,6 @@ impl Profile {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct ProfileChoice {
     pub profile: Option<Profile>,
-    /// The firmware of an explicit dialect, which overrides the profile's.
+    /// The firmware implied by an explicit dialect. It overrides the profile's firmware.
     pub firmware: Option<Firmware>,
 }

@@ -39,7 +39,7 @@ pub fn read_text(path: &Path) -> io::Result<Zeroizing<String>> {
     read_opened(own::open(path)?)
 }
 
-/// Like [`read_text`], from an open file.
+/// Like [`read_text`], but reads a file that is already open.
 ///
 /// # Errors
 /// As [`read_text`].

@@ -51,7 +51,7 @@ pub struct SettingsSource {
     cached_cluster: Option<Description>,
     /// Caches a faults file that can be read only once.
     cached_faults: Option<Zeroizing<String>>,
-    /// The extras from the last read of the cluster file.
+    /// The settings from the last read of the cluster file that aren't in its `Description`.
     pub(crate) extras: Extras,
 }
 
@@ -155,8 +155,8 @@ impl SettingsSource {
     }
 }
 
-/// Whether a file can be reread, unlike a pipe. A missing file can, because it may be created
-/// later.
+/// Whether a file can be read more than once, unlike a pipe. Returns true for a missing file,
+/// because it may be created later.
 fn is_readable_again(file: &Path) -> bool {
     file.metadata().map_or(true, |found| found.is_file())
 }

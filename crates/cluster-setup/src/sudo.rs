@@ -9,7 +9,8 @@ pub fn caller() -> Option<u32> {
     id("SUDO_UID").filter(|user| *user != 0 && rustix::process::geteuid().is_root())
 }
 
-/// Whether root is using another user's directory. That user couldn't read what root creates there.
+/// Whether this process is root and `directory` belongs to another user, who couldn't read files
+/// that root creates there.
 #[must_use]
 pub fn is_foreign(directory: &Path) -> bool {
     use std::os::unix::fs::MetadataExt;
@@ -24,7 +25,7 @@ pub fn work_for_caller() {
     }
 }
 
-/// The directory of the user's cluster, unless the user has no home directory.
+/// The default cluster directory, or `None` if the user has no home directory.
 #[must_use]
 pub fn state_directory() -> Option<PathBuf> {
     use etcetera::BaseStrategy;

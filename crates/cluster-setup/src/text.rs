@@ -42,7 +42,7 @@ pub struct Utf8<R> {
     source: R,
     /// `None` until the beginning of the text has been read.
     encoding: Option<Encoding>,
-    /// `None` until the first line has ended.
+    /// `None` until the first line break has been read.
     line_end: Option<LineEnd>,
     /// Buffered bytes that haven't been returned yet.
     ready: Vec<u8>,
@@ -178,7 +178,7 @@ pub fn text(bytes: &[u8]) -> io::Result<Zeroizing<String>> {
     })
 }
 
-/// Removes the string that a deserialization error quotes, because it may be a password.
+/// Removes the quoted value from a deserialization error, because it may be a password.
 pub(crate) fn without_string(error: &str) -> String {
     let Some((before, quoted)) = error.split_once("string \"") else { return error.to_owned() };
     let mut is_escaped = false;
@@ -235,7 +235,7 @@ mod tests {
     }
 
     #[test]
-    fn lines_may_end_with_carriage_returns_alone() {
+    fn bare_carriage_returns_are_accepted_as_line_endings() {
         for (saved, expected) in [
             ("# a\rb\r", "# a\nb\n"),
             ("# a\r\rb", "# a\n\nb"),

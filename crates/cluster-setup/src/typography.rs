@@ -62,20 +62,21 @@ pub fn in_line(line: &str) -> Option<String> {
     Some(format!("has {name} (U+{:04X}): {advice}", u32::from(character)))
 }
 
-/// Like [`in_line`], for the first such line of a text that isn't a `#` comment, with its number.
+/// Like [`in_line`], but reports the first affected line of `text` with its line number. Skips `#`
+/// comments.
 #[must_use]
 pub fn in_text(text: &str) -> Option<String> {
     let mut lines = (1..).zip(text.lines()).filter(|(_, line)| !line.trim_start().starts_with('#'));
     lines.find_map(|(number, line)| Some(format!("line {number} {}", in_line(line)?)))
 }
 
-/// An error about a text, followed by what [`in_text`] finds.
+/// Formats `error`, appending a hint if [`in_text`] finds a typographic character in `text`.
 #[must_use]
 pub fn explain(error: &dyn Display, text: &str) -> String {
     in_text(text).map_or_else(|| error.to_string(), |cause| format!("{error}; {cause}"))
 }
 
-/// An error about one line, followed by what [`in_line`] finds.
+/// Formats `error`, appending a hint if [`in_line`] finds a typographic character in `line`.
 pub(crate) fn explain_line(error: &dyn Display, line: &str) -> String {
     in_line(line).map_or_else(|| error.to_string(), |cause| format!("{error}; the line {cause}"))
 }

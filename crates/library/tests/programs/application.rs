@@ -28,7 +28,7 @@ fn keep_files(home: &Path, count: usize) {
 }
 
 #[test]
-fn eight_applications_encrypt_files_concurrently() {
+fn eight_processes_encrypt_files_concurrently() {
     let home = tempfile::tempdir().unwrap();
     run(prepare, home.path(), "aws-5");
     keep_files(home.path(), 8);
@@ -80,8 +80,8 @@ fn wrapping_key(library: Library, session: CK_SESSION_HANDLE) -> CK_OBJECT_HANDL
     key
 }
 
-/// AES key wrap with padding (RFC 5649), and parameters for CloudHSM's AES-GCM, which prepends the
-/// IV.
+/// Returns the AES key wrap mechanism (RFC 5649) and the parameters for CloudHSM's AES-GCM, which
+/// prepends the IV to the ciphertext.
 fn mechanisms() -> (CK_MECHANISM, CK_GCM_PARAMS) {
     let gcm = CK_GCM_PARAMS { ulTagBits: 128, ..CK_GCM_PARAMS::default() };
     (CK_MECHANISM { mechanism: 0x8000_216f, ..CK_MECHANISM::default() }, gcm)
@@ -91,7 +91,7 @@ fn home() -> PathBuf {
     std::env::var_os("HOME").unwrap().into()
 }
 
-/// Content that differs for each process.
+/// Generates file contents that are unique to a process ID.
 fn content(process: u32) -> Vec<u8> {
     (0..50_000_u32).map(|at| (at ^ process).to_le_bytes()[at as usize % 4]).collect()
 }

@@ -1,4 +1,4 @@
-//! Where Azure's library behaves differently from AWS's.
+//! Tests the differences between Azure's PKCS#11 library and AWS's.
 
 use std::path::PathBuf;
 
@@ -93,7 +93,7 @@ fn aes_key_wrap_encrypts_data() {
 fn encrypt_with_key_wrap() {
     let token = Token::begin();
     let (library, session) = (token.library, token.session);
-    // RFC 3394, section 4.1.
+    // The test vector from RFC 3394, section 4.1.
     let value: Vec<u8> = (0..16).collect();
     let data: Vec<u8> = (0..16).map(|digit| digit * 0x11).collect();
     let expected = b"\x1f\xa6\x8b\x0a\x81\x12\xb4\x47\xae\xf3\x4b\xd8\xfb\x5a\x7b\x82\x9d\x3e\x86\x23\x71\xd2\xcf\xe5";

@@ -1,5 +1,5 @@
-//! Compares the four behaviors (Client SDK 5, Client SDK 3, Azure and standard PKCS#11): their
-//! return codes, their mechanisms and the keys that they find.
+//! Compares return codes, mechanism lists and key visibility across the four emulated libraries:
+//! Client SDK 5, Client SDK 3, Azure and standard PKCS#11.
 
 use std::ptr::null_mut;
 
@@ -92,7 +92,7 @@ const CASES: [Case; 35] = [
 ];
 
 #[test]
-fn each_behavior_returns_the_expected_code_for_each_request() {
+fn each_emulated_library_returns_the_expected_return_codes() {
     for (at, behavior) in BEHAVIORS.into_iter().enumerate() {
         let home = tempfile::tempdir().unwrap();
         let answers = run(ask, home.path(), behavior);
@@ -102,7 +102,7 @@ fn each_behavior_returns_the_expected_code_for_each_request() {
     }
 }
 
-/// Makes every request, and prints its code.
+/// Runs every case in `CASES` and prints its return code.
 fn ask() {
     let (library, session) = Library::begin();
     println!();
@@ -228,8 +228,8 @@ fn local(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
 }
 
 fn mechanisms(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
-    // Three mechanisms have the size of a `CK_ATTRIBUTE`, but must not be read as a nested
-    // template.
+    // An array of three mechanisms is the same size as a `CK_ATTRIBUTE`, but must not be parsed as
+    // a nested template.
     let allowed = [CKM_ECDSA, CKM_ECDSA_SHA256, CKM_ECDSA_SHA384];
     let allowed: Vec<u8> = allowed.iter().flat_map(|number| number.to_ne_bytes()).collect();
     let template: Template<'_> = &[(CKA_ALLOWED_MECHANISMS, &allowed), (CKA_SIGN, YES)];
@@ -633,8 +633,8 @@ fn java_opens_a_key_store_with_keys_of_all_types() {
     assert_eq!(String::from_utf8_lossy(&output.stdout), "[Aes, GenericSecret]\n", "{errors}");
 }
 
-/// Generates keys of many types without the library, including RC4 and DSA keys, which it doesn't
-/// expose.
+/// Generates keys of many types directly in the cluster, including RC4 and DSA keys, which the
+/// library doesn't expose.
 fn make_older_keys() {
     let opened = kmu_cluster_setup::open(Options::from_environment().unwrap()).unwrap();
     let mut session = opened.cluster.session().unwrap();
@@ -662,8 +662,8 @@ fn make_older_keys() {
 
 fn find_older_keys() {
     let (library, session) = Library::begin();
-    // 6 is a cluster's first key handle, here the RC4 key. Some libraries use key handles as object
-    // handles.
+    // Handle 6 is the first one that a cluster assigns, so it is the RC4 key. Some of the libraries
+    // expose HSM key handles as object handles.
     let mut class = attributes(&[(CKA_CLASS, &[0; 8])]);
     let read = call!(library, C_GetAttributeValue(session, 6, class.as_mut_ptr(), 1));
     assert_eq!(read, CKR_OBJECT_HANDLE_INVALID);

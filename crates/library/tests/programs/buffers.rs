@@ -1,4 +1,4 @@
-//! Undersized buffers and impossibly large lengths.
+//! Tests undersized buffers and impossibly large lengths.
 
 use std::ptr::null_mut;
 
@@ -33,7 +33,7 @@ fn make_key(library: Library, session: CK_SESSION_HANDLE) -> CK_OBJECT_HANDLE {
 #[test]
 fn retry_after_buffer_too_small_does_not_repeat_the_operation() {
     let home = tempfile::tempdir().unwrap();
-    // A second request to wrap would fail.
+    // If the retry sent a second wrap request, this fault would make it fail.
     let faults = "C_WrapKey: pass\nC_WrapKey: code CKR_DEVICE_ERROR\n";
     std::fs::write(home.path().join("faults"), faults).unwrap();
     assert_eq!(run(use_small_buffers, home.path(), ""), "done");
@@ -66,7 +66,7 @@ fn use_small_buffers() {
     let other = call!(library, C_Decrypt(session, sealed, 32, to, &mut room));
     assert_eq!(other, CKR_OPERATION_ACTIVE);
 
-    // CKM_CLOUDHSM_AES_KEY_WRAP_ZERO_PAD.
+    // 0x8000216f is `CKM_CLOUDHSM_AES_KEY_WRAP_ZERO_PAD`.
     let mut how = mechanism(0x8000_216f, &mut [0_u8; 0]);
     let mut needed = 0;
     let ask = call!(library, C_WrapKey(session, &mut how, key, key, null_mut(), &mut needed));
@@ -88,7 +88,7 @@ fn pass_an_endless_attribute() {
     let mut template = attributes(&[(CKA_LABEL, b"key")]);
     let begun = call!(library, C_FindObjectsInit(session, template.as_mut_ptr(), 1 << 32));
     assert_eq!(begun, CKR_ARGUMENTS_BAD);
-    // A failed `C_GetAttributeValue` leaves this length behind.
+    // A failed `C_GetAttributeValue` sets the length to this value.
     template[0].ulValueLen = CK_UNAVAILABLE_INFORMATION;
     let begun = call!(library, C_FindObjectsInit(session, template.as_mut_ptr(), 1));
     assert_eq!(begun, CKR_ARGUMENTS_BAD);
@@ -96,7 +96,7 @@ fn pass_an_endless_attribute() {
 }
 
 #[test]
-fn uninitialized_lengths_are_rejected_in_every_position() {
+fn garbage_lengths_are_rejected_in_arguments_attributes_and_parameters() {
     for behavior in ["aws-5", "standard"] {
         let home = tempfile::tempdir().unwrap();
         assert_eq!(run(pass_unset_lengths, home.path(), behavior), "done", "{behavior}");
@@ -209,7 +209,7 @@ fn pass_unset_fields(library: Library, session: CK_SESSION_HANDLE, key: CK_OBJEC
     let new = [(CKA_CLASS, &class[..]), (CKA_KEY_TYPE, &key_type), (CKA_VALUE_LEN, &length)];
     for unset in UNSET {
         let refuse = |name: &str, code: CK_RV| assert_ne!(code, CKR_OK, "{name} = {unset:#x}");
-        // CK_GCM_PARAMS.
+        // `fields` has the layout of `CK_GCM_PARAMS`.
         for (name, at) in [("ulIvLen", 1), ("ulAADLen", 4), ("ulTagBits", 5)] {
             let mut fields = [pointer, 12, 0, pointer, 0, 128];
             fields[at] = unset;
@@ -217,7 +217,7 @@ fn pass_unset_fields(library: Library, session: CK_SESSION_HANDLE, key: CK_OBJEC
             refuse(name, call!(library, C_EncryptInit(session, &mut how, key)));
             refuse(name, library.wrap(session, how, key, key).err().unwrap_or(CKR_OK));
         }
-        // `CK_AES_CTR_PARAMS`, an IV, `CK_RSA_PKCS_OAEP_PARAMS` and `CK_RSA_PKCS_PSS_PARAMS`.
+        // Next, the parameters for AES-CTR, AES-CBC, RSA-OAEP, RSA-AES key wrap and RSA-PSS.
         let mut how_parameter = [unset, 0, 0];
         let mut how = mechanism(CKM_AES_CTR, &mut how_parameter);
         refuse("ulCounterBits", call!(library, C_EncryptInit(session, &mut how, key)));
@@ -236,14 +236,14 @@ fn pass_unset_fields(library: Library, session: CK_SESSION_HANDLE, key: CK_OBJEC
         let mut how_parameter = [CKM_SHA256, CKG_MGF1_SHA256, unset];
         let mut how = mechanism(CKM_SHA256_RSA_PKCS_PSS, &mut how_parameter);
         refuse("sLen", call!(library, C_SignInit(session, &mut how, rsa.1)));
-        // CK_ECDH1_DERIVE_PARAMS.
+        // `fields` has the layout of `CK_ECDH1_DERIVE_PARAMS`.
         for (name, at) in [("ulSharedDataLen", 1), ("ulPublicDataLen", 3)] {
             let mut fields = [0x8000_0006, 0, pointer, 64, pointer];
             fields[at] = unset;
             let how = mechanism(CKM_ECDH1_DERIVE, &mut fields);
             refuse(name, library.derive(session, how, ec, &new).err().unwrap_or(CKR_OK));
         }
-        // CK_SP800_108_KDF_PARAMS with a counter and a label.
+        // `fields` has the layout of `CK_SP800_108_KDF_PARAMS`, with a counter and a label.
         for (name, count, label) in [("ulNumberOfDataParams", unset, 1), ("ulValueLen", 2, unset)] {
             let mut width: CK_ULONG = 32;
             let mut parts = [4, (&raw mut width) as CK_ULONG, 8, 5, pointer, label];

@@ -163,7 +163,7 @@ fn fips_mode_rejects_ecdsa_with_a_weak_hash_unless_the_config_allows_it() {
     }
 }
 
-/// Prints which signatures are refused.
+/// Prints the combinations of curve and hash that are rejected.
 fn sign_with_weak_hashes() {
     let (library, session) = Library::begin();
     println!();
@@ -214,7 +214,7 @@ fn invalid_config_file_fails_initialization_and_logs_the_reason() {
 }
 
 #[test]
-fn installed_library_reads_the_config_file_of_its_installation() {
+fn installed_library_finds_its_config_file_relative_to_its_own_path() {
     let home = tempfile::tempdir().unwrap();
     for directory in ["lib", "etc"] {
         std::fs::create_dir(home.path().join(directory)).unwrap();

@@ -15,7 +15,7 @@ crate::child::programs![
 
 const YES: &[u8] = &[CK_TRUE];
 
-/// The template of an AES key that encrypts.
+/// A template for a 256-bit AES encryption key.
 fn aes() -> [(CK_ATTRIBUTE_TYPE, Vec<u8>); 4] {
     [
         (CKA_CLASS, CKO_SECRET_KEY.to_ne_bytes().to_vec()),
@@ -68,7 +68,7 @@ fn agree_on_keys() {
         let forms = [in_der(&point), in_der(&compressed), compressed, point];
         let keys = forms.map(|mut point| {
             let mut parameter = CK_ECDH1_DERIVE_PARAMS {
-                // CKD_CLOUDHSM_X963_SHA256_KDF.
+                // This value is `CKD_CLOUDHSM_X963_SHA256_KDF`.
                 kdf: 0x8000_0006,
                 ulSharedDataLen: 0,
                 pSharedData: null_mut(),
@@ -82,7 +82,7 @@ fn agree_on_keys() {
     println!("\nhost: done");
 }
 
-/// The parameter of CloudHSM's SP 800-108 counter KDF.
+/// The mechanism parameters for CloudHSM's SP 800-108 counter KDF.
 #[repr(C)]
 struct Counter {
     function: CK_MECHANISM_TYPE,
@@ -121,7 +121,7 @@ fn derive_in_counter_mode() {
         numbers.iter().flat_map(|number| number.to_ne_bytes()).collect()
     };
     let (counter, length) = (&bytes(&[32])[..], &bytes(&[1, 32])[..]);
-    // The constants from the older header file, in any order.
+    // With the type constants from the older header file, the parameters can be in any order.
     let older: library::Template<'_> = &[(4, counter), (7, length), (5, b"label"), (6, b"context")];
     let expected = count(CKM_SHA512_HMAC, key, older).unwrap();
     // The KDF depends only on the key's bytes, not on its type.
@@ -129,7 +129,7 @@ fn derive_in_counter_mode() {
     let fixed: &[u8] = b"label\0context";
     let array: library::Template<'_> = &[(4, counter), (7, length), (8, fixed)];
     assert_eq!(count(CKM_SHA512_HMAC, key, array).as_ref(), Ok(&expected));
-    // The constants and formats of the PKCS#11 standard.
+    // The same input, using the PKCS#11 standard's constants and struct layouts.
     let (counter, length) = (&bytes(&[0, 32])[..], &bytes(&[1, 0, 32])[..]);
     let newer: library::Template<'_> = &[(1, counter), (4, fixed), (3, length)];
     assert_eq!(count(CKM_SHA512_HMAC, key, newer).as_ref(), Ok(&expected));

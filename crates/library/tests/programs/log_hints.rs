@@ -1,4 +1,4 @@
-//! Hints in the log must match the vendor's library that is being emulated.
+//! Hints in the log must be appropriate for the vendor library being emulated.
 
 use cryptoki_sys::*;
 
@@ -10,7 +10,7 @@ use crate::sdk_3::ecdh;
 crate::child::programs![make_mistakes];
 
 #[test]
-fn only_sdk_5_recommends_its_tools_and_mechanisms() {
+fn log_hints_mention_sdk_5_tools_and_mechanisms_only_when_emulating_sdk_5() {
     for behavior in ["aws-5", "aws-3", "azure", "standard"] {
         let home = tempfile::tempdir().unwrap();
         let one_node = "key_availability_check = true\n[[node]]\nid = 0\n";
@@ -39,7 +39,7 @@ fn make_mistakes() {
     library.sign_data(session, bare(CKM_ECDSA), stored, &[7; 32]).unwrap_err();
     let private = token.ec(&[(CKA_SIGN, YES), (CKA_DERIVE, YES)]).unwrap().1;
     token.aes(&[(CKA_TRUSTED, YES)]).unwrap_err();
-    // Some libraries allow these.
+    // Ignore the results, because these calls succeed with some of the libraries.
     let _ = library.sign_data(session, bare(CKM_ECDSA_SHA1), private, b"message");
     let _ = ecdh(&token, CKD_NULL, private, &[]);
     let _ = (token.copy(key, &[]), token.create(&[CERTIFICATE]));

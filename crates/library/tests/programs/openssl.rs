@@ -21,19 +21,19 @@ fn run_outside_fips_mode(program: impl Fn()) {
 
 #[test]
 #[ignore = "needs openssl"]
-fn openssl_decrypts_what_programs_encrypt() {
+fn encryption_interoperates_with_openssl() {
     run_outside_fips_mode(encrypt_data);
 }
 
 #[test]
 #[ignore = "needs openssl"]
-fn openssl_unwraps_what_programs_wrap() {
+fn key_wrapping_interoperates_with_openssl() {
     run_outside_fips_mode(wrap_keys);
 }
 
 #[test]
 #[ignore = "needs openssl"]
-fn openssl_derives_the_same_keys() {
+fn key_derivation_matches_openssl() {
     run_outside_fips_mode(derive_keys);
 }
 
@@ -228,7 +228,7 @@ fn encrypt_data() {
     println!("\nhost: done");
 }
 
-/// Asserts that `key` encrypts like the AES key `value`.
+/// Asserts that `key` produces the same ciphertext as OpenSSL does with the raw AES key `value`.
 fn check_aes(library: Library, session: CK_SESSION_HANDLE, key: CK_OBJECT_HANDLE, value: &[u8]) {
     let encrypted =
         library.encrypt(session, mechanism(CKM_AES_ECB, &mut [] as &mut [u8; 0]), key, TEXT);
@@ -359,7 +359,7 @@ fn derive_keys() {
         check_aes(library, session, key, &openssl(&format!("{words} X963KDF"), &[]));
     }
 
-    // SP 800-108, with the constants of both headers.
+    // The SP 800-108 KDF, with the data parameter constants from the older and the newer header.
     let (class, generic) = (number(CKO_SECRET_KEY), number(CKK_GENERIC_SECRET));
     let base: Template<'_> =
         &[(CKA_CLASS, &class), (CKA_KEY_TYPE, &generic), (CKA_VALUE, &AES), (CKA_DERIVE, YES)];

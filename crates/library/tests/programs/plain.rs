@@ -111,9 +111,9 @@ fn lose_the_answer_to_a_login() {
     let library = Library::load();
     assert_eq!(library.initialize(), CKR_OK);
     let session = library.open_session();
-    // Only standard mode allows a key without a login.
+    // Only standard mode can create a key without logging in.
     let public = make_key(library, session, NO, NO);
-    // This leaves a connection without a login.
+    // This leaves a connection in the pool that isn't logged in.
     assert_eq!(call!(library, C_GenerateRandom(session, [0; 8].as_mut_ptr(), 8)), CKR_OK);
     let log_in = || {
         let (pin, length) = (library::PIN.as_ptr().cast_mut(), library::PIN.len());
@@ -158,7 +158,7 @@ fn close_the_last_session() {
 }
 
 #[test]
-fn threads_that_edit_a_key_keep_each_others_changes() {
+fn concurrent_attribute_updates_do_not_overwrite_each_other() {
     let home = tempfile::tempdir().unwrap();
     assert_eq!(run(edit_in_two_threads, home.path(), "standard"), "done");
 }
@@ -230,7 +230,7 @@ fn private_objects_in_the_old_shared_storage_stay_readable() {
     assert_eq!(run(read_as_another_user, home.path(), "standard"), "done");
 }
 
-/// Stores a private object among the certificates, as earlier versions of kmu did.
+/// Puts a private object in the shared certificate storage, as earlier versions of kmu did.
 fn store_as_before() {
     let opened = kmu_cluster_setup::open(Options::from_environment().unwrap()).unwrap();
     let mut session = opened.cluster.session().unwrap();

@@ -22,7 +22,7 @@ crate::child::programs![
 const PIN: &str = "example_user:example_pwd";
 const PUBLIC_KEY: Template<'_> = &[(CKA_CLASS, &CKO_PUBLIC_KEY.to_ne_bytes())];
 
-/// The `CKA_PRIVATE` of each object, with the word for it in the object's label.
+/// Each `CKA_PRIVATE` value, and the label prefix of the test objects that have it.
 const PRIVACY: [(&[u8], &str); 2] = [(NO, "open"), (YES, "private")];
 
 fn store_objects_of_every_kind() {
@@ -70,8 +70,8 @@ fn only_public_objects_are_visible_without_a_login() {
     }
 }
 
-/// Neither a search nor a handle from an earlier login reveals a private object, even to an
-/// officer.
+/// Neither a search nor a handle from an earlier login reveals a private object, even to the
+/// security officer.
 fn guess_handles() {
     let token = Token::begin();
     let all = token.find(&[]);
@@ -104,7 +104,7 @@ fn guess_handles() {
 }
 
 #[test]
-fn public_keys_verify_encrypt_and_wrap_without_a_login() {
+fn public_keys_can_verify_encrypt_and_wrap_without_logging_in() {
     assert_eq!(run(use_public_keys, home().path(), "standard"), "done");
 }
 
@@ -137,7 +137,7 @@ fn use_public_keys() {
 }
 
 #[test]
-fn public_key_changes_need_a_login_and_are_visible_without_one() {
+fn public_key_changes_require_login_and_stay_visible_after_logout() {
     assert_eq!(run(change_public_keys, home().path(), "standard"), "done");
 }
 
@@ -227,7 +227,7 @@ fn damaged_public_key_copy_is_hidden_until_a_login_repairs_it() {
 }
 
 #[test]
-fn only_public_keys_that_are_not_private_are_stored_unencrypted() {
+fn only_public_keys_with_cka_private_false_are_stored_unencrypted() {
     let (home, database) = cluster_with_a_pair();
     assert_eq!(run(store_objects_of_every_kind, home.path(), "standard"), "done");
     assert_eq!(count_copies(&database), 2);

@@ -61,7 +61,7 @@ impl Token {
         Self { library, session }
     }
 
-    /// A session without a login.
+    /// Opens a session without logging in.
     pub fn anonymous() -> Self {
         let library = Library::load();
         assert_eq!(library.initialize(), CKR_OK);
@@ -237,7 +237,7 @@ const KEPT: Template<'_> = &[
 ];
 
 #[test]
-fn subjects_dates_and_flags_persist_across_processes() {
+fn subject_date_and_flag_attributes_persist_across_processes() {
     let home = home();
     assert_eq!(run(keep_attributes, home.path(), "standard"), "done");
     assert_eq!(run(read_kept_attributes, home.path(), "standard"), "done");
@@ -267,7 +267,7 @@ fn read_kept_attributes() {
 }
 
 #[test]
-fn attribute_change_is_either_applied_or_rejected() {
+fn allowed_attribute_changes_apply_and_forbidden_ones_fail() {
     assert_eq!(run(change_attributes, home().path(), "standard"), "done");
 }
 

@@ -113,7 +113,7 @@ fn specify_public_keys() {
 }
 
 #[test]
-fn only_an_officer_can_set_cka_trusted() {
+fn only_the_security_officer_can_set_cka_trusted() {
     assert_eq!(run(set_trust, home().path(), "standard"), "done");
 }
 

@@ -90,7 +90,7 @@ fn use_edwards_keys() {
 }
 
 #[test]
-fn ed25519_key_keeps_its_key_type_and_sdk_5_only_sees_ckk_ec() {
+fn ed25519_keys_keep_their_key_type_and_sdk_5_hides_ckk_ec_edwards() {
     let home = home();
     assert_eq!(run(make_both_forms, home.path(), "standard"), "done");
     assert_eq!(run(read_as_cloudhsm, home.path(), "aws-5"), "done");
@@ -121,7 +121,7 @@ fn read_as_cloudhsm() {
 }
 
 #[test]
-fn fips_mode_lists_no_mechanism_for_ed25519() {
+fn ed25519_is_unavailable_in_fips_mode() {
     assert_eq!(
         run(ask_for_edwards_keys_in_fips_mode, tempfile::tempdir().unwrap().path(), "standard"),
         "done"
@@ -142,7 +142,7 @@ fn ask_for_edwards_keys_in_fips_mode() {
 }
 
 #[test]
-fn weak_rsa_keys_sign_outside_fips_mode() {
+fn weak_rsa_keys_can_sign_outside_fips_mode() {
     assert_eq!(run(use_weak_rsa_keys, home().path(), "standard"), "done");
 }
 
@@ -188,7 +188,7 @@ fn encrypt_in_parts() {
             true => (all.C_EncryptInit, all.C_EncryptUpdate, all.C_EncryptFinal),
             false => (all.C_DecryptInit, all.C_DecryptUpdate, all.C_DecryptFinal),
         };
-        // SAFETY: the mechanism lives as long as the call.
+        // SAFETY: `how` outlives the call.
         assert_eq!(unsafe { begin.unwrap()(session, &mut how, key) }, CKR_OK);
         let output = |part: Option<&[u8]>| {
             // SAFETY: `part` is valid for `length` bytes, and `place` is null or valid for `*room`
@@ -237,7 +237,7 @@ fn log_in(token: &Token, user: CK_USER_TYPE, pin: &[u8]) -> CK_RV {
 }
 
 #[test]
-fn a_key_that_always_authenticates_needs_the_pin_for_each_use() {
+fn cka_always_authenticate_requires_the_pin_for_each_operation() {
     assert_eq!(run(log_in_for_each_use, home().path(), "standard"), "done");
 }
 
@@ -256,7 +256,7 @@ fn log_in_for_each_use() {
     {
         let use_with = |pin: Option<&[u8]>| {
             let (place, length) = (data.as_ptr().cast_mut(), data.len().try_into().unwrap());
-            // SAFETY: the arguments live as long as the calls.
+            // SAFETY: all pointer arguments stay valid for the duration of the calls.
             unsafe {
                 assert_eq!(begin.unwrap()(session, &mut bare(CKM_RSA_PKCS), private), CKR_OK);
                 let login = pin.map(again);
@@ -272,7 +272,7 @@ fn log_in_for_each_use() {
 }
 
 #[test]
-fn officers_change_their_own_pin() {
+fn security_officer_can_change_own_pin() {
     assert_eq!(run(change_an_officers_pin, home().path(), "standard"), "done");
 }
 

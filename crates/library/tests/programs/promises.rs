@@ -16,10 +16,10 @@ crate::child::programs![migrate_public_keys, list_mechanisms, check_everything];
 /// The message that the fixtures sign and encrypt.
 const MESSAGE: &[u8] = b"signed by 1cda412, at least 32 b";
 
-/// The frozen clusters that contain objects created through PKCS#11.
+/// The fixture clusters that contain objects created through PKCS#11.
 const CLUSTERS: [&str; 3] = ["by-1cda412", "by-7c10a27", "by-a7d4a53"];
 
-/// A home directory with a copy of a frozen cluster.
+/// Creates a temporary home directory with a copy of the fixture cluster `name`.
 fn restore(name: &str) -> tempfile::TempDir {
     let clusters = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/promises/clusters");
     let frozen = clusters.join(name);
@@ -45,7 +45,7 @@ fn objects_stored_by_earlier_versions_are_found_and_usable() {
 }
 
 #[test]
-fn the_first_login_of_any_client_makes_stored_public_keys_visible() {
+fn public_keys_from_earlier_versions_become_visible_after_any_login() {
     for name in CLUSTERS {
         assert_eq!(run(migrate_public_keys, restore(name).path(), "standard"), "done", "{name}");
     }
@@ -127,7 +127,7 @@ fn list_mechanisms() {
     }
 }
 
-/// Checks each line of the file `library`.
+/// Runs the checks listed in the fixture's `library` file, one per line.
 fn check_everything() {
     let (library, session) = Library::begin();
     let home = std::env::var_os("HOME").unwrap();

@@ -5,7 +5,7 @@ use std::process::Command;
 
 #[test]
 #[ignore = "needs a C compiler"]
-fn programs_written_for_cloudhsm_run() {
+fn c_sample_programs_compile_and_run() {
     let library = kmu_test_support::library_path();
     let samples = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/samples");
     let mut count = 0;

@@ -1,4 +1,4 @@
-//! The rules in which Client SDK 3's library differs from Client SDK 5's.
+//! Tests the differences between the Client SDK 3 and Client SDK 5 libraries.
 
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
@@ -21,7 +21,7 @@ crate::child::programs![
     call_a_busy_hsm
 ];
 
-/// Runs `program` against both SDKs. It calls [`expect`] to check the one that it has loaded.
+/// Runs `program` once with each SDK. The program uses [`expect`] to assert the result for each.
 fn run_with_both(program: impl Fn() + Copy) {
     for behavior in ["aws-3", "aws-5"] {
         assert_eq!(run(program, tempfile::tempdir().unwrap().path(), behavior), "done");
@@ -46,7 +46,7 @@ const RSA: Template<'_> = &[
 ];
 
 #[test]
-fn only_sdk_5_needs_a_key_on_two_hsms_unless_the_cluster_file_says_otherwise() {
+fn key_availability_check_is_configurable_and_defaults_to_on_only_in_sdk_5() {
     for (setting, rejecting) in [
         ("", &["aws-5"][..]),
         ("key_availability_check = true", &["aws-5", "aws-3", "azure"]),
@@ -170,7 +170,7 @@ fn hash_long_messages() {
 }
 
 #[test]
-fn sdk_3_generates_secrets_up_to_64_bytes_and_uses_longer_ones() {
+fn sdk_3_limits_generated_secrets_to_64_bytes_but_imports_longer_ones() {
     run_with_both(create_long_secrets);
 }
 
@@ -232,7 +232,7 @@ pub fn ecdh(
 }
 
 #[test]
-fn sdk_3_checks_templates_against_its_own_tables() {
+fn sdk_3_and_sdk_5_accept_different_template_attributes() {
     run_with_both(create_keys_from_templates);
 }
 
@@ -259,7 +259,7 @@ fn create_keys_from_templates() {
 }
 
 #[test]
-fn sdk_3_wraps_keys_with_any_iv_of_8_bytes() {
+fn sdk_3_key_wrap_accepts_any_8_byte_iv() {
     assert_eq!(run(wrap_with_ivs, tempfile::tempdir().unwrap().path(), "aws-3"), "done");
 }
 

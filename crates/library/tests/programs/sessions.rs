@@ -1,4 +1,4 @@
-//! The ways in which `C_OpenSession` fails.
+//! Tests `C_OpenSession` failures.
 
 use std::path::Path;
 use std::ptr::null_mut;
@@ -49,7 +49,7 @@ fn open_while_unreachable() {
 }
 
 #[test]
-fn open_session_triggers_only_faults_that_name_it() {
+fn open_session_triggers_only_faults_that_target_it_explicitly() {
     run_with_each_library(open_with_faults);
 }
 
@@ -67,7 +67,7 @@ fn open_with_faults() {
 }
 
 #[test]
-fn session_beyond_the_limit_fails_with_the_code_of_the_library() {
+fn exceeding_the_session_limit_returns_the_library_specific_error() {
     run_with_each_library(exhaust_sessions);
 }
 

@@ -17,7 +17,7 @@ crate::child::programs![
 const YES: &[u8] = &[CK_TRUE];
 const NO: &[u8] = &[CK_FALSE];
 
-/// Logs the user in, unless another thread has.
+/// Logs in, unless another thread already has.
 fn log_in(library: Library, session: CK_SESSION_HANDLE) {
     let (pin, length) = (library::PIN.as_ptr().cast_mut(), library::PIN.len());
     let code = call!(library, C_Login(session, CKU_USER, pin, length.try_into().unwrap()));
@@ -114,7 +114,8 @@ fn log_out_beside_a_new_key() {
     println!("\nhost: done");
 }
 
-/// A signal handler may finalize the library, and the call that it interrupted then never returns.
+/// A signal handler may call `C_Finalize`, which would deadlock if it waited for the interrupted
+/// call.
 #[test]
 fn c_finalize_does_not_wait_for_calls_in_progress() {
     let home = tempfile::tempdir().unwrap();
