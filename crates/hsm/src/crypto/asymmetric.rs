@@ -17,21 +17,21 @@ use super::{Error, aws_lc_ec, dsa, ec_key, numbers, rsa};
 /// id-dsa, RFC 3279 section 2.3.2.
 pub(super) const DSA: ObjectIdentifier = ObjectIdentifier::new_unwrap("1.2.840.10040.4.1");
 
-/// The algorithm of a pair.
+/// The algorithm family of a key pair.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Algorithm {
-    /// RSA.
+    /// RSA (RFC 8017).
     Rsa,
-    /// DSA.
+    /// DSA (FIPS 186-4). ML-DSA keys use this variant too.
     Dsa,
-    /// Elliptic curves.
+    /// Elliptic-curve keys, including Ed25519.
     Ec,
 }
 
 /// A public key with its parameters.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PublicKey {
-    /// Its algorithm.
+    /// Determines what `modulus` and `modulus_bits` contain.
     pub algorithm: Algorithm,
     /// RSA modulus, DSA prime (both big endian without leading zeros), or uncompressed EC point
     /// (for Ed25519 and ML-DSA, the raw public key).
@@ -39,17 +39,17 @@ pub struct PublicKey {
     /// The bit length of the RSA modulus or DSA prime, an EC curve's OpenSSL NID, or the number of
     /// an ML-DSA parameter set.
     pub modulus_bits: u32,
-    /// RSA public exponent, big endian; empty for the others.
+    /// The RSA public exponent, big-endian. Empty for other algorithms.
     pub public_exponent: Vec<u8>,
-    /// DER SubjectPublicKeyInfo.
+    /// The key as a DER-encoded SubjectPublicKeyInfo.
     pub der: Vec<u8>,
 }
 
 /// A private key in canonical form, with its public half.
 pub struct PrivateKey {
-    /// The public half.
+    /// The matching public key.
     pub public: PublicKey,
-    /// DER PKCS#8.
+    /// The key as DER-encoded PKCS#8, zeroized on drop.
     pub der: Zeroizing<Vec<u8>>,
 }
 
@@ -83,7 +83,7 @@ impl PublicKey {
         }
     }
 
-    /// Reads PKCS#1's RSAPublicKey.
+    /// Parses a PKCS#1 RSAPublicKey.
     ///
     /// # Errors
     /// [`Error::InvalidKey`] if it isn't an RSA key of 1024 to 4096 bits.
@@ -104,10 +104,11 @@ impl PublicKey {
         Ok(Self { algorithm: Algorithm::Rsa, modulus, modulus_bits, public_exponent, der })
     }
 
-    /// Builds an EC public key from a point in any encoding of SEC 1 section 2.3.3.
+    /// Builds an EC public key from a point in any SEC 1 encoding (section 2.3.3).
     ///
     /// # Errors
-    /// [`Error::InvalidPoint`] if it isn't a point of the curve with the right order.
+    /// [`Error::InvalidPoint`] if the point is malformed, isn't on the curve, or has the wrong
+    /// order.
     pub fn from_point(curve: &Curve, point: &[u8]) -> Result<Self, Error> {
         let point = curve.uncompressed(point)?;
         curve.check_public(&point)?;
@@ -156,13 +157,13 @@ impl PrivateKey {
     /// input includes one, it must match.
     ///
     /// # Errors
-    /// As [`PublicKey::from_der`], [`Error::InvalidSecret`], [`Error::SeveralPrimes`],
-    /// and [`Error::Mismatch`] if the halves don't match.
+    /// Any error from [`PublicKey::from_der`], [`Error::InvalidSecret`], [`Error::SeveralPrimes`],
+    /// or [`Error::Mismatch`] if the public and private keys don't match.
     pub fn from_der(bytes: &[u8]) -> Result<Self, Error> {
         Self::from_info(&PrivateKeyInfoRef::from_der(bytes).map_err(|_| Error::InvalidKey)?)
     }
 
-    /// As [`PrivateKey::from_der`].
+    /// Like [`PrivateKey::from_der`], for a structure that is already parsed.
     pub(super) fn from_info(info: &PrivateKeyInfoRef<'_>) -> Result<Self, Error> {
         let private_key = info.private_key.as_bytes();
         let key = match info.algorithm.oid {
@@ -191,10 +192,10 @@ impl PrivateKey {
         }
     }
 
-    /// Reads PKCS#1's RSAPrivateKey.
+    /// Parses a PKCS#1 RSAPrivateKey.
     ///
     /// # Errors
-    /// As [`rsa::from_pkcs1`].
+    /// Same as [`rsa::from_pkcs1`].
     pub fn from_pkcs1(bytes: &[u8]) -> Result<Self, Error> {
         Self::from_rsa(rsa::from_pkcs1(bytes)?)
     }
@@ -202,7 +203,7 @@ impl PrivateKey {
     /// Builds an RSA key from its components. See [`rsa::private_key_from`].
     ///
     /// # Errors
-    /// As [`rsa::private_key_from`].
+    /// Same as [`rsa::private_key_from`].
     pub fn from_rsa_numbers(
         modulus: &[u8],
         public_exponent: &[u8],
@@ -227,11 +228,11 @@ impl PrivateKey {
         Ok(Self { public: PublicKey::from_der(&rsa::public_key_of(&der)?)?, der })
     }
 
-    /// Reads SEC 1's ECPrivateKey. The curve may be specified in the structure, by `outer`, or
+    /// Parses a SEC 1 ECPrivateKey. The curve may be specified in the structure, by `outer`, or
     /// both. The scalar may have too many or too few leading zero bytes.
     ///
     /// # Errors
-    /// As [`PrivateKey::from_der`]; a key without a curve is [`Error::InvalidKey`].
+    /// Same as [`PrivateKey::from_der`]. Returns [`Error::InvalidKey`] if no curve is specified.
     pub fn from_sec1(bytes: &[u8], outer: Option<&'static Curve>) -> Result<Self, Error> {
         let key = ec_key::read(bytes)?;
         let curve = match (outer, key.curve) {
@@ -256,7 +257,7 @@ impl PrivateKey {
         })
     }
 
-    /// Generates an EC pair.
+    /// Generates an EC key pair, taking all randomness from `random`.
     ///
     /// # Errors
     /// None in practice: generated keys are always valid.
@@ -266,7 +267,7 @@ impl PrivateKey {
         Self::from_pair(curve, &secret, point)
     }
 
-    /// Generates an RSA pair.
+    /// Generates an RSA key pair, taking all randomness from `random`.
     ///
     /// # Errors
     /// [`Error::InvalidParameters`], as for [`rsa::generate`].
@@ -278,7 +279,7 @@ impl PrivateKey {
         Self::from_rsa(rsa::generate(bits, exponent, random)?)
     }
 
-    /// Generates an RSA pair that may be too short to be imported.
+    /// Generates an RSA key pair, allowing moduli below the 1024-bit minimum for imported keys.
     pub(crate) fn generate_weak_rsa(
         bits: usize,
         exponent: u64,
@@ -298,7 +299,7 @@ impl PrivateKey {
         Ok(Self { public, der })
     }
 
-    /// Generates a DSA pair whose prime has 1024, 2048 or 3072 bits.
+    /// Generates a DSA key pair with a 1024-, 2048- or 3072-bit prime.
     ///
     /// # Errors
     /// [`Error::InvalidParameters`] for any other length.
@@ -307,7 +308,8 @@ impl PrivateKey {
         Ok(Self { public: PublicKey::from_dsa(public), der })
     }
 
-    /// The curve and secret scalar of an EC key, or the 32-byte seed of an Ed25519 key.
+    /// Extracts the curve and private scalar from a PKCS#8 EC key. For Ed25519, it returns the
+    /// 32-byte seed.
     ///
     /// # Errors
     /// [`Error::InvalidKey`] for any other key.
@@ -327,7 +329,7 @@ impl PrivateKey {
 }
 
 impl Engine {
-    /// Generates an EC pair.
+    /// Generates an EC key pair, using AWS-LC if it is selected and supports the curve.
     ///
     /// # Errors
     /// None in practice: generated keys are always valid.
@@ -342,10 +344,11 @@ impl Engine {
         }
     }
 
-    /// Generates an RSA pair.
+    /// Generates an RSA key pair, using AWS-LC if it is selected and supports the size and
+    /// exponent.
     ///
     /// # Errors
-    /// As [`PrivateKey::generate_rsa`].
+    /// Same as [`PrivateKey::generate_rsa`].
     pub fn generate_rsa(
         self,
         bits: usize,
@@ -379,7 +382,7 @@ fn check_no_parameters(algorithm: &AlgorithmIdentifierRef<'_>) -> Result<(), Err
     if algorithm.parameters.is_none() { Ok(()) } else { Err(Error::InvalidKey) }
 }
 
-/// The parameters of RSA must be NULL. Some software omits them, which is accepted.
+/// RSA's algorithm parameters must be NULL. Some software omits them, so that is accepted too.
 fn check_rsa_parameters(algorithm: &AlgorithmIdentifierRef<'_>) -> Result<(), Error> {
     let fits = algorithm.parameters.is_none_or(|parameters| parameters == AnyRef::NULL);
     if fits { Ok(()) } else { Err(Error::InvalidKey) }

@@ -20,7 +20,7 @@ use zeroize::Zeroizing;
 #[derive(Clone, Copy)]
 pub(super) struct AwsLcCurve {
     group: unsafe extern "C" fn() -> *const EC_GROUP,
-    /// The length of a coordinate and of the order, in bytes.
+    /// The byte length of both a coordinate and the group order.
     length: usize,
 }
 
@@ -125,7 +125,8 @@ impl AwsLcCurve {
         Some(EcKey { curve: self, key })
     }
 
-    /// The uncompressed public point of a private key, which must be below the order.
+    /// Computes the uncompressed public point for a private scalar, which must be less than the
+    /// order.
     pub fn public_point(self, secret: &[u8]) -> Option<Vec<u8>> {
         let secret = number(secret)?;
         let (group, no_context) = (self.group(), ptr::null_mut());

@@ -32,7 +32,7 @@ impl RsaKey {
         }
     }
 
-    /// Signs a block. `None` if it isn't below the modulus.
+    /// Signs a block with raw RSA. Returns `None` unless its value is less than the modulus.
     pub fn sign(&self, block: &[u8]) -> Option<Vec<u8>> {
         let key = self.0.as_ptr();
         // SAFETY: the key is valid, and both the input and the output buffer are `length` bytes

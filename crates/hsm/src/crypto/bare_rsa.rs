@@ -20,24 +20,25 @@ pub(super) fn sign(
     Ok(bytes(key, &signed.map_err(|_| Error::InvalidKey)?))
 }
 
-/// Verifies the signature of a block with a SubjectPublicKeyInfo.
+/// Verifies a raw RSA signature of `block`. `public_key` is a DER SubjectPublicKeyInfo.
 ///
 /// # Errors
-/// [`Error::InvalidKey`] if it isn't an RSA key, or the block or signature isn't below the modulus.
+/// [`Error::InvalidKey`] if the key isn't RSA, or the block or signature isn't less than the
+/// modulus.
 pub fn verify(public_key: &[u8], block: &[u8], signature: &[u8]) -> Result<bool, Error> {
     let key = super::rsa::verifying_key(public_key)?;
     let (block, signature) = (number(&key, block)?, number(&key, signature)?);
     Ok(rsa_encrypt(&key, &signature).map_err(|_| Error::InvalidKey)? == block)
 }
 
-/// Encrypts a block with a SubjectPublicKeyInfo.
+/// Encrypts a block with raw RSA. `public_key` is a DER SubjectPublicKeyInfo.
 pub(super) fn encrypt(public_key: &[u8], block: &[u8]) -> Result<Vec<u8>, Error> {
     let key = PublicKey::from_public_key_der(public_key).map_err(|_| Error::WrappingKey)?;
     let number = number(&key, block).map_err(|_| Error::PlaintextLength)?;
     Ok(bytes(&key, &rsa_encrypt(&key, &number).map_err(|_| Error::PlaintextLength)?))
 }
 
-/// Decrypts a block with a PKCS#8 key.
+/// Decrypts a block with raw RSA. `private_key` is DER PKCS#8.
 pub(super) fn decrypt(
     private_key: &[u8],
     block: &[u8],

@@ -21,17 +21,17 @@ use super::wrap::aes_key_wrap::with_aes;
 /// A function that processes whole blocks in place.
 type Blocks = Box<dyn FnMut(&mut [u8]) + Send>;
 
-/// Encrypts or decrypts data in parts with a secret key.
+/// A multi-part encryption or decryption operation with a symmetric key.
 pub(crate) struct BlockStream {
     run: Blocks,
     direction: Direction,
     is_padded: bool,
-    /// The length of a block in bytes; 1 if data may have any length.
+    /// The block size in bytes, or 1 in CTR mode, which accepts input of any length.
     block: usize,
     /// Buffered input that doesn't fill a block yet. When decrypting with padding, the last full
     /// block is held back here too.
     buffer: Zeroizing<Vec<u8>>,
-    /// The number of bytes that can follow before the counter repeats.
+    /// How many more bytes can be processed before the CTR counter wraps around.
     left: u128,
 }
 
@@ -108,7 +108,7 @@ impl BlockStream {
     }
 }
 
-/// The number of bytes until a counter with this many bits repeats.
+/// Returns how many bytes can be processed before the low `bits` bits of `block` wrap around.
 fn counter_capacity(block: &[u8], bits: u32) -> Result<u128, Error> {
     let block = block.try_into().map_err(|_| Error::WrapParameters)?;
     match bits {
@@ -145,7 +145,7 @@ where
     })
 }
 
-/// AES in counter mode.
+/// Creates the block function for AES-CTR.
 fn counter(scheme: &CipherScheme, key: &[u8]) -> Result<Blocks, Error> {
     let CipherScheme::Counter { block, .. } = scheme else { return Err(Error::WrappingKey) };
     with_aes!(key, cipher => {
@@ -159,7 +159,7 @@ fn as_blocks<C: BlockCipherEncrypt>(data: &mut [u8]) -> &mut [Block<C>] {
     Array::slice_as_chunks_mut(data).0
 }
 
-/// Like [`convert`], but also for multi-part schemes.
+/// Like [`convert`], but also supports ECB, CBC and CTR.
 pub(crate) fn convert_all(
     scheme: &CipherScheme,
     key: WrappingKey<'_>,
@@ -183,7 +183,8 @@ mod tests {
 
     const BLOCK: [u8; 16] = [0xfe; 16];
 
-    /// Encrypts data in parts of this length, and decrypts them again.
+    /// Encrypts `data` in chunks of `part` bytes, checks that it decrypts, and returns the
+    /// ciphertext.
     fn round_trip(
         scheme: &CipherScheme,
         key: WrappingKey<'_>,

@@ -29,11 +29,11 @@ use super::signature::{Hash, Mechanism, Scheme, Verdict};
 /// The length of a serial number in bytes. RFC 5280, section 4.1.2.2, allows 20.
 const SERIAL_LENGTH: usize = 16;
 
-/// The start and the end of every certificate's validity, in seconds since 1970: 2018-01-01 and
-/// 2048-01-01. They are fixed, so that a certificate has the same bytes whenever it is issued.
+/// Every certificate's validity period, in Unix time: 2018-01-01 to 2048-01-01. It is fixed so that
+/// a certificate's bytes don't depend on when it is issued.
 const VALIDITY: [u64; 2] = [1_514_764_800, 2_461_449_600];
 
-/// The accepted signature algorithms of certificates (RFC 8017, appendix C; RFC 5758, section 3.2).
+/// The signature algorithms accepted in certificates (RFC 8017, appendix C; RFC 5758, section 3.2).
 const SIGNATURES: [(&str, Hash, Scheme); 6] = [
     ("1.2.840.113549.1.1.11", Hash::Sha256, Scheme::Pkcs1),
     ("1.2.840.113549.1.1.12", Hash::Sha384, Scheme::Pkcs1),
@@ -53,7 +53,7 @@ pub struct Statement<'a> {
     pub authority: Option<u8>,
 }
 
-/// The issuer of a certificate.
+/// The name and key that a certificate is signed with.
 pub struct Issuer<'a> {
     /// The issuer's name (RFC 4514).
     pub name: &'a str,
@@ -86,7 +86,7 @@ pub fn issue(statement: &Statement<'_>, issuer: &Issuer<'_>) -> Result<Vec<u8>, 
 /// Creates a DER PKCS#10 certificate signing request for an RFC 4514 name and a DER PKCS#8 key.
 ///
 /// # Errors
-/// As [`issue`].
+/// Same as [`issue`].
 pub fn request(subject: &str, key: &[u8]) -> Result<Vec<u8>, Error> {
     let subject = Name::from_str(subject).map_err(|_| Error::Encoding)?;
     let signer = SigningKey::<Sha256>::from(super::rsa::private(key)?);
@@ -137,7 +137,7 @@ fn is_issued_by(certificate: &[u8], issuer: &[u8]) -> Result<bool, Error> {
         && Engine::AwsLc.verify(&key, &mechanism, &message, signature)? == Verdict::Valid)
 }
 
-/// A serial number computed from the certificate's contents. It must be positive.
+/// Derives a positive serial number from a hash of the names and the public key.
 fn serial(statement: &Statement<'_>, issuer: &Issuer<'_>) -> Result<SerialNumber, Error> {
     let hash = Sha256::new()
         .chain_update(issuer.name)
@@ -148,7 +148,7 @@ fn serial(statement: &Statement<'_>, issuer: &Issuer<'_>) -> Result<SerialNumber
         .finalize();
     let mut serial = [0; SERIAL_LENGTH];
     serial.copy_from_slice(&hash[..SERIAL_LENGTH]);
-    // The number must neither be negative nor begin with a zero byte.
+    // Make the number positive, with a nonzero first byte.
     serial[0] = serial[0] & 0x7f | 0x40;
     SerialNumber::new(&serial).map_err(|_| Error::Encoding)
 }

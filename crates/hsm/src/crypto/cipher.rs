@@ -13,9 +13,9 @@ use super::{Error, bare_rsa};
 pub enum CipherScheme {
     /// Electronic codebook (ECB) mode.
     Ecb,
-    /// Cipher block chaining, with this initialization vector.
+    /// Cipher block chaining (CBC) mode with the given IV, without padding.
     Cbc(Vec<u8>),
-    /// As [`CipherScheme::Cbc`], with PKCS#7 padding.
+    /// Like [`CipherScheme::Cbc`], but with PKCS#7 padding.
     CbcPadded(Vec<u8>),
     /// Counter (CTR) mode. Only the low `bits` bits of the block are incremented.
     Counter {
@@ -24,39 +24,38 @@ pub enum CipherScheme {
         /// The width of the counter in bits.
         bits: u32,
     },
-    /// AES-GCM: the encrypted data, then the tag.
+    /// AES-GCM. The tag is appended to the ciphertext.
     Gcm {
         /// The initialization vector, 12 or 16 bytes.
         vector: Vec<u8>,
-        /// Data that are authenticated, but not encrypted.
+        /// Additional authenticated data (AAD), which isn't encrypted.
         additional_data: Vec<u8>,
         /// The length of the tag in bytes.
         tag_length: usize,
     },
-    /// As [`CipherScheme::Gcm`], but the HSM generates the initialization vector and prepends it to
-    /// the ciphertext.
+    /// Like [`CipherScheme::Gcm`], but the HSM generates the IV and prepends it to the ciphertext.
     GcmWithVector {
-        /// Data that are authenticated, but not encrypted.
+        /// Additional authenticated data (AAD), which isn't encrypted.
         additional_data: Vec<u8>,
         /// The length of the tag in bytes.
         tag_length: usize,
     },
-    /// RSA with the padding of PKCS#1 v1.5.
+    /// RSA with PKCS#1 v1.5 padding.
     RsaPkcs1,
-    /// RSA-OAEP.
+    /// RSA-OAEP with a single hash function.
     RsaOaep {
-        /// The hash function, also used for the mask.
+        /// The hash function for both the label and MGF1.
         hash: Hash,
-        /// The label.
+        /// The OAEP label, which must be the same for encryption and decryption.
         label: Vec<u8>,
     },
     /// RSA-OAEP with a separate hash function for MGF1.
     RsaOaepWithMask {
-        /// The hash function of the label.
+        /// The function that hashes the label.
         hash: Hash,
-        /// The hash function of the mask.
+        /// The hash function for MGF1.
         mask: Hash,
-        /// The label.
+        /// The OAEP label, which must be the same for encryption and decryption.
         label: Vec<u8>,
     },
     /// RSA without padding: the caller has padded the block.
@@ -66,7 +65,7 @@ pub enum CipherScheme {
 }
 
 impl CipherScheme {
-    /// Checks the parameters of AES-GCM.
+    /// Validates the IV and tag lengths for AES-GCM. Other schemes always pass.
     pub(crate) fn check(&self) -> Result<(), Error> {
         let (vector, tag_length) = match self {
             Self::Gcm { vector, tag_length, .. } => (vector.len(), *tag_length),
@@ -77,7 +76,7 @@ impl CipherScheme {
         if fits { Ok(()) } else { Err(Error::WrapParameters) }
     }
 
-    /// The parameters of OAEP, for schemes that have them.
+    /// Returns the OAEP parameters, or `None` if the scheme isn't OAEP.
     fn oaep(&self) -> Option<OaepParameters<'_>> {
         match self {
             Self::RsaOaep { hash, label } => {
@@ -98,12 +97,12 @@ impl CipherScheme {
     }
 }
 
-/// Encryption or decryption.
+/// Whether an operation encrypts or decrypts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Direction {
-    /// Encrypts the data.
+    /// Turns plaintext into ciphertext.
     Encrypt,
-    /// Decrypts the data.
+    /// Turns ciphertext into plaintext.
     Decrypt,
 }
 

@@ -12,18 +12,18 @@ use super::prime::PrimeCurve;
 use super::{Error, aws_lc_ec, ed25519};
 use binary_curves::BinaryCurve;
 
-/// One elliptic curve.
+/// A supported elliptic curve, with its names and identifiers.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Curve {
     /// The curve's number in `genECCKeyPair -i`.
     pub id: u8,
-    /// The client's name, `NID_…`.
+    /// The name that `genECCKeyPair` lists, such as `NID_secp384r1`.
     pub name: &'static str,
     /// OpenSSL's numeric identifier, which the HSM stores as MODULUS_BITS.
     pub nid: u32,
-    /// OpenSSL's name.
+    /// The name that OpenSSL uses, such as `prime256v1`.
     pub openssl_name: &'static str,
-    /// The length of the base point's order in bits.
+    /// The bit length of the base point's order.
     pub key_bits: u16,
     /// The object identifier of the named curve (SEC 2 appendix A).
     pub object_identifier: ObjectIdentifier,
@@ -55,7 +55,7 @@ use Arithmetic::{Binary, Edwards, Prime};
 use BinaryCurve as B;
 use PrimeCurve as P;
 
-/// All ECDSA curves, ascending by [`Curve::id`].
+/// All ECDSA curves, sorted by [`Curve::id`].
 #[rustfmt::skip]
 pub static CURVES: [Curve; 16] = [
     row(1,  "NID_X9_62_prime192v1", 409, "prime192v1", 192, "1.2.840.10045.3.1.1", Prime(P::P192)),
@@ -76,8 +76,8 @@ pub static CURVES: [Curve; 16] = [
     row(16, "NID_secp256k1", 714, "secp256k1", 256, "1.3.132.0.10", Prime(P::K256)),
 ];
 
-/// Ed25519 (RFC 8032), which only Azure's HSMs support. Its points are the public keys of the RFC,
-/// and its private keys are the 32-byte seeds. It has no ECDSA.
+/// Ed25519 (RFC 8032), which only Azure's HSMs support. For this curve, a point is an RFC 8032
+/// public key, and a private key is the 32-byte seed. It can't be used with ECDSA.
 #[rustfmt::skip]
 pub static ED25519: Curve =
     row(28, "NID_ED25519", 1087, "ED25519", 253, "1.3.101.112", Edwards);
@@ -113,7 +113,7 @@ impl Curve {
         self.arithmetic == Edwards
     }
 
-    /// The implementation in AWS-LC, if it has the curve and `engine` selects it.
+    /// Returns AWS-LC's implementation, if `engine` is AWS-LC and it supports this curve.
     pub(super) fn aws_lc(&self, engine: Engine) -> Option<aws_lc_ec::AwsLcCurve> {
         match self.arithmetic {
             Prime(curve) if engine == Engine::AwsLc => curve.aws_lc(),
@@ -121,8 +121,8 @@ impl Curve {
         }
     }
 
-    /// Generates a private key: a uniform number from 1 to n − 1, big endian, as long as the order
-    /// n. For Ed25519, it is a random 32-byte seed.
+    /// Generates a private key: a uniformly random big-endian integer from 1 to n − 1, with the
+    /// same length as the order n. For Ed25519, it is a random 32-byte seed.
     pub fn generate_secret(&self, random: &mut dyn CryptoRng) -> Zeroizing<Vec<u8>> {
         match self.arithmetic {
             Binary(curve) => curve.generate_secret(random),
@@ -149,7 +149,7 @@ impl Curve {
     /// [`Error::InvalidPoint`] if the point has another form, or isn't on the curve.
     pub fn uncompressed(&self, point: &[u8]) -> Result<Vec<u8>, Error> {
         match point {
-            // Points of Edwards curves have only one form.
+            // An Ed25519 point has no compressed or uncompressed variants.
             _ if self.is_edwards() => Ok(point.to_vec()),
             [4, ..] => Ok(point.to_vec()),
             [2 | 3, ..] => self.decompress(point),
@@ -170,8 +170,8 @@ impl Curve {
         }
     }
 
-    /// The uncompressed public point (`04 || x || y`) of a private key. For Ed25519, it is the
-    /// 32-byte public key.
+    /// Computes the uncompressed public point (`04 || x || y`) for a private key. For Ed25519,
+    /// returns the 32-byte public key.
     ///
     /// # Errors
     /// [`Error::InvalidSecret`] if the key is zero, not below the order, or of the wrong length.
@@ -196,10 +196,11 @@ impl Curve {
         }
     }
 
-    /// Signs a hash (ECDSA, FIPS 186-4 section 6.4): r and s, big endian.
+    /// Signs a hash with ECDSA (FIPS 186-4 section 6.4). Returns r and s, big-endian.
     ///
     /// # Errors
-    /// [`Error::InvalidSecret`] as [`Curve::public_point`], and always for Ed25519.
+    /// [`Error::InvalidSecret`] if [`Curve::public_point`] would reject the key, or the curve is
+    /// Ed25519.
     pub fn sign_prehash(
         &self,
         secret: &[u8],
@@ -247,11 +248,11 @@ impl Curve {
         }
     }
 
-    /// Checks that `point` is an uncompressed point of this curve and has the right order. An
-    /// Ed25519 key must be valid and not of low order.
+    /// Checks that `point` is uncompressed, is on this curve, and has the right order. An Ed25519
+    /// key must be valid and not of low order.
     ///
     /// # Errors
-    /// [`Error::InvalidPoint`] if it isn't.
+    /// [`Error::InvalidPoint`] if any check fails.
     pub fn check_public(&self, point: &[u8]) -> Result<(), Error> {
         match self.arithmetic {
             Binary(curve) => curve.check_public(point).map_err(|_| Error::InvalidPoint),
@@ -267,7 +268,7 @@ fn fixed_length(number: &[u8], length: usize) -> Option<Vec<u8>> {
     let leading = number.len().saturating_sub(length);
     let (zeros, rest) = number.split_at(leading);
     let fits = zeros.iter().all(|byte| *byte == 0);
-    // Allocate once: the number may be secret.
+    // Allocate once, because reallocating could leave copies of a secret in memory.
     let padding = std::iter::repeat_n(&0, length - rest.len());
     fits.then(|| padding.chain(rest).copied().collect())
 }
@@ -278,7 +279,7 @@ mod tests {
     use crate::crypto::random;
 
     #[test]
-    fn ids_count_from_one_and_nids_are_unique() {
+    fn curve_ids_are_sequential_and_lookups_by_id_and_nid_round_trip() {
         for (index, curve) in CURVES.iter().enumerate() {
             assert_eq!(usize::from(curve.id), index + 1);
             assert_eq!(by_id(curve.id.into()), Some(curve));

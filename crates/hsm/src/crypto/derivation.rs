@@ -12,33 +12,33 @@ use super::signature::Hash;
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Derivation {
-    /// From a private EC key and another party's public key.
+    /// ECDH between an EC private key and a peer's public key.
     Ecdh {
-        /// The other party's public key, in any form of SEC 1.
+        /// The peer's public point, in any SEC 1 encoding.
         point: Vec<u8>,
-        /// The hash function of the ANSI X9.63 KDF. Without one, the key is the last bytes of the
-        /// shared secret.
+        /// The hash function for the ANSI X9.63 KDF. If `None`, the key is taken from the end of
+        /// the shared secret.
         hash: Option<Hash>,
         /// The X9.63 SharedInfo, which both parties pass to the KDF.
         shared_info: Vec<u8>,
     },
-    /// From a secret key, in counter mode.
+    /// The SP 800-108 counter-mode KDF, applied to a secret key.
     Counter {
-        /// The pseudorandom function.
+        /// The MAC to use as the pseudorandom function (PRF).
         function: MacScheme,
-        /// The function's input, in this order.
+        /// The fields that are concatenated to form the PRF's input.
         input: Vec<CounterInput>,
     },
 }
 
-/// A part of the input in counter mode. Numbers are big endian.
+/// One field of the counter-mode KDF's input. Integers are big-endian.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum CounterInput {
-    /// The counter, starting at 1, with this length in bytes.
+    /// The iteration counter, which starts at 1. The value is the field's width in bytes.
     Counter(usize),
-    /// Fixed bytes.
+    /// Fixed data, such as a label or context.
     Bytes(Vec<u8>),
-    /// The length of the new key in bits, as a number with this length in bytes.
+    /// The derived key's length in bits. The value is the field's width in bytes.
     Length(usize),
 }
 
@@ -46,8 +46,8 @@ impl Derivation {
     /// Derives `length` bytes from a key.
     ///
     /// # Errors
-    /// [`Error::InvalidKey`] if the key doesn't suit the scheme, [`Error::InvalidPoint`] for a
-    /// point of another curve, [`Error::UnknownCurve`] for a binary curve or Ed25519,
+    /// [`Error::InvalidKey`] if the key is the wrong type for the scheme, [`Error::InvalidPoint`]
+    /// for a point on another curve, [`Error::UnknownCurve`] for a binary curve or Ed25519,
     /// [`Error::InvalidParameters`] for a counter or length field wider than 8 bytes, and
     /// [`Error::KeyLength`] if the scheme can't derive that many bytes or a CMAC key isn't an AES
     /// key.
@@ -150,7 +150,7 @@ mod tests {
         }
     }
 
-    /// Runs `openssl kdf`, which prints its result in hexadecimal digits.
+    /// Runs `openssl kdf` and returns its hexadecimal output.
     fn kdf(function: &str, length: usize, options: &[String]) -> String {
         let length = length.to_string();
         let mut arguments = vec!["kdf", "-keylen", &length];
@@ -172,7 +172,7 @@ mod tests {
             ];
             assert_eq!(digits(&x963_kdf(hash, &secret, &info, 100)), kdf("X963KDF", 100, &options));
         }
-        // OpenSSL's order: counter, label, 0, context, length.
+        // OpenSSL concatenates the counter, label, a zero byte, context and length.
         let input = [
             CounterInput::Counter(4),
             CounterInput::Bytes(b"label\0context".to_vec()),

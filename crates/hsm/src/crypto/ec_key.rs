@@ -13,7 +13,7 @@ use super::curve::{self, Curve};
 /// id-ecPublicKey, RFC 5480 section 2.1.1.
 pub const EC_PUBLIC_KEY: ObjectIdentifier = ObjectIdentifier::new_unwrap("1.2.840.10045.2.1");
 
-/// The parts of an ECPrivateKey, unchecked.
+/// The fields of an ECPrivateKey, parsed but not validated.
 pub struct EcPrivateKey<'a> {
     /// The private scalar, big-endian.
     pub scalar: &'a [u8],
@@ -23,7 +23,7 @@ pub struct EcPrivateKey<'a> {
     pub point: Option<&'a [u8]>,
 }
 
-/// Reads SEC 1's ECPrivateKey (RFC 5915 section 3).
+/// Parses a SEC 1 ECPrivateKey (RFC 5915 section 3).
 ///
 /// # Errors
 /// [`Error::InvalidKey`], and the errors of [`outer_curve`].
@@ -46,7 +46,8 @@ pub fn read(bytes: &[u8]) -> Result<EcPrivateKey<'_>, Error> {
     Ok(EcPrivateKey { scalar: scalar.as_bytes(), curve, point })
 }
 
-/// The curve of an AlgorithmIdentifier. Some software omits it in PKCS#8.
+/// Returns the curve that an AlgorithmIdentifier specifies, or `None` if it has no parameters. Some
+/// software omits the curve in PKCS#8.
 ///
 /// # Errors
 /// [`Error::ExplicitCurve`], [`Error::UnknownCurve`], and [`Error::InvalidKey`] for any other
@@ -57,7 +58,7 @@ pub fn outer_curve(
     algorithm.parameters.map(named_curve).transpose()
 }
 
-/// The curve of ECParameters (RFC 5480 section 2.1.1).
+/// Looks up the named curve in an ECParameters value (RFC 5480 section 2.1.1).
 fn named_curve(parameters: AnyRef<'_>) -> Result<&'static Curve, Error> {
     match parameters.tag() {
         Tag::Sequence => Err(Error::ExplicitCurve),

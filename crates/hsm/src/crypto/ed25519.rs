@@ -17,7 +17,7 @@ pub fn generate_secret(random: &mut dyn CryptoRng) -> Zeroizing<Vec<u8>> {
     secret
 }
 
-/// The public key of a private one.
+/// Derives the public key from a private key.
 pub fn public_key(secret: &[u8]) -> Result<Vec<u8>, Error> {
     Ok(key_pair(secret)?.public_key().as_ref().to_vec())
 }
@@ -39,7 +39,8 @@ pub fn verify(public: &[u8], message: &[u8], signature: &[u8]) -> bool {
     UnparsedPublicKey::new(&ED25519, public).verify(message, signature).is_ok()
 }
 
-/// Signs a SHA-512 hash (Ed25519ph). The signature differs from that of the message itself.
+/// Signs a SHA-512 hash (Ed25519ph). The result differs from a plain Ed25519 signature of the
+/// message.
 pub fn sign_hash(secret: &[u8], hash: &[u8]) -> Result<Vec<u8>, Error> {
     let hashed = Hashed::new(hash).ok_or(Error::InvalidParameters)?;
     let signature = signing_key(secret)?.sign_prehashed(hashed, None);

@@ -1,11 +1,11 @@
 //! Selects the cryptographic back end: AWS-LC or the portable Rust crates.
 
-/// Two implementations of the same algorithms. The portable crates are always used for algorithms
-/// that AWS-LC lacks.
+/// The library that performs cryptographic operations. Algorithms that AWS-LC lacks always use the
+/// portable crates.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Engine {
-    /// Fast. It generates its own random numbers, so keys and signatures can't be reproduced.
+    /// The faster engine. It uses its own RNG, so keys and signatures aren't reproducible.
     AwsLc,
     /// Takes all randomness from the caller's generator, so that a seed reproduces all keys and
     /// signatures.

@@ -13,16 +13,16 @@ const FILL: u32 = 0xeefc_fcea;
 /// The marker in the fake PEM files of imported keys. It is recognized, but never written.
 const IMPORTED_MARKER: u32 = 0xcafe_feed;
 
-/// The position of the handle in an RSA key's private exponent and in an EC key's scalar.
+/// The handle's byte offset in a fake RSA private exponent and in a fake EC scalar, respectively.
 const RSA_OFFSET: usize = 8;
 const EC_OFFSET: usize = 4;
 
-/// The kind of key in an RSA private key file.
+/// Whether an RSA private key file is fake or real.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Examined {
-    /// A fake key with this handle.
+    /// A fake key that refers to the HSM key with this handle.
     Handle(u64),
-    /// A real key.
+    /// An ordinary private key with no embedded handle.
     RealKey,
 }
 
@@ -55,10 +55,10 @@ pub fn ec(curve: &Curve, point: &[u8], handle: u64) -> Result<String, Error> {
     pem::write("EC PRIVATE KEY", &key.to_der().map_err(|_| Error::Encoding)?)
 }
 
-/// Finds out whether an RSA private key file (PKCS#1 or PKCS#8) is fake.
+/// Detects whether an RSA private key file (PKCS#1 or PKCS#8) is fake.
 ///
 /// # Errors
-/// [`Error::InvalidKey`] and the errors of reading PEM if the text has no such key.
+/// [`Error::InvalidKey`] or a PEM parsing error if `text` doesn't contain an RSA private key.
 pub fn examine(text: &[u8]) -> Result<Examined, Error> {
     let (label, der) = pem::block(text, &["RSA PRIVATE KEY", "PRIVATE KEY"])?;
     // The private exponent is the fourth of the nine numbers.
@@ -72,7 +72,7 @@ pub fn examine(text: &[u8]) -> Result<Examined, Error> {
     Ok(rsa_handle(&exponent).map_or(Examined::RealKey, Examined::Handle))
 }
 
-/// The private exponent of a fake key whose modulus has this length in bytes.
+/// Builds a fake private exponent that embeds `handle`. `length` is the modulus size in bytes.
 ///
 /// # Errors
 /// [`Error::Encoding`] for a modulus that is too short to hold a handle.
@@ -80,13 +80,13 @@ pub fn rsa_number(length: usize, handle: u64) -> Result<Vec<u8>, Error> {
     fake_value(length, RSA_OFFSET, handle)
 }
 
-/// The handle in the private exponent of an RSA key, if the key is fake.
+/// Extracts the handle from an RSA private exponent. Returns `None` if the key isn't fake.
 #[must_use]
 pub fn rsa_handle(exponent: &[u8]) -> Option<u64> {
     extract_handle(exponent, RSA_OFFSET)
 }
 
-/// The handle in the scalar of an EC key, if the key is fake.
+/// Extracts the handle from an EC private scalar. Returns `None` if the key isn't fake.
 #[must_use]
 pub fn ec_handle(scalar: &[u8]) -> Option<u64> {
     extract_handle(scalar, EC_OFFSET)
@@ -116,7 +116,7 @@ mod tests {
     use crate::crypto::curve;
 
     #[test]
-    fn the_private_exponent_has_the_documented_bytes() {
+    fn fake_rsa_exponent_has_documented_byte_layout() {
         let number = fake_value(256, RSA_OFFSET, 0x40019).unwrap();
         let start = [0xea, 0xfc, 0xfc, 0xee, 0xea, 0xfc, 0xfc, 0xee, 0x19, 0, 4, 0, 0, 0, 0, 0];
         assert_eq!(number[..16], start);

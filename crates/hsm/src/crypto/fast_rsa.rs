@@ -18,8 +18,9 @@ pub(super) fn sign(key: &RsaKeyPair, scheme: HashScheme, hash: &[u8]) -> Option<
     Some(signature)
 }
 
-/// Verifies the signature of a hash with a SubjectPublicKeyInfo. Also returns false for what AWS-LC
-/// doesn't support: SHA-1, short keys, and PSS salts that differ in length from the hash.
+/// Verifies a signature over `hash` against a DER SubjectPublicKeyInfo. Also returns false in the
+/// cases that AWS-LC doesn't support: SHA-1, short keys, and a PSS salt length other than the hash
+/// length.
 pub(super) fn verify(public_key: &[u8], scheme: HashScheme, hash: &[u8], signature: &[u8]) -> bool {
     let Some((padding, RsaPssSaltLength::Digest, digest)) = rsa_padding(scheme, hash) else {
         return false;
@@ -30,7 +31,7 @@ pub(super) fn verify(public_key: &[u8], scheme: HashScheme, hash: &[u8], signatu
     })
 }
 
-/// The padding, the length of its salt, and the bare hash.
+/// Converts `scheme` and `hash` to AWS-LC's padding mode, PSS salt length and digest.
 fn rsa_padding(
     scheme: HashScheme,
     hash: &[u8],

@@ -30,7 +30,7 @@ impl GcmStream {
         Some(Self { scheme: scheme.clone(), direction, tag_length, data, keystream })
     }
 
-    /// The length of the output for `more` bytes of data.
+    /// Returns the output length for `more` additional bytes of input.
     pub fn max_output(&self, more: usize, is_last: bool) -> usize {
         match (self.direction, is_last) {
             (Direction::Encrypt, false) => more,
@@ -72,7 +72,7 @@ impl GcmStream {
         random: &mut dyn CryptoRng,
     ) -> Result<Zeroizing<Vec<u8>>, Error> {
         let before = self.data.len();
-        // A single part needs no buffer, so the limit doesn't apply.
+        // A single-part message isn't buffered, so `MAX_LENGTH` doesn't apply.
         if before == 0 {
             return convert(&self.scheme, key, self.direction, part, random);
         }
@@ -99,7 +99,7 @@ mod tests {
     use crate::crypto::random;
 
     #[test]
-    fn any_part_that_exceeds_the_total_limit_is_rejected() {
+    fn update_and_finish_reject_input_beyond_max_length() {
         let scheme =
             CipherScheme::Gcm { vector: vec![0; 12], additional_data: Vec::new(), tag_length: 16 };
         let (key, random) = (|| WrappingKey::Aes(&[7; 16]), &mut random::from_seed(1, 0));

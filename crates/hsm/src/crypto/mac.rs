@@ -9,9 +9,9 @@ use super::signature::Hash;
 /// A message authentication scheme.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MacScheme {
-    /// HMAC.
+    /// HMAC with the given hash function.
     Hmac(Hash),
-    /// CMAC, with an AES key.
+    /// AES-CMAC, which requires a 16-, 24- or 32-byte key.
     Cmac,
 }
 

@@ -14,19 +14,19 @@ use super::asymmetric::{Algorithm, PrivateKey, PublicKey};
 /// A parameter set, which determines the lengths of keys and signatures.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ParameterSet {
-    /// ML-DSA-44.
+    /// ML-DSA-44, NIST security category 2.
     MlDsa44 = 44,
-    /// ML-DSA-65.
+    /// ML-DSA-65, NIST security category 3.
     MlDsa65 = 65,
-    /// ML-DSA-87.
+    /// ML-DSA-87, NIST security category 5.
     MlDsa87 = 87,
 }
 
-/// All parameter sets.
+/// All parameter sets, from weakest to strongest.
 pub const PARAMETER_SETS: [ParameterSet; 3] =
     [ParameterSet::MlDsa44, ParameterSet::MlDsa65, ParameterSet::MlDsa87];
 
-/// Calls `$function::<Set>` for the type of a parameter set.
+/// Calls `$function::<P>`, where `P` is the `ml_dsa` type that corresponds to `$set`.
 macro_rules! for_set {
     ($set:expr, $function:ident ( $($argument:expr),* )) => {
         match $set {
@@ -40,14 +40,14 @@ macro_rules! for_set {
 /// The message to sign.
 #[derive(Clone, Copy)]
 pub enum Message<'a> {
-    /// The message itself.
+    /// The full, unhashed message.
     Whole(&'a [u8]),
     /// The 64-byte hash that FIPS 204 calls mu, computed by the caller.
     Mu(&'a [u8]),
 }
 
 impl ParameterSet {
-    /// The number in the parameter set's name.
+    /// Returns 44, 65 or 87, as in the parameter set's name.
     #[must_use]
     pub fn number(self) -> u32 {
         self as u32
@@ -85,7 +85,7 @@ impl ParameterSet {
         Ok(PrivateKey { public, der })
     }
 
-    /// The seed of a PKCS#8 key, and the private key of FIPS 204 expanded from it.
+    /// Returns a PKCS#8 key's seed and its FIPS 204 expanded private key.
     pub(crate) fn seed_and_key(self, private_key: &[u8]) -> Result<[Zeroizing<Vec<u8>>; 2], Error> {
         for_set!(self, seed_and_key(private_key))
     }
@@ -93,8 +93,8 @@ impl ParameterSet {
     /// Signs a message with a PKCS#8 key.
     ///
     /// # Errors
-    /// [`Error::InvalidKey`] for a key of another parameter set, and [`Error::InvalidParameters`]
-    /// if mu doesn't have 64 bytes.
+    /// [`Error::InvalidKey`] if the key uses a different parameter set, and
+    /// [`Error::InvalidParameters`] if mu isn't 64 bytes long.
     pub fn sign(
         self,
         private_key: &[u8],
@@ -104,10 +104,10 @@ impl ParameterSet {
         for_set!(self, sign(private_key, message, random))
     }
 
-    /// Verifies the signature of a message with a SubjectPublicKeyInfo.
+    /// Verifies a signature over `message` against a DER SubjectPublicKeyInfo.
     ///
     /// # Errors
-    /// As [`ParameterSet::sign`].
+    /// Same as [`ParameterSet::sign`].
     pub fn verify(
         self,
         public_key: &[u8],
@@ -118,7 +118,7 @@ impl ParameterSet {
     }
 }
 
-/// SubjectPublicKeyInfo, the bare public key, and PKCS#8.
+/// A new key pair's encodings: SubjectPublicKeyInfo, raw public key, and PKCS#8 private key.
 type Encoded = (Vec<u8>, Vec<u8>, Zeroizing<Vec<u8>>);
 
 fn generate<P>(random: &mut dyn CryptoRng) -> Result<Encoded, Error>
@@ -191,7 +191,7 @@ mod tests {
 
     /// The `openssl` command has no ML-DSA before version 3.5, so AWS-LC checks the signatures.
     #[test]
-    fn aws_lc_verifies_the_signatures() {
+    fn ml_dsa_signatures_verify_with_aws_lc_and_invalid_input_is_rejected() {
         let mut random = random::from_seed(4, 0);
         let algorithms: [&PqdsaVerificationAlgorithm; 3] = [&ML_DSA_44, &ML_DSA_65, &ML_DSA_87];
         for (set, algorithm) in PARAMETER_SETS.into_iter().zip(algorithms) {

@@ -39,7 +39,7 @@ pub mod symmetric;
 mod verification;
 pub mod wrap;
 
-/// The reasons why a cryptographic operation fails.
+/// An error from a cryptographic operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
     /// A private scalar is zero, not below the group order, or of the wrong length.
@@ -60,7 +60,7 @@ pub enum Error {
     /// An EC key on a curve that the HSM doesn't support.
     #[error("the curve of the key is not supported")]
     UnknownCurve,
-    /// An EC key that spells out its curve instead of naming it.
+    /// The EC key has explicit curve parameters instead of a named curve.
     #[error("the key has explicit curve parameters, where only named curves are supported")]
     ExplicitCurve,
     /// An RSA key with more than two primes.
@@ -75,7 +75,7 @@ pub enum Error {
     /// The PEM input has more than one key or certificate of the expected kind.
     #[error("there is more than one key in it")]
     SeveralKeys,
-    /// A key that is protected with a password.
+    /// The key is password-protected.
     #[error("the key is encrypted with a password")]
     Encrypted,
     /// A symmetric key has the wrong length for its type, or a KDF can't derive that length.

@@ -21,10 +21,11 @@ pub fn read<const COUNT: usize>(bytes: &[u8]) -> der::Result<[Number; COUNT]> {
     Ok(numbers)
 }
 
-/// Reads a SEQUENCE of exactly `COUNT` numbers, and returns them with its length in bytes.
+/// Reads a SEQUENCE of exactly `COUNT` integers from the start of `bytes`. Also returns the number
+/// of bytes consumed.
 ///
 /// # Errors
-/// As [`read`].
+/// Same as [`read`].
 pub fn read_prefix<const COUNT: usize>(bytes: &[u8]) -> der::Result<([Number; COUNT], usize)> {
     let mut reader = SliceReader::new(bytes)?;
     let numbers = read_from(&mut reader)?;
@@ -34,7 +35,7 @@ pub fn read_prefix<const COUNT: usize>(bytes: &[u8]) -> der::Result<([Number; CO
 /// Reads one INTEGER, with no data after it.
 ///
 /// # Errors
-/// As [`read`].
+/// Same as [`read`].
 pub fn read_one(bytes: &[u8]) -> der::Result<Number> {
     UintRef::from_der(bytes).map(|number| Zeroizing::new(number.as_bytes().to_vec()))
 }
@@ -54,7 +55,7 @@ fn read_from<'a, const COUNT: usize>(reader: &mut SliceReader<'a>) -> der::Resul
 /// # Errors
 /// [`Error::Encoding`] if the number is too long for DER.
 pub fn write_one(number: &[u8]) -> Result<Number, Error> {
-    // For an empty number, the crate would write no digits, which isn't valid DER.
+    // The `der` crate would encode an empty slice as a zero-length INTEGER, which is invalid.
     let number = if number.is_empty() { &[0] } else { number };
     UintRef::new(number)
         .and_then(|number| number.to_der())
@@ -77,7 +78,7 @@ pub fn write(numbers: &[&[u8]]) -> Result<Number, Error> {
         .map_err(|_| Error::Encoding)
 }
 
-/// The length in bits of a number without leading zero bytes.
+/// Returns the bit length of `number`, which must not have leading zero bytes.
 #[must_use]
 pub fn bits(number: &[u8]) -> u32 {
     let leading = number.first().map_or(0, |byte| byte.leading_zeros());

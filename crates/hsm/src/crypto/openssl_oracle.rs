@@ -18,7 +18,7 @@ pub fn openssl(arguments: &[&str], input: &[u8]) -> Option<Vec<u8>> {
     output.status.success().then_some(output.stdout)
 }
 
-/// The hexadecimal digits of `bytes`, as expected by `-K` and `-iv`.
+/// Hex-encodes `bytes` for OpenSSL's `-K` and `-iv` options.
 pub fn digits(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }

@@ -21,21 +21,22 @@ impl Cost {
     /// passes).
     pub const AT_REST: Self = Self { memory: 7168, passes: 5 };
 
-    /// For in-memory states and published passwords, where the hash protects nothing.
+    /// For in-memory clusters and for passwords that appear in the documentation, where an
+    /// expensive hash would protect nothing.
     pub const LOWEST: Self = Self { memory: 8, passes: 1 };
 }
 
 /// Derives a 256-bit key from a password.
 ///
 /// # Errors
-/// If the cost is outside Argon2's bounds, as in a damaged record, or memory is short.
+/// If the cost is outside Argon2's bounds, as in a corrupted record, or there isn't enough memory.
 pub fn derive_key(
     password: &str,
     salt: &[u8],
     cost: Cost,
 ) -> Result<Box<Zeroizing<[u8; 32]>>, argon2::Error> {
     let parameters = Params::new(cost.memory, cost.passes, 1, Some(32))?;
-    // On the heap: a moved value would leave copies on the stack.
+    // Box the key, because moving it by value would leave copies on the stack.
     let mut key = Box::new(Zeroizing::new([0u8; 32]));
     Argon2::new(Algorithm::Argon2id, Version::V0x13, parameters).hash_password_into(
         password.as_bytes(),

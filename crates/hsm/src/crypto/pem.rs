@@ -19,7 +19,7 @@ const PRIVATE_LABELS: [&str; 5] = [
     "PRIVATE KEY", "RSA PRIVATE KEY", "EC PRIVATE KEY", "DSA PRIVATE KEY", "ENCRYPTED PRIVATE KEY",
 ];
 
-/// The label of a block, and its content.
+/// A PEM block's label and decoded contents.
 type Block = (String, Zeroizing<Vec<u8>>);
 
 /// Reads the private key in PEM input: PKCS#8, PKCS#1 (RSA), SEC 1 (EC), or OpenSSL's own form
@@ -42,7 +42,7 @@ pub fn read_private_key(text: &[u8]) -> Result<PrivateKey, Error> {
 /// Reads the public key in PEM input: SubjectPublicKeyInfo, or PKCS#1 (RSA).
 ///
 /// # Errors
-/// As [`read_private_key`].
+/// Same as [`read_private_key`].
 pub fn read_public_key(text: &[u8]) -> Result<PublicKey, Error> {
     let (label, der) = block(text, &["PUBLIC KEY", "RSA PUBLIC KEY"])?;
     match label.as_str() {
@@ -51,18 +51,18 @@ pub fn read_public_key(text: &[u8]) -> Result<PublicKey, Error> {
     }
 }
 
-/// Reads the certificate in PEM input, and returns its DER.
+/// Reads a single certificate from PEM input, and returns it as DER.
 ///
 /// # Errors
-/// As [`read_private_key`].
+/// Same as [`read_private_key`].
 pub fn read_certificate(text: &[u8]) -> Result<Vec<u8>, Error> {
     block(text, &["CERTIFICATE"]).map(|(_, der)| der.to_vec())
 }
 
-/// Reads all certificates in PEM input, at least one, and returns their DER in the same order.
+/// Reads every certificate in PEM input, and returns them as DER, in order.
 ///
 /// # Errors
-/// [`Error::NoKey`] without a certificate, and [`Error::InvalidKey`] for a damaged one.
+/// [`Error::NoKey`] if there is no certificate, and [`Error::InvalidKey`] if one is malformed.
 pub fn read_certificates(text: &[u8]) -> Result<Vec<Vec<u8>>, Error> {
     let found = blocks(text, &["CERTIFICATE"])?.into_iter().map(|(_, der)| der.to_vec());
     Some(found.collect()).filter(|found: &Vec<_>| !found.is_empty()).ok_or(Error::NoKey)
@@ -120,7 +120,7 @@ fn blocks(text: &[u8], labels: &[&str]) -> Result<Vec<Block>, Error> {
     Ok(found)
 }
 
-/// The label of a `BEGIN` or `END` line.
+/// Extracts the label from a `BEGIN` or `END` line.
 fn boundary<'text>(line: &'text str, start: &str) -> Option<&'text str> {
     line.strip_prefix(start)?.strip_suffix("-----")
 }
@@ -152,8 +152,8 @@ fn decode(body: &str) -> Result<Zeroizing<Vec<u8>>, Error> {
     Base64::decode_vec(&digits).map(Zeroizing::new).map_err(|_| Error::InvalidKey)
 }
 
-/// Reads OpenSSL's DSAPrivateKey, SEQUENCE { 0, p, q, g, y, x }. Its y must be the one that is
-/// computed from x.
+/// Parses OpenSSL's DSAPrivateKey, SEQUENCE { 0, p, q, g, y, x }, and checks that the public value
+/// y matches x.
 fn from_traditional_dsa(bytes: &[u8]) -> Result<PrivateKey, Error> {
     let [version, p, q, g, y, x] = numbers::read(bytes).map_err(|_| Error::InvalidKey)?;
     if **version != [0] {

@@ -26,7 +26,7 @@ pub enum PrimeCurve {
     P384,
     /// secp521r1, NIST P-521.
     P521,
-    /// secp256k1.
+    /// secp256k1 (SEC 2), which has no NIST name.
     K256,
 }
 
@@ -58,8 +58,8 @@ macro_rules! for_curve {
 }
 
 impl PrimeCurve {
-    /// Generates a private key: a uniform number from 1 to n − 1, big endian, as long as a
-    /// coordinate.
+    /// Generates a private key: a uniformly random big-endian integer from 1 to n − 1, with the
+    /// same length as a coordinate.
     pub fn generate_secret(self, random: &mut dyn CryptoRng) -> Zeroizing<Vec<u8>> {
         for_curve!(self, generate_secret(random))
     }
@@ -72,7 +72,7 @@ impl PrimeCurve {
         for_curve!(self, public_point(secret, self.aws_lc()))
     }
 
-    /// The implementation in AWS-LC, if it has the curve.
+    /// Returns AWS-LC's implementation of this curve, if there is one.
     pub(super) fn aws_lc(self) -> Option<aws_lc_ec::AwsLcCurve> {
         match self {
             Self::P224 => Some(aws_lc_ec::P224),
@@ -95,7 +95,7 @@ impl PrimeCurve {
     /// uncompressed point.
     ///
     /// # Errors
-    /// As [`PrimeCurve::public_point`] and [`PrimeCurve::check_public`].
+    /// Same as [`PrimeCurve::public_point`] and [`PrimeCurve::check_public`].
     pub fn shared_secret(self, secret: &[u8], point: &[u8]) -> Result<Zeroizing<Vec<u8>>, Error> {
         let fast = self.aws_lc().and_then(|curve| curve.open(secret)?.shared_secret(point));
         fast.map_or_else(|| for_curve!(self, shared_secret(secret, point)), Ok)
@@ -104,7 +104,7 @@ impl PrimeCurve {
     /// Signs a hash with ECDSA. Returns r and s, big endian, as long as the order.
     ///
     /// # Errors
-    /// [`Error::InvalidSecret`] as [`PrimeCurve::public_point`].
+    /// [`Error::InvalidSecret`] if [`PrimeCurve::public_point`] would reject the key.
     pub fn sign_prehash(
         self,
         secret: &[u8],
@@ -146,7 +146,7 @@ fn sign_prehash<C: PrimeOrder>(
         let r = reduce::<C>(&point[1..]);
         let inverse = Zeroizing::new(nonce.invert());
         let mut s = **inverse * (hash + r * **secret);
-        // Practically never happens. If it does, another nonce is needed.
+        // Retry with a new nonce in the extremely unlikely case that r or s is zero.
         if bool::from(r.is_zero() | s.is_zero()) {
             continue;
         }
@@ -158,7 +158,8 @@ fn sign_prehash<C: PrimeOrder>(
     }
 }
 
-/// The leftmost bytes of a hash or a coordinate, modulo the order.
+/// Keeps the leftmost bytes of a hash or coordinate, up to the field length, and reduces them
+/// modulo the order.
 fn reduce<C: CurveArithmetic>(bytes: &[u8]) -> Scalar<C> {
     let mut number = FieldBytes::<C>::default();
     let bytes = &bytes[..bytes.len().min(number.len())];
@@ -175,7 +176,7 @@ fn verify_prehash<C: PrimeOrder>(point: &[u8], hash: &[u8], r: &[u8], s: &[u8]) 
         return false;
     };
     ecdsa::Signature::<C>::from_scalars(r, s).is_ok_and(|signature| {
-        // If s is valid, so is -s. For some curves, the crate accepts only the lower one.
+        // (r, s) and (r, -s) are both valid, but on some curves the `ecdsa` crate requires low s.
         let signature = if C::NORMALIZE_S { signature.normalize_s() } else { signature };
         hazmat::verify_prehashed::<C>(&point.to_projective(), hash, &signature).is_ok()
     })

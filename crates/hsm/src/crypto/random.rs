@@ -18,8 +18,8 @@ pub fn from_system() -> Result<Random, getrandom::Error> {
     Ok(Random::from_seed(*seed))
 }
 
-/// Creates a generator whose output is determined by `seed` and `position`, a number that separates
-/// runs with the same seed. Nothing that is generated with it is secret.
+/// Creates a deterministic generator from `seed`. `position` selects the ChaCha stream, so that
+/// runs with the same seed can produce different output. The output must not be treated as secret.
 #[must_use]
 pub fn from_seed(seed: u64, position: u64) -> Random {
     let mut random = Random::seed_from_u64(seed);
@@ -38,7 +38,7 @@ pub fn erase_past(random: &mut Random) {
 #[must_use]
 pub fn beside(random: &Random) -> Random {
     let mut other = Random::from_seed(*Zeroizing::new(random.get_seed()));
-    // The lower half of the stream number counts the runs.
+    // The low 32 bits of the stream number identify the run, so increment the high 32 bits.
     other.set_stream(random.get_stream().wrapping_add(1 << 32));
     other
 }

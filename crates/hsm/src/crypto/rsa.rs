@@ -24,11 +24,11 @@ pub(super) const RSA: ObjectIdentifier = ObjectIdentifier::new_unwrap("1.2.840.1
 /// The maximum length of a modulus in bits.
 pub const MAX_MODULUS_BITS: usize = 4096;
 
-/// The minimum length in bits of a modulus that [`generate_weak`] can generate.
+/// The smallest modulus size that [`generate_weak`] accepts, in bits.
 pub(crate) const MIN_WEAK_MODULUS_BITS: usize = 512;
 
-/// Generates a key with two primes, a modulus of `bits` bits and this public exponent, as PKCS#8
-/// DER.
+/// Generates a two-prime key with a `bits`-bit modulus and the given public exponent. Returns it as
+/// PKCS#8 DER.
 ///
 /// # Errors
 /// [`Error::InvalidParameters`] for a length outside 1024 to 4096 bits or an
@@ -72,7 +72,7 @@ pub fn from_pkcs1(private_key: &[u8]) -> Result<Zeroizing<Vec<u8>>, Error> {
         Ok(1) => Error::SeveralPrimes,
         _ => Error::InvalidKey,
     })?;
-    // Check the length first, because the crate computes with numbers of any length.
+    // Check the size first, because the `rsa` crate would process arbitrarily large integers.
     check_modulus(&given[1])?;
     let key = PrivateKey::from_pkcs1_der(private_key).map_err(|_| Error::InvalidKey)?;
     if !key.primes().iter().all(|prime| is_prime(Flavor::Any, prime.as_ref())) {
@@ -141,7 +141,7 @@ pub(super) fn verifying_key(public_key: &[u8]) -> Result<PublicKey, Error> {
     PublicKey::from_public_key_der(public_key).ok().or_else(weak).ok_or(Error::InvalidKey)
 }
 
-/// The version of a PKCS#1 key: 0 with two primes, 1 with more.
+/// Reads a PKCS#1 key's version field: 0 for two-prime keys, 1 for multi-prime keys.
 fn version(private_key: &[u8]) -> der::Result<u8> {
     AnyRef::from_der(private_key)?.sequence(|sequence| {
         let version = u8::decode(sequence)?;
@@ -150,7 +150,7 @@ fn version(private_key: &[u8]) -> der::Result<u8> {
     })
 }
 
-/// A number without leading zeros.
+/// Strips leading zero bytes from a big-endian integer.
 pub(super) fn without_zeros(number: &[u8]) -> &[u8] {
     let zeros = number.iter().take_while(|byte| **byte == 0).count();
     &number[zeros..]
@@ -162,7 +162,7 @@ fn check_modulus(modulus: &[u8]) -> Result<(), Error> {
     allowed.contains(&bits).then_some(()).ok_or(Error::InvalidKey)
 }
 
-/// The public half of a PKCS#8 key, as SubjectPublicKeyInfo DER.
+/// Extracts the public key from a PKCS#8 key, as a DER SubjectPublicKeyInfo.
 ///
 /// # Errors
 /// [`Error::InvalidKey`] if the DER isn't an RSA private key.
@@ -184,8 +184,8 @@ pub fn public_key_from(modulus: &[u8], exponent: &[u8]) -> Result<Vec<u8>, Error
     Ok(public.to_public_key_der().map_err(|_| Error::Encoding)?.into_vec())
 }
 
-/// The modulus and public exponent of a PKCS#1 key (RSAPublicKey), big endian without leading
-/// zeros.
+/// Parses a PKCS#1 RSAPublicKey into its modulus and public exponent, both big-endian without
+/// leading zeros.
 ///
 /// # Errors
 /// [`Error::InvalidKey`] if the DER isn't an RSA public key of 1024 to 4096 bits.
@@ -220,7 +220,8 @@ pub(super) fn private(private_key: &[u8]) -> Result<PrivateKey, Error> {
     PrivateKey::from_pkcs8_der(private_key).map_err(|_| Error::InvalidKey)
 }
 
-/// Generates an RSA key as PKCS#8. AWS-LC supports three lengths, with the exponent 65537.
+/// Generates a PKCS#8 key with AWS-LC. Returns `None` unless the size is 2048, 3072 or 4096 bits
+/// and the exponent is 65537.
 pub(super) fn generate_fast(bits: usize, exponent: u64) -> Option<Zeroizing<Vec<u8>>> {
     let size = match (bits, exponent) {
         (2048, 65_537) => KeySize::Rsa2048,
@@ -276,7 +277,7 @@ mod tests {
     }
 
     #[test]
-    fn a_signature_verifies_and_an_altered_one_does_not() {
+    fn valid_signature_verifies_and_altered_one_is_rejected() {
         let mut random = random::from_seed(9, 0);
         let private = generate(1024, 65_537, &mut random).unwrap();
         let public = public_key_of(&private).unwrap();

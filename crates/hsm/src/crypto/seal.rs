@@ -42,7 +42,7 @@ pub fn seal(
 /// Decrypts a record that [`seal`] encrypted with the same key and context.
 ///
 /// # Errors
-/// [`Unsealable`] if the key, the context or a single bit differs.
+/// [`Unsealable`] if the key or context is wrong, or the record was modified.
 pub fn unseal(
     key: &SealingKey,
     sealed: &[u8],

@@ -8,23 +8,23 @@ use super::asymmetric::Algorithm;
 use super::curve::Curve;
 use super::engine::Engine;
 
-/// A hash function.
+/// A SHA-1 or SHA-2 hash function (FIPS 180-4).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Hash {
-    /// SHA-1.
+    /// SHA-1, with a 20-byte digest.
     Sha1,
-    /// SHA-224.
+    /// SHA-224, with a 28-byte digest.
     Sha224,
-    /// SHA-256.
+    /// SHA-256, with a 32-byte digest.
     Sha256,
-    /// SHA-384.
+    /// SHA-384, with a 48-byte digest.
     Sha384,
-    /// SHA-512.
+    /// SHA-512, with a 64-byte digest.
     Sha512,
 }
 
 impl Hash {
-    /// The hash function in AWS-LC.
+    /// Returns the corresponding AWS-LC digest algorithm.
     pub(super) fn function(self) -> &'static digest::Algorithm {
         match self {
             Self::Sha1 => &digest::SHA1_FOR_LEGACY_USE_ONLY,
@@ -41,13 +41,13 @@ impl Hash {
         Hasher(digest::Context::new(self.function()))
     }
 
-    /// The hash of a message.
+    /// Hashes `message` in one step.
     #[must_use]
     pub fn of(self, message: &[u8]) -> Vec<u8> {
         digest::digest(self.function(), message).as_ref().to_vec()
     }
 
-    /// The length of a hash in bytes.
+    /// The digest length in bytes.
     #[must_use]
     pub fn length(self) -> usize {
         self.function().output_len()
@@ -67,7 +67,7 @@ impl Hash {
         strength(8 * self.length()) < strength(curve.key_bits.into())
     }
 
-    /// The maximum length in bytes of a PSS signature's salt with this modulus (RFC 8017, section
+    /// The maximum PSS salt length in bytes for this hash function and `modulus` (RFC 8017, section
     /// 9.1.1).
     #[must_use]
     pub fn longest_salt(self, modulus: &[u8]) -> usize {
@@ -103,16 +103,16 @@ pub enum Scheme {
     Ecdsa,
 }
 
-/// A mechanism of the sign and verify commands.
+/// A signature mechanism for the `sign` and `verify` commands.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Mechanism {
-    /// The number for `-m`.
+    /// The value of the `-m` option that selects this mechanism.
     pub number: u32,
-    /// The client's name.
+    /// The mechanism's name in the client, such as `SHA256_RSA_PKCS`.
     pub name: &'static str,
-    /// The hash function.
+    /// The function that hashes the message before it is signed.
     pub hash: Hash,
-    /// The signature scheme.
+    /// How the digest is signed, which also determines the required key type.
     pub scheme: Scheme,
 }
 
@@ -120,7 +120,7 @@ const fn row(number: u32, name: &'static str, hash: Hash, scheme: Scheme) -> Mec
     Mechanism { number, name, hash, scheme }
 }
 
-/// All mechanisms, ascending by number.
+/// All mechanisms, sorted by number.
 pub static MECHANISMS: [Mechanism; 15] = [
     row(0, "SHA1_RSA_PKCS", Hash::Sha1, Scheme::Pkcs1),
     row(1, "SHA256_RSA_PKCS", Hash::Sha256, Scheme::Pkcs1),
@@ -163,7 +163,8 @@ pub enum Verdict {
     Valid,
     /// The RSA signature isn't as long as the modulus.
     WrongLength,
-    /// A PKCS#1 v1.5 signature by this key, but of another message or with another hash function.
+    /// The signature has valid PKCS#1 v1.5 padding for this key, but covers a different message or
+    /// uses a different hash function.
     OtherDigest,
     /// The ECDSA signature isn't a DER sequence of two integers that are no longer than the curve's
     /// order, or has invalid padding.
@@ -172,7 +173,7 @@ pub enum Verdict {
     Mismatch,
 }
 
-/// Calls `$function::<Digest>` for the type of a hash function.
+/// Calls `$function::<D>`, where `D` is the RustCrypto digest type that corresponds to `$hash`.
 macro_rules! with_hash {
     ($hash:expr, $function:ident ( $($argument:expr),* )) => {
         match $hash {
@@ -194,7 +195,7 @@ const SECT233K1: u8 = 5;
 /// does. All random numbers come from `random`.
 ///
 /// # Errors
-/// [`Error::InvalidKey`] if the PKCS#8 key doesn't have the mechanism's algorithm.
+/// [`Error::InvalidKey`] if the key is the wrong type for the mechanism.
 pub fn sign(
     private_key: &[u8],
     mechanism: &Mechanism,
@@ -204,10 +205,10 @@ pub fn sign(
     Engine::Portable.open(private_key)?.sign(mechanism, message, random)
 }
 
-/// Verifies a message's signature with a SubjectPublicKeyInfo, as [`Engine::verify`] does.
+/// Verifies a signature over `message` against a DER SubjectPublicKeyInfo, like [`Engine::verify`].
 ///
 /// # Errors
-/// [`Error::InvalidKey`] if the key doesn't have the mechanism's algorithm.
+/// [`Error::InvalidKey`] if the key is the wrong type for the mechanism.
 pub fn verify(
     public_key: &[u8],
     mechanism: &Mechanism,
@@ -217,11 +218,11 @@ pub fn verify(
     Engine::AwsLc.verify(public_key, mechanism, message, signature)
 }
 
-/// The maximum length of a signature in DER: both numbers are as long as the order, with a leading
-/// zero byte if their first bit may be set.
+/// The maximum length of a DER-encoded ECDSA signature on `curve`. It assumes that r and s are as
+/// long as the order, plus a leading zero byte if their top bit can be set.
 ///
-/// On sect233k1, the numbers have only 231 bits: its order is so close to 2^231 (SEC 2, section
-/// 3.3.1) that larger numbers never occur in practice.
+/// On sect233k1, r and s count as 231 bits, because the order is so close to 2^231 (SEC 2, section
+/// 3.3.1) that larger values never occur in practice.
 #[must_use]
 pub fn padded_length(curve: &Curve) -> usize {
     let bits = if curve.id == SECT233K1 { 231 } else { usize::from(curve.key_bits) };

@@ -17,7 +17,7 @@ pub enum HashScheme {
     Pkcs1,
     /// RSASSA-PSS with a salt of this many bytes.
     Pss(Hash, usize),
-    /// ECDSA.
+    /// ECDSA, with the signature encoded as `r || s`.
     Ecdsa,
     /// Ed25519ph (RFC 8032 section 5.1), for a SHA-512 hash.
     Ed25519ph,
@@ -32,13 +32,14 @@ impl HashScheme {
         }
     }
 
-    /// The bytes to sign for a message.
+    /// Hashes `message`, and returns the input for the signature operation.
     #[must_use]
     pub fn hash(self, hash: Hash, message: &[u8]) -> Vec<u8> {
         self.signed(hash, &hash.of(message))
     }
 
-    /// The bytes to sign for a precomputed digest.
+    /// Returns the signature input for `digest`: a DigestInfo for PKCS#1 v1.5, otherwise the digest
+    /// itself.
     #[must_use]
     pub fn signed(self, hash: Hash, digest: &[u8]) -> Vec<u8> {
         let mut signed = match self {
@@ -50,7 +51,7 @@ impl HashScheme {
     }
 }
 
-/// The hash function and the hash in a DigestInfo.
+/// Parses a DigestInfo into its hash function and digest.
 pub(super) fn in_digest_info(info: &[u8]) -> Option<(Hash, &[u8])> {
     let hashes = [Hash::Sha256, Hash::Sha384, Hash::Sha512, Hash::Sha224, Hash::Sha1];
     hashes.into_iter().find_map(|used| {
@@ -67,8 +68,8 @@ fn digest_info_prefix<D: Digest + AssociatedOid>() -> Box<[u8]> {
 /// Signs a hash with a PKCS#8 key. All random numbers come from `random`.
 ///
 /// # Errors
-/// [`Error::InvalidKey`] if the PKCS#8 key doesn't suit the scheme, or the hash doesn't suit the
-/// key. An Ed25519 key gives `Error::InvalidSecret` with ECDSA, and `Error::InvalidParameters` if
+/// [`Error::InvalidKey`] if the key is the wrong type for the scheme, or can't sign this hash. For
+/// an Ed25519 key, `Error::InvalidSecret` if the scheme is ECDSA, and `Error::InvalidParameters` if
 /// the hash isn't 64 bytes long.
 pub fn sign(
     private_key: &[u8],
@@ -79,10 +80,10 @@ pub fn sign(
     Engine::Portable.open(private_key)?.sign_hash(scheme, hash, random)
 }
 
-/// Verifies a hash's signature with a SubjectPublicKeyInfo.
+/// Verifies a signature over `hash` against a DER SubjectPublicKeyInfo.
 ///
 /// # Errors
-/// [`Error::InvalidKey`] if the key doesn't suit the scheme.
+/// [`Error::InvalidKey`] if the key is the wrong type for the scheme.
 pub fn verify(
     public_key: &[u8],
     scheme: HashScheme,
@@ -100,7 +101,7 @@ mod tests {
 
     #[test]
     fn ed25519ph_matches_rfc_8032_test_vector() {
-        // Section 7.3.
+        // The test vector from RFC 8032 section 7.3.
         let secret = hex("833fe62409237b9d62ec77587520911e9a759cec1d19755b7da901b96dca3d42");
         let public = hex("ec172b93ad5e563bf4932c70e1245034c35467ef2efd4d64ebf819683467e2bf");
         let signature = hex("98a70222f0b8121aa9d30f813d683f809e462b469c7ff87639499bb94e6dae41\

@@ -17,13 +17,13 @@ use super::signature::{Mechanism, Scheme, padded_length, with_hash};
 use super::signed_hash::HashScheme;
 use super::{Error, aws_lc_ec, aws_lc_rsa, bare_rsa, ed25519, fast_rsa, numbers};
 
-/// Upper limit for the signatures that [`EcSigner::advance_generator`] discards. At worst, about
-/// one signature in four has the maximum length.
+/// Caps the number of signatures that [`EcSigner::advance_generator`] discards. Even in the worst
+/// case, about one signature in four has the maximum length.
 const MAX_ATTEMPTS: usize = 256;
 
 /// A private key that has been parsed for signing.
 pub struct SigningKey {
-    /// PKCS#8.
+    /// The PKCS#8 DER that the key was parsed from.
     der: Zeroizing<Vec<u8>>,
     signer: Signer,
 }
@@ -58,7 +58,8 @@ impl Engine {
             let fast = curve.aws_lc(self).and_then(|curve| curve.open(&secret));
             Signer::Ec(EcSigner { curve, secret, fast, engine: self })
         } else {
-            // AWS-LC rejects some valid keys, such as short ones. The portable parser then decides.
+            // AWS-LC rejects some valid keys, such as short ones, so fall back to the portable
+            // parser.
             let fast = (self == Self::AwsLc).then(|| RsaKeyPair::from_pkcs8(private_key).ok());
             let key =
                 RsaSigner { fast: fast.flatten(), portable: OnceCell::new(), raw: OnceCell::new() };
@@ -86,7 +87,7 @@ impl SigningKey {
     /// kmu's choice, because there is no published mechanism number for Ed25519.
     ///
     /// # Errors
-    /// [`Error::InvalidKey`] if the key doesn't have the mechanism's algorithm.
+    /// [`Error::InvalidKey`] if the key is the wrong type for the mechanism.
     pub fn sign(
         &self,
         mechanism: &Mechanism,
@@ -117,9 +118,9 @@ impl SigningKey {
     /// Signs a hash. An ECDSA signature is the concatenation of r and s.
     ///
     /// # Errors
-    /// [`Error::InvalidKey`] if the key doesn't suit the scheme, or the hash doesn't suit the key.
-    /// An Ed25519 key gives `Error::InvalidSecret` with ECDSA, and `Error::InvalidParameters` if
-    /// the hash isn't 64 bytes long.
+    /// [`Error::InvalidKey`] if the key is the wrong type for the scheme, or can't sign this hash.
+    /// For an Ed25519 key, `Error::InvalidSecret` if the scheme is ECDSA, and
+    /// `Error::InvalidParameters` if the hash isn't 64 bytes long.
     pub fn sign_hash(
         &self,
         scheme: HashScheme,
@@ -141,7 +142,7 @@ impl SigningKey {
         }
     }
 
-    /// Signs a block as long as the modulus, which the caller has padded.
+    /// Signs with raw RSA. The caller must pad `block` to the length of the modulus.
     ///
     /// # Errors
     /// [`Error::InvalidKey`] if it isn't an RSA key, or the block isn't below the modulus.
@@ -170,9 +171,9 @@ impl EcSigner {
         Ok(numbers::write(&[&r, &s])?.to_vec())
     }
 
-    /// Given a signature of `length` bytes, generates and discards more until one has the maximum
-    /// length. Keys generated from a seed must stay the same across versions, and they depend on
-    /// `sign` consuming exactly this much randomness.
+    /// Advances `random` by generating and discarding signatures until one has the maximum length.
+    /// `length` is the length of the signature just made. Seeded keys must stay the same across
+    /// versions, and they depend on `sign` consuming exactly this much randomness.
     fn advance_generator(
         &self,
         mut length: usize,

@@ -22,7 +22,7 @@ pub enum Kind {
     Aes,
 }
 
-/// A row of the table of types.
+/// The number, name and valid lengths of one key type.
 struct KindInfo {
     kind: Kind,
     number: u32,
@@ -44,7 +44,7 @@ const TABLE: [KindInfo; 4] = [
 ];
 
 impl Kind {
-    /// All types, ascending by number.
+    /// All secret key types, sorted by number.
     pub const ALL: [Self; 4] = [Self::GenericSecret, Self::Rc4, Self::Des3, Self::Aes];
 
     fn row(self) -> &'static KindInfo {
@@ -82,8 +82,8 @@ impl Kind {
     }
 }
 
-/// Generates a key of `length` bytes. DES3 keys have odd parity and three different parts (SP
-/// 800-67, section 3.2), none of which is a weak DES key.
+/// Generates a key of `length` bytes. A DES3 key has odd parity and three distinct subkeys
+/// (SP 800-67, section 3.2), none of which is a weak DES key.
 ///
 /// # Errors
 /// [`Error::KeyLength`] if keys of this type can't have this length.
@@ -116,16 +116,16 @@ pub fn set_odd_parity(key: &mut [u8]) {
     }
 }
 
-/// Whether the three parts of a DES3 key with parity are different and none of them is weak.
-/// Returns false if the key doesn't have 24 bytes.
+/// Whether a parity-adjusted DES3 key has three distinct subkeys, none of them weak. Returns false
+/// if the key isn't 24 bytes long.
 #[must_use]
 pub fn has_strong_parts(key: &[u8]) -> bool {
     key.len() == 24 && des::weak_key_test(key).is_ok()
 }
 
-/// The check value of a secret key. For AES and DES3, it is the start of a block of zeros encrypted
-/// with the key (PKCS#11, `CKA_CHECK_VALUE`). For generic secrets, it is the start of the key's
-/// SHA-1 hash, as PKCS#11 says, and kmu does the same for RC4.
+/// Computes a secret key's check value. For AES and DES3, it is the first three bytes of an
+/// all-zero block encrypted with the key (PKCS#11, `CKA_CHECK_VALUE`). For generic secrets, PKCS#11
+/// specifies the first three bytes of the key's SHA-1 hash, and kmu does the same for RC4.
 ///
 /// # Errors
 /// [`Error::KeyLength`] if keys of this type can't have this length.
@@ -242,7 +242,8 @@ mod tests {
         }
         fn try_fill_bytes(&mut self, bytes: &mut [u8]) -> Result<(), Infallible> {
             self.0 += 1;
-            // First all parts equal, then first and last, then two weak parts, then a good key.
+            // Return three bad keys (all subkeys equal, K1 = K3, two weak subkeys), then a good
+            // one.
             let parts: [u8; 3] = match self.0 {
                 1 => [0x10; 3],
                 2 => [0x10, 0x20, 0x10],
@@ -281,7 +282,7 @@ mod tests {
         // The same test for AES-192 and AES-256 (test cases 7 and 13).
         assert_eq!(check_value(Kind::Aes, &[0; 24]), Ok([0xaa, 0xe0, 0x69]));
         assert_eq!(check_value(Kind::Aes, &[0; 32]), Ok([0xdc, 0x95, 0xc0]));
-        // DES of a zero block with a zero key: with equal parts, DES3 is the same as DES.
+        // Single DES with a zero key and block. DES3 with three equal subkeys is the same as DES.
         assert_eq!(check_value(Kind::Des3, &[0; 24]), Ok([0x8c, 0xa6, 0x4d]));
         // FIPS 180: SHA-1 of "abc".
         assert_eq!(check_value(Kind::GenericSecret, b"abc"), Ok([0xa9, 0x99, 0x3e]));

@@ -14,11 +14,11 @@ use super::signed_hash::HashScheme;
 use super::{Error, ed25519, fast_rsa};
 
 impl Engine {
-    /// Verifies a message's signature with a SubjectPublicKeyInfo. An ECDSA signature may be padded
-    /// with zero bytes up to the maximum length of its curve ([`padded_length`]).
+    /// Verifies a signature over `message` against a DER SubjectPublicKeyInfo. An ECDSA signature
+    /// may be zero-padded up to the curve's maximum signature length ([`padded_length`]).
     ///
     /// # Errors
-    /// [`Error::InvalidKey`] if the key doesn't have the mechanism's algorithm.
+    /// [`Error::InvalidKey`] if the key is the wrong type for the mechanism.
     pub fn verify(
         self,
         public_key: &[u8],
@@ -44,10 +44,10 @@ impl Engine {
         })
     }
 
-    /// Verifies a hash's signature with a SubjectPublicKeyInfo.
+    /// Verifies a signature over `hash` against a DER SubjectPublicKeyInfo.
     ///
     /// # Errors
-    /// [`Error::InvalidKey`] if the key doesn't suit the scheme.
+    /// [`Error::InvalidKey`] if the key is the wrong type for the scheme.
     pub fn verify_hash(
         self,
         public_key: &[u8],

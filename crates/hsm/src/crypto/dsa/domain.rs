@@ -10,31 +10,31 @@ use dsa::Components;
 
 use super::Error;
 
-/// Domain parameters. Numbers are in hexadecimal.
+/// One set of DSA domain parameters, with p, q and g as hexadecimal strings.
 pub struct DomainParameters {
     /// The length of the prime in bits.
     pub prime_bits: u32,
-    /// The seed, in ASCII.
+    /// The ASCII seed that p, q and g were generated from.
     pub seed: &'static str,
     /// The FIPS 186-4 counter: how many candidates for p were rejected.
     pub counter: u64,
     /// The prime p.
     pub prime: &'static str,
-    /// The order q, a prime.
+    /// The prime order q of the subgroup.
     pub order: &'static str,
-    /// The generator g of the subgroup of this order.
+    /// The generator g of the order-q subgroup.
     pub generator: &'static str,
 }
 
-/// The domain parameters for a prime of 1024, 2048 or 3072 bits. The order has 160 bits for the
-/// smallest prime, and 256 for the others.
+/// Returns the domain parameters for a 1024-, 2048- or 3072-bit p. The order q is 160 bits for a
+/// 1024-bit p, and 256 bits otherwise.
 #[must_use]
 pub fn domain_parameters(prime_bits: u32) -> Option<&'static DomainParameters> {
     DOMAIN_PARAMETERS.iter().find(|parameters| parameters.prime_bits == prime_bits)
 }
 
 impl DomainParameters {
-    /// Parses p, q and g without validating them, which a test does instead.
+    /// Parses p, q and g. They are validated by a test, not at run time.
     pub(super) fn components(&self) -> Result<Components, Error> {
         let number = |digits, bits| {
             BoxedUint::from_str_radix_with_precision_vartime(digits, 16, bits)
@@ -133,7 +133,7 @@ mod tests {
         BoxedUint::from_be_slice_vartime(&bytes)
     }
 
-    /// Whether a candidate has a small factor, which makes most primality tests unnecessary.
+    /// Trial division, which rules out most candidates before the slower primality test.
     fn has_small_factor(candidate: &BoxedUint) -> bool {
         let divides = |divisor: u64| {
             candidate.rem_limb(NonZero::new(Limb::from(divisor)).unwrap()) == Limb::ZERO
@@ -141,13 +141,13 @@ mod tests {
         (3..2000).step_by(2).any(divides)
     }
 
-    /// FIPS 186-4 appendices A.1.1.3 and A.2.4.
+    /// Follows the validation procedures in FIPS 186-4 appendices A.1.1.3 and A.2.4.
     #[test]
     fn domain_parameters_can_be_regenerated_from_their_seeds() {
         for parameters in &DOMAIN_PARAMETERS {
             let DomainParameters { prime_bits, seed, .. } = *parameters;
             let components = parameters.components().unwrap();
-            // Sizes, primality, and the order of the generator.
+            // Validate the sizes, the primality of p and q, and the generator's order.
             assert!(super::super::components(&components.to_der().unwrap()).is_ok());
 
             let mut order = Sha256::digest(seed).to_vec();
@@ -158,7 +158,7 @@ mod tests {
             let hashes = u64::from(prime_bits / 256);
             let double_order = NonZero::new((&order).resize(prime_bits) << 1).unwrap();
             let candidate = |counter: u64| -> BoxedUint {
-                // The seed plus 1, plus the number of hashes that earlier candidates needed.
+                // Hash seed + 1 + `index`, skipping the offsets used by earlier candidates.
                 let hash = |index: u64| {
                     let mut seed = seed.as_bytes().to_vec();
                     let end = seed.last_chunk_mut().unwrap();
@@ -179,7 +179,7 @@ mod tests {
             let prime = candidate(parameters.counter);
             assert_eq!(prime, **components.p());
 
-            // (p - 1) / q, as the division rounds down.
+            // Integer division rounds down, so this equals (p - 1) / q.
             let exponent = &prime / (&order).resize(prime_bits).into_nz().unwrap();
             let base = Sha256::digest([seed.as_bytes(), b"ggen\x01\x00\x01"].concat());
             let base = BoxedUint::from_be_slice(&base, prime_bits).unwrap();

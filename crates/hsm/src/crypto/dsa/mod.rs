@@ -19,24 +19,24 @@ mod domain;
 
 pub use domain::{DomainParameters, domain_parameters};
 
-/// The accepted bit lengths of p and q: the pairs of FIPS 186-4 section 4.2, and other combinations
-/// of its lengths that OpenSSL generates. `openssl dsaparam` uses a q of 224 bits for every p.
+/// The accepted bit lengths of (p, q): the pairs in FIPS 186-4 section 4.2, plus other combinations
+/// of those lengths that OpenSSL generates. `openssl dsaparam` uses a 224-bit q for every p.
 const SIZES: [(u32, u32); 7] =
     [(1024, 160), (1024, 224), (1024, 256), (2048, 224), (2048, 256), (3072, 224), (3072, 256)];
 
-/// A public key.
+/// A DSA public key in canonical form.
 pub struct Public {
     /// The prime p, big endian without leading zero bytes.
     pub prime: Vec<u8>,
-    /// DER SubjectPublicKeyInfo.
+    /// The key as a DER-encoded SubjectPublicKeyInfo.
     pub der: Vec<u8>,
 }
 
-/// A private key.
+/// A DSA private key in canonical form.
 pub struct Private {
-    /// DER PKCS#8.
+    /// The key as DER-encoded PKCS#8, zeroized on drop.
     pub der: Zeroizing<Vec<u8>>,
-    /// The public half.
+    /// The matching public key.
     pub public: Public,
 }
 
@@ -83,7 +83,7 @@ pub fn read_public(info: &SubjectPublicKeyInfoRef<'_>) -> Result<Public, Error> 
     if y >= **components.p() {
         return Err(Error::InvalidKey);
     }
-    // This checks that y has the order q.
+    // `from_components` checks that y has order q.
     public(&VerifyingKey::from_components(components, y).map_err(|_| Error::InvalidKey)?)
 }
 
@@ -92,9 +92,9 @@ fn parameters_of(parameters: Option<AnyRef<'_>>) -> Result<Components, Error> {
     components(&parameters.ok_or(Error::InvalidKey)?)
 }
 
-/// Reads and validates domain parameters: known sizes, p and q prime, q a divisor of p − 1, and g
-/// of the order q. This is the check of FIPS 186-4 appendices A.1.1.3 and A.2.2 without the seed,
-/// which key files don't contain.
+/// Parses and validates domain parameters: the sizes must be supported, p and q must be prime, q
+/// must divide p − 1, and g must have order q. These are the checks in FIPS 186-4 appendices
+/// A.1.1.3 and A.2.2, except those that need the seed, which key files don't contain.
 fn components(parameters: &[u8]) -> Result<Components, Error> {
     let [p, q, g] = numbers::read(parameters).map_err(|_| Error::InvalidKey)?;
     if !SIZES.contains(&(numbers::bits(&p), numbers::bits(&q))) {
@@ -116,7 +116,7 @@ fn components(parameters: &[u8]) -> Result<Components, Error> {
     if !is_domain {
         return Err(Error::InvalidKey);
     }
-    // Checked above. The crate's own check accepts fewer sizes.
+    // Already validated above. The `dsa` crate's own check would reject some supported sizes.
     Components::from_components_unchecked(p, q, g).map_err(|_| Error::InvalidKey)
 }
 

@@ -1,5 +1,5 @@
-//! Mechanisms 4 to 6: AES key wrap (RFC 3394) with and without PKCS#5 padding, and AES key wrap
-//! with padding (RFC 5649).
+//! AES key wrap (RFC 3394) with and without PKCS#5 padding, and AES key wrap with padding
+//! (RFC 5649). These are `wrapKey` mechanisms 4 to 6.
 
 use super::semiblock;
 use crate::crypto::Error;
@@ -13,7 +13,8 @@ const DEFAULT_IV: [u8; 8] = [0xa6; 8];
 /// The block size for PKCS#5 padding in bytes: half an AES block.
 const PADDED_BLOCK: usize = 8;
 
-/// Runs `$use` with the AES cipher for the length of `$key`.
+/// Evaluates `$use` with `$cipher` bound to AES-128, AES-192 or AES-256, depending on the length of
+/// `$key`.
 macro_rules! with_aes {
     ($key:expr, $cipher:ident => $use:expr) => {
         match $key.len() {
@@ -31,7 +32,8 @@ macro_rules! with_aes {
 }
 pub(in crate::crypto) use with_aes;
 
-/// Mechanism 5: wraps 16, 24, 32, … bytes. The result is 8 bytes longer.
+/// Wraps with unpadded RFC 3394. The plaintext must be a multiple of 8 bytes and at least 16. The
+/// result is 8 bytes longer.
 pub(super) fn wrap(key: &[u8], iv: Option<&[u8]>, plaintext: &[u8]) -> Result<Vec<u8>, Error> {
     let iv = iv.unwrap_or(&DEFAULT_IV);
     with_aes!(key, cipher => semiblock::wrap(&cipher, iv, plaintext))
@@ -47,7 +49,7 @@ pub(super) fn unwrap(
     with_aes!(key, cipher => semiblock::unwrap(&cipher, iv, blob))
 }
 
-/// Mechanism 4: pads and wraps. The result is 9 to 16 bytes longer.
+/// Adds PKCS#5 padding, then wraps with RFC 3394. The result is 9 to 16 bytes longer.
 pub(super) fn wrap_pkcs5(
     key: &[u8],
     iv: Option<&[u8]>,
@@ -56,7 +58,7 @@ pub(super) fn wrap_pkcs5(
     let whole = plaintext.len() - plaintext.len() % PADDED_BLOCK;
     let mut padded = Zeroizing::new(vec![0u8; whole + PADDED_BLOCK]);
     padded[..plaintext.len()].copy_from_slice(plaintext);
-    // The position is always smaller than the block, as the padding function requires.
+    // `raw_pad` requires the offset to be less than the block size, which always holds here.
     Pkcs7::raw_pad(&mut padded[whole..], plaintext.len() - whole);
     if padded.len() > PADDED_BLOCK {
         return wrap(key, iv, &padded);
@@ -85,7 +87,7 @@ pub(super) fn unwrap_pkcs5(
     Ok(padded)
 }
 
-/// Mechanism 6: RFC 5649.
+/// Wraps with RFC 5649, which pads the plaintext and records its length.
 pub(super) fn wrap_with_length(key: &[u8], plaintext: &[u8]) -> Result<Vec<u8>, Error> {
     let mut blob = vec![0u8; (plaintext.len().div_ceil(8) + 1) * 8];
     with_aes!(key, cipher => {

@@ -1,4 +1,4 @@
-//! Mechanisms 10 and 11: AES-GCM (SP 800-38D).
+//! Key wrapping with AES-GCM (SP 800-38D), used by `wrapKey` mechanisms 10 and 11.
 
 use super::Parameters;
 use super::aes_key_wrap::with_aes;
@@ -14,13 +14,13 @@ use ctutils::CtEq;
 use rand_core::CryptoRng;
 use zeroize::Zeroizing;
 
-/// The full length of a tag in bytes.
+/// The length of an untruncated tag in bytes.
 pub(super) const FULL_TAG_LENGTH: usize = 16;
 
-/// The length of the initialization vector of mechanism 11 in bytes.
+/// The length in bytes of the random IV that `CLOUDHSM_AES_GCM` generates.
 pub(crate) const GENERATED_IV_LENGTH: usize = 12;
 
-/// Mechanism 10: returns the ciphertext and the tag, without the caller's initialization vector.
+/// Encrypts with the caller's IV. Returns `ciphertext || tag`, without the IV.
 pub(in crate::crypto) fn wrap(
     key: &[u8],
     parameters: &Parameters<'_>,
@@ -66,7 +66,7 @@ pub(in crate::crypto) fn unwrap(
     if expected[..tag_length].ct_eq(tag).into() { Ok(plaintext) } else { Err(Error::Unwrap) }
 }
 
-/// Mechanism 11: returns a random initialization vector, the ciphertext and the tag.
+/// Encrypts with a random IV. Returns `IV || ciphertext || tag`.
 pub(in crate::crypto) fn wrap_with_generated_iv(
     key: &[u8],
     parameters: &Parameters<'_>,

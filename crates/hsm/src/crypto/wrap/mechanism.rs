@@ -2,32 +2,32 @@
 
 use crate::crypto::signature;
 
-/// A wrapping mechanism.
+/// A key wrapping mechanism, as selected by `wrapKey -m`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Mechanism {
-    /// PKCS#5 padding to blocks of 8 bytes (RFC 8018, section 6.1.1, step 4), which is always
-    /// added, then RFC 3394. For keys of any length.
+    /// RFC 3394 with PKCS#5 padding to a multiple of 8 bytes (RFC 8018, section 6.1.1, step 4).
+    /// Padding is always added. Wraps keys of any length.
     AesKeyWrapPadPkcs5,
-    /// RFC 3394 alone. For keys of 16, 24, 32, … bytes.
+    /// RFC 3394 without padding. The key to wrap must be a multiple of 8 bytes and at least 16.
     NistAesWrapNoPad,
-    /// RFC 5649, which stores the length. For keys of any length.
+    /// RFC 5649, which pads the key and records its length. Wraps keys of any length.
     NistAesWrapPad,
-    /// Wraps the key with a new AES-256 key by RFC 5649, and that one with RSA-OAEP (PKCS#11,
-    /// `CKM_RSA_AES_KEY_WRAP`). For keys of any length.
+    /// Wraps the key under a temporary AES-256 key (RFC 5649), then wraps the AES key with RSA-OAEP
+    /// (PKCS#11, `CKM_RSA_AES_KEY_WRAP`). Wraps keys of any length.
     RsaAes,
-    /// RSA-OAEP (RFC 8017, section 7.1) with an empty label. For keys that are shorter than the
-    /// modulus by at least two hashes and two bytes.
+    /// RSA-OAEP (RFC 8017, section 7.1) with an empty label. Wraps keys of up to k - 2h - 2 bytes,
+    /// where k is the modulus length and h is the digest length.
     RsaOaep,
-    /// TKW (SP 800-38F, section 7). For keys of 8, 12, 16, … bytes.
+    /// Triple DES key wrap (TKW, SP 800-38F, section 7). The key to wrap must be a multiple of 4
+    /// bytes and at least 8.
     NistTdeaWrap,
-    /// AES-GCM (SP 800-38D) with the caller's initialization vector, which is not part of the blob:
-    /// ciphertext, then tag. For keys of any length.
+    /// AES-GCM (SP 800-38D) with a caller-supplied IV. The blob is `ciphertext || tag`, without the
+    /// IV. Wraps keys of any length.
     AesGcm,
-    /// AES-GCM with a random initialization vector of 12 bytes at the start of the blob: IV,
-    /// ciphertext, tag.
+    /// AES-GCM with a random 12-byte IV. The blob is `IV || ciphertext || tag`.
     CloudHsmAesGcm,
-    /// RSA with PKCS#1 v1.5 padding (RFC 8017, section 7.2). For keys that are shorter than the
-    /// modulus by at least 11 bytes.
+    /// RSA with PKCS#1 v1.5 padding (RFC 8017, section 7.2). The key to wrap must be at least 11
+    /// bytes shorter than the modulus.
     RsaPkcs,
 }
 
@@ -44,7 +44,7 @@ const MECHANISMS: [(Mechanism, u32, &str); 9] = [
 ];
 
 impl Mechanism {
-    /// All mechanisms, ascending by number.
+    /// All mechanisms, sorted by number.
     pub fn all() -> impl Iterator<Item = Self> {
         MECHANISMS.iter().map(|(mechanism, ..)| *mechanism)
     }
@@ -55,7 +55,7 @@ impl Mechanism {
         MECHANISMS.iter().find(|row| row.1 == number).map(|row| row.0)
     }
 
-    /// The number for `-m` of wrapKey and unWrapKey.
+    /// The value of the `-m` option in `wrapKey` and `unWrapKey`.
     #[must_use]
     pub fn number(self) -> u32 {
         self.row().1
@@ -68,12 +68,12 @@ impl Mechanism {
     }
 
     fn row(self) -> &'static (Self, u32, &'static str) {
-        // The table is in the order of the enum. A test checks that.
+        // The table is in enum order, which a test verifies.
         &MECHANISMS[self as usize]
     }
 }
 
-/// The hash function of OAEP and of its mask generation function.
+/// The hash function for OAEP and its mask generation function (MGF1).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Hash {
     /// SHA-1, 20 bytes; the default.
@@ -98,7 +98,7 @@ const HASHES: [(Hash, u32, &str); 5] = [
 ];
 
 impl Hash {
-    /// All hash functions, ascending by number.
+    /// All hash functions, sorted by number.
     pub fn all() -> impl Iterator<Item = Self> {
         HASHES.iter().map(|(hash, ..)| *hash)
     }
@@ -109,7 +109,7 @@ impl Hash {
         HASHES.iter().find(|row| row.1 == number).map(|row| row.0)
     }
 
-    /// The number for `-t` of wrapKey and unWrapKey.
+    /// The value of the `-t` option in `wrapKey` and `unWrapKey`.
     #[must_use]
     pub fn number(self) -> u32 {
         HASHES[self as usize].1

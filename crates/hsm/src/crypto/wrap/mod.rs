@@ -37,26 +37,25 @@ pub enum WrappingKey<'a> {
     Aes(&'a [u8]),
     /// A triple DES key of 24 bytes. Its parity bits are ignored.
     Des3(&'a [u8]),
-    /// An RSA public key for wrapping: DER of SubjectPublicKeyInfo (RFC 5280).
+    /// An RSA public key for wrapping, as a DER SubjectPublicKeyInfo (RFC 5280).
     RsaPublic(&'a [u8]),
-    /// An RSA private key for unwrapping: DER of PKCS#8 (RFC 5208).
+    /// An RSA private key for unwrapping, as DER PKCS#8 (RFC 5208).
     RsaPrivate(&'a [u8]),
 }
 
-/// The parameters of the mechanisms. Each mechanism reads the ones that it uses and ignores the
-/// others.
+/// Parameters for wrapping and unwrapping. Each mechanism ignores the fields that it doesn't use.
 #[derive(Clone, Copy, Debug)]
 pub struct Parameters<'a> {
-    /// Mechanisms 4 and 5: 8 bytes, by default eight times 0xA6 (RFC 3394, section 2.2.3.1).
-    /// Mechanism 10: 12 or 16 bytes, without a default. A GCM IV must never be reused with the same
-    /// key.
+    /// For `AesKeyWrapPadPkcs5` and `NistAesWrapNoPad`, the IV is 8 bytes and defaults to all 0xA6
+    /// (RFC 3394, section 2.2.3.1). `AesGcm` requires a 12- or 16-byte IV, which must never be
+    /// reused with the same key.
     pub initialization_vector: Option<&'a [u8]>,
-    /// Mechanisms 7 and 8: the hash function of OAEP and of its mask (MGF1).
+    /// The hash function for OAEP and MGF1, used by `RsaAes` and `RsaOaep`.
     pub hash: Hash,
-    /// Mechanisms 10 and 11: data that are authenticated, but not part of the blob.
+    /// Additional authenticated data (AAD) for the AES-GCM mechanisms. It isn't stored in the blob.
     pub additional_data: &'a [u8],
-    /// Mechanisms 10 and 11: the length of the tag in bytes: 4, 8 or 12 to 16 (SP 800-38D, section
-    /// 5.2.1.2); 16 by default.
+    /// The AES-GCM tag length in bytes: 4, 8, or 12 to 16 (SP 800-38D, section 5.2.1.2). Defaults
+    /// to 16.
     pub tag_length: usize,
 }
 

@@ -1,5 +1,5 @@
-//! Mechanisms 7, 8 and 12: RSA key transport (RFC 8017, section 7), either directly or through a
-//! temporary AES key.
+//! RSA key transport (RFC 8017, section 7), either directly or through a temporary AES key. These
+//! are `wrapKey` mechanisms 7, 8 and 12.
 
 use super::{Hash, aes_key_wrap};
 use crate::crypto::Error;
@@ -12,19 +12,19 @@ use sha2::{Sha224, Sha256, Sha384, Sha512};
 use spki::DecodePublicKey;
 use zeroize::Zeroizing;
 
-/// The length of the AES key that mechanism 7 generates, in bytes.
+/// The length in bytes of the temporary AES key that `RSA_AES` generates.
 const TRANSPORT_KEY_LENGTH: usize = 32;
 
-/// The minimum length of PKCS#1 v1.5 padding before the separator, in bytes: 0, 2 and at least
-/// eight that are not zero (RFC 8017, section 7.2.1).
+/// The minimum number of bytes before the separator in PKCS#1 v1.5 padding: `00 02` and eight
+/// nonzero bytes (RFC 8017, section 7.2.1).
 const SHORTEST_PADDING: usize = 10;
 
 /// The parameters of OAEP (RFC 8017, section 7.1).
 #[derive(Clone, Copy)]
 pub(in crate::crypto) struct OaepParameters<'a> {
-    /// The hash function of the label.
+    /// The function that hashes the label.
     pub hash: Hash,
-    /// The hash function of the mask (MGF1).
+    /// The hash function for MGF1.
     pub mask: Hash,
     pub label: &'a [u8],
 }
@@ -53,7 +53,7 @@ macro_rules! with_hash {
     }};
 }
 
-/// Runs `$use` with OAEP padding.
+/// Evaluates `$use` with `$padding` bound to the OAEP padding that `$oaep` describes.
 macro_rules! with_oaep {
     ($oaep:expr, $padding:ident => $use:expr) => {
         with_hash!($oaep.hash, Digest => with_hash!($oaep.mask, Mask => {
@@ -63,8 +63,8 @@ macro_rules! with_oaep {
     };
 }
 
-/// Mechanism 7 (PKCS#11, `CKM_RSA_AES_KEY_WRAP`): an AES key wrapped with OAEP, as long as the
-/// modulus, followed by the key, which is wrapped with the AES key by RFC 5649.
+/// Implements PKCS#11's `CKM_RSA_AES_KEY_WRAP`. The blob is a temporary AES key encrypted with
+/// RSA-OAEP (as long as the modulus), followed by `plaintext` wrapped under that key (RFC 5649).
 pub(super) fn wrap_rsa_aes(
     key: &[u8],
     hash: Hash,
@@ -82,7 +82,7 @@ pub(super) fn wrap_rsa_aes(
     Ok([first, second].concat())
 }
 
-/// Unwraps a blob from [`wrap_rsa_aes`]. The AES key in it may also have 16 or 24 bytes.
+/// Unwraps a blob from [`wrap_rsa_aes`]. Also accepts a 16- or 24-byte temporary AES key.
 pub(super) fn unwrap_rsa_aes(
     key: &[u8],
     hash: Hash,
@@ -95,7 +95,7 @@ pub(super) fn unwrap_rsa_aes(
     aes_key_wrap::unwrap_with_length(&transport_key, second).map_err(|_| Error::Unwrap)
 }
 
-/// Mechanism 8: RSA-OAEP.
+/// Encrypts `plaintext` directly with RSA-OAEP.
 pub(in crate::crypto) fn wrap_oaep(
     key: &[u8],
     oaep: OaepParameters<'_>,
@@ -117,7 +117,7 @@ pub(in crate::crypto) fn unwrap_oaep(
     decrypt_oaep(&private_key(key)?, oaep, blob, random)
 }
 
-/// Mechanism 12: RSA with PKCS#1 v1.5 padding.
+/// Encrypts `plaintext` with RSA and PKCS#1 v1.5 padding.
 pub(in crate::crypto) fn wrap_pkcs1(
     key: &[u8],
     plaintext: &[u8],
@@ -190,7 +190,7 @@ fn public_key(der: &[u8]) -> Result<PublicKey, Error> {
 
 fn private_key(der: &[u8]) -> Result<PrivateKey, Error> {
     let key = PrivateKey::from_pkcs8_der(der).map_err(|_| Error::WrappingKey)?;
-    // The crate checks the length of the modulus, 1024 to 8192 bits, only for public keys.
+    // The `rsa` crate enforces its 1024- to 8192-bit modulus limits only on public keys.
     PublicKey::new(key.n().as_ref().clone(), key.e().clone()).map_err(|_| Error::WrappingKey)?;
     Ok(key)
 }

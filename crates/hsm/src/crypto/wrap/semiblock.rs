@@ -94,7 +94,7 @@ pub(super) fn unwrap_one<C: BlockCipherDecrypt>(
     if check.ct_eq(iv).into() { Ok(plaintext.to_vec().into()) } else { Err(Error::Unwrap) }
 }
 
-/// The length of half a cipher block, which `iv` must have.
+/// Returns the semiblock size, or an error if `iv` isn't exactly that long.
 fn half_block<C: BlockSizeUser>(iv: &[u8]) -> Result<usize, Error> {
     let half = C::block_size() / 2;
     if iv.len() == half { Ok(half) } else { Err(Error::WrapParameters) }

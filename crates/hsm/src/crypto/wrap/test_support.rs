@@ -11,7 +11,7 @@ use zeroize::Zeroizing;
 /// A plaintext that every mechanism can wrap.
 pub const SECRET: &[u8; 32] = b"thirty-two bytes of a secret key";
 
-/// An RSA pair: DER of PKCS#8 and of SubjectPublicKeyInfo.
+/// An RSA key pair, as PKCS#8 and SubjectPublicKeyInfo DER.
 pub struct Pair {
     pub private: Vec<u8>,
     pub public: Vec<u8>,
@@ -54,7 +54,7 @@ pub fn wrapping_key(mechanism: Mechanism) -> WrappingKey<'static> {
     }
 }
 
-/// The unwrapping key that belongs to [`wrapping_key`].
+/// The unwrapping key that matches [`wrapping_key`].
 pub fn unwrapping_key(mechanism: Mechanism) -> WrappingKey<'static> {
     match wrapping_key(mechanism) {
         WrappingKey::RsaPublic(_) => WrappingKey::RsaPrivate(&small_pair().private),
@@ -68,13 +68,13 @@ pub fn parameters(mechanism: Mechanism) -> Parameters<'static> {
     Parameters { initialization_vector, ..Parameters::default() }
 }
 
-/// Wraps with the keys and parameters above.
+/// Wraps with the mechanism's default test key and parameters.
 pub fn simple_wrap(mechanism: Mechanism, plaintext: &[u8]) -> Result<Vec<u8>, Error> {
     let mut random = random::from_seed(9, 0);
     wrap(mechanism, &parameters(mechanism), wrapping_key(mechanism), plaintext, &mut random)
 }
 
-/// Unwraps with the keys and parameters above.
+/// Unwraps with the mechanism's default test key and parameters.
 pub fn simple_unwrap(mechanism: Mechanism, blob: &[u8]) -> Result<Zeroizing<Vec<u8>>, Error> {
     let mut random = random::from_seed(10, 0);
     unwrap(mechanism, &parameters(mechanism), unwrapping_key(mechanism), blob, &mut random)

@@ -104,8 +104,8 @@ fn blob_with_trailing_bytes_is_rejected() {
     }
 }
 
-/// A blob without its leading zero byte is the same number, but has the wrong length (RFC 8017,
-/// section 7.2.2, step 1).
+/// Dropping a leading zero byte keeps the integer's value, but makes the blob the wrong length
+/// (RFC 8017, section 7.2.2, step 1).
 #[test]
 fn rsa_blob_without_its_leading_zero_is_rejected() {
     for mechanism in [Mechanism::RsaOaep, Mechanism::RsaPkcs] {
@@ -133,8 +133,8 @@ fn authenticated_mechanisms_detect_a_bit_flip_in_any_byte() {
     }
 }
 
-/// One changed byte scrambles the whole number, so that the padding is invalid, except in about one
-/// in 100,000 cases. This seed doesn't produce such a case.
+/// Changing one byte scrambles the decrypted message, whose padding is then valid only about once
+/// in 100,000 tries. That doesn't happen with this seed.
 #[test]
 fn a_changed_byte_breaks_pkcs1_padding() {
     let blob = simple_wrap(Mechanism::RsaPkcs, SECRET).unwrap();
@@ -240,7 +240,7 @@ fn unwrap_with_wrong_mechanism_fails() {
 
 /// Wraps invalid PKCS#5 padding with the unpadded mechanism, and unwraps it with the padded one.
 #[test]
-fn bad_padding_is_the_same_error_as_bad_integrity() {
+fn bad_padding_returns_same_error_as_failed_integrity_check() {
     for last in [0u8, 9, 16, 255] {
         let mut plaintext = [3u8; 24];
         plaintext[23] = last;

@@ -1,4 +1,4 @@
-//! Mechanism 9: TKW, the Triple DES key wrap of SP 800-38F (section 7).
+//! TKW, the Triple DES key wrap of SP 800-38F (section 7). This is `wrapKey` mechanism 9.
 
 use super::semiblock;
 use crate::crypto::Error;
@@ -6,10 +6,11 @@ use cipher::KeyInit;
 use des::TdesEde3;
 use zeroize::Zeroizing;
 
-/// The check value ICV3 of SP 800-38F, section 7.
+/// The integrity check value ICV3 (SP 800-38F, section 7).
 const CHECK: [u8; 4] = [0xa6; 4];
 
-/// Wraps 8, 12, 16, … bytes. The result is 4 bytes longer.
+/// Wraps `plaintext`, which must be a multiple of 4 bytes and at least 8. The result is 4 bytes
+/// longer.
 pub(super) fn wrap(key: &[u8], plaintext: &[u8]) -> Result<Vec<u8>, Error> {
     semiblock::wrap(&cipher(key)?, &CHECK, plaintext)
 }

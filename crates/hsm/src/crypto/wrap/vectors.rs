@@ -56,8 +56,8 @@ fn aes_key_wrap_with_padding_matches_rfc_5649_test_vectors() {
     }
 }
 
-/// RFC 5649 blobs that pass the check of RFC 3394, but whose length field, prefix or zero padding
-/// is wrong.
+/// Builds RFC 5649 blobs by hand with unpadded RFC 3394, so that the length field, prefix or zero
+/// padding can be wrong.
 #[test]
 fn rfc_5649_blob_with_bad_length_prefix_or_padding_is_rejected() {
     let key = [1; 32];
@@ -124,7 +124,7 @@ fn aes_gcm_matches_published_test_vectors() {
         let key = WrappingKey::Aes(&key[..key_length]);
         let blob = ciphertext.clone() + tag;
         check(Mechanism::AesGcm, &parameters, key, &plaintext, &blob);
-        // The cases with additional data omit the last four bytes.
+        // The test cases with additional data omit the last four bytes of plaintext.
         for tag_length in [4, 8, 12, 13, 14, 15, 16] {
             let parameters =
                 Parameters { additional_data: &additional_data, tag_length, ..parameters };
