@@ -9,35 +9,35 @@ use crate::types::return_code::ReturnCode;
 /// The status of a request on one node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct NodeStatus {
-    /// The node.
+    /// The node that this status applies to.
     pub node: NodeId,
-    /// Its return code.
+    /// The request's return code on that node.
     pub code: ReturnCode,
 }
 
-/// The status of a request.
+/// A request's overall return code, per-node return codes and error details.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Status {
-    /// The code of the whole request.
+    /// The overall return code.
     pub code: ReturnCode,
-    /// Each node's code, ascending by node. `None` if the request has no cluster status, and empty
-    /// if no node was contacted.
+    /// The per-node return codes, sorted by node ID. `None` if the request has no cluster status,
+    /// and empty if no node was contacted.
     pub nodes: Option<Vec<NodeStatus>>,
     /// Details about a failure. [`Status::reason`] parses them into a typed value.
     pub detail: Option<String>,
 }
 
-/// The response to a request.
+/// The response to a request: its status and, unless it was refused, a value.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Answer<T> {
-    /// The status of the request.
+    /// The return codes and any error details.
     pub status: Status,
     /// The result, or `None` if the request was refused.
     pub value: Option<T>,
 }
 
 impl<T> fmt::Debug for Answer<T> {
-    /// Writes whether there is a value, but not the value itself, because it may be a key.
+    /// Shows whether there is a value, but hides it because it may be a key.
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let value = self.value.as_ref().map(|_| "not shown");
         formatter
@@ -49,7 +49,7 @@ impl<T> fmt::Debug for Answer<T> {
 }
 
 impl Status {
-    /// A status without nodes.
+    /// Creates a status with no per-node return codes.
     #[must_use]
     pub fn local(code: ReturnCode) -> Self {
         Self { code, nodes: None, detail: None }
@@ -63,7 +63,7 @@ impl Status {
 }
 
 impl fmt::Display for Status {
-    /// Writes the text of the code, and the details in parentheses.
+    /// Writes the return code's message, followed by any details in parentheses.
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.write_str(&self.code.text())?;
         self.detail.as_ref().map_or(Ok(()), |detail| write!(formatter, " ({detail})"))
@@ -114,16 +114,16 @@ impl From<crypto::Error> for Refusal {
     }
 }
 
-/// The result of one step of a request.
+/// The result of an internal step in handling a request.
 pub type Outcome<T> = Result<T, Refusal>;
 
 impl std::error::Error for Status {}
 
 impl<T> Answer<T> {
-    /// The value of the answer, as a `Result`.
+    /// Converts the response to a `Result`.
     ///
     /// # Errors
-    /// The status of the request, if it was refused.
+    /// Returns the status if the request was refused.
     pub fn into_result(self) -> Result<T, Status> {
         self.value.ok_or(self.status)
     }

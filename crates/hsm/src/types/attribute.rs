@@ -1,21 +1,21 @@
 //! Key attributes: names, numbers and values.
 
-/// An attribute's number: PKCS#11's, or the vendor's own.
+/// A numeric attribute ID, either from PKCS#11 or vendor-defined.
 pub type AttributeNumber = u32;
 
-/// The number that stands for all attributes of a key.
+/// A pseudo-attribute number that requests all of a key's attributes.
 pub const ALL_ATTRIBUTES: AttributeNumber = 512;
 
-/// Declares the attributes from one list, ascending by number.
+/// Declares `Attribute` and `ATTRIBUTES` from one list, which must be sorted by number.
 macro_rules! attributes {
     ($($(#[$doc:meta])* $name:ident = $number:literal, $text:literal;)*) => {
-        /// An attribute of a key.
+        /// A key attribute. Each discriminant is the attribute's number.
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
         pub enum Attribute {
             $($(#[$doc])* $name = $number),*
         }
 
-        /// All attributes with their names, ascending by number.
+        /// All attributes with their names, sorted by number.
         pub const ATTRIBUTES: &[(Attribute, &str)] = &[$((Attribute::$name, $text)),*];
     };
 }
@@ -27,13 +27,13 @@ attributes! {
     Token = 1, "OBJ_ATTR_TOKEN";
     /// Whether the key is a private object in PKCS#11's sense, which is hidden without a login.
     Private = 2, "OBJ_ATTR_PRIVATE";
-    /// The user's name for the key.
+    /// A user-chosen name for the key.
     Label = 3, "OBJ_ATTR_LABEL";
     /// Whether a crypto officer has marked the key as trusted.
     Trusted = 134, "OBJ_ATTR_TRUSTED";
     /// The key type: RSA, EC, AES and so on.
     KeyType = 256, "OBJ_ATTR_KEY_TYPE";
-    /// The user's identifier for the key.
+    /// A user-chosen identifier for the key.
     Id = 258, "OBJ_ATTR_ID";
     /// Whether the key's secret values are unreadable as attributes. It may still be exportable.
     Sensitive = 259, "OBJ_ATTR_SENSITIVE";
@@ -70,7 +70,7 @@ attributes! {
     AlwaysSensitive = 357, "OBJ_ATTR_ALWAYS_SENSITIVE";
     /// Whether the key may be deleted.
     Destroyable = 370, "OBJ_ATTR_DESTROYABLE";
-    /// The key check value.
+    /// The key check value (KCV): three bytes that identify the key without revealing it.
     CheckValue = 371, "OBJ_ATTR_KCV";
     /// Whether only a trusted key may wrap this one.
     WrapWithTrusted = 528, "OBJ_ATTR_WRAP_WITH_TRUSTED";
@@ -88,7 +88,7 @@ impl Attribute {
         row.map(|(attribute, _)| *attribute)
     }
 
-    /// The attribute's number.
+    /// The attribute's numeric ID, such as 3 for `OBJ_ATTR_LABEL`.
     #[must_use]
     pub fn number(self) -> AttributeNumber {
         self as AttributeNumber
@@ -101,12 +101,12 @@ impl Attribute {
     }
 }
 
-/// The boolean attributes of a key, as the set of those that are 1.
+/// A key's boolean attributes, stored as a bit set.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Booleans(u32);
 
-/// The boolean attributes in a key's set. An attribute's position is its bit in stored records, so
-/// new ones must be added at the end. TOKEN is a separate field of the key.
+/// The attributes that `Booleans` can hold. An attribute's index is its bit in stored records, so
+/// new ones must be added at the end. TOKEN is stored in a separate field of `Key`.
 pub(crate) const BOOLEANS: [Attribute; 16] = [
     Attribute::Encrypt,
     Attribute::Decrypt,
@@ -130,31 +130,31 @@ pub(crate) const BOOLEANS: [Attribute; 16] = [
 pub(crate) const USES: &[Attribute] = BOOLEANS.split_at(7).0;
 
 impl Booleans {
-    /// The set of these attributes. TOKEN and attributes that aren't boolean are ignored.
+    /// Creates a set in which `attributes` are true. TOKEN and non-boolean attributes are ignored.
     #[must_use]
     pub fn of(attributes: &[Attribute]) -> Self {
         attributes.iter().fold(Self(0), |set, attribute| set.with(*attribute, true))
     }
 
-    /// The set as a number, for storage.
+    /// Returns the bitmask used in stored records.
     #[must_use]
     pub fn to_bits(self) -> u32 {
         self.0
     }
 
-    /// Converts a stored number to the set.
+    /// Creates a set from a stored bitmask.
     #[must_use]
     pub fn from_bits(bits: u32) -> Self {
         Self(bits)
     }
 
-    /// Whether the attribute is 1.
+    /// Whether `attribute` is set.
     #[must_use]
     pub fn has(self, attribute: Attribute) -> bool {
         Self::bit(attribute).is_some_and(|bit| self.0 & bit != 0)
     }
 
-    /// The same set with one attribute set or cleared.
+    /// Returns a copy with `attribute` set to `value`.
     #[must_use]
     pub fn with(self, attribute: Attribute, value: bool) -> Self {
         match Self::bit(attribute) {
@@ -172,15 +172,15 @@ impl Booleans {
 /// The value of an attribute.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum AttributeValue {
-    /// A boolean, a class or a key type: one byte.
+    /// A one-byte value: a boolean, key class or key type.
     Byte(u8),
-    /// A length, a number of bits or a curve: four bytes.
+    /// A four-byte value: a length, bit count or curve NID.
     Number(u32),
-    /// A label or an id.
+    /// A label or key ID.
     Text(String),
-    /// A check value or an exponent: an integer as bytes, big endian.
+    /// A big-endian integer: a check value or public exponent.
     Integer(Vec<u8>),
-    /// A modulus or a point.
+    /// Raw bytes, such as a modulus or an EC point.
     Bytes(Vec<u8>),
 }
 
@@ -199,7 +199,7 @@ mod tests {
     }
 
     #[test]
-    fn booleans_with_changes_only_the_given_attribute() {
+    fn setting_one_boolean_attribute_leaves_the_others_unchanged() {
         let set = Booleans::of(&[Attribute::Sign, Attribute::Local]);
         assert!(set.has(Attribute::Sign) && !set.has(Attribute::Verify));
         let changed = set.with(Attribute::Sign, false).with(Attribute::Verify, true);

@@ -3,7 +3,7 @@
 
 use crate::types::attribute::{Attribute, BOOLEANS, Booleans};
 
-/// Boolean attributes with their values.
+/// A wrap or unwrap template, which specifies values for some boolean attributes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct AttributeTemplate {
     named: Booleans,
@@ -11,7 +11,7 @@ pub struct AttributeTemplate {
 }
 
 impl Default for AttributeTemplate {
-    /// A template without attributes.
+    /// Creates an empty template, which matches every key.
     fn default() -> Self {
         let nothing = Booleans::of(&[]);
         Self { named: nothing, values: nothing }
@@ -32,12 +32,12 @@ impl AttributeTemplate {
         self.named.has(attribute).then(|| self.values.has(attribute))
     }
 
-    /// The attributes of the template.
+    /// Iterates over the attributes that the template specifies, with their values.
     pub fn attributes(self) -> impl Iterator<Item = (Attribute, bool)> {
         BOOLEANS.into_iter().filter_map(move |it| Some((it, self.value(it)?)))
     }
 
-    /// Whether a key has the template's value for each of its attributes.
+    /// Whether `key` matches every attribute that the template specifies.
     #[must_use]
     pub fn matches(self, key: Booleans) -> bool {
         self.attributes().all(|(attribute, value)| key.has(attribute) == value)

@@ -17,13 +17,13 @@ pub struct ChosenAttributes {
     pub manage_m_value: u8,
 }
 
-/// The attributes that can be chosen for one key.
+/// The caller-specified attributes for one key.
 #[deprecated(note = "use `KeyTemplate`")]
 #[derive(Clone, Debug)]
 pub struct ChosenHalf {
-    /// The key's label.
+    /// The key's label, which doesn't have to be unique.
     pub label: Label,
-    /// The key's identifier.
+    /// The key ID, which may be empty.
     pub id: KeyId,
     /// The boolean attributes that are true. The HSM overrides LOCAL, ALWAYS_SENSITIVE and
     /// NEVER_EXTRACTABLE.

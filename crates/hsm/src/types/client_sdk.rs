@@ -10,16 +10,16 @@ use crate::types::user::PASSWORD_LENGTH;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum ClientSdk {
-    /// The tools `key_mgmt_util` and `cloudhsm_mgmt_util`.
+    /// Client SDK 3: `key_mgmt_util` and `cloudhsm_mgmt_util`.
     #[default]
     Three,
-    /// The tool `cloudhsm-cli`, and libraries.
+    /// Client SDK 5: `cloudhsm-cli` and the libraries.
     Five,
 }
 
 impl ClientSdk {
-    /// The number of users who must approve a service with a key. The SDK 3 tools have one number
-    /// for all services.
+    /// The quorum size (M value) that `key` requires for `service`. Client SDK 3 has a single M
+    /// value per key, so it uses the highest one.
     pub(crate) fn m_value(self, key: &Key, service: Service) -> u8 {
         match self {
             Self::Three => key.highest_m_value(),
@@ -27,8 +27,8 @@ impl ClientSdk {
         }
     }
 
-    /// The service whose approval is needed to wrap the key, or to wrap and unwrap other keys with
-    /// it. This is `ManageKey`, except that the SDK 3 tools need `UseKey` for a key without a
+    /// The quorum service that must approve wrapping `key`, or using it to wrap or unwrap other
+    /// keys. This is `ManageKey`, except that Client SDK 3 uses `UseKey` for a key without a
     /// separate management quorum.
     pub(crate) fn wrapping_service(self, key: &Key) -> Service {
         match self {
@@ -37,7 +37,7 @@ impl ClientSdk {
         }
     }
 
-    /// The valid range for the officers' M value. In Client SDK 5, 1 disables quorum
+    /// The valid quorum sizes (M values) for crypto officers. In Client SDK 5, 1 disables quorum
     /// authentication.
     pub(crate) fn officers_m_values(self) -> RangeInclusive<u8> {
         match self {

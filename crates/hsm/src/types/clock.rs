@@ -8,11 +8,11 @@ use nix::time::{ClockId, clock_gettime};
 
 use crate::forks;
 
-/// Milliseconds since the beginning of 1970.
+/// A duration, or a time since the Unix epoch, in milliseconds.
 pub type Milliseconds = u64;
 
-/// The start of a virtual clock: 2018-03-01, the date of the guide that the classic output comes
-/// from.
+/// A virtual clock's start time: 2018-03-01, the date of the AWS user guide that the classic output
+/// format follows.
 const VIRTUAL_START: Milliseconds = 1_519_862_400_000;
 
 /// The clock that keeps running while the machine is suspended.
@@ -27,7 +27,7 @@ pub(crate) fn instant() -> Instant {
         LazyLock::new(|| (Instant::now(), uptime()));
     match (START.1, uptime()) {
         (Some(then), Some(now)) => START.0 + now.saturating_sub(then),
-        // Fall back if the system denies access to that clock.
+        // Fall back to `Instant::now` if the `ALWAYS_ON` clock can't be read.
         _ => Instant::now(),
     }
 }
@@ -36,27 +36,27 @@ fn uptime() -> Option<Duration> {
     clock_gettime(ALWAYS_ON).ok().map(Duration::from)
 }
 
-/// The cluster's clock.
+/// The cluster's time source, either real or simulated.
 #[derive(Debug)]
 pub enum Clock {
-    /// The system time at first use, plus the monotonic time since then, so that changing the
-    /// system clock neither ends a wait nor brings a node up. Sleeping takes real time.
+    /// Real time: the system time at first use, plus the monotonic time since then. Changing the
+    /// system clock therefore can't cut a wait or a node outage short.
     System,
-    /// The clock that all clients of a shared cluster use: its reading at some instant, plus the
-    /// time elapsed since then.
+    /// Real time, synchronized among the clients of a shared cluster. Holds a reading of the shared
+    /// clock and the local instant when it was taken.
     Shared(Milliseconds, Instant),
     /// Simulated time: only sleeping advances it, and sleeps return immediately.
     Virtual(AtomicU64),
 }
 
 impl Clock {
-    /// A virtual clock at its start.
+    /// Creates a simulated clock that starts on 2018-03-01.
     #[must_use]
     pub fn new_virtual() -> Self {
         Self::Virtual(AtomicU64::new(VIRTUAL_START))
     }
 
-    /// The current time.
+    /// The current time, in milliseconds since the Unix epoch.
     #[must_use]
     pub fn now(&self) -> Milliseconds {
         match self {
@@ -76,18 +76,18 @@ impl Clock {
         }
     }
 
-    /// Whether only sleeping advances the clock.
+    /// Whether time is simulated, so that only sleeping advances it.
     #[must_use]
     pub fn is_virtual(&self) -> bool {
         matches!(self, Self::Virtual(_))
     }
 
-    /// Waits for one second.
+    /// Shorthand for `sleep(1000)`.
     pub fn sleep_a_second(&self) {
         self.sleep(1000);
     }
 
-    /// Waits for some time.
+    /// Advances simulated time by `time`, or blocks for that long if the clock is real.
     pub fn sleep(&self, time: Milliseconds) {
         match self {
             Self::System | Self::Shared(..) => {
@@ -101,8 +101,8 @@ impl Clock {
         }
     }
 
-    /// Waits for one millisecond, so that whatever follows has a later timestamp than whatever came
-    /// before. Keys and node changes are ordered by their timestamps alone.
+    /// Sleeps for one millisecond, so that the next timestamp is later than all previous ones. Keys
+    /// and node changes are ordered by timestamp alone.
     pub(crate) fn tick(&self) {
         self.sleep(1);
     }

@@ -5,7 +5,7 @@ use crate::types::{LoginType, NodeId, NodeStatus, ReturnCode, UserType};
 /// Declares the actions with their names in the stored log.
 macro_rules! actions {
     ($($(#[$doc:meta])* $name:ident = $word:literal;)*) => {
-        /// What a request does.
+        /// The kind of operation that an audit event records.
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
         pub enum Action { $($(#[$doc])* $name),* }
 
@@ -36,7 +36,7 @@ actions! {
     DeleteUser = "delete-user";
     /// Changes a password.
     ChangePassword = "password";
-    /// Sets how many officers must approve a change.
+    /// Sets the crypto officers' quorum size (M value).
     SetQuorum = "quorum";
     /// Requests a quorum token.
     GetToken = "get-token";
@@ -46,17 +46,17 @@ actions! {
     DeleteToken = "delete-token";
     /// Generates a secret key.
     Generate = "generate";
-    /// Generates a key pair. The numbers are the private and the public key.
+    /// Generates a key pair. `numbers` holds the private and public key handles.
     GeneratePair = "generate-pair";
     /// Imports a public key, or copies a key.
     Create = "create";
-    /// Imports a key that the client has wrapped. The second number is the wrapping key.
+    /// Imports a key that the client has wrapped. `numbers[1]` is the wrapping key's handle.
     Import = "import";
     /// Unwraps a key, or imports a private or secret key from plaintext.
     Unwrap = "unwrap";
     /// Derives a key.
     Derive = "derive";
-    /// Exports a key that the client unwraps. The second number is the wrapping key.
+    /// Exports a key for the client to unwrap. `numbers[1]` is the wrapping key's handle.
     Export = "export";
     /// Wraps a key, or reads its material in plaintext.
     Wrap = "wrap";
@@ -66,7 +66,7 @@ actions! {
     Extract = "extract";
     /// Imports a masked object.
     Insert = "insert";
-    /// Changes an attribute of a key. If a session key becomes a token key, both numbers are its
+    /// Changes a key attribute. If a session key becomes a token key, both `numbers` hold its
     /// handle.
     Modify = "modify";
     /// Shares a key, or stops sharing it.
@@ -75,12 +75,13 @@ actions! {
     Delete = "delete";
     /// Stores a certificate.
     AddCertificate = "add-certificate";
-    /// Changes a certificate. The name lists the numbers of the changed attributes.
+    /// Modifies a certificate. `name` lists the changed attributes by number.
     ChangeCertificate = "change-certificate";
     /// Deletes a certificate.
     DeleteCertificate = "delete-certificate";
-    /// Summarizes old events that were trimmed. The first number is the time of the last one. The
-    /// name lists an event count for each node, followed by one for the cluster's stream.
+    /// Stands in for old events that were trimmed from the log. `numbers[0]` is the last trimmed
+    /// event's time. `name` lists the event count for each node's log stream, then for the
+    /// cluster's.
     Removed = "removed";
 }
 
@@ -92,18 +93,18 @@ impl Action {
     }
 }
 
-/// A request, as the log stores it.
+/// The stored audit record for one request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Event {
-    /// What it does.
+    /// The operation that was requested.
     pub action: Action,
-    /// The HSMs' return code.
+    /// The return code from the HSMs.
     pub code: ReturnCode,
-    /// The number of the session.
+    /// The ID of the session that made the request.
     pub session: u32,
-    /// The session's node.
+    /// The node that the session is connected to.
     pub node: NodeId,
-    /// A bitmask of the nodes that returned this code.
+    /// A bitmask of the nodes that returned `code`.
     pub nodes: u32,
     /// Key or certificate handles, the user type's number, or a timestamp, depending on the action.
     pub numbers: [u64; 2],
@@ -112,14 +113,14 @@ pub struct Event {
 }
 
 impl Event {
-    /// A copy of the event with `code`, attributed to those `nodes` that returned it.
+    /// Returns a copy of the event with `code`, attributed to the nodes that returned that code.
     pub fn answered(&self, code: ReturnCode, nodes: &[NodeStatus]) -> Self {
         let answered = nodes.iter().filter(|status| status.code == code);
         let nodes = answered.fold(0, |nodes, status| nodes | 1 << status.node);
         Self { code, nodes, ..self.clone() }
     }
 
-    /// The text that is stored. The name is at the end, because it may contain spaces.
+    /// Serializes the event for storage. The name comes last, because it may contain spaces.
     pub fn encode(&self) -> String {
         let Self { action, code, session, node, nodes, numbers: [first, second], name } = self;
         let (action, code) = (action.word(), code.0);

@@ -47,7 +47,7 @@ pub fn decode(mut content: &[u8]) -> Option<OpenKey> {
     content.is_empty().then_some(OpenKey { key, material })
 }
 
-/// The associated data of a key's sealed bytes: all other columns of its row.
+/// Builds the associated data for a key's encrypted material from the other columns in its row.
 pub fn seal_context(key: &Key) -> Vec<u8> {
     let shared_with: Vec<u8> = key.shared_with.iter().flat_map(|user| user.to_be_bytes()).collect();
     let numbers = [

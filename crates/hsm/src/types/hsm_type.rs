@@ -6,14 +6,14 @@ use crate::types::information::{MAX_KEYS, MAX_USERS};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum HsmType {
-    /// hsm1.medium, the first type. AWS no longer offers it for new clusters.
+    /// hsm1.medium, the original HSM type. AWS no longer offers it for new clusters.
     Hsm1,
     /// hsm2m.medium, which supports mutual TLS.
     Hsm2m,
 }
 
 impl HsmType {
-    /// The type's name on AWS.
+    /// The type's name in AWS, such as `hsm2m.medium`.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {

@@ -1,23 +1,23 @@
-//! Node and partition information, and the limits that it reports.
+//! Node and partition information, including capacity limits.
 
 use crate::types::names::NodeId;
 
 /// The maximum number of users in a partition.
 pub const MAX_USERS: u32 = 1024;
 
-/// The key limit of a cluster of hsm1.medium, a quota of AWS CloudHSM.
+/// AWS CloudHSM's key quota for an hsm1.medium cluster.
 pub const MAX_KEYS: u64 = 3300;
 
 /// A sentinel key limit that means: use the HSM type's quota.
 pub const MAX_KEYS_OF_TYPE: u64 = u64::MAX;
 
-/// The memory for one object, in the unit of [`HsmInformation`].
+/// The memory that each key uses, in the same unit as [`HsmInformation`].
 pub const OBJECT_MEMORY: u64 = 160;
 
-/// The services that can need approvals by crypto officers, in the HSM's order.
+/// The services that can require crypto officer approval, in the order that the HSM lists them.
 pub const OFFICER_SERVICES: [&str; 4] = ["BACKUP_BY_CO", "CLONING", "USER_MGMT", "MISC_CO"];
 
-/// The FIPS mode of a partition. The HSM's number -1, for a zeroized HSM, isn't used.
+/// A partition's FIPS mode. A zeroized HSM reports -1, which kmu doesn't use.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FipsState {
     /// FIPS mode is off.
@@ -27,7 +27,7 @@ pub enum FipsState {
 }
 
 impl FipsState {
-    /// The HSM's number for the mode.
+    /// The FIPS state as the HSM reports it: 0 for off, 2 for on.
     #[must_use]
     pub fn number(self) -> i8 {
         match self {
@@ -37,44 +37,44 @@ impl FipsState {
     }
 }
 
-/// Information about the session's node. Memory is in kilobytes. Public memory is for session keys,
-/// private memory for token keys.
+/// Information about the node that the session is connected to. Memory is in kilobytes. Public
+/// memory holds session keys, and private memory holds token keys.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HsmInformation {
-    /// The node's serial number.
+    /// The node's serial number, such as `KMU-0001`.
     pub serial_number: String,
-    /// The FIPS mode.
+    /// Whether FIPS mode is enforced.
     pub fips_state: FipsState,
-    /// The memory for session keys.
+    /// The total memory for session keys.
     pub public_memory: u64,
     /// The free memory for session keys.
     pub free_public_memory: u64,
-    /// The memory for token keys.
+    /// The total memory for token keys.
     pub private_memory: u64,
     /// The free memory for token keys.
     pub free_private_memory: u64,
 }
 
-/// Information about the partition.
+/// The partition's limits and current usage.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PartitionInformation {
-    /// The FIPS mode.
+    /// Whether FIPS mode is enforced.
     pub fips_state: FipsState,
-    /// The maximum number of users.
+    /// The user limit that the partition reports, which is always `MAX_USERS`.
     pub max_users: u32,
     /// The number of users that can still be added.
     pub available_users: u32,
-    /// The maximum number of keys.
+    /// The configured key limit, or else the HSM type's quota.
     pub max_keys: u64,
-    /// The number of token keys of all users.
+    /// The number of token keys, across all users.
     pub token_keys: u64,
-    /// The number of this session's keys.
+    /// The number of session keys in this session.
     pub session_keys: u64,
-    /// The session's node.
+    /// The node that the session is connected to.
     pub node: NodeId,
 }
 
-/// The serial number of a node.
+/// Formats a node's serial number, such as `KMU-0001` for node 1.
 #[must_use]
 pub fn serial_number(node: NodeId) -> String {
     format!("KMU-{node:04}")

@@ -15,7 +15,7 @@ use crate::types::clock::Milliseconds;
 use crate::types::names::{Handle, KeyId, Label, UserId};
 use crate::types::token::Service;
 
-/// Declares an enumeration with the HSM's numbers.
+/// Declares an enum whose discriminants are the HSM's numeric codes, with conversions both ways.
 macro_rules! numbered {
     ($(#[$outer:meta])* $name:ident { $($(#[$doc:meta])* $variant:ident = $number:literal),* $(,)? }) => {
         $(#[$outer])*
@@ -25,13 +25,13 @@ macro_rules! numbered {
         }
 
         impl $name {
-            /// The HSM's number for this value.
+            /// The HSM's numeric code for this variant.
             #[must_use]
             pub fn number(self) -> u8 {
                 self as u8
             }
 
-            /// The value with this HSM number.
+            /// Returns the variant for an HSM code, or `None` if the code is unknown.
             #[must_use]
             pub fn from_number(number: u8) -> Option<Self> {
                 match number {
@@ -44,13 +44,13 @@ macro_rules! numbered {
 }
 
 numbered! {
-    /// The class of a key.
+    /// A key's PKCS#11 object class (`CKA_CLASS`).
     Class {
-        /// The public half of a pair.
+        /// The public key of a pair (`CKO_PUBLIC_KEY`).
         Public = 2,
-        /// The private half of a pair.
+        /// The private key of a pair (`CKO_PRIVATE_KEY`).
         Private = 3,
-        /// A symmetric key.
+        /// A symmetric key (`CKO_SECRET_KEY`).
         Secret = 4,
     }
 }
@@ -66,62 +66,61 @@ impl fmt::Display for Class {
 }
 
 numbered! {
-    /// The type of a key, which is its algorithm.
+    /// A key's algorithm, numbered as in PKCS#11 (`CKA_KEY_TYPE`).
     KeyType {
-        /// RSA.
+        /// An RSA key (`CKK_RSA`).
         Rsa = 0,
-        /// DSA.
+        /// A DSA key (`CKK_DSA`). ML-DSA keys are stored with this type too.
         Dsa = 1,
-        /// Elliptic curves.
+        /// An elliptic-curve key (`CKK_EC`). Ed25519 keys are stored with this type too.
         Ec = 3,
-        /// Bytes for HMAC or key derivation.
+        /// A secret for HMAC or key derivation (`CKK_GENERIC_SECRET`).
         GenericSecret = 16,
-        /// RC4.
+        /// An RC4 key (`CKK_RC4`).
         Rc4 = 18,
-        /// Triple DES.
+        /// A three-key Triple DES key (`CKK_DES3`).
         Des3 = 21,
-        /// AES.
+        /// An AES key (`CKK_AES`).
         Aes = 31,
     }
 }
 
-/// The attribute MODIFIABLE, with PKCS#11's number. If it is absent, the key's attributes can be
-/// changed.
+/// PKCS#11's `CKA_MODIFIABLE`. A key without this attribute is modifiable.
 pub(crate) const MODIFIABLE: AttributeNumber = 368;
 
-/// PKCS#11's number for the key type ML-DSA.
+/// PKCS#11's `CKK_ML_DSA` key type.
 pub const ML_DSA: u8 = 74;
 
-/// The attribute for the number of users who must approve a change to the key. If it is absent,
+/// The attribute that stores how many users must approve a change to the key. If it is absent,
 /// `m_value` applies.
 const MANAGE_M_VALUE: AttributeNumber = (1 << 31) + 6;
 
-/// A key of the cluster, without its material.
+/// A key's attributes and ownership, without the key material.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Key {
-    /// The handle.
+    /// The handle that commands use to refer to the key.
     pub handle: Handle,
     /// The class: public, private or secret.
     pub class: Class,
-    /// The key type.
+    /// The key's algorithm. ML-DSA keys are stored as DSA, and Ed25519 keys as EC.
     pub key_type: KeyType,
-    /// The label.
+    /// A user-chosen name, which doesn't have to be unique.
     pub label: Label,
-    /// The id, which may be empty.
+    /// A user-chosen ID, which may be empty.
     pub id: KeyId,
-    /// The owner.
+    /// The ID of the user who owns the key.
     pub owner: UserId,
-    /// The other users who may use it, ascending.
+    /// The other users who may use the key, sorted by ID.
     pub shared_with: Vec<UserId>,
-    /// The number of users who must approve a use. With 0 or 1, no other user has to.
+    /// The quorum size for using the key. 0 or 1 means that no other user has to approve.
     pub m_value: u8,
-    /// Whether it is a token key, which is persistent.
+    /// True for a persistent (token) key, false for a session key.
     pub token: bool,
-    /// The boolean attributes.
+    /// The boolean attributes, such as SIGN and EXTRACTABLE.
     pub booleans: Booleans,
-    /// The length of the value in bytes: the attribute VALUE_LEN.
+    /// The length of the key's value in bytes (`OBJ_ATTR_VALUE_LEN`).
     pub value_length: u32,
-    /// The check value.
+    /// The key check value (KCV), which identifies the key without revealing it.
     pub check_value: CheckValue,
     /// The RSA modulus, DSA prime, EC point or ML-DSA public key. Empty for a secret key.
     pub modulus: Vec<u8>,
@@ -130,7 +129,7 @@ pub struct Key {
     pub modulus_bits: u32,
     /// The RSA public exponent, big endian. Empty for other keys.
     pub public_exponent: Vec<u8>,
-    /// The time when it was stored on its home node, which copies it to the others.
+    /// When the key was stored on its home node, which then replicates it to the other nodes.
     pub created: Milliseconds,
     /// The attributes without a field of their own, by number: MODIFIABLE, the wrap and unwrap
     /// templates, the management quorum, and any that only a client interprets.
@@ -161,8 +160,8 @@ impl Key {
         })
     }
 
-    /// The parameter set of an ML-DSA key. Such a key has the [`KeyType`] of DSA, but a length that
-    /// DSA doesn't have.
+    /// Returns the parameter set if this is an ML-DSA key. Such keys have [`KeyType`] DSA, with 44,
+    /// 65 or 87 in `modulus_bits`.
     #[must_use]
     pub fn parameter_set(&self) -> Option<ParameterSet> {
         let is_dsa = self.key_type == KeyType::Dsa;
@@ -182,7 +181,8 @@ impl Key {
         self.key_type == KeyType::Ec && self.modulus_bits == ED25519.nid
     }
 
-    /// The key type's number, except that ML-DSA keys have `ML_DSA` instead of DSA's number.
+    /// The key type's numeric code. For ML-DSA keys, this is `ML_DSA`, although they are stored as
+    /// DSA.
     #[must_use]
     pub fn type_number(&self) -> u8 {
         if self.parameter_set().is_some() { ML_DSA } else { self.key_type.number() }
@@ -199,7 +199,7 @@ impl Key {
         self.set_other(MODIFIABLE, vec![0]);
     }
 
-    /// The number of users who must approve a service. With 0 or 1, no other user has to.
+    /// The quorum size for `service`. 0 or 1 means that no other user has to approve.
     #[must_use]
     pub fn m_value_for(&self, service: Service) -> u8 {
         let separate =
@@ -207,18 +207,18 @@ impl Key {
         separate.unwrap_or(self.m_value)
     }
 
-    /// The number of approvals that is enough for every service.
+    /// The larger of the key's usage and management quorum sizes.
     pub(crate) fn highest_m_value(&self) -> u8 {
         self.m_value.max(self.m_value_for(Service::ManageKey))
     }
 
-    /// Whether managing the key needs separate approvals from using it, even if the numbers are the
-    /// same.
+    /// Whether the key has a separate management quorum, even one of the same size as its usage
+    /// quorum.
     pub(crate) fn separates_management(&self) -> bool {
         self.other(MANAGE_M_VALUE).is_some()
     }
 
-    /// Makes managing the key need separate approvals from using it.
+    /// Gives the key a separate management quorum, without changing how many approvals it needs.
     pub(crate) fn separate_management(&mut self) {
         self.set_other(MANAGE_M_VALUE, vec![self.m_value_for(Service::ManageKey)]);
     }
@@ -229,9 +229,8 @@ impl Key {
         }
     }
 
-    /// The attributes that a key must have to be wrapped by this one
-    /// ([`Attribute::WrapTemplate`]), or that it gets when this one unwraps it
-    /// ([`Attribute::UnwrapTemplate`]).
+    /// Returns the key's wrap template ([`Attribute::WrapTemplate`]) or unwrap template
+    /// ([`Attribute::UnwrapTemplate`]). The template is empty if the key has none.
     #[must_use]
     pub fn template(&self, which: Attribute) -> AttributeTemplate {
         let bytes = self.other_bytes(which.number());
@@ -263,7 +262,7 @@ impl Key {
 
 /// A key with its material.
 pub struct OpenKey {
-    /// The key without its material. The cluster sets the handle and the time of a new key.
+    /// The key's attributes. For a new key, the cluster assigns the handle and creation time.
     pub key: Key,
     /// The PKCS#8 DER of a private key, the SubjectPublicKeyInfo DER of a public key, or the bytes
     /// of a secret key.
@@ -276,29 +275,29 @@ impl OpenKey {
     }
 }
 
-/// The options of a new key whose other attributes are chosen by the HSM. The default is a
-/// persistent, extractable key without a label, which isn't shared.
+/// Options for creating a key. The HSM chooses all other attributes. The default is a persistent,
+/// extractable, unshared key with no label.
 #[derive(Clone, Debug)]
 pub struct KeyOptions {
-    /// The label. Both keys of a pair get it.
+    /// The label, which applies to both keys of a pair.
     pub label: Label,
-    /// The id, which may be empty. Both keys of a pair get it.
+    /// The key ID, which may be empty. It applies to both keys of a pair.
     pub id: KeyId,
-    /// Whether it is a session key, which exists only on the session's node and ends with the
-    /// session.
+    /// Whether to create a session key, which exists only on the session's node and doesn't outlive
+    /// the session.
     pub session: bool,
     /// Whether the private or secret key is extractable.
     pub extractable: bool,
     /// Whether only a trusted key may wrap the private or secret key.
     pub wrap_with_trusted: bool,
-    /// Users who may use the private or secret key besides its owner, ascending, each once.
+    /// The other users who may use the private or secret key, sorted and without duplicates.
     pub shared_with: Vec<UserId>,
-    /// The number of users who must approve a use of the private or secret key.
+    /// The number of users who must approve using the private or secret key.
     pub m_value: u8,
     /// The number of nodes that must hold the key for the request to be complete.
     pub minimum_servers: u8,
-    /// Attributes that replace those chosen by the HSM, including label and id.
-    /// [`KeyTemplate`](crate::KeyTemplate) has replaced this.
+    /// Overrides the HSM's default attributes, as well as `label` and `id`. Superseded by
+    /// [`KeyTemplate`](crate::KeyTemplate).
     #[allow(deprecated)]
     pub chosen: Option<ChosenAttributes>,
 }
@@ -319,7 +318,7 @@ impl Default for KeyOptions {
     }
 }
 
-/// The handles of a new pair.
+/// The handles of a newly created key pair.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct KeyPair {
     /// The public key's handle.

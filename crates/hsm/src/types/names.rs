@@ -5,10 +5,11 @@ use std::fmt;
 /// The maximum number of nodes in a cluster.
 pub const MAX_CLUSTER_SIZE: u8 = 32;
 
-/// The maximum number of users with whom a key can be shared, and of approvals that it can need.
+/// The maximum number of users that a key can be shared with. Also the maximum quorum size for a
+/// key.
 pub const MAX_USERS_SHARED: usize = 8;
 
-/// The maximum length of a label or an id in bytes.
+/// The maximum length of a label or key ID in bytes.
 pub const MAX_TEXT_LENGTH: usize = 127;
 
 /// The minimum length of a password in bytes. Client SDK 5 requires 8 for new passwords.
@@ -21,26 +22,26 @@ pub const MAX_PASSWORD_LENGTH: usize = 32;
 /// for itself (4 is its key encryption key).
 pub const FIRST_SERIAL: u64 = 6;
 
-/// The number of a node of the cluster, below [`MAX_CLUSTER_SIZE`].
+/// A node's ID within the cluster. It is less than [`MAX_CLUSTER_SIZE`].
 pub type NodeId = u8;
 
-/// The number of a user, from 1.
+/// A user's numeric ID. IDs start at 1.
 pub type UserId = u16;
 
 /// The handle of the HSM's own key encryption key.
 pub const KEY_ENCRYPTION_KEY: Handle = Handle(4);
 
-/// The number of bits in a handle below the node's number.
+/// The number of low bits in a handle that hold the serial number. The node ID comes next.
 const SERIAL_BITS: u32 = 18;
 
-/// A key's handle: `node << 18 | serial`, where `node` created the key and `serial` counts the
-/// cluster's keys. From 2^18 on, serial numbers continue above the node's bits, so that handles
+/// A key handle: `node << 18 | serial`, where `node` created the key and `serial` is a cluster-wide
+/// counter. If the serial number exceeds 18 bits, its high bits go above the node ID, so handles
 /// never run out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Handle(pub u64);
 
 impl Handle {
-    /// The handle of the key with this serial number, created on this node.
+    /// Builds a handle from the creating node and the key's serial number.
     #[must_use]
     pub fn new(node: NodeId, serial: u64) -> Self {
         let page = serial >> SERIAL_BITS;
@@ -48,7 +49,7 @@ impl Handle {
         Self((page * u64::from(MAX_CLUSTER_SIZE) + u64::from(node)) << SERIAL_BITS | low)
     }
 
-    /// The key's serial number, by which keys are listed.
+    /// The key's serial number, which determines the order of key listings.
     #[must_use]
     pub fn serial(self) -> u64 {
         let page = (self.0 >> SERIAL_BITS) / u64::from(MAX_CLUSTER_SIZE);
@@ -69,7 +70,7 @@ impl fmt::Display for Handle {
     }
 }
 
-/// The error for a text longer than [`MAX_TEXT_LENGTH`].
+/// The error for a label or key ID longer than [`MAX_TEXT_LENGTH`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("more than {MAX_TEXT_LENGTH} bytes")]
 pub struct TooLong;
@@ -94,8 +95,9 @@ impl Label {
     }
 }
 
-/// The ID of a key or a pair. Unless it is empty, it must be unique with the SDK 3 tools, and for
-/// new keys on hsm1.medium. It may consist of any bytes. The shell reads and prints it as text.
+/// A user-chosen ID for a key or key pair. It may contain arbitrary bytes, but the shell reads and
+/// prints it as text. A non-empty ID must be unique under Client SDK 3, and for new keys on
+/// hsm1.medium.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KeyId(Vec<u8>);
 
@@ -103,13 +105,13 @@ impl KeyId {
     /// Creates an ID of up to [`MAX_TEXT_LENGTH`] bytes.
     ///
     /// # Errors
-    /// [`TooLong`] if there are more.
+    /// [`TooLong`] if `id` is longer.
     pub fn new(id: impl AsRef<[u8]>) -> Result<Self, TooLong> {
         let id = id.as_ref();
         if id.len() > MAX_TEXT_LENGTH { Err(TooLong) } else { Ok(Self(id.to_vec())) }
     }
 
-    /// The id as bytes.
+    /// The ID's raw bytes, which aren't necessarily valid UTF-8.
     #[must_use]
     pub fn as_bytes(&self) -> &[u8] {
         &self.0

@@ -3,26 +3,26 @@
 use crate::crypto::asymmetric::{Algorithm, PublicKey};
 use crate::crypto::rsa;
 
-/// The length of the modulus in bits. Approvals are signatures of the same length.
+/// The required RSA modulus size. Approval signatures have the same length.
 const MODULUS_BITS: u32 = 2048;
 
 /// The length of an approval in bytes: an RSA signature is as long as the modulus.
 pub const APPROVAL_LENGTH: usize = MODULUS_BITS as usize / 8;
 
-/// A public key for token approvals: RSA with 2048 bits.
+/// An RSA-2048 public key that verifies a user's approvals of quorum tokens.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct QuorumKey(Vec<u8>);
 
-/// The error for a key that can't approve tokens.
+/// The error for a public key that isn't RSA-2048, and so can't be a quorum key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("it is not an RSA public key of {MODULUS_BITS} bits")]
 pub struct Unsuitable;
 
 impl QuorumKey {
-    /// Checks that a public key can approve tokens.
+    /// Validates `key` for use as a quorum key.
     ///
     /// # Errors
-    /// [`Unsuitable`] if it isn't an RSA key with 2048 bits.
+    /// [`Unsuitable`] if it isn't an RSA-2048 key.
     pub fn new(key: &PublicKey) -> Result<Self, Unsuitable> {
         let suits = key.algorithm == Algorithm::Rsa && key.modulus_bits == MODULUS_BITS;
         if suits { Ok(Self(key.der.clone())) } else { Err(Unsuitable) }

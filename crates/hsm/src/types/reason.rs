@@ -51,33 +51,33 @@ macro_rules! reasons {
 }
 
 reasons! {
-    /// The account of this user is locked after too many wrong passwords.
+    /// The named user's account is locked after too many failed logins.
     AccountLocked(name: String) => USER_LOCKED, "the account of {} is locked";
     /// The user's second factor for the login is missing or wrong.
     SecondFactor => LOGIN_FAILURE, "the user needs a second factor";
-    /// The key can't be deleted, because its attribute DESTROYABLE is 0.
+    /// The key can't be deleted, because its DESTROYABLE attribute is false.
     NotDestroyable => USE_NOT_PERMITTED, "the key is not destroyable";
     /// The key to wrap needs a trusted wrapping key, and this one isn't trusted.
     NotTrusted(key: Handle) => USE_NOT_PERMITTED, "key {} is not trusted";
-    /// The template of this wrapping key requires attributes that the key to wrap doesn't have.
+    /// The key to wrap doesn't match this wrapping key's wrap template.
     OtherAttributes(key: Handle) => USE_NOT_PERMITTED,
         "the template of key {} wants other attributes";
-    /// The type of this key can't wrap and unwrap others.
+    /// Keys of this type can't be used as wrapping keys.
     NoWrappingKey(key: Handle) => ARGUMENTS_BAD, "{} cannot wrap and unwrap keys";
     /// The key to wrap is a public key.
     PublicKey(key: Handle) => ARGUMENTS_BAD, "{} is a public key, which needs no wrapping";
-    /// The token lacks approvals.
+    /// The quorum token doesn't have enough approvals.
     TooFewApprovals {
         /// The number of users who have approved it.
         given: usize,
         /// The number of users who must approve it.
         needed: u8,
     } => QUORUM_NOT_MET, "{} of {} users have approved it";
-    /// The HSMs of the cluster are of the type hsm1.medium, which doesn't support this.
+    /// The cluster uses hsm1.medium HSMs, which don't support this operation.
     FirstType => INVALID_STATE, "HSMs of the type hsm1.medium can't do this";
     /// The cluster already has the maximum number of trust anchors.
     TooManyTrustAnchors => INVALID_STATE, "there are two trust anchors already";
-    /// A trust anchor with its chain is longer than HSMs accept.
+    /// The trust anchor's certificate chain exceeds the HSM's size limit.
     LongChain => INVALID_PARAMETERS, "the chain of certificates is too long";
     /// The request must be made over mutual TLS.
     NoMutualTls => INVALID_STATE, "the connection is not mutual TLS";
@@ -85,21 +85,22 @@ reasons! {
     UnrelatedCluster => INVALID_STATE, "the clusters are not copies of each other";
     /// The user or key to replicate isn't the same on all HSMs.
     NotEverywhere => INVALID_STATE, "it is not the same on all HSMs";
-    /// The other cluster has the user or key with other attributes.
+    /// The user or key already exists in the destination cluster, with different attributes.
     OtherVersion => INVALID_STATE, "the destination has it with other attributes";
     /// Only the first officer, `admin`, may do this.
     OtherOfficer => INVALID_USER_TYPE, "only the officer admin can do this";
-    /// FIPS mode forbids this.
+    /// FIPS mode forbids the operation that the string describes.
     FipsMode(name: String) => POLICY_VIOLATION, "FIPS mode forbids {}";
-    /// The mechanism can't use keys of this key's type.
+    /// This key is the wrong type for the mechanism.
     OtherType(key: Handle) => ARGUMENTS_BAD, "{} is of another type than the mechanism needs";
-    /// The state of the cluster, at this location, was deleted while it was open.
+    /// The cluster's state directory or database, named by the string, was deleted while it was
+    /// open.
     StateDeleted(name: String) => STORAGE_FAILURE, "the cluster's state {} was deleted";
     /// The unwrapped key doesn't have the length that its template specifies.
     OtherLength => ARGUMENTS_BAD, "the unwrapped key doesn't have the requested length";
     /// The unwrapped key doesn't match the public key that its template specifies.
     OtherPublicKey => ARGUMENTS_BAD, "the unwrapped key doesn't match the given public key";
-    /// A fault has ended the session.
+    /// An injected fault ended the session.
     SessionLost => INVALID_SESSION, "a fault line has ended the session: log in again";
 }
 
@@ -141,7 +142,7 @@ fn fields<'a, const COUNT: usize>(template: &str, text: &'a str) -> Option<[&'a 
     Some(fields)
 }
 
-/// The only field of a [`Reason`].
+/// A type that can be parsed as the single field of a [`Reason`] variant.
 trait ReasonField: Sized {
     fn parse(text: &str) -> Option<Self>;
 }

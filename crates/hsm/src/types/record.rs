@@ -32,10 +32,10 @@ const CREATED: AttributeNumber = KMU_BASE + 1;
 const OWNER: AttributeNumber = KMU_BASE + 2;
 const SHARED_WITH: AttributeNumber = KMU_BASE + 3;
 const M_VALUE: AttributeNumber = KMU_BASE + 4;
-/// All boolean attributes except TOKEN, as a set.
+/// The bit set of all boolean attributes except TOKEN.
 const BOOLEANS: AttributeNumber = KMU_BASE + 5;
 
-/// The first of kmu's own numbers.
+/// The first kmu-specific attribute number.
 const KMU_BASE: AttributeNumber = 1 << 31;
 
 /// Encodes a key with its material.
@@ -71,7 +71,8 @@ pub fn encode(key: &Key, material: &[u8]) -> Zeroizing<Vec<u8>> {
 
 /// Encodes a list of attributes.
 pub(crate) fn write(attributes: &[(AttributeNumber, &[u8])]) -> Zeroizing<Vec<u8>> {
-    // Allocate the right size at once, because growing would leave copies of the material behind.
+    // Allocate the exact size up front, because reallocating would leave key material in freed
+    // memory.
     let length = attributes.iter().map(|(_, value)| 8 + value.len()).sum();
     let mut record = Zeroizing::new(Vec::with_capacity(length));
     for (attribute, value) in attributes {
@@ -160,7 +161,7 @@ mod tests {
             modulus_bits: 415,
             public_exponent: Vec::new(),
             created: 1_519_862_400_000,
-            // The subject of a certificate.
+            // `CKA_SUBJECT`, an attribute that `Key` has no field for.
             others: vec![(257, b"CN=x".to_vec())],
         }
     }

@@ -9,7 +9,8 @@ pub struct ReturnCode(pub u32);
 pub enum Origin {
     /// The number and the text are publicly known.
     Public,
-    /// The case is known, but not its number or text. kmu has chosen them in the right range.
+    /// The error condition is known, but its real number or text isn't, so kmu chose its own within
+    /// the appropriate range.
     Kmu,
 }
 
@@ -40,9 +41,9 @@ return_codes! {
     SUCCESS = 0x00, "HSM Return: " "SUCCESS", Public;
     /// The signature doesn't match the message and the key.
     BAD_PKCS_DATA = 0x1b, "CSP Error: " "ERR_BAD_PKCS_DATA", Public;
-    /// A file from the command line can't be opened.
+    /// A file named on the command line can't be opened.
     OPEN_FILE = 0x30, "CSP Error: " "ERR_OPEN_FILE", Kmu;
-    /// A result can't be written to its file.
+    /// An output file can't be written.
     WRITE_OUTPUT_FILE = 0x31, "CSP Error: " "ERR_WRITE_OUTPUT_FILE", Kmu;
     /// A file doesn't have the expected content.
     INVALID_INPUT = 0x35, "CSP Error: " "ERR_INVALID_INPUT", Kmu;
@@ -60,17 +61,17 @@ return_codes! {
     INVALID_PASSWORD = 0x83, "HSM Error: " "min pswd len 7 and max pswd len 32", Kmu;
     /// The parameters are invalid.
     INVALID_PARAMETERS = 0x84, "HSM Error: " "Invalid input data/params", Kmu;
-    /// The HSM has no room for another session.
+    /// The HSM has reached its session limit.
     SESSION_LIMIT = 0x8c, "HSM Error: " "Already maximum number of sessions are issued", Public;
-    /// The HSM doesn't know the session.
+    /// The HSM doesn't recognize the session handle.
     INVALID_SESSION = 0x90, "HSM Error: " "Invalid session handle passed in the command", Public;
-    /// The client has no free session.
+    /// All of the client's sessions are in use.
     TOO_MANY_SESSIONS = 0x91, "HSM Error: " "All sessions are in use", Kmu;
-    /// The partition has no room for another user.
+    /// The partition has reached its user limit.
     TOO_MANY_USERS = 0x9b, "HSM Error: " "No more users can be created, MaxUsers is reached", Kmu;
     /// The user still owns keys.
     USER_OWNS_KEYS = 0x9c, "HSM Error: " "This user owns keys and can't be deleted", Kmu;
-    /// No user of this type has this name.
+    /// There is no user with this name and type.
     UNKNOWN_USER_NAME = 0x9d, "HSM Error: " "user isn't initialized or user with this name doesn't exist", Public;
     /// Another user already has this name.
     USER_EXISTS = 0x9e, "HSM Error: " "This user is already created", Kmu;
@@ -82,23 +83,23 @@ return_codes! {
     LOGIN_FAILURE = 0xa3, "HSM Error: " "RET_USER_LOGIN_FAILURE", Public;
     /// The account is locked after too many wrong passwords.
     USER_LOCKED = 0xa5, "HSM Error: " "This user is locked after too many login failures", Kmu;
-    /// There is no key or certificate with this handle that the user may see.
+    /// The handle doesn't refer to a key or certificate that is visible to the user.
     INVALID_HANDLE = 0xa8, "HSM Error: " "Invalid object handle is passed to this operation", Public;
     /// The key doesn't have this attribute.
     ATTRIBUTE_NOT_FOUND = 0xa9, "HSM Error: " "This object doesn't have the requested attribute", Kmu;
     /// The attribute can't be changed, or not to this value.
     ATTRIBUTE_READ_ONLY = 0xaa, "HSM Error: " "This attribute value can't be set on this object", Kmu;
-    /// The partition has no room for another key.
+    /// The partition has reached its key limit.
     KEY_STORE_FULL = 0xac, "HSM Error: " "No more keys can be stored, MaxKeys is reached", Kmu;
     /// The node is read-only.
     WRITE_REFUSED = 0xad, "HSM Error: " "This HSM is read-only, nothing was changed on it", Kmu;
     /// FIPS mode, or the cluster's configuration, forbids the operation.
     POLICY_VIOLATION = 0xb3, "HSM Error: " "This operation violates the current configured/FIPS policies", Public;
-    /// Another key already has this id.
+    /// Another key already has this ID.
     DUPLICATE_KEY_ID = 0xb4, "HSM Error: " "A key with this ID already exists", Kmu;
-    /// The key would need more approvals than its users can give.
+    /// The key's quorum size (M value) exceeds the number of users who could approve.
     M_VALUE_TOO_LARGE = 0xb5, "HSM Error: " "M value is more than the number of users of the key", Kmu;
-    /// A key is shared with the user who owns it.
+    /// A key can't be shared with its own owner.
     SHARED_WITH_OWNER = 0xb6, "HSM Error: " "A key can't be shared with its own owner", Kmu;
     /// There are no more free handles.
     NO_FREE_HANDLE = 0xb7, "HSM Error: " "No more object handles are available", Kmu;
@@ -106,21 +107,22 @@ return_codes! {
     IN_PROGRESS = 0xbb, "HSM Error: " "This operation is already in progress", Public;
     /// The key's attributes don't allow this use.
     USE_NOT_PERMITTED = 0xb8, "HSM Error: " "The key's attributes don't permit this operation", Kmu;
-    /// The use needs approvals by other users.
+    /// The operation requires quorum approval from other users.
     QUORUM_NOT_MET = 0xb9, "HSM Error: " "Not enough users have approved the use of this key", Kmu;
     /// The key isn't extractable.
     NOT_EXTRACTABLE = 0xba, "HSM Error: " "This key is not extractable", Kmu;
     /// The wrapped key can't be unwrapped with this key.
     UNWRAP_FAILED = 0xbe, "HSM Error: " "The wrapped key can't be unwrapped with this key", Kmu;
-    /// The state can't be read or written. Nothing was changed.
+    /// The cluster's storage can't be read or written. Nothing was changed.
     STORAGE_FAILURE = 0xbc, "HSM Error: " "Key storage is not available, nothing was changed", Kmu;
     /// A stored record was modified outside the HSM.
     RECORD_DAMAGED = 0xbd, "HSM Error: " "Stored object fails its integrity check", Kmu;
-    /// Changes would need more approvals than officers can give.
+    /// The officers' quorum size (M value) would exceed the number of officers with a registered
+    /// key.
     TOO_FEW_OFFICERS = 0xbf, "HSM Error: " "M value is more than the number of officers with a registered key", Kmu;
-    /// The requested token isn't needed, because no other users must approve.
+    /// A quorum token was requested for an operation that doesn't need approval.
     QUORUM_NOT_ASKED = 0xc0, "HSM Error: " "This key doesn't need approvals", Kmu;
-    /// This is not a token of this cluster.
+    /// The data isn't a valid quorum token for this cluster.
     TOKEN_INVALID = 0xc1, "HSM Error: " "This is not a token of this cluster", Kmu;
     /// The token was used or deleted, or its session has ended.
     TOKEN_UNKNOWN = 0xc2, "HSM Error: " "This token doesn't exist any more", Kmu;
@@ -128,12 +130,12 @@ return_codes! {
     TOKEN_TIMED_OUT = 0xc3, "HSM Error: " "The token has timed out", Kmu;
     /// The user has already approved the token.
     ALREADY_APPROVED = 0xc4, "HSM Error: " "This user has already approved the token", Kmu;
-    /// The user has no public key for approvals.
+    /// The user hasn't registered a public key for quorum approvals.
     NO_QUORUM_KEY = 0xc5, "HSM Error: " "This user has no registered public key", Kmu;
     /// The user isn't permitted to do this with this object, for example because another user owns
     /// it.
     ACCESS_DENIED = 0xc6, "HSM Error: " "Key Access is denied", Public;
-    /// No user has this number or, for a login, this name.
+    /// No user has this ID or, when logging in, this name.
     UNKNOWN_USER = 0xce, "HSM Error: " "This user doesn't exist", Public;
     /// Users of this type may not do this.
     INVALID_USER_TYPE = 0xdb, "HSM Error: " "Invalid User Type.", Public;
@@ -141,9 +143,9 @@ return_codes! {
     SERVER_UNAVAILABLE = 0x3000_0085, "HSM CLUSTER ERROR: " "Server in cluster is unavailable", Public;
     /// The key hasn't reached this node yet.
     NOT_SYNCHRONIZED = 0x3000_0086, "HSM CLUSTER ERROR: " "Key is not synchronized to this server yet", Kmu;
-    /// Fewer nodes hold the key than the request demands (RET_CLUSTER_OPERATION_INCOMPLETE).
+    /// The key reached fewer nodes than the request requires (RET_CLUSTER_OPERATION_INCOMPLETE).
     INCOMPLETE = 0x3000_0087, "HSM CLUSTER ERROR: " "Operation is not complete on all the servers", Kmu;
-    /// No node responds.
+    /// None of the cluster's nodes responded.
     DAEMON_UNREACHABLE = 0x4000_0040, "LIQUIDSECURITY: " "Daemon socket connection error", Public;
 }
 
@@ -160,8 +162,8 @@ impl ReturnCode {
         matches!(self.0, 0x4000_0000..=0x4000_ffff) || self == Self::CANCELLED
     }
 
-    /// The text for the code, with the prefix of its range. Codes that aren't in the table get the
-    /// text "Unknown error code".
+    /// The code's full message, including a prefix such as `HSM Error: `. For codes that aren't in
+    /// the table, the prefix is followed by "Unknown error code".
     #[must_use]
     pub fn text(self) -> String {
         match RETURN_CODES.iter().find(|(code, ..)| *code == self) {
@@ -185,7 +187,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn numbers_are_unique_and_texts_carry_the_prefix_of_their_range() {
+    fn return_codes_are_unique_and_messages_have_the_right_prefix() {
         for (index, (code, text, _)) in RETURN_CODES.iter().enumerate() {
             assert!(RETURN_CODES[..index].iter().all(|(other, ..)| other != code), "{code:?}");
             assert!(code.is_success() || text.starts_with(code.prefix()), "{text}");

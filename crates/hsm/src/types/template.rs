@@ -10,22 +10,22 @@ use crate::types::names::{KeyId, Label, UserId};
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct KeyTemplate {
-    /// The label.
+    /// A user-chosen name, which doesn't have to be unique.
     pub label: Label,
-    /// The id, which may be empty.
+    /// A user-chosen ID, which may be empty.
     pub id: KeyId,
-    /// Whether the key is persistent. A session key exists only on one node and ends with the
-    /// login.
+    /// Whether the key is persistent. A session key exists on only one node, and is deleted when
+    /// the login ends.
     pub token: bool,
     /// The boolean attributes that are true. The HSM overrides LOCAL, ALWAYS_SENSITIVE and
     /// NEVER_EXTRACTABLE.
     pub booleans: Booleans,
     /// Whether attributes can be changed later.
     pub modifiable: bool,
-    /// Users who may use the key besides its owner, ascending, each once. All users may use a
-    /// public key.
+    /// The other users who may use the key, sorted and without duplicates. Public keys are
+    /// available to all users.
     pub shared_with: Vec<UserId>,
-    /// The number of users who must approve a use of a private or secret key.
+    /// The number of users who must approve using a private or secret key.
     pub m_value: u8,
     /// The number of users who must approve a change to a private or secret key.
     pub manage_m_value: u8,
@@ -33,7 +33,7 @@ pub struct KeyTemplate {
     pub wrap_template: AttributeTemplate,
     /// The attributes that a key gets when this one unwraps it.
     pub unwrap_template: AttributeTemplate,
-    /// Other attributes by number, which only the client uses.
+    /// Additional attributes, by number, that only the client interprets.
     pub others: Vec<(AttributeNumber, Vec<u8>)>,
     /// The curve that an unwrapped key must have.
     pub curve: Option<&'static Curve>,
@@ -42,13 +42,14 @@ pub struct KeyTemplate {
     pub value_length: Option<u32>,
     /// The SubjectPublicKeyInfo that an unwrapped private key must have, in canonical DER.
     pub public_key_info: Option<Vec<u8>>,
-    /// Whether a derived key has the history of its base key, as PKCS#11 says. Otherwise, it counts
-    /// as generated, as on CloudHSM.
+    /// If true, a derived key isn't LOCAL, and is ALWAYS_SENSITIVE or NEVER_EXTRACTABLE only if its
+    /// base key is, as PKCS#11 specifies. If false, it is treated like a generated key, as on
+    /// CloudHSM.
     pub inherits_history: bool,
 }
 
 impl KeyTemplate {
-    /// A persistent key with these boolean attributes. It has no label, and isn't shared.
+    /// Creates a template for a persistent, unshared, unlabeled key with these boolean attributes.
     #[must_use]
     pub fn new(booleans: Booleans) -> Self {
         Self {
@@ -70,7 +71,7 @@ impl KeyTemplate {
         }
     }
 
-    /// As [`KeyTemplate::new`], with the default attributes for a key of this class and type.
+    /// Like [`KeyTemplate::new`], but with the default attributes for `class` and `key_type`.
     #[must_use]
     pub fn initial(class: Class, key_type: KeyType) -> Self {
         let is_hidden = class != Class::Public;
@@ -83,7 +84,7 @@ impl KeyTemplate {
     }
 }
 
-/// The default uses of a new key of this class and type.
+/// The usage attributes, such as SIGN, that are true by default for `class` and `key_type`.
 #[must_use]
 pub fn initial_uses(class: Class, key_type: KeyType) -> &'static [Attribute] {
     use Attribute::{Decrypt, Encrypt, Sign, Unwrap, Verify, Wrap};

@@ -31,13 +31,13 @@ pub const TOKEN_LIFETIME: Milliseconds = 10 * 60 * 1000;
 /// The length of the authenticated part in bytes.
 const SIGNED_LENGTH: usize = 64;
 
-/// The start of every token: the name and the version of its format.
+/// The magic string and format version at the start of every token.
 const FORMAT: &[u8; 9] = b"KMUTOKEN\x01";
 
 /// The context for deriving the authentication key from the cluster key.
 const KEY_CONTEXT: &[u8] = b"kmu token key 1";
 
-/// A service that needs approvals.
+/// A category of operations that can require quorum approval.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Service {
     /// Creating and deleting users, and changing their passwords.
@@ -50,7 +50,7 @@ pub enum Service {
     ManageKey,
 }
 
-/// The services that need tokens, with the client's numbers and names.
+/// Each quorum service with the number and name that the client uses for it.
 pub const SERVICES: [(u8, &str, Service); 4] = [
     (3, "USER_MGMT", Service::ManageUsers),
     (4, "MISC_CO", Service::ManageQuorum),
@@ -59,19 +59,19 @@ pub const SERVICES: [(u8, &str, Service); 4] = [
 ];
 
 impl Service {
-    /// The client's number for the service.
+    /// The number that the client uses for this service, such as 3 for `USER_MGMT`.
     #[must_use]
     pub fn number(self) -> u8 {
         SERVICES.iter().find(|row| row.2 == self).map_or(0, |row| row.0)
     }
 
-    /// Whether officers approve the service, instead of the users of a key.
+    /// Whether the service is approved by crypto officers rather than by a key's users.
     #[must_use]
     pub fn is_officers(self) -> bool {
         matches!(self, Self::ManageUsers | Self::ManageQuorum)
     }
 
-    /// The client's name for the service.
+    /// The name that the client uses for this service, such as `USER_MGMT`.
     #[must_use]
     pub fn name(self) -> &'static str {
         SERVICES.iter().find(|row| row.2 == self).map_or("", |row| row.1)
@@ -84,32 +84,33 @@ impl Service {
     }
 }
 
-/// The placeholder for the key handle in tokens for changes to the cluster itself, such as mutual
-/// TLS. Their service is [`Service::ManageQuorum`], because the SDK 3 tools have no closer match.
+/// The placeholder key handle in tokens for cluster-wide changes, such as mutual TLS settings.
+/// These tokens use [`Service::ManageQuorum`], because Client SDK 3 has no closer match.
 pub const WHOLE_CLUSTER: Handle = Handle(u64::MAX);
 
 /// A random ID for the session that requested a token. Its last byte is the session's node.
 pub type SessionId = [u8; 16];
 
-/// A token.
+/// A quorum token, which approvers sign to authorize an operation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Token {
-    /// The service that it approves.
+    /// The kind of operation that the token authorizes.
     pub service: Service,
-    /// The key. For the services of officers, it is 0 or [`WHOLE_CLUSTER`].
+    /// The key that the token applies to. For crypto officer services, this is 0 or
+    /// [`WHOLE_CLUSTER`].
     pub key: Handle,
     /// The user who requested it.
     pub requester: UserId,
     /// The session that requested it.
     pub session: SessionId,
-    /// Unique random bytes.
+    /// Random bytes that make each token unique.
     pub nonce: [u8; 16],
-    /// The time of creation.
+    /// When the token was issued, in milliseconds since the Unix epoch.
     pub created: Milliseconds,
 }
 
 impl Token {
-    /// Encodes the token.
+    /// Serializes the token and appends its HMAC.
     #[must_use]
     pub fn encode(&self, cluster_key: &SealingKey) -> Vec<u8> {
         let mut record = [
@@ -149,14 +150,14 @@ impl Token {
         })
     }
 
-    /// Whether the token can be used on this node. Officers have separate tokens for each node,
-    /// other users have one for all nodes.
+    /// Whether the token can be used on `node`. Tokens for crypto officer services are valid only
+    /// on the requesting session's node, while tokens for keys are valid on every node.
     pub(crate) fn is_valid_on(&self, node: NodeId) -> bool {
         !self.service.is_officers() || self.session.last() == Some(&node)
     }
 
-    /// The time until the token expires, in milliseconds. A token from the future, which can occur
-    /// after a clock was set back, counts as new.
+    /// The time until the token expires, in milliseconds. If the creation time is in the future
+    /// because a clock was set back, the token has its full lifetime left.
     #[must_use]
     pub fn time_left(&self, now: Milliseconds) -> Milliseconds {
         TOKEN_LIFETIME.saturating_sub(now.saturating_sub(self.created))

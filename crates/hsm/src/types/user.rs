@@ -4,7 +4,7 @@ use std::ops::RangeInclusive;
 
 use crate::types::names::{MAX_PASSWORD_LENGTH, MIN_PASSWORD_LENGTH, UserId};
 
-/// The number of wrong passwords in a row that locks an account.
+/// The number of consecutive wrong passwords that locks an account.
 pub const MAX_LOGIN_FAILURES: u32 = 5;
 
 /// The allowed length of a password in bytes.
@@ -13,7 +13,7 @@ pub const PASSWORD_LENGTH: RangeInclusive<usize> = MIN_PASSWORD_LENGTH..=MAX_PAS
 /// The maximum length of a user's name in bytes.
 pub const MAX_NAME_LENGTH: usize = 31;
 
-/// The type of a user, which decides their permissions.
+/// A user's role, which determines their permissions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum UserType {
     /// CU: owns and uses keys.
@@ -38,7 +38,7 @@ const USER_TYPES: [(u8, &str, UserType); 5] = [
 ];
 
 impl UserType {
-    /// The client's number for this type.
+    /// The number that the client uses for this type, such as 1 for CU.
     #[must_use]
     pub fn number(self) -> u8 {
         USER_TYPES.iter().find(|row| row.2 == self).map_or(0, |row| row.0)
@@ -63,21 +63,21 @@ impl UserType {
     }
 }
 
-/// The user type in a login. A primary crypto officer logs in as CO.
+/// The user type specified at login. A primary crypto officer logs in as CO.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LoginType {
-    /// CU.
+    /// A crypto user, who logs in as `CU`.
     CryptoUser,
-    /// CO.
+    /// A crypto officer, who logs in as `CO`.
     CryptoOfficer,
-    /// AU.
+    /// The appliance user, who logs in as `AU`.
     ApplianceUser,
-    /// PO or PRECO.
+    /// The officer of a cluster that isn't activated yet, who logs in as `PO` or `PRECO`.
     PrecryptoOfficer,
 }
 
 impl LoginType {
-    /// The type for an argument of `loginHSM -u`.
+    /// Parses the argument of `loginHSM -u`.
     #[must_use]
     pub fn from_word(word: &str) -> Option<Self> {
         match word {
@@ -100,26 +100,26 @@ impl LoginType {
         }
     }
 
-    /// Whether users of this type have this login type.
+    /// Whether a user of `user_type` logs in with this login type.
     #[must_use]
     pub fn admits(self, user_type: UserType) -> bool {
         Self::of(user_type) == self
     }
 }
 
-/// A user.
+/// An HSM user account, without its credentials.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct User {
-    /// The user's number.
+    /// The numeric ID that identifies the user, for example as a key's owner.
     pub id: UserId,
-    /// The user's name.
+    /// The name that the user logs in with.
     pub name: String,
-    /// The user's type.
+    /// The user's role, which determines their permissions.
     pub user_type: UserType,
     /// The number of wrong passwords since the last login.
     pub login_failures: u32,
-    /// Whether the user has a public key for token approvals.
+    /// Whether the user has registered a public key for quorum approvals.
     pub has_quorum_key: bool,
-    /// Whether a login also needs a signature with that key.
+    /// Whether logging in also requires a signature made with the user's quorum key.
     pub has_second_factor: bool,
 }
