@@ -11,7 +11,7 @@ use crate::point::{Equation, Point};
 use crate::scalar::Order;
 use crate::table::Table;
 
-/// The octet that introduces an uncompressed point (SEC 1 section 2.3.3).
+/// The prefix byte of an uncompressed point (SEC 1 section 2.3.3).
 const UNCOMPRESSED: u8 = 4;
 
 /// The number of base point multiplications to do with the ladder before building the precomputed
@@ -30,15 +30,15 @@ pub(super) trait CurveGroup: Sync {
     /// time for scalars of a given length, except for whether the result is infinity.
     fn multiply_generator(&self, scalar: &[u8]) -> Option<Vec<u8>>;
 
-    /// The uncompressed form of a compressed point, whose order is not checked.
+    /// Decompresses a point without checking its order.
     fn decompress(&self, point: &[u8]) -> Result<Vec<u8>, Error>;
 
-    /// Checks that a point has the order of the base point.
+    /// Checks that a point has the same order as the base point.
     fn check(&self, point: &[u8]) -> Result<(), Error>;
 
-    /// The x coordinate of `scalars[0]` times the base point plus `scalars[1]` times `point`,
-    /// `None` at infinity. The point must have the same order n as the base point, and the scalars
-    /// must be less than n. Variable time.
+    /// Computes the x coordinate of `scalars[0]` · G + `scalars[1]` · `point`, where G is the base
+    /// point. Returns `None` if the sum is the point at infinity. `point` must have the same order
+    /// n as G, and the scalars must be less than n. Variable time.
     ///
     /// # Errors
     /// If `point` is malformed, isn't on the curve, or has x = 0.
@@ -59,7 +59,7 @@ pub(super) struct Constants {
     pub(super) order: &'static str,
 }
 
-/// A curve over the field whose elements have this many words.
+/// A curve over the binary field whose elements are `WORDS` 64-bit words long.
 pub(super) struct Curve<const WORDS: usize> {
     pub(super) equation: Equation<WORDS>,
     pub(super) generator: Point<WORDS>,
@@ -68,9 +68,9 @@ pub(super) struct Curve<const WORDS: usize> {
     /// Precomputed multiples of the generator, built after [`MULTIPLES_WITHOUT_TABLE`]
     /// multiplications.
     table: OnceLock<Table<WORDS>>,
-    /// The number of multiples of the generator that were computed without the table.
+    /// Counts the generator multiplications done before the table was built.
     multiples: AtomicU32,
-    /// The Frobenius map, on a Koblitz curve.
+    /// The Frobenius map, computed on first use. `None` unless this is a Koblitz curve.
     frobenius: OnceLock<Option<Frobenius>>,
 }
 

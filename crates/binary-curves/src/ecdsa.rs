@@ -5,10 +5,10 @@ use rand_core::CryptoRng;
 use crate::curve::CurveGroup;
 use crate::error::Error;
 
-/// An ECDSA signature: two numbers from 1 to n − 1, big endian, each as long as a private key.
+/// An ECDSA signature: two big-endian integers from 1 to n − 1, each as long as a private key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Signature {
-    /// The x coordinate of the nonce's point, modulo n.
+    /// The x coordinate of nonce · G, modulo n, where G is the base point.
     pub r: Vec<u8>,
     /// (hash + r · private key) / nonce, modulo n.
     pub s: Vec<u8>,
@@ -36,7 +36,7 @@ pub(super) fn sign(
         // s = (hash + r · secret) / nonce. The nonce and the secret are blinded with a random
         // factor, so that the inversion can't leak the nonce.
         let (_, blind) = order.random_scalar(rng);
-        // Neither factor is zero, so there always is an inverse.
+        // Neither factor is zero, so the inverse always exists.
         let Some(inverse) = blind.multiply(&nonce).invert() else { continue };
         let blinded_secret = blind.multiply(&secret);
         let blinded_sum = blind.multiply(&hash).add(&r.multiply(&blinded_secret));

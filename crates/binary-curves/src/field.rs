@@ -13,9 +13,9 @@ use zeroize::Zeroize;
 use crate::carryless;
 use crate::modulus::Modulus;
 
-/// An element of GF(2^m), always reduced: the coefficients of a polynomial of
-/// degree below m, 64 to a word, the least significant word first. Comparison by `==`
-/// is for public elements, as it stops at the first difference.
+/// An element of GF(2^m), always reduced: a polynomial of degree less than m, packed 64
+/// coefficients per word, least significant word first. `==` isn't constant time, so use it only on
+/// public values.
 #[cfg_attr(test, derive(Debug))]
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) struct Element<const WORDS: usize>([u64; WORDS]);
@@ -38,8 +38,8 @@ impl<const WORDS: usize> Element<WORDS> {
         Self(words_from_hex(digits))
     }
 
-    /// Reads the encoding of SEC 1 section 2.3.6: [`Self::LENGTH`] bytes, big
-    /// endian. `None` when the length differs or the element is not reduced.
+    /// Parses [`Self::LENGTH`] big-endian bytes (SEC 1 section 2.3.6). Returns `None` if the length
+    /// is wrong or the value isn't reduced.
     pub(super) fn from_bytes(bytes: &[u8]) -> Option<Self> {
         if bytes.len() != Self::LENGTH {
             return None;
@@ -52,7 +52,7 @@ impl<const WORDS: usize> Element<WORDS> {
         (excess == 0).then_some(Self(words))
     }
 
-    /// The encoding of SEC 1 section 2.3.5: [`Self::LENGTH`] bytes, big endian.
+    /// Encodes the element as [`Self::LENGTH`] big-endian bytes (SEC 1 section 2.3.5).
     pub(super) fn to_bytes(self) -> Vec<u8> {
         let bytes = self.0.iter().rev().flat_map(|word| word.to_be_bytes());
         bytes.skip(8 * WORDS - Self::LENGTH).collect()
@@ -72,11 +72,11 @@ impl<const WORDS: usize> Element<WORDS> {
         (0..times).fold(self, |element, _| element.square())
     }
 
-    /// The inverse, a^(2^m - 2); zero for zero.
+    /// Computes the inverse as a^(2^m - 2). Zero maps to zero.
     ///
-    /// Itoh and Tsujii 1988: with e(k) = a^(2^k - 1), the chain e(2k) =
-    /// e(k)^(2^k) · e(k), e(k + 1) = e(k)² · a leads along the bits of m - 1
-    /// to e(m - 1), whose square is the inverse.
+    /// Uses the Itoh-Tsujii algorithm (1988). With e(k) = a^(2^k - 1), the inverse is e(m - 1)². An
+    /// addition chain over the bits of m - 1 computes e(m - 1), using e(2k) = e(k)^(2^k) · e(k) and
+    /// e(k + 1) = e(k)² · a.
     pub(super) fn invert(self) -> Self {
         let target = Self::DEGREE - 1;
         let mut power = self;
@@ -95,7 +95,7 @@ impl<const WORDS: usize> Element<WORDS> {
     /// Inverts nonzero elements in place with Montgomery's trick (1987), which takes one inversion
     /// in total and three multiplications per element.
     pub(super) fn invert_all(elements: &mut [Self]) {
-        // The product of all the elements before each one.
+        // Prefix products: `before[i]` is the product of `elements[..i]`.
         let mut product = Self::ONE;
         let before: Vec<_> = elements
             .iter()
@@ -121,7 +121,7 @@ impl<const WORDS: usize> Element<WORDS> {
         (half_trace.square() + half_trace == self).then_some(half_trace)
     }
 
-    /// Whether this is zero.
+    /// Tests for zero in constant time.
     pub(super) fn is_zero(&self) -> Choice {
         self.0.ct_eq(&Self::ZERO.0)
     }

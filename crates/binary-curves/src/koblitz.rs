@@ -15,18 +15,18 @@ use crate::projective::Projective;
 /// products and 320 bits wide for a reduced scalar.
 type Integer<T> = [T; 2];
 
-/// The action of the Frobenius map on the subgroup of the base point of a Koblitz curve.
+/// The Frobenius map τ on a Koblitz curve's prime-order subgroup.
 pub(super) struct Frobenius {
     /// Whether μ is -1, which is the case when the coefficient a is 0.
     mu_is_negative: Choice,
-    /// δ = (τ^m - 1) / (τ - 1), which takes every point of the subgroup to infinity.
+    /// δ = (τ^m - 1) / (τ - 1), which maps every point in the subgroup to infinity.
     annihilator: Integer<U896>,
     /// The norm of δ, which is the order of the subgroup.
     order: NonZero<U896>,
 }
 
 impl Frobenius {
-    /// The action on a Koblitz curve; `None` for other curves.
+    /// Returns `None` unless `equation` is a Koblitz curve.
     pub(super) fn new<const WORDS: usize>(equation: &Equation<WORDS>) -> Option<Self> {
         if equation.b != Element::ONE {
             return None;
@@ -78,8 +78,8 @@ impl Frobenius {
         value.wrapping_neg_if(self.mu_is_negative)
     }
 
-    /// A small number that differs from the scalar by a multiple of δ: the remainder of the
-    /// division by δ, rounded towards zero (Solinas, section 5.1).
+    /// Reduces the scalar modulo δ, rounding the quotient toward zero (Solinas, section 5.1). The
+    /// result is small, and differs from the scalar by a multiple of δ.
     fn reduce(&self, scalar: &[u8]) -> Integer<U320> {
         let mut bytes = [0; U896::BYTES];
         let start = bytes.len() - scalar.len();
@@ -134,7 +134,7 @@ mod tests {
     use super::*;
     use proptest::prelude::*;
 
-    /// The subgroup of prime order of a Koblitz curve.
+    /// A Koblitz curve's prime-order subgroup.
     struct Subgroup<const WORDS: usize> {
         equation: Equation<WORDS>,
         frobenius: Frobenius,
@@ -150,7 +150,7 @@ mod tests {
             let frobenius = Frobenius::new(&equation).unwrap();
             let x = ["2", "3", "4", "5", "6", "7", "8", "9"].map(Element::from_hex);
             let point = x.into_iter().find_map(|x| equation.lift(x, false));
-            // The cofactor is 2 or 4.
+            // The cofactor is 2 or 4, so multiplying by 4 gives a point in the subgroup.
             let twice = equation.add(point, point);
             let point = equation.add(twice, twice).unwrap();
             let order = frobenius.order.to_be_bytes();
@@ -213,7 +213,7 @@ mod tests {
 
     fn agrees_at_random<const WORDS: usize>(bytes: &[u8]) {
         let subgroup = Subgroup::<WORDS>::new();
-        // Below the order, whose first byte is not zero.
+        // Clear the first byte, so that the scalar is less than the order.
         let mut scalar = bytes[..subgroup.order.len()].to_vec();
         scalar[0] = 0;
         subgroup.agrees_with_the_ladder(&scalar);

@@ -48,14 +48,14 @@ impl<const WORDS: usize> Equation<WORDS> {
 }
 
 impl<const WORDS: usize> Ladder<WORDS> {
-    /// Exchanges the two points if `choice` is true.
+    /// Swaps the two points in constant time if `choice` is true.
     fn swap(&mut self, choice: Choice) {
         self.lower.x.ct_swap(&mut self.upper.x, choice);
         self.lower.z.ct_swap(&mut self.upper.z, choice);
     }
 
-    /// From (P, Q) to (2P, P + Q), where x is that of ±(P - Q) (Mdouble and Madd
-    /// in the paper's appendix).
+    /// Performs one ladder step, replacing (P, Q) with (2P, P + Q). `x` is the x coordinate of
+    /// P - Q. See Mdouble and Madd in the appendix of López and Dahab.
     fn step(&mut self, equation: &Equation<WORDS>, x: Element<WORDS>) {
         let Self { lower, upper } = self;
 
@@ -70,8 +70,8 @@ impl<const WORDS: usize> Ladder<WORDS> {
         lower.z = x_square * z_square;
     }
 
-    /// Recovers both affine coordinates of the lower point P from P, P + `base` and `base`, with
-    /// one inversion (the paper's lemma 3 and Mxy).
+    /// Recovers the affine coordinates of P = `lower` from P, P + `base` and `base`, with one
+    /// inversion. See lemma 3 and Mxy in López and Dahab.
     fn recover(&self, base: Point<WORDS>) -> CtOption<Point<WORDS>> {
         let Self { lower, upper } = self;
         let Point { x, y } = base;
@@ -83,7 +83,7 @@ impl<const WORDS: usize> Ladder<WORDS> {
         let slope = (product + (x.square() + y) * zz) * inverse;
         let affine_y = (x + affine_x) * slope + y;
 
-        // P + base is infinite when P is the negative of the base.
+        // P + base is the point at infinity when P = -base.
         let is_negative = upper.z.is_zero();
         let point = Point { x: affine_x, y: affine_y }.ct_select(&base.negate(), is_negative);
         CtOption::new(point, !lower.z.is_zero())

@@ -28,10 +28,10 @@ use curve::CurveGroup;
 pub use ecdsa::Signature;
 pub use error::Error;
 
-/// One of the ten curves.
+/// One of the ten supported SEC 2 binary curves.
 ///
-/// Numbers are big endian and of fixed length. Public keys are uncompressed points: the byte 4,
-/// then x and y (SEC 1 section 2.3.3).
+/// Integers are big-endian and fixed-length. Public keys are uncompressed points: `04 || x || y`
+/// (SEC 1 section 2.3.3).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum BinaryCurve {
     /// K-163 of FIPS 186-4.
@@ -84,11 +84,10 @@ impl BinaryCurve {
         self.group().order().length()
     }
 
-    /// Generates a private key: a uniform number from 1 to n − 1, where n is the order of the base
-    /// point (FIPS 186-4 appendix B.4.2).
+    /// Generates a private key: a uniformly random integer from 1 to n − 1, where n is the order of
+    /// the base point (FIPS 186-4 appendix B.4.2).
     ///
-    /// Out-of-range numbers are rejected and resampled, so this never returns if `rng` produces
-    /// nothing else.
+    /// Uses rejection sampling, so it never returns if `rng` produces only out-of-range values.
     #[must_use]
     pub fn generate_secret(self, rng: &mut dyn CryptoRng) -> Zeroizing<Vec<u8>> {
         self.group().order().random_scalar(rng).0
@@ -107,7 +106,7 @@ impl BinaryCurve {
     /// ```
     ///
     /// # Errors
-    /// [`Error::Secret`]
+    /// [`Error::Secret`] if the private key has the wrong length or is out of range.
     pub fn public_point(self, secret: &[u8]) -> Result<Vec<u8>, Error> {
         let group = self.group();
         group.order().decode(secret).ok_or(Error::Secret)?;
@@ -115,10 +114,9 @@ impl BinaryCurve {
         group.multiply_generator(secret).ok_or(Error::Secret)
     }
 
-    /// Decompresses a point: the byte 2 or 3, then x (SEC 1 section 2.3.4).
+    /// Decompresses a point encoded as `02 || x` or `03 || x` (SEC 1 section 2.3.4).
     ///
-    /// The result is on the curve, but only [`Self::check_public`] tells whether it is a public
-    /// key.
+    /// The result is on the curve, but call [`Self::check_public`] before using it as a public key.
     ///
     /// # Errors
     /// [`Error::PointForm`], [`Error::CoordinateTooLarge`], or [`Error::NotOnCurve`] if no point
@@ -127,12 +125,12 @@ impl BinaryCurve {
         self.group().decompress(point)
     }
 
-    /// Checks that a point is a public key: an uncompressed multiple of the base point other than
-    /// infinity (SEC 1 section 3.2.2.1).
+    /// Validates a public key. It must be an uncompressed point in the base point's subgroup, and
+    /// not the point at infinity (SEC 1 section 3.2.2.1).
     ///
     /// # Errors
-    /// The first that applies of [`Error::PointForm`], [`Error::CoordinateTooLarge`],
-    /// [`Error::NotOnCurve`] and [`Error::WrongOrder`].
+    /// [`Error::PointForm`], [`Error::CoordinateTooLarge`], [`Error::NotOnCurve`] or
+    /// [`Error::WrongOrder`], checked in that order.
     pub fn check_public(self, point: &[u8]) -> Result<(), Error> {
         self.group().check(point)
     }
@@ -141,7 +139,7 @@ impl BinaryCurve {
     /// than n, only its leftmost bits are signed.
     ///
     /// # Errors
-    /// [`Error::Secret`]
+    /// [`Error::Secret`] if the private key has the wrong length or is out of range.
     pub fn sign_prehash(
         self,
         secret: &[u8],
@@ -154,7 +152,7 @@ impl BinaryCurve {
     /// Verifies an ECDSA signature of a hash, after checking the public key. Variable time.
     ///
     /// # Errors
-    /// [`Error::Signature`], and those of [`Self::check_public`].
+    /// [`Error::Signature`] if the signature is invalid, or any error from [`Self::check_public`].
     pub fn verify_prehash(
         self,
         point: &[u8],

@@ -2,9 +2,9 @@
 
 /// A reduction polynomial: x^degree, plus x^t for each of the `terms`.
 pub(super) struct Modulus {
-    /// The degree m, which is that of the field.
+    /// The degree m, as in GF(2^m).
     pub(super) degree: usize,
-    /// The exponents t.
+    /// The exponents of the terms below x^m.
     pub(super) terms: &'static [usize],
 }
 
@@ -18,9 +18,9 @@ const MODULI: [Modulus; 5] = [
 ];
 
 impl Modulus {
-    /// The polynomial of the field whose elements have this many words. Each field has a different
-    /// word count, so the count identifies the field in types. Any other count is a compile-time
-    /// error, because this is only called in const contexts.
+    /// Returns the modulus for the field whose elements are `words` words long. Each field has a
+    /// different word count, so the count identifies the field at the type level. Any other count
+    /// is a compile-time error, because this is only called in const contexts.
     pub(super) const fn of_words(words: usize) -> &'static Self {
         let mut i = 0;
         while MODULI[i].degree.div_ceil(64) != words {

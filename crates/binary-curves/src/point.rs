@@ -9,12 +9,11 @@ use crate::field::Element;
 /// The coefficients of the curve y² + xy = x³ + ax² + b (SEC 1 section 2.2.2).
 pub(super) struct Equation<const WORDS: usize> {
     pub(super) a: Element<WORDS>,
-    /// Not zero, or the curve would be singular.
+    /// Must be nonzero, or the curve would be singular.
     pub(super) b: Element<WORDS>,
 }
 
-/// An affine point. The point at infinity, which has no coordinates, is the
-/// `None` of an `Option`.
+/// An affine point. The point at infinity has no affine coordinates, and is represented as `None`.
 #[cfg_attr(test, derive(Debug))]
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) struct Point<const WORDS: usize> {
@@ -23,7 +22,7 @@ pub(super) struct Point<const WORDS: usize> {
 }
 
 impl<const WORDS: usize> Point<WORDS> {
-    /// The negative, (x, x + y).
+    /// Negates the point: -(x, y) = (x, x + y).
     pub(super) fn negate(self) -> Self {
         Self { x: self.x, y: self.x + self.y }
     }
@@ -53,18 +52,18 @@ impl<const WORDS: usize> Equation<WORDS> {
         if self.b == Element::ONE { element } else { self.b * element }
     }
 
-    /// Whether the coordinates satisfy the equation.
+    /// Whether the point is on the curve.
     pub(super) fn contains(&self, Point { x, y }: Point<WORDS>) -> bool {
         y.square() + x * y == x.square() * (x + self.a) + self.b
     }
 
-    /// Whether a point of the curve, with x ≠ 0, is in the subgroup of odd order.
+    /// Whether a point on the curve, with x ≠ 0, is in the odd-order subgroup.
     ///
-    /// The curve has 2n points where a is 1, and 4n where it is 0. A point (x, y) is twice another
-    /// one if and only if the trace of x + a is zero, that is, if λ² + λ = x + a has a solution;
-    /// the x of that half is the square root of y + x(λ + 1), and a square root has the same trace
-    /// as its square (Knudsen, "Elliptic scalar multiplication using point halving", ASIACRYPT
-    /// 1999).
+    /// The curve has 2n points if a = 1 and 4n points if a = 0, so the point must be halvable once
+    /// or twice, respectively. A point (x, y) can be halved if and only if x + a has trace zero,
+    /// that is, if λ² + λ = x + a has a solution. The halved point's x coordinate is the square
+    /// root of y + x(λ + 1), and taking a square root preserves the trace (Knudsen, "Elliptic
+    /// scalar multiplication using point halving", ASIACRYPT 1999).
     pub(super) fn has_odd_order(&self, Point { x, y }: Point<WORDS>) -> bool {
         let Some(slope) = (x + self.a).solve_quadratic() else { return false };
         let half_square = y + x * (slope + Element::ONE);
@@ -80,7 +79,7 @@ impl<const WORDS: usize> Equation<WORDS> {
         (x != Element::ZERO && self.contains(point)).then_some(point)
     }
 
-    /// The sum of two points of the curve (SEC 1 section 2.2.2).
+    /// Adds two points on the curve (SEC 1 section 2.2.2). `None` is the point at infinity.
     pub(super) fn add(
         &self,
         left: Option<Point<WORDS>>,
@@ -93,7 +92,7 @@ impl<const WORDS: usize> Equation<WORDS> {
             return None;
         }
         let slope = if left == right {
-            // Not its own negative, hence x is not zero.
+            // The point isn't its own negative, so x is nonzero.
             left.x + left.y * left.x.invert()
         } else {
             (left.y + right.y) * (left.x + right.x).invert()

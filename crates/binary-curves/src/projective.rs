@@ -11,7 +11,7 @@ use zeroize::Zeroize;
 use crate::field::Element;
 use crate::point::{Equation, Point};
 
-/// A point; Z is zero at infinity.
+/// A point in López-Dahab coordinates. The point at infinity has Z = 0.
 #[derive(Clone, Copy)]
 pub(super) struct Projective<const WORDS: usize> {
     x: Element<WORDS>,
@@ -20,7 +20,7 @@ pub(super) struct Projective<const WORDS: usize> {
 }
 
 impl<const WORDS: usize> Projective<WORDS> {
-    /// The point at infinity.
+    /// The group's identity element.
     pub(super) const INFINITY: Self = Self { x: Element::ONE, y: Element::ZERO, z: Element::ZERO };
 
     /// Whether this is the point at infinity.
@@ -43,7 +43,7 @@ impl<const WORDS: usize> Projective<WORDS> {
         sum.ct_select(&Self::from(*other), self.is_infinite())
     }
 
-    /// Twice the point.
+    /// Doubles the point without an inversion.
     pub(super) fn double(&self, equation: &Equation<WORDS>) -> Self {
         let Self { x, y, z } = *self;
         let z_square = z.square();

@@ -33,7 +33,7 @@ impl Order {
         self.bits.div_ceil(8) as usize
     }
 
-    /// The order itself, as [`Self::length`] big endian bytes.
+    /// Encodes n as [`Self::length`] big-endian bytes.
     #[cfg(test)]
     pub(super) fn encode(&self) -> Vec<u8> {
         self.encode_integer(self.parameters.modulus()).to_vec()
@@ -55,25 +55,26 @@ impl Order {
         }
     }
 
-    /// Reads an integer from 1..n, of exactly [`Self::length`] big endian bytes;
-    /// `None` for anything else.
+    /// Parses a scalar from exactly [`Self::length`] big-endian bytes. Returns `None` if the length
+    /// is wrong or the value isn't in 1..n.
     pub(super) fn decode(&self, bytes: &[u8]) -> Option<Scalar> {
         if bytes.len() != self.length() {
             return None;
         }
         let integer = Zeroizing::new(self.integer(bytes));
         let in_range = !integer.is_zero() & integer.ct_lt(self.parameters.modulus());
-        // The Montgomery form takes over the memory of the copy, and wipes it.
+        // The scalar takes ownership of the clone's memory, and zeroizes it on drop.
         in_range.to_bool().then(|| self.scalar(BoxedUint::clone(&integer)))
     }
 
-    /// The public integer `bytes`, big endian, modulo n. Variable time.
+    /// Reduces a big-endian integer modulo n. Variable time, so the input must be public.
     pub(super) fn reduce(&self, bytes: &[u8]) -> Scalar {
         self.remainder(&self.integer(bytes))
     }
 
-    /// The public `hash` as an integer modulo n: its leftmost bits, as many as n
-    /// has (FIPS 186-4 section 6.4, SEC 1 section 4.1.3 step 5). Variable time.
+    /// Truncates `hash` to the bit length of n, keeping the leftmost bits, and reduces it modulo n
+    /// (FIPS 186-4 section 6.4, SEC 1 section 4.1.3 step 5). Variable time, so `hash` must be
+    /// public.
     pub(super) fn reduce_hash(&self, hash: &[u8]) -> Scalar {
         match hash.get(..self.length()) {
             Some(leftmost) => self.remainder(&(self.integer(leftmost) >> self.excess_bits())),
@@ -86,13 +87,13 @@ impl Order {
         (8 - self.bits % 8) % 8
     }
 
-    /// Reads big endian bytes into as many words as n has. That is enough for coordinates and
-    /// encoded scalars; longer numbers would be cut off.
+    /// Parses big-endian bytes into an integer with the same precision as n. Coordinates and
+    /// encoded scalars fit, but longer input would be truncated.
     fn integer(&self, bytes: &[u8]) -> BoxedUint {
         BoxedUint::from_be_slice_truncated(bytes, self.parameters.bits_precision())
     }
 
-    /// Writes an integer up to n as [`Self::length`] big endian bytes.
+    /// Encodes an integer no greater than n as [`Self::length`] big-endian bytes.
     fn encode_integer(&self, integer: &BoxedUint) -> Zeroizing<Vec<u8>> {
         let bytes = Zeroizing::new(integer.to_be_bytes());
         Zeroizing::new(bytes[bytes.len() - self.length()..].to_vec())
@@ -120,29 +121,29 @@ impl Scalar {
         self.0.is_zero().to_bool()
     }
 
-    /// The sum modulo n.
+    /// Adds modulo n.
     pub(super) fn add(&self, other: &Self) -> Self {
         Self::wrap(self.0.add(&other.0))
     }
 
-    /// The product modulo n.
+    /// Multiplies modulo n.
     pub(super) fn multiply(&self, other: &Self) -> Self {
         Self::wrap(self.0.mul(&other.0))
     }
 
-    /// The inverse modulo n, `None` for zero (Bernstein and Yang 2019).
+    /// Inverts modulo n (Bernstein and Yang 2019). Returns `None` for zero.
     ///
     /// Intermediate values that crypto-bigint leaves on the heap are not wiped.
     pub(super) fn invert(&self) -> Option<Self> {
         self.0.invert().into_option().map(Self::wrap)
     }
 
-    /// The inverse of a public scalar modulo n, `None` for zero. Variable time.
+    /// Inverts a public scalar modulo n, in variable time. Returns `None` for zero.
     pub(super) fn invert_vartime(&self) -> Option<Self> {
         self.0.invert_vartime().into_option().map(Self::wrap)
     }
 
-    /// The encoding in [`Order::length`] big endian bytes.
+    /// Encodes the scalar as [`Order::length`] big-endian bytes.
     pub(super) fn encode(&self, order: &Order) -> Zeroizing<Vec<u8>> {
         order.encode_integer(&Zeroizing::new(self.0.retrieve()))
     }

@@ -20,7 +20,8 @@ const ENTRIES: usize = 1 << (WIDTH - 1);
 
 /// Precomputed multiples of a fixed point.
 pub(super) struct Table<const WORDS: usize> {
-    /// For each digit position i, least significant first: 1 to 16 times 2^(5i) times the point.
+    /// For each digit position i, least significant first, the multiples k · 2^(5i) · P of the
+    /// fixed point P, for k from 1 to 16.
     positions: Vec<[Point<WORDS>; ENTRIES]>,
 }
 
@@ -30,7 +31,7 @@ impl<const WORDS: usize> Table<WORDS> {
     /// The points of all positions are converted to affine form together, to share one inversion.
     pub(super) fn new(equation: &Equation<WORDS>, point: Point<WORDS>, bits: usize) -> Self {
         let mut power = Projective::from(point);
-        // One bit more, for the carry of the last digit.
+        // Cover one extra bit, because the top digit can carry.
         let powers: Vec<_> = (0..=bits / WIDTH)
             .map(|_| {
                 let position = power;
@@ -46,7 +47,7 @@ impl<const WORDS: usize> Table<WORDS> {
                 .zip(&powers)
                 .zip(&firsts)
                 .map(|((multiple, power), first)| match entry {
-                    // `add` can't double, and only here are its two operands equal.
+                    // `add` can't double a point, and this is the only case with equal operands.
                     1 => power.double(equation),
                     _ => Projective::from(*multiple).add(equation, first),
                 })
@@ -120,7 +121,7 @@ mod tests {
     use crate::field::Element;
     use proptest::prelude::*;
 
-    /// Compares the table with the ladder, on a point of some curve.
+    /// Checks that the table and the ladder give the same result on an arbitrary test curve.
     fn agrees<const WORDS: usize>(scalar: &[u8]) {
         let equation: Equation<WORDS> = Equation { a: Element::ONE, b: Element::from_hex("7") };
         let x = ["2", "3", "4", "5", "6", "7", "8", "9"].map(Element::from_hex);

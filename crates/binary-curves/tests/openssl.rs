@@ -18,7 +18,7 @@ fn system() -> UnwrapErr<getrandom::SysRng> {
     UnwrapErr(getrandom::SysRng)
 }
 
-/// A directory in which `openssl` runs.
+/// Runs `openssl` commands in a temporary directory.
 struct OpenSsl(TempDir);
 
 impl OpenSsl {
@@ -76,7 +76,7 @@ fn integer(bytes: &[u8]) -> Vec<u8> {
     der(0x02, &[sign, digits])
 }
 
-/// The object identifier 1.3.132.0.i of SEC 2 appendix A.2.
+/// Encodes the curve's OID, which is under 1.3.132.0 (SEC 2 appendix A.2).
 fn curve_identifier(curve: BinaryCurve) -> Vec<u8> {
     let last = match curve {
         BinaryCurve::Sect163k1 => 1,
@@ -93,13 +93,13 @@ fn curve_identifier(curve: BinaryCurve) -> Vec<u8> {
     der(0x06, &[&[0x2b, 0x81, 0x04, 0x00, last]])
 }
 
-/// id-ecPublicKey with the curve.
+/// Encodes an id-ecPublicKey `AlgorithmIdentifier` for `curve`.
 fn algorithm(curve: BinaryCurve) -> Vec<u8> {
     let ec_public_key = der(0x06, &[&[0x2a, 0x86, 0x48, 0xce, 0x3d, 0x02, 0x01]]);
     der(0x30, &[&ec_public_key, &curve_identifier(curve)])
 }
 
-/// ECPrivateKey of SEC 1 appendix C.4, with the public key if there is one.
+/// Encodes an `ECPrivateKey` (SEC 1 appendix C.4), including the public key if `point` is given.
 fn sec1(curve: BinaryCurve, secret: &[u8], point: Option<&[u8]>) -> Vec<u8> {
     let parameters = der(0xa0, &[&curve_identifier(curve)]);
     let public = point.map(|point| der(0xa1, &[&der(0x03, &[&[0], point])]));
@@ -107,19 +107,19 @@ fn sec1(curve: BinaryCurve, secret: &[u8], point: Option<&[u8]>) -> Vec<u8> {
     der(0x30, &[&integer(&[1]), &secret, &parameters, &public.unwrap_or_default()])
 }
 
-/// PrivateKeyInfo of PKCS #8.
+/// Encodes a PKCS#8 `PrivateKeyInfo`.
 fn pkcs8(curve: BinaryCurve, secret: &[u8], point: &[u8]) -> Vec<u8> {
     let public = der(0xa1, &[&der(0x03, &[&[0], point])]);
     let key = der(0x30, &[&integer(&[1]), &der(0x04, &[secret]), &public]);
     der(0x30, &[&integer(&[0]), &algorithm(curve), &der(0x04, &[&key])])
 }
 
-/// SubjectPublicKeyInfo.
+/// Encodes a `SubjectPublicKeyInfo`.
 fn spki(curve: BinaryCurve, point: &[u8]) -> Vec<u8> {
     der(0x30, &[&algorithm(curve), &der(0x03, &[&[0], point])])
 }
 
-/// Takes a DER value of this tag off the front of `bytes`.
+/// Consumes the next DER value in `bytes`, which must have `tag`, and returns its contents.
 fn take<'bytes>(bytes: &mut &'bytes [u8], tag: u8) -> &'bytes [u8] {
     assert_eq!(bytes[0], tag);
     let (length, header) = match bytes[1] {
@@ -132,14 +132,14 @@ fn take<'bytes>(bytes: &mut &'bytes [u8], tag: u8) -> &'bytes [u8] {
     content
 }
 
-/// The private key of an ECPrivateKey.
+/// Extracts the private scalar from an `ECPrivateKey`.
 fn secret_of_sec1(mut bytes: &[u8]) -> Vec<u8> {
     let mut content = take(&mut bytes, 0x30);
     assert_eq!(take(&mut content, 0x02), [1]);
     take(&mut content, 0x04).to_vec()
 }
 
-/// The point of a SubjectPublicKeyInfo.
+/// Extracts the public point from a `SubjectPublicKeyInfo`.
 fn point_of_spki(mut bytes: &[u8]) -> Vec<u8> {
     let mut content = take(&mut bytes, 0x30);
     take(&mut content, 0x30);
@@ -169,7 +169,7 @@ fn openssl_accepts_our_keys() {
         let secret = curve.generate_secret(&mut system());
         let point = curve.public_point(&secret).unwrap();
 
-        // From the private key alone, openssl finds the same public key.
+        // OpenSSL derives the same public key from the private key alone.
         openssl.write("bare.der", &sec1(curve, &secret, None));
         let public = openssl.run("ec -inform DER -in bare.der -pubout -outform DER");
         assert_eq!(point_of_spki(&public), point, "{curve:?}");

@@ -24,7 +24,7 @@ impl Processor {
         present.then_some(Self(()))
     }
 
-    /// The product of two elements.
+    /// Multiplies two field elements and reduces the result.
     #[inline]
     pub(super) fn multiply<const WORDS: usize>(
         self,
@@ -36,7 +36,7 @@ impl Processor {
         self.reduce(product)
     }
 
-    /// The square of an element.
+    /// Squares a field element and reduces the result.
     #[inline]
     pub(super) fn square<const WORDS: usize>(self, operand: &[u64; WORDS]) -> [u64; WORDS] {
         // SAFETY: `self` exists only where the processor has both instruction sets.
@@ -57,7 +57,7 @@ impl Processor {
     }
 }
 
-/// The terms of a field's modulus below x^m, if they fit in one word.
+/// Returns the modulus without its leading term x^m, or `None` if that doesn't fit in one word.
 const fn low_word(words: usize) -> Option<u64> {
     let terms = Modulus::of_words(words).terms;
     let mut word = 0;
@@ -84,7 +84,7 @@ fn reduce<const WORDS: usize>(product: [[u64; WORDS]; 2], low: u64) -> [u64; WOR
     remainder[WORDS - 1] &= below;
     let mut carry = 0;
     for i in 0..WORDS {
-        // The bits at and above x^m, moved down by m.
+        // The bits at and above x^m, shifted right by m.
         let excess = words[WORDS - 1 + i] >> top_bits | words[WORDS + i] << (64 - top_bits);
         let [product, next] = multiply_words(excess, low);
         remainder[i] ^= product ^ carry;
@@ -104,13 +104,12 @@ fn multiply_words(left: u64, right: u64) -> [u64; 2] {
     halves(product(_mm_set_epi64x(left.cast_signed(), right.cast_signed())))
 }
 
-/// Karatsuba's formula for any number of words (Weimerskirch and Paar,
-/// "Generalizations of the Karatsuba Algorithm for Efficient Implementations",
-/// 2006): with Dᵢ = lᵢrᵢ, the sum of lᵢrⱼ over i + j = k is that of
-/// (lᵢ + lⱼ)(rᵢ + rⱼ) over i < j, i + j = k, plus all Dᵢ whose i can be in such a
-/// pair: n(n + 1)/2 products of words instead of n².
+/// Multiplies two polynomials with generalized Karatsuba, which takes n(n + 1)/2 word products
+/// instead of n² (Weimerskirch and Paar, "Generalizations of the Karatsuba Algorithm for Efficient
+/// Implementations", 2006). Let Dᵢ = lᵢrᵢ. Column k of the result is the sum of (lᵢ + lⱼ)(rᵢ + rⱼ)
+/// over i < j with i + j = k, plus every Dᵢ for which k - i is a valid index.
 ///
-/// Both words of an index share a register, so one addition serves both sums.
+/// lᵢ and rᵢ share a register, so a single XOR computes both lᵢ + lⱼ and rᵢ + rⱼ.
 #[target_feature(enable = "pclmulqdq,sse4.1")]
 fn multiply<const WORDS: usize>(left: &[u64; WORDS], right: &[u64; WORDS]) -> [[u64; WORDS]; 2] {
     let mut pairs = [_mm_setzero_si128(); WORDS];
@@ -157,14 +156,14 @@ fn square<const WORDS: usize>(operand: &[u64; WORDS]) -> [[u64; WORDS]; 2] {
     words
 }
 
-/// The product of the two words of a register.
+/// Computes the carry-less product of a register's low and high words.
 #[inline]
 #[target_feature(enable = "pclmulqdq,sse4.1")]
 fn product(words: __m128i) -> __m128i {
     _mm_clmulepi64_si128::<0x10>(words, words)
 }
 
-/// The low and the high word.
+/// Splits a register into its low and high words.
 #[inline]
 #[target_feature(enable = "pclmulqdq,sse4.1")]
 fn halves(value: __m128i) -> [u64; 2] {

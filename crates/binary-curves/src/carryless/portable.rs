@@ -1,6 +1,6 @@
 //! Portable polynomial multiplication, built on integer multiplication.
 
-/// The product of two polynomials, as its low and its high half.
+/// Multiplies two polynomials, and returns the low and high halves of the product.
 ///
 /// Schoolbook multiplication over words.
 pub(super) fn multiply<const WORDS: usize>(
@@ -19,9 +19,9 @@ pub(super) fn multiply<const WORDS: usize>(
     product
 }
 
-/// The square of a polynomial, as its low and its high half.
+/// Squares a polynomial, and returns the low and high halves of the result.
 ///
-/// Squaring is linear over GF(2): it spreads the coefficients, a zero after each.
+/// Squaring is linear over GF(2), so it only inserts a zero bit after each coefficient.
 pub(super) fn square<const WORDS: usize>(operand: &[u64; WORDS]) -> [[u64; WORDS]; 2] {
     let mut product = [[0; WORDS]; 2];
     let words = product.as_flattened_mut();
@@ -34,12 +34,11 @@ pub(super) fn square<const WORDS: usize>(operand: &[u64; WORDS]) -> [[u64; WORDS
 
 /// The carry-less product of two words.
 ///
-/// Integer multiplication with holes, after BearSSL's `bmul64` (Thomas Pornin):
-/// with only every fourth bit of either operand left, a product is a sum of
-/// single bits in slots of four bits, and as long as no slot counts above
-/// fifteen, the lowest bit of each slot is its parity, which is the sought
-/// coefficient. A word has sixteen bits in each of its four lanes, one too
-/// many, so the four topmost bits of `left` are multiplied in by masks instead.
+/// Uses integer multiplication with "holes", like BearSSL's `bmul64` (Thomas Pornin). Each operand
+/// is split into four lanes that keep every fourth bit. Multiplying two lanes accumulates bit
+/// products in 4-bit slots. As long as no slot exceeds 15, its lowest bit is the carry-less result.
+/// A full lane has 16 bits and could overflow a slot, so the top four bits of `left` are handled
+/// separately, with masks.
 ///
 /// Assumes that the CPU's integer multiplication runs in constant time, as it does on every current
 /// 64-bit processor.
@@ -63,7 +62,7 @@ fn multiply_words(left: u64, right: u64) -> u128 {
     product
 }
 
-/// Moves bit `i` of the low 32 bits to bit `2i`, by halving the blocks.
+/// Interleaves the low 32 bits with zeros: bit `i` moves to bit `2i`.
 fn spread(word: u64) -> u64 {
     let word = (word | word << 16) & 0x0000_ffff_0000_ffff;
     let word = (word | word << 8) & 0x00ff_00ff_00ff_00ff;
@@ -72,7 +71,7 @@ fn spread(word: u64) -> u64 {
     (word | word << 1) & 0x5555_5555_5555_5555
 }
 
-/// The low and the high word, by truncation.
+/// Splits `value` into its low and high words.
 fn halves(value: u128) -> [u64; 2] {
     [value as u64, (value >> 64) as u64]
 }

@@ -13,7 +13,7 @@ use crate::point::Point;
 use crate::projective::Projective;
 use crate::{Error, Signature, ecdsa};
 
-/// Calls a function, generic over the words of the field, with every curve.
+/// Calls the generic `$function` once for each curve.
 macro_rules! with_every_curve {
     ($function:ident $(, $argument:expr)*) => {
         $function(&SECT163K1 $(, $argument)*);
@@ -59,13 +59,12 @@ fn order_two<const WORDS: usize>(curve: &Curve<WORDS>) -> Point<WORDS> {
     Point { x: Element::ZERO, y: root }
 }
 
-/// A point of order four, whose double is that of order two: x⁴ = b. The curves
-/// of cofactor four have one.
+/// Returns a point of order four, which satisfies x⁴ = b. Only curves with cofactor 4 have one.
 fn order_four<const WORDS: usize>(curve: &Curve<WORDS>) -> Option<Point<WORDS>> {
     curve.equation.lift(curve.equation.b.square_repeatedly(Element::<WORDS>::DEGREE - 2), false)
 }
 
-/// The order plus a small number, whose carry stays in the last eight bytes.
+/// Returns the group order plus `difference`. Panics if the sum overflows the last eight bytes.
 fn near_order<const WORDS: usize>(curve: &Curve<WORDS>, difference: i64) -> Vec<u8> {
     let mut bytes = curve.order_bytes();
     let last = bytes.last_chunk_mut().unwrap();

@@ -6,7 +6,7 @@ use rand_core::{TryCryptoRng, TryRng, UnwrapErr};
 
 use crate::{BinaryCurve, Error, Signature};
 
-/// x and y for the private key 00 01 02 03…, as OpenSSL 3.0.19 computes them
+/// The public point (x, y) for the private key 00 01 02 03…, computed with OpenSSL 3.0.19
 /// (`openssl ec -pubout`).
 const KNOWN_POINTS: [(BinaryCurve, &str, &str); 10] = [
     (
@@ -68,7 +68,7 @@ fn bytes(digits: &str) -> Vec<u8> {
         .collect()
 }
 
-/// The order of a curve's base point, in the length of its private keys.
+/// The curve's group order, encoded with the same length as a private key.
 fn order(curve: BinaryCurve) -> Vec<u8> {
     curve.group().order().encode()
 }
@@ -110,7 +110,7 @@ fn public_points_match_openssl_test_vectors() {
     }
 }
 
-/// The first bytes of the known points in compressed form (`openssl ec -conv_form compressed`).
+/// The prefix byte of each known point when compressed (`openssl ec -conv_form compressed`).
 const KNOWN_FORMS: [u8; 10] = [3, 2, 3, 3, 3, 3, 2, 3, 3, 3];
 
 #[test]
