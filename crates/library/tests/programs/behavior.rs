@@ -560,7 +560,7 @@ fn mechanisms_and_words() -> impl Iterator<Item = [&'static str; 3]> {
 }
 
 #[test]
-fn the_docs_have_a_word_for_each_mechanism() {
+fn docs_mention_the_supported_mechanisms() {
     let docs = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/libraries/pkcs11.md");
     let docs = std::fs::read_to_string(docs).unwrap();
     let section = docs.split("\n## ").find(|section| section.starts_with("Mechanisms\n")).unwrap();

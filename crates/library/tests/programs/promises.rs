@@ -89,7 +89,7 @@ const USES: [(CK_FLAGS, &str); 9] = [
 
 /// Run with `UPDATE_PROMISES=1` to add new mechanisms to the list.
 #[test]
-fn every_promised_mechanism_is_still_there() {
+fn supported_mechanisms_match_the_compatibility_list() {
     let list = "../../tests/promises/interface/mechanisms.txt";
     let list = Path::new(env!("CARGO_MANIFEST_DIR")).join(list);
     let text = std::fs::read_to_string(&list).unwrap();
