@@ -17,7 +17,10 @@ pub const PROGRAM: &str = "kmu";
 pub enum File {
     /// A link, whose target is relative to its own directory.
     Link(String),
-    Plain { content: Vec<u8>, mode: u32 },
+    Plain {
+        content: Vec<u8>,
+        mode: u32,
+    },
 }
 
 impl File {

@@ -64,10 +64,7 @@ pub enum Error {
     NotInstalled(PathBuf),
     /// A file can't be read, written or deleted.
     #[error("{}: {cause}{}", path.display(), advice(cause))]
-    File {
-        path: PathBuf,
-        cause: io::Error,
-    },
+    File { path: PathBuf, cause: io::Error },
 }
 
 /// Returns advice to append to a permission error.

@@ -55,7 +55,7 @@ pub fn wrap(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, Stri
 pub fn unwrap(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
     let (mechanism, mut options) = mechanism(flags)?;
     if mechanism == "aes-gcm" {
-        options += &format!(" --iv {}", hexadecimal_of(&flags.written("-iv_file")?));
+        options += &format!(" --iv {}", hexadecimal_of(flags.written("-iv_file")?));
     }
     let wrapping = flags.get("-w").map(|key| script.key(key)).unwrap_or_default();
     if !flags.has("-noheader") {

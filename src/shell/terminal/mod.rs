@@ -67,7 +67,7 @@ impl Terminal {
         self.editor.as_ref().is_some_and(|editor| editor.had_editing_keys())
     }
 
-    /// See [`Keyboard::lend_to`].
+    /// See `Keyboard::lend_to`.
     pub fn lend_to(&self, command: &str) {
         self.keyboard.lend_to(command);
     }
