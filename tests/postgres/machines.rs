@@ -6,7 +6,6 @@ use std::time::{Duration, Instant};
 use kmu_hsm::store::{KeyFilter, KeyIndex, KeyRow, Location};
 
 use crate::concurrency::mix;
-use crate::support::postgres::Server;
 use crate::support::repl::{Repl, code, found};
 use crate::support::rng::env_or;
 use crate::support::{Scratch, handle};
