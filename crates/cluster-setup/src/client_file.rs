@@ -140,7 +140,7 @@ pub struct Logging {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum LogType {
-    /// The file named by `log_file`. This is the default.
+    /// The file named by `log_file`, or standard error if that isn't set. This is the default.
     #[default]
     File,
     /// Standard error.

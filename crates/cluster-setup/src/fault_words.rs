@@ -134,7 +134,7 @@ fn target(word: &str, find_command: FindCommand) -> Result<Target, String> {
 /// Parses a fault from its target (`on`, before the colon) and its keywords (`words`, after it).
 ///
 /// # Errors
-/// If a word or a value is invalid.
+/// If a word or a value is invalid, or the keywords can't be combined.
 pub(super) fn fault(on: &str, words: &str, find_command: FindCommand) -> Result<Fault, String> {
     let (mut pass, mut always, mut lost, mut times) = (false, false, false, None);
     let (node, user, code, stop) = (None, None, None, None);

@@ -21,7 +21,7 @@ pub struct Fingerprints {
     stamp: Option<Stamp>,
 }
 
-/// The device, inode, size and timestamps of a file, which together change on every write.
+/// The device, inode, size and timestamps of a file, which together reveal almost every write.
 type Stamp = ([u64; 3], [i64; 4]);
 
 impl Fingerprints {

@@ -134,7 +134,8 @@ impl Options {
     /// database.
     ///
     /// # Errors
-    /// If the URL or the ID is invalid, or the user has no home directory.
+    /// If `state` is invalid, an additional cluster has no valid ID, or the user has no home
+    /// directory.
     pub fn location(&self) -> Result<Location, String> {
         let default = self.default_location()?;
         if !self.is_further {
@@ -158,11 +159,11 @@ impl Options {
         }
     }
 
-    /// Makes all paths absolute, so that later changes to the current directory or the environment
-    /// don't affect them.
+    /// Makes the paths of the state directory, the cluster file and the faults file absolute, so
+    /// that later changes to the current directory or the environment don't affect them.
     ///
     /// # Errors
-    /// As [`Options::location`], and if the current directory is gone.
+    /// As [`Options::location`] for the default cluster, and if the current directory is gone.
     pub fn lasting(self) -> Result<Self, String> {
         let absolute = |path: PathBuf| {
             std::path::absolute(&path).map_err(|error| format!("{}: {error}", path.display()))

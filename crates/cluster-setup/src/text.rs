@@ -3,7 +3,8 @@
 //!
 //! - A byte-order mark is skipped.
 //! - UTF-16 is accepted if it has a byte-order mark, as in files written by PowerShell's `>`.
-//! - Anything else must be UTF-8. Otherwise, the error reports the first invalid line.
+//! - Anything else must be UTF-8. Otherwise, the error reports the first invalid line. PEM key
+//!   files aren't checked for this.
 //! - Lines end with LF or CRLF. If the first line ends with a bare CR, every CR ends a line.
 
 use std::io::{self, Read};

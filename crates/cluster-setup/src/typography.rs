@@ -62,8 +62,8 @@ pub fn in_line(line: &str) -> Option<String> {
     Some(format!("has {name} (U+{:04X}): {advice}", u32::from(character)))
 }
 
-/// Like [`in_line`], but reports the first affected line of `text` with its line number. Skips `#`
-/// comments.
+/// Like [`in_line`], but reports the first affected line of `text` with its line number. Skips
+/// lines that start with `#`.
 #[must_use]
 pub fn in_text(text: &str) -> Option<String> {
     let mut lines = (1..).zip(text.lines()).filter(|(_, line)| !line.trim_start().starts_with('#'));

@@ -92,8 +92,8 @@ impl Default for Reader {
 }
 
 impl Reader {
-    /// Returns the next batch of events in chronological order. The batch is empty if there are no
-    /// new events, or if logging was never enabled.
+    /// Returns the next batch of events in the order they were logged. The batch is empty if there
+    /// are no new events, or if logging was never enabled.
     ///
     /// # Errors
     /// Fails if the database can't be read.

@@ -60,7 +60,7 @@ impl Operation {
 /// The requests that a fault applies to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Target {
-    /// All requests.
+    /// All requests, except those that only a fault on their command affects, such as a ping.
     Any,
     /// Requests with this operation, whatever command sends them.
     Operation(Operation),

@@ -1,5 +1,5 @@
 //! Allocates key handles. The allocator is stored with the cluster and advances with every key, so
-//! a handle is never reused.
+//! it never reuses a handle. Session keys bypass it if the database is read-only.
 
 use crate::cluster::record_mac::MacKey;
 use crate::crypto::mac::MAC_LENGTH;

@@ -120,7 +120,8 @@ impl Cluster {
             return Err(StartError::Unreachable);
         }
         let (random, _) = set_up(&settings, &mut state, seed)?;
-        // Every user in the settings must have a row, even if only a tombstone.
+        // Every user in the settings must have a row, even if only a tombstone, unless the cluster
+        // was created unactivated.
         let users = state.read().user_rows()?;
         let missing = settings
             .users

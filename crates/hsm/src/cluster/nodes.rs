@@ -148,7 +148,7 @@ impl Nodes {
         self.settings().nodes.iter().any(|node| self.holds(node, key))
     }
 
-    /// Whether every node is known to hold every key, so that per-key checks can be skipped.
+    /// Whether every node is known to hold every token key, so that per-key checks can be skipped.
     pub fn hold_everything(&self) -> bool {
         let everywhere = |node: &Node| self.responds(node) && node.synchronization_delay == 0;
         self.has_no_outages() && self.settings().nodes.iter().all(everywhere)
@@ -200,7 +200,8 @@ impl Nodes {
     }
 
     /// Whether a node responds and holds the key. The node that created the key has it immediately,
-    /// and the others get it after synchronization. A session key is lost when its node goes down.
+    /// and the others get a token key after synchronization. A session key stays on its node, and
+    /// is lost when that node goes down.
     fn holds(&self, node: &Node, key: KeyPlacement) -> bool {
         let Some(timeline) = self.timeline(node).filter(|_| self.responds(node)) else {
             return false;
