@@ -47,12 +47,13 @@ pub use sqlite::{close_inherited, has as is_open};
 pub use tokens::TokenRow;
 pub use users::{UserList, UserRow, known_to};
 
-/// Called at the start and end of each transaction on a persistent store.
+/// The callback that `watch_changes` registered.
 static WATCHER: OnceLock<fn(bool)> = OnceLock::new();
 
-/// Registers a callback for the start and end of each transaction. The program shouldn't be
-/// suspended in between, because other processes would be stuck waiting for the write lock. Only
-/// the first call has an effect.
+/// Registers a callback for the start and end of write transactions on a persistent store, except
+/// while it is being opened or is the source of a copy. The program shouldn't be suspended in
+/// between, because other processes would be stuck waiting for the write lock. Only the first call
+/// has an effect.
 pub fn watch_changes(watcher: fn(is_changing: bool)) {
     let _ = WATCHER.set(watcher);
 }
@@ -84,12 +85,12 @@ impl Endpoint {
     }
 }
 
-/// A connection to a cluster's database. Each thread has its own.
+/// A connection to a cluster's database. Each session has its own.
 pub struct Store {
     backend: Box<dyn Backend>,
     endpoint: Endpoint,
     is_new: bool,
-    /// Whether every transaction that modifies keys or users must add an audit event.
+    /// Whether every transaction that modifies keys or calls `put_user` must add an audit event.
     pub(crate) is_logged: bool,
 }
 
@@ -143,7 +144,7 @@ impl Store {
         self.backend.is_writable()
     }
 
-    /// Whether the database is still empty, with no cluster set up in it.
+    /// Whether the database was empty when it was opened, and `mark_set_up` hasn't been called.
     #[must_use]
     pub fn is_new(&self) -> bool {
         self.is_new
@@ -159,7 +160,8 @@ impl Store {
     ///
     /// # Errors
     /// [`Error::Locked`] if other processes hold the lock for longer than the lock timeout, and
-    /// [`Error::Deleted`] if the database files were deleted.
+    /// [`Error::Deleted`] if the cluster was deleted. Also fails if the database is read-only or
+    /// can't be reached, or the host program has closed its files.
     pub fn change(&mut self) -> Result<Change<'_>, Error> {
         let watched = self.watch();
         self.backend.begin()?;
@@ -192,8 +194,8 @@ impl Store {
         }
     }
 
-    /// Writes committed changes to disk, so that they survive a power failure. Until then, they
-    /// survive only a process exit.
+    /// Writes committed changes to disk, so that they survive a power failure. Until then, SQLite
+    /// guarantees only that they survive a process exit.
     ///
     /// # Errors
     /// If the disk can't be written.
@@ -214,8 +216,8 @@ impl Store {
         self.backend.forget();
     }
 
-    /// A number that changes whenever the data does, or `None` if that can't be determined without
-    /// a round trip.
+    /// A number that changes whenever the data does, or `None` if that can't be determined cheaply,
+    /// as for PostgreSQL or a read-only database.
     pub(crate) fn version(&self) -> Result<Option<u64>, Error> {
         self.backend.version()
     }
@@ -285,12 +287,14 @@ impl<'a> Change<'a> {
     /// Commits the transaction.
     ///
     /// # Errors
-    /// If the write fails. The transaction is then rolled back.
+    /// If the write fails. The transaction is then rolled back, except that after
+    /// `Error::Uncertain` it may have taken effect.
     pub fn commit(self) -> Result<(), Error> {
         self.end(true)
     }
 
-    /// Commits a transaction that only affects sessions, and so needn't survive a power failure.
+    /// Commits a transaction that needn't survive a power failure, such as one that only affects
+    /// sessions.
     pub(crate) fn commit_for_session(self) -> Result<(), Error> {
         self.end(false)
     }

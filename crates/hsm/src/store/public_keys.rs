@@ -17,7 +17,7 @@ impl View<'_> {
         Ok(self.setting(MIGRATED)?.is_some())
     }
 
-    /// Returns a key's row and its unencrypted copy, or `None` if it has no copy.
+    /// Returns a key's row and its unencrypted copy, or `None` if it has no copy or is damaged.
     pub(crate) fn key_with_copy(&self, handle: u64) -> Result<Option<(KeyRow, Vec<u8>)>, Error> {
         let sql =
             format!("SELECT value, {COLUMNS} FROM keys, blobs WHERE handle = ?1 AND name = ?2");
@@ -25,7 +25,8 @@ impl View<'_> {
         Ok(self.backend.query(&sql, &values)?.into_iter().find_map(row_with_copy))
     }
 
-    /// Returns the row and the unencrypted copy for each matching key that has a copy.
+    /// Returns the row and the unencrypted copy for each matching key that has a copy, skipping
+    /// damaged rows.
     pub(crate) fn keys_with_copies(
         &self,
         search: &KeySearch,

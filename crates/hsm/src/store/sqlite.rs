@@ -50,12 +50,12 @@ pub struct Endpoint {
     /// The path or URI that is passed to SQLite.
     database: PathBuf,
     lock_timeout: Duration,
-    /// Counts this process's writes, so that cached reads can be invalidated.
+    /// Counts the writes through this endpoint, so that cached reads can be invalidated.
     changes: Arc<AtomicU32>,
     commits: Arc<Commits>,
 }
 
-/// Counts this process's durable commits. All connections share the counters, because a client may
+/// Counts an endpoint's durable commits. Its connections share the counters, because a client may
 /// commit on one connection and sync on another.
 #[derive(Default)]
 struct Commits {
@@ -143,7 +143,7 @@ pub struct Sqlite {
     /// `None` if the database is in memory or read-only.
     wal: Option<Wal>,
     commits: Arc<Commits>,
-    /// Counts this process's writes, so that cached reads can be invalidated.
+    /// Counts the writes through this endpoint, so that cached reads can be invalidated.
     changes: Arc<AtomicU32>,
     /// The last WAL index header seen, and a sequence number that increases whenever it differs.
     last_header: Cell<(Option<wal_index::Header>, u32)>,

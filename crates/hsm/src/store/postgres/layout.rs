@@ -5,7 +5,7 @@ use super::url::Url;
 use crate::store::value::Row;
 use crate::store::{Error, schema};
 
-/// The tables that only PostgreSQL needs. `cluster` has a single row, which every transaction
+/// The tables that only PostgreSQL needs. `cluster` has a single row, which every write transaction
 /// locks, with the format version and a random cluster ID. `writers` records each connection's last
 /// committed transaction number.
 const SHARED: &str = "

@@ -1,8 +1,8 @@
 //! The PostgreSQL backend, for a cluster that several machines share. Each cluster is a schema.
 //!
-//! Round trips can be slow, so writes are sent with the commit, and prefetched queries with the
-//! next request. The connection can break at any time, so a transaction records its statements for
-//! replay.
+//! Round trips can be slow, so writes are sent with the next query or the commit, and prefetched
+//! queries with the next request. The connection can break at any time, so a transaction records
+//! its statements for replay.
 
 mod connection;
 mod indexes;
@@ -141,8 +141,8 @@ struct Prefetch {
 }
 
 impl Postgres {
-    /// Retries `attempt` until it succeeds or the lock timeout expires. The first reconnect is
-    /// immediate, because the server may simply have closed an idle connection.
+    /// Retries `attempt` after a lost connection or a rollback, until the lock timeout expires. The
+    /// first reconnect is immediate, because the server may simply have closed an idle connection.
     fn retry<T>(&self, mut attempt: impl FnMut() -> Result<T, PgError>) -> Result<T, Error> {
         let begin = Instant::now();
         let mut is_first = true;

@@ -29,7 +29,7 @@ const RESERVED: &AsciiSet =
 /// A parsed PostgreSQL URL: the connection settings and the cluster name.
 #[derive(Clone)]
 pub struct Url {
-    /// The configuration for each host, in the order in which they are tried.
+    /// The configuration for each host, in the order in which they are listed.
     pub(super) hosts: Vec<Config>,
     cluster: String,
     pub(super) tls: TlsOptions,

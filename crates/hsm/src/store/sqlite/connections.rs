@@ -30,7 +30,7 @@ struct List {
 #[derive(Clone, Copy, PartialEq, Eq)]
 struct RawHandle(*mut ffi::sqlite3);
 
-// SAFETY: the address is used only to close a connection that no thread uses any more.
+// SAFETY: the address is dereferenced only to close a connection that no thread uses any more.
 unsafe impl Send for RawHandle {}
 
 /// A connection in the registry. In a forked child, [`close_inherited`] frees it behind this
@@ -91,7 +91,8 @@ pub fn has(file: (u64, u64)) -> bool {
 }
 
 fn handle(connection: &Connection) -> RawHandle {
-    // SAFETY: the connection is open, and its address is used only as a key while it is.
+    // SAFETY: the connection is open, and its address is used only as a key, until a forked child
+    // closes it.
     RawHandle(unsafe { connection.handle() })
 }
 

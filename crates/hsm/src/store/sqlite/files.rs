@@ -47,7 +47,7 @@ fn has_wal(database: &Path) -> bool {
     wal_path(database).metadata().is_ok_and(|wal| wal.len() > 0)
 }
 
-/// Opens a database in a read-only directory, where SQLite can't create its WAL and shared-memory
+/// Opens a database whose file or directory is read-only, without creating WAL and shared-memory
 /// files. SQLite assumes that the file never changes, so [`super::read_only`] watches for changes.
 fn open_read_only(database: &Path) -> Result<Connection, Error> {
     let mut uri = String::from("file:");

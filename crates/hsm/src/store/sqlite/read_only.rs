@@ -30,7 +30,7 @@ impl FileStamp {
     }
 }
 
-/// Connects, and wraps the connection in `ReadOnly` if SQLite wouldn't notice changes to the file.
+/// Connects, and wraps the connection in `ReadOnly` if SQLite treats the file as immutable.
 pub fn connect(endpoint: &Endpoint) -> Result<Box<dyn Backend>, Error> {
     let (backend, stamp) = open(endpoint)?;
     Ok(match stamp {
@@ -41,8 +41,8 @@ pub fn connect(endpoint: &Endpoint) -> Result<Box<dyn Backend>, Error> {
     })
 }
 
-/// Opens a connection. Also returns a `FileStamp` if the connection can't detect changes on its
-/// own.
+/// Opens a connection. Also returns a `FileStamp` if the connection reads the file but can't detect
+/// changes on its own.
 fn open(endpoint: &Endpoint) -> Result<(Sqlite, Option<FileStamp>), Error> {
     loop {
         let before = FileStamp::of(&endpoint.database);

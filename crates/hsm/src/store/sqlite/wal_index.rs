@@ -21,7 +21,7 @@ pub fn is_next(before: &Header, after: &Header) -> bool {
 /// The size of a WAL index region in bytes (`WALINDEX_PGSZ` in SQLite).
 const REGION: c_int = 32_768;
 
-/// Reads the header. Returns `None` before the first query, or if the database has no WAL index.
+/// Reads the header. Returns `None` if the database has no WAL index, or doesn't have one yet.
 pub fn header(connection: &Connection) -> Option<Header> {
     let mut file: *mut ffi::sqlite3_file = null_mut();
     let mut region: *mut c_void = null_mut();
