@@ -21,7 +21,7 @@ static FORKING: AtomicUsize = AtomicUsize::new(0);
 /// The cached process ID, which saves a system call, or 0 until it is first needed.
 static CACHED_PID: AtomicU32 = AtomicU32::new(0);
 
-/// Whether [`in_child`] is called in each child.
+/// Whether `watch` has been called, so that the process ID may be cached.
 static HAS_FORK_HANDLERS: AtomicBool = AtomicBool::new(false);
 
 /// Whether this process was forked by a thread that was using a cluster.

@@ -44,8 +44,8 @@ pub fn generate(
     generate_weak(bits, exponent, random)
 }
 
-/// Like [`generate`], but allows moduli as short as 512 bits. Keys below 1024 bits can only sign
-/// and verify.
+/// Like [`generate`], but allows moduli as short as 512 bits. Keys below 1024 bits can't encrypt
+/// or wrap.
 pub(super) fn generate_weak(
     bits: usize,
     exponent: u64,

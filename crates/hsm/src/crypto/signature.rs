@@ -68,7 +68,7 @@ impl Hash {
     }
 
     /// The maximum PSS salt length in bytes for this hash function and `modulus` (RFC 8017, section
-    /// 9.1.1).
+    /// 9.1.1). The result is one too high if the modulus has 8n + 1 bits.
     #[must_use]
     pub fn longest_salt(self, modulus: &[u8]) -> usize {
         modulus.len().saturating_sub(self.length() + 2)

@@ -74,7 +74,7 @@ impl Default for Parameters<'_> {
 ///
 /// # Errors
 /// - [`Error::WrappingKey`]: `key` has the wrong type or length for the mechanism;
-/// - [`Error::WrapParameters`]: a parameter has the wrong length for the mechanism;
+/// - [`Error::WrapParameters`]: a parameter is missing or has the wrong length for the mechanism;
 /// - [`Error::PlaintextLength`]: the mechanism can't wrap a key of this length.
 pub fn wrap(
     mechanism: Mechanism,

@@ -1,4 +1,4 @@
-//! Tests that apply to every mechanism: round trips and rejection of invalid input.
+//! Tests across the mechanisms: round trips and rejection of invalid input.
 
 use super::test_support::{
     SECRET, other_pair, parameters, simple_unwrap, simple_wrap, small_pair, unwrapping_key,

@@ -90,8 +90,8 @@ impl Admitted<'_> {
     /// certificate of the session's node (2), the customer root (4), or the cluster certificate as
     /// issued by the customer root (8) or by the node's hardware (16).
     ///
-    /// Fails with 0xa0 (not logged in) without a login, or 0x33 (bad arguments) for any other
-    /// `subject`.
+    /// Fails with 0xa0 (not logged in) without a login, unless the session is pinned to one node,
+    /// or 0x33 (bad arguments) for any other `subject`.
     pub fn get_certificate(&mut self, subject: u32) -> Answer<Vec<u8>> {
         Answer::of(|| {
             self.check()?;

@@ -56,8 +56,8 @@ impl ClientCertificate {
     /// Parses a PEM certificate chain, client certificate first, and its PEM private key.
     ///
     /// # Errors
-    /// Returns [`Error::Mismatch`] if the key doesn't match the certificate, or an error from
-    /// [`pem`] if parsing fails.
+    /// Returns [`Error::Mismatch`] if the key doesn't match the certificate, or another error if
+    /// parsing fails.
     pub fn new(chain: &[u8], private_key: &[u8]) -> Result<Self, Error> {
         let chain = pem::read_certificates(chain)?;
         let key = pem::read_private_key(private_key)?;

@@ -10,7 +10,8 @@ use crate::types::{
     OpenKey, Outcome, Reason, Refusal, ReturnCode, UserId, UserType,
 };
 
-/// The boolean attributes that a key's owner may change, in addition to the key usage flags.
+/// The boolean attributes that `change_attribute` lets a key's owner change, in addition to the key
+/// usage flags.
 const SET_BY_OWNER: [Attribute; 2] = [Attribute::Destroyable, Attribute::WrapWithTrusted];
 
 impl Admitted<'_> {
@@ -49,8 +50,10 @@ impl Admitted<'_> {
     /// Sets an attribute of a token key. TRUSTED can be set only by crypto officers, all others
     /// only by the key's owner.
     ///
-    /// Fails with 0xaa (attribute read-only) for an immutable attribute or an attempt to clear
-    /// WRAP_WITH_TRUSTED, or 0x84 (invalid parameters) for an invalid value.
+    /// Fails with 0xaa (attribute read-only) for an immutable attribute or key, or an attempt to
+    /// clear WRAP_WITH_TRUSTED. Fails with 0xa9 (attribute not found) for an unknown attribute,
+    /// 0x84 (invalid parameters) for an invalid value, or 0x82 (invalid state) for enabling DERIVE
+    /// on an RSA key on hsm1.medium.
     pub fn change_attribute(
         &mut self,
         handle: Handle,

@@ -34,8 +34,7 @@ pub enum PairKind {
     },
     /// An RSA key pair with a size or exponent that CloudHSM rejects. Not allowed in FIPS mode.
     WeakRsa {
-        /// The modulus size in bits, from 512 to 4096. Keys below 1024 bits can only sign and
-        /// verify.
+        /// The modulus size in bits, from 512 to 4096. Keys below 1024 bits can't encrypt or wrap.
         modulus_bits: u32,
         /// The public exponent, odd and at least 3.
         exponent: u32,
@@ -78,8 +77,9 @@ impl Admitted<'_> {
     /// Generates a key pair and stores it on the cluster. Each key has its own template.
     ///
     /// Fails with 0xb3 (policy violation) for an unsupported size or a key that FIPS mode forbids,
-    /// or 0x33 (bad arguments) for an RSA exponent that is even or below 65537. Also fails if a
-    /// [`KeyTemplate`] is invalid.
+    /// or 0x33 (bad arguments) for an RSA exponent that is even or below 65537. `WeakRsa` has its
+    /// own limits, and fails with 0x33 outside them. Ed25519 and ML-DSA fail with 0x82 (invalid
+    /// state) on hsm1.medium. Also fails if the private key's [`KeyTemplate`] is invalid.
     pub fn generate_key_pair(
         &mut self,
         kind: PairKind,

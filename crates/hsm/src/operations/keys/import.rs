@@ -74,8 +74,8 @@ impl Admitted<'_> {
     /// Imports a key. Its LOCAL attribute is false.
     ///
     /// Fails with 0xb3 (policy violation) if FIPS mode forbids the key, or 0x33 (bad arguments) if
-    /// the curve is unknown or the type doesn't allow the length. Also fails if the [`KeyTemplate`]
-    /// is invalid.
+    /// the key is malformed, the curve is unsupported or the type doesn't allow the length. Also
+    /// fails if the [`KeyTemplate`] is invalid, or for Ed25519 and ML-DSA on hsm1.medium.
     pub fn create_object(
         &mut self,
         material: KeyMaterial,
