@@ -3,12 +3,13 @@
 //! - An operation announces its event when it starts ([`Admitted::announce`]), whether or not
 //!   logging is enabled.
 //! - The event is committed in the same transaction as the change, so the log matches what
-//!   happened. In debug builds, changing a key or user without an event panics.
+//!   happened. If logging is enabled, debug builds panic when a token key or a whole user row is
+//!   written without an event.
 //! - If the request was rejected or changed nothing, [`Admitted::answer`] writes the event instead.
 //!   That write isn't synced to disk and never fails the request.
 //!
-//! Each request is one row, which [`Reader`] expands into a stream per node. Once the log exceeds
-//! [`LIMIT`], the oldest rows are deleted in batches.
+//! A request is usually one row, which [`Reader`] expands into a stream per node. Once the log
+//! exceeds [`LIMIT`], the oldest rows are deleted in batches.
 
 use std::sync::atomic::Ordering;
 
@@ -27,8 +28,8 @@ const LIMIT: u32 = 100_000;
 const TRIM_INTERVAL: u32 = 1000;
 
 impl Cluster {
-    /// Enables the audit log, unless the database is read-only. Call this before the first session
-    /// begins.
+    /// Enables the audit log, unless the database is read-only, or is locked and has no log yet.
+    /// Call this before the first session begins.
     ///
     /// # Errors
     /// When the state cannot be read or written.
@@ -37,7 +38,7 @@ impl Cluster {
         let Some(state) = first.as_mut().filter(|state| state.is_writable()) else { return Ok(()) };
         if !state.read().has_log()? {
             let change = match state.change() {
-                // Don't fail just because the log can't be created. The next process retries.
+                // Don't fail just because the database is locked. The next process retries.
                 Err(store::Error::Locked) => return Ok(()),
                 change => change?,
             };

@@ -8,8 +8,8 @@ use crate::store::Store;
 use crate::types::{Handle, NodeId};
 
 impl Session {
-    /// Opens a session for the same user, pinned to `node`, with its own session keys and
-    /// approvals. This is for clients that send the same request to all nodes.
+    /// Opens a session for the same user, pinned to `node`, with its own session keys. This is for
+    /// clients that send the same request to all nodes.
     ///
     /// # Errors
     /// If the state can't be opened again.

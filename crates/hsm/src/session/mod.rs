@@ -160,7 +160,8 @@ impl Session {
         self.cluster.snapshot().settings.firmware
     }
 
-    /// The logged-in user's type and name, or `None` if nobody is logged in.
+    /// The logged-in user's type and name, or `None` if nobody is logged in. A guest session
+    /// reports a crypto user with an empty name.
     #[must_use]
     pub fn user(&self) -> Option<(UserType, &str)> {
         let login = self.login_unless_lost().ok()?;
@@ -243,7 +244,8 @@ impl Session {
     }
 
     /// Whether the IDs of `keys` must be unused when the keys are created or become token keys.
-    /// Client SDK 3 always requires that, and Client SDK 5 only on hsm1.medium.
+    /// Client SDK 3 requires that by default, and Client SDK 5 only if the state records
+    /// hsm1.medium.
     pub(crate) fn needs_unique_ids<'k>(
         &self,
         keys: impl IntoIterator<Item = &'k Key>,
@@ -313,7 +315,7 @@ impl Session {
     }
 }
 
-/// Zeroes the stack below the caller, to a greater depth than any operation reaches.
+/// Zeroes 128 KiB of the stack below the caller, where operations may have left secrets.
 #[inline(never)]
 fn overwrite_stack() {
     std::hint::black_box(&mut [0u8; 128 * 1024]);

@@ -18,8 +18,8 @@ pub struct OwnKey {
 }
 
 impl Session {
-    /// Lists the keys that the user owns or that are shared with the user, oldest first, even if
-    /// their nodes are down. If `label` is given, it must match exactly.
+    /// Lists the keys that the user owns or that are shared with the user, oldest first. Token keys
+    /// are listed even if their nodes are down. If `label` is given, it must match exactly.
     ///
     /// Requires a logged-in crypto user, and otherwise fails with the same code as a request would.
     #[must_use]

@@ -1,7 +1,7 @@
 //! Lets sessions read public token keys without logging in.
 //!
 //! Decrypting a key's record takes a password, so each public key not marked private also has an
-//! unencrypted copy. Only guest sessions (those without a login) read the copies; after a login,
+//! unencrypted copy. Only guest sessions (those without a login) rely on the copies; after a login,
 //! only the encrypted record is used.
 //!
 //! Each copy starts with a digest of its contents and the encrypted record, so it is valid only for

@@ -1,4 +1,4 @@
-//! The interface that a database backend implements. The rest of the store, including its SQL, is
+//! The interface that a database backend implements. Most of the store, including its SQL, is
 //! shared by all backends.
 
 use super::Error;
@@ -8,8 +8,8 @@ use std::time::Duration;
 /// The maximum lock wait for a statement outside a transaction.
 pub const AUTOCOMMIT_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// A connection to a database. Statements are SQL that every backend understands, with `?1` as the
-/// first parameter.
+/// A connection to a database. Most statements are SQL that every backend understands, with `?1` as
+/// the first parameter.
 pub trait Backend: Send {
     /// Runs a query and returns its rows.
     fn query(&self, sql: &str, values: &[Value]) -> Result<Vec<Row>, Error>;
@@ -50,8 +50,8 @@ pub trait Backend: Send {
     /// timeout expires.
     fn begin(&self) -> Result<(), Error>;
 
-    /// Commits the transaction, or rolls it back if that fails. [`Backend::sync`] needn't flush it
-    /// to disk unless `is_durable` is set.
+    /// Commits the transaction. If that fails, the caller must roll it back. [`Backend::sync`]
+    /// needn't flush it to disk unless `is_durable` is set.
     fn commit(&self, is_durable: bool) -> Result<(), Error>;
 
     /// Discards the transaction's writes and releases the write lock.
@@ -86,8 +86,9 @@ pub trait Backend: Send {
         Ok(false)
     }
 
-    /// A number that changes whenever the data does, or `None` if that can't be determined without
-    /// a round trip. The result is cached until [`Backend::forget`] or the next transaction.
+    /// A number that changes whenever the data does, or `None` if the database is read-only or
+    /// checking would take a round trip. Other processes' changes may go unnoticed until
+    /// [`Backend::forget`] or the next transaction.
     fn version(&self) -> Result<Option<u64>, Error> {
         Ok(None)
     }

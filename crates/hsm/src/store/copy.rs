@@ -14,7 +14,7 @@ const TABLES: [(&str, &str); 5] = [
 
 impl Store {
     /// Copies the cluster into the empty store `target`, holding the source's write lock
-    /// throughout.
+    /// throughout, unless the source is read-only.
     ///
     /// # Errors
     /// [`Error::NotEmpty`] if `target` already holds a cluster, and any error from

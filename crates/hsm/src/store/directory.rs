@@ -109,7 +109,8 @@ impl Store {
     /// database in the meantime wait, and then find it gone.
     ///
     /// # Errors
-    /// [`Error::InUse`] if another process has the database open.
+    /// [`Error::InUse`] if another process has the database open, `Error::Directory` if a file
+    /// can't be deleted, or any database error.
     pub fn delete(directory: &Path) -> Result<(), Error> {
         let claimed = claim(&directory.join(FILE_NAME))?;
         for file in Self::files(directory) {
@@ -140,8 +141,8 @@ fn count(file: &Path) -> Result<Contents, Error> {
     Ok(counts)
 }
 
-/// Locks a database until the connection is dropped. Fails if any other process has it open,
-/// because SQLite can leave WAL mode only with exclusive access.
+/// Locks a database until the connection is dropped. Fails if another process has it open in WAL
+/// mode, because SQLite can leave WAL mode only with exclusive access.
 fn claim(file: &Path) -> Result<Connection, Error> {
     let flags = OpenFlags::SQLITE_OPEN_READ_WRITE | OpenFlags::SQLITE_OPEN_NO_MUTEX;
     let connection = Connection::open_with_flags(file, flags)?;

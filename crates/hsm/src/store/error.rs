@@ -25,13 +25,13 @@ pub enum Error {
         /// The underlying I/O error.
         cause: std::io::Error,
     },
-    /// The cluster was deleted while it was open.
+    /// The cluster was deleted while it was open, or its PostgreSQL tables don't exist.
     #[error("{}", Reason::StateDeleted(.0.clone()))]
     Deleted(String),
     /// The host program closed file descriptors that belong to kmu.
     #[error("this program has closed the files of the cluster's state: nothing was changed")]
     Closed,
-    /// The database server is down or rejected the login.
+    /// The database server can't be reached, or it rejected the login.
     #[error("the database can't be reached: {0}")]
     Unreachable(String),
     /// The connection broke during the commit, so the transaction may or may not have taken effect.
@@ -40,7 +40,7 @@ pub enum Error {
     /// Other users may write to the directory or the file.
     #[error("{} can be written by other users: take that right away first (chmod go-w)", .0.display())]
     Unprotected(PathBuf),
-    /// The directory contains files, but no cluster database.
+    /// The directory's database file can't be read as a cluster.
     #[error("{} is not the state of a cluster", .0.display())]
     NotAState(PathBuf),
     /// The destination of a copy already has a cluster.
@@ -58,7 +58,7 @@ pub enum Error {
     /// The file is another program's database.
     #[error("the database in the state directory is not a cluster state")]
     OtherProgram,
-    /// The database was written by a later version of kmu.
+    /// The database has an unknown format, usually because a later version of kmu wrote it.
     #[error("the state has format {0}, which this kmu doesn't know")]
     UnknownFormat(i64),
     /// Other processes locked the database for the whole lock timeout.

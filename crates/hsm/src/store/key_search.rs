@@ -1,7 +1,7 @@
 //! Searches and counts keys.
 //!
-//! A search by ID, modulus, check value or label reads only the keys with that value. Any other
-//! search matches whole [groups](super::indexes), and reads only their keys.
+//! A search by ID, modulus, check value or label usually reads only the keys with that value. Any
+//! other search matches whole [groups](super::indexes), and reads only their keys.
 
 use super::indexes::modulus_prefix;
 use super::keys::{COLUMNS, key_of, users_of_list};

@@ -28,7 +28,7 @@ impl Location {
     /// Parses a directory path or a PostgreSQL URL.
     ///
     /// # Errors
-    /// A message for the user that says what is wrong with the URL.
+    /// A message for the user that says what is wrong with the URL, or that `text` is empty.
     pub fn parse(text: &OsStr) -> Result<Self, String> {
         // Reject an empty path, which would otherwise mean the current directory.
         if text.is_empty() {
@@ -87,7 +87,7 @@ impl Location {
     /// Whether a cluster exists at this location. A file that can't be examined counts as existing.
     ///
     /// # Errors
-    /// If the database can't be reached.
+    /// If the database can't be reached or read.
     pub fn exists(&self, lock_timeout: Duration) -> Result<bool, Error> {
         match self {
             Self::Directory(path) => Ok(Store::exists(path)),
@@ -101,7 +101,8 @@ impl Location {
     /// Counts the users and keys in a cluster that is about to be deleted. Changes nothing.
     ///
     /// # Errors
-    /// If the location doesn't hold a cluster, or isn't writable.
+    /// If the location doesn't hold a cluster, can't be read, or is a directory that isn't
+    /// writable.
     pub fn examine(&self, lock_timeout: Duration) -> Result<Contents, Error> {
         match self {
             Self::Directory(path) => Store::examine(path),
@@ -116,7 +117,7 @@ impl Location {
     /// Deletes the cluster's files, or drops its PostgreSQL tables.
     ///
     /// # Errors
-    /// [`Error::InUse`] if another process has the directory open, or any database error.
+    /// [`Error::InUse`] if another process has the directory open, or any file or database error.
     pub fn delete(&self, lock_timeout: Duration) -> Result<(), Error> {
         match self {
             Self::Directory(path) => Store::delete(path),
