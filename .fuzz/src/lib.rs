@@ -83,7 +83,7 @@ pub fn line(data: &[u8]) {
     }
 }
 
-/// Runs every key file parser: PEM, fake PEM and DER.
+/// Runs the key parsers for PEM, fake PEM and DER.
 pub fn pem(data: &[u8]) {
     let _ = pem_file::read_private_key(data);
     let _ = pem_file::read_public_key(data);

@@ -2,7 +2,7 @@
 //! `cargo bench --profile dist -p kmu-benches --bench libraries`.
 //!
 //! The libraries take turns, each in its own process. The benchmark prints medians and ratios, and
-//! reports missing libraries. It asserts nothing, because results vary by machine.
+//! skips missing libraries. It asserts nothing, because results vary by machine.
 //! `KMU_COMPARE_RUNS` sets the number of samples per result (default 5).
 #![allow(missing_docs, clippy::unwrap_used, clippy::expect_used)]
 

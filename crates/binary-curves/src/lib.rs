@@ -119,8 +119,8 @@ impl BinaryCurve {
     /// The result is on the curve, but call [`Self::check_public`] before using it as a public key.
     ///
     /// # Errors
-    /// [`Error::PointForm`], [`Error::CoordinateTooLarge`], or [`Error::NotOnCurve`] if no point
-    /// has this x.
+    /// [`Error::PointForm`], [`Error::CoordinateTooLarge`], or [`Error::NotOnCurve`] if x is zero
+    /// or no point has this x.
     pub fn decompress(self, point: &[u8]) -> Result<Vec<u8>, Error> {
         self.group().decompress(point)
     }

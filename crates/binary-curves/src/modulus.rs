@@ -20,7 +20,7 @@ const MODULI: [Modulus; 5] = [
 impl Modulus {
     /// Returns the modulus for the field whose elements are `words` words long. Each field has a
     /// different word count, so the count identifies the field at the type level. Any other count
-    /// is a compile-time error, because this is only called in const contexts.
+    /// is a compile-time error, because only tests call this outside const contexts.
     pub(super) const fn of_words(words: usize) -> &'static Self {
         let mut i = 0;
         while MODULI[i].degree.div_ceil(64) != words {

@@ -84,7 +84,8 @@ impl Frontend {
         self.log.reset();
     }
 
-    /// Whether this is a forked child that hasn't used the library yet, although its parent has.
+    /// Whether this is a forked child that hasn't looked up its clusters yet, although its parent
+    /// has.
     pub fn is_inherited(&self) -> bool {
         self.last().as_ref().is_some_and(|(owner, _)| *owner != forks::process())
     }

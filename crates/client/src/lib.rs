@@ -37,6 +37,7 @@ pub use process::{PerProcess, call, lock, read_lock, write_lock};
 pub use rules::MIN_HSMS;
 
 /// The maximum input length in bytes that Client SDK 5 accepts for AES-GCM, Ed25519 and ML-DSA.
+/// The PKCS#11 library uses it only for Ed25519, and has its own limits for the others.
 pub const MAX_SINGLE_PART: usize = 16_000;
 
 /// Splits `user:password` at the first colon, so a password can contain colons.

@@ -81,7 +81,8 @@ impl Logger {
         self.destination().file.get_or_init(name).as_ref()
     }
 
-    /// Applies the settings of the configuration file. Only the first call has an effect.
+    /// Applies the settings of the configuration file. Only the first call has an effect, until the
+    /// logger is reset.
     pub fn configure(&self, logging: Logging) {
         // `set` fails only if the log is already configured.
         let _ = self.destination().configured.set(logging);

@@ -20,8 +20,8 @@ pub fn is_ignored(signal: c_int) -> bool {
     result == 0 && unsafe { action.assume_init() }.sa_sigaction == libc::SIG_IGN
 }
 
-/// Duplicates a descriptor if the process inherited it and it is open for writing. Descriptors
-/// that kmu opened itself never qualify, because they are close-on-exec.
+/// Duplicates a descriptor if the process inherited it and it is open for writing. Files that
+/// kmu opened itself don't qualify, because they are close-on-exec.
 #[must_use]
 pub fn inherited_output(descriptor: RawFd) -> Option<File> {
     let fcntl = |command| {

@@ -11,7 +11,7 @@ use crate::error::Error;
 
 /// Runs one call from the host program. A `fork` in another thread waits until the call has
 /// finished or is blocked. A panic fails only this call, and
-/// [`Logger::capture_panics`](crate::Logger::capture_panics) logs its location.
+/// [`Logger::capture_panics`](crate::Logger::capture_panics), if used, logs its location.
 pub fn call<T, E: From<Error>>(run: impl FnOnce() -> Result<T, E>) -> Result<T, E> {
     static WATCHED: Once = Once::new();
     WATCHED.call_once(|| {

@@ -37,7 +37,7 @@ impl Client {
         )))
     }
 
-    /// Checks that a hash of `length` bytes is strong enough for ECDSA with `key`.
+    /// In FIPS mode, checks that a hash of `length` bytes is strong enough for ECDSA with `key`.
     pub fn check_hash(&self, key: &Key, length: usize) -> Result<(), Error> {
         let functions = [Hash::Sha512, Hash::Sha384, Hash::Sha256, Hash::Sha224];
         let hash = functions.into_iter().find(|hash| hash.length() <= length);

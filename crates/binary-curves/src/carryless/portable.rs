@@ -40,8 +40,8 @@ pub(super) fn square<const WORDS: usize>(operand: &[u64; WORDS]) -> [[u64; WORDS
 /// A full lane has 16 bits and could overflow a slot, so the top four bits of `left` are handled
 /// separately, with masks.
 ///
-/// Assumes that the CPU's integer multiplication runs in constant time, as it does on every current
-/// 64-bit processor.
+/// Assumes that the CPU's integer multiplication runs in constant time, as it does on most current
+/// 64-bit processors.
 fn multiply_words(left: u64, right: u64) -> u128 {
     const LANE: u128 = 0x1111_1111_1111_1111_1111_1111_1111_1111;
     const SLOTTED_BITS: u32 = 60;
