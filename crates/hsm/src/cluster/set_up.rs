@@ -18,8 +18,8 @@ use crate::types::{HsmType, UserId, UserType};
 /// and whether this process did the initialization. If several processes race, the first one wins
 /// and the others use its data.
 ///
-/// With a `seed`, all random bytes are derived from the seed and the number of earlier runs against
-/// this database.
+/// With a `seed`, all random bytes are derived from the seed and the number of earlier seeded runs
+/// against this database.
 ///
 /// # Errors
 /// Fails if the database can't be read or written, the system's random number generator fails, a
@@ -52,7 +52,7 @@ fn from_system() -> Result<Random, StartError> {
     Ok(random::from_system()?)
 }
 
-/// The setting that counts how many times a seeded cluster has been opened.
+/// The setting that counts how many times the cluster has been opened with a seed.
 const SEEDED_RUNS: &str = "seeded_runs";
 
 /// Returns the random number generator for the next run of a seeded cluster. Each run gets its own

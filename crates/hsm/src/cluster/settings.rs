@@ -25,7 +25,8 @@ pub struct Node {
     /// Schedules the node to recover after this delay. The outage starts after `down_after` if that
     /// is set, and immediately otherwise.
     pub up_after: Option<Milliseconds>,
-    /// Whether the node responds, but refuses to create, change or delete keys.
+    /// Whether the node responds, but refuses to create, change or delete keys, users or
+    /// certificates.
     pub read_only: bool,
     /// How long a key created on another node takes to arrive here.
     pub synchronization_delay: Milliseconds,
@@ -83,12 +84,12 @@ pub struct InitialUser {
 /// The HSM firmware generation, which affects some defaults and return codes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Firmware {
-    /// New RSA public keys have PRIVATE and WRAP set to false. Logging in with an unknown name
-    /// fails with 0x9d (`UNKNOWN_USER_NAME`).
+    /// New RSA public keys have PRIVATE and WRAP set to false by default. Logging in with an
+    /// unknown name fails with 0x9d (`UNKNOWN_USER_NAME`).
     #[default]
     First,
-    /// New RSA public keys have PRIVATE and WRAP set to true. Logging in with an unknown name fails
-    /// with 0xce (`UNKNOWN_USER`).
+    /// New RSA public keys have PRIVATE and WRAP set to true, unless the caller chooses the
+    /// attributes. Logging in with an unknown name fails with 0xce (`UNKNOWN_USER`).
     Later,
 }
 

@@ -312,7 +312,7 @@ impl PrivateKey {
     /// 32-byte seed.
     ///
     /// # Errors
-    /// [`Error::InvalidKey`] for any other key.
+    /// [`Error::InvalidKey`] for any other key, and the errors of `ec_key::outer_curve`.
     pub fn scalar(private_key: &[u8]) -> Result<(&'static Curve, Zeroizing<Vec<u8>>), Error> {
         let info = PrivateKeyInfoRef::from_der(private_key).map_err(|_| Error::InvalidKey)?;
         if info.algorithm.oid == ED25519.object_identifier {

@@ -1,5 +1,5 @@
 //! Elliptic-curve operations through AWS-LC's C API, because `aws-lc-rs` lacks P-224 and only signs
-//! hashes that are as long as the group order. Functions return `None` for an invalid key or point.
+//! certain hash types on each curve. Functions return `None` if AWS-LC rejects a key or point.
 //! AWS-LC zeroizes memory when it frees it.
 
 use std::ffi::c_int;

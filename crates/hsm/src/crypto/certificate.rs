@@ -29,8 +29,8 @@ use super::signature::{Hash, Mechanism, Scheme, Verdict};
 /// The length of a serial number in bytes. RFC 5280, section 4.1.2.2, allows 20.
 const SERIAL_LENGTH: usize = 16;
 
-/// Every certificate's validity period, in Unix time: 2018-01-01 to 2048-01-01. It is fixed so that
-/// a certificate's bytes don't depend on when it is issued.
+/// The validity period of issued certificates, in Unix time: 2018-01-01 to 2048-01-01. It is fixed
+/// so that a certificate's bytes don't depend on when it is issued.
 const VALIDITY: [u64; 2] = [1_514_764_800, 2_461_449_600];
 
 /// The signature algorithms accepted in certificates (RFC 8017, appendix C; RFC 5758, section 3.2).
@@ -108,7 +108,8 @@ pub fn public_key(certificate: &[u8]) -> Result<Vec<u8>, Error> {
 }
 
 /// Whether each certificate in `chain` is signed by the previous one, which must be a CA whose
-/// subject matches the certificate's issuer. The first certificate is trusted.
+/// subject matches the certificate's issuer. The first certificate is trusted. An empty chain is
+/// rejected.
 #[must_use]
 pub fn is_chain(chain: &[&[u8]]) -> bool {
     !chain.is_empty()

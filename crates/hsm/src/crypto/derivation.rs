@@ -46,7 +46,7 @@ impl Derivation {
     /// Derives `length` bytes from a key.
     ///
     /// # Errors
-    /// [`Error::InvalidKey`] if the key is the wrong type for the scheme, [`Error::InvalidPoint`]
+    /// [`Error::InvalidKey`] if an ECDH key isn't an EC private key, [`Error::InvalidPoint`]
     /// for a point on another curve, [`Error::UnknownCurve`] for a binary curve or Ed25519,
     /// [`Error::InvalidParameters`] for a counter or length field wider than 8 bytes, and
     /// [`Error::KeyLength`] if the scheme can't derive that many bytes or a CMAC key isn't an AES

@@ -71,7 +71,8 @@ fn named_curve(parameters: AnyRef<'_>) -> Result<&'static Curve, Error> {
 }
 
 /// Writes a pair as PKCS#8 DER, as OpenSSL does: with the public key, and with the curve only in
-/// the outer AlgorithmIdentifier. For prime256v1 that is 138 bytes.
+/// the outer AlgorithmIdentifier. For prime256v1 that is 138 bytes. An Ed25519 key is written
+/// without its public key.
 ///
 /// # Errors
 /// [`Error::Encoding`] if a length is too large for DER.

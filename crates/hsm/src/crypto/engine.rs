@@ -1,7 +1,7 @@
 //! Selects the cryptographic back end: AWS-LC or the portable Rust crates.
 
-/// The library that performs cryptographic operations. Algorithms that AWS-LC lacks always use the
-/// portable crates.
+/// The preferred library for generating key pairs, signing and verifying. Some deterministic steps
+/// always use AWS-LC, and algorithms that AWS-LC lacks always use the portable crates.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Engine {

@@ -93,7 +93,7 @@ impl ParameterSet {
     /// Signs a message with a PKCS#8 key.
     ///
     /// # Errors
-    /// [`Error::InvalidKey`] if the key uses a different parameter set, and
+    /// [`Error::InvalidKey`] if the key is malformed or uses a different parameter set, and
     /// [`Error::InvalidParameters`] if mu isn't 64 bytes long.
     pub fn sign(
         self,

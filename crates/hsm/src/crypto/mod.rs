@@ -1,5 +1,5 @@
 //! Cryptographic algorithms and key encodings. This module works on bytes and knows nothing about
-//! handles, users or sessions.
+//! users or sessions. Handles appear only as numbers in fake PEM files.
 
 pub mod asymmetric;
 #[allow(unsafe_code)]

@@ -18,7 +18,7 @@ pub fn openssl(arguments: &[&str], input: &[u8]) -> Option<Vec<u8>> {
     output.status.success().then_some(output.stdout)
 }
 
-/// Hex-encodes `bytes` for OpenSSL's `-K` and `-iv` options.
+/// Hex-encodes `bytes` for OpenSSL options such as `-K`, or to compare with OpenSSL's output.
 pub fn digits(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }

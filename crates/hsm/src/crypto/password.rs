@@ -29,7 +29,8 @@ impl Cost {
 /// Derives a 256-bit key from a password.
 ///
 /// # Errors
-/// If the cost is outside Argon2's bounds, as in a corrupted record, or there isn't enough memory.
+/// If the cost or the salt's length is outside Argon2's bounds, as in a corrupted record, or there
+/// isn't enough memory.
 pub fn derive_key(
     password: &str,
     salt: &[u8],

@@ -1,5 +1,5 @@
-//! PEM encoding (RFC 7468). Reads every unencrypted key format that OpenSSL writes, and writes
-//! PKCS#8 and SubjectPublicKeyInfo.
+//! PEM encoding (RFC 7468). Reads the common unencrypted key formats that OpenSSL writes, and
+//! writes PKCS#8 and SubjectPublicKeyInfo.
 
 use base64ct::{Base64, Encoding};
 use der::asn1::OctetStringRef;
@@ -54,7 +54,8 @@ pub fn read_public_key(text: &[u8]) -> Result<PublicKey, Error> {
 /// Reads a single certificate from PEM input, and returns it as DER.
 ///
 /// # Errors
-/// Same as [`read_private_key`].
+/// `Error::NoKey` without a certificate, `Error::SeveralKeys` with more than one, and
+/// `Error::InvalidKey` for invalid Base64. The DER isn't validated.
 pub fn read_certificate(text: &[u8]) -> Result<Vec<u8>, Error> {
     block(text, &["CERTIFICATE"]).map(|(_, der)| der.to_vec())
 }
@@ -62,7 +63,8 @@ pub fn read_certificate(text: &[u8]) -> Result<Vec<u8>, Error> {
 /// Reads every certificate in PEM input, and returns them as DER, in order.
 ///
 /// # Errors
-/// [`Error::NoKey`] if there is no certificate, and [`Error::InvalidKey`] if one is malformed.
+/// [`Error::NoKey`] if there is no certificate, a block is incomplete or the input is too long, and
+/// [`Error::InvalidKey`] for invalid Base64. The DER isn't validated.
 pub fn read_certificates(text: &[u8]) -> Result<Vec<Vec<u8>>, Error> {
     let found = blocks(text, &["CERTIFICATE"])?.into_iter().map(|(_, der)| der.to_vec());
     Some(found.collect()).filter(|found: &Vec<_>| !found.is_empty()).ok_or(Error::NoKey)
@@ -87,13 +89,13 @@ pub fn write_public_key(public_key: &[u8]) -> Result<String, Error> {
 /// Writes PEM with any label.
 ///
 /// # Errors
-/// [`Error::Encoding`] if the DER is too long for PEM.
+/// [`Error::Encoding`] if the label is invalid or the DER is too long for PEM.
 pub fn write(label: &str, der: &[u8]) -> Result<String, Error> {
     pem_rfc7468::encode_string(label, LineEnding::LF, der).map_err(|_| Error::Encoding)
 }
 
 /// Finds the only block with one of these labels. As in OpenSSL, the BEGIN and END lines stand
-/// alone, the lines between them may have any length and any line endings, and the text outside
+/// alone, the lines between them may have any length and end in LF or CRLF, and the text outside
 /// blocks may be anything, even binary data.
 pub(super) fn block(text: &[u8], labels: &[&str]) -> Result<Block, Error> {
     let mut found = blocks(text, labels)?;

@@ -1,5 +1,6 @@
 //! Elliptic curves over prime fields. Each operation is written once against the `elliptic-curve`
-//! traits and dispatched to the RustCrypto crate for the curve.
+//! traits and dispatched to the RustCrypto crate for the curve. ECDH and base point multiplication
+//! use AWS-LC instead if it has the curve.
 
 use ecdsa::{EcdsaCurve, hazmat};
 use elliptic_curve::ff::{Field, PrimeField};
