@@ -10,10 +10,10 @@ use crate::types::user::PASSWORD_LENGTH;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum ClientSdk {
-    /// Client SDK 3: `key_mgmt_util` and `cloudhsm_mgmt_util`.
+    /// Client SDK 3: `key_mgmt_util`, `cloudhsm_mgmt_util`, and the SDK 3 and Azure libraries.
     #[default]
     Three,
-    /// Client SDK 5: `cloudhsm-cli` and the libraries.
+    /// Client SDK 5: `cloudhsm-cli` and the other libraries.
     Five,
 }
 

@@ -46,7 +46,8 @@ actions! {
     DeleteToken = "delete-token";
     /// Generates a secret key.
     Generate = "generate";
-    /// Generates a key pair. `numbers` holds the private and public key handles.
+    /// Generates a key pair. `numbers` holds the private and public key handles, with 0 for a
+    /// session key.
     GeneratePair = "generate-pair";
     /// Imports a public key, or copies a key.
     Create = "create";

@@ -292,12 +292,12 @@ pub struct KeyOptions {
     pub wrap_with_trusted: bool,
     /// The other users who may use the private or secret key, sorted and without duplicates.
     pub shared_with: Vec<UserId>,
-    /// The number of users who must approve using the private or secret key.
+    /// The number of users who must approve using or managing the private or secret key.
     pub m_value: u8,
     /// The number of nodes that must hold the key for the request to be complete.
     pub minimum_servers: u8,
-    /// Overrides the HSM's default attributes, as well as `label` and `id`. Superseded by
-    /// [`KeyTemplate`](crate::KeyTemplate).
+    /// Overrides the HSM's default attributes, `label`, `id`, `extractable`, `wrap_with_trusted`
+    /// and the management quorum. Superseded by [`KeyTemplate`](crate::KeyTemplate).
     #[allow(deprecated)]
     pub chosen: Option<ChosenAttributes>,
 }

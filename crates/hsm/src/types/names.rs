@@ -5,8 +5,8 @@ use std::fmt;
 /// The maximum number of nodes in a cluster.
 pub const MAX_CLUSTER_SIZE: u8 = 32;
 
-/// The maximum number of users that a key can be shared with. Also the maximum quorum size for a
-/// key.
+/// The maximum number of users that an existing key can be shared with. `key_mgmt_util` also
+/// applies it to a new key's users and quorum size.
 pub const MAX_USERS_SHARED: usize = 8;
 
 /// The maximum length of a label or key ID in bytes.

@@ -55,7 +55,7 @@ reasons! {
     AccountLocked(name: String) => USER_LOCKED, "the account of {} is locked";
     /// The user's second factor for the login is missing or wrong.
     SecondFactor => LOGIN_FAILURE, "the user needs a second factor";
-    /// The key can't be deleted, because its DESTROYABLE attribute is false.
+    /// The key or other object can't be deleted, because its DESTROYABLE attribute is false.
     NotDestroyable => USE_NOT_PERMITTED, "the key is not destroyable";
     /// The key to wrap needs a trusted wrapping key, and this one isn't trusted.
     NotTrusted(key: Handle) => USE_NOT_PERMITTED, "key {} is not trusted";

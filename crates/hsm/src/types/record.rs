@@ -1,9 +1,9 @@
 //! The binary encoding of a key, used for stored records and masked objects.
 //!
 //! A record is a list of attributes in any order. Each attribute consists of a unique number, a
-//! length (both 4 bytes, big-endian) and a value. Numbers below 2^31 come from PKCS#11, and the
-//! rest are specific to kmu. Unknown attributes are preserved, so that later versions can add
-//! attributes or store other objects, such as certificates.
+//! length (both 4 bytes, big-endian) and a value. Numbers below 2^31 come from PKCS#11 or CloudHSM,
+//! and the rest are specific to kmu. Unknown attributes are preserved, so that later versions can
+//! add attributes or store other objects, such as certificates.
 
 use std::collections::BTreeMap;
 

@@ -89,7 +89,7 @@ return_codes! {
     ATTRIBUTE_NOT_FOUND = 0xa9, "HSM Error: " "This object doesn't have the requested attribute", Kmu;
     /// The attribute can't be changed, or not to this value.
     ATTRIBUTE_READ_ONLY = 0xaa, "HSM Error: " "This attribute value can't be set on this object", Kmu;
-    /// The partition has reached its key limit.
+    /// The partition has reached its limit for keys or certificates.
     KEY_STORE_FULL = 0xac, "HSM Error: " "No more keys can be stored, MaxKeys is reached", Kmu;
     /// The node is read-only.
     WRITE_REFUSED = 0xad, "HSM Error: " "This HSM is read-only, nothing was changed on it", Kmu;
@@ -122,7 +122,8 @@ return_codes! {
     TOO_FEW_OFFICERS = 0xbf, "HSM Error: " "M value is more than the number of officers with a registered key", Kmu;
     /// A quorum token was requested for an operation that doesn't need approval.
     QUORUM_NOT_ASKED = 0xc0, "HSM Error: " "This key doesn't need approvals", Kmu;
-    /// The data isn't a valid quorum token for this cluster.
+    /// The data isn't a valid quorum token for this cluster, or a file to approve has officers'
+    /// tokens for several changes.
     TOKEN_INVALID = 0xc1, "HSM Error: " "This is not a token of this cluster", Kmu;
     /// The token was used or deleted, or its session has ended.
     TOKEN_UNKNOWN = 0xc2, "HSM Error: " "This token doesn't exist any more", Kmu;
@@ -135,7 +136,7 @@ return_codes! {
     /// The user isn't permitted to do this with this object, for example because another user owns
     /// it.
     ACCESS_DENIED = 0xc6, "HSM Error: " "Key Access is denied", Public;
-    /// No user has this ID or, when logging in, this name.
+    /// No user has this ID or name.
     UNKNOWN_USER = 0xce, "HSM Error: " "This user doesn't exist", Public;
     /// Users of this type may not do this.
     INVALID_USER_TYPE = 0xdb, "HSM Error: " "Invalid User Type.", Public;
@@ -145,7 +146,8 @@ return_codes! {
     NOT_SYNCHRONIZED = 0x3000_0086, "HSM CLUSTER ERROR: " "Key is not synchronized to this server yet", Kmu;
     /// The key reached fewer nodes than the request requires (RET_CLUSTER_OPERATION_INCOMPLETE).
     INCOMPLETE = 0x3000_0087, "HSM CLUSTER ERROR: " "Operation is not complete on all the servers", Kmu;
-    /// None of the cluster's nodes responded.
+    /// None of the cluster's nodes responded, or its database can't be reached. If the connection
+    /// broke during a commit, the change may have taken effect.
     DAEMON_UNREACHABLE = 0x4000_0040, "LIQUIDSECURITY: " "Daemon socket connection error", Public;
 }
 
@@ -156,7 +158,8 @@ impl ReturnCode {
         self == Self::SUCCESS
     }
 
-    /// Whether the client generated the code itself, because no HSM responded.
+    /// Whether the client generated the code itself, because no HSM responded or the request was
+    /// canceled.
     #[must_use]
     pub fn is_without_answer(self) -> bool {
         matches!(self.0, 0x4000_0000..=0x4000_ffff) || self == Self::CANCELLED

@@ -37,8 +37,8 @@ pub struct KeyTemplate {
     pub others: Vec<(AttributeNumber, Vec<u8>)>,
     /// The curve that an unwrapped key must have.
     pub curve: Option<&'static Curve>,
-    /// The length in bytes that an unwrapped secret key must have. Any zero padding beyond it is
-    /// removed.
+    /// The length in bytes that an unwrapped secret key must have. With unpadded key wrap or a
+    /// block cipher, any zero padding beyond it is removed.
     pub value_length: Option<u32>,
     /// The SubjectPublicKeyInfo that an unwrapped private key must have, in canonical DER.
     pub public_key_info: Option<Vec<u8>>,
