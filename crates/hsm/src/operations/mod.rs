@@ -1,5 +1,5 @@
 //! The requests that a cluster handles, grouped by topic. Operations deal with users and keys, and
-//! know nothing about command-line options or output formats.
+//! leave command-line parsing and output formatting to the clients.
 
 pub mod certificates;
 mod guest;

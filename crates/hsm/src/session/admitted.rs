@@ -130,8 +130,9 @@ impl Session {
         }
     }
 
-    /// Returns the nodes' current status. If the session's node has gone down, the session fails
-    /// over to another node, stays there, and loses the old node's session keys.
+    /// Returns the nodes' current status. If the session's node has gone down, the session loses
+    /// that node's session keys and, unless it is pinned, fails over to another node and stays
+    /// there.
     fn find_nodes(&mut self) -> Nodes {
         self.notice_loss();
         let nodes = self.nodes();
@@ -241,7 +242,8 @@ impl Admitted<'_> {
         self.answer_everywhere(outcome)
     }
 
-    /// Like [`Admitted::answer`], but a successful outcome reports success on every node.
+    /// Like [`Admitted::answer`], but a successful outcome reports success on every node that
+    /// responds and has no injected error.
     pub(crate) fn answer_everywhere<T>(&self, outcome: Outcome<T>) -> Answer<T> {
         let nodes = self.nodes.everywhere(ReturnCode::SUCCESS);
         self.answer(outcome.map(|value| (value, nodes)))

@@ -1,5 +1,6 @@
 //! Masked objects: backups of keys with all their attributes, encrypted under the cluster's masking
-//! key. Only the same cluster can read them, so even non-extractable keys can be backed up.
+//! key. Only the same cluster and its clones can read them, so even non-extractable keys can be
+//! backed up.
 
 use crate::crypto::seal::{self, SealingKey};
 use crate::session::Admitted;
@@ -38,8 +39,9 @@ impl Admitted<'_> {
     /// Restores a key from a masked object under a new handle. The key keeps its owner, sharing,
     /// quorum and attributes, except for TRUSTED.
     ///
-    /// Fails with 0xbe (unwrap failed) if the object wasn't masked by this cluster, 0xc6 (access
-    /// denied) if another user owns the key, or 0xb4 (duplicate key ID) if the key's ID is taken.
+    /// Fails with 0xbe (unwrap failed) if the object wasn't masked by this cluster or a clone, 0xc6
+    /// (access denied) if another user owns the key, or 0xb4 (duplicate key ID) if the key's ID is
+    /// taken and duplicates aren't allowed.
     pub fn insert_masked_object(&mut self, masked: &[u8], minimum_servers: u8) -> Answer<Handle> {
         self.announce_new(Action::Insert, true);
         self.creating(minimum_servers, |hsm| {

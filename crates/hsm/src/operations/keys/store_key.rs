@@ -169,7 +169,7 @@ fn mention_handles(error: store::Error, keys: &[Key]) -> Refusal {
 }
 
 impl Admitted<'_> {
-    /// Checks that a crypto user is logged in, because only crypto users can create keys.
+    /// Checks that a crypto user is logged in.
     pub(crate) fn check_crypto_user(&self) -> Outcome<()> {
         // Prefetch the user list, in case the template shares the key with other users.
         self.session.state().prefetch(&[Query::Users]);
@@ -272,7 +272,8 @@ impl Admitted<'_> {
     }
 
     /// Locks the database, assigns handles and stores the keys. A cluster has a single handle
-    /// allocator, so even session keys briefly take the lock.
+    /// allocator, so even session keys briefly take the lock, unless their handles are
+    /// preallocated.
     fn store_in_cluster(&mut self, new: &NewKeys, check: StateCheck<'_>) -> Outcome<Vec<Key>> {
         let reserve_size = self.session.reserve_size();
         let LoggedIn { login, stores, random } = self.session.logged_in()?;

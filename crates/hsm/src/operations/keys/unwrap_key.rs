@@ -75,9 +75,9 @@ impl Admitted<'_> {
     /// Unwraps a key without a header and stores it. Attributes in the unwrapping key's own
     /// template override those in `template`.
     ///
-    /// Fails with 0xbe (unwrap failed) if the unwrapping key, mechanism or parameters are wrong, or
-    /// 0x33 (bad arguments) if the key isn't of the expected type. Also fails if the
-    /// [`KeyTemplate`] is invalid.
+    /// Fails with 0xbe (unwrap failed) if decryption fails, or 0x33 (bad arguments) if the
+    /// unwrapping key, mechanism and parameters are incompatible or the key isn't of the expected
+    /// type. Also fails if the [`KeyTemplate`] is invalid.
     pub fn unwrap_bare_key(&mut self, request: &BareKey, template: &KeyTemplate) -> Answer<Handle> {
         self.announce_new(Action::Unwrap, template.token);
         let outcome = self.store_unwrapped(request, None, template);
@@ -99,7 +99,8 @@ impl Admitted<'_> {
 
     /// Unwraps a key and stores it. Also returns the last step reached.
     ///
-    /// Fails with 0xbe (unwrap failed) if the unwrapping key, mechanism or parameters are wrong.
+    /// Fails with 0xbe (unwrap failed) if the header is invalid or decryption fails, or 0x33 (bad
+    /// arguments) if the unwrapping key, mechanism and parameters are incompatible.
     pub fn unwrap_key(&mut self, request: &UnwrapKey) -> (ImportStep, Answer<Handle>) {
         let owner = match self.check_options(&request.options) {
             Ok(owner) => owner,

@@ -10,7 +10,7 @@ use crate::types::{
     Answer, Attribute, Class, Handle, KeyOptions, KeyType, Outcome, Refusal, UserId,
 };
 
-/// The block length of AES key wrap in bytes. Padding is always shorter.
+/// The block length of AES key wrap in bytes. Zero padding must be shorter.
 const BLOCK_LENGTH: usize = 8;
 
 /// A request to unwrap a key of a known type and length.

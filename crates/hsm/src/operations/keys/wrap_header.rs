@@ -11,7 +11,8 @@ use crate::types::{Booleans, Class, KeyId, KeyType, Label};
 
 const MAGIC: &[u8] = b"KMUW\x01";
 
-/// Describes a wrapped key, so that it can be unwrapped without restating its parameters.
+/// Describes a wrapped key, so that it can be unwrapped without restating its parameters, except
+/// for the AAD.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WrapHeader {
     /// The wrapping mechanism.

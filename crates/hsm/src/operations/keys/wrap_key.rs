@@ -116,7 +116,8 @@ impl Admitted<'_> {
         })
     }
 
-    /// Encrypts one of the user's keys with an ordinary cipher, and adds no header.
+    /// Encrypts one of the user's keys with a single-part cipher (not ECB, CBC or CTR), and adds no
+    /// header.
     ///
     /// Fails with the same codes as [`Admitted::wrap_key`].
     pub fn wrap_key_with_cipher(

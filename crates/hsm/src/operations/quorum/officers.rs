@@ -52,7 +52,7 @@ impl Admitted<'_> {
     ///
     /// Fails with 0x84 (invalid parameters) for a value outside 2 to 20 (1 to 8 with Client SDK 5),
     /// or a service other than user or quorum management. Fails with 0xbf (too few officers) if
-    /// fewer than `m_value` officers have a registered key.
+    /// `m_value` is above 1 and fewer than that many officers have a registered key.
     pub fn set_m_value(&mut self, service: Service, m_value: u8) -> Answer<()> {
         self.announce_current_user(Action::SetQuorum);
         let outcome = self.change_m_value((service, Handle(0)), m_value);
@@ -93,7 +93,7 @@ impl Admitted<'_> {
     }
 
     /// Registers a user's public key for token approvals, replacing an earlier one. Officers do
-    /// this for each other and for crypto users. Like all changes to users, it can need approvals.
+    /// this for each other and for crypto users. Registering another user's key can need approvals.
     ///
     /// Fails with 0xce (unknown user) if the node has no user with this type and name, or 0x84
     /// (invalid parameters) if another user has registered the key.

@@ -150,8 +150,8 @@ impl Admitted<'_> {
         })
     }
 
-    /// Adds all approvals to all tokens, atomically. An approval is a user's signature over the
-    /// exact bytes of `records`.
+    /// Adds all approvals to all tokens that are valid on the session's node, atomically. An
+    /// approval is a user's signature over the exact bytes of `records`.
     ///
     /// Fails with 0x1b (bad PKCS data) if a signature doesn't verify, 0x9d (unknown user name) if
     /// an approver doesn't exist, 0xc6 (access denied) if an approver can't use the key, or 0xdb

@@ -44,7 +44,7 @@ pub struct FindKey {
 pub struct FoundKeys {
     /// Each key's handle, with true if the user owns the key and false if it is shared with them.
     pub keys: Vec<(Handle, bool)>,
-    /// A hash of the owners and users of all keys on the node.
+    /// A hash of the owners and users of all token keys that a responding node holds.
     pub hash: [u8; 32],
 }
 
@@ -107,7 +107,7 @@ impl Admitted<'_> {
     }
 
     /// Returns the handles of all matching keys that the user can see, sorted by serial number.
-    /// Only keys held by a node that is up are included.
+    /// Only keys held by a node that is up are included. Client SDK 3 doesn't find ML-DSA keys.
     #[must_use]
     pub fn find_key(&self, request: &FindKey) -> Answer<Vec<Handle>> {
         self.find_other_keys(request, &[])
@@ -121,7 +121,7 @@ impl Admitted<'_> {
     }
 
     /// Returns the `page` range of the results of [`Admitted::find_key`], without reading the keys
-    /// after it. Officers may also call this, and see all users' token keys.
+    /// after it if possible. Officers may also call this, and see all users' token keys.
     #[must_use]
     pub fn find_key_page(&self, request: &FindKey, page: Range<usize>) -> Answer<KeyPage> {
         let find_page = || {
@@ -134,7 +134,7 @@ impl Admitted<'_> {
     }
 
     /// Returns the labels of all keys that [`Admitted::find_key`] finds, in the same order, without
-    /// decrypting any key.
+    /// decrypting any key. In a guest session, token keys are omitted.
     #[must_use]
     pub fn find_labels(&self) -> Answer<Vec<String>> {
         let find_labels = || {
@@ -170,6 +170,7 @@ impl Admitted<'_> {
     }
 
     /// Like [`Admitted::find_key`], but returns each key's attributes. Key material isn't included.
+    /// In a guest session, token keys are omitted.
     #[must_use]
     pub fn describe_keys(&self, request: &FindKey) -> Answer<Vec<Key>> {
         let describe_keys = || {

@@ -16,8 +16,8 @@ const PRIVATE_EXPONENT: AttributeNumber = 0x123;
 impl Admitted<'_> {
     /// Returns the secret components of a non-sensitive private key. Audited as a key wrap.
     ///
-    /// Fails with 0xb8 (use not permitted) if the key is sensitive, isn't extractable, or may only
-    /// be wrapped by a trusted key.
+    /// Fails with 0xc6 (access denied) if another user owns the key, or 0xb8 (use not permitted) if
+    /// it is sensitive, isn't extractable, or may only be wrapped by a trusted key.
     pub fn read_numbers(&mut self, handle: Handle) -> Answer<Vec<(AttributeNumber, Number)>> {
         let key = match self.open_own_key(handle) {
             Ok(open) => open.key,

@@ -9,8 +9,8 @@ use crate::types::{Answer, Attribute, Class, Handle, Key, ReturnCode};
 impl Admitted<'_> {
     /// Returns the raw bytes of a non-sensitive secret key.
     ///
-    /// Fails with 0xb8 (use not permitted) if the key is sensitive, isn't extractable, or may only
-    /// be wrapped by a trusted key.
+    /// Fails with 0xc6 (access denied) if another user owns the key, or 0xb8 (use not permitted) if
+    /// it is sensitive, isn't extractable, or may only be wrapped by a trusted key.
     pub fn read_value(&mut self, handle: Handle) -> Answer<Zeroizing<Vec<u8>>> {
         let is_readable =
             |key: &Key| key.class == Class::Secret && !key.booleans.has(Attribute::Sensitive);
@@ -20,8 +20,8 @@ impl Admitted<'_> {
     /// Returns a secret key as raw bytes or a private key as PKCS#8, even if the key is sensitive.
     /// AWS's Java provider unwraps such keys outside the HSM.
     ///
-    /// Fails with 0xb8 (use not permitted) if the key isn't extractable, or may only be wrapped by
-    /// a trusted key.
+    /// Fails with 0xc6 (access denied) if another user owns the key, or 0xb8 (use not permitted) if
+    /// it isn't extractable or may only be wrapped by a trusted key.
     pub fn extract_key(&mut self, handle: Handle) -> Answer<Zeroizing<Vec<u8>>> {
         self.export(handle, |key| key.class != Class::Public)
     }

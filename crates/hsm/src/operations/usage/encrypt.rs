@@ -89,8 +89,9 @@ impl Admitted<'_> {
     /// Starts an encryption or decryption operation.
     ///
     /// Fails with 0xb8 (use not permitted) if the key doesn't allow the operation, 0x33 (bad
-    /// arguments) if the scheme doesn't match the key, or 0xb3 (policy violation) if FIPS mode
-    /// forbids the scheme.
+    /// arguments) if the key or the scheme is unsuitable, or 0xb3 (policy violation) if FIPS mode
+    /// forbids the key or encrypting with the scheme. Whether a single-part scheme matches the key
+    /// isn't checked until the operation ends.
     pub fn begin_encryption(
         &mut self,
         handle: Handle,
@@ -136,8 +137,8 @@ impl Admitted<'_> {
 
     /// Processes the last part of the data, and returns the remaining output.
     ///
-    /// Fails with 0x33 (bad arguments) if the scheme can't process the data, or 0xbe (unwrap
-    /// failed) if decryption fails.
+    /// Fails with 0x33 (bad arguments) if the scheme doesn't match the key or can't process the
+    /// data, or 0xbe (unwrap failed) if decryption fails.
     pub fn end_encryption(
         &mut self,
         encryption: Encryption,

@@ -209,7 +209,7 @@ impl Admitted<'_> {
             known.map(|row| row.salt)
         };
         if version(&now.rows) != version(&before) {
-            // An officer deleted the user, or changed their password or second factor, so retry.
+            // The user was deleted, or their password or second factor changed, so retry.
             drop(change);
             return self.register_with_password(name, password, key);
         }

@@ -241,7 +241,7 @@ impl Admitted<'_> {
     /// Copies a user from the session's node to `target`.
     ///
     /// Fails with 0xce (unknown user) if the session's node has no such user, or 0x9e (user exists)
-    /// if `target` already has the user.
+    /// if `target` already has a user with this ID or name.
     pub fn copy_user(&mut self, user: UserId, target: NodeId) -> Answer<()> {
         self.answering_everywhere(|hsm| {
             hsm.officer()?;

@@ -1,5 +1,5 @@
-//! Replicates users to a cloned cluster. Both clusters must have the same cluster key, which is
-//! true only of clones.
+//! Replicates users to a cloned cluster. Both clusters must have the same cluster key, as clones
+//! do.
 
 use std::cell::Cell;
 
