@@ -92,7 +92,7 @@ pub trait Tool {
     /// command.
     fn secrecy(&self, words: &[Word]) -> Option<Vec<Secrecy>>;
 
-    /// Masks anything in a comment that may be a password.
+    /// Masks the words in a comment that look like passwords.
     fn masked_comment(&self, text: &str) -> String;
 
     /// Whether the file after this flag is only written, never read.

@@ -50,8 +50,8 @@ pub struct ApprovalTemplate {
     pub approvals: Vec<ApproverEntry>,
     /// The name of each field whose value is invalid, and that value's length in bytes.
     pub incompatible: Vec<(&'static str, usize)>,
-    /// Describes the first typographic character, such as a curly quote, as a possible cause of
-    /// errors.
+    /// Describes the first typographic character outside `#` lines, such as a curly quote, as a
+    /// possible cause of errors.
     pub typography: Option<String>,
 }
 
@@ -118,7 +118,7 @@ fn read_fields<'a>(
     (values, true)
 }
 
-/// Parses a decimal number, or a hexadecimal one with a `0x` prefix.
+/// Parses a decimal number, or a hexadecimal one after `0x`. Any text before the `0x` is ignored.
 fn to_number(value: &str) -> Option<u32> {
     match value.split_once("0x") {
         Some((_, digits)) => u32::from_str_radix(digits, 16).ok(),

@@ -14,7 +14,7 @@ use kmu_hsm::user::UserType;
 /// The most tokens that can be approved at once.
 const MAX_TOKENS: usize = 32;
 
-/// The maximum file size in bytes, well above any real template or token file.
+/// The maximum size in bytes of a token or signature file, well above any real one.
 const MAX_FILE_LENGTH: u64 = 1 << 20;
 
 /// Maps the template's `Approver Type` numbers to user types.

@@ -3,7 +3,7 @@
 use crate::shell::input::secrets::{MASK, Secrecy};
 use crate::shell::input::words::Word;
 
-/// Masks any passwords in a comment, such as a commented-out login.
+/// Masks the words in a comment that look like passwords, as in a commented-out login.
 pub fn masked(text: &str, secrecy: impl Fn(&[Word]) -> Option<Vec<Secrecy>>) -> String {
     let bare = |word: &str| Word::new(word.trim_start_matches(['#', '`']).to_owned());
     let words: Vec<Word> = text.split_whitespace().map(bare).collect();

@@ -1,7 +1,7 @@
 //! Turns off the terminal's own line editing, echo and newline translation.
 //!
-//! Raw mode lasts for the whole session, because pasted text keeps arriving while commands run. In
-//! canonical mode, the kernel would truncate its long lines and turn each CRLF into two lines.
+//! Raw mode normally stays on between lines, because pasted text keeps arriving while commands run.
+//! In canonical mode, the kernel would truncate its long lines and turn each CRLF into two lines.
 
 use std::fs::File;
 use std::io;

@@ -44,6 +44,7 @@ impl TypedInput {
         };
         keyboard.enter_raw_mode(SpecialKeys::Kernel)?;
         // Replace an unreadable line with bytes that the piped reader rejects with the same error.
+        // A truncated line has no such equivalent, so it's a read error.
         let mut bytes = match plain::read_line(keyboard, &mut self.echo, "", Echo::Text, || false)?
         {
             Line::End => return Ok(Vec::new()),

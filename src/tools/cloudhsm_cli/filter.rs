@@ -139,8 +139,8 @@ fn handle(text: &str) -> Result<Handle, Failure> {
 
 impl Context<'_> {
     /// Finds the keys that match the filter and are visible to the user, oldest first, and returns
-    /// those at the positions in `page`. Admins see all keys. Faults are triggered only if `lists`
-    /// is true, as it is for `key list`.
+    /// those at the positions in `page`. Admins see all token keys. Faults are triggered only if
+    /// `lists` is true, as it is for `key list`.
     pub fn find(
         &mut self,
         filter: &Filter,

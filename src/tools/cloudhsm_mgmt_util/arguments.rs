@@ -100,7 +100,7 @@ pub fn invalid_values(command: &Command, words: &[Word], servers: usize) -> Vec<
 /// Returns a message for each key or user in `words` that doesn't exist.
 pub fn unknown(command: &Command, words: &[Word], session: &mut Session) -> Vec<String> {
     let unknown = |(parameter, word): (&str, &Word)| match parameter {
-        // User ID 0 means all users.
+        // In `findAllKeys`, user ID 0 means all users.
         "user id" if is_unknown_user(session, word.parse().ok().filter(|id| *id != 0)?) => {
             Some(format!("{parameter} {}: there is no such user", **word))
         }
@@ -119,7 +119,7 @@ mod tests {
     use crate::shell::input::words::split;
     use crate::tools::cloudhsm_mgmt_util::commands::{COMMANDS, Lookup, find};
 
-    /// Parameters that accept any text or aren't validated by `RULES`.
+    /// Parameters that don't need an entry in `RULES`.
     const EXEMPT_PARAMETERS: [&str; 9] = [
         "user-name", "CO name", "file", "filename", "output file", "value", "server", "server ID",
         "approval file",

@@ -94,7 +94,7 @@ impl Context<'_> {
         typed
     }
 
-    /// Sends a request to each server in turn, and prints a line for each success.
+    /// Sends a request to each server in turn, and prints a line for each listed server's success.
     pub fn each<T>(&mut self, send: impl FnMut(&mut Admitted<'_>) -> Answer<T>) -> Outcome {
         self.each_with(send, |context, number, _| {
             let line = context.success(number);
@@ -102,8 +102,9 @@ impl Context<'_> {
         })
     }
 
-    /// Sends a request to each server in turn, and passes each result to `show`. After a failure in
-    /// global mode, the user chooses to retry, ignore or abort.
+    /// Sends a request to each server in turn, and passes each successful result to `show`. After a
+    /// failure in global mode, the user chooses to retry, ignore or abort. The results of unlisted
+    /// servers are ignored.
     pub fn each_with<T>(
         &mut self,
         mut send: impl FnMut(&mut Admitted<'_>) -> Answer<T>,

@@ -123,8 +123,8 @@ impl CredentialArgs {
     }
 }
 
-/// Returns the user's existing role on each node, if any. Fails if the name is invalid, the user
-/// already exists on every node, or any node has the user with a different role.
+/// Returns the user's existing role on each node, if any. Fails if the name is invalid, `known` is
+/// an error, the user already exists on every node, or any node has the user with a different role.
 fn known_roles(
     known: Result<Vec<Vec<User>>, Failure>,
     name: &str,

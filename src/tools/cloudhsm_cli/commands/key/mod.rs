@@ -82,8 +82,8 @@ pub struct Selection {
     approval: Option<PathBuf>,
 }
 
-/// The options shared by the commands that create secret keys, in the order that the real tool's
-/// help lists them.
+/// The new key's options in `key generate-symmetric` and `key unwrap`, which also creates private
+/// keys. They are in the order that the real tool's help lists them.
 #[derive(Args)]
 pub struct NewSecretKey {
     /// Label for the key
