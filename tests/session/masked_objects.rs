@@ -1,5 +1,5 @@
-//! A masked object restores a key with its attributes, except `OBJ_ATTR_TRUSTED` once that is
-//! revoked. It works only on the original cluster.
+//! A masked object restores a key with its attributes, except `OBJ_ATTR_TRUSTED`. It works only on
+//! the original cluster or a clone.
 
 use crate::support::repl::Repl;
 use crate::support::{LOGIN, Scratch};

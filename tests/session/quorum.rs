@@ -280,7 +280,7 @@ fn token_is_deleted_with_its_session_key() {
     let quorum = Quorum::new();
     let mut session = quorum.session("example_user");
     quorum.scratch.write("secret", [7; 16]);
-    // `imSymKey` is the only command that can create a shared session key.
+    // `imSymKey` is the only command that accepts `-sess` together with `-u` for a new key.
     let made = session.send("imSymKey -f secret -l x -t 31 -w 4 -sess -u 2,3 -m_value 2");
     assert!(made.contains("Key Handle: 6"), "{made}");
     assert!(succeeded(&session.send(&get_token(6, 5, "token"))));

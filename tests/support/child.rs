@@ -45,7 +45,8 @@ pub fn command(program: impl Fn()) -> Command {
     command
 }
 
-/// Like [`command`], but sets `HOME` to `home` and `KMU_PKCS11` to `behavior`.
+/// Like [`command`], but sets `HOME` to `home` and `KMU_PKCS11` to `behavior`. The state,
+/// log and configuration file variables are cleared, or point to files in `home`.
 pub fn command_in(program: impl Fn(), home: &Path, behavior: &str) -> Command {
     let mut command = command(program);
     command.env_remove("KMU_STATE").env_remove("XDG_DATA_HOME").env_remove("KMU_PKCS11_LOG");

@@ -3,7 +3,7 @@
 //! tests/support/keys.
 //!
 //! The top-level files use the classic dialect, and v3/ repeats enough of them to cover the v3
-//! dialect. profiles/ covers other vendors, mgmt_util/ covers `cloudhsm_mgmt_util`, and guide/
+//! dialect. profiles/ covers other profiles, mgmt_util/ covers `cloudhsm_mgmt_util`, and guide/
 //! holds the sessions from AWS's user guide.
 //!
 //! `UPDATE_TRANSCRIPTS=1` rewrites the transcripts that differ, except for those in guide/.

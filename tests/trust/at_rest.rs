@@ -21,7 +21,7 @@ const LONGEST: usize = 64;
 const PASSWORDS: [&str; 6] =
     ["example_pwd", "admin_pwd", "app_user_pwd", "wrong_secret_1", "pbe-secret-1", "typo-secret-1"];
 
-/// The secrets that must not be found, in every form in which they could have been written.
+/// The secrets that must not be found, as raw bytes, hexadecimal and Base64.
 #[derive(Default)]
 struct Secrets {
     bytes: HashSet<[u8; WINDOW]>,
@@ -123,7 +123,7 @@ fn content(directory: &Path) -> Vec<(String, Vec<u8>)> {
     entries.filter_map(file).collect()
 }
 
-/// Writes key files of every kind, and returns each secret with its public key, if it has one.
+/// Writes key files of several kinds, and returns each secret with its public key, if it has one.
 fn make_files(scratch: &Scratch) -> Vec<(Vec<u8>, Vec<u8>)> {
     let [ec, rsa, binary] = ["ec", "rsa", "sect571r1"].map(|name| {
         scratch.write(&format!("{name}.pem"), keys::file(&format!("{name}.pem")));
@@ -139,7 +139,7 @@ fn make_files(scratch: &Scratch) -> Vec<(Vec<u8>, Vec<u8>)> {
     [ec, rsa, binary].into_iter().chain(symmetric).collect()
 }
 
-/// Covers every kind of command that handles a secret.
+/// Covers the main kinds of `key_mgmt_util` commands that handle a secret.
 const COMMANDS: &[&str] = &[
     "genECCKeyPair -i 2 -l ec",
     "genECCKeyPair -i 9 -l binary -nex",

@@ -216,7 +216,7 @@ impl Worker<'_> {
         }
     }
 
-    /// Checks that a random key is visible to exactly the users who may see it.
+    /// Checks that a random key is visible to this worker's user if and only if it should be.
     fn check_visibility(&mut self) {
         let keys: Vec<Key> = self.shared().keys.values().cloned().collect();
         if keys.is_empty() {

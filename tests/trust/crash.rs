@@ -18,7 +18,7 @@ use crate::support::{LOGIN, Scratch, handle};
 /// The number of state directories that are tested in parallel.
 const STATES: u64 = 2;
 
-/// The number of commands for each child: more than it can run before it is killed.
+/// The maximum number of commands for each child: more than it can run before it is killed.
 const COMMANDS: usize = 3_000;
 
 /// Uses a cluster file, so that a test can raise `max_keys`.

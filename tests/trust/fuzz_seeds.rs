@@ -9,7 +9,7 @@ use std::path::Path;
 
 use crate::support::rng::{Rng, env_or, repetitions, stride};
 
-/// A fuzz target's name, entry point, seed inputs, and number of mutated inputs to run.
+/// A fuzz target's name, entry point, seed inputs, and number of mutated inputs before scaling.
 type Target = (&'static str, fn(&[u8]), fn() -> Vec<Vec<u8>>, u64);
 
 const TARGETS: [Target; 15] = [

@@ -1,4 +1,4 @@
-//! Translates tool calls in every shell context: variables, redirections, wrappers and conditions.
+//! Translates tool calls in many shell contexts: variables, redirections, wrappers and conditions.
 
 use super::{check_all, run, translate_text};
 use crate::support::Scratch;
