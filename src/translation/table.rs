@@ -227,7 +227,8 @@ fn translate(
     if name == "$" {
         return Err(script.about_line(INSPECTION));
     }
-    // The two tools share some command names, but only `key_mgmt_util` uses flags.
+    // The two tools share some command names, but only `key_mgmt_util`'s arguments start with a
+    // flag.
     let has_flags = words.first().is_some_and(|word| word.written.starts_with('-'));
     if !has_flags && let Some(command) = mgmt_util::translate(script, name, words) {
         return command;

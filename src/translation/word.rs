@@ -23,7 +23,8 @@ impl ShellWord {
         self.written.trim_matches('"')
     }
 
-    /// The variable name, if the word is just `$NAME` or `${NAME}`, with or without quotes.
+    /// The variable name, if the word is just `$NAME`, `${NAME}` or `${NAME[@]}`, with or without
+    /// double quotes.
     pub fn variable(&self) -> Option<&str> {
         let name = self.text().strip_prefix('$')?;
         let name = name.strip_prefix('{').and_then(|name| name.strip_suffix('}')).unwrap_or(name);

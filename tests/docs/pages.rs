@@ -1,4 +1,4 @@
-//! Runs the examples on each page of the documentation, one test per page.
+//! Runs the examples on each page of the documentation, usually one test per page.
 
 use crate::documents::{documents, read};
 use crate::reader::Reader;

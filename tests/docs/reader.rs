@@ -101,7 +101,8 @@ impl Reader {
         }
     }
 
-    /// Runs every code block on a page. Panics if there are none.
+    /// Runs a page's code blocks, except for source excerpts and those marked `not-run`. Panics if
+    /// there are none.
     pub fn follow(&self, name: &str, page: &str) {
         let blocks = blocks(page);
         assert!(!blocks.is_empty(), "{name} has no code block");

@@ -100,8 +100,8 @@ pub fn imported() -> usize {
     expected.len()
 }
 
-/// Generates every kind of key pair in kmu. OpenSSL must validate it, derive the same public key,
-/// and encode both halves identically.
+/// Generates EC, RSA and DSA key pairs in kmu. OpenSSL must validate each one, derive the same
+/// public key, and encode both halves identically.
 pub fn generated() -> usize {
     let scratch = Scratch::new();
     let directory = scratch.path("");

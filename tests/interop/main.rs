@@ -1,5 +1,5 @@
-//! Exchanges keys, wrapped keys and signatures with OpenSSL, in both directions and for every
-//! format, curve, mechanism, hash and size.
+//! Exchanges keys, wrapped keys and signatures with OpenSSL, in both directions and for a wide
+//! range of formats, curves, mechanisms, hashes and sizes.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
 
 mod azure;

@@ -1,4 +1,4 @@
-//! Cross-checks every signature mechanism with OpenSSL, in both directions.
+//! Cross-checks every `key_mgmt_util` signature mechanism with OpenSSL, in both directions.
 
 use kmu_hsm::crypto::curve::CURVES;
 use kmu_hsm::crypto::numbers;

@@ -1,5 +1,5 @@
-//! Cross-checks raw wrapped keys with OpenSSL for every mechanism, key size, hash, tag length and
-//! IV.
+//! Cross-checks raw wrapped keys with OpenSSL for every mechanism, hash and tag length, and for
+//! several key and IV sizes.
 
 use crate::support::{Scratch, openssl};
 use crate::tools::{ADDITIONAL_DATA, DES3_KEY, Tool, aes_key};

@@ -1,6 +1,6 @@
 //! Clusters written by earlier versions must open without losing anything.
 //!
-//! Each directory in `clusters` holds a cluster database, each tool's input (`.in`) and output
+//! A typical directory in `clusters` holds a cluster database, each tool's input (`.in`) and output
 //! (`.out`), and the files that the tools write (`written`). For a new storage format, create a
 //! directory using the first kmu version that writes it; `KMU_FREEZE=1` records missing output. The
 //! `library` files list what the PKCS#11 library must find, and are checked by the library's own

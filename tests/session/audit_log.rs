@@ -1,5 +1,4 @@
-//! The audit log's events, filters, permissions and write failures. These tests also run on
-//! PostgreSQL.
+//! The audit log's events and filters, and `kmu cluster log`. These tests also run on PostgreSQL.
 
 use std::io::{BufRead, BufReader};
 use std::process::Stdio;
@@ -229,8 +228,8 @@ fn control_characters_in_a_user_name_cannot_forge_log_lines() {
     assert!(text.contains("User Name : x?User?\\u{202e}Type\n"), "{text}");
 }
 
-/// Every operation must log an audit event. Debug builds panic if a change to a key or user is
-/// committed without one.
+/// Changes to token keys and users must log an audit event. Debug builds panic if a token key or a
+/// whole user row is written without one.
 #[test]
 fn key_and_user_changes_log_an_audit_event() {
     let scratch = scratch_with_audit_log();

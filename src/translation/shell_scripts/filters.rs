@@ -46,8 +46,8 @@ pub struct ToolOutput {
 }
 
 /// Translates a pipeline that filters `key_mgmt_util` output into one that filters JSON. Returns
-/// `None` unless it is certain to be equivalent. `of_status` means that the pipeline's exit status
-/// is used.
+/// `None` unless it is equivalent on the sample output. `of_status` means that the pipeline's exit
+/// status is used.
 pub fn translate(output: &ToolOutput, filters: &[Vec<String>], of_status: bool) -> Option<String> {
     let ToolOutput { command, logs_in } = *output;
     let result = |function: &str, code: &str, end: &str, text: &str| {
@@ -89,7 +89,7 @@ pub fn translate(output: &ToolOutput, filters: &[Vec<String>], of_status: bool) 
     let (number, position) = JSON_PATHS.iter().find(|(number, _)| text.contains(number))?;
     let format = text.replace(number, "%d").replace('\n', "\\n");
     let characters = format.matches(|it: char| it.is_ascii_digit() || "%'\\".contains(it)).count();
-    // Allow only `%d` and at most one `\n`.
+    // Besides `%d`, allow only one digit or special character, such as the backslash of `\n`.
     if characters > 2 || failures.iter().any(|(text, _)| !text.trim().is_empty()) {
         return None;
     }

@@ -1,6 +1,6 @@
 //! Translates shell scripts. Each call to an SDK 3 tool is replaced, along with the commands that
-//! parse its output. Everything else is preserved byte for byte, and TODO comments mark whatever
-//! needs review.
+//! parse its output, check that it exists or set up the client. Unless the file is a runbook, the
+//! rest is preserved byte for byte. TODO comments mark whatever needs review.
 
 mod calls;
 mod consumers;

@@ -127,7 +127,8 @@ impl<'a> OutputTracker<'a> {
         })
     }
 
-    /// Adds a TODO at each untranslated use of a variable that holds a tool's output.
+    /// Adds a TODO at each untranslated use of a variable that holds a tool's output, unless it is
+    /// only printed.
     pub fn mark(&self, edits: &mut Edits<'_>, request: &str) {
         let tree = self.tree;
         for at in tree.all("variable_name").filter(|at| self.held.contains_key(tree.text(*at))) {

@@ -10,7 +10,7 @@ use crate::translation::script::comment_lines;
 use crate::translation::syntax::Tree;
 use crate::translation::{command_names, prompts, prose};
 
-/// The maximum number of lines that one shell command can span.
+/// The maximum number of continuation lines in one shell command.
 const MAX_COMMAND_LINES: usize = 200;
 
 /// `$` commands that exist at kmu's prompt but not in the shell.

@@ -111,7 +111,8 @@ pub fn cloudhsm_mgmt_util() -> Names {
     names
 }
 
-/// The cluster file's keys and enum values, taken from the parser's errors for unknown ones.
+/// The cluster file's keys and the values of `profile` and `dialect`, taken from the parser's
+/// errors for unknown ones, plus the user types that it accepts.
 pub fn cluster_file() -> Names {
     let mut names = Names::new();
     for (table, before) in [

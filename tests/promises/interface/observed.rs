@@ -58,7 +58,7 @@ pub fn installed_files() -> Names {
     files.map(|file| format!("installed file {file}")).collect()
 }
 
-/// The JSON fields of every command's responses.
+/// The JSON fields in the responses to the help examples and to other sample commands.
 pub fn json_fields() -> Names {
     let mut names = Names::new();
     for command in COMMANDS {

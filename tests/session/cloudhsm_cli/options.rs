@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use super::Cluster;
 
 /// Each command with its options, apart from `--cluster-id` and `--help`. A name that starts with
-/// `+` refers to a list in `SHARED`. `crypto verify` also accepts `--approval`, which isn't in the
-/// guide.
+/// `+` refers to a list in `SHARED`. Most `crypto verify` commands also accept `--approval`, which
+/// isn't in the guide.
 const DOCUMENTED: [(&str, &str); 64] = [
     ("cluster activate", "password"),
     ("cluster hsm-info", ""),
