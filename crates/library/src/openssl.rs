@@ -1,5 +1,5 @@
 //! CloudHSM's OpenSSL engine and provider. A program loads a reference PEM, which is a key file
-//! that contains the real public key and the handle of the private key. Private-key operations on
+//! that contains the real public key and the handle of the private key. Signing and decryption with
 //! such RSA and EC keys run in the cluster. OpenSSL handles all other keys itself.
 //!
 //! An OpenSSL key object holds the handle in place of the private key.

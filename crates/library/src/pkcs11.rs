@@ -1,7 +1,7 @@
 //! CloudHSM's PKCS#11 library.
 //!
-//! - `ffi` converts between C pointers and Rust values. It passes each function a `Call`, which
-//!   holds the function's name, token and session.
+//! - `ffi` converts between C pointers and Rust values. It passes each session function a `Call`,
+//!   which holds the function's name, token and session.
 //! - `slots` holds one `Slot` per cluster, with its token, sessions and login. The clusters come
 //!   from CloudHSM's configuration file, and `kmu_cluster_setup::client_file` locates them.
 //! - `search`, `digest`, `signing`, `encryption`, `wrapping`, `deriving`, `new_keys`, `attributes`

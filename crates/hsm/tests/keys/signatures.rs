@@ -1,4 +1,4 @@
-//! Cross-checks every signature mechanism and key type with OpenSSL, in both directions.
+//! Cross-checks the RSA and ECDSA signature mechanisms with OpenSSL, in both directions.
 
 use kmu_hsm::crypto::asymmetric::{Algorithm, PrivateKey, PublicKey};
 use kmu_hsm::crypto::curve::CURVES;

@@ -281,7 +281,7 @@ fn compare(sequences: u64, is_shared: bool) {
         hexadecimal.join(", ")
     );
     assert!(steps >= 10_000 || sequences < SEQUENCES, "{steps}");
-    // Check that the run exercised every rule in the model.
+    // Check that the run produced every return code in the model.
     let rules = [
         rules::SUCCESS,
         rules::ALREADY_LOGGED_IN,

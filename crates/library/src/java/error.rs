@@ -43,8 +43,8 @@ pub struct Error {
     pub reason: String,
     /// The HSM's return code, if the HSM rejected the request.
     pub code: Option<ReturnCode>,
-    /// True if `reason` uses Client SDK 5's wording. Client SDK 3 then reports the HSM's own
-    /// message instead.
+    /// True if `reason` replaces the HSM's message, for example with Client SDK 5's wording. Client
+    /// SDK 3 then reports the HSM's own message instead.
     pub is_reworded: bool,
     /// True if this request triggered a `session lost` fault that specifies a return code. That
     /// code must not be replaced with the generic lost-connection error.

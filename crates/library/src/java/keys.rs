@@ -97,7 +97,7 @@ pub fn find(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     })
 }
 
-/// Lists the labels of all keys.
+/// Lists the labels of all keys that the user can see.
 pub fn list_labels(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let labels = search(&client, |admitted| Ok(admitted.find_labels().into_result()?))?;
@@ -109,7 +109,8 @@ pub fn list_labels(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> 
 }
 
 /// Reads the request's "optional" flag. If the flag is set and `is_expected` accepts the error's
-/// return code, the error becomes an empty response, which Java maps to null or false.
+/// return code, the error becomes an empty response, which Java maps to null or false. An error
+/// that ends the session is kept.
 fn allow_absence(
     input: &mut Decoder<'_>,
     is_expected: fn(ReturnCode) -> bool,
@@ -221,7 +222,8 @@ pub fn check_size(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
     }
 }
 
-/// Returns a new secret key's length in bytes, converted from the bit size that Java sends.
+/// Returns a new secret key's length in bytes, converted from the bit size that Java sends. For
+/// Triple DES, it is always 24.
 pub fn secret_length(
     client: &Client,
     attributes: &AttributeList<'_>,
@@ -269,7 +271,8 @@ pub fn import(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     })
 }
 
-/// Checks that an encoded key has the requested type and, for EC, a supported curve.
+/// Checks that an encoded key is an RSA or EC key of the requested type and, for EC, has a
+/// supported curve.
 fn check_algorithm(client: &Client, key: &PublicKey, key_type: KeyType) -> Result<()> {
     if let Some(curve) = key.curve() {
         client.check_curve(curve)?;

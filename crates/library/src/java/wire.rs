@@ -8,7 +8,7 @@ use super::error::{Error, ErrorKind, Result};
 #[derive(Clone)]
 pub struct Decoder<'a>(&'a [u8]);
 
-/// The error for a malformed request, which the matching Java classes never send.
+/// The error for a malformed request, which the matching Java classes shouldn't send.
 pub fn malformed() -> Error {
     let reason = "the provider's jar and kmu's library are from different versions";
     Error::new(ErrorKind::Internal, reason)

@@ -1,4 +1,4 @@
-//! Digests and key methods for programs that request them from the engine, as `openssl dgst
+//! Digests and key methods for programs that request them from Azure's engine, as `openssl dgst
 //! -engine_impl` does. The engine returns OpenSSL's built-in implementations, which call `methods`
 //! for private keys. It doesn't advertise them, so they never become OpenSSL's defaults.
 

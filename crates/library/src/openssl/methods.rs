@@ -1,5 +1,5 @@
-//! The RSA and EC key methods. They override only the private-key operations and, in the engine,
-//! RSA key generation.
+//! The RSA and EC key methods. They override only signing, decryption and, in the engine, RSA key
+//! generation.
 
 use std::ffi::c_int;
 use std::ptr::{null, null_mut};
@@ -32,8 +32,8 @@ unsafe impl Sync for Methods {}
 
 static METHODS: OnceLock<Result<Methods, LoadError>> = OnceLock::new();
 
-/// Copies OpenSSL's built-in methods and overrides their private-key operations. Later calls return
-/// the same methods, whatever `generates_keys` is.
+/// Copies OpenSSL's built-in methods and overrides signing and decryption. Later calls return the
+/// same methods, whatever `generates_keys` is.
 ///
 /// # Safety
 /// The library must be libcrypto.

@@ -3,9 +3,9 @@
 //!
 //! In templates, `+` means accepted, `!` required, `1` must be true, `0` must be false or empty,
 //! `r` read-only, `i` ignored, `a` rejected as a bad argument, `=` must equal `CKA_SIGN` or
-//! `CKA_VERIFY`, and `-` rejected, except for a boolean with the value that the key would have
+//! `CKA_VERIFY`, and `-` rejected, except for some booleans with the value that the key would have
 //! anyway. For reads, `v` means readable, `s` always sensitive, `x` readable unless the key is
-//! sensitive, and `-` not present.
+//! sensitive or can't be exported in plaintext, and `-` not present.
 
 use cryptoki_sys::*;
 

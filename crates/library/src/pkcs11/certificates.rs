@@ -14,9 +14,9 @@ use super::template::{self, TemplateAttribute};
 /// An attribute type, its rule symbol (see `attribute_tables`) and its maximum length in bytes.
 pub type ObjectAttributeRow = (CK_ATTRIBUTE_TYPE, u8, usize);
 
-/// The certificate attributes. The plain token (`KMU_PKCS11=standard`) accepts any value for the
-/// booleans and the category, and so does Azure's library, except for `CKA_PRIVATE`. If one of them
-/// isn't stored, its symbol gives its value.
+/// The certificate attributes. The plain token (`KMU_PKCS11=standard`) accepts any valid value for
+/// the booleans and the category, and so does Azure's library, except for `CKA_PRIVATE`. If one of
+/// them isn't stored, its symbol gives its value.
 const CERTIFICATE: [ObjectAttributeRow; 19] = [
     (CKA_CLASS, b'!', 8),
     (CKA_CERTIFICATE_TYPE, b'!', 8),

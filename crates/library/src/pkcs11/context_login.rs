@@ -1,5 +1,5 @@
-//! Context-specific login: a key with `CKA_ALWAYS_AUTHENTICATE` requires the PIN again for every
-//! signature and decryption.
+//! Context-specific login: on the plain token (`KMU_PKCS11=standard`), a key with
+//! `CKA_ALWAYS_AUTHENTICATE` requires the PIN again for every signature and decryption.
 
 use cryptoki_sys::*;
 use kmu_hsm::attribute::Attribute;

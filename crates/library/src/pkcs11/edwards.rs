@@ -1,4 +1,5 @@
-//! Ed25519 keys in the form that PKCS#11 3.0 defines: type `CKK_EC_EDWARDS` with a raw point.
+//! Ed25519 keys in the form that PKCS#11 3.0 defines: type `CKK_EC_EDWARDS` with the point in a DER
+//! OCTET STRING.
 //!
 //! CloudHSM exposes the same keys as `CKK_EC`, with a SubjectPublicKeyInfo as the point. Programs
 //! expect a key to keep the form it was created in, so a key has the standard form only on a plain

@@ -114,7 +114,7 @@ impl CipherOperation {
         Ok((begun, generated_iv))
     }
 
-    /// Returns the output buffer size that `data` requires, in bytes.
+    /// Returns an output buffer size that is large enough for `data`, in bytes.
     fn max_output(&self, data: Chunk<'_>) -> usize {
         let is_last = !matches!(data, Chunk::Part(_));
         let max_output =
@@ -137,8 +137,9 @@ pub fn run(
     check_order(running.has_parts && matches!(data, Chunk::All(_)))?;
     let max_output = running.max_output(data);
     let Some(capacity) = capacity else {
-        // The plain token reports at least 1 byte, because some programs pass NULL for a 0-byte
-        // buffer. That would look like another length query, and the input would be lost.
+        // For a non-empty part, the plain token reports at least 1 byte, because some programs pass
+        // NULL for a 0-byte buffer. That would look like another length query, and the input would
+        // be lost.
         let needs_buffer = call.token.rules.is_standard && matches!(data, Chunk::Part([_, ..]));
         return Ok(BufferOutput::RequiredLength(max_output.max(needs_buffer.into())));
     };

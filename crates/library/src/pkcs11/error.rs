@@ -14,7 +14,7 @@ pub struct Error {
     /// The cause and how to fix it, for the log.
     pub reason: Cow<'static, str>,
     /// True if an injected fault specified this PKCS#11 code or ended the session. False if the
-    /// fault specified an HSM return code.
+    /// fault only specified an HSM return code.
     pub is_injected: bool,
     /// The HSM's own return code, if it rejected the request.
     pub hsm_code: Option<ReturnCode>,
@@ -100,7 +100,7 @@ advice! {
 }
 
 /// Maps HSM return codes to PKCS#11 codes. All others become `CKR_FUNCTION_FAILED`, unless the
-/// status has a reason with its own code.
+/// status has a reason with its own code. A library's rules can override the result.
 const CODES: [(ReturnCode, CK_RV); 18] = [
     (ReturnCode::INVALID_HANDLE, CKR_KEY_HANDLE_INVALID),
     (ReturnCode::USE_NOT_PERMITTED, CKR_KEY_FUNCTION_NOT_PERMITTED),

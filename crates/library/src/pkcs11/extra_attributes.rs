@@ -1,5 +1,5 @@
-//! Key attributes that only the plain token (`KMU_PKCS11=standard`) supports. They are stored in
-//! the key's record, and the command-line tools ignore them.
+//! Key attributes that only the plain token (`KMU_PKCS11=standard`) stores. They are kept in the
+//! key's record, and the command-line tools ignore them.
 
 use cryptoki_sys::*;
 use kmu_hsm::KeyTemplate;

@@ -214,8 +214,8 @@ impl Buffer<u8> {
 }
 
 /// Fails if `elements` would overflow the buffer, which means that kmu miscalculated the output
-/// length. The operation has already ended, so `CKR_BUFFER_TOO_SMALL` would prompt a retry that
-/// can't succeed.
+/// length. The operation has already consumed its input, so `CKR_BUFFER_TOO_SMALL` would prompt a
+/// retry that can't succeed.
 fn check_fit<T>(elements: &[T], capacity: Option<usize>) -> Result<()> {
     if capacity.is_some_and(|capacity| elements.len() <= capacity) {
         return Ok(());

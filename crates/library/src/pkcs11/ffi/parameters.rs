@@ -76,7 +76,7 @@ impl MechanismArgument<'_> {
 /// `put_iv` writes to the IV of AES-GCM, which must then be writable.
 unsafe fn read_mechanism(raw: &CK_MECHANISM) -> Result<MechanismArgument<'_>> {
     // SAFETY: the caller guarantees that the parameter and its pointers are valid. Each structure
-    // is the one that the standard specifies for the mechanism.
+    // is the one that the standard or CloudHSM's header specifies for the mechanism.
     unsafe {
         let (pointer, length) = (raw.pParameter, raw.ulParameterLen);
         let row = mechanisms::find(raw.mechanism);
