@@ -14,7 +14,8 @@ pub struct Roles {
 }
 
 impl Roles {
-    /// Reserves a recorded value, so that [`Roles::name`] never assigns it to an unmapped value.
+    /// Reserves a recorded value, so that [`Roles::name`] renumbers an unmapped value that collides
+    /// with it. That works only for numeric values.
     pub fn reserve(&mut self, item: Item, recorded: String) {
         self.reserved.insert((item, recorded));
     }

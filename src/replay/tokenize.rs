@@ -72,7 +72,7 @@ pub fn tokenize(lines: &[String], modes: &MatchModes) -> Vec<Segment> {
     normalize_node_lines(segments, &nodes, modes)
 }
 
-/// Extracts every key handle from a command's output.
+/// Extracts the key handles that `tokenize` recognizes in a command's output.
 pub fn handles_in(lines: &[String]) -> Vec<String> {
     let values =
         tokenize(lines, &MatchModes::default()).into_iter().flat_map(|segment| segment.values);

@@ -58,7 +58,8 @@ pub enum Failure {
 }
 
 impl<'a> Inspection<'a> {
-    /// Parses the words of a line, including the `$`. Returns `None` for any other line.
+    /// Parses the words of a line, including the `$`. Returns `None` unless the line is a valid
+    /// built-in `$` command.
     pub fn parse(words: &'a [Word]) -> Option<Self> {
         let (_, rest) = words.split_first().filter(|(first, _)| first.as_str() == PREFIX)?;
         Self::after_prefix(&rest.iter().map(|word| word.as_str()).collect::<Vec<_>>())

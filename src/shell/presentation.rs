@@ -56,7 +56,7 @@ pub enum Input {
     Editor(Option<Editing>),
 }
 
-/// Whether and how kmu echoes input that doesn't come from a terminal.
+/// Whether and how kmu echoes input when the session isn't interactive.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Echo {
     #[default]

@@ -12,7 +12,7 @@ use kmu_cluster_setup::own;
 use kmu_cluster_setup::text::Utf8;
 
 impl Shell {
-    /// Runs a script file until `exit` or end of file.
+    /// Runs a script file until `exit`, end of file or, in strict mode, the first failed line.
     pub fn run_script(&mut self, file: &Path) -> io::Result<Ended> {
         self.print_text(&self.tool.greeting());
         let opened = match own::open(file) {

@@ -49,10 +49,11 @@ pub struct Completions {
     /// Where the word starts in the line.
     pub start: usize,
     pub pairs: Vec<Pair>,
-    /// The text that replaces the word: the only candidate, or the candidates' common prefix.
+    /// The text that replaces the word: the only candidate, the candidates' common prefix, or the
+    /// word as typed.
     pub inserted: String,
-    /// Lines to print below the input: the meaning of an inserted value, or the candidates if
-    /// nothing was inserted.
+    /// Lines to print below the input: the meaning of a value that was inserted for an alias, or
+    /// the candidates from `list_without_inserting`.
     pub meanings: Vec<String>,
 }
 
@@ -215,7 +216,7 @@ fn list_without_inserting(typed: &str, completions: Completions) -> Completions 
     }
 }
 
-/// Whether any of the tools may read a word as a number.
+/// Whether a word is a decimal or `0x` hexadecimal number, ignoring any sign.
 fn is_number(word: &str) -> bool {
     let word = word.trim_start_matches(['+', '-']).to_ascii_lowercase();
     let (digits, radix) = word.strip_prefix("0x").map_or((word.as_str(), 10), |it| (it, 16));

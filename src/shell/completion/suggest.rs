@@ -41,7 +41,7 @@ const SYNONYMS: [&[&str]; 17] = [
 ];
 
 /// Returns the closest name, taking synonyms and aliases into account: `exportPrivKey` suggests
-/// `exportPrivateKey`, even though `exportPubKey` has a smaller edit distance. `names` yields each
+/// `exportPrivateKey`, even though `exportPubKey` has the same edit distance. `names` yields each
 /// name with its aliases. Returns `None` if nothing is close or there is a tie.
 pub fn by_meaning<'n>(
     word: &str,

@@ -58,11 +58,11 @@ fn without_secrets(line: &str, words: &[Word], secrecy: &[Secrecy]) -> String {
     plain.map(|(word, _)| words::quoted(word)).collect::<Vec<_>>().join(" ")
 }
 
-/// Masks the passwords in a line for recording. Returns `None` if the line isn't a known command,
-/// contains a line break, or has a misplaced word that may be a password.
+/// Masks the passwords in a line for recording. Returns `None` if the line can't be split, isn't a
+/// known command, contains a line break, or has a misplaced word that may be a password.
 pub fn masked(line: &str, secrecy: impl Fn(&[Word]) -> Option<Vec<Secrecy>>) -> Option<String> {
     let words = words::split(line).ok()?;
-    // Lines read from input never contain a line break, but command-line arguments can.
+    // A line break can come from a command-line argument, or from Ctrl-V in the line editor.
     if line.contains(['\n', '\r']) {
         return None;
     }

@@ -6,8 +6,9 @@ use super::secrets::Secrecy;
 use super::words::Word;
 use kmu_cluster_setup::typography::{in_line, is_dash, is_invisible, is_quote};
 
-/// Returns a warning about the first word that has a typographic character or trailing whitespace.
-/// `secrecy` identifies possible passwords, which the warning never quotes.
+/// Returns a warning about the first word that starts with a curly quote or a typographic dash, or
+/// has an invisible character or trailing whitespace. `secrecy` identifies possible passwords,
+/// which the warning never quotes.
 pub fn remark(words: &[Word], secrecy: impl Fn() -> Option<Vec<Secrecy>>) -> Option<String> {
     let (index, what) =
         words.iter().enumerate().find_map(|(index, word)| Some((index, describe(word)?)))?;

@@ -33,7 +33,8 @@ fn layout(message: &str, width: Option<usize>) -> String {
     message.lines().enumerate().map(laid_out).collect::<Vec<_>>().join("\n")
 }
 
-/// Masks the password of every URL in `text`.
+/// Masks the password in each `://user:password@` in `text`. A space, quote or newline ends a URL,
+/// so a password that contains one isn't fully masked.
 pub fn without_passwords(text: &str) -> String {
     let mut parts = text.split("://");
     let mut shown = parts.next().unwrap_or_default().to_owned();
@@ -62,7 +63,7 @@ pub fn exit_with(error: &clap::Error) -> ! {
     std::process::exit(if is_lost { error.exit_code().max(1) } else { error.exit_code() })
 }
 
-/// Prints a warning unconditionally, for kmu's own subcommands. The emulated tools use
+/// Prints a warning unconditionally, for kmu's own subcommands. The emulated tools' sessions use
 /// `Console::warn` or `Presentation::warn` instead, which can suppress the warning.
 pub fn warn(text: &dyn Display) {
     report_error(text);

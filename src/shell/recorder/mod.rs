@@ -28,7 +28,7 @@ const MAY_BE_SECRET: &str = "it isn't a known command, or may contain a password
 pub struct Header {
     /// The first lines of the recording.
     pub text: String,
-    /// The files whose contents are embedded in `text`.
+    /// The cluster and faults files that `text` is based on. They may not exist yet.
     pub sources: Vec<PathBuf>,
     pub replay: Replay,
 }

@@ -181,7 +181,7 @@ impl RecordedFiles {
             true => own::open(path).ok().map(|_| FileUse::Read)?,
             false => has_changed.then_some(FileUse::Written)?,
         };
-        // `version` has just found the file, so this fails only if another process removes it.
+        // `version` has just found the file, so this is unlikely to fail.
         let canonical = path.canonicalize().unwrap_or_default();
         let last = self.used.get(&canonical).copied();
         let is_own = access == FileUse::Written || matches!(last, Some((FileUse::Written, _)));

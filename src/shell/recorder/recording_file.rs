@@ -41,7 +41,8 @@ pub enum Ending {
 }
 
 impl RecordingFile {
-    /// Opens a file that only its owner can read. Replacing a file with content requires `force`.
+    /// Opens the file, which only its owner can read unless it is a device or a pipe. Replacing a
+    /// file with content requires `force`.
     pub fn open(path: &Path, force: bool) -> io::Result<Self> {
         Ok(Self { text: String::new(), target: Target::open(path, force)? })
     }

@@ -199,7 +199,7 @@ impl Highlighter for EditorHelper {
     }
 }
 
-/// Sees every key before the editor does.
+/// Sees keys that have no binding of their own in kmu before the editor acts on them.
 struct KeyHandler {
     screen: Screen,
 }

@@ -21,7 +21,8 @@ use crate::shell::signals::saved_terminal;
 
 pub const ESCAPE: u8 = 0x1b;
 
-/// Replaces input that isn't valid text. The line is rejected unless the user deletes it.
+/// Replaces input that isn't valid text or exceeds the length limit. The line is rejected unless
+/// the user deletes it.
 const PLACEHOLDER: char = char::REPLACEMENT_CHARACTER;
 
 /// The markers of a bracketed paste. kmu doesn't request them, but some terminals and programs send
