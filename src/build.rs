@@ -1,8 +1,8 @@
 //! Embeds the Git commit in the version that `kmu --version` prints.
 //!
-//! Only release builds do this, because a new commit would otherwise trigger a full rebuild during
-//! development. A build without the repository, as in a container, takes the commit from
-//! `KMU_BUILD_COMMIT`.
+//! Only release builds look it up, because a new commit would otherwise trigger a full rebuild
+//! during development. `KMU_BUILD_COMMIT` takes precedence in any build, and supplies the commit
+//! where there is no repository, as in a container.
 
 use std::env;
 use std::fs;
@@ -38,7 +38,8 @@ fn commit_of_git() -> Option<String> {
     if fs::canonicalize(top).ok()? != fs::canonicalize(home).ok()? {
         return None;
     }
-    // These change with every commit and checkout. Cargo treats a missing file as always changed.
+    // At least one of these changes with every commit and checkout. Cargo treats a missing file as
+    // always changed.
     for file in ["HEAD", "logs/HEAD"] {
         if let Some(path) = git(&["rev-parse", "--git-path", file])
             && Path::new(&path).exists()

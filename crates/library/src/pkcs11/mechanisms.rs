@@ -15,7 +15,7 @@ use kmu_hsm::{MessageScheme, SignatureScheme};
 use super::key_kind::KeyKind;
 use super::vendor;
 
-/// The default maximum input length per call, in bytes.
+/// The default maximum input length per call (per message for a MAC), in bytes.
 pub const MAX_DATA: usize = 1 << 30;
 
 /// The kinds and sizes of keys that a mechanism works with.
@@ -123,8 +123,8 @@ pub struct Mechanism {
     pub signs: Option<Signs>,
     pub encrypts: Option<Encrypts>,
     pub wraps: Option<Wraps>,
-    /// The maximum input length per call in the vendors' libraries, in bytes. The plain token
-    /// (`KMU_PKCS11=standard`) ignores it.
+    /// The maximum input length per call (per message for a MAC) in the vendors' libraries, in
+    /// bytes. The plain token (`KMU_PKCS11=standard`) ignores it.
     pub limit: usize,
     /// Whether only a plain token supports the mechanism.
     pub is_only_standard: bool,

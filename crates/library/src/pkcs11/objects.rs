@@ -20,6 +20,7 @@ use super::template::{boolean_attribute, boolean_type};
 
 /// Maps PKCS#11 object handles to the cluster's keys and certificates. Logout invalidates key
 /// handles, except that the plain token (`KMU_PKCS11=standard`) keeps those of non-private keys.
+/// With `uses_hsm_handles`, the table invalidates nothing.
 pub struct ObjectHandles {
     handles: HashMap<CK_OBJECT_HANDLE, Handle>,
     numbers: HashMap<Handle, CK_OBJECT_HANDLE>,
@@ -67,7 +68,7 @@ impl ObjectHandles {
     }
 
     /// Invalidates the handles of all keys, but not of certificates or data objects. Handles are
-    /// never reused.
+    /// never reused. Has no effect with `uses_hsm_handles`.
     pub fn clear(&mut self) {
         self.keep(&[]);
     }

@@ -53,8 +53,8 @@ pub struct Rules {
     pub unknown_attribute: CK_RV,
     /// Whether read-only sessions can create, modify and destroy session objects.
     pub allows_read_only_session_keys: bool,
-    /// The attributes that can't be changed after a key is created. If empty, the library can't
-    /// modify keys at all.
+    /// Attributes that can't be changed after a key is created (`template::change` rejects others
+    /// too). If empty, the library can't modify keys at all.
     pub immutable: &'static [CK_ATTRIBUTE_TYPE],
     /// Whether keys can be copied.
     pub copies_keys: bool,
@@ -64,7 +64,7 @@ pub struct Rules {
     pub forces_private: bool,
     /// The default values for boolean attributes that a template omits.
     pub defaults: Defaults,
-    /// Whether to enforce each mechanism's maximum input length per call.
+    /// Whether to enforce each mechanism's maximum input length.
     pub limits_data: bool,
     /// The maximum single-part input length in bytes, for each hash function that has one.
     single_part_limits: &'static [(Hash, usize)],
@@ -82,8 +82,8 @@ pub struct Rules {
     pub accepts_key_wrap_ivs: bool,
     /// Whether the caller can choose the IV for AES-GCM.
     pub accepts_ivs: bool,
-    /// The wrap algorithms that implement `CKM_AES_KEY_WRAP` and `CKM_AES_KEY_WRAP_PAD`, if
-    /// supported.
+    /// The wrap algorithms that implement `CKM_AES_KEY_WRAP` and `CKM_AES_KEY_WRAP_PAD`. If `None`,
+    /// they work only with the `key_wrap_mapping` setting.
     pub key_wraps: Option<[Wrapping; 2]>,
     /// Whether this is the plain token (`KMU_PKCS11=standard`), which follows PKCS#11 without
     /// CloudHSM's restrictions.

@@ -136,7 +136,8 @@ fn find_keys(
         let is_match =
             others.iter().all(|entry| match objects::read(rules, &key, entry.attribute) {
                 Ok(AttributeData::Known(value)) => value == entry.value,
-                // The key lacks the attribute, or its value isn't readable.
+                // The key lacks the attribute, or it is a secret value or a nested template, which
+                // never match.
                 _ => false,
             });
         found.extend(is_match.then_some(handle));

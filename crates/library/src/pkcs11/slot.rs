@@ -39,8 +39,8 @@ pub struct Slot {
     last_session: AtomicU64,
     /// The number of times that an injected fault has closed all sessions.
     losses: AtomicU64,
-    /// Running calls hold this for reading, so that the login can't change under them. Login and
-    /// logout hold it for writing, and take it before any other lock.
+    /// Most calls in a session hold this for reading, so that the login can't change under them.
+    /// Login and logout hold it for writing, and take it before any other lock.
     login: RwLock<()>,
 }
 
@@ -92,7 +92,7 @@ impl Slot {
         read_lock(&self.login)
     }
 
-    /// Whether no call is in progress.
+    /// Whether no call holds the login lock. Some calls, such as `C_SetPIN`, run without it.
     pub fn is_idle(&self) -> bool {
         self.login.try_write().is_ok()
     }
@@ -256,7 +256,7 @@ impl Slot {
         })
     }
 
-    /// Returns the keys whose handles stay valid after logout. Only the plain token
+    /// Returns the keys that stay in the handle table after logout. Only the plain token
     /// (`KMU_PKCS11=standard`) has any: those with `CKA_PRIVATE` false.
     fn public_keys(&self) -> Vec<Handle> {
         if !self.token.has_guests() {
@@ -312,7 +312,7 @@ impl Slot {
         };
         self.end_login_of_deleted_user()?;
         // Every thread of a program may call `C_Login`. Check before taking the write lock, so that
-        // only the first one blocks other calls.
+        // a thread that finds the user already logged in doesn't block other calls.
         self.check_login(login)?;
         let code = self.token.rules.pin_without_name;
         let parts = name_and_password(pin).map_err(|error| Error { code, ..error });

@@ -7,7 +7,8 @@ use super::error::{Error, Result};
 use super::slot::Slot;
 
 /// The size of each slot's range of session and object handles. The ranges don't overlap, so a
-/// session handle identifies its slot.
+/// session handle identifies its slot. Libraries that expose the HSM's own object handles use the
+/// range only for sessions.
 const HANDLES_PER_SLOT: CK_ULONG = 1 << 32;
 
 /// The slots of the configured clusters.

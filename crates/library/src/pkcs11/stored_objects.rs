@@ -1,6 +1,6 @@
 //! Creates, finds, modifies and destroys certificates, which are readable without a login unless
-//! they are private. The plain token (`KMU_PKCS11=standard`) also supports data objects and session
-//! certificates.
+//! they are private. The plain token (`KMU_PKCS11=standard`) also supports data objects, and both
+//! it and Azure's library support session certificates.
 
 use cryptoki_sys::*;
 use kmu_client::lock;

@@ -149,7 +149,8 @@ pub fn change(
     Ok(changed)
 }
 
-/// Whether an attribute can be modified. Those that describe the key material or its history can't.
+/// Whether an attribute can be modified. Nested templates can't, nor can most attributes that
+/// describe the key material or its history.
 fn can_change(attribute: CK_ATTRIBUTE_TYPE) -> bool {
     BOOLEANS[..FIRST_READ_ONLY].iter().any(|(known, _)| *known == attribute)
         || extra_attributes::ALL.contains(&attribute)

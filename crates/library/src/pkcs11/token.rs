@@ -172,8 +172,9 @@ impl Token {
         })
     }
 
-    /// Logs the user out, which destroys session keys. If `function` is `None`, does so only if the
-    /// user was deleted. Calls `forget` before anyone else can log in.
+    /// Logs the user out, which destroys session keys, except those moved to the guest session. If
+    /// `function` is `None`, does so only if the user was deleted. Calls `forget` before anyone
+    /// else can log in.
     pub fn log_out(&self, function: Option<&'static str>, forget: impl FnOnce()) -> Result<()> {
         let mut guests = self.guests();
         let mut login = self.client.login();

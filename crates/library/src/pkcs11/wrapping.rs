@@ -38,9 +38,9 @@ pub struct PendingWrap {
     keys: [Key; 2],
 }
 
-/// Returns the wrapped key, and the IV if the HSM generated it. Without `capacity`, returns only
-/// the required length and keeps the result for the next call, because each wrap uses up quorum
-/// approvals.
+/// Returns the wrapped key, and the IV if the HSM generated it. If `capacity` is `None` or too
+/// small, returns only the required length and keeps the result for the next call, because each
+/// wrap uses up quorum approvals.
 pub fn wrap_key(
     call: Call<'_>,
     pending: &mut Option<PendingWrap>,

@@ -489,8 +489,8 @@ fn let_an_officer_in() {
     println!("\nhost: done");
 }
 
-/// Each line has a mechanism, the libraries that list it (`5` and `3` for the Client SDKs, `a` for
-/// Azure, `p` for standard mode), and its name in the docs or `-`.
+/// Each line has a mechanism, the libraries that list it outside FIPS mode (`5` and `3` for the
+/// Client SDKs, `a` for Azure, `p` for standard mode), and its name in the docs or `-`.
 const LISTED: &str = "
 0x0 53ap RSA_PKCS_KEY_PAIR_GEN
 0x1 53ap RSA_PKCS

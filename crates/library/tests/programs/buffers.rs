@@ -190,7 +190,7 @@ fn pass_unset_lengths_of_attributes(
     }
 }
 
-/// Makes each length field of the mechanism parameters invalid in turn.
+/// Makes length fields of the mechanism parameters invalid, one at a time.
 fn pass_unset_fields(library: Library, session: CK_SESSION_HANDLE, key: CK_OBJECT_HANDLE) {
     let mut memory = [0_u8; 64];
     let place = memory.as_mut_ptr();

@@ -12,7 +12,7 @@ use kmu_test_support::ghash;
 
 crate::child::programs![encrypt_data, wrap_keys, derive_keys, sign_messages];
 
-/// Runs a program outside FIPS mode, where all mechanisms work.
+/// Runs a program outside FIPS mode, where legacy mechanisms work too.
 fn run_outside_fips_mode(program: impl Fn()) {
     let home = tempfile::tempdir().unwrap();
     std::fs::write(home.path().join("cluster.toml"), "fips_mode = false\n").unwrap();

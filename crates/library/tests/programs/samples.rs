@@ -11,7 +11,7 @@ fn c_sample_programs_compile_and_run() {
     let mut count = 0;
     for name in ["sessions", "objects", "data", "wrapping", "derivation"] {
         let home = tempfile::tempdir().unwrap();
-        // Triple DES only works outside FIPS mode.
+        // The samples use Triple DES, which FIPS mode restricts.
         let cluster = home.path().join("cluster.toml");
         std::fs::write(&cluster, "fips_mode = false\n").unwrap();
         let program = home.path().join(name);
