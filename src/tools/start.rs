@@ -115,7 +115,8 @@ pub fn unused_fault_warning(line: &str) -> String {
 /// Opens a session for a Client SDK 3 tool. These tools don't support mutual TLS.
 ///
 /// # Errors
-/// Fails if the HSMs require mutual TLS, or if [`Cluster::session`] fails.
+/// Fails if the HSMs require mutual TLS, if that can't be checked, or if [`Cluster::session`]
+/// fails.
 pub fn sdk3_session(cluster: &Arc<Cluster>) -> Result<Session, Error> {
     let session = cluster.session()?;
     let is_admitted = session.admits(None).into_result();

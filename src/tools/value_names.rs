@@ -5,7 +5,8 @@ use crate::shell::completion::Choice;
 use kmu_hsm::attribute::{ALL_ATTRIBUTES, ATTRIBUTES};
 use kmu_hsm::settings::Vendor;
 
-/// Each curve's ID, its FIPS 186 name, and any aliases other than the client's and OpenSSL's names.
+/// Curve IDs, each with its FIPS 186 name and any aliases other than the client's and OpenSSL's
+/// names.
 const CURVES: [(u8, Option<&str>, &[&str]); 16] = [
     (1, Some("P-192"), &["secp192r1"]),
     (2, Some("P-256"), &["secp256r1"]),

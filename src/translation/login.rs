@@ -85,7 +85,7 @@ pub fn password(
     let is_published = |password: &str| {
         script.users.iter().any(|user| user.published_password() == Some(password))
     };
-    // A shell expansion is safe to copy unless it has a secret default, as in `${PIN:-secret}`.
+    // Copy a shell expansion unless it has a secret `:-` default, as in `${PIN:-secret}`.
     let is_copied = |word: &&ShellWord| {
         let text = word.written.trim_matches('"');
         let default = text.strip_prefix("${").and_then(|text| text.split_once(":-"));
@@ -106,7 +106,7 @@ pub fn password(
         first.insert_str(0, "HSM_");
     }
     let owner = (name.written.clone(), password.and_then(|word| word.value.clone()));
-    // Each distinct password gets its own variable, even for the same user.
+    // Each distinct literal password gets its own variable, even for the same user.
     let known = script.passwords.iter().find(|(_, known)| **known == owner);
     let is_free =
         |name: &String| !script.passwords.contains_key(name) && !script.placeholders.contains(name);

@@ -37,7 +37,7 @@ impl LoginState {
     }
 
     /// A shell prefix that runs a command only if this user is the one logged in. Returns an empty
-    /// prefix if they certainly are, and `None` if they certainly aren't.
+    /// prefix if they certainly are, and `None` if they certainly aren't or no login is recorded.
     pub fn condition(&self, role: &str, name: &ShellWord) -> Option<String> {
         let (_, own) = self.user.as_ref().filter(|(own, _)| *own == role)?;
         match (&own.value, &name.value) {

@@ -42,7 +42,7 @@ pub struct Translation {
     pub data: Option<TrailingData>,
     /// Whether the script contains TODO comments.
     pub needs_attention: bool,
-    /// Describes the first typographic character in the source, such as a curly quote.
+    /// Describes the first typographic character outside comment lines, such as a curly quote.
     pub typography: Option<String>,
 }
 

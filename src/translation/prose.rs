@@ -130,7 +130,7 @@ pub fn has_option(line: &str) -> bool {
     line.split(' ').any(is_option)
 }
 
-/// Turns a line into a shell comment, masking the passwords in any commands that it quotes.
+/// Turns a line into a shell comment, masking the passwords in the SDK 3 commands that it quotes.
 pub fn comment(line: &str) -> String {
     let line = masked(line);
     if line.starts_with('#') { line } else { format!("# {line}") }

@@ -11,6 +11,7 @@ use kmu_hsm::settings::InitialUser;
 const TODO: &str = "TODO: ";
 
 /// Added to scripts that don't log in, so that they exit unless the environment has credentials.
+/// Not used if the source is a shell script.
 const REQUIRE_LOGIN: &str =
     ": \"${CLOUDHSM_ROLE:?Set it first}\"\n: \"${CLOUDHSM_PIN:?Set it first}\"\n";
 

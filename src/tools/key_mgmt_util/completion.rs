@@ -48,7 +48,7 @@ fn value(flag: &Declaration, known: &CompletionSource, vendor: Vendor) -> Expect
     })
 }
 
-/// `@LABEL` and `CLASS@LABEL` for each key that the flag can use.
+/// `@LABEL` and `CLASS@LABEL` for each labeled key in `own_keys` whose class suits the flag.
 fn key_names(flag: &Declaration, known: &CompletionSource) -> Vec<Choice> {
     let keys = known.own_keys.iter().filter(|(_, class, _)| flag.classes.contains(class));
     let keys = keys.filter(|(.., label)| !label.is_empty());

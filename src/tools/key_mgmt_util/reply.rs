@@ -31,8 +31,7 @@ pub enum Reply {
     Hints(Vec<String>),
     /// What to do about a failure that the client itself reported.
     Advice(Hint),
-    /// The reason why a command line was rejected without being run. Text output prefixes it with
-    /// `Error: `.
+    /// The reason why a command line was rejected. Text output prefixes it with `Error: `.
     Rejected(String),
     /// An error message template and its values: `{i}` is the indent, and each `{}` is the next
     /// value. In JSON, it appears in `messages`.
@@ -162,7 +161,7 @@ pub enum FakePem {
     Written(PathBuf),
     /// The file can't be written. Holds the reason.
     NotOpened(String),
-    /// One of the key's attributes can't be read.
+    /// One of the key's attributes can't be read or used.
     NoAttribute,
     /// The key isn't an RSA or EC private key.
     WrongKey,
@@ -321,7 +320,8 @@ impl Reply {
         }
     }
 
-    /// Returns the request status that this reply reports, if any.
+    /// Returns the request status that this reply reports, if any. Returns `None` for
+    /// `PartitionQueryFailed`, `LoginStatusFailed` and `Polled`, although they hold one.
     pub fn status(&self) -> Option<&Status> {
         Some(match self {
             Self::Returned(_, status)

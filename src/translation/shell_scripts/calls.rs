@@ -20,7 +20,7 @@ use crate::translation::word::ShellWord;
 
 const JSON: &str = "The output is now JSON. Update the commands that parse it.";
 
-/// For each SDK 3 command, the `jq` path to the key references in its replacement's output.
+/// For some SDK 3 commands, the `jq` path to the key references in the replacement's output.
 const HANDLES: [(&str, &str); 6] = [
     ("findKey", ".data.matched_keys[]?[\"key-reference\"]"),
     ("genSymKey", ".data.key[\"key-reference\"]"),
@@ -162,7 +162,7 @@ impl CallTranslator<'_, '_, '_> {
     }
 
     /// Adds a TODO wherever a variable that holds a tool's command prefix is assigned something
-    /// else.
+    /// else, except a value that disables the calls.
     fn mark_variables(&mut self) {
         for at in self.tree.all("variable_assignment") {
             let Some(value) = self.tree.after(at + 1).next() else { continue };

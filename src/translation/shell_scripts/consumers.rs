@@ -215,7 +215,8 @@ impl<'a> DataFlow<'a> {
         found.max(self.caller)
     }
 
-    /// Whether `statement` runs its child `part` exactly once and prints nothing else.
+    /// Whether `statement` prints nothing but the output of its child `part`. False for a loop body
+    /// or a branch.
     fn is_sole_output(&self, statement: usize, part: usize) -> bool {
         let tree = self.tree;
         let is_silent = |other: usize| {
@@ -343,6 +344,6 @@ fn is_read(tree: &Tree<'_>, file: &str, writes: usize) -> bool {
     }
     let variables = tree.named("variable_name", name);
     let expansions = variables.filter(|at| tree.kind(tree.parent(*at)).ends_with("expansion"));
-    // The variable's value always appears once, in its assignment.
+    // Allow one mention of the variable's value, for its assignment.
     expansions.count() > writes || tree.known.get(name).is_some_and(|path| mentions(path) > 1)
 }

@@ -128,7 +128,7 @@ fn unwrap(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode
         labelled: label.is_some(),
         options: new_key_flags::options_with_label(arguments, label.unwrap_or_default()),
     };
-    // Warn only for a key without a header, because a header overrides the mechanism.
+    // Warn only for a key without a header, because a header supplies the mechanism.
     let ignored_flags = ignored_flags(arguments, request.how.mechanism).filter(|_| bare);
     let (step, mut answer) = context.begin().unwrap_key(&request);
     if answer.status.code.is_success() {

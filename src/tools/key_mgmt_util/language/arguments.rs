@@ -10,7 +10,7 @@ use kmu_hsm::settings::Vendor;
 #[derive(Default)]
 pub struct Arguments {
     values: Vec<(&'static str, Box<dyn Any>)>,
-    /// Files that couldn't be read, each with its flag.
+    /// Unreadable files that don't stop the command from running, each with its flag.
     pub(super) unreadable: Vec<(&'static str, UnreadableFile)>,
     /// The cluster's FIPS mode and vendor, for the checks and handlers that depend on them.
     pub(super) fips_mode: bool,
@@ -33,7 +33,7 @@ pub struct Usage {
     pub unknown_curve: bool,
     /// True if the user asked for help and the line has no errors.
     pub help_requested: bool,
-    /// Explanations of each error, including the valid values. The real client doesn't print these,
+    /// Explanations of the errors, including the valid values. The real client doesn't print these,
     /// so they go to standard error.
     pub reasons: Vec<String>,
 }

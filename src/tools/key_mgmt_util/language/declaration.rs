@@ -58,7 +58,7 @@ pub type Check = fn(&Arguments) -> Option<Message>;
 pub enum PartitionQuery {
     Never,
     AfterChecks,
-    /// Queries before the checks, which run only if the query succeeds.
+    /// Queries before the checks, whose messages are dropped if the query fails.
     BeforeChecks,
 }
 
@@ -80,8 +80,8 @@ pub struct Command {
     pub flags: &'static [&'static dyn AnyFlag],
     /// The required flags, in the order in which missing ones are reported.
     pub required: &'static [&'static dyn AnyFlag],
-    /// The syntax lines in the help, indented with tabs. If empty, the command uses the short help
-    /// format.
+    /// The syntax lines in the help, where a tab stands for the indent. If empty, the command uses
+    /// the short help format.
     pub syntax: &'static [&'static str],
     /// The number of empty lines between the syntax and the flags.
     pub gap: usize,
@@ -90,7 +90,8 @@ pub struct Command {
     pub ending: Ending,
     /// Text appended to the first sentence of the short help, stating when the command can run.
     pub condition: &'static str,
-    /// Validations that run after parsing, even if the line already has errors.
+    /// Validations that run after parsing, even if the line already has errors other than an
+    /// unknown curve.
     pub checks: &'static [Check],
     pub example: Example,
     pub run: Handler,

@@ -301,8 +301,8 @@ impl<T: FlagValue> Flag<T> {
         Self { read, ..self }
     }
 
-    /// Declares `choices` as the valid values, which the parser doesn't enforce. `text` formats
-    /// each choice for the help text, including its leading separator.
+    /// Declares `choices` as the valid values, without making the parser enforce them. `text`
+    /// formats each choice for the help text, including its leading separator.
     pub const fn choices(mut self, choices: Choices, text: fn(&str, &str) -> String) -> Self {
         self.declaration.choices = choices;
         self.declaration.choice_text = text;

@@ -1,4 +1,4 @@
-//! `@LABEL`, which selects a key wherever a flag takes a handle. It must match exactly one key, or
+//! `@LABEL`, which selects a key wherever a flag takes a handle. If it matches no key or several,
 //! the command doesn't run.
 
 use std::fmt;

@@ -1,4 +1,4 @@
-//! Types for declaring commands, and the argument parser. Independent of any specific command.
+//! Types for declaring commands, and the argument parser.
 
 pub mod arguments;
 mod declaration;

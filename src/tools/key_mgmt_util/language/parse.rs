@@ -1,6 +1,6 @@
 //! Parses arguments by the real tool's rules: a flag must match exactly, `-h` consumes the next
 //! argument, an unknown argument prints the help, and only the first missing flag is reported. kmu
-//! also lists every error on standard error.
+//! adds details on standard error.
 
 use super::arguments::{Arguments, Usage};
 use super::declaration::{Command, Words};
@@ -43,7 +43,7 @@ pub fn parse(
     parser.arguments.vendor = vendor;
     let rest = parser.read(command, words, vendor);
     if parser.usage.unknown_curve {
-        // The real client stops parsing here. Parse the rest to report every error at once.
+        // The real client stops parsing here. Parse the rest to report its errors too.
         let mut further = Parser::default();
         further.read(command, rest, vendor);
         parser.usage.reasons.append(&mut further.usage.reasons);
@@ -197,7 +197,8 @@ impl Parser<'_> {
         }
     }
 
-    /// Resolves `@LABEL` to a handle. Returns `None` if `word` isn't such a reference.
+    /// Resolves `@LABEL` to a handle. Returns `None` if `word` isn't such a reference, or if there
+    /// is no key lookup.
     fn resolve(&mut self, flag: &Declaration, word: &str) -> Option<Result<Handle, String>> {
         let (keys, name) = self.keys.zip(flag.key_name(word))?;
         let explained = |reason| format!("{} {}: {reason}", flag.name, quoted(word));

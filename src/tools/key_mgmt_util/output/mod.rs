@@ -62,8 +62,8 @@ pub struct OutputFormat {
     firmware: Firmware,
     vendor: Vendor,
     indent: Indent,
-    /// True to shorten the help: the command list fits on one screen and is printed only on
-    /// request, and usage errors point to `-h` instead of printing it.
+    /// True to shorten the help: the command list fits on one screen and isn't printed for an
+    /// unknown command, and usage errors point to `-h` instead of printing it.
     is_brief: bool,
     /// True for Alibaba's client, which doesn't have the "verifition" typo.
     is_alibaba: bool,

@@ -74,7 +74,7 @@ pub const RESULT_DATA: &str = "result data:";
 /// Replaces the bytes after `RESULT_DATA` in a recording.
 pub const KEY_MATERIAL: &str = "(key material is not recorded)";
 
-/// Whether a line reports this return code. Some dialects print only its number, or only its text.
+/// Whether a line reports this return code. Some lines have only its number, or only its text.
 pub fn reports(line: &str, code: ReturnCode) -> bool {
     let number = line.split_once("returned: 0x").and_then(|(_, rest)| rest.split(' ').next());
     number.is_some_and(|it| u32::from_str_radix(it, 16) == Ok(code.0))

@@ -117,7 +117,7 @@ fn every_choice_parses_as_a_valid_value() {
     assert!(flags >= 16, "{flags}");
 }
 
-/// A value that is invalid for every restricted flag and isn't an existing file.
+/// A value that isn't a number, a choice or an existing file.
 const INVALID_VALUE: &str = "zz,/";
 
 #[test]

@@ -88,8 +88,8 @@ struct Object<'a> {
 
 impl JsonRecord {
     /// Serializes the command's object as a newline-terminated line. `name` is `None` if the input
-    /// line is empty or couldn't be split into words. Unknown names are omitted because they could
-    /// be passwords.
+    /// line is empty or was refused, for example because it couldn't be split into words. Unknown
+    /// names are omitted because they could be passwords.
     pub fn finish(self, name: Option<&Word>, outcome: Outcome) -> String {
         let name = name.map(|word| word.as_str());
         let command = name.and_then(|name| {
