@@ -25,7 +25,8 @@
 //! opens it.
 
 #![deny(unsafe_code)]
-// Only the program uses these items, so they are documented only where the name isn't enough.
+// Only the program and its fuzz targets use these items, so they are documented only where the name
+// isn't enough.
 #![allow(missing_docs)]
 
 pub mod administration;

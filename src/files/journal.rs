@@ -1,8 +1,8 @@
 //! Tracks which output files a command writes, and which writes fail.
 //!
-//! The emulated tools turn every I/O error into a return code, as the real ones do. A replay must
-//! still tell a full disk from a change in a tool's behavior, and a recorder must know which files
-//! hold secrets.
+//! The emulated tools turn a failed write into a return code or a message, as the real ones do. A
+//! replay must still tell a full disk from a change in a tool's behavior, and a recorder must know
+//! which files hold secrets.
 
 use std::cell::RefCell;
 use std::io::{self, ErrorKind};

@@ -5,5 +5,5 @@ pub mod journal;
 mod temporary;
 pub mod write_file;
 
-/// The size limit of a file that a command or a `$` line reads, in bytes.
+/// The size limit of most files that a `key_mgmt_util` command or a `$` line reads, in bytes.
 pub const MAX_FILE_LENGTH: u64 = 64 * 1024 * 1024;

@@ -1,9 +1,9 @@
 //! Writes a result to a path that the user specified.
 //!
 //! Writes are atomic: a temporary file replaces the target. It inherits the target's permissions,
-//! except that a secret is readable only by its owner. A file that can't be replaced, such as a
-//! mount point, is overwritten in place. Devices, pipes and open descriptors such as `/dev/stdout`
-//! are written to directly.
+//! except that a secret is readable only by its owner. For a secret, the target may be briefly
+//! missing. A file that can't be replaced, such as a mount point, is overwritten in place. Devices,
+//! pipes and open descriptors such as `/dev/stdout` are written to directly.
 
 use std::fs::{File, Permissions};
 use std::io::{self, IsTerminal, Write};
@@ -49,8 +49,9 @@ impl NewFile {
     /// Opens the file without changing its content.
     ///
     /// # Errors
-    /// If the file can't be opened, is in use by kmu itself, or is another user's pipe in a shared
-    /// directory. A secret isn't written to another user's regular file there either.
+    /// If the file can't be opened, is read-only, is in use by kmu itself, would be created
+    /// directly in `/dev`, or is another user's pipe in a shared directory. A secret doesn't
+    /// overwrite another user's regular file in place there either.
     pub fn open(path: &Path, readers: Readers) -> io::Result<Self> {
         own::check(path)?;
         if let Some(stream) = open_stream(path, readers)? {

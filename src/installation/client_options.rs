@@ -99,7 +99,8 @@ fn cluster_id(text: &str) -> Result<String, String> {
 }
 
 impl ClientOption {
-    /// Whether a tool accepts this option. `is_library` says whether the tool configures a library.
+    /// Whether this option is available to a kind of tool. `is_library` includes the options for
+    /// libraries. `ConfigureTool::command` makes exceptions for individual fields.
     pub fn is_known(&self, is_library: bool) -> bool {
         is_library || !self.is_for_libraries
     }

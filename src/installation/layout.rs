@@ -158,7 +158,8 @@ impl Layout {
         [library_file].into_iter().chain(library.links.iter().map(link)).collect()
     }
 
-    /// Returns all files except the library, with their paths. `kmu` is the content of this binary.
+    /// Returns all files except the library and its links, with their paths. `kmu` is the content
+    /// of this binary.
     pub fn files(&self, kmu: &[u8]) -> io::Result<Vec<(String, File)>> {
         let (programs, texts) = match self.package {
             Package::Aws => (

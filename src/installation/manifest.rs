@@ -12,7 +12,7 @@ use crate::files::write_file::{Readers, write_file};
 /// The manifest is stored under this name in the package directory.
 pub const NAME: &str = ".installed-by-kmu";
 
-/// The known fingerprints of each file, by relative path. A file that kmu has replaced has several.
+/// The known fingerprints of each file, by relative path. A file that kmu has changed has several.
 #[derive(Default)]
 pub struct Manifest(BTreeMap<String, BTreeSet<String>>);
 
@@ -23,7 +23,7 @@ const CONFIGURED: &str = "configured:";
 /// overwrite each other's changes.
 ///
 /// # Errors
-/// If the directory can't be opened.
+/// If the directory can't be opened or locked.
 pub fn lock(directory: &Path) -> Result<std::fs::File, String> {
     std::fs::File::open(directory)
         .and_then(|opened| opened.lock().map(|()| opened))

@@ -180,7 +180,8 @@ fn link_for_openssl(root: &Path, layout: &Layout, report: &mut String) {
 /// Finds the PKCS#11 library that was built or installed with this binary.
 ///
 /// # Errors
-/// If the library is missing. The message says how to install it.
+/// If this binary can't be located, or the library is missing. In the latter case, the message says
+/// how to install it.
 pub fn library_path() -> Result<PathBuf, String> {
     let program = std::env::current_exe().map_err(|error| error.to_string())?;
     library::find(&program)

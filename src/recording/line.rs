@@ -6,7 +6,7 @@ use super::lookalike::{self, Lookalike};
 use super::prompt;
 
 /// Marks a recording as incomplete. It remains the last line until `kmu record` has written the
-/// whole session.
+/// whole session or is waiting for input from a terminal.
 pub const UNFINISHED: &str = "# kmu record has not finished writing this file.";
 
 /// The first line of a recording written to a pipe or a device, where an [`UNFINISHED`] marker

@@ -81,7 +81,7 @@ pub enum EditedLine<'a> {
 }
 
 impl Recording {
-    /// Reads a file, and rejects it unless `kmu record` finished writing it.
+    /// Reads a file, and rejects it if `kmu record` left it unfinished.
     pub fn read(path: &Path) -> Result<Self, Error> {
         // Opening a named pipe would wait for a writer.
         if !path.metadata()?.is_file() {

@@ -25,8 +25,8 @@ pub struct Confinement {
     pub refusal: Cell<Option<String>>,
 }
 
-/// A tool that runs only the commands that pass `check`. It forwards only the methods that a replay
-/// uses.
+/// A tool that runs only the commands that pass `check`. Of the optional methods, it forwards only
+/// those that a replay uses.
 pub struct Confined<T> {
     pub tool: T,
     pub check: CheckPaths,

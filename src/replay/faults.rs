@@ -5,6 +5,7 @@ use crate::tools::start::{unused_fault_warning, unused_faults};
 use kmu_hsm::Cluster;
 
 /// The faults injected into a replay: `--fault` options first, then those set in the recording.
+/// Faults from a `--faults` file aren't included.
 #[derive(Clone, Default)]
 pub struct InjectedFaults {
     faults: Vec<String>,

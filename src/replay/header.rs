@@ -19,7 +19,7 @@ use kmu_cluster_setup::read_whole::read_text;
 use kmu_cluster_setup::{DIALECTS, Options, PROFILES, Word, own, read_settings};
 use kmu_hsm::crypto::pem;
 
-/// Builds the recording header for a session. `is_new` is true if the cluster was just created.
+/// Builds the recording header for a session. `is_new` is true if it starts on a new cluster.
 ///
 /// If an in-memory cluster has time-dependent nodes and no clock was chosen, this switches it to
 /// the virtual clock that a replay uses.

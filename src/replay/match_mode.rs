@@ -12,7 +12,7 @@ pub enum MatchMode {
     Trimmed,
     /// Values may differ, but each recorded value must always map to the same value in the run.
     ByRole,
-    /// Any value matches, as long as one is present.
+    /// Any value matches.
     Free,
 }
 

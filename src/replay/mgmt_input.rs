@@ -20,10 +20,10 @@ use kmu_hsm::settings::InitialUser;
 /// Prompts that repeat if the answer is empty.
 const CHOICES: [&str; 2] = [QUESTION, RETRY_PROMPT.trim_ascii_start()];
 
-/// The only prompt that accepts an empty answer.
+/// A prompt that accepts an empty answer.
 const FILE_QUESTION: &str = "Enter filename:";
 
-/// Appears in the output when a command succeeds on a server.
+/// Appears in the output when a command that takes a password succeeds on a server.
 const SUCCEEDED: &str = "success";
 
 /// Tracks users' passwords during a replay. The initial users' passwords are known. A new password

@@ -98,7 +98,7 @@ impl Guesses {
     }
 
     /// Backtracks after a mismatch on `line`. Returns the guesses for the next run, or `None` if
-    /// every combination has been tried.
+    /// every combination of the guesses up to that line has been tried.
     pub fn after_difference(mut self, line: usize) -> Option<Self> {
         let is_open = |guess: &Guess| guess.line <= line && guess.chosen + 1 < guess.candidates;
         let last = self.choices.iter().rposition(is_open)?;

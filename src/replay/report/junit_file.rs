@@ -1,5 +1,5 @@
-//! Writes the `--junit` file. A file that isn't a JUnit report is never overwritten, and results
-//! from a previous run are never left in place.
+//! Writes the `--junit` file. A nonempty file that isn't a JUnit report is never overwritten, and
+//! results from a previous run are discarded first, if possible.
 
 use std::fs::{self, File};
 use std::io::{self, Read};
