@@ -156,6 +156,19 @@ fn ctrl_c_cancels_prompts_and_waits_without_exiting() {
 }
 
 #[test]
+fn ctrl_c_cancels_every_wait_after_a_password_prompt_at_startup() {
+    let scratch = Scratch::new();
+    let user = "[[user]]\nname = 'carol'\ntype = 'CU'\npassword = 'carol_pwd'\n";
+    scratch.write("slow.toml", format!("{SLOW}{user}"));
+    let mut command = scratch.command(&["--ephemeral", "--cluster", "slow.toml", "--login"]);
+    let mut pty = Pty::spawn(command.env("KMU_USER", "carol"), None);
+    pty.expect("Enter password for carol: ").send("carol_pwd\r");
+    pty.enter("genECCKeyPair -i 2 -l one -min_srv 3");
+    pty.expect("Checking private key status (0 seconds)").send("\x03").expect("Rolling back");
+    interrupt_a_wait(&mut pty);
+}
+
+#[test]
 fn ctrl_c_during_a_wait_does_not_cancel_the_rollback() {
     let arguments = ["--cluster", "slow.toml", "--fault", "delete: delay 400 always"];
     on_both_terminals(&arguments, |pty| interrupt_a_wait(pty.enter(LOGIN)));

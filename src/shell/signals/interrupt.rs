@@ -4,8 +4,8 @@
 //! the command gets to clean up first.
 
 use std::io;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
 
 use kmu_client::posix::is_ignored;
 use signal_hook::consts::SIGINT;
@@ -33,13 +33,21 @@ impl Interrupts {
     /// [`Interrupts::pressed`], as when it is blocked on a pipe, a second Ctrl-C terminates the
     /// process.
     pub fn caught() -> io::Result<Self> {
+        // Handlers stay registered for good, so all callers share one set of flags. Otherwise, the
+        // second Ctrl-C would terminate the process through a flag that nobody polls any more.
+        static CAUGHT: OnceLock<Interrupts> = OnceLock::new();
+        if let Some(interrupts) = CAUGHT.get() {
+            interrupts.clear();
+            return Ok(interrupts.clone());
+        }
         let interrupts = Self::default();
         if !is_ignored(SIGINT) {
             // Order matters: the first handler must test the flag before the second one sets it.
             register_default_action(SIGINT, Arc::clone(&interrupts.unchecked))?;
             flag::register(SIGINT, Arc::clone(&interrupts.unchecked))?;
         }
-        interrupts.registered()
+        let interrupts = interrupts.registered()?;
+        Ok(CAUGHT.get_or_init(|| interrupts).clone())
     }
 
     /// For a non-interactive run: Ctrl-C ends the process, except between
