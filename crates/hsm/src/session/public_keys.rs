@@ -20,7 +20,7 @@ use crate::session::{Admitted, Session, keys};
 use crate::store::{self, Change, KeyRow, KeySearch, Store, View};
 use crate::types::{Answer, Attribute, Class, Handle, Key, OpenKey, Outcome, record};
 
-/// Each copy starts with a SHA-256 digest.
+/// The length of the SHA-256 digest at the start of a public key's unencrypted copy.
 const DIGEST_LENGTH: usize = 32;
 
 impl Session {
@@ -39,7 +39,7 @@ impl Session {
     /// Adds the public key copies in one transaction, if the database predates them.
     pub(super) fn migrate_public_keys(&mut self) {
         if let Ok(false) = self.state().read().has_copies() {
-            // Logging in works without the copies, and the next login tries again.
+            // Ignore errors: logging in doesn't need the copies, and the next login tries again.
             let _ = self.refresh_public_keys();
         }
     }
@@ -55,8 +55,8 @@ impl Admitted<'_> {
     }
 
     /// Finds the public token keys that match `search` and `check_value`, for a session without a
-    /// login. Such a session can't compute the index's check value MACs, so check values are
-    /// compared here.
+    /// login. The database indexes check values by their MACs, which such a session can't compute,
+    /// so this function compares the check values itself.
     pub(crate) fn public_keys_of_guest(
         &self,
         search: &KeySearch,
@@ -71,7 +71,8 @@ impl Admitted<'_> {
         Ok(matching.map(|key| key.handle.0).collect())
     }
 
-    /// Decodes a copy, if it is valid and a responding node holds the key.
+    /// Decodes a public key's unencrypted copy. Returns `None` if the copy is invalid or no
+    /// responding node holds the key.
     fn open_copy(&self, row: &KeyRow, copy: &[u8]) -> Option<OpenKey> {
         let (found, record) = copy.split_at_checked(DIGEST_LENGTH)?;
         let open = record::decode(record).filter(|_| found == digest(row, record))?;
@@ -130,7 +131,8 @@ fn refresh(state: &mut Store, cluster_key: &SealingKey) -> Outcome<()> {
     })
 }
 
-/// The copies to write (`Some`) or delete (`None`), by handle.
+/// Finds the unencrypted public key copies that are missing or out of date. Returns each key's
+/// handle with the copy to write, or with `None` if its copy should be deleted.
 fn corrections(view: &View<'_>, cluster_key: &SealingKey) -> Outcome<Vec<(u64, Option<Vec<u8>>)>> {
     let mut stored: BTreeMap<_, _> = view.copies()?.into_iter().collect();
     let mut corrections = Vec::new();

@@ -15,8 +15,8 @@ impl Session {
     /// doesn't affect the others.
     pub(super) fn upgrade(&mut self, cluster_key: &SealingKey) -> Result<(), store::Error> {
         let Some(change) = self.stores.state_mut().begin_upgrade()? else { return Ok(()) };
-        // Use a separate stream, so that migrating doesn't change the keys that a seeded run
-        // generates.
+        // Use a separate random number generator, so that migrating doesn't change the keys that a
+        // seeded run generates.
         let random = &mut random::beside(&self.random);
         handle_plan::upgrade(&change)?;
         open_identities(&change, cluster_key)?;
@@ -35,7 +35,8 @@ impl Session {
 }
 
 fn open_identities(change: &Change<'_>, cluster_key: &SealingKey) -> Result<(), store::Error> {
-    // A damaged record must not prevent the login. `identity_key` can also read sealed keys.
+    // A damaged record must not prevent the login. It is safe to leave the keys encrypted, because
+    // `identity_key` can decrypt them when it reads them.
     for (name, stored) in store::unless_damaged(change.old_identities())?.unwrap_or_default() {
         change.set_blob(&name, &open_identity(&name, stored, cluster_key))?;
     }

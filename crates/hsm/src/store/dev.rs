@@ -27,9 +27,9 @@ pub fn check_outside_dev(path: &Path) -> io::Result<()> {
         resolved.push(component);
         match (resolved.canonicalize(), resolved.read_link()) {
             (Ok(real), _) => resolved = real,
-            // A link to a deleted file's descriptor exists, but can't be resolved to a path.
+            // The path exists but can't be resolved, as with a `/dev/fd` link to a deleted file.
             (Err(_), _) if resolved.exists() => return Ok(()),
-            // Opening a dangling link creates its target.
+            // Writing through a dangling symlink creates its target, so check the target, too.
             (Err(error), Ok(target)) if error.kind() == io::ErrorKind::NotFound => {
                 check_outside_dev(&resolved.parent().unwrap_or(&resolved).join(target))?;
             }

@@ -61,7 +61,7 @@ impl Store {
     #[must_use]
     pub fn exists(directory: &Path) -> bool {
         let found = directory.join(FILE_NAME).metadata();
-        // A file that can't be examined counts as existing, so that opening it reports the error.
+        // Treat errors other than `NotFound` as an existing file, so that opening it reports them.
         !found.is_err_and(|error| error.kind() == std::io::ErrorKind::NotFound)
     }
 

@@ -64,13 +64,13 @@ pub enum Error {
     /// Other processes locked the database for the whole lock timeout.
     #[error("the cluster state is locked by another process: nothing was changed, try again")]
     Locked,
-    /// There are keys or settings, but no users.
+    /// The database has keys or settings, but no users.
     #[error("the cluster state is damaged: its users are missing")]
     NoUsers,
     /// Committed changes can't be written to disk.
     #[error("the cluster state is not safe from a power failure: {0}")]
     Unsynced(std::io::Error),
-    /// A row has values that kmu never writes.
+    /// A row is damaged: it has values that kmu never writes.
     #[error("a record of the cluster state is damaged")]
     Record,
     /// The database is damaged, full, or not a database.

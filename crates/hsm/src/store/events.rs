@@ -13,7 +13,8 @@ const CREATE: &str = "CREATE TABLE IF NOT EXISTS audit_log (
     event   TEXT    NOT NULL
 )";
 
-/// Appends a row with the next ID, so only one process at a time may run it.
+/// SQL that appends an event. It computes the next ID from the highest existing one, so two
+/// processes must not run it concurrently.
 const ADD: &str = "INSERT INTO audit_log (id, cluster, at, event)
     SELECT coalesce(max(id), 0) + 1, ?1, ?2, ?3 FROM audit_log";
 

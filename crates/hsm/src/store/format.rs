@@ -27,7 +27,8 @@ pub const HAS_OLD_KEYS: &str =
 pub fn prepare(connection: &mut Connection) -> Result<(), Error> {
     if !connection.is_readonly("main")? && is_behind(connection)? {
         let change = connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
-        // Another process may have done this while we waited for the lock.
+        // Check again: another process may have created or migrated the tables while we waited for
+        // the lock.
         if let Some((statements, format)) = next_step(&change)? {
             for statement in statements {
                 change.execute_batch(statement)?;
@@ -72,7 +73,8 @@ fn next_step(connection: &Connection) -> Result<Option<(&[&str], i64)>, Error> {
         0 if count("SELECT count(*) FROM sqlite_schema")? > 0 => return Err(Error::OtherProgram),
         0 => return Ok(Some((&[TABLES, KEYS, USERS], FORMAT))),
         1 if has_keys() => (&CONVERT_USERS, UPGRADING),
-        // An earlier version mistook these keys for its own format and converted only the users.
+        // The database is marked as format 2 but still has format 1 keys. An earlier version of kmu
+        // left it that way by migrating only the users.
         2 if has_old_keys(connection)? => (&[], UPGRADING),
         _ => return Ok(None),
     };

@@ -8,7 +8,7 @@
 //! writes fire the triggers, too. A backend adds the indexes when it opens a database for writing;
 //! without them, queries scan the keys and return the same results.
 
-/// The columns that define a group.
+/// The columns of `keys` that define a group: keys with the same values in them form one group.
 pub const GROUP: &str = "owner, shared_with, class, key_type";
 
 /// The SQL expression for the indexed part of a modulus: its first 8 bytes.

@@ -34,7 +34,7 @@ pub struct KeyFilter {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct KeySearch {
     pub filter: KeyFilter,
-    /// Like [`KeyFilter::visible_to`], for additional users.
+    /// More `(user, class)` pairs like [`KeyFilter::visible_to`]. A key must match each of them.
     pub also_visible_to: Vec<(u16, u8)>,
     /// The numeric codes of the key types to exclude.
     pub hidden_types: Vec<u8>,
@@ -44,9 +44,9 @@ pub(crate) struct KeySearch {
 /// Which of the matching keys a query returns.
 #[derive(Clone, Copy)]
 pub(super) enum Take {
-    /// All of them, in any order.
+    /// All matching keys, in any order.
     Unordered,
-    /// All of them, ascending by serial number.
+    /// All matching keys, in ascending order of serial number.
     All,
     Oldest(usize),
     Newest(usize),
@@ -56,7 +56,7 @@ pub(super) enum Take {
 struct Condition {
     sql: String,
     values: Vec<Value>,
-    /// Whether the clause refers only to the columns that define a group.
+    /// Whether the clause refers only to the `GROUP` columns, and so matches whole groups of keys.
     selects_groups: bool,
 }
 
@@ -79,9 +79,9 @@ impl KeySearch {
         .into_iter()
         .filter_map(|(column, value)| Some((column, value?)))
         .collect();
-        // The first term chooses the index, so put the most selective one first. Empty values sort
-        // last, because many keys have them. Of those, prefer the label, whose index includes empty
-        // values.
+        // Only the first term uses an index, so put the most selective one first. Empty values go
+        // last, because they match many keys. Among empty values, the label comes first, because
+        // its index includes them.
         by_value.sort_by_key(|(column, value)| {
             (value.is_empty(), value.is_empty() && *column != "label")
         });
@@ -252,9 +252,9 @@ impl View<'_> {
         );
         let mostly = "owner = g_owner AND shared_with = g_shared_with AND class = g_class";
         if self.backend.has_lateral_joins() {
-            // Given `key_type = ...`, PostgreSQL would assume that every group is large, and scan
-            // the table or `keys_by_serial`. Only `keys_by_group` can serve this range and sort
-            // order.
+            // Match `key_type` with `BETWEEN` and sort by it, to force the use of `keys_by_group`.
+            // With `=`, PostgreSQL would assume that every group is large, and scan the table or
+            // `keys_by_serial`.
             let take = if matches!(take, Take::Unordered) { Take::All } else { take };
             let order = take.clauses(["key_type", "serial"]);
             return format!(
@@ -262,7 +262,7 @@ impl View<'_> {
                      WHERE {mostly} AND key_type BETWEEN g_key_type AND g_key_type {order}) AS keys"
             );
         }
-        // SQLite doesn't reorder a cross join.
+        // `CROSS JOIN` makes SQLite keep the join order, so the groups are the outer loop.
         let in_group = format!("{mostly} AND key_type = g_key_type");
         match take {
             Take::Unordered | Take::All => format!("{groups} CROSS JOIN keys ON {in_group}"),

@@ -140,12 +140,12 @@ fn is_url(text: &str) -> bool {
     let has_password =
         |part: &str| part.split_once(':').is_some_and(|(_, rest)| rest.contains('@'));
     let has_scheme = ["postgres", "jdbc"].iter().any(|scheme| text.starts_with(scheme));
-    // A single letter is a Windows drive.
+    // Treat a leading `name:` as a URL scheme, unless it is one letter (a Windows drive).
     first.ends_with(':') && first.len() > 2
         || text.contains("://")
         || has_scheme && (first.contains(':') || text.contains("//"))
         || text.split('/').any(has_password)
-        // libpq's keyword/value syntax: `host=h user=ann`.
+        // Also detect libpq's keyword/value connection strings, such as `host=h user=ann`.
         || text.contains("password=")
         || ["host=", "dbname=", "user="].iter().any(|option| text.starts_with(option))
 }

@@ -117,8 +117,8 @@ impl Store {
         Ok(Self { backend, endpoint, is_new, is_logged: false })
     }
 
-    /// Opens another connection. `is_new` is copied instead of recomputed, because a session key
-    /// store never has users.
+    /// Opens another connection to the same database. `is_new` is copied, because recomputing it
+    /// would always give true for a session key store, which has no users.
     pub(crate) fn reconnect(&self) -> Result<Self, Error> {
         let backend = self.endpoint.connect()?;
         Ok(Self { backend, endpoint: self.endpoint.clone(), is_new: self.is_new, is_logged: false })

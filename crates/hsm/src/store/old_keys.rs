@@ -49,7 +49,8 @@ impl Change<'_> {
     /// Renames the format 1 `keys` table and creates one in the current format. Returns the old
     /// keys' handles.
     pub(crate) fn replace_keys_table(&self) -> Result<Vec<i64>, Error> {
-        // Some development versions wrote keys in the current form, but with format number 1.
+        // There is nothing to replace if the keys are already in the current format. Some
+        // development versions wrote such keys but marked the database as format 1.
         if self.read().first(HAS_OLD_KEYS, &[])? == Some(0u8) {
             return Ok(Vec::new());
         }

@@ -39,7 +39,7 @@ impl Query<'_> {
 
 impl Store {
     /// Batches `queries` with the next query or transaction if the database is remote, and caches
-    /// the results until the next write. A query that is left out costs a round trip of its own.
+    /// the results until the next write. A query that isn't prefetched costs its own round trip.
     pub(crate) fn prefetch(&self, queries: &[Query<'_>]) {
         self.backend.prefetch(&|| queries.iter().for_each(|query| query.queue(&self.read())));
     }

@@ -5,14 +5,15 @@ use super::keys::{COLUMNS, key_of};
 use super::value::Row;
 use super::{Change, Error, KeyFilter, KeyRow, KeySearch, View};
 
-/// A copy's blob name is this prefix followed by the handle.
+/// The name prefix of the blobs that hold unencrypted public keys. The key's handle follows it.
 const PREFIX: &str = "public key ";
 
-/// A setting whose presence means that copies have been added for keys from older versions.
+/// The name of the setting that records that public keys from older versions of kmu have been given
+/// unencrypted copies.
 const MIGRATED: &str = "public keys copied";
 
 impl View<'_> {
-    /// Whether copies have been added for the keys that older versions created.
+    /// Whether public keys from older versions of kmu have been given unencrypted copies.
     pub(crate) fn has_copies(&self) -> Result<bool, Error> {
         Ok(self.setting(MIGRATED)?.is_some())
     }
@@ -44,7 +45,7 @@ impl View<'_> {
         Ok(rows.filter_map(|Row(columns)| key_of(&mut columns.into_iter()).ok()).collect())
     }
 
-    /// All copies by handle, including those whose key is gone.
+    /// Returns each unencrypted public key copy with its handle, even if the key no longer exists.
     pub(crate) fn copies(&self) -> Result<Vec<(u64, Vec<u8>)>, Error> {
         let sql = format!("SELECT name, value FROM blobs WHERE name LIKE '{PREFIX}%'");
         let copy = |Row(columns)| {
@@ -57,7 +58,7 @@ impl View<'_> {
 }
 
 impl Change<'_> {
-    /// Records that copies have been added for the keys that older versions created.
+    /// Records that public keys from older versions of kmu have been given unencrypted copies.
     pub(crate) fn mark_copied(&self) -> Result<(), Error> {
         self.set_setting(MIGRATED, "1")
     }
@@ -77,8 +78,8 @@ fn name(handle: u64) -> String {
     format!("{PREFIX}{handle}")
 }
 
-/// Returns `None` if the key has no copy or the row is damaged, so that one bad row doesn't fail
-/// the whole search.
+/// Splits a query result into a key's row and its unencrypted copy. Returns `None` if the key has
+/// no copy or the row is damaged, so that one bad row doesn't fail the whole search.
 fn row_with_copy(Row(columns): Row) -> Option<(KeyRow, Vec<u8>)> {
     let mut columns = columns.into_iter();
     let copy = Row::next(&mut columns).ok()?;

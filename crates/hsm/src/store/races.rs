@@ -4,7 +4,7 @@ use std::cell::Cell;
 
 use super::{Error, watch_changes};
 
-/// When the hook runs.
+/// The point in a transaction at which `interrupt` runs its action.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Hook {
     /// Just before a transaction takes the lock.

@@ -60,7 +60,7 @@ pub struct Endpoint {
 #[derive(Default)]
 struct Commits {
     done: AtomicU64,
-    /// How many of those commits are known to be on disk.
+    /// How many of the commits counted in `done` are known to be on disk.
     synced: AtomicU64,
 }
 
@@ -147,9 +147,10 @@ pub struct Sqlite {
     changes: Arc<AtomicU32>,
     /// The last WAL index header seen, and a sequence number that increases whenever it differs.
     last_header: Cell<(Option<wal_index::Header>, u32)>,
-    /// The sequence number from `last_header`, cached for the current request.
+    /// The sequence number from `last_header`, which reveals other processes' commits. It is cached
+    /// until `forget` is called.
     others: Cell<Option<u32>>,
-    /// See [`Backend::committed_version`].
+    /// The data version after this connection's last commit. See [`Backend::committed_version`].
     committed_version: Cell<Option<u64>>,
 }
 
@@ -255,7 +256,8 @@ impl Backend for Sqlite {
         if !self.is_writable {
             return Ok(None);
         }
-        // Other processes can't modify an in-memory database.
+        // Read the WAL index header to detect other processes' commits, unless the result is
+        // cached. An in-memory database has no WAL, but other processes can't modify it.
         if let (None, Some(wal)) = (self.others.get(), &self.wal) {
             let connection = self.connection.get()?;
             if !wal.was_open() {
@@ -286,7 +288,8 @@ impl Backend for Sqlite {
         Ok(format::number(self.connection.get()?)? == schema::UPGRADING)
     }
 
-    /// For a read-only database, this migrates the in-memory copy.
+    /// Begins the transaction that migrates format 1 keys. For a read-only database, the migration
+    /// applies to its in-memory copy.
     fn begin_upgrade(&self) -> Result<bool, Error> {
         if !self.is_upgrading()? {
             return Ok(false);
@@ -308,7 +311,8 @@ impl Backend for Sqlite {
         // Count the change only now, because other connections still saw the old data until the
         // commit.
         let changes = self.count_change();
-        // The lock is released, so other threads and processes may have written since.
+        // The commit released the lock, so record the new version only if no other thread or
+        // process has written since.
         let is_last = committed.is_ok() && changes == changes_before.wrapping_add(1);
         let others = match header_before.zip(self.header()) {
             Some((before, after)) => {
@@ -452,8 +456,8 @@ mod tests {
         assert!(setting.unwrap());
     }
 
-    /// A program may run out of file descriptors. If the commit succeeded and only the sync failed,
-    /// the program would get an error for a key that was in fact created.
+    /// Opening the directory can fail, for example if the program runs out of file descriptors. If
+    /// that happened after the commit, the program would get an error for a key that was created.
     #[test]
     fn begin_fails_if_directory_cannot_be_opened_for_sync() {
         let directory = tempfile::tempdir().unwrap();

@@ -20,8 +20,8 @@ pub struct NodeStatus {
 pub struct Status {
     /// The overall return code.
     pub code: ReturnCode,
-    /// The per-node return codes, sorted by node ID. `None` if the request has no cluster status,
-    /// and empty if no node was contacted.
+    /// The per-node return codes, sorted by node ID. `None` if the request doesn't report per-node
+    /// results, and empty if no node was contacted.
     pub nodes: Option<Vec<NodeStatus>>,
     /// Details about a failure. [`Status::reason`] parses them into a typed value.
     pub detail: Option<String>,

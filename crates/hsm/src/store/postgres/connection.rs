@@ -64,7 +64,7 @@ pub enum PgError {
     RolledBack,
     /// The connection broke, and another transaction has since modified data that this one read.
     Conflict,
-    /// Repeating the request wouldn't help.
+    /// A permanent error, which retrying wouldn't fix.
     Fatal(Error),
 }
 
@@ -192,7 +192,8 @@ impl PgConnection {
             };
             let reason = match forks::waiting(|| runtime.block_on(connecting)) {
                 Ok(Ok((client, connection))) => {
-                    // Ignore how the connection ends. The next request will notice it.
+                    // Drive the connection in a task. Ignore its result, because the next request
+                    // detects a closed connection.
                     let running = runtime.spawn(async { drop(connection.await) });
                     let process = forks::process();
                     self.open = Some(Socket { client, running, runtime, process });

@@ -27,15 +27,16 @@ pub fn prepare(connection: &mut PgConnection, url: &Url, lock_timeout: Duration)
         Some((false, true)) => {
             let timeout = lock_timeout.min(AUTOCOMMIT_TIMEOUT).as_millis().max(1);
             let add = Statement::new(&add(&url.schema(), timeout), &[]);
-            // This also fails if another client added them first.
+            // Creating the indexes fails if another client got there first, so check again.
             connection.transact(&[add]).is_ok() || matches!(status(connection), Some((true, _)))
         }
         status => matches!(status, Some((true, _))),
     }
 }
 
-/// The statements before and after a bulk load. Updating a group's row once for each key would take
-/// quadratic time, because PostgreSQL keeps every version of a row until the transaction ends.
+/// SQL that disables the `count_keys` trigger before a bulk load, and SQL that re-enables it and
+/// counts the keys afterward. Updating a `key_groups` row for each key would take quadratic time,
+/// because PostgreSQL keeps every version of a row until the transaction ends.
 pub fn around_bulk_load() -> [String; 2] {
     let switch = |state| format!("ALTER TABLE keys {state} TRIGGER count_keys");
     [switch("DISABLE"), format!("{}; {}", switch("ENABLE"), indexes::count_all())]

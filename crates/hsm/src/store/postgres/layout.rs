@@ -91,7 +91,7 @@ fn create(connection: &mut PgConnection, schema: &str, identity: &str) -> Result
     let queries = [Statement::new(there, &[schema.into()]), Statement::new(encoding, &[])];
     let there = connection.transact(&queries)?;
     let encoding = there.get(1).and_then(|rows| rows.first()?.clone().only::<String>().ok());
-    // User names and key labels may contain any Unicode character.
+    // Reject encodings that can't store arbitrary Unicode, which user names and key labels need.
     if let Some(other) = encoding.filter(|name| !["UTF8", "SQL_ASCII"].contains(&name.as_str())) {
         return Err(PgError::Fatal(Error::Database(format!(
             "the database's encoding is {other}, and kmu needs UTF-8 (createdb --encoding UTF8 \
@@ -99,7 +99,8 @@ fn create(connection: &mut PgConnection, schema: &str, identity: &str) -> Result
         ))));
     }
     let mut statements = Vec::new();
-    // Users who aren't allowed to create schemas can use an existing one.
+    // Create the schema only if it's missing, so that a role without permission to create schemas
+    // can use an existing one.
     if there.first().is_none_or(Vec::is_empty) {
         statements.push(format!("CREATE SCHEMA \"{schema}\""));
     }

@@ -119,7 +119,7 @@ pub struct Postgres {
     endpoint: Endpoint,
     connection: RefCell<PgConnection>,
     has_indexes: bool,
-    /// Distinguishes the cluster from one recreated later in the same schema.
+    /// The cluster's random ID, which distinguishes it from one recreated later in the same schema.
     identity: String,
     /// This connection's random ID in the `writers` table.
     name: String,

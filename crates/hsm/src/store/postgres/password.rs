@@ -65,7 +65,7 @@ fn password_of(line: &str, wanted: &[Vec<String>; 4]) -> Option<Zeroizing<String
     let fits = |(field, wanted): (&Zeroizing<String>, &Vec<String>)| {
         **field == "*" || wanted.contains(field)
     };
-    // Anything after the password field is ignored.
+    // A line needs four matching fields and then a password. Any further fields are ignored.
     let is_whole = fields.len() > wanted.len() && fields.iter().zip(wanted).all(fits);
     is_whole.then(|| fields.swap_remove(wanted.len()))
 }

@@ -152,7 +152,7 @@ fn identity(
         format!("{} needs {}, or ~/.postgresql/postgresql.key", file.display(), name_of("sslkey"))
     })?;
     let failed = |reason: &str| format!("the private key in {}: {reason}", key_file.display());
-    // A key owned by root may be group-readable.
+    // The key file must be private to its owner, except that root's may be group-readable.
     let forbidden = |owner| if owner == 0 { 0o037 } else { 0o077 };
     if key_file.metadata().is_ok_and(|found| found.mode() & forbidden(found.uid()) != 0) {
         return Err(failed("others may read it: run chmod 600 on it first"));

@@ -74,7 +74,7 @@ impl TlsOptions {
             return Err(String::from("sslrootcert=system needs sslmode=verify-full"));
         }
         let mode = if has_tcp_host { mode } else { TlsMode::Disable };
-        // `prefer` would fall back to an unencrypted connection, and ignore the file.
+        // `prefer` could fall back to an unencrypted connection, bypassing `sslrootcert`.
         if roots != Roots::Default && mode == TlsMode::Prefer {
             return Err(format!(
                 "{} needs sslmode=verify-full, verify-ca or require",

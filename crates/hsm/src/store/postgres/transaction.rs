@@ -10,13 +10,14 @@ use crate::store::value::Row;
 #[derive(Default)]
 pub(super) struct Transaction {
     pub steps: Vec<Queued>,
-    /// The number of steps that the server has executed.
+    /// How many of the statements in `steps` the server has executed.
     pub done: usize,
     /// Whether the transaction is open on the server.
     pub is_open: bool,
     /// Whether a commit was sent, but its result is unknown.
     pub is_in_doubt: bool,
-    /// Whether the commit turned out to be successful.
+    /// Whether the `writers` table shows that this transaction has committed. This settles a commit
+    /// whose response was lost.
     pub is_committed: bool,
 }
 
@@ -36,7 +37,7 @@ impl Postgres {
         end: &[Statement],
     ) -> Result<(), PgError> {
         let was_open = std::mem::take(&mut transaction.is_open);
-        // The transaction was lost with the connection.
+        // If the connection has closed, the open transaction was lost with it.
         if was_open && !self.connection.borrow().is_open() {
             return Err(PgError::Lost(String::from("the server has closed the connection")));
         }

@@ -124,7 +124,7 @@ fn is_socket(host: &str) -> bool {
 fn options_of(text: &str) -> Result<ConnectionOptions, String> {
     let rest = SCHEMES.iter().find_map(|scheme| text.strip_prefix(scheme));
     let rest = rest.ok_or(FORM)?;
-    // A password may contain a question mark.
+    // Look for the `@` up to the first `/`. Don't stop at a `?`, which a password may contain.
     let end = rest.find('/').unwrap_or(rest.len());
     let (user, rest) =
         rest[..end].rfind('@').map_or(("", rest), |at| (&rest[..at], &rest[at + 1..]));
@@ -180,7 +180,7 @@ fn options_of(text: &str) -> Result<ConnectionOptions, String> {
 }
 
 fn host_and_port(text: &str) -> (&str, &str) {
-    // An IPv6 address contains colons.
+    // An IPv6 address is in brackets, because its own colons don't separate the port.
     match text.strip_prefix('[').and_then(|text| text.split_once(']')) {
         Some((address, port)) => (address, port.strip_prefix(':').unwrap_or(port)),
         None => text.split_once(':').unwrap_or((text, "")),

@@ -34,7 +34,7 @@ fn exist(connection: &Connection) -> rusqlite::Result<bool> {
 
 fn add(connection: &mut Connection) -> rusqlite::Result<()> {
     let transaction = connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
-    // Another process may have added them while we waited for the lock.
+    // Another process may have added the indexes while we waited for the lock.
     if !exist(&transaction)? {
         transaction.execute_batch(&indexes::create())?;
         let (count, uncount) = (indexes::count_new(), indexes::uncount_old());

@@ -25,7 +25,7 @@ pub struct Wal {
     name: Cell<DirectoryEntry>,
 }
 
-/// Whether the log's directory entry is on disk.
+/// Whether the WAL file's directory entry has been synced to disk.
 #[derive(Default)]
 enum DirectoryEntry {
     /// The entry may not have been synced yet.

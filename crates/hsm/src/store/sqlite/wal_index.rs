@@ -13,7 +13,7 @@ pub type Header = [u32; 12];
 
 /// Whether exactly one commit separates two headers.
 pub fn is_next(before: &Header, after: &Header) -> bool {
-    // SQLite calls this word `iChange`.
+    // The position of the header's commit counter, which SQLite calls `iChange`.
     const COMMITS: usize = 2;
     after[COMMITS] == before[COMMITS].wrapping_add(1)
 }
@@ -39,7 +39,7 @@ pub fn header(connection: &Connection) -> Option<Header> {
         let methods = file.as_ref()?.pMethods.as_ref()?;
         // `xShmMap` exists only in version 2 and later of `sqlite3_io_methods`.
         let map = methods.xShmMap.filter(|_| methods.iVersion >= 2)?;
-        // After an error, `region` is still null.
+        // The return code can be ignored: an error leaves `region` null, which is checked next.
         map(file, 0, REGION, 0, &raw mut region);
         let words = region.cast::<[AtomicU32; 12]>().as_ref()?;
         Some(words.each_ref().map(|word| word.load(Ordering::Acquire)))
