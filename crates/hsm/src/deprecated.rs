@@ -1,5 +1,5 @@
-//! Deprecated methods, kept for compatibility. The deprecated types are in `chosen`, because that
-//! module path is public.
+//! Deprecated methods, kept for compatibility. The deprecated types stay in the `chosen` module,
+//! because their paths are part of the public API.
 #![allow(deprecated)]
 
 use crate::crypto::mac::MacScheme;
@@ -121,7 +121,7 @@ mod tests {
     use crate::types::{ChosenAttributes, ChosenHalf, KeyId, Label};
     use crate::{GenerateEccKeyPair, GenerateRsaKeyPair, GenerateSymmetricKey, KeyOptions};
 
-    /// Options for keys that sign and verify, all with the same ID.
+    /// Key generation options for a signing key pair. Both keys have the ID `same`.
     fn options() -> KeyOptions {
         let half = |label, usage| ChosenHalf {
             label: Label::new(label).unwrap(),

@@ -67,8 +67,9 @@ impl Drop for Work {
     }
 }
 
-/// Adds this thread to `WORKING` once no fork is in progress. A signal handler may fork at any
-/// moment, so the thread is marked first, and [`leave`] unmarks it last.
+/// Counts this thread in `WORKING` once no fork is in progress. A signal handler may fork at any
+/// moment, so `THREAD` is set before the count is incremented, and [`leave`] resets it after the
+/// count is decremented.
 fn enter() {
     THREAD.set(ThreadState::Working);
     loop {
@@ -89,7 +90,7 @@ fn leave(state: ThreadState) {
 /// Runs the blocking call `wait`, and lets other threads fork meanwhile. The thread must not be
 /// inside a database call or hold a lock that a child needs.
 pub fn waiting<T>(wait: impl FnOnce() -> T) -> T {
-    /// Marks the thread as working again, even after a panic.
+    /// A guard that marks the thread as working again when dropped, even if `wait` panics.
     struct Resume;
     impl Drop for Resume {
         fn drop(&mut self) {
@@ -110,7 +111,8 @@ pub fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     guard(mutex.try_lock(), || mutex.lock())
 }
 
-/// Like [`lock`], for any kind of lock: uses `attempt` if it succeeded, or else blocks in `wait`.
+/// Like [`lock`], for any kind of lock. Returns the guard from `attempt`, the result of a
+/// non-blocking call such as `try_lock`, or blocks in `wait` if the lock was held.
 pub fn guard<G>(attempt: TryLockResult<G>, wait: impl FnOnce() -> LockResult<G>) -> G {
     match attempt {
         Ok(guard) => guard,
@@ -154,8 +156,8 @@ pub fn is_torn() -> bool {
     IS_TORN.load(Ordering::Relaxed)
 }
 
-/// Declares that the functions of this module are registered with `pthread_atfork`, or that the
-/// program never forks without `exec`. The process ID is then cached.
+/// Enables caching of the process ID. Call this only if this module's fork handlers are registered
+/// with `pthread_atfork`, or if the program never forks without `exec`.
 pub fn watch() {
     HAS_FORK_HANDLERS.store(true, Ordering::Relaxed);
 }
@@ -180,7 +182,7 @@ mod tests {
 
     use super::*;
 
-    /// A single test, because the fork state is global to the process.
+    /// These scenarios share one test, because the fork state is global to the process.
     #[test]
     fn fork_ignores_blocked_threads_and_pauses_new_work() {
         let (wake, sleeper) = mpsc::channel::<()>();

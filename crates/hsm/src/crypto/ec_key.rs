@@ -17,7 +17,8 @@ pub const EC_PUBLIC_KEY: ObjectIdentifier = ObjectIdentifier::new_unwrap("1.2.84
 pub struct EcPrivateKey<'a> {
     /// The private scalar, big-endian.
     pub scalar: &'a [u8],
-    /// The curve, which may be given outside the structure instead.
+    /// The curve, or `None` if the ECPrivateKey omits it. PKCS#8 can specify it in the outer
+    /// AlgorithmIdentifier instead.
     pub curve: Option<&'static Curve>,
     /// The public point, in any SEC 1 encoding.
     pub point: Option<&'a [u8]>,
@@ -70,9 +71,9 @@ fn named_curve(parameters: AnyRef<'_>) -> Result<&'static Curve, Error> {
     }
 }
 
-/// Writes a pair as PKCS#8 DER, as OpenSSL does: with the public key, and with the curve only in
-/// the outer AlgorithmIdentifier. For prime256v1 that is 138 bytes. An Ed25519 key is written
-/// without its public key.
+/// Writes an EC key pair as PKCS#8 DER, as OpenSSL does: with the public key, and with the curve
+/// only in the outer AlgorithmIdentifier. A prime256v1 key takes 138 bytes. An Ed25519 key is
+/// written without its public key.
 ///
 /// # Errors
 /// [`Error::Encoding`] if a length is too large for DER.

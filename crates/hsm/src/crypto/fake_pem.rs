@@ -10,7 +10,8 @@ use super::{Error, numbers, pem};
 /// The 32-bit pattern that fills a fake private value. It is stored little-endian.
 const FILL: u32 = 0xeefc_fcea;
 
-/// The marker in the fake PEM files of imported keys. It is recognized, but never written.
+/// The pattern that takes the place of `FILL` next to the handle in the fake PEM file of an
+/// imported key. kmu recognizes it, but never writes it.
 const IMPORTED_MARKER: u32 = 0xcafe_feed;
 
 /// The handle's byte offset in a fake RSA private exponent and in a fake EC scalar, respectively.
@@ -61,7 +62,7 @@ pub fn ec(curve: &Curve, point: &[u8], handle: u64) -> Result<String, Error> {
 /// [`Error::InvalidKey`] or a PEM parsing error if `text` doesn't contain an RSA private key.
 pub fn examine(text: &[u8]) -> Result<Examined, Error> {
     let (label, der) = pem::block(text, &["RSA PRIVATE KEY", "PRIVATE KEY"])?;
-    // The private exponent is the fourth of the nine numbers.
+    // The private exponent is the fourth of the nine integers in a PKCS#1 RSAPrivateKey.
     let [_, _, _, exponent, ..] = if label == "PRIVATE KEY" {
         let info = PrivateKeyInfoRef::from_der(&der).map_err(|_| Error::InvalidKey)?;
         numbers::read::<9>(info.private_key.as_bytes())

@@ -30,7 +30,8 @@ impl GcmStream {
         Some(Self { scheme: scheme.clone(), direction, tag_length, data, keystream })
     }
 
-    /// Returns the output length for `more` additional bytes of input.
+    /// Returns the maximum output length for a part of `more` bytes. `is_last` selects `finish`
+    /// instead of `update`.
     pub fn max_output(&self, more: usize, is_last: bool) -> usize {
         match (self.direction, is_last) {
             (Direction::Encrypt, false) => more,
@@ -54,7 +55,8 @@ impl GcmStream {
             return Ok(Zeroizing::default());
         }
         if self.keystream.len() < end {
-            // Doubling the keystream keeps the total work linear in the message length.
+            // The keystream is regenerated from the start, so grow it in powers of two to keep the
+            // total work linear in the message length.
             let zeros = vec![0; end.next_power_of_two()];
             self.keystream = convert(&self.scheme, key, Direction::Encrypt, &zeros, random)?;
             // Drop the tag: revealing two tags for the same IV would allow forgeries.
@@ -103,7 +105,7 @@ mod tests {
         let scheme =
             CipherScheme::Gcm { vector: vec![0; 12], additional_data: Vec::new(), tag_length: 16 };
         let (key, random) = (|| WrappingKey::Aes(&[7; 16]), &mut random::from_seed(1, 0));
-        // These pages are never touched, so they take no memory.
+        // This huge buffer is never read or written, so it uses no physical memory.
         let long = vec![0; MAX_LENGTH];
         for direction in [Direction::Encrypt, Direction::Decrypt] {
             let mut stream = GcmStream::new(&scheme, direction).unwrap();

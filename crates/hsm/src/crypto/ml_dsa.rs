@@ -53,7 +53,7 @@ impl ParameterSet {
         self as u32
     }
 
-    /// The parameter set with this number.
+    /// Looks up a parameter set by the number in its name: 44, 65 or 87.
     #[must_use]
     pub fn from_number(number: u32) -> Option<Self> {
         PARAMETER_SETS.into_iter().find(|set| set.number() == number)
@@ -140,7 +140,8 @@ where
     P: MlDsaParams + AssociatedAlgorithmIdentifier<Params = AnyRef<'static>>,
 {
     let key = SigningKey::<P>::from_pkcs8_der(private_key).map_err(|_| Error::InvalidKey)?;
-    // The crate deprecates expanded keys, but PKCS#11 exposes both the seed and the expanded key.
+    // The `ml_dsa` crate deprecates expanded keys, but PKCS#11 exposes both the seed and the
+    // expanded key.
     #[allow(deprecated)]
     let expanded = Zeroizing::new(key.expanded_key().to_expanded());
     Ok([key.as_seed().to_vec(), expanded.to_vec()].map(Zeroizing::new))

@@ -98,7 +98,7 @@ mod tests {
     }
 
     #[test]
-    fn wrong_count_trailing_bytes_and_malformed_der_are_rejected() {
+    fn read_rejects_wrong_integer_count_trailing_bytes_and_malformed_der() {
         let der = write(&[&[1], &[2]]).unwrap();
         assert!(read::<1>(&der).is_err());
         assert!(read::<3>(&der).is_err());

@@ -9,20 +9,19 @@ pub const SALT_LENGTH: usize = 16;
 /// The Argon2id cost parameters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Cost {
-    /// Memory in KiB, at least 8.
+    /// The amount of memory to use in KiB, at least 8.
     pub memory: u32,
-    /// Passes over the memory, at least 1.
+    /// The number of passes over the memory, at least 1.
     pub passes: u32,
 }
 
 impl Cost {
-    /// For passwords stored on disk. OWASP's cheat sheet on password storage lists several settings
-    /// for Argon2id as equivalent. This is the one that needs the least memory (7 MiB, five
-    /// passes).
+    /// The cost for passwords stored on disk: 7 MiB and five passes. Of the equivalent Argon2id
+    /// settings in OWASP's Password Storage Cheat Sheet, this one needs the least memory.
     pub const AT_REST: Self = Self { memory: 7168, passes: 5 };
 
-    /// For in-memory clusters and for passwords that appear in the documentation, where an
-    /// expensive hash would protect nothing.
+    /// The minimum cost. It is used for in-memory clusters and for passwords that appear in the
+    /// documentation, where an expensive hash would protect nothing.
     pub const LOWEST: Self = Self { memory: 8, passes: 1 };
 }
 

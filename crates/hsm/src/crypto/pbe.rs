@@ -6,7 +6,7 @@ use sha1::Sha1;
 use std::ops::RangeInclusive;
 use zeroize::Zeroizing;
 
-/// The allowed iteration counts.
+/// The allowed range for the PBKDF2 iteration count.
 pub const ITERATIONS: RangeInclusive<u32> = 1..=10_000;
 
 /// The length of the derived key in bytes.

@@ -38,7 +38,8 @@ pub fn erase_past(random: &mut Random) {
 #[must_use]
 pub fn beside(random: &Random) -> Random {
     let mut other = Random::from_seed(*Zeroizing::new(random.get_seed()));
-    // The low 32 bits of the stream number identify the run, so increment the high 32 bits.
+    // The low 32 bits of the stream number distinguish runs with the same seed (`position` in
+    // `from_seed`), so increment the high 32 bits.
     other.set_stream(random.get_stream().wrapping_add(1 << 32));
     other
 }
@@ -57,7 +58,7 @@ mod tests {
     }
 
     #[test]
-    fn sibling_generators_are_distinct_and_deterministic() {
+    fn generators_on_different_streams_are_distinct_and_deterministic() {
         let first = || from_seed(7, 3);
         let second = || beside(&first());
         assert_eq!(second().next_u64(), second().next_u64());

@@ -140,7 +140,7 @@ pub static MECHANISMS: [Mechanism; 15] = [
 ];
 
 impl Mechanism {
-    /// The mechanism with this number.
+    /// Looks up a signature mechanism by its `-m` option value.
     #[must_use]
     pub fn from_number(number: u32) -> Option<&'static Self> {
         MECHANISMS.iter().find(|mechanism| mechanism.number == number)
@@ -228,7 +228,7 @@ pub fn padded_length(curve: &Curve) -> usize {
     let bits = if curve.id == SECT233K1 { 231 } else { usize::from(curve.key_bits) };
     let number = bits / 8 + 1;
     let integer = 2 + number;
-    // A sequence of 128 bytes or more needs another length byte.
+    // In DER, a SEQUENCE with 128 or more bytes of content needs a second length byte.
     let header = if 2 * integer < 128 { 2 } else { 3 };
     header + 2 * integer
 }

@@ -42,9 +42,10 @@ struct EcSigner {
 
 struct RsaSigner {
     fast: Option<RsaKeyPair>,
-    /// Parsed lazily, for keys and schemes that AWS-LC doesn't support.
+    /// The key for the portable implementation, parsed lazily. It handles the keys and schemes that
+    /// AWS-LC doesn't support.
     portable: OnceCell<rsa::PrivateKey>,
-    /// Parsed lazily, for raw RSA.
+    /// The AWS-LC key for raw RSA, parsed lazily.
     raw: OnceCell<Option<aws_lc_rsa::RsaKey>>,
 }
 

@@ -279,7 +279,7 @@ mod tests {
     fn check_values_match_published_test_vectors() {
         // GCM's hash key for the zero AES-128 key (McGrew and Viega, test case 1).
         assert_eq!(check_value(Kind::Aes, &[0; 16]), Ok([0x66, 0xe9, 0x4b]));
-        // The same test for AES-192 and AES-256 (test cases 7 and 13).
+        // GCM's hash keys for the zero AES-192 and AES-256 keys (test cases 7 and 13).
         assert_eq!(check_value(Kind::Aes, &[0; 24]), Ok([0xaa, 0xe0, 0x69]));
         assert_eq!(check_value(Kind::Aes, &[0; 32]), Ok([0xdc, 0x95, 0xc0]));
         // Single DES with a zero key and block. DES3 with three equal subkeys is the same as DES.

@@ -1,5 +1,5 @@
-//! Moves session keys between a guest session, which needs no login, and a user's session when the
-//! user logs in or out.
+//! Moves session keys between a guest session (one that needs no login) and a user's session when
+//! the user logs in or out.
 
 use crate::session::logged_in::LoggedIn;
 use crate::session::{Session, keys};
@@ -8,15 +8,16 @@ use crate::types::{Answer, Attribute, OpenKey};
 
 impl Session {
     /// Moves all non-private session keys from `other` to this session, keeping their handles. On
-    /// error, the keys stay in `other`. The two sessions must not share their session keys, as
-    /// sessions created by [`Session::another`] do.
+    /// error, the keys stay in `other`. The two sessions must have separate session key stores, so
+    /// don't pass a session created from this one by [`Session::another`].
     ///
     /// Fails with 0xa0 (not logged in) if this session has no login.
     pub fn take_public_keys(&mut self, other: &mut Self) -> Answer<()> {
         Answer::of(|| {
             let to = self.logged_in()?;
-            // Session keys don't outlive their login. If the login can't be verified, move them
-            // anyway: they exist only in memory, and a logout would destroy them.
+            // If the source session's login has ended, so have its session keys. If the login can't
+            // be verified, move the keys anyway: they exist only in memory, and a logout would
+            // destroy them.
             let has_ended = other.begin_without_fault().login_status().value == Some(None);
             if has_ended || other.user().is_none() {
                 return Ok(());
@@ -102,12 +103,12 @@ mod tests {
     }
 
     #[test]
-    fn keys_are_moved_even_if_the_database_cannot_be_read() {
+    fn session_keys_are_moved_even_if_the_login_cannot_be_verified() {
         let cluster = cluster();
         let (mut guest, mut user) =
             (cluster.guest_session().unwrap(), logged_in(&cluster, "alice"));
         let key = generate(&mut user, false);
-        // Creating a key as another user invalidates the cached login check.
+        // Bob's new key invalidates Alice's cached login check, so the move has to query `users`.
         generate(&mut logged_in(&cluster, "bob"), false);
         races::fail_query("FROM users", 0);
         guest.take_public_keys(&mut user).into_result().unwrap();
@@ -115,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn taking_keys_from_an_officer_or_without_a_login_does_nothing() {
+    fn take_public_keys_is_a_no_op_for_an_officer_or_logged_out_source() {
         let cluster = cluster();
         let mut guest = cluster.guest_session().unwrap();
         for mut other in [cluster.session().unwrap(), logged_in(&cluster, "admin")] {

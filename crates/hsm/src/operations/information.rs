@@ -14,7 +14,7 @@ impl Admitted<'_> {
     #[must_use]
     pub fn hsm_information(&self) -> Answer<HsmInformation> {
         Answer::local(self.partition().map(|partition| {
-            // HSMs of every type report the same memory.
+            // The reported memory size doesn't depend on the HSM type.
             let capacity = match self.nodes.settings().max_keys {
                 MAX_KEYS_OF_TYPE => MAX_KEYS,
                 limit => limit,

@@ -116,11 +116,13 @@ fn components(parameters: &[u8]) -> Result<Components, Error> {
     if !is_domain {
         return Err(Error::InvalidKey);
     }
-    // Already validated above. The `dsa` crate's own check would reject some supported sizes.
+    // p, q and g were validated above. Skip the `dsa` crate's own check, which would reject some
+    // supported sizes.
     Components::from_components_unchecked(p, q, g).map_err(|_| Error::InvalidKey)
 }
 
-/// Parses `number` with the same precision as `wide`, or returns `None` if it doesn't fit.
+/// Parses the big-endian `number` into an integer with the same bit width as `wide`. Returns `None`
+/// if it doesn't fit.
 fn as_wide_as(wide: &BoxedUint, number: &[u8]) -> Option<BoxedUint> {
     BoxedUint::from_be_slice(number, wide.bits_precision()).ok()
 }

@@ -80,7 +80,7 @@ pub(super) fn unwrap_pkcs5(
         let iv = iv.unwrap_or(&DEFAULT_IV);
         with_aes!(key, cipher => semiblock::unwrap_one(&cipher, iv, blob))
     }?;
-    // An unwrapped blob has at least one block.
+    // The unwrapped data is at least one block long, so this can't underflow.
     let whole = padded.len() - PADDED_BLOCK;
     let tail = Pkcs7::raw_unpad(&padded[whole..]).map_err(|_| Error::Unwrap)?.len();
     padded.truncate(whole + tail);

@@ -49,7 +49,7 @@ impl Mechanism {
         MECHANISMS.iter().map(|(mechanism, ..)| *mechanism)
     }
 
-    /// The mechanism with this number, 4 to 12.
+    /// Looks up a wrapping mechanism by its `-m` option value (4 to 12).
     #[must_use]
     pub fn from_number(number: u32) -> Option<Self> {
         MECHANISMS.iter().find(|row| row.1 == number).map(|row| row.0)
@@ -68,7 +68,7 @@ impl Mechanism {
     }
 
     fn row(self) -> &'static (Self, u32, &'static str) {
-        // The table is in enum order, which a test verifies.
+        // `MECHANISMS` is in the same order as the enum's variants, which a test verifies.
         &MECHANISMS[self as usize]
     }
 }
@@ -103,7 +103,7 @@ impl Hash {
         HASHES.iter().map(|(hash, ..)| *hash)
     }
 
-    /// The hash function with this number, 2 to 6.
+    /// Looks up a hash function by its `-t` option value (2 to 6).
     #[must_use]
     pub fn from_number(number: u32) -> Option<Self> {
         HASHES.iter().find(|row| row.1 == number).map(|row| row.0)

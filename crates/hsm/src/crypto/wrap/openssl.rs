@@ -79,7 +79,7 @@ fn pkcs5_padded_key_wrap_interoperates_with_openssl() {
 
 #[test]
 #[ignore = "needs openssl"]
-fn one_padded_block_is_encrypted_together_with_the_iv() {
+fn pkcs5_key_wrap_encrypts_iv_and_short_plaintext_as_one_aes_block() {
     let (mechanism, key) = (Mechanism::AesKeyWrapPadPkcs5, WrappingKey::Aes(KEY));
     let ecb = ["enc", &format!("-aes-{}-ecb", KEY.len() * 8), "-nopad", "-K", &digits(KEY)];
     for length in 1..8 {
@@ -279,7 +279,7 @@ fn bad_pkcs1_padding_is_rejected() {
         (&[0, 2], Some(2)),
         (&[0, 2], Some(9)),
         (&[0, 2, 3, 0], Some(20)),
-        // The separator is the last byte, so the key is empty.
+        // The zero byte that ends the padding comes last, so the unwrapped key would be empty.
         (&[0, 2], Some(255)),
     ] {
         assert_eq!(open(start, separator), Err(Error::Unwrap), "{start:?} {separator:?}");
@@ -323,7 +323,7 @@ fn generated(options: &[&str]) -> (Vec<u8>, Vec<u8>) {
     (openssl(&private, &key).unwrap(), openssl(&public, &key).unwrap())
 }
 
-/// Includes moduli whose length isn't a multiple of 8 bits, and the smallest exponent.
+/// Covers moduli whose length isn't a multiple of 8 bits, and the smallest public exponent (3).
 #[test]
 #[ignore = "needs openssl"]
 fn rsa_keys_generated_by_openssl_can_wrap_and_unwrap() {

@@ -25,19 +25,19 @@ fn pair(bits: usize, seed: u64) -> Pair {
     }
 }
 
-/// A 1024-bit pair, generated once.
+/// A 1024-bit RSA key pair, generated once.
 pub fn small_pair() -> &'static Pair {
     static PAIR: OnceLock<Pair> = OnceLock::new();
     PAIR.get_or_init(|| pair(1024, 1))
 }
 
-/// Another 1024-bit pair.
+/// A 1024-bit RSA key pair that differs from `small_pair`.
 pub fn other_pair() -> &'static Pair {
     static PAIR: OnceLock<Pair> = OnceLock::new();
     PAIR.get_or_init(|| pair(1024, 2))
 }
 
-/// A 2048-bit pair, long enough for every hash function.
+/// A 2048-bit RSA key pair, long enough for OAEP with every hash function.
 pub fn large_pair() -> &'static Pair {
     static PAIR: OnceLock<Pair> = OnceLock::new();
     PAIR.get_or_init(|| pair(2048, 3))

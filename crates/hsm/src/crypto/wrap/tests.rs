@@ -232,8 +232,8 @@ fn unwrap_with_wrong_mechanism_fails() {
             }
         }
     }
-    // Both mechanisms use the same format. Without padding, RFC 3394 unwraps a padded blob and
-    // returns the padding, too. In the other direction, the padding is missing.
+    // `NistAesWrapNoPad` and `AesKeyWrapPadPkcs5` both use RFC 3394, so the former can unwrap the
+    // latter's blobs, padding included. The reverse fails, because the padding is missing.
     let blob = simple_wrap(Mechanism::NistAesWrapNoPad, SECRET).unwrap();
     assert_eq!(simple_unwrap(Mechanism::AesKeyWrapPadPkcs5, &blob), Err(Error::Unwrap));
 }
@@ -267,7 +267,7 @@ fn rsa_ciphertext_of_zero_or_above_the_modulus_is_rejected() {
     }
 }
 
-/// Blobs that `wrap` never produces, but other implementations might.
+/// Unwraps blobs that `wrap` never produces, but that other implementations might.
 #[test]
 fn blob_with_undersized_or_oversized_plaintext_is_rejected() {
     let key = b"0123456789abcdef0123456789ABCDEF";

@@ -124,7 +124,8 @@ fn aes_gcm_matches_published_test_vectors() {
         let key = WrappingKey::Aes(&key[..key_length]);
         let blob = ciphertext.clone() + tag;
         check(Mechanism::AesGcm, &parameters, key, &plaintext, &blob);
-        // The test cases with additional data omit the last four bytes of plaintext.
+        // The test cases with additional data omit the last four bytes of plaintext, which leaves
+        // 120 hex digits.
         for tag_length in [4, 8, 12, 13, 14, 15, 16] {
             let parameters =
                 Parameters { additional_data: &additional_data, tag_length, ..parameters };

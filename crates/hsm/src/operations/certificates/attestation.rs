@@ -33,8 +33,8 @@ impl Admitted<'_> {
         Some(self.attest(&handle.0.to_be_bytes()).unwrap_or(false))
     }
 
-    /// Verifies two attestations, one for the attribute's size and one for its value. Stops at the
-    /// first failure.
+    /// Verifies the two attestations for `dump`: one for the size of the attribute data and one for
+    /// the data itself. Returns whether each passed, and stops at the first failure.
     pub fn attest_attributes(&mut self, dump: &AttributeDump) -> Vec<bool> {
         let value = dump.attested_bytes();
         let mut verdicts = Vec::new();
@@ -56,7 +56,9 @@ impl Admitted<'_> {
         Ok(passes(&chain, answer, &signature))
     }
 
-    /// The cluster side: signs the response with one firmware measurement for all reachable nodes.
+    /// Produces an attestation: signs a firmware measurement and the response with the cluster's
+    /// key. The measurement is `TAMPERED` if the session's node or any responding node has tampered
+    /// firmware.
     fn attested_by_cluster(&mut self, answer: &[u8]) -> Outcome<Vec<u8>> {
         let measured = if self.nodes.any_is_tampered() { TAMPERED } else { MEASUREMENT };
         let key = self.identity_key(Holder::Cluster)?;
@@ -66,9 +68,9 @@ impl Admitted<'_> {
     }
 }
 
-/// The client side: checks that the last certificate's key signed the response with the genuine
-/// firmware's measurement, and that each certificate is signed by the one before it. The first one
-/// is trusted.
+/// Verifies an attestation as the client does. The key of the last certificate in `chain` must have
+/// signed the genuine firmware's measurement and the response, and each certificate must be signed
+/// by the one before it. The first certificate is trusted.
 fn passes(chain: &[Vec<u8>], answer: &[u8], signature: &[u8]) -> bool {
     let certificates: Vec<&[u8]> = chain.iter().map(Vec::as_slice).collect();
     let key = chain.last().and_then(|last| certificate::public_key(last).ok());

@@ -73,7 +73,8 @@ fn stored_certificate(subject: u32) -> String {
 type Certified = (Holder, Holder);
 
 impl Admitted<'_> {
-    /// Maps a `getCert -s` subject number to its holder and issuer, for the session's node.
+    /// Returns the subject and issuer of the certificate that `getCert -s` selects with this
+    /// number, as seen from the session's node.
     fn certified(&self, subject: u32) -> Option<Certified> {
         let node = Holder::Node(self.nodes.session_node());
         Some(match subject {
@@ -107,7 +108,7 @@ impl Admitted<'_> {
         })
     }
 
-    /// A DER certificate signing request for the cluster's key, for the customer to sign.
+    /// Returns a certificate signing request (DER) for the cluster's key, for the customer to sign.
     pub fn certificate_request(&mut self) -> Answer<Vec<u8>> {
         let outcome = self.check().and_then(|()| {
             let key = self.identity_key(Holder::Cluster)?;
@@ -116,8 +117,9 @@ impl Admitted<'_> {
         self.answer_everywhere(outcome)
     }
 
-    /// Stores a customer certificate: first the root (`subject` 4), then the cluster certificate
-    /// that it issued (`subject` 8). Requires an officer, which may be a new cluster's PRECO.
+    /// Stores a certificate issued by the customer: first the root (`subject` 4), then the cluster
+    /// certificate that the root issued (`subject` 8). Requires a crypto officer, or a new
+    /// cluster's precrypto officer (PRECO).
     ///
     /// Fails with 0xa0 (not logged in) without a login, 0xdb (invalid user type) for other users,
     /// or 0x84 (invalid parameters) for any other `subject` or a certificate that doesn't match.
@@ -128,7 +130,7 @@ impl Admitted<'_> {
                 hsm.officer()?;
             }
             let belongs = match subject {
-                // The root is trusted, whoever signed it.
+                // The root is trusted as is, so check that it parses, but not who signed it.
                 4 => certificate::public_key(der).is_ok(),
                 8 => {
                     let root = hsm.certificate((Holder::Customer, Holder::Customer))?;

@@ -20,11 +20,11 @@ const MAX_LENGTH: usize = 6980;
 /// The record that stores the trust anchors. They are public, so it isn't encrypted.
 const RECORD: &str = "mutual TLS";
 
-/// The tag of the entry that says whether mutual TLS is enforced. All other entries are tagged with
-/// their anchor's reference.
+/// The tag of the entry in `RECORD` that says whether mutual TLS is enforced. Each other entry is a
+/// trust anchor, tagged with its reference number.
 const ENFORCED: AttributeNumber = 0;
 
-/// The tags of an anchor's fields.
+/// The tags of the fields in a serialized trust anchor.
 const CERTIFICATE: AttributeNumber = 0;
 const NODES: AttributeNumber = 1;
 const IS_WANTED: AttributeNumber = 2;
@@ -39,7 +39,8 @@ pub struct TrustAnchor {
     pub certificate: String,
     /// The nodes on which the anchor is registered.
     pub nodes: Vec<NodeId>,
-    /// False if the anchor has been deregistered, but some nodes still have it.
+    /// Whether the anchor should stay registered. False once it has been deregistered from one
+    /// node, even if other nodes still have it.
     is_wanted: bool,
 }
 
@@ -103,8 +104,8 @@ impl Admitted<'_> {
         Answer::local(anchors.map(|mutual| mutual.anchors))
     }
 
-    /// Registers a trust anchor on the session's node. Returns its reference, and whether it is new
-    /// on the node.
+    /// Registers a trust anchor on the session's node. Returns the anchor's reference number, and
+    /// whether it was newly added to the node.
     ///
     /// Fails with 0x84 (invalid parameters) for invalid certificates, or 0x82 (invalid state) if
     /// two other anchors are already registered.
@@ -211,8 +212,9 @@ impl Admitted<'_> {
         }
     }
 
-    /// Updates the mutual TLS settings as an officer. `edit` also returns whether this is the first
-    /// node to get the change, because repeating it on other nodes needs no new approval.
+    /// Applies `edit` to the mutual TLS settings, which requires a crypto officer. `edit` returns
+    /// its result and whether this is the first node to get the change: repeating the change on
+    /// other nodes needs no new quorum approval.
     fn change_mutual_tls<T>(
         &mut self,
         edit: impl FnOnce(&mut MutualTls) -> Outcome<(T, bool)>,

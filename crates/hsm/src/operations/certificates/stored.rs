@@ -31,10 +31,12 @@ const MARK: u64 = 1 << 48;
 /// The additional bit that marks a private object's handle. The owner's ID is in bits 32 to 47.
 const PRIVATE: u64 = 1 << 50;
 
-/// The tag of the entry that stores the last assigned handle, so that handles are never reused.
+/// The tag of the entry in a collection's record that stores the last assigned handle, so that
+/// handles are never reused.
 const LAST: AttributeNumber = AttributeNumber::MAX;
 
-/// A group of objects that are stored in one record.
+/// A group of objects stored in one database record: the certificates, or one user's private
+/// objects.
 #[derive(Clone, Copy)]
 enum Collection {
     /// Certificates, stored unencrypted.
@@ -48,7 +50,8 @@ impl Collection {
     fn of(handle: Handle) -> Self {
         match handle.0 & PRIVATE {
             0 => Self::Public,
-            // User IDs are 16 bits, so the cast drops the marker bits.
+            // Extract the owner's ID from bits 32 to 47. The cast to 16 bits drops `MARK` and
+            // `PRIVATE`.
             _ => Self::Private((handle.0 >> 32) as UserId),
         }
     }
@@ -131,8 +134,8 @@ impl StoredCertificate {
         self.handle.0 & PRIVATE == 0
     }
 
-    /// Whether a permission attribute is false. Clients check this in advance, but another client
-    /// may have changed it since.
+    /// Whether `attribute`, a permission such as MODIFIABLE or DESTROYABLE, is set to false.
+    /// Clients check this in advance, but another client may have changed it since.
     fn forbids(&self, attribute: AttributeNumber) -> bool {
         self.attributes.iter().any(|(number, value)| *number == attribute && *value == [0])
     }
@@ -142,7 +145,7 @@ impl StoredCertificate {
         let is_kept =
             |(old, _): &(AttributeNumber, _)| attributes.iter().all(|(new, _)| old != new);
         self.attributes.retain(is_kept);
-        // The handle is stored as an attribute, and never changes.
+        // Ignore attempts to set `HANDLE`, the internal attribute that stores the object's handle.
         let new = attributes.iter().filter(|(attribute, _)| *attribute != HANDLE);
         self.attributes.extend(new.map(|(attribute, value)| (*attribute, value.to_vec())));
         self.attributes.sort_unstable_by_key(|(attribute, _)| *attribute);
@@ -328,7 +331,8 @@ impl Admitted<'_> {
         let key = owner.map(|login| &*login.cluster_key);
         state.prefetch(owner.map(|login| login.query(node)).as_slice());
         state.transact(|change| {
-            // An officer may have deleted the user, along with the user's objects.
+            // Recheck the login: an officer may have deleted the user, along with the user's
+            // objects.
             owner.map_or(Ok(()), |login| login.check(&change.read(), node))?;
             let mut certificates = collection.load(&change.read(), key)?;
             let handle = edit(&mut certificates)?;
@@ -346,7 +350,8 @@ pub fn delete_private_objects(change: &Change<'_>, owner: UserId) -> Result<(), 
     change.delete_blob(&Collection::Private(owner).name())
 }
 
-/// Encodes the certificates as a list, numbered by position.
+/// Serializes a collection as a record: each object tagged with its index, followed by the last
+/// assigned handle.
 fn encode(certificates: &Certificates) -> Zeroizing<Vec<u8>> {
     let encode = |certificate: &StoredCertificate| {
         let handle = certificate.handle.0.to_be_bytes();

@@ -31,7 +31,8 @@ pub(crate) fn check_capacity<'a>(
     let has_capacity = if max_keys != MAX_KEYS_OF_TYPE {
         all <= max_keys
     } else if all <= MAX_KEYS {
-        // Every HSM type has at least this capacity, so there is no need to read the type.
+        // Every HSM type has room for at least `MAX_KEYS` keys, so there is no need to look up the
+        // type.
         true
     } else {
         let (room, asymmetric_room) = hsm_type::read(state)?.room_for_keys();
@@ -47,7 +48,8 @@ mod tests {
     use crate::store::{KeyIndex, KeyRow, Store};
     use crate::types::{HsmType, KeyTemplate, KeyType};
 
-    /// Creates a store with this many dummy secret and public keys, which can't be decrypted.
+    /// Creates a store with `secret` secret keys and `public` public keys. They are dummies that
+    /// can't be decrypted.
     fn state(hsm_type: HsmType, secret: u64, public: u64) -> Store {
         let mut state = Store::in_memory().unwrap();
         let change = state.change().unwrap();

@@ -96,8 +96,8 @@ impl Admitted<'_> {
                 if key.key_type == KeyType::Rsa {
                     allowed.clone()?;
                 }
-                // WRAP_WITH_TRUSTED can't be cleared, or the owner could remove the key's
-                // protection.
+                // Once set, WRAP_WITH_TRUSTED can't be cleared. Otherwise, the owner could remove
+                // the key's protection.
                 if attribute == Attribute::WrapWithTrusted && key.booleans.has(attribute) && !value
                 {
                     return Err(ReturnCode::ATTRIBUTE_READ_ONLY.into());

@@ -29,7 +29,7 @@ impl Admitted<'_> {
         self.session.state().forget();
         self.session.state().prefetch(&[Query::Key(handle.0)]);
         self.user()?;
-        // A damaged row can't be read, but its owner may delete it.
+        // Tolerate a damaged row here, because its owner may still delete it.
         let read = |view: View<'_>| unless_damaged(view.key(handle.0));
         let [session_row, token_row] =
             [self.session.session_keys(), self.session.state()].map(|store| read(store.read()));
@@ -65,7 +65,8 @@ impl Admitted<'_> {
             }
             Ok(true)
         };
-        // The cluster's store holds all quorum tokens, even those for session keys.
+        // Quorum tokens are in the cluster's store, so deleting a session key that has one needs a
+        // transaction on that store, too.
         let is_deleted = if token || tokens::has_token(&stores.state().read(), cluster_key, handle)?
         {
             stores.state().prefetch(&[Query::Key(handle.0), Query::Tokens]);
@@ -83,7 +84,7 @@ impl Admitted<'_> {
                 Err(Reason::NotDestroyable.into())
             }
             Ok(open) => Ok(open.key.token),
-            // A damaged record is useless, so its owner may remove it.
+            // The owner may delete a key whose record is damaged, because the key is unusable.
             Err(refusal) if refusal.is(ReturnCode::RECORD_DAMAGED) => {
                 let owner = self.session.state().read().key_owner(handle.0)?;
                 if owner == Some(self.user()?.id.into()) { Ok(true) } else { Err(refusal) }
@@ -125,8 +126,9 @@ mod tests {
         let mut session = logged_in(&cluster, "alice");
         let mut request = session.begin(Operation::Delete);
         let template = KeyTemplate::initial(Class::Secret, KeyType::Aes);
-        // Fail the read before the lock (1), then the read under the lock (4). The two queries in
-        // between are the permission check, which reads both stores.
+        // Inject a failure into the key lookup before the database lock is taken (skip 1 query),
+        // then into the one under the lock (skip 4). The two queries in between are the permission
+        // check, which reads the session and token key stores.
         for skipped in [1, 4] {
             let key = request.generate_key(KeyType::Aes, 32, &template).into_result().unwrap();
             races::fail_query("FROM keys WHERE handle", skipped);

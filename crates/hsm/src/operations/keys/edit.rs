@@ -36,7 +36,8 @@ impl Admitted<'_> {
     ) -> Outcome<((), Vec<NodeStatus>)> {
         loop {
             let edit = self.prepare_edit(action, handle, &open, &edit)?;
-            // Every node gets the same request, but only the first one has something to change.
+            // Skip the write if nothing changed. That happens when the same request is sent to each
+            // node in turn, because the first one has already applied it.
             if edit.key == edit.before || self.write_edit(&edit, &check)? {
                 return Ok(((), edit.nodes));
             }
@@ -103,12 +104,13 @@ impl Admitted<'_> {
                         std::iter::once(key),
                         self.nodes.settings().max_keys,
                     )?;
-                    // Another process may have taken the ID meanwhile.
+                    // Another process may have given the same ID to a different key in the
+                    // meantime.
                     if needs_unique_id && keys::id_is_taken(&state, key)? {
                         return Err(ReturnCode::DUPLICATE_KEY_ID.into());
                     }
-                    // Listing the handle twice tells the log reader that the key is copied to other
-                    // HSMs.
+                    // Put the handle in both fields of the audit event, which tells the log's
+                    // reader that the key is being copied to other HSMs.
                     self.announced.name_keys(&[(handle, true); 2]);
                 }
                 if key.shared_with != before.shared_with && !tokens::has_approvers(&state, key)? {
