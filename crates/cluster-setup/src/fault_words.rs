@@ -14,7 +14,8 @@ pub const JAVA_CLASSES: [&str; 10] = [
     "KeyStore", "Mac", "SecretKeyFactory", "Signature",
 ];
 
-/// Java's random number class. A fault can target it by name, but it isn't in any command group.
+/// The name of Java's random number class, which a fault line can target. Group targets such as
+/// `any` don't match its requests.
 pub const SECURE_RANDOM: &str = "SecureRandom";
 
 /// Applies one fault line to `settings`. Blank lines and `#` comments are ignored.
@@ -337,7 +338,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn apply_never_panics(
+        fn applying_an_arbitrary_fault_line_never_panics(
             words in proptest::collection::vec(word(), 0..10), text in "\\PC*"
         ) {
             for line in [words.join(" "), text] {

@@ -27,7 +27,7 @@ type Stamp = ([u64; 3], [i64; 4]);
 impl Fingerprints {
     /// Returns the file's fingerprint, rereading the file only if it may have changed.
     pub fn of(&mut self, file: &Path) -> Fingerprint {
-        // Reading a pipe would consume its contents.
+        // Skip anything but a regular file, because reading a pipe would consume its contents.
         let found = file.metadata().ok().filter(Metadata::is_file)?;
         let stamp = stamp(&found);
         if stamp.is_none() || stamp != self.stamp {
@@ -51,7 +51,7 @@ fn read(file: &Path) -> Fingerprint {
 fn stamp(found: &Metadata) -> Option<Stamp> {
     use std::os::unix::fs::MetadataExt;
     use std::time::{Duration, SystemTime};
-    // Unlike mtime, ctime can't be set to an arbitrary value.
+    // Use ctime as the time of the last change: unlike mtime, it can't be set arbitrarily.
     let changed =
         Duration::new(found.ctime().try_into().ok()?, found.ctime_nsec().try_into().ok()?);
     // Some file systems have a timestamp granularity of one or two seconds.
@@ -77,7 +77,7 @@ mod tests {
         assert_eq!(fingerprints.of(&file), None);
         let mut last = None;
         for round in 100..400 {
-            // Keep the length constant so that the size doesn't reveal the change.
+            // Each write has the same length, so the change can't be detected from the file size.
             std::fs::write(&file, format!("max_keys {round}")).unwrap();
             if round % 100 == 0 {
                 thread::sleep(Duration::from_millis(150));

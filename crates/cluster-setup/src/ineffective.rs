@@ -9,7 +9,8 @@ use kmu_hsm::store::{self, Store};
 
 use crate::{environment, typography};
 
-/// A creation-time setting that has no effect, because the cluster already exists without it.
+/// A cluster file setting that applies only when a cluster is created, and is ignored because the
+/// existing cluster was created without it.
 pub enum Ignored<'a> {
     User(&'a str),
     FirstHandles,

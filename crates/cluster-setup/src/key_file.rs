@@ -56,12 +56,12 @@ struct KeyFormat {
     description: &'static str,
     /// Substrings that identify this format.
     texts: &'static [&'static str],
-    /// Identifies the DER form: the number of leading nested SEQUENCE headers, and the bytes that
-    /// follow them.
+    /// Identifies a DER file in this format: the number of nested SEQUENCE headers that it starts
+    /// with, and the bytes that follow them.
     der: Option<(usize, &'static [u8])>,
-    /// The command that extracts the public key, or empty if the format has none.
+    /// The shell command that converts the file to a PEM public key, or empty if there is none.
     to_public: &'static str,
-    /// The command that extracts the private key, or empty if the format has none.
+    /// The shell command that converts the file to a PEM private key, or empty if there is none.
     to_private: &'static str,
 }
 

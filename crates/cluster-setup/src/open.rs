@@ -23,7 +23,8 @@ pub struct Opened {
     pub settings: Settings,
     /// Where the cluster is stored, or `None` if it is in memory.
     pub location: Option<Location>,
-    /// The merged client options. Values in the cluster file take precedence.
+    /// The options for the emulated client libraries, merged from the cluster file and `Options`.
+    /// Values in the cluster file take precedence.
     pub clients: Clients,
 }
 
@@ -105,7 +106,8 @@ pub fn open(options: Options) -> Result<Opened, Error> {
                 warn(&setting.warning(file));
             }
         }
-        // The initial users apply only to a new cluster.
+        // The cluster already exists, so drop the initial users. Otherwise, `Cluster::open` could
+        // fail on one that isn't in the database.
         current.users.clear();
     }
     let cluster = Cluster::open(current, store, options.clock(), seed).map_err(failed)?;
@@ -135,7 +137,7 @@ impl Opened {
         if sudo::caller().is_some() || sudo::is_foreign(&directory) {
             return None;
         }
-        // History is a convenience, so the tool runs without it.
+        // Command history is optional, so failing to create its directory isn't an error.
         own::make_directory(&directory).ok()?;
         Some(directory.join(name))
     }

@@ -41,7 +41,7 @@ pub struct Options {
     pub program: Option<Profile>,
     /// The PKCS#11 library to emulate. It overrides the cluster file.
     pub library: Option<Library>,
-    /// The client options. The cluster file overrides them.
+    /// The options for the emulated client libraries. The cluster file overrides them.
     pub clients: Clients,
     /// The TLS certificate that the client presents to the HSMs.
     pub certificate: CertificateFiles,
@@ -52,7 +52,7 @@ pub struct Options {
     pub virtual_clock: Option<bool>,
     /// Fault lines from `--fault`, applied after those in the cluster file.
     pub faults: Vec<String>,
-    /// A file with one fault line per line, which is reloaded when it changes.
+    /// The path of the faults file, which lists one fault per line and is reloaded when it changes.
     pub faults_file: Option<PathBuf>,
     /// Resolves the commands that fault lines can target.
     pub find_command: FindCommand,

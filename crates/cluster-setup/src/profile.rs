@@ -8,7 +8,7 @@ use kmu_hsm::settings::{Firmware, Node, Settings, Vendor};
 
 /// One allowed value of a setting, with its name and help text.
 pub struct Word<T> {
-    /// The name used in options and the cluster file.
+    /// The value's name, as written in options and the cluster file.
     pub name: &'static str,
     /// The value that the name selects.
     pub value: T,

@@ -20,7 +20,7 @@ pub fn read_whole(file: File, limit: u64) -> io::Result<Zeroizing<Vec<u8>>> {
         content.try_reserve_exact(length as usize + 1)?;
         file.take(limit + 1).read_to_end(&mut content)?;
     }
-    // A pipe's length is known only after reading it.
+    // Check the number of bytes read too, because a pipe's metadata doesn't give its length.
     if length.max(content.len() as u64) > limit {
         let reason = format!("it is longer than {limit} bytes");
         return Err(io::Error::new(io::ErrorKind::FileTooLarge, reason));

@@ -45,13 +45,13 @@ pub fn keeps_audit_log(options: &Options) -> Result<bool, String> {
 pub struct SettingsSource {
     options: Options,
     last: Option<[Fingerprint; 2]>,
-    /// The fingerprints of the cluster file and the faults file.
+    /// The fingerprint caches for the cluster file and the faults file, in that order.
     fingerprints: [Fingerprints; 2],
     /// Caches a cluster file that can be read only once, such as a pipe.
     cached_cluster: Option<Description>,
     /// Caches a faults file that can be read only once.
     cached_faults: Option<Zeroizing<String>>,
-    /// The settings from the last read of the cluster file that aren't in its `Description`.
+    /// Whether the cluster file enables the audit log and lists users, as of its last read.
     pub(crate) extras: Extras,
 }
 
@@ -87,7 +87,8 @@ impl SettingsSource {
                 let (read, extras) = cluster_file::read_all(file, &self.options)
                     .map_err(|error| format!("cluster file {}: {error}", file.display()))?;
                 self.extras = extras;
-                // Only the first read needs the users, so don't keep their passwords in memory.
+                // Cache a file that can't be read again. Leave out the users, which only the first
+                // read needs, so that their passwords don't stay in memory.
                 if once {
                     let mut cached = read.clone();
                     cached.settings.users.clear();
@@ -227,7 +228,7 @@ mod tests {
     }
 
     #[test]
-    fn fault_errors_identify_their_source() {
+    fn invalid_fault_line_error_names_its_file_or_option() {
         let directory = tempfile::tempdir().unwrap();
         let file = directory.path().join("faults");
         std::fs::write(&file, "\nnode 9 down\n").unwrap();

@@ -225,7 +225,7 @@ mod tests {
         for bytes in [
             &b"a\nb\xe4\nc"[..],
             b"a\n\xef\xbb",
-            // Unpaired surrogates, and an odd trailing byte.
+            // Invalid UTF-16: two inputs with an unpaired surrogate, then one with an odd length.
             b"\xff\xfea\0\n\0\x3d\xd8b\0",
             b"\xff\xfea\0\n\0\x3d\xd8",
             b"\xff\xfea\0\n\0b",

@@ -21,7 +21,7 @@ const ROWS_PER_QUERY: u64 = 1000;
 /// out of order is attributed to a wrong clock.
 const LONGEST_WAIT: u64 = 60_000;
 
-/// The index of the cluster's own stream, after those of the HSMs.
+/// The index of the cluster's stream in `Reader::counts`. Lower indexes are HSM node IDs.
 const CLUSTER_STREAM: usize = MAX_CLUSTER_SIZE as usize;
 
 /// The log stream that an event belongs to.
@@ -61,7 +61,7 @@ pub struct LogEvent {
 #[derive(Default)]
 pub(crate) struct AuditStatus {
     pub is_kept: AtomicBool,
-    /// The number of requests logged since the log's length was last checked.
+    /// The number of requests logged since the last attempt to trim the log.
     pub written: AtomicU32,
 }
 
@@ -138,7 +138,8 @@ impl Reader {
         }
     }
 
-    /// Returns a timestamp and a summary row that stands in for all events read so far.
+    /// Returns a timestamp and a summary row that can replace the rows read so far. It records each
+    /// stream's event count, so that sequence numbers continue after the log is trimmed.
     pub(crate) fn summary(&self) -> (u64, Event) {
         let counts: Vec<_> = self.counts.iter().map(u64::to_string).collect();
         let event = Event {
@@ -153,10 +154,11 @@ impl Reader {
         (self.times[0], event)
     }
 
-    /// Expands a row into its events, and passes each to `emit`.
+    /// Expands one stored log row into its log events, and passes each to `emit`.
     fn expand_row(&mut self, at: u64, event: &Event, mut emit: impl FnMut(LogEvent)) {
         if event.action == Action::Removed {
-            // An unparsable count restarts that stream's sequence numbers at 0.
+            // This is a summary row, whose name holds each stream's event count. An unparsable
+            // count restarts that stream's sequence numbers at 0.
             let counts = event.name.split(' ').map(|count| count.parse().unwrap_or(0));
             self.times = [at, event.numbers[0]];
             self.counts.iter_mut().zip(counts).for_each(|(current, count)| *current = count);
@@ -206,7 +208,8 @@ mod tests {
         let now = 1_800_000_000_000;
         let mut reader = Reader::default();
         let mut times = Vec::new();
-        // The fourth request waited for the third. The 0 is from a clock set before 1970.
+        // The fourth timestamp is out of order, as if its request had waited for the database lock.
+        // `now + YEAR` and 0 come from wrong clocks (0 from one set before 1970).
         for at in [now, now + YEAR, now + 5, now + 2, now + 5, 0, now + 6] {
             reader.expand_row(at, &event, |event| times.push(event.time));
         }

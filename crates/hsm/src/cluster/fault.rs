@@ -27,7 +27,7 @@ pub enum Operation {
     Logout,
     /// Requests, approves, deletes or lists quorum tokens.
     Token,
-    /// Reads anything else.
+    /// Reads information, in a request that none of the other variants covers.
     Read,
 }
 
@@ -60,9 +60,9 @@ impl Operation {
 /// The requests that a fault applies to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Target {
-    /// All requests, except those that only a fault on their command affects, such as a ping.
+    /// Any request, except those such as pings that a fault must target by command name.
     Any,
-    /// Requests with this operation, whatever command sends them.
+    /// Requests of this kind, regardless of which command sends them.
     Operation(Operation),
     /// Requests sent by the named command.
     Command(&'static str),
@@ -71,7 +71,7 @@ pub enum Target {
 /// The point at which a request is aborted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stop {
-    /// Before the request has any effect.
+    /// The request is aborted before it has any effect.
     Before,
     /// After the request has taken effect: only the response is lost.
     After,
@@ -92,7 +92,7 @@ pub struct Fault {
     pub code: Option<ReturnCode>,
     /// How long the response is delayed.
     pub delay: Milliseconds,
-    /// Whether the response never arrives.
+    /// Whether the node or cluster acts as if it were down, so that the request gets no response.
     pub down: bool,
     /// The point at which the request is aborted.
     pub stop: Option<Stop>,
@@ -102,8 +102,8 @@ impl Fault {
     /// Makes the fault also end the session, which discards its login and session keys.
     #[must_use]
     pub fn losing_session(self) -> Self {
-        // Adding a field would break programs that construct this struct, so session loss is
-        // encoded as this otherwise invalid combination.
+        // Session loss is encoded as `down` plus `Stop::Before`, an otherwise invalid combination,
+        // because adding a field would break programs that construct this struct.
         Self { down: true, stop: Some(Stop::Before), ..self }
     }
 
@@ -187,11 +187,12 @@ impl Fault {
 /// The nodes that a session talks to.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Recipients {
-    /// The given node, which forwards cluster-wide requests to the others.
+    /// Requests go to the given node, which forwards cluster-wide ones to the other nodes.
     First(NodeId),
-    /// Only the given node.
+    /// Requests go only to the given node.
     Only(NodeId),
-    /// Only the given node. In addition, a fault applies only if it targets the command by name.
+    /// Like `Only`, but `Target::Any` and `Target::Operation` faults don't apply: a fault must name
+    /// the request's command.
     ByName(NodeId),
 }
 
@@ -205,8 +206,9 @@ pub(crate) struct FaultQueue {
     shared: LostSessions,
 }
 
-/// Trigger counts for all faults, not only those that end a session. The counts outlive the
-/// cluster, because a program may recover from a fault by reopening it.
+/// The trigger counts of a cluster's faults, kept across reopens because a program may recover from
+/// a fault by reopening the cluster. Despite the name, it isn't limited to faults that end a
+/// session.
 #[derive(Clone, Debug, Default)]
 pub struct LostSessions(Arc<Mutex<Vec<Counted>>>);
 
@@ -224,7 +226,7 @@ impl FaultQueue {
         shared.clone_from(&self.entries);
     }
 
-    /// Shares trigger counts with the queues from other times that this cluster was opened.
+    /// Keeps the trigger counts in `shared`, so that they carry over when the cluster is reopened.
     pub fn share_counts(&mut self, shared: LostSessions) {
         self.shared = shared;
         self.replace(self.entries.iter().map(|(fault, _)| fault.clone()).collect());
@@ -318,7 +320,7 @@ mod tests {
     }
 
     #[test]
-    fn replacing_the_list_keeps_counts_of_remaining_faults() {
+    fn replacing_the_fault_list_keeps_trigger_counts_of_remaining_faults() {
         let sign = seen(Operation::Use, "sign", None);
         let mut queue = queue(vec![fault(1), fault(2)]);
         assert_eq!(codes(&queue, sign, 1), [1]);
@@ -330,7 +332,7 @@ mod tests {
     }
 
     #[test]
-    fn queues_of_one_cluster_share_fault_counts() {
+    fn fault_trigger_counts_are_shared_across_opens_of_a_cluster() {
         let (sign, shared) = (seen(Operation::Use, "sign", None), LostSessions::default());
         let open = || {
             let mut queue = queue(vec![Fault { times: Some(3), ..fault(1) }]);

@@ -16,7 +16,7 @@ const RECORD_NAME: &str = "handles";
 pub struct HandlePlan {
     /// The next serial number to assign once the preset handles are used up.
     next_serial: u64,
-    /// The handles specified in the cluster file that haven't been assigned yet.
+    /// The preset handles (`first_handles` in the cluster file) that haven't been assigned yet.
     planned: Vec<Handle>,
 }
 
@@ -68,7 +68,7 @@ impl HandlePlan {
         (0..count).map(|_| self.take(node)).collect()
     }
 
-    /// Whether an allocator seeded with `first` could have reached this state after assigning
+    /// Whether this allocator could have started with the preset handles `first` and then assigned
     /// `keys`. Pass only keys whose serial numbers don't exceed the highest in `first`.
     fn can_follow(&self, first: &[Handle], keys: &[Handle]) -> bool {
         let start = Self::new(first).next_serial;
@@ -120,7 +120,8 @@ pub fn upgrade(change: &Change<'_>) -> Result<(), store::Error> {
         (Some(tag), Some(text)) if tag.len() == MAC_LENGTH => {
             change.set_blob(RECORD_NAME, &[&tag, text.as_bytes()].concat())
         }
-        // Without an intact allocator, existing keys still work, but none can be created.
+        // A missing or damaged allocator doesn't fail the upgrade: existing keys still work,
+        // although no new ones can be created.
         _ => Ok(()),
     }
 }
@@ -150,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn reserve_returns_nothing_until_preset_handles_are_used_up() {
+    fn no_handles_are_reserved_until_preset_handles_are_used_up() {
         let mut plan = HandlePlan::new(&[Handle(7)]);
         assert_eq!(plan.reserve(0, 2), []);
         plan.take(0);

@@ -4,7 +4,7 @@ use crate::cluster::{Cluster, locked};
 use crate::store::{self, Change, Query, View};
 use crate::types::HsmType;
 
-/// Databases created by older kmu versions don't have this setting.
+/// The name of the database setting that stores the HSM type. Older databases don't have it.
 const SETTING: &str = "hsm_type";
 
 /// The query that [`read`] and [`is_hsm1`] run, for prefetching.
@@ -22,8 +22,8 @@ fn stored(state: &View<'_>) -> Result<Option<HsmType>, store::Error> {
     Ok(types.into_iter().find(|hsm_type| name.as_deref() == Some(hsm_type.name())))
 }
 
-/// Whether hsm1.medium is recorded explicitly. Returns false for older databases that record no
-/// type, so that they don't lose any features.
+/// Whether the database explicitly records the HSM type as hsm1.medium. Returns false for older
+/// databases that record no type, so that hsm1.medium's restrictions don't apply to them.
 pub fn is_hsm1(state: &View<'_>) -> Result<bool, store::Error> {
     Ok(stored(state)? == Some(HsmType::Hsm1))
 }

@@ -55,8 +55,8 @@ pub enum StartError {
 /// A callback that returns the new settings if they have changed since the last call.
 pub type Watch = Box<dyn FnMut() -> Option<Settings> + Send>;
 
-/// The first serial number for session key handles that bypass the stored allocator. No cluster
-/// creates enough keys for the allocator to reach it.
+/// The first serial number for session key handles that are assigned while the database is
+/// read-only. No cluster creates enough keys for the stored handle allocator to reach it.
 const FIRST_UNPLANNED: u64 = 1 << 38;
 
 /// A cluster: opened once, and shared by its sessions, which may run on several threads.
@@ -71,11 +71,11 @@ pub struct Cluster {
     pub(crate) initial_store: Mutex<Option<Store>>,
     live: Mutex<LiveState>,
     pub(crate) log: AuditStatus,
-    /// The number of handles assigned without the stored allocator.
+    /// The number of session key handles assigned while the database was read-only.
     unplanned: AtomicU64,
 }
 
-/// The parts that can change while the cluster is open.
+/// The cluster state that can change while the cluster is open.
 struct LiveState {
     snapshot: Arc<Snapshot>,
     faults: FaultQueue,
@@ -120,8 +120,8 @@ impl Cluster {
             return Err(StartError::Unreachable);
         }
         let (random, _) = set_up(&settings, &mut state, seed)?;
-        // Every user in the settings must have a row, even if only a tombstone, unless the cluster
-        // was created unactivated.
+        // Every initial user must have a row in the database (a deleted user's tombstone counts),
+        // unless the cluster was created unactivated.
         let users = state.read().user_rows()?;
         let missing = settings
             .users
@@ -203,7 +203,7 @@ impl Cluster {
     /// Whether any fault has `command` as its target, even one that is used up.
     #[must_use]
     pub fn has_fault_for(&self, command: &str) -> bool {
-        // The faults file may have changed.
+        // Poll for new settings first, because the faults file may have changed.
         self.current_snapshot();
         locked(&self.live).faults.targets(command)
     }

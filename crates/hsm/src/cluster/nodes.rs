@@ -1,4 +1,4 @@
-//! The nodes as one request sees them: which ones respond, and which ones hold a given key.
+//! A per-request view of the cluster's nodes: which ones respond, and which ones hold a given key.
 
 use std::sync::Arc;
 
@@ -41,7 +41,7 @@ impl Nodes {
         Self { cluster: Arc::clone(cluster), snapshot, last, is_pinned, fault: None }
     }
 
-    /// Applies an injected fault to this view.
+    /// Attaches the fault that the request triggered, if any.
     pub fn with_fault(self, fault: Option<Fault>) -> Self {
         Self { fault, ..self }
     }
@@ -236,8 +236,8 @@ impl Nodes {
         statuses
     }
 
-    /// The status of every node: unavailable if it doesn't respond, the fault's code if it has one,
-    /// and otherwise the result of `code`.
+    /// Returns each node's status: `SERVER_UNAVAILABLE` if it doesn't respond, the injected return
+    /// code if a fault targets it, and otherwise the result of `code`.
     fn statuses(&self, code: impl Fn(&Node) -> ReturnCode) -> Vec<NodeStatus> {
         let fault = self.faulty_node();
         let code = |node: &Node| match fault {

@@ -38,14 +38,15 @@ pub fn set_up(
     if let Some(seed) = seed
         && !first
     {
-        // Another process won the race using the same random stream, so switch to a new one.
+        // Another process initialized the database first, using the same seeded random stream.
+        // Switch to the next run's stream, so that the two don't generate the same keys.
         random = next_run(state, seed)?;
     }
     Ok((random, first))
 }
 
-/// Marks a cluster that was created unactivated, with a precrypto officer (PRECO). Its users are
-/// added later, so they may differ from those in the cluster file.
+/// The name of the database setting that marks a cluster as created unactivated, with a precrypto
+/// officer (PRECO). Its users are added later, so they may differ from those in the cluster file.
 pub const DELIVERED: &str = "delivered";
 
 fn from_system() -> Result<Random, StartError> {

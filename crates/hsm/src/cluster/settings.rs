@@ -77,19 +77,19 @@ pub struct InitialUser {
     pub user_type: UserType,
     /// The plaintext password, which is zeroized on drop.
     pub password: Zeroizing<String>,
-    /// The public key for token approvals, if the user has one.
+    /// The public key that verifies the user's approvals of quorum tokens, if the user has one.
     pub quorum_key: Option<QuorumKey>,
 }
 
 /// The HSM firmware generation, which affects some defaults and return codes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Firmware {
-    /// New RSA public keys have PRIVATE and WRAP set to false by default. Logging in with an
-    /// unknown name fails with 0x9d (`UNKNOWN_USER_NAME`).
+    /// First-generation firmware. New RSA public keys have PRIVATE and WRAP set to false by
+    /// default. Logging in with an unknown name fails with 0x9d (`UNKNOWN_USER_NAME`).
     #[default]
     First,
-    /// New RSA public keys have PRIVATE and WRAP set to true, unless the caller chooses the
-    /// attributes. Logging in with an unknown name fails with 0xce (`UNKNOWN_USER`).
+    /// Later firmware. New RSA public keys have PRIVATE and WRAP set to true, unless the caller
+    /// chooses the attributes. Logging in with an unknown name fails with 0xce (`UNKNOWN_USER`).
     Later,
 }
 
@@ -148,7 +148,7 @@ pub struct Settings {
     /// Preset handles that a new cluster assigns to its first keys, in order.
     pub first_handles: Vec<Handle>,
     /// The maximum number of token keys per cluster, and of session keys per session.
-    /// [`MAX_KEYS_OF_TYPE`] selects the HSM type's own limit.
+    /// [`MAX_KEYS_OF_TYPE`] means the key quota of the cluster's HSM type.
     pub max_keys: u64,
     /// Whether the whole cluster is unreachable, whatever the state of its nodes.
     pub unreachable: bool,

@@ -26,8 +26,8 @@ impl Periods {
         self.0.iter().any(|period| period.covers(time))
     }
 
-    /// Replaces the schedule from `now` on: extends or ends the current period, and drops future
-    /// ones.
+    /// Replaces the schedule from `now` on with `wanted`. Drops future periods, and either ends the
+    /// current period or, if `wanted` covers `now`, gives it the end time of `wanted`.
     fn apply(&mut self, wanted: Option<Period>, now: Milliseconds) {
         self.0.retain(|period| period.from <= now);
         let current = self.0.last_mut().filter(|period| period.covers(now));
@@ -43,7 +43,8 @@ impl Periods {
     }
 }
 
-/// The history of a node since this process opened the cluster.
+/// The periods when a node was, or is scheduled to be, down or read-only, since this process opened
+/// the cluster.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Timeline {
     down: Periods,
@@ -152,7 +153,8 @@ mod tests {
         assert!(history.is_up(99) && !history.is_up(100) && history.is_up(200));
         let arrival = |created| history.arrival(created, 10);
         assert_eq!(arrival(50), Some(60));
-        // In transit when the node went down, or created while it was down.
+        // The node is down from 100 to 200. It misses a key that is still in transit (created at
+        // 95) or created during the outage (150), and gets it at 200 plus the delay of 10.
         assert_eq!(arrival(95), Some(210));
         assert_eq!(arrival(150), Some(210));
         assert_eq!(arrival(200), Some(210));
@@ -172,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn key_arrives_only_after_node_is_both_up_and_writable() {
+    fn missed_key_syncs_only_after_node_is_both_up_and_writable() {
         let both = node(|node| (node.up, node.read_only) = (false, true));
         let refusing = node(|node| node.read_only = true);
         let mut history = timeline(&[(100, both), (200, refusing)]);
@@ -196,7 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn new_settings_replace_scheduled_changes() {
+    fn new_node_settings_replace_scheduled_outages() {
         let later = node(|node| node.down_after = Some(50));
         let history = timeline(&[(100, later), (120, Node::new(1))]);
         assert!(history.is_up(150) && history.is_empty());

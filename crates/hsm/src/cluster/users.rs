@@ -78,7 +78,8 @@ pub fn put_on(
     let rows = change.read().user_rows()?;
     let row_of = |node| rows.iter().find(|row| row.id == new.id && row.node == node);
     let latest = row_of(None);
-    // Every new password has a new salt. A deleted user has none.
+    // A different salt means that this is the first node to receive the change: every new password
+    // has a new salt, and a deleted user has none.
     if latest.is_none_or(|latest| latest.salt != new.salt) {
         for other in others.filter(|other| *other != node && row_of(Some(*other)).is_none()) {
             let kept = latest.cloned().unwrap_or_else(|| deleted(new));
@@ -89,8 +90,8 @@ pub fn put_on(
     change.delete_user_row(new.id, Some(node))
 }
 
-/// Whether this is already the latest version of a user, because another node received the same
-/// change first. Every new password has a new salt, and a deleted user has none.
+/// Whether `new` is already the user's latest version, because another node received the same
+/// change first. Compares salts: every new password has a new salt, and a deleted user has none.
 pub fn is_latest(view: &View<'_>, new: &UserRow) -> Result<bool, store::Error> {
     let rows = view.user_rows()?;
     let latest = rows.iter().find(|row| row.id == new.id && row.node.is_none());
@@ -220,7 +221,7 @@ pub fn update_mac(change: &Change<'_>, cluster_key: &SealingKey) -> Result<(), s
 /// against that.
 pub fn intact_rows(list: &UserList, node: NodeId) -> Outcome<Vec<UserRow>> {
     let [digest, _] = &list.records;
-    // A missing digest is accepted: accidental damage doesn't remove it.
+    // Accept a missing digest, because accidental corruption wouldn't remove the record.
     let is_intact =
         digest.as_ref().is_none_or(|digest| **digest == *Sha256::digest(users_content(&list.rows)));
     if list.rows.is_empty() || !is_intact {
@@ -229,8 +230,8 @@ pub fn intact_rows(list: &UserList, node: NodeId) -> Outcome<Vec<UserRow>> {
     Ok(store::known_to(&list.rows, Some(node)))
 }
 
-/// Checks that only kmu has changed the users: nobody was added, removed, renamed or given another
-/// type, slot or public key.
+/// Verifies the user list's MAC, which detects changes made outside kmu: a user added, removed or
+/// renamed, or given another type, key slot or public key.
 pub fn check(list: &UserList, cluster_key: &SealingKey) -> Outcome<()> {
     let [_, tag] = &list.records;
     MacKey::new(cluster_key).verify(&users_content(&list.rows), tag.as_deref())
@@ -253,8 +254,9 @@ fn users_content(users: &[UserRow]) -> Vec<u8> {
             content.extend_from_slice(&(part.len() as u64).to_be_bytes());
             content.extend_from_slice(part);
         }
-        // A row with no node and no second factor serializes as in database format 1. These tags
-        // can't be mistaken for the next user's length prefix, which begins with a zero byte.
+        // Append the `n` (node) and `s` (second factor) tags only when set, so that other rows
+        // serialize as in database format 1. A tag can't be mistaken for the next user's length
+        // prefix, which begins with a zero byte.
         if let Some(node) = user.node {
             content.extend_from_slice(&[b'n', node]);
         }

@@ -31,7 +31,7 @@ pub enum Algorithm {
 /// A public key with its parameters.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PublicKey {
-    /// Determines what `modulus` and `modulus_bits` contain.
+    /// The key's algorithm, which determines what `modulus` and `modulus_bits` contain.
     pub algorithm: Algorithm,
     /// RSA modulus, DSA prime (both big endian without leading zeros), or uncompressed EC point
     /// (for Ed25519 and ML-DSA, the raw public key).

@@ -19,7 +19,8 @@ mod tests {
     use crate::crypto::{curve, ec_key};
     use crate::test_support::hex;
 
-    /// The P-256 key from `tests/transcripts/spec_attribute_file.txt`.
+    /// The point and its check value are those of the P-256 key in
+    /// `tests/transcripts/spec_attribute_file.txt`.
     #[test]
     fn ec_check_value_matches_documented_example() {
         let point = "044a0f9d01d10f7437d9fa20995f0cc742552e5ba16d3d7e9a65a33e20ad3e569e\

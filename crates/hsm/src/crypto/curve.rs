@@ -19,7 +19,7 @@ pub struct Curve {
     pub id: u8,
     /// The name that `genECCKeyPair` lists, such as `NID_secp384r1`.
     pub name: &'static str,
-    /// OpenSSL's numeric identifier, which the HSM stores as MODULUS_BITS.
+    /// OpenSSL's numeric identifier (NID) for the curve, which the HSM stores as MODULUS_BITS.
     pub nid: u32,
     /// The name that OpenSSL uses, such as `prime256v1`.
     pub openssl_name: &'static str,

@@ -23,16 +23,17 @@ pub struct LoggedOperation {
 enum Details {
     Bare,
     User,
-    /// The private or secret key's handle, then the public key's.
+    /// Two key handles: the private or secret key's, then the public key's (0 if there is none).
     Keys([u64; 2]),
 }
 
 /// Which HSMs log a request.
 enum LoggedOn {
     SessionNode,
-    /// Every HSM that responded with the event's return code.
+    /// The request is logged on every HSM that responded with the event's return code.
     Everywhere,
-    /// The session's HSM, which then sends these keys to the others.
+    /// The session's HSM logs the request and the extraction of the keys with these handles, and
+    /// the other HSMs log their insertion. A handle of 0 means no key.
     Copied([u64; 2]),
 }
 
@@ -76,7 +77,8 @@ pub fn steps(event: &Event) -> Vec<(Option<NodeId>, LoggedOperation)> {
         }
         Action::WrapBytes => (vec![wrapping(first)], LoggedOn::SessionNode),
         Action::Extract => (vec![on(EXTRACT, [first, 0])], LoggedOn::SessionNode),
-        // A session key became a token key, so the other HSMs don't have it yet.
+        // Equal handles mean that a session key became a token key, so it is copied to the other
+        // HSMs.
         Action::Modify if first == second => (vec![on("CN_MODIFY_OBJECT", [first, 0])], copied),
         Action::Modify => (vec![on("CN_MODIFY_OBJECT", [first, 0])], LoggedOn::Everywhere),
         Action::Share => {
