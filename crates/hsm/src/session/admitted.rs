@@ -67,13 +67,15 @@ impl Session {
         sessions.iter_mut().map(begin).collect()
     }
 
-    /// The nodes that an ordinary request reaches from the session's node.
+    /// Returns the `Recipients` constructor for this session's requests: its node alone if it is
+    /// pinned, and otherwise also the nodes that its node forwards to.
     fn recipients(&self) -> fn(NodeId) -> Recipients {
         if self.is_pinned { Recipients::Only } else { Recipients::First }
     }
 
-    /// Begins a request with the fault in `common`, if any, or else with the next matching fault.
-    /// Stores the fault in `common` for the remaining nodes, unless it is limited to one node.
+    /// Begins a request on one node. `common` shares a fault between the nodes of a multi-node
+    /// request: if it is empty, the next matching fault is taken. The fault is then left in
+    /// `common` for the remaining nodes, unless it is limited to one node.
     fn begin_with(
         &mut self,
         request: RequestInfo<'_>,
@@ -91,7 +93,7 @@ impl Session {
             // The HSM stays busy, so the client keeps retrying until it times out.
             delay = delay.saturating_add(self.retry_limit);
         }
-        // The nodes answer in parallel, so wait only once.
+        // The nodes respond in parallel, so pass the fault on to the others without its delay.
         let others = fault.clone().filter(|fault| fault.node.is_none());
         *common = others.map(|fault| Fault { delay: 0, ..fault });
         let mut waited = self.wait("the cluster's response", delay);

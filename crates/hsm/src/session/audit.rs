@@ -87,14 +87,14 @@ impl AuditSession {
     /// Assigns a session ID if the cluster has an audit log.
     pub fn new(cluster: &Cluster) -> Result<Self, getrandom::Error> {
         let is_kept = cluster.log.is_kept.load(Ordering::Relaxed);
-        // Session IDs aren't secret, and don't come from the seeded generator.
+        // Session IDs aren't secret. They come from the OS, even if the cluster has a seed.
         let number = is_kept.then(getrandom::u32).transpose()?.map(|bits| bits >> 4);
         Ok(Self { number, is_companion: false })
     }
 }
 
 impl Admitted<'_> {
-    /// Sets the pending audit event for a request on existing keys.
+    /// Sets the pending audit event for a request that operates on existing keys.
     pub(crate) fn announce(&self, action: Action, keys: [Handle; 2]) {
         self.announce_with(action, keys.map(|key| key.0), "");
     }
@@ -165,7 +165,8 @@ impl Admitted<'_> {
         let mut codes: Vec<_> = nodes.iter().map(|status| status.code).collect();
         codes.sort_unstable_by_key(|code| code.0);
         codes.dedup();
-        // If key creation succeeded without a transaction, the key already existed: don't log it.
+        // Creating a key logs its event in the same transaction. Success without that event means
+        // that the key already existed, so don't log it.
         let is_event = |code: ReturnCode| !(code.is_success() && event.action.makes_keys());
         for code in codes.into_iter().filter(|code| is_logged_by_hsm(*code) && is_event(*code)) {
             // A logging failure must not fail the request.
@@ -254,8 +255,8 @@ mod tests {
         let all = read(&state);
         trim(&mut state, 10).unwrap();
         assert_eq!(read(&state), all);
-        // Each row yields three events: the key is generated and extracted on one node, and
-        // inserted on the other.
+        // Each database row expands to three events: the key is generated and extracted on one
+        // node, and inserted on the other.
         assert_eq!(all.len(), 3 * TRIM_INTERVAL as usize);
         for _ in 0..2 {
             add(&mut state, u64::from(TRIM_INTERVAL) + 1);

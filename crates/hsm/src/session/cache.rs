@@ -14,7 +14,7 @@ const LIMIT: usize = 256;
 /// The data versions of the cluster's database and the session key store, in that order.
 pub(crate) type Versions = (u64, u64);
 
-/// Cached query results, valid until either store changes.
+/// Cached query results, valid until the cluster's database or the session key store changes.
 #[derive(Default)]
 pub(crate) struct ReadCache {
     versions: Versions,
@@ -68,8 +68,8 @@ impl ReadCache {
         self.keys.insert(key.key.handle, key);
     }
 
-    /// Returns the cached record if it was stored under `start`, the handle just before the
-    /// record's first certificate.
+    /// Returns the cached certificate record if it was stored under `start`, the handle just before
+    /// the record's first certificate.
     pub fn certificates(&self, start: Handle) -> Option<CertificateRecord> {
         let (known, record) = self.certificates.as_ref()?;
         (*known == start).then(|| Arc::clone(record))

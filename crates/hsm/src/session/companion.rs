@@ -47,7 +47,8 @@ impl Session {
     /// Deletes session keys, regardless of their attributes, when the client-side session that owns
     /// them closes. Faults don't apply.
     pub fn end_session_keys(&mut self, handles: &[Handle]) {
-        // This store is in memory, so failure is unlikely. Logout deletes any leftover keys.
+        // Ignore errors: the session key store is in memory, so they are unlikely, and logout
+        // deletes any leftover keys.
         if let Ok(change) = self.stores.session_keys_mut().change()
             && handles.iter().all(|handle| change.delete_key(handle.0).is_ok())
         {

@@ -16,8 +16,8 @@ use crate::session::login::{GUEST, Login};
 use crate::store::{Store, UserRow};
 use crate::types::{Handle, UserType};
 
-/// Keys created without a login get serial numbers above this one. No cluster has that many keys,
-/// so their handles stay unique when a user logs in and takes them over.
+/// The initial "last used" serial number of a guest session. No cluster has this many keys, so the
+/// handles of guest keys stay unique when a user logs in and takes them over.
 const LAST_SERIAL: u64 = 1 << 39;
 
 impl Session {
@@ -50,8 +50,7 @@ impl Cluster {
             memory: 0,
             passes: 0,
             salt: Vec::new(),
-            // A placeholder that no password decrypts, so that the row looks like an existing
-            // user's.
+            // A dummy value that no password decrypts. It makes the row look like a real user's.
             sealed: vec![0],
             quorum_key: None,
             second_factor: false,

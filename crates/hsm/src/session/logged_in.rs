@@ -33,8 +33,8 @@ impl Session {
         require(self.login.as_ref())
     }
 
-    /// Like [`Session::login`], for use between requests, when a fault may have ended the login
-    /// without the session noticing yet.
+    /// Like [`Session::login`], but also fails if a fault has ended the login since the last
+    /// request. For use between requests.
     pub(super) fn login_unless_lost(&self) -> Outcome<&Login> {
         require(self.login.as_ref().filter(|_| !self.is_lost()))
     }

@@ -69,7 +69,8 @@ impl Login {
     /// Also detects that another session has promoted the PRECO to a CO.
     pub fn check(&self, view: &View<'_>, node: NodeId) -> Outcome<()> {
         let found = view.type_of_user(node, self.user)?.ok_or(ReturnCode::NOT_LOGGED_IN)?;
-        // Accept only this transition: no other is legal, and the row isn't authenticated here.
+        // Accept only the change from PRECO to CO: no other role change is valid, and the row's
+        // integrity isn't verified here.
         if (self.user_type(), UserType::from_number(found))
             == (UserType::PrecryptoOfficer, Some(UserType::CryptoOfficer))
         {
@@ -144,7 +145,7 @@ impl Session {
     }
 
     /// Checks a password. A wrong password counts toward lockout, unless another node has already
-    /// counted it or it can't be a real guess.
+    /// counted it, its length is invalid, or it contains a line break.
     fn check_password(
         &mut self,
         login_type: LoginType,
@@ -166,8 +167,8 @@ impl Session {
             return Err(ReturnCode::LOGIN_FAILURE.into());
         }
         let opened = users::open_slot(&user, password)?;
-        // CI secrets often have a trailing newline, which can't be typed, so this doesn't count
-        // toward lockout either. A password that really contains one still works.
+        // A wrong password with a line break doesn't count toward lockout either: it can't have
+        // been typed, and CI secrets often end in a newline. A correct one is still accepted.
         if opened.is_none() && password.contains(['\n', '\r']) {
             let detail = String::from("the password is wrong: it has a line end");
             return Err(Refusal::explained(ReturnCode::LOGIN_FAILURE, detail));
@@ -188,7 +189,8 @@ impl Session {
         let failures = |rows: Vec<UserRow>| {
             rows.into_iter().find(|row| row.id == user.id).map_or(0, |row| row.login_failures)
         };
-        // There is nothing to write, unless other attempts failed while this password was hashed.
+        // Skip the write after a successful login if the count is already 0. Reread it, because
+        // other attempts may have failed while this password was being hashed.
         if success && failures(self.state().read().users()?) == 0 || !self.state().is_writable() {
             return Ok(());
         }
@@ -203,7 +205,8 @@ impl Session {
     }
 }
 
-/// Verifies the second factor if either the user's latest row or the node's row requires one.
+/// Verifies the second factor if the latest version of the user, or the version on `node`, requires
+/// one.
 fn check_factor(
     login: &Login,
     users: &[UserRow],

@@ -11,7 +11,7 @@ use crate::session::login::GUEST;
 #[derive(Clone, Default)]
 pub(super) struct LossCount {
     all: Arc<AtomicU64>,
-    /// The value of `all` at this session's last request.
+    /// The client's shared loss count (`all`) as of this session's last request.
     noticed: u64,
 }
 
@@ -42,8 +42,7 @@ impl Session {
     pub(super) fn notice_loss(&mut self) {
         let losses = self.losses();
         let is_new = std::mem::replace(&mut self.losses.noticed, losses) != losses;
-        // A session without a logged-in user has no credentials to log in again with, so keep its
-        // placeholder login.
+        // A guest session has no credentials to log in again with, so keep its placeholder login.
         if is_new && self.login.as_ref().is_some_and(|login| login.user != GUEST) {
             self.log_end();
             // The user is logged out even if allocating a new session key store fails.

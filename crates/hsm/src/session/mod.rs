@@ -55,8 +55,8 @@ pub use progress::ProgressHook;
 pub struct Session {
     cluster: Arc<Cluster>,
     stores: Stores,
-    /// Set only in a session from `guest_session`: a connection to the cluster's database, used
-    /// only to read public keys.
+    /// A connection to the cluster's database for reading public keys without a login. `None`
+    /// unless the session comes from `guest_session`.
     public_keys: Option<Store>,
     random: Random,
     login: Option<Login>,
@@ -154,7 +154,7 @@ impl Session {
         self.cluster.snapshot().settings.vendor
     }
 
-    /// The cluster's firmware generation. Each corresponds to a client generation.
+    /// The cluster's firmware generation, which affects some key defaults and error codes.
     #[must_use]
     pub fn firmware(&self) -> Firmware {
         self.cluster.snapshot().settings.firmware
@@ -173,7 +173,7 @@ impl Session {
         self.random.fill_bytes(bytes);
     }
 
-    /// A random message to sign, and its SHA-256 digest.
+    /// Generates a random challenge for a user to sign. Returns it with its SHA-256 digest.
     pub fn challenge(&mut self) -> ([u8; 32], [u8; 32]) {
         let mut message = [0; 32];
         self.random.fill_bytes(&mut message);
@@ -220,7 +220,7 @@ impl Session {
         if let Some(login) = &mut self.login {
             login.forget_keys();
         }
-        // With a seed, nothing is secret, and every run must generate the same numbers.
+        // Don't rekey a seeded generator: its output isn't secret, and must be reproducible.
         if !self.cluster.is_seeded() {
             random::erase_past(&mut self.random);
         }
@@ -243,9 +243,9 @@ impl Session {
         self.client
     }
 
-    /// Whether the IDs of `keys` must be unused when the keys are created or become token keys.
-    /// Client SDK 3 requires that by default, and Client SDK 5 only if the state records
-    /// hsm1.medium.
+    /// Whether the IDs of `keys` must be unique when the keys are created or become token keys.
+    /// Client SDK 3 requires that by default, and Client SDK 5 only if the cluster's stored HSM
+    /// type is hsm1.medium.
     pub(crate) fn needs_unique_ids<'k>(
         &self,
         keys: impl IntoIterator<Item = &'k Key>,
@@ -380,12 +380,12 @@ mod tests {
     }
 
     #[test]
-    fn shared_keys_are_visible_across_threads_in_memory() {
+    fn shared_keys_are_visible_across_threads_with_in_memory_store() {
         users_on_two_threads(Store::in_memory().unwrap());
     }
 
     #[test]
-    fn shared_keys_are_visible_across_threads_on_disk() {
+    fn shared_keys_are_visible_across_threads_with_on_disk_store() {
         let directory = tempfile::tempdir().unwrap();
         let state = Store::open(&directory.path().join("s"), std::time::Duration::from_secs(10));
         users_on_two_threads(state.unwrap());

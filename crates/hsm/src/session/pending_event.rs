@@ -28,8 +28,8 @@ impl PendingEvent {
         Ok(())
     }
 
-    /// Records the new keys' handles in the event. Each flag is true for a token key. For a key
-    /// pair, pass the public key first.
+    /// Records the new keys' handles in the event. `keys` holds `(handle, is_token_key)` pairs, and
+    /// a session key is recorded as 0. For a key pair, pass the public key first.
     pub fn name_keys(&self, keys: &[(Handle, bool)]) {
         if let Some(event) = &mut *self.event.borrow_mut() {
             let number = |(handle, token): &(Handle, bool)| if *token { handle.0 } else { 0 };

@@ -22,7 +22,8 @@ pub(crate) struct QuorumPermit {
     redeemed: Vec<(Service, Handle)>,
 }
 
-/// The quorum that one service requires, either for a specific key or in general.
+/// One quorum that a request must satisfy: `m_value` of `users` must approve `service` for `key`.
+/// For officer services, `key` is a placeholder.
 #[derive(Clone)]
 struct Requirement {
     service: Service,
@@ -86,8 +87,8 @@ impl QuorumPermit {
             if given < usize::from(needed) {
                 return Err(Reason::TooFewApprovals { given, needed }.into());
             }
-            // Officers get one token per node, all approved together. The set authorizes only one
-            // change, so consume all of them.
+            // An officer's request has one token per node, all approved together. Together they
+            // authorize a single change, so consume all of them.
             let is_used_up = |other: &&StoredToken| {
                 other.row == best.row
                     || required.service.is_officers()
@@ -104,7 +105,7 @@ impl QuorumPermit {
 }
 
 impl Admitted<'_> {
-    /// An empty permit for this request.
+    /// Creates a quorum permit for this request, with no requirements yet.
     pub(crate) fn permit(&self) -> QuorumPermit {
         let (client, node) = (self.session.client, self.nodes.session_node());
         QuorumPermit { client, node, needed: Vec::new(), redeemed: Vec::new() }

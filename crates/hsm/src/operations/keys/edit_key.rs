@@ -142,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn edit_preserves_concurrent_changes() {
+    fn editing_a_key_preserves_concurrent_changes_to_its_attributes() {
         let mut session = with_client_5(&cluster());
         let own = |key: &Key| KeyTemplate { token: key.token, ..KeyTemplate::new(key.booleans) };
         for token in [false, true] {

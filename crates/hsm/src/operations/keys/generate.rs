@@ -169,7 +169,8 @@ impl Admitted<'_> {
         let pair = match kind {
             PairKind::Ec(curve) => engine.generate_ec(curve, random)?,
             PairKind::Rsa { modulus_bits, exponent } => {
-                // Move the generator to the worker thread, leaving a substitute until it returns.
+                // Move the random generator to the worker thread. The session keeps a substitute
+                // until the thread hands the original back.
                 let meanwhile = random::beside(random);
                 let mut random = std::mem::replace(random, meanwhile);
                 let generate = move || {
@@ -259,7 +260,7 @@ mod tests {
     }
 
     #[test]
-    fn each_half_of_a_pair_has_its_own_template() {
+    fn public_and_private_keys_are_generated_from_separate_templates() {
         let mut session = cluster().session().unwrap();
         let mut request = session.begin(Operation::Create);
         let log_in = |request: &mut Admitted<'_>| {
@@ -285,7 +286,8 @@ mod tests {
         assert!(private.booleans.has(Attribute::NeverExtractable));
         assert_eq!([Service::UseKey, Service::ManageKey].map(|it| private.m_value_for(it)), [0, 2]);
 
-        // Logging out deletes only the session key.
+        // Logging out deletes the public key (a session key), but not the private one (a token
+        // key).
         request.log_out().into_result().unwrap();
         log_in(&mut request).unwrap();
         let is_there = |handle| request.find_single_key(handle).value.is_some();

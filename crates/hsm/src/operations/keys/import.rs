@@ -55,7 +55,7 @@ pub struct ImportKey {
 pub enum ImportStep {
     /// Wrapping the key for transport.
     Wrap,
-    /// Checking the options of the new key.
+    /// Validating the new key's sharing and quorum settings.
     Template,
     /// Unwrapping the key in the HSM.
     Unwrap,
@@ -91,7 +91,7 @@ impl Admitted<'_> {
     /// The wrapping key needs UNWRAP. Unless the client does the wrapping, it also needs ENCRYPT to
     /// import a private key, or WRAP to import a secret key.
     pub fn import_key(&mut self, request: &ImportKey) -> (ImportStep, Answer<Handle>) {
-        // One quorum approval for the wrapping key covers both steps.
+        // One quorum approval for the wrapping key covers both the wrap and the unwrap.
         let mut permit = self.permit();
         let wrapped = match self.wrap_for_transport(request, &mut permit) {
             Ok(wrapped) => wrapped,

@@ -92,7 +92,8 @@ impl Admitted<'_> {
                 is_outdated.set(view.find_keys(&filter)? != alike);
                 if is_outdated.get() { Err(ReturnCode::IN_PROGRESS.into()) } else { Ok(()) }
             });
-            // If another process stored a similar key in the meantime, look for a copy again.
+            // Return, unless another process stored a similar key in the meantime. In that case,
+            // search for a replica again.
             if !is_outdated.get() {
                 return created;
             }
@@ -140,7 +141,7 @@ mod tests {
     use crate::types::{Class, KeyTemplate, KeyType, ReturnCode};
 
     #[test]
-    fn concurrent_replication_creates_one_copy() {
+    fn concurrent_replication_of_a_key_creates_one_copy() {
         let directory = tempfile::tempdir().unwrap();
         let store = Store::open(&directory.path().join("s"), Duration::from_secs(10)).unwrap();
         let original = cluster();
@@ -169,7 +170,7 @@ mod tests {
         let mut source = here.begin(Operation::Create);
         let key = source.generate_key(KeyType::Aes, 32, &template).into_result().unwrap();
         let mut there = logged_in(&copy_of(&original, Store::in_memory().unwrap()), "alice");
-        // Cache the original, so that only the destination reads a key.
+        // Cache the key in the source session, so that the failing query is the destination's.
         source.describe_key(key).into_result().unwrap();
         races::fail_query("FROM keys WHERE handle", 0);
         let copied = source.replicate_key(key, &mut there.begin(Operation::Create));

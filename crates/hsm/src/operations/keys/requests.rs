@@ -1,7 +1,7 @@
 //! The typed requests for new keys, as `key_mgmt_util` sends them: key types are numbers, both keys
 //! of a pair have the same options, and the HSM chooses most attributes.
 
-// `KeyOptions::chosen` is still supported.
+// This module still supports `KeyOptions::chosen`, whose type is deprecated.
 #![allow(deprecated)]
 
 use crate::cluster::settings::Firmware;
@@ -62,7 +62,7 @@ impl Admitted<'_> {
     pub fn generate_ecc_key_pair(&mut self, request: &GenerateEccKeyPair) -> Answer<KeyPair> {
         let GenerateEccKeyPair { curve, options } = request;
         let mut curves = self.nodes.settings().vendor.curves();
-        // On AWS, Ed25519 is available only to clients that supply their own key attributes.
+        // On AWS, reject Ed25519 unless the client supplies its own key attributes in `chosen`.
         if options.chosen.is_none() && !curves.any(|known| known == *curve) {
             let unknown = Err(crypto::Error::UnknownAlgorithm.into());
             return self.answer(self.check_crypto_user().and(unknown));
@@ -154,8 +154,8 @@ impl Admitted<'_> {
     }
 
     /// Builds the response for new keys, with each node's status. The code is
-    /// RET_CLUSTER_OPERATION_INCOMPLETE if fewer than `minimum_servers` nodes hold the keys,
-    /// although the cluster has that many.
+    /// RET_CLUSTER_OPERATION_INCOMPLETE if the cluster has at least `minimum_servers` nodes, but
+    /// fewer than that hold the keys.
     pub(crate) fn answer_created<T>(
         &self,
         outcome: Outcome<(T, Vec<NodeStatus>)>,

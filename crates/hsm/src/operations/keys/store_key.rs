@@ -20,7 +20,7 @@ fn needs_hsm2m(key: &Key) -> bool {
     key.is_edwards() || key.parameter_set().is_some()
 }
 
-/// An extra check that runs while the database is locked.
+/// A caller-supplied precondition for storing keys, checked while the database is locked.
 type StateCheck<'c> = &'c dyn Fn(&View<'_>) -> Outcome<()>;
 
 /// Keys that are about to be stored, with the rules that apply to them.
@@ -40,7 +40,7 @@ struct Sealed {
     keys: Vec<Key>,
     token_rows: Vec<KeyRow>,
     session_rows: Vec<KeyRow>,
-    /// The unencrypted copies of the public token keys.
+    /// Unencrypted copies of the public token keys, for sessions without a login to read.
     copies: Vec<(Handle, Vec<u8>)>,
 }
 
@@ -77,7 +77,8 @@ impl NewKeys {
         self.of(true).next().is_none()
     }
 
-    /// Whether preallocated handles can be used. Checking ID uniqueness requires the database lock.
+    /// Whether the keys can use preallocated handles, which avoids the database lock. They must be
+    /// session keys, and must not need the ID uniqueness check, which requires that lock.
     fn can_use_reserve(&self) -> bool {
         self.are_session_keys() && !self.needs_unique_ids
     }
@@ -108,7 +109,8 @@ impl NewKeys {
         }
     }
 
-    /// Validates the keys under the database lock, and returns the handle allocator.
+    /// Checks capacity, ID uniqueness, quorums, `check` and the login, then loads the handle
+    /// allocator. Runs under the database lock.
     fn plan(
         &self,
         state: &View<'_>,
@@ -120,7 +122,8 @@ impl NewKeys {
         check_capacity(state, state, self.of(true), self.max_keys)?;
         self.check_ids(state)?;
         self.check_ids(session_keys)?;
-        // Officers may have deleted users while the keys were generated.
+        // Recheck that each key has enough users to reach its quorum: an officer may have deleted
+        // some while the keys were being generated.
         for OpenKey { key, .. } in &self.keys {
             if !tokens::has_approvers(state, key)? {
                 return Err(ReturnCode::M_VALUE_TOO_LARGE.into());
@@ -142,7 +145,7 @@ impl NewKeys {
             }
             // Only an officer can mark a key as trusted, and only after it was created.
             key.booleans = key.booleans.with(Attribute::Trusted, false);
-            // The halves of a pair have the same check value.
+            // Both halves of a key pair have the same check value, so compute its MAC once.
             if sealed.keys.last().is_none_or(|last| last.check_value != key.check_value) {
                 hidden = keys::hidden_check_value(&key.check_value, &login.cluster_key);
             }
@@ -261,8 +264,8 @@ impl Admitted<'_> {
         // Other threads may be adding keys, so check again under the lock.
         let change = stores.session_keys_mut().change()?;
         new.check_ids(&change.read())?;
-        // The HSM type's limit can't be rechecked, because the cluster database isn't readable
-        // here.
+        // Recheck an explicit key limit. The default limit depends on the HSM type, which is in the
+        // cluster's database and can't be read here.
         if new.max_keys != MAX_KEYS_OF_TYPE {
             check_capacity(&change.read(), &change.read(), new.of(false), new.max_keys)?;
         }

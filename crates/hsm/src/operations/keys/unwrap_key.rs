@@ -104,7 +104,8 @@ impl Admitted<'_> {
     pub fn unwrap_key(&mut self, request: &UnwrapKey) -> (ImportStep, Answer<Handle>) {
         let owner = match self.check_options(&request.options) {
             Ok(owner) => owner,
-            // Without a header, the client builds the template itself and contacts no node.
+            // For a key without a header, the client builds the template itself, so this error is
+            // local and has no node statuses.
             Err(refusal) if request.described.is_some() => {
                 return (ImportStep::Template, Answer::local(Err(refusal)));
             }

@@ -1,5 +1,5 @@
-//! Unwrapping a key without a header. The caller gives its length, because RFC 3394 doesn't store
-//! it.
+//! Unwraps a key that has no header. The caller supplies the key's length, because RFC 3394 key
+//! wrap doesn't record it.
 
 use zeroize::Zeroizing;
 

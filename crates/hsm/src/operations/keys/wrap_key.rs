@@ -90,8 +90,8 @@ impl Admitted<'_> {
                 plaintext.extend_from_slice(&Sha256::digest(header));
             }
             plaintext.extend_from_slice(&open.material);
-            // This mechanism needs whole blocks. The added zeros do no harm, because the DER of a
-            // private key contains its length.
+            // Key wrap without padding needs whole blocks. Trailing zeros are harmless, because a
+            // private key's DER encodes its own length.
             let is_filled = how.mechanism == Mechanism::NistAesWrapNoPad
                 && open.key.class == Class::Private
                 && hsm.session.client() == ClientSdk::Five;

@@ -18,13 +18,13 @@ use crate::types::{
 /// quorum tokens carry instead of a key handle.
 pub(crate) type QuorumSubject = (Service, Handle);
 
-/// Changes to users and their keys.
+/// The quorum subject for changes to users and their registered public keys.
 pub(crate) const USERS: QuorumSubject = (Service::ManageUsers, Handle(0));
 
-/// Changes to the number of officers who must approve.
+/// The quorum subject for changes to the number of officers who must approve.
 const QUORUM: QuorumSubject = (Service::ManageQuorum, Handle(0));
 
-/// Changes to mutual TLS.
+/// The quorum subject for changes to the mutual TLS configuration.
 pub(crate) const CLUSTER: QuorumSubject = (Service::ManageQuorum, WHOLE_CLUSTER);
 
 /// All subjects, in the order in which their M values (required approvals) are stored. Older kmu
@@ -115,15 +115,16 @@ impl Admitted<'_> {
             let mut known = change.read().users_on(node)?.into_iter();
             let user = known.find(|row| users::is_named(row, login_type, name));
             let user = user.ok_or(ReturnCode::UNKNOWN_USER)?;
-            // The same request was already applied through another node.
+            // The user already has this key, as when the client repeats the request on another
+            // node.
             if user.quorum_key.is_some()
                 && users::quorum_key(&user, cluster_key)?.der() == key.der()
             {
                 return Ok(());
             }
             users::register_key(&change, key, user.id, &user.name, cluster_key, random)?;
-            // An officer who chooses another user's key could approve as that user, so this needs
-            // approvals.
+            // Registering a key for another user needs quorum approval, because the officer could
+            // then use that key to approve as that user.
             if user.id != officer {
                 permit.require_officers(USERS, m_value, officers);
                 permit.redeem(&change, login, now)?;
@@ -142,7 +143,8 @@ impl Admitted<'_> {
         let (node, now) = (self.nodes.session_node(), self.nodes.now());
         let UserChange { change, login, random } = self.session.change_as_user(node)?;
         let mut values = m_values(&change.read(), &login.cluster_key)?;
-        // The client repeats the request on each node. A repeat needs no second approval.
+        // The client repeats the request on each node, so an unchanged M value succeeds below
+        // without another approval.
         let Some(value) = values.iter_mut().find(|(it, _)| *it == subject) else {
             return Err(ReturnCode::INVALID_PARAMETERS.into());
         };
@@ -182,8 +184,8 @@ impl Admitted<'_> {
     }
 }
 
-/// The M value for `subject`, and the officers who can approve. Writers must call this under the
-/// lock, because another officer may be changing the quorum.
+/// Returns the number of approvals that `subject` needs, and the officers who can give them. Before
+/// a write, call this under the database lock, because another officer may be changing the quorum.
 pub(crate) fn officers_quorum(
     view: &View<'_>,
     cluster_key: &SealingKey,

@@ -35,13 +35,13 @@ pub struct GetToken {
 pub struct TokenInfo {
     /// The decoded token, including its service, key and creation time.
     pub token: Token,
-    /// The name of the user who requested it.
+    /// The name of the user who requested the token.
     pub requester: String,
-    /// The names of the users who have approved it.
+    /// The names of the users who have approved the token.
     pub approvers: Vec<String>,
-    /// The number of users who must approve it.
+    /// The number of users who must approve the token.
     pub m_value: u8,
-    /// The time until it expires.
+    /// The time until the token expires.
     pub time_left: Milliseconds,
 }
 
@@ -130,7 +130,7 @@ impl Admitted<'_> {
                 if same && !request.recreate {
                     return Err(ReturnCode::TOKEN_TIMED_OUT.into());
                 }
-                // Also delete timed-out tokens of other sessions.
+                // Delete the timed-out token that this one replaces, and those of other sessions.
                 if same || timed_out && !same_session {
                     change.delete_token(stored.row)?;
                 }
@@ -163,7 +163,7 @@ impl Admitted<'_> {
             hsm.check_approver()?;
             let cluster_key = &hsm.session.login()?.cluster_key;
             let mut tokens = tokens_of(records, cluster_key)?;
-            // Officers may approve only one change with each signed file.
+            // A signed file must not approve more than one officer operation.
             let officers = tokens.iter().filter(|token| token.service.is_officers());
             let mut changes = officers.map(|token| (token.service, token.key, token.requester));
             let first = changes.next();
@@ -349,7 +349,7 @@ fn approver_of(
     if approval.user_type == UserType::CryptoUser && !belongs {
         return refuse(ReturnCode::ACCESS_DENIED, "this user neither owns nor shares the key");
     }
-    // Every officer with a registered key belongs to the quorum of officers.
+    // Officers need no membership check: any officer with a registered key can approve.
     let key = match users::quorum_key(user, cluster_key) {
         Err(refusal) if refusal.is(ReturnCode::NO_QUORUM_KEY) => {
             return refuse(ReturnCode::NO_QUORUM_KEY, "this user has no registered public key");

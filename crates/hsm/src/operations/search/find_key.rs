@@ -224,8 +224,8 @@ impl Admitted<'_> {
         self.check()?;
         let login = self.session.login()?;
         let search = self.search(request, hidden, login);
-        // A database count would be wrong if some nodes lack keys, or in a guest session (one
-        // without a login), which can't open every key.
+        // Apply `limit` only if the database can count the remaining matches. Its count is wrong if
+        // some nodes lack keys, or in a guest session (no login), which can't open every key.
         let stores_can_count = self.nodes.hold_everything() && !self.session.is_guest();
         let limit = limit.filter(|_| stores_can_count);
         let (wants_session_keys, wants_token_keys) =
@@ -264,7 +264,7 @@ impl Admitted<'_> {
         Ok(KeyPage { total: handles.len() + unread, handles })
     }
 
-    /// Translates a request into a search of the stores, for the keys that `login` can see.
+    /// Builds the database search for `request`, limited to the keys that `login` can see.
     fn search(&self, request: &FindKey, hidden: &[KeyType], login: &Login) -> KeySearch {
         let visible_to = |user: UserId| (user, Class::Public.number());
         let is_officer = LoginType::of(login.user_type()) == LoginType::CryptoOfficer;
@@ -304,7 +304,8 @@ impl Admitted<'_> {
     /// Returns the handle, owner and sharing list of each token key that `user` owns or shares.
     /// Only keys held by a node that is up are included. User 0 means all users.
     fn users_of_held_keys(&self, user: UserId) -> Outcome<Vec<(u64, UserId, Vec<UserId>)>> {
-        // No key has class 0, so this leaves out the public keys of other users.
+        // `visible_to` also matches all keys of the given class. Pass class 0, which no key has, to
+        // leave out other users' public keys.
         let visible_to = (user != 0).then_some((user, 0));
         let search = KeySearch::from(&KeyFilter { visible_to, ..KeyFilter::default() });
         let mut keys = self.session.state().read().users_of_keys(&search)?;
@@ -335,7 +336,7 @@ mod tests {
     use crate::test_support::{cluster, logged_in};
 
     #[test]
-    fn officer_gets_the_store_error_if_the_login_cannot_be_checked() {
+    fn officer_key_lookups_report_storage_failure_if_the_login_check_fails() {
         let requests: [fn(&Admitted<'_>) -> ReturnCode; 3] = [
             |request| request.find_any_key(Handle(6)).status.code,
             |request| request.describe_key(Handle(6)).status.code,

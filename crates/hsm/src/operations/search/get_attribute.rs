@@ -16,7 +16,7 @@ pub enum AttributeDump {
 }
 
 impl AttributeDump {
-    /// The bytes of the response that the node signs.
+    /// Serializes the attributes into the bytes that the node signs for attestation.
     pub(crate) fn attested_bytes(&self) -> Vec<u8> {
         let part = |(attribute, value): (&Attribute, &AttributeValue)| {
             let value = match value {

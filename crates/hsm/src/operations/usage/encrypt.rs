@@ -99,7 +99,8 @@ impl Admitted<'_> {
         direction: Direction,
     ) -> Answer<Encryption> {
         Answer::of(|| {
-            // Reject the scheme here only for encryption. `end_encryption` handles decryption.
+            // If FIPS mode forbids PKCS#1 v1.5, encryption fails here, but decryption doesn't fail
+            // until `end_encryption`.
             if scheme == CipherScheme::RsaPkcs1 && direction == Direction::Encrypt {
                 self.check_legacy(PKCS1)?;
             }

@@ -41,8 +41,9 @@ impl MessageScheme {
 }
 
 impl SignatureScheme {
-    /// Checks that a key is compatible with the scheme. `half` is the class that an asymmetric key
-    /// must have. For hashes and raw blocks, an incompatible key fails later, when it is used.
+    /// Checks that a key is compatible with the scheme. `half` is the half of a key pair (public or
+    /// private) that the operation needs. For hashes and raw blocks, an incompatible key fails
+    /// later, when it is used.
     pub(crate) fn check(self, key: &Key, half: Class) -> Outcome<()> {
         let fits = match self {
             Self::Hash(HashScheme::Pss(hash, salt)) => {

@@ -32,8 +32,8 @@ impl Admitted<'_> {
         if self.refuses_legacy() { Err(Reason::fips_mode(what).into()) } else { Ok(()) }
     }
 
-    /// Whether FIPS mode refuses Triple DES, and PKCS#1 v1.5 padding for encryption and wrapping,
-    /// as on AWS since 2024. Client SDK 3 may still use them with the earlier firmware.
+    /// Whether FIPS mode rejects legacy algorithms, as on AWS since 2024: Triple DES, and PKCS#1
+    /// v1.5 padding for encryption and wrapping. Client SDK 3 on `Firmware::First` is exempt.
     pub(crate) fn refuses_legacy(&self) -> bool {
         let is_current = self.session.client() == ClientSdk::Five
             || self.nodes.settings().firmware == Firmware::Later;
@@ -114,7 +114,8 @@ impl Admitted<'_> {
             let key = seal::derived_key(KEY_ENCRYPTION_KEY_CONTEXT, user.cluster_key);
             return Ok(zeroize::Zeroizing::new(key.to_vec()));
         }
-        // Always require the quorum for wrapping, even if `attribute` is ENCRYPT or DECRYPT.
+        // Require the key's quorum for wrapping, even if `attribute` is ENCRYPT or DECRYPT. The
+        // requirement that `key_for` adds goes to a throwaway permit.
         let open = self.key_for(handle, attribute, &mut self.permit())?;
         permit.require(&open.key, self.session.client().wrapping_service(&open.key));
         if open.key.key_type != KeyType::Aes {

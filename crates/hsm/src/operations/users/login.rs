@@ -136,8 +136,8 @@ impl Admitted<'_> {
         Ok(users)
     }
 
-    /// The status of each node after the session's node has accepted a login. On other nodes, the
-    /// user may be missing or have a different password.
+    /// Returns each node's status for a login that the session's node has accepted. On other nodes,
+    /// the user may be missing or have a different password.
     fn login_on_each(
         &self,
         users: &[UserRow],
@@ -201,7 +201,7 @@ impl Admitted<'_> {
         let cluster_key = &login.cluster_key;
         let (_, state, random) = self.session.with_optional_login();
         let change = state.change()?;
-        // The MAC is recomputed below, so check the old one first.
+        // Registering a key recomputes the MAC of the user table, so verify the old MAC first.
         let now = users::list(&change.read())?;
         users::check(&now, cluster_key)?;
         let version = |rows: &[UserRow]| {

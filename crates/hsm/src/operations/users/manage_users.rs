@@ -21,7 +21,7 @@ use crate::types::{
 pub(crate) enum ApprovalRule {
     /// No approval is needed, because users are changing their own account.
     Never,
-    /// Once. Repeating the same change on the next node needs no new approval.
+    /// Approval is needed once. Repeating the same change on another node needs no new approval.
     Once,
     /// Approval is needed separately for each node.
     Always,
@@ -147,8 +147,8 @@ impl Admitted<'_> {
             let activates = login.user_type() == UserType::PrecryptoOfficer;
             let current = login.user;
             let rows = hsm.session.state().read().users_on(node)?;
-            // A PRECO's password change applies to all nodes at once, so this node may already have
-            // it.
+            // The precrypto officer's password change applies to all nodes at once, so this node
+            // may already have the new password.
             let is_done = |row: &UserRow| {
                 row.name.eq_ignore_ascii_case(name) && credentials.password.is_of(row)
             };
@@ -172,7 +172,7 @@ impl Admitted<'_> {
                 let mut row = credentials
                     .password
                     .row(user.id, &user.name, user_type, cluster_key, random)?;
-                // Users who lose their second factor also lose the registered key.
+                // Removing a user's second factor also removes their registered quorum key.
                 row.second_factor = user.second_factor && credentials.keeps_factor;
                 if row.second_factor && credentials.drops_quorum_key {
                     let reason =
@@ -319,7 +319,7 @@ impl Admitted<'_> {
 }
 
 impl Credentials {
-    /// Adds the second factor to a user's row, if there is one.
+    /// Returns `row` with these credentials' second factor added, if they include one.
     fn with_factor(
         &self,
         row: UserRow,

@@ -70,7 +70,8 @@ impl Admitted<'_> {
 
     /// Whether all nodes already have `copy`. Fails if it conflicts with an existing user.
     fn has_copy(&self, rows: &[UserRow], copy: &UserRow) -> Outcome<bool> {
-        // The password's key slot is bound to the user ID, so the copy must keep its ID.
+        // The copy must keep the user's ID, because the record that the password decrypts is bound
+        // to that ID.
         let taken = |reason: &str| Refusal::explained(ReturnCode::USER_EXISTS, reason.to_owned());
         let latest = known_to(rows, None);
         let Some(known) = latest.iter().find(|row| has_name(row, &copy.name)) else {
@@ -169,7 +170,7 @@ mod tests {
     use crate::test_support::{cluster, copy_of, logged_in};
     use crate::types::{Status, UserType};
 
-    /// A cluster and a copy of it.
+    /// Creates a cluster and a clone of it.
     fn clusters() -> [Arc<Cluster>; 2] {
         let original = cluster();
         let copy = copy_of(&original, Store::in_memory().unwrap());
@@ -206,7 +207,7 @@ mod tests {
         let clusters = clusters();
         let [here, there] = &clusters;
         change_password(here, 0, "new_password");
-        // Node 0 now has a different password from the others.
+        // Replication is rejected, because the password now differs between the source's nodes.
         let refused = replicate(&clusters, "alice").unwrap_err();
         assert_eq!(refused.reason(), Some(Reason::NotEverywhere));
         assert_eq!(log_in(there, "example_pwd"), ReturnCode::SUCCESS);
@@ -218,7 +219,7 @@ mod tests {
             let mut request = officer.begin(Operation::Set);
             request.change_password(LoginType::CryptoUser, "alice", &new).into_result().unwrap();
         }
-        // Replication also overwrites per-node versions in the destination.
+        // Replication also overwrites a password that differs on one of the destination's nodes.
         change_password(there, 1, "other_password");
         for _ in 0..2 {
             replicate(&clusters, "alice").unwrap();

@@ -137,7 +137,7 @@ fn deleted_user_is_logged_out_and_id_is_not_reused() {
         let deleted = request.delete_user(LoginType::CryptoUser, "carol").status.code;
         assert_eq!(deleted, ReturnCode::SUCCESS);
     }
-    // The deleted user's login has ended.
+    // Deleting the user also logged out her session.
     assert_eq!(carol.begin(Operation::Read).login_status().value, Some(None));
     assert_eq!(login(&mut carol), ReturnCode::UNKNOWN_USER_NAME);
     assert_eq!(create(&mut officer[0], "carol", &password), ReturnCode::SUCCESS);
@@ -245,7 +245,8 @@ fn request_fails_if_its_user_is_deleted_concurrently() {
         assert_eq!(code, ReturnCode::NOT_LOGGED_IN, "{number}");
     }
 
-    // A request without a login checks the password again after the concurrent deletion.
+    // `register_quorum_key` needs no login. It authenticates again after the concurrent deletion,
+    // and no longer finds the user.
     delete_meanwhile(&cluster, LoginType::CryptoUser, "bob");
     let mut anybody = cluster.session().unwrap();
     let mut request = anybody.begin(Operation::Set);
