@@ -50,7 +50,7 @@ impl<'a> Input<'a> {
     }
 }
 
-/// A logged-in session with a few keys.
+/// The fuzz target's PKCS#11 state: a logged-in session, the mechanism list and a few keys.
 struct Program {
     library: Library,
     session: CK_SESSION_HANDLE,
@@ -59,7 +59,7 @@ struct Program {
 }
 
 thread_local! {
-    /// Initialized on the first input, and reused for all others.
+    /// The PKCS#11 state, created for the first fuzz input and reused for later ones.
     static PROGRAM: Program = Program::start();
 }
 
@@ -155,7 +155,7 @@ fn run(program: &Program, data: &[u8]) {
     while !input.0.is_empty() {
         let (what, number) = (input.byte() % 8, input.pick(mechanisms));
         let place = usize::from(input.byte()) % keys.len();
-        // In `keys`, each public key directly precedes its private key.
+        // The first two keys are secret keys. The rest are pairs: public key, then private key.
         let (public, private) = if place < 2 { (place, place) } else { (place & !1, place | 1) };
         let (public, private) = (keys[public], keys[private]);
         let (mut vector, mut gcm_vector) = ([0_u8; 16], [0_u8; 12]);
@@ -186,7 +186,8 @@ fn run(program: &Program, data: &[u8]) {
                 let data = input.value();
                 if let Ok(encrypted) = library.encrypt(session, mechanism, public, data) {
                     let opened = library.decrypt(session, mechanism, private, &encrypted).unwrap();
-                    // RSA without padding returns leading zeros, too.
+                    // Compare only the end, because raw RSA decryption pads the plaintext with
+                    // leading zeros.
                     assert!(opened.ends_with(data), "{number:#x}");
                 }
             }

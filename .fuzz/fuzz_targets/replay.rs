@@ -1,5 +1,5 @@
-//! Fuzzes whole replays. Recordings can't run programs, and each session writes to its own
-//! directory.
+//! Fuzzes `kmu replay` with the input as the recording. This is safe because recordings can't run
+//! programs, and each session writes to its own directory.
 #![no_main]
 
 use kmu::replay::{ReplayOptions, replay};

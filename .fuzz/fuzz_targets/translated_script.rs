@@ -1,5 +1,5 @@
-//! Checks that the translation of a valid bash script is also valid, and that translating again
-//! changes nothing unless the first translation needs attention. Requires bash.
+//! Fuzzes the script translator. A valid bash script must translate to valid bash, and translating
+//! the result again must change nothing, unless it was flagged for manual review. Requires bash.
 #![no_main]
 
 use std::path::Path;

@@ -141,8 +141,8 @@ fn how(mechanism: Mechanism) -> WrapMechanism {
     }
 }
 
-/// Unwraps the input. Its first byte selects the mechanism and either a header or an explicit key
-/// type.
+/// Unwraps the input as a wrapped key. The first byte selects the mechanism, and whether the key
+/// type comes from the wrapped key's header or from the request.
 pub fn wrapped_key(data: &[u8]) {
     let Some((selector, wrapped)) = data.split_first() else { return };
     let Some(mechanism) = Mechanism::from_number(u32::from(selector % 9) + 4) else { return };
@@ -267,7 +267,7 @@ pub fn masked_object_seeds() -> Vec<Vec<u8>> {
     })
 }
 
-/// Uses the input as a token file, both as is and as a single record with a valid MAC.
+/// Uses the input as a quorum token file, both as is and as a single record with a valid MAC.
 pub fn token_file(data: &[u8]) {
     let approval = Approval {
         user_type: UserType::CryptoUser,
@@ -288,7 +288,7 @@ pub fn token_file(data: &[u8]) {
     });
 }
 
-/// Valid tokens that the cluster issued.
+/// Valid inputs for `token_file`: quorum tokens that the cluster issued.
 pub fn token_file_seeds() -> Vec<Vec<u8>> {
     MASKER.with_borrow_mut(|masker| {
         let options =
@@ -364,7 +364,7 @@ fn with_file(data: &[u8], read: impl FnOnce(&Path)) {
     read(&file);
 }
 
-/// Translates the input as a script for the SDK 3 tools.
+/// Runs the script translator on the input, as a script written for the Client SDK 3 tools.
 pub fn translate(data: &[u8]) {
     with_file(data, |file| drop(translation::translate(file, &[], false)));
 }

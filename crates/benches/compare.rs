@@ -36,7 +36,8 @@ const BULK: [(&str, usize); 2] =
 /// The number of keys that SoftHSM2 generates for one measurement.
 const PEER_BULK: usize = 200;
 
-/// Arguments that make this program generate keys in SoftHSM2.
+/// Arguments that make this benchmark, run as a child process, generate EC key pairs or AES keys in
+/// SoftHSM2.
 const PEER_PAIRS: &str = "softhsm2-key-pairs";
 const PEER_KEYS: &str = "softhsm2-keys";
 
@@ -220,7 +221,7 @@ fn bulk(runs: usize) {
                 let mut command = Command::new(&*KMU);
                 command.args(location).arg("--strict");
                 command.stdin(std::fs::File::open(&script).unwrap()).stdout(Stdio::null());
-                // The directory only exists after a run that used it.
+                // Start from an empty cluster. Ignore errors: the directory might not exist yet.
                 let _ = std::fs::remove_dir_all(&state);
                 count as f64 / time(|| assert!(command.status().unwrap().success())).as_secs_f64()
             });

@@ -28,8 +28,8 @@ fn main() {
         let mut times = [Vec::new(), Vec::new()];
         for _ in 0..MEASUREMENTS {
             let class = (random.next_u32() & 1) as usize;
-            // Both classes generate a scalar and copy into the same buffer, so that cache state and
-            // addresses don't bias the timings.
+            // Generate a random scalar even when timing the fixed one, and use the same buffer for
+            // both, so that cache state and addresses don't bias the timings.
             let drawn = curve.generate_secret(&mut random);
             scalar.copy_from_slice([&fixed, &drawn][class]);
             drop(drawn);

@@ -26,8 +26,8 @@ fn main() {
     configure("kmu", &library);
     configure("softhsm", SOFTHSM);
     let token = softhsm_token(scratch.path());
-    // Each peer's name in the table, and its SunPKCS11 configuration and PIN. The CloudHSM provider
-    // needs neither.
+    // The providers to compare: a label for the results table, then the SunPKCS11 configuration
+    // name and PIN. The CloudHSM provider needs neither.
     let mut peers = vec![("kmu", ["", ""]), ("PKCS#11 on kmu", ["kmu", "alice:example_pwd"])];
     if token.is_some() {
         peers.push(("PKCS#11 on SoftHSM2", ["softhsm", "1234"]));

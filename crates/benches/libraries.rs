@@ -114,7 +114,8 @@ fn peers(scratch: &Path) -> Vec<Peer> {
         file: ours,
         pin: "example_user:example_pwd",
         reserved: String::new(),
-        // Use standard mode, because the other libraries let the caller choose the AES-GCM IV.
+        // Emulate a standard PKCS#11 library, which lets the caller choose the AES-GCM IV as the
+        // other benchmarked libraries do.
         environment: vec![("KMU_STATE", path("state")), ("KMU_PKCS11", String::from("standard"))],
         keygen_environment: vec![("KMU_CLUSTER", path("cluster.toml"))],
     }];

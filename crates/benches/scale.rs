@@ -13,7 +13,8 @@ use kmu_test_support::library_name;
 use kmu_test_support::postgres::Server;
 use kmu_test_support::scale::{CASES, Case, FullCluster};
 
-/// Keep this small: the keys that the runs generate must fit within the larger cluster's key limit.
+/// How many times each measurement is repeated. Keep this small: the keys that the runs generate
+/// must fit within the larger cluster's key limit.
 const RUNS: usize = 3;
 const COMMANDS_PER_RUN: usize = 100;
 

@@ -19,7 +19,7 @@ pub fn program() -> String {
 /// The path of a file that `cargo build --profile dist` built.
 #[must_use]
 pub fn built(name: &str) -> String {
-    // Benchmarks run from target/dist/deps.
+    // The benchmark executable is in target/dist/deps, so look in target/dist.
     let benchmark = std::env::current_exe().unwrap_or_default();
     let file = benchmark.ancestors().nth(2).map_or_else(PathBuf::new, |it| it.join(name));
     assert!(file.is_file(), "there is no {name} to measure: cargo build --profile dist");

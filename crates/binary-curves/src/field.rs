@@ -200,7 +200,7 @@ mod tests {
 
         let product = if a == Element::ZERO { Element::ZERO } else { Element::ONE };
         assert_eq!(a * a.invert(), product);
-        // Frobenius: the field has 2^m elements.
+        // a^(2^m) = a for every element of GF(2^m).
         assert_eq!(a.square_repeatedly(Element::<WORDS>::DEGREE), a);
 
         let inverses: Vec<_> =

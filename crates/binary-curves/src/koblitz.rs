@@ -60,7 +60,7 @@ impl Frobenius {
     ) -> Option<Point<WORDS>> {
         let negative = point.negate();
         let mut digits = self.digits(self.reduce(scalar)).into_iter().rev();
-        // The most significant digit is not zero.
+        // Start from ±`point`, because the most significant digit is 1 or -1.
         let mut sum = Projective::from(if digits.next()? > 0 { point } else { negative });
         for digit in digits {
             sum = sum.frobenius();
@@ -144,7 +144,7 @@ mod tests {
 
     impl<const WORDS: usize> Subgroup<WORDS> {
         fn new() -> Self {
-            // SEC 2 has a = 1 only on sect163k1.
+            // The three-word curve, sect163k1, is the only SEC 2 Koblitz curve with a = 1.
             let a = if WORDS == 3 { Element::ONE } else { Element::ZERO };
             let equation = Equation { a, b: Element::ONE };
             let frobenius = Frobenius::new(&equation).unwrap();
@@ -169,7 +169,7 @@ mod tests {
         let Subgroup::<WORDS> { equation, frobenius, point, order } = Subgroup::new();
         assert!(equation.multiply(&order, point).is_none().to_bool());
 
-        // τ² + 2 = μτ.
+        // Check that τ²(P) + 2P = μτ(P).
         let image = Projective::from(point).frobenius();
         let twice = equation.add(Some(point), Some(point));
         let left = equation.add(image.frobenius().to_affine().into_option(), twice);
@@ -218,7 +218,7 @@ mod tests {
         scalar[0] = 0;
         subgroup.agrees_with_the_ladder(&scalar);
 
-        // No two adjacent digits are nonzero, and there are about as many digits as bits.
+        // Check the τ-adic form: no adjacent nonzero digits, and about one digit per field bit.
         let frobenius = &subgroup.frobenius;
         let digits = frobenius.digits(frobenius.reduce(&scalar));
         assert!(digits.windows(2).all(|pair| pair[0] == 0 || pair[1] == 0));

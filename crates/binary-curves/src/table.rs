@@ -47,7 +47,8 @@ impl<const WORDS: usize> Table<WORDS> {
                 .zip(&powers)
                 .zip(&firsts)
                 .map(|((multiple, power), first)| match entry {
-                    // `add` can't double a point, and this is the only case with equal operands.
+                    // Entry 1 is `power` + `power`, which `add` can't compute. No other entry adds
+                    // a point to itself.
                     1 => power.double(equation),
                     _ => Projective::from(*multiple).add(equation, first),
                 })
@@ -132,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn table_matches_ladder_for_small_scalars_and_carries() {
+    fn table_multiplication_matches_ladder_for_small_scalars_and_digit_carries() {
         for scalar in 0..=100u8 {
             agrees::<3>(&[scalar]);
             agrees::<4>(&[0xff, 0xff, 0xff, scalar]);
@@ -141,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn signed_digit_and_carry_preserve_the_value() {
+    fn recoding_as_signed_digit_and_carry_preserves_the_value() {
         for number in 0..=2 * ENTRIES as u32 {
             let (digit, carry) = signed_digit(number);
             let magnitude = i64::from(digit.magnitude);
@@ -155,7 +156,7 @@ mod tests {
         #![proptest_config(ProptestConfig::with_cases(16))]
 
         #[test]
-        fn table_matches_ladder_for_random_scalars(scalar: [u8; 20]) {
+        fn table_multiplication_matches_ladder_for_random_scalars(scalar: [u8; 20]) {
             agrees::<3>(&scalar);
             agrees::<4>(&scalar);
             agrees::<9>(&scalar);

@@ -251,7 +251,7 @@ fn signatures_made_by_openssl_verify() {
     }
 }
 
-/// Lets openssl hash the message itself.
+/// Uses `openssl dgst`, which takes the message rather than a precomputed hash.
 #[test]
 #[ignore = "needs openssl"]
 fn signatures_interoperate_with_openssl_dgst() {

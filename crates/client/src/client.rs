@@ -1,4 +1,5 @@
-//! A process's client for one cluster: one login, and a connection pool that all threads share.
+//! The client that a front end uses to talk to a cluster. Its threads share one login and a
+//! connection pool.
 
 use std::ops::{Deref, DerefMut};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
@@ -18,8 +19,8 @@ use crate::open_clusters;
 use crate::policy::Policy;
 use crate::process::lock;
 
-/// The number of key handles that a connection reserves at once, because programs create many
-/// session keys.
+/// The number of session key handles that a connection reserves at once, so that creating a session
+/// key rarely waits for the database lock.
 const RESERVED_HANDLES: u64 = 32;
 
 /// The maximum number of connections to a shared database.
@@ -44,9 +45,10 @@ pub struct Client {
     pub cluster_id: Option<String>,
     /// The open cluster, shared by all of this client's sessions.
     pub cluster: Arc<Cluster>,
-    /// The merged client options. Values in the cluster file take precedence.
+    /// The client options from the cluster file and the client's configuration file. The cluster
+    /// file takes precedence.
     pub rules: Clients,
-    /// The options that only the configuration file can set.
+    /// The options that the client's configuration file can set but a cluster file can't.
     pub behaviour: Behaviour,
     /// Whether the cluster was in FIPS mode when the client was created.
     pub fips_mode: bool,
@@ -335,7 +337,7 @@ impl LoginGuard<'_> {
         password: &str,
     ) -> Result<(), Status> {
         let answer = self.begin(login_request(command, name)).log_in(role, name, password);
-        // Invalidate after an error, too: the user is logged in if only the response was lost.
+        // Do this even on error: the login may have succeeded and only its response been lost.
         self.invalidate_connections();
         answer.into_result()
     }

@@ -23,7 +23,7 @@ pub struct Frontend {
     name: &'static str,
     /// The logger, which is configured when the configuration file is read.
     pub log: Logger,
-    /// The most recently resolved clusters, tagged with the process that resolved them.
+    /// A cache of the cluster configurations, with the process that loaded them.
     last: Mutex<Option<(u32, Vec<ClusterConfig>)>>,
 }
 
@@ -58,9 +58,9 @@ impl Frontend {
         Ok(clusters)
     }
 
-    /// Handles a fault line that targets a CLI command by logging that the rule is ignored. Any
-    /// name is accepted, because only the CLI tools know which commands exist. `supported` tells
-    /// the user which targets this library does support, apart from command groups.
+    /// Logs that an injected fault is ignored because it targets a CLI command. Any command name is
+    /// accepted, because only the CLI tools know which commands exist. `supported` tells the user
+    /// which targets this library does support, apart from command groups.
     pub fn ignore_command(&self, command: &str, supported: &str) -> Option<&'static str> {
         let ignored = format!("the fault for {command} is");
         match misspelled_target(command) {
@@ -84,14 +84,14 @@ impl Frontend {
         self.log.reset();
     }
 
-    /// Whether this is a forked child that hasn't looked up its clusters yet, although its parent
-    /// has.
+    /// Whether the cached cluster configurations were inherited from the parent process: this is a
+    /// forked child that hasn't looked them up yet.
     pub fn is_inherited(&self) -> bool {
         self.last().as_ref().is_some_and(|(owner, _)| *owner != forks::process())
     }
 
-    /// Locks the cached clusters. This avoids `lock`, which allows a `fork` while the mutex is
-    /// being acquired and could leave it locked forever in the child.
+    /// Locks the cache of cluster configurations. Don't use `process::lock` here: it lets another
+    /// thread fork while the mutex is being acquired, which could leave it locked in the child.
     fn last(&self) -> MutexGuard<'_, Option<(u32, Vec<ClusterConfig>)>> {
         self.last.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -139,8 +139,9 @@ impl From<String> for ConfigurationError {
     }
 }
 
-/// Builds the options for the library loaded from `library`. The file name selects a default
-/// vendor, which an environment variable or the cluster file can override.
+/// Builds the options for opening a cluster. `library` is the path that kmu's library was loaded
+/// from. Its file name selects a default vendor, which an environment variable or the cluster file
+/// can override.
 pub fn options_of(library: Option<&Path>) -> Result<Options, String> {
     let mut options = Options::from_environment().and_then(Options::lasting)?;
     if is_azure(library) {
@@ -175,7 +176,7 @@ fn is_sdk_3(library: &Path) -> bool {
 pub struct ClusterConfig {
     /// The options for opening the cluster.
     pub options: Options,
-    /// The options that only the configuration file can set.
+    /// The options that the client's configuration file can set but a cluster file can't.
     pub behaviour: Behaviour,
     /// The configured HSM addresses.
     pub servers: Vec<Server>,
@@ -233,7 +234,8 @@ fn file(name: &str, library: Option<&Path>) -> Option<PathBuf> {
         return Some(name.into());
     }
     let library = library?;
-    // The program may have loaded the library through a symlink outside the installation.
+    // Try the resolved path too: the library may have been loaded through a symlink from outside
+    // the installation.
     let installed = |library: &Path| {
         let file = library.parent()?.parent()?.join("etc").join(name);
         file.exists().then_some(file)

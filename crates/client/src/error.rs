@@ -10,10 +10,10 @@ pub enum Error {
     Refused(Status),
     /// The cluster can't be opened.
     OpenFailed(String),
-    /// The HSMs require a trusted client certificate.
+    /// The HSMs require mutual TLS, and the client has no certificate that they trust.
     MutualTls(String),
-    /// The store failed outside a request. If it was syncing a change, the change was made but may
-    /// not survive a power failure.
+    /// A database operation failed outside a request. If it was syncing a change to disk, the
+    /// change was made but might not survive a power failure.
     SyncFailed(String),
     /// One of the client's own checks rejected the request.
     Forbidden(String),

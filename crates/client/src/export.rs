@@ -1,4 +1,4 @@
-//! Distinguishes a denied key export from a failed one.
+//! Tells whether a key export failed because the HSM denied it, or for another reason.
 
 use kmu_hsm::return_code::ReturnCode;
 

@@ -26,14 +26,14 @@ pub struct Logger {
     /// The environment variable that selects the log file.
     variable: &'static str,
     initial: Destination,
-    /// The destination created by the last [`Logger::reset`]. It is leaked so that lines can be
-    /// written without holding a lock, because the process may fork during a write.
+    /// The destination that replaces `initial` after a [`Logger::reset`]. It is leaked so that
+    /// lines can be written without holding a lock, because the process may fork during a write.
     current: RwLock<Option<&'static Destination>>,
 }
 
 struct Destination {
-    /// The file from the environment variable. Cached as an absolute path, because some programs
-    /// clear their environment or change directory.
+    /// The log file named by the environment variable. Cached as an absolute path, because some
+    /// programs clear their environment or change directory.
     file: OnceLock<Option<PathBuf>>,
     /// The logging settings from the configuration file.
     configured: OnceLock<Logging>,
@@ -193,7 +193,8 @@ fn write_stderr(line: &str) -> io::Result<()> {
     let name = Path::new("/dev/stderr");
     if is_pipe(name) {
         let written = append(name, false, line);
-        // Reopening the pipe can fail after the process has changed its user ID.
+        // Fall back to the existing descriptor if reopening the pipe is denied, which can happen
+        // after the process has changed its user ID.
         if !written.as_ref().is_err_and(|error| error.kind() == ErrorKind::PermissionDenied) {
             return written;
         }

@@ -14,9 +14,9 @@ use crate::error::Error;
 use crate::posix;
 use crate::process::{PerProcess, lock};
 
-/// Tracks how often faults have fired in each cluster that this process has opened. The lock also
-/// serializes opening, so that files opened by another thread aren't attributed to a second copy of
-/// the library.
+/// The trigger counts of the injected faults in each cluster that this process has opened. The lock
+/// also serializes opening, so that a database that another thread is opening isn't mistaken for
+/// one held by a second copy of the library.
 static OPENED: PerProcess<Mutex<HashMap<ClusterIdentity, LostSessions>>> = PerProcess::new();
 
 /// Identifies a cluster together with its fault configuration.
@@ -28,7 +28,8 @@ struct ClusterIdentity {
     fault_files: [Option<PathBuf>; 2],
 }
 
-/// Opens a cluster. Front ends in the same copy of the library can safely open the same cluster.
+/// Opens a cluster. Several front ends can safely open the same one, as long as they share one
+/// loaded copy of the library.
 pub fn open(options: Options) -> Result<Opened, Error> {
     let mut earlier = lock(OPENED.get());
     let open_failed = |reason: String| Error::OpenFailed(reason);
@@ -63,9 +64,9 @@ fn database(location: &Location) -> Option<PathBuf> {
     Store::files(location.directory()?).into_iter().next()
 }
 
-/// Whether this process has the database open other than through this copy of the library. Returns
-/// `None` if there is no database file or the location is invalid; the latter error is reported
-/// when the cluster is opened.
+/// Whether something else in this process, such as a second copy of the library, has the database
+/// open. Returns `None` if there is no database file or the location is invalid. An invalid
+/// location is reported when the cluster is opened.
 fn is_open_in_another_copy(options: &Options) -> Option<bool> {
     let database = own::identity(&database(&options.location().ok()?)?)?;
     Some(!store::is_open(database) && posix::is_open(database))

@@ -1,4 +1,4 @@
-//! The rules that differ between the vendors' clients, as one table per client.
+//! The rules that differ between the vendors' clients, as one `Policy` constant per client.
 
 use kmu_cluster_setup::Library;
 use kmu_hsm::ClientSdk;
@@ -25,8 +25,8 @@ pub struct Policy {
     /// Whether generated RSA keys can have as few as 512 bits, or a small exponent, outside FIPS
     /// mode.
     pub has_weak_rsa: bool,
-    /// Whether a client that allows short RSA keys sends them to the HSM even in FIPS mode, so that
-    /// programs get the HSM's return code.
+    /// Whether the HSM, rather than the client, rejects short RSA keys in FIPS mode, so that
+    /// programs get the HSM's return code. Applies if the client otherwise allows short RSA keys.
     pub hsm_rejects_short_rsa: bool,
     /// The minimum size of an imported RSA public key, in bits.
     pub min_public_modulus: u32,
@@ -47,7 +47,7 @@ const AWS_5: Policy = Policy {
     has_weak_rsa: false,
     hsm_rejects_short_rsa: false,
     min_public_modulus: 2048,
-    // 112 bits, as SP 800-131A requires.
+    // 14 bytes is 112 bits, the minimum in NIST SP 800-131A.
     min_fips_secret: 14,
     min_curve: 224,
     has_ed25519: true,

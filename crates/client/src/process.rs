@@ -69,7 +69,7 @@ struct ProcessValue<T> {
 }
 
 impl<T: Default + Sync> PerProcess<T> {
-    /// Creates a value that is initialized on first use. Meant for statics.
+    /// Creates an empty cell, usable in a `static`. Its value is initialized on first use.
     #[allow(clippy::new_without_default)]
     #[must_use]
     pub const fn new() -> Self {

@@ -1,5 +1,5 @@
-//! Checks that the client makes in addition to those of the HSMs. The front ends share them.
-//! `cloudhsm-cli` prints most of these messages in its JSON output, so their wording is stable.
+//! Client-side validation, shared by the front ends and applied in addition to the HSMs' checks.
+//! `cloudhsm-cli` prints most of the error messages in its JSON output, so their wording is stable.
 
 use kmu_hsm::crypto::asymmetric::{Algorithm, PublicKey};
 use kmu_hsm::crypto::curve::{CURVES, Curve, ED25519};

@@ -22,7 +22,7 @@ pub struct CertificateFiles {
     pub(crate) hsm_ca_file: Option<PathBuf>,
     client_cert_hsm_tls_path: Option<PathBuf>,
     client_key_hsm_tls_path: Option<PathBuf>,
-    /// The field names used by earlier client versions.
+    /// The names that earlier client versions use for the two fields above.
     client_cert_path: Option<PathBuf>,
     client_key_path: Option<PathBuf>,
 }

@@ -50,7 +50,7 @@ struct Cluster {
 pub struct Server {
     #[serde(default)]
     hostname: String,
-    /// Accepts any JSON value, because kmu never connects to the port.
+    /// The HSM's port. Any JSON value is accepted, because kmu never connects to it.
     #[serde(default = "default_port")]
     port: Value,
 }
@@ -59,7 +59,7 @@ fn default_port() -> Value {
     2223.into()
 }
 
-/// The client options that only this file can set. A cluster file can't override them.
+/// The options that the client's configuration file can set but a cluster file can't.
 #[derive(Clone, Copy, Debug, Default)]
 #[non_exhaustive]
 pub struct Behaviour {
@@ -90,7 +90,7 @@ struct Switches {
     enable_ecdsa_with_weak_hash: Option<bool>,
     enable_clear_key_extraction_in_software: Option<bool>,
     default_retry_mode: Option<RetryMode>,
-    /// Only its presence matters, because AWS doesn't document the valid values.
+    /// Any non-null value enables the mapping, because AWS doesn't document the valid values.
     aes_key_wrap_mapping: Option<IgnoredAny>,
     /// Options that kmu doesn't use, including misspelled ones.
     #[serde(flatten)]
@@ -143,7 +143,7 @@ pub enum LogType {
     /// The file named by `log_file`, or standard error if that isn't set. This is the default.
     #[default]
     File,
-    /// Standard error.
+    /// The terminal, that is, standard error.
     Term,
 }
 
@@ -151,14 +151,14 @@ pub enum LogType {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Level {
-    /// Failed calls.
+    /// The level at which failed calls are logged.
     Error,
-    /// Problems that the user should fix.
+    /// The level for problems that the user should fix.
     Warn,
-    /// Notices, such as a fault line that a library ignores. This is the default level.
+    /// The level for notices, such as that a library ignores an injected fault. The default.
     #[default]
     Info,
-    /// Successful calls.
+    /// The level at which successful calls are logged.
     Debug,
     /// The most verbose level. kmu logs nothing beyond `Debug`.
     Trace,
@@ -181,7 +181,8 @@ impl ClientFile {
     /// If the text is invalid.
     pub fn from_text(text: &str) -> Result<Self, String> {
         let mut content = Self::parse(text)?;
-        // Users' tests pass arbitrary paths to Java's `withHsmCAFilePath`, so ignore the CA file.
+        // Ignore the CA file, because applications' tests pass arbitrary paths to Java's
+        // `withHsmCAFilePath`.
         content.clusters.iter_mut().for_each(|entry| entry.cluster.certificate.hsm_ca_file = None);
         Ok(content)
     }
@@ -220,7 +221,7 @@ impl ClientFile {
         self.clusters.iter().map(|entry| &entry.cluster.servers[..])
     }
 
-    /// Returns, for each cluster in order, the options that only this file can set.
+    /// Returns each configured cluster's `Behaviour` options, in file order.
     pub fn behaviours(&self) -> impl Iterator<Item = Behaviour> {
         let options = self.clusters.iter().map(|entry| &entry.cluster.options);
         options.map(|options| Behaviour {

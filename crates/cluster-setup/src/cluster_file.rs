@@ -57,9 +57,9 @@ struct NodeEntry {
     id: NodeId,
     #[serde(default = "yes")]
     up: bool,
-    /// When the node goes down, in milliseconds.
+    /// The delay before the node goes down, in milliseconds.
     down_after: Option<u64>,
-    /// When the node comes up, in milliseconds.
+    /// The delay before the node recovers, in milliseconds.
     up_after: Option<u64>,
     #[serde(default)]
     read_only: bool,
@@ -78,7 +78,7 @@ struct UserEntry {
     user_type: String,
     #[serde(deserialize_with = "secret")]
     password: Zeroizing<String>,
-    /// A PEM file, relative to the cluster file.
+    /// The path of the user's quorum public key in PEM format, relative to the cluster file.
     quorum_public_key: Option<PathBuf>,
 }
 
@@ -327,8 +327,8 @@ fn handles_of(numbers: &[u64]) -> Result<Vec<Handle>, Error> {
         if numbers[..index].contains(number) {
             return invalid(format!("first_handles: {number} is there twice"));
         }
-        // Serial numbers must be unique, so that the highest one is an upper bound on the key
-        // count.
+        // Handles must differ in their serial numbers, not just their nodes, so that the highest
+        // serial number is an upper bound on the key count.
         let serial = Handle(*number).serial();
         if let Some(other) = numbers[..index].iter().find(|it| Handle(**it).serial() == serial) {
             return invalid(format!(
@@ -453,7 +453,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn parse_never_panics(text in "\\PC*") {
+        fn parsing_arbitrary_text_as_a_cluster_file_never_panics(text in "\\PC*") {
             let _ = parse(&text, Path::new(""), &options()).is_ok();
         }
     }

@@ -16,8 +16,8 @@ pub(crate) const FUNCTIONS: [&str; 34] = [
     "C_Verify", "C_VerifyFinal", "C_VerifyInit", "C_WrapKey",
 ];
 
-/// Tags a PKCS#11 return code so that it can be carried in a `ReturnCode`. No HSM return code has
-/// this bit set.
+/// The bit that marks a `ReturnCode` as carrying a PKCS#11 return code. No HSM return code has this
+/// bit set.
 const PKCS11_TAG: u32 = 0x0800_0000;
 
 /// Builds an array of `(name, value)` pairs from `CKR_*` constants.
@@ -62,7 +62,7 @@ pub fn is_function(word: &str) -> bool {
     word.starts_with(PREFIX)
 }
 
-/// Returns the static name of the function `word`, if it supports fault injection.
+/// Returns `word` as a static string if it names a PKCS#11 function that supports fault injection.
 #[must_use]
 pub fn function(word: &str) -> Option<&'static str> {
     FUNCTIONS.into_iter().find(|name| *name == word)

@@ -13,7 +13,7 @@ pub fn read(table: &Table, find_command: FindCommand) -> Result<Fault, String> {
     for (key, value) in table {
         match (key.as_str(), value) {
             ("on", Value::String(text)) => on = Some(text),
-            // Handled separately, because the one-line syntax can't express a name with spaces.
+            // Keep the user name out of `words`: a fault line can't express a name with spaces.
             ("user", Value::String(name)) => user = Some(name.clone()),
             ("stop", Value::String(when)) if !when.contains(char::is_whitespace) => {
                 words += &format!(" stop {when}");

@@ -89,7 +89,7 @@ mod tests {
     }
 
     #[test]
-    fn all_ones_words_multiply_without_slot_overflow() {
+    fn multiply_words_is_correct_when_all_operand_bits_are_set() {
         let full = u64::MAX;
         assert_eq!(multiply_words(full, full), multiply_bit_by_bit(full, full));
     }

@@ -124,7 +124,8 @@ fn additive<const WORDS: usize>(curve: &Curve<WORDS>, left: &[u8], right: &[u8])
     assert_eq!(a_point, multiply_bit_by_bit(curve, &a.encode(order), curve.generator));
 }
 
-/// Checks that `check` accepts an arbitrary curve point exactly if n times the point is infinity.
+/// Checks that `curve.check` accepts a point P derived from `bytes` if and only if nP is the point
+/// at infinity, where n is the order of the base point.
 fn orders_checked<const WORDS: usize>(curve: &Curve<WORDS>, bytes: &[u8]) {
     let mut bytes = bytes[..Element::<WORDS>::LENGTH].to_vec();
     bytes[0] &= 1;
