@@ -1,5 +1,5 @@
-//! Tests sessions in a forked child. This program has a single test, because a fork is only safe
-//! while no other thread uses a cluster.
+//! Tests sessions in a forked child. This test binary has a single test, because a fork is only
+//! safe while no other thread uses a cluster.
 #![allow(clippy::unwrap_used)]
 
 use std::sync::Arc;

@@ -80,7 +80,7 @@ fn handle(request: &[u8]) -> Vec<u8> {
             let mut output = Encoder::default();
             output.byte(kind as u8);
             output.bytes(reason.as_bytes());
-            // Client SDK 3 reports the HSM's own return code and message.
+            // Append the HSM's own return code and message, for Client SDK 3 to report.
             output.number(code.map_or(0, |code| code.0));
             output.bytes(code.filter(|_| is_reworded).map_or(reason, ReturnCode::text).as_bytes());
             output.into_bytes()

@@ -17,7 +17,7 @@ pub struct ChosenAttributes {
     pub manage_m_value: u8,
 }
 
-/// The caller-specified attributes for one key.
+/// The caller-specified attributes for a secret key or for one half of a key pair.
 #[deprecated(note = "use `KeyTemplate`")]
 #[derive(Clone, Debug)]
 pub struct ChosenHalf {

@@ -76,7 +76,7 @@ actions! {
     Delete = "delete";
     /// Stores a certificate.
     AddCertificate = "add-certificate";
-    /// Modifies a certificate. `name` lists the changed attributes by number.
+    /// Modifies a certificate. The event's `name` field lists the changed attributes by number.
     ChangeCertificate = "change-certificate";
     /// Deletes a certificate.
     DeleteCertificate = "delete-certificate";
@@ -107,9 +107,10 @@ pub struct Event {
     pub node: NodeId,
     /// A bitmask of the nodes that returned `code`.
     pub nodes: u32,
-    /// Key or certificate handles, the user type's number, or a timestamp, depending on the action.
+    /// The action's numeric arguments: key or certificate handles, a user type number, or a
+    /// timestamp.
     pub numbers: [u64; 2],
-    /// The user's name. `ChangeCertificate` and `Removed` store a list of numbers here instead.
+    /// The user's name. For `ChangeCertificate` and `Removed` events, a list of numbers instead.
     pub name: String,
 }
 

@@ -175,7 +175,7 @@ impl Key {
         self.booleans.has(Attribute::Extractable) && !self.booleans.has(Attribute::WrapWithTrusted)
     }
 
-    /// Whether it is an Ed25519 key.
+    /// Whether this is an Ed25519 key.
     #[must_use]
     pub fn is_edwards(&self) -> bool {
         self.key_type == KeyType::Ec && self.modulus_bits == ED25519.nid
@@ -294,10 +294,11 @@ pub struct KeyOptions {
     pub shared_with: Vec<UserId>,
     /// The number of users who must approve using or managing the private or secret key.
     pub m_value: u8,
-    /// The number of nodes that must hold the key for the request to be complete.
+    /// The number of nodes that must receive the new key, or the request is reported as incomplete.
     pub minimum_servers: u8,
-    /// Overrides the HSM's default attributes, `label`, `id`, `extractable`, `wrap_with_trusted`
-    /// and the management quorum. Superseded by [`KeyTemplate`](crate::KeyTemplate).
+    /// Explicit attributes for the new key. If set, they override the HSM's defaults, `label`,
+    /// `id`, `extractable`, `wrap_with_trusted` and the management quorum. Superseded by
+    /// [`KeyTemplate`](crate::KeyTemplate).
     #[allow(deprecated)]
     pub chosen: Option<ChosenAttributes>,
 }

@@ -124,7 +124,7 @@ mod tests {
     use proptest::prelude::*;
 
     #[test]
-    fn documented_handles_split_into_node_and_serial() {
+    fn example_handles_convert_to_and_from_node_id_and_serial_number() {
         let handle = Handle(262_177);
         assert_eq!((handle.node(), handle.serial()), (1, 33));
         assert_eq!(Handle::new(1, 35), Handle(262_179));

@@ -68,9 +68,9 @@ reasons! {
     PublicKey(key: Handle) => ARGUMENTS_BAD, "{} is a public key, which needs no wrapping";
     /// The quorum token doesn't have enough approvals.
     TooFewApprovals {
-        /// The number of users who have approved it.
+        /// The number of users who have approved the token.
         given: usize,
-        /// The number of users who must approve it.
+        /// The number of approvals that the token needs.
         needed: u8,
     } => QUORUM_NOT_MET, "{} of {} users have approved it";
     /// The cluster uses hsm1.medium HSMs, which don't support this operation.
@@ -117,7 +117,8 @@ impl Status {
     /// The reason for the refusal, if the return code alone doesn't show it.
     #[must_use]
     pub fn reason(&self) -> Option<Reason> {
-        // Parsed from the text, because a new field would break programs that construct `Status`.
+        // The reason is parsed from `detail`, because storing it in a new field would break
+        // programs that construct `Status`.
         Reason::parse(self.detail.as_deref()?)
     }
 }

@@ -77,7 +77,7 @@ pub(crate) fn write(attributes: &[(AttributeNumber, &[u8])]) -> Zeroizing<Vec<u8
     let mut record = Zeroizing::new(Vec::with_capacity(length));
     for (attribute, value) in attributes {
         record.extend_from_slice(&attribute.to_be_bytes());
-        // Keys are far shorter than 4 GiB.
+        // The cast can't truncate, because attribute values are far shorter than 4 GiB.
         record.extend_from_slice(&(value.len() as u32).to_be_bytes());
         record.extend_from_slice(value);
     }

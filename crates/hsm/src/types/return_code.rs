@@ -7,7 +7,7 @@ pub struct ReturnCode(pub u32);
 /// Where a code's number and text come from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Origin {
-    /// The number and the text are publicly known.
+    /// The real CloudHSM's number and text, which are publicly known.
     Public,
     /// The error condition is known, but its real number or text isn't, so kmu chose its own within
     /// the appropriate range.
@@ -122,8 +122,8 @@ return_codes! {
     TOO_FEW_OFFICERS = 0xbf, "HSM Error: " "M value is more than the number of officers with a registered key", Kmu;
     /// A quorum token was requested for an operation that doesn't need approval.
     QUORUM_NOT_ASKED = 0xc0, "HSM Error: " "This key doesn't need approvals", Kmu;
-    /// The data isn't a valid quorum token for this cluster, or a file to approve has officers'
-    /// tokens for several changes.
+    /// The data isn't a valid quorum token for this cluster, or the token file being approved mixes
+    /// crypto officer tokens for different operations.
     TOKEN_INVALID = 0xc1, "HSM Error: " "This is not a token of this cluster", Kmu;
     /// The token was used or deleted, or its session has ended.
     TOKEN_UNKNOWN = 0xc2, "HSM Error: " "This token doesn't exist any more", Kmu;
@@ -198,7 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn unknown_code_has_generic_text_with_range_prefix() {
+    fn unknown_return_code_has_a_generic_message_with_the_prefix_for_its_range() {
         assert_eq!(ReturnCode(0xff).text(), "HSM Error: Unknown error code");
         assert_eq!(ReturnCode(0x4000_0001).text(), "LIQUIDSECURITY: Unknown error code");
     }

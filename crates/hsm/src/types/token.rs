@@ -28,7 +28,7 @@ pub const TOKEN_LENGTH: usize = SIGNED_LENGTH + mac::MAC_LENGTH;
 /// The time until a new token expires, in milliseconds.
 pub const TOKEN_LIFETIME: Milliseconds = 10 * 60 * 1000;
 
-/// The length of the authenticated part in bytes.
+/// The length in bytes of the part of a token that the HMAC covers.
 const SIGNED_LENGTH: usize = 64;
 
 /// The magic string and format version at the start of every token.
@@ -65,7 +65,7 @@ impl Service {
         SERVICES.iter().find(|row| row.2 == self).map_or(0, |row| row.0)
     }
 
-    /// Whether the service is approved by crypto officers rather than by a key's users.
+    /// Whether crypto officers, rather than a key's users, approve this service's operations.
     #[must_use]
     pub fn is_officers(self) -> bool {
         matches!(self, Self::ManageUsers | Self::ManageQuorum)
@@ -99,9 +99,9 @@ pub struct Token {
     /// The key that the token applies to. For crypto officer services, this is 0 or
     /// [`WHOLE_CLUSTER`].
     pub key: Handle,
-    /// The user who requested it.
+    /// The user who requested the token.
     pub requester: UserId,
-    /// The session that requested it.
+    /// The session that requested the token.
     pub session: SessionId,
     /// Random bytes that make each token unique.
     pub nonce: [u8; 16],
@@ -228,7 +228,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn decode_never_panics(bytes: Vec<u8>) {
+        fn decoding_arbitrary_bytes_as_a_token_fails_without_a_panic(bytes: Vec<u8>) {
             prop_assert_eq!(Token::decode(&bytes, &Zeroizing::new([5; 32])), None);
         }
     }

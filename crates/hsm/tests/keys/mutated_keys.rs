@@ -9,9 +9,10 @@ use kmu_hsm::crypto::{fake_pem, numbers, pem, random};
 use kmu_test_support::rng::stride;
 use pkcs8::der::Encode;
 
-/// Truncates a file at every length, changes every byte in several ways, and appends a byte. Only
-/// every `stride()`th truncation or change is used. Without `thorough`, each byte is only changed
-/// once, because parsing an EC key needs a slow scalar multiplication.
+/// Generates mutations of `file`: truncated at each length, with each byte changed, and with a byte
+/// appended. Only every `stride()`th truncation or change is used. Each byte is changed in four
+/// ways if `thorough` is set, and otherwise in one, because parsing an EC key is slow (it needs a
+/// scalar multiplication).
 fn mutations(file: &[u8], thorough: bool) -> impl Iterator<Item = Vec<u8>> {
     let cuts = (0..file.len()).map(|length| file[..length].to_vec());
     let changes = (0..file.len()).flat_map(move |at| {
@@ -129,7 +130,8 @@ fn mutated_dsa_keys_are_rejected_or_valid() {
     });
     println!("DSA: {} mutations, {} accepted", tally.tried, tally.accepted);
     assert!(tally.tried > 5_000 / stride(), "{}", tally.tried);
-    // Only a mutation of x can yield another valid key.
+    // Few mutations are accepted, because only changing the private value x can yield another valid
+    // key.
     assert!((1..150).contains(&tally.accepted), "{}", tally.accepted);
 }
 
@@ -166,7 +168,7 @@ fn mutated_pem_files_are_rejected_or_valid() {
     run_public(include_bytes!("../../../../tests/support/keys/ec.pub"), &mut tally, read);
     println!("PEM: {} mutations, {} accepted", tally.tried, tally.accepted);
     assert!(tally.tried > 2_000 / stride(), "{}", tally.tried);
-    // Fake PEM keys have their own parser.
+    // Fake PEM files, which hold a key handle, have a separate parser. It must not panic either.
     let fake = fake_pem::rsa(&[0xc5; 128], &[1, 0, 1], 77).unwrap();
     assert_eq!(fake_pem::examine(fake.as_bytes()), Ok(fake_pem::Examined::Handle(77)));
     for mutation in mutations(fake.as_bytes(), true) {

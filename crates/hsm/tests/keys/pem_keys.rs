@@ -13,8 +13,8 @@ fn text(scratch: &Scratch, name: &str) -> Vec<u8> {
     std::fs::read(scratch.path(name)).unwrap()
 }
 
-/// Reads a private key from a file, writes it again, and checks that OpenSSL derives the same
-/// public key.
+/// Reads a private key from a PEM file, re-encodes it, and checks that OpenSSL derives the same
+/// public key from the result.
 fn read(scratch: &Scratch, name: &str) -> kmu_hsm::crypto::asymmetric::PrivateKey {
     let key =
         read_private_key(&text(scratch, name)).unwrap_or_else(|error| panic!("{name}: {error}"));
@@ -147,7 +147,7 @@ fn pem_layouts_that_openssl_accepts_are_accepted() {
     assert_eq!(read, 3 * (12 * 5 + 6 + 1));
 }
 
-/// Also checks that OpenSSL rejects each of them.
+/// Also checks that OpenSSL rejects each malformed block.
 #[test]
 #[ignore = "needs openssl"]
 fn malformed_pem_blocks_are_rejected() {
@@ -272,7 +272,7 @@ fn mismatched_ec_pairs_and_off_curve_points_are_rejected() {
             "{}",
             curve.name
         );
-        // A point that is not on the curve.
+        // A public key whose point isn't on the curve must be rejected too.
         let mut point = curve.public_point(&secret).unwrap();
         let last = point.len() - 1;
         point[last] ^= 1;

@@ -63,7 +63,7 @@ fn check(scratch: &Scratch, engine: Engine, key: &PrivateKey, name: &str) {
         }
         assert_eq!(verify(mechanism, message, &[]), Ok(nothing));
 
-        // The signature has no trailing padding, so OpenSSL can read it as is.
+        // Check that our signature has no trailing padding, so that OpenSSL can read it as is.
         if mechanism.scheme == Scheme::Ecdsa {
             let curve = key.public.curve().unwrap();
             assert!(ours.len() <= padded_length(curve), "{name}");

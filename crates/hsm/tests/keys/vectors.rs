@@ -15,7 +15,7 @@ use pkcs8::der::Encode;
 enum Verdict {
     Valid,
     Invalid,
-    /// The case may be accepted or rejected.
+    /// Either result passes: the implementation may accept or reject the input.
     Acceptable,
 }
 
@@ -123,7 +123,7 @@ fn ec_keys_pass_cavp_vectors() {
         case.check(PublicKey::from_der(&ec_public_key(curve, &point)).is_ok());
         if !scalar.is_empty() {
             assert_eq!(curve.public_point(&curve.secret(scalar).unwrap()), Ok(point.clone()));
-            // Compress the point and decompress it.
+            // Check that the compressed point decompresses to the original.
             let bit = if curve.is_binary() { None } else { Some(y[y.len() - 1] & 1) };
             let forms = bit.map_or(vec![2, 3], |bit| vec![2 + bit]);
             let found = forms.iter().any(|form| {
@@ -149,7 +149,8 @@ fn dsa_keys_pass_cavp_vectors() {
         let public = PublicKey::from_der(&spki(DSA, Some(&parameters), &y));
         assert_eq!(private(None).unwrap().public, *public.as_ref().unwrap(), "{}", case.name);
         case.check(private(Some(&y)).is_ok());
-        // Pairing with the previous case's public key, whose parameters may differ, must fail.
+        // A private key that embeds the previous case's public key must be rejected, whether or not
+        // their domain parameters match.
         if let Some(other) = last.replace(y) {
             assert_eq!(private(Some(&other)).err(), Some(Error::Mismatch), "{}", case.name);
         }
@@ -171,8 +172,8 @@ fn rsa_signatures_pass_published_vectors() {
     assert!(by_mechanism.iter().all(|count| *count > 0), "{by_mechanism:?}");
 }
 
-/// Returns true if `blob` unwraps to `plaintext`, or is rejected because `plaintext` is empty.
-/// Panics if it unwraps to anything else.
+/// Returns whether unwrapping `blob` gives the expected result: `plaintext`, or an error if
+/// `plaintext` is empty. Panics if it unwraps to anything else.
 fn opens(
     mechanism: u32,
     parameters: &Parameters<'_>,
@@ -195,8 +196,8 @@ fn opens(
     }
 }
 
-/// Checks that unwrapping gives the case's expected result. If a valid case wraps an empty key,
-/// [`opens`] expects it to be rejected.
+/// Checks that unwrapping `blob` gives the test case's expected result. An empty key must be
+/// rejected even if the case is marked valid (see [`opens`]).
 fn check_opening(
     case: &Case<'_>,
     mechanism: u32,

@@ -1,4 +1,4 @@
-//! User operations as values that can be generated, printed and replayed.
+//! The operations that the model test runs, and functions that generate them at random.
 
 use super::rules::{Class, USERS};
 use crate::rng::Rng;
@@ -27,7 +27,7 @@ pub enum Operation {
     Find(Filter),
     FindSingle(u64),
     KeyInfo(u64),
-    /// Reads a key's token attribute.
+    /// Reads a key's TOKEN attribute, which says whether the key is persistent.
     Token(u64),
     Delete(u64),
     SetToken(u64, bool),
@@ -41,7 +41,7 @@ pub enum Operation {
 #[derive(Clone, Debug)]
 pub struct Options {
     pub label: u8,
-    /// 0 means that the key has no ID.
+    /// The number that the key's ID is built from, or 0 for no ID.
     pub id: u8,
     pub session: bool,
     pub extractable: bool,
@@ -50,7 +50,7 @@ pub struct Options {
 }
 
 impl Options {
-    /// The options that apply to a key of this class.
+    /// Returns these options adjusted for `class`: a public key has no shared users or quorum.
     pub fn of(&self, class: Class) -> Self {
         let mut options = self.clone();
         if class == Class::Public {
@@ -76,8 +76,8 @@ pub fn draw_login(rng: &mut Rng) -> Operation {
     Operation::LogIn { user_type, name, password }
 }
 
-/// Generates a random operation. If `guesses` is set, many are logins as the same user, usually
-/// with a wrong password.
+/// Generates a random operation. If `guesses` is set, about one in four simulates password
+/// guessing: a login as one fixed user, usually with a wrong password.
 pub fn draw(rng: &mut Rng, guesses: bool) -> Operation {
     let handle = rng.next() >> 16;
     if guesses && rng.one_in(4) {
@@ -88,7 +88,7 @@ pub fn draw(rng: &mut Rng, guesses: bool) -> Operation {
     match rng.below(40) {
         0..4 => {
             let (name, user_type, password) = *rng.pick(&USERS);
-            // Mostly crypto users, with the right type and password.
+            // Most logins are by a crypto user, with the correct user type and password.
             let (name, user_type, password) =
                 if rng.one_in(3) { (name, user_type, password) } else { *rng.pick(&USERS[2..]) };
             let user_type = if rng.one_in(12) { *rng.pick(&["CU", "CO", "AU"]) } else { user_type };
@@ -116,8 +116,8 @@ pub fn draw(rng: &mut Rng, guesses: bool) -> Operation {
 fn options(rng: &mut Rng) -> Options {
     let session = rng.one_in(4);
     let mut shared_with = Vec::new();
-    // The command line refuses to share session keys. User 7 doesn't exist, and 1 and 2 aren't
-    // crypto users.
+    // Share only token keys, because the command-line tool refuses to share session keys. Sometimes
+    // include invalid users: 7 doesn't exist, and 1 and 2 aren't crypto users.
     if !session && rng.one_in(2) {
         let most = if rng.one_in(6) { 1..8 } else { 3..7 };
         shared_with = most.filter(|_| rng.one_in(2)).collect();

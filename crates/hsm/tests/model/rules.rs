@@ -55,7 +55,7 @@ pub struct Key {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Expected {
     pub code: u32,
-    /// The handles that are created or found.
+    /// The handles of the keys that the operation creates or finds.
     pub handles: Vec<u64>,
     /// Other returned values: a key's owner, shared users and quorum size (m value), its token
     /// attribute, or the users' failed login counts.
@@ -94,7 +94,7 @@ impl Model {
         }
     }
 
-    /// Maps a random number to a handle, which may not have been assigned yet.
+    /// Maps a random number to a key handle, which might not have been assigned yet.
     pub fn handle(&self, number: u64) -> u64 {
         let given = self.next - 6;
         6 + number % (given + 2)

@@ -41,7 +41,7 @@ fn scheme(input: &mut Decoder<'_>, direction: Direction) -> Result<CipherScheme>
         (0, _) => CipherScheme::Ecb,
         (1, _) => CipherScheme::Cbc(iv),
         (2, _) => CipherScheme::Counter { block: iv, bits: 128 },
-        // The caller's IV is ignored.
+        // For GCM encryption, the HSM generates the IV, so the caller's is ignored.
         (3, Direction::Encrypt) => CipherScheme::GcmWithVector { additional_data, tag_length },
         (3, Direction::Decrypt) => CipherScheme::Gcm { vector: iv, additional_data, tag_length },
         (4, _) => CipherScheme::RsaPkcs1,
@@ -59,7 +59,7 @@ pub fn cipher(input: &mut Decoder<'_>, output: &mut Encoder, direction: Directio
     let data = input.bytes()?;
     let is_limited =
         matches!(scheme, CipherScheme::Gcm { .. } | CipherScheme::GcmWithVector { .. });
-    // When decrypting, allow 16 extra bytes for the GCM tag.
+    // AES-GCM input has a size limit. When decrypting, allow 16 extra bytes for the tag.
     if is_limited
         && data.len() > MAX_SINGLE_PART + if direction == Direction::Decrypt { 16 } else { 0 }
     {
@@ -114,7 +114,7 @@ fn wrapping(input: &mut Decoder<'_>) -> Result<(WrapMechanism, Option<CipherSche
         4 => (RsaPkcs, None),
         5 => (RsaOaep, Some(oaep(functions, additional_data.clone())?)),
         6 => (RsaAes, None),
-        // AES-CBC, which is only for unwrapping.
+        // AES-CBC, which is only for unwrapping. The cipher overrides the placeholder mechanism.
         7 => (NistAesWrapNoPad, Some(CipherScheme::Cbc(iv.clone()))),
         _ => return Err(malformed()),
     };
@@ -191,7 +191,8 @@ pub fn derive(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let derivation = match hash {
         // `first` is the peer's public point, and `second` is the KDF's shared info.
         Some(hash) => Derivation::Ecdh { point: first, hash: Some(hash), shared_info: second },
-        // `first` and `second` are the fixed input before and after the `width`-bit counter.
+        // `first` and `second` are the KDF's fixed input data, which goes before and after the
+        // `width`-bit counter.
         None => Derivation::Counter {
             function: MacScheme::Cmac,
             input: vec![
@@ -231,7 +232,8 @@ pub fn agree(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
         // The secret is as long as one coordinate, and `modulus` holds both of the public point's
         // coordinates.
         let length = key.modulus.len() / 2;
-        // The HSM can only export keys, so derive a temporary key and extract it.
+        // The HSM doesn't return a shared secret directly, so derive it as a temporary key and
+        // extract that.
         let kind = KeyType::GenericSecret;
         let secret = admitted.derive_key(base, &derivation, kind, length, &template);
         let secret = secret.into_result()?;

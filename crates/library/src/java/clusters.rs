@@ -46,7 +46,8 @@ pub struct OpenCluster {
 struct ImplicitLogin {
     name: String,
     password: Zeroizing<String>,
-    /// How many times the session had been lost at the time of the last login.
+    /// The client's count of lost sessions at the last login. Used to detect that a session was
+    /// lost since then.
     losses: u64,
 }
 
@@ -73,7 +74,7 @@ const MAX_RANDOM: usize = 1 << 20;
 pub fn client(input: &mut Decoder<'_>) -> Result<Arc<OpenCluster>> {
     let (number, generation) = (input.number()?, input.number()?);
     let open = lock(CLUSTERS.get()).get(number)?;
-    // Requests without a key have generation 0.
+    // Reject keys from before the cluster was recreated. Requests without a key send generation 0.
     if generation != 0 && generation != open.generation {
         return Err(Error::other("the key belongs to a cluster that was deleted"));
     }
@@ -81,8 +82,8 @@ pub fn client(input: &mut Decoder<'_>) -> Result<Arc<OpenCluster>> {
     Ok(open)
 }
 
-/// Runs a request. If another thread loses the session meanwhile and the request fails, reports the
-/// lost connection rather than a side effect such as "not logged in".
+/// Runs a request. If it fails and another thread lost the session in the meantime, returns the
+/// lost-connection error instead of a side effect such as "not logged in".
 pub fn reporting_loss(
     input: &mut Decoder<'_>,
     run: impl FnOnce(&mut Decoder<'_>) -> Result<()>,
@@ -155,14 +156,14 @@ impl OpenClusters {
         Ok(())
     }
 
-    /// Opens a cluster with the next generation number.
+    /// Opens a cluster and assigns it the next generation number.
     fn next(
         &mut self,
         config: ClusterConfig,
         sdk: ClientSdk,
         is_default: bool,
     ) -> Result<Arc<OpenCluster>> {
-        // An invalid location is reported below, when the cluster is opened.
+        // Ignore an invalid location here, because opening the cluster below reports it.
         if let Ok(location) = config.options.location() {
             FRONTEND
                 .log
@@ -172,7 +173,7 @@ impl OpenClusters {
         let mut client = Client::open_as(&config, &FRONTEND.configure(), |_| library)
             .map_err(|error| Error::other(error.to_string()))?;
         if sdk == ClientSdk::Three {
-            // These aren't configurable in Client SDK 3.
+            // Client SDK 3 has no settings for the following, so they have fixed values.
             client.rules.key_availability_check = Some(false);
             client.rules.ecdh_without_kdf = Some(true);
             client.behaviour.extracts_keys = true;
@@ -202,7 +203,7 @@ impl OpenCluster {
             }
             let answer = login.log_in(LOGIN, LoginType::CryptoUser, &user.name, &user.password);
             if answer.as_ref().is_err_and(|status| status.code == ReturnCode::LOGIN_FAILURE) {
-                // Retrying would lock the user out.
+                // Discard the rejected credentials, because retrying them would lock the user out.
                 *implicit = None;
                 return Ok(answer?);
             }
@@ -243,15 +244,16 @@ fn for_java(options: Options) -> Options {
     Options { warn: |text| FRONTEND.log.warn(text), find_command: ignore_command, ..options }
 }
 
-/// The user's default cluster. Client SDK 3 has no configuration file that lists others.
+/// The configuration of the default cluster. Client SDK 3 uses this, because it has no
+/// configuration file that lists clusters.
 fn default_config() -> Result<ClusterConfig, ConfigurationError> {
     Ok(for_java(kmu_client::options_of(library_path().as_deref())?).into())
 }
 
-/// Resolves a program's configuration to the cluster in the configuration file that has its ID or
-/// address, or else to a separate cluster with its ID. Without an ID or a match, it is the default
-/// cluster, and an empty `text` selects the file's first one. The result doesn't depend on which
-/// other clusters the program uses.
+/// Determines which cluster to open for the program's configuration, `text`. Prefers the cluster in
+/// the configuration file with the same ID or address. Without a match, an ID selects a separate
+/// cluster, and no ID selects the default one. An empty `text` selects the file's first cluster.
+/// The result doesn't depend on which other clusters the program uses.
 fn resolve_config(text: &str) -> Result<ClusterConfig, ConfigurationError> {
     let installed = FRONTEND.clusters(library_path().as_deref(), for_java);
     if text.is_empty() {
@@ -260,7 +262,7 @@ fn resolve_config(text: &str) -> Result<ClusterConfig, ConfigurationError> {
     let content = ClientFile::from_text(text)?;
     let options = for_java(Options::from_environment().and_then(Options::lasting)?);
     let mut described = first(clusters_in(&content, &options)?)?;
-    // A program that configures its own cluster doesn't need a valid configuration file.
+    // Ignore errors in the configuration file, since the program supplied its own configuration.
     let known = installed.unwrap_or_default();
     FRONTEND.log.configure(content.logging);
     let id = &described.options.cluster_id;
@@ -271,7 +273,7 @@ fn resolve_config(text: &str) -> Result<ClusterConfig, ConfigurationError> {
     let same = known.iter().find(|it| has_id(it)).or(known.iter().find(|it| has_address(it)));
     match (same.cloned(), id) {
         (Some(known), _) if described.servers.is_empty() => return Ok(known),
-        // Use the known cluster with this program's settings.
+        // Use the matching cluster from the configuration file, but with the program's settings.
         (Some(ClusterConfig { options: Options { cluster_id, is_further, .. }, .. }), _) => {
             described.options = Options { cluster_id, is_further, ..described.options };
         }
@@ -302,7 +304,8 @@ fn first(clusters: Vec<ClusterConfig>) -> Result<ClusterConfig, String> {
     clusters.into_iter().next().ok_or_else(|| String::from("the configuration contains no cluster"))
 }
 
-/// Logs that a fault for one of the command-line tools is ignored.
+/// Resolves the command that a fault targets to `None`, and logs that the fault is ignored. Java
+/// providers don't run the command-line tools' commands.
 fn ignore_command(name: &str) -> Option<&'static str> {
     FRONTEND.ignore_command(name, &format!("Java faults can target {}", JAVA_CLASSES.join(", ")))
 }
@@ -315,13 +318,14 @@ pub fn log_in(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
     let client = current(number)?;
     let mut implicit = lock(&client.implicit);
     let mut login = client.login();
-    // The user may have been deleted, and another one may have the name now.
+    // Check that the current login is still valid: its user might have been deleted, and a new user
+    // might have the same name.
     let is_valid = matches!(login.begin_without_fault().login_status().value, Some(Some(_)));
     let is_same = login.user().is_some_and(|(_, user)| user.eq_ignore_ascii_case(name));
     if is_implicit && is_valid && is_same {
         drop((implicit, login));
-        // Still check the password, but keep the login so that the other providers keep their
-        // session keys.
+        // This user is already logged in. Check the password, but don't log in again: the other
+        // providers would lose their session keys.
         return Ok(client.check_password(LOGIN, name, password).map(drop)?);
     }
     let answer = login.log_in(LOGIN, LoginType::CryptoUser, name, password);
@@ -343,7 +347,7 @@ pub fn log_in(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
     })
 }
 
-/// Returns the cluster with this ID, reopening it if it was deleted.
+/// Returns the open cluster with ID `number`, first reopening it if its storage was deleted.
 fn current(number: u32) -> Result<Arc<OpenCluster>> {
     let open = lock(CLUSTERS.get()).get(number)?;
     if !open.is_deleted() {
@@ -374,7 +378,7 @@ pub fn log_out(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
 pub fn random(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let length = input.length()?;
-    // The jars of earlier versions don't send this flag.
+    // The flag says whether the request is for `SecureRandom`. Older JARs don't send it.
     let command = if input.flag().unwrap_or(true) { SECURE_RANDOM } else { "" };
     if length > MAX_RANDOM {
         return Err(Error::other(format!(

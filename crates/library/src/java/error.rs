@@ -15,8 +15,8 @@ pub enum ErrorKind {
     Locked = 3,
     /// A user is logged in already.
     LoggedIn = 4,
-    /// The HSM is busy or has failed, or the provider itself can't work, as after a panic or
-    /// without a configured address.
+    /// The HSM is busy or has failed, or the provider can't operate, for example after a panic or
+    /// because no address is configured.
     Internal = 5,
     /// The connection to the HSMs was lost.
     Lost = 6,
@@ -43,8 +43,8 @@ pub struct Error {
     pub reason: String,
     /// The HSM's return code, if the HSM rejected the request.
     pub code: Option<ReturnCode>,
-    /// True if `reason` replaces the HSM's message, for example with Client SDK 5's wording. Client
-    /// SDK 3 then reports the HSM's own message instead.
+    /// True if `reason` replaces the HSM's message, for example because it uses Client SDK 5's
+    /// wording. Client SDK 3 then reports the message for `code` instead.
     pub is_reworded: bool,
     /// True if this request triggered a `session lost` fault that specifies a return code. That
     /// code must not be replaced with the generic lost-connection error.
@@ -72,8 +72,8 @@ impl Error {
         Self { code: Some(code), is_reworded: true, ..self }
     }
 
-    /// Adjusts an error from a key search: Client SDK 5 reports a missing login as a lost
-    /// connection.
+    /// Converts a key search's "not logged in" error to a lost connection, which is how Client SDK
+    /// 5 reports it. Other errors are unchanged.
     pub fn for_search(self, sdk: ClientSdk) -> Self {
         if (self.kind, sdk) != (ErrorKind::Unauthenticated, ClientSdk::Five) {
             return self;
@@ -84,7 +84,7 @@ impl Error {
 
     /// The error for a template that lacks a required attribute.
     pub fn incomplete(missing: &str) -> Self {
-        // Don't reword this prefix: users search for it.
+        // Don't reword this prefix: users look up the error by its exact text.
         let text = "Attributes being specified are incomplete: Incomplete template";
         Self::new(ErrorKind::Incomplete, format!("{text}: {missing} is missing"))
     }
@@ -113,7 +113,7 @@ impl From<Status> for Error {
         }
         let known = KINDS.iter().find(|(code, _)| *code == status.code);
         let kind = known.map_or(ErrorKind::Other, |(_, kind)| *kind);
-        // Programs match on these messages, and users search for them.
+        // Don't reword these messages: programs match on them, and users look them up.
         let known = match status.code {
             ReturnCode::DAEMON_UNREACHABLE => LOST,
             ReturnCode::IN_PROGRESS => {

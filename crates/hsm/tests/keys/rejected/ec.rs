@@ -15,7 +15,7 @@ fn order(scratch: &Scratch, name: &str) -> Vec<u8> {
     let arguments = ["ecparam", "-name", name, "-text", "-noout", "-param_enc", "explicit"];
     let text = openssl(&scratch.path(""), &arguments);
     let order = text.split("Order:").nth(1).unwrap().split("Cofactor").next().unwrap();
-    // Every order is longer than eight bytes, so OpenSSL prints it in hexadecimal only.
+    // Each curve's order is longer than eight bytes, so OpenSSL prints no decimal form of it.
     let digits: String = order.chars().filter(char::is_ascii_hexdigit).collect();
     let bytes = digits.as_bytes().chunks(2);
     let bytes: Vec<u8> = bytes
