@@ -84,8 +84,8 @@ static PROVIDER: Product = Product {
 /// The environment variables that can hold `user:password`, for Client SDK 5, older SDKs and Azure.
 const PINS: [&str; 3] = ["CLOUDHSM_PIN", "n3fips_password", "azcloudhsm_password"];
 
-/// The engine or provider that was loaded first. There is only one, because they share their key
-/// methods.
+/// The engine or provider that was loaded first. Only one can be active, because they share their
+/// RSA and EC key methods.
 static LOADED: OnceLock<&Product> = OnceLock::new();
 
 /// The cluster configuration, captured at load time because the environment may be cleared later,
@@ -180,7 +180,8 @@ fn run<T>(name: &'static str, run: impl FnOnce(&Client) -> Result<T>) -> Result<
         let client = log_in()?;
         run(&client).inspect_err(|error: &Error| {
             if error.code == CKR_USER_NOT_LOGGED_IN || client.role().is_none() {
-                // The user was deleted, or the session was lost. The next call logs in again.
+                // The user was deleted or the session was lost, so drop the client to make the next
+                // call log in again.
                 lock(LOGIN.get()).client = None;
             }
         })

@@ -108,15 +108,15 @@ pub fn list_labels(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> 
     Ok(())
 }
 
-/// Reads the request's "optional" flag. If the flag is set and `is_expected` accepts the error's
-/// return code, the error becomes an empty response, which Java maps to null or false. An error
-/// that ends the session is kept.
+/// Turns an expected failure into an empty response, which Java maps to null or false. Applies if
+/// the request's "optional" flag is set, `is_expected` accepts the error's return code, and the
+/// error doesn't end the session.
 fn allow_absence(
     input: &mut Decoder<'_>,
     is_expected: fn(ReturnCode) -> bool,
     result: Result<()>,
 ) -> Result<()> {
-    // Requests that require the key to exist omit the flag.
+    // A missing flag counts as false: requests that require the key to exist don't send it.
     let is_optional = input.flag().unwrap_or(false);
     match result {
         Err(Error { code: Some(code), ends_session: false, .. })

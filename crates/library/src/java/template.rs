@@ -10,7 +10,8 @@ use kmu_hsm::{ClientSdk, KeyTemplate};
 use super::error::{Error, Result};
 use super::wire::Decoder;
 
-/// PKCS#11 attribute types that have no `Attribute` with the same number.
+/// The numbers of `CKA_VALUE` and, below, other PKCS#11 attributes that have no `Attribute` variant
+/// with the same number.
 pub const VALUE: AttributeNumber = 17;
 const PRIVATE_EXPONENT: AttributeNumber = 291;
 const PRIMES: [AttributeNumber; 2] = [292, 293];
@@ -109,7 +110,8 @@ impl<'a> AttributeList<'a> {
                     template.label = Label::new(&label).map_err(too_long("LABEL"))?;
                 }
                 Attribute::Id => template.id = KeyId::new(value).map_err(too_long("ID"))?,
-                // `with` ignores attributes that aren't boolean.
+                // Any attribute can be passed here, because `booleans.with` ignores non-boolean
+                // ones.
                 _ => template.booleans = template.booleans.with(attribute, *value == [1]),
             }
         }

@@ -71,7 +71,7 @@ impl Encoder {
     }
 
     pub fn length(&mut self, length: usize) {
-        // Java's arrays have at most 2^31 bytes.
+        // A length that Java can accept always fits in a `u32`: its arrays hold at most 2^31 bytes.
         self.number(u32::try_from(length).unwrap_or(u32::MAX));
     }
 

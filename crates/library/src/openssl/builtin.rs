@@ -49,8 +49,8 @@ unsafe fn load(library: &SharedObject) -> Result<Builtin, LoadError> {
     // it is used.
     unsafe {
         let functions = BuiltinFunctions::find(library)?;
-        // OpenSSL 3 allocates no state for its own digests if an engine returns them, so use
-        // copies.
+        // Copy each built-in digest, because OpenSSL 3 allocates no digest state when an engine
+        // returns the original.
         let copy = |(number, name): (c_int, &CStr)| {
             let builtin = (functions.EVP_get_digestbyname)(name.as_ptr());
             let copy = (!builtin.is_null()).then(|| (functions.EVP_MD_meth_dup)(builtin))?;

@@ -89,7 +89,7 @@ macro_rules! functions {
 }
 
 functions! {
-    /// The functions that the key methods need.
+    /// The libcrypto functions that kmu's RSA and EC key methods call.
     Functions
     BN_num_bits(*const BigNum) -> c_int;
     BN_bn2bin(*const BigNum, *mut u8) -> c_int;
@@ -199,7 +199,8 @@ impl SharedObject {
                 }
             }
         }
-        // OpenSSL is statically linked into the program.
+        // No shared library was found, so assume that OpenSSL is statically linked into the
+        // program.
         Self(libc::RTLD_DEFAULT)
     }
 
@@ -226,7 +227,7 @@ pub struct Libcrypto {
     number: c_int,
 }
 
-/// The first libcrypto that loaded this library.
+/// The bindings to the first libcrypto that loaded this library, or the error from resolving them.
 static LIBCRYPTO: OnceLock<Result<Libcrypto, LoadError>> = OnceLock::new();
 
 impl Libcrypto {

@@ -97,7 +97,7 @@ unsafe fn bytes(functions: &Functions, number: *const BigNum) -> Zeroizing<Vec<u
     if number.is_null() {
         return Zeroizing::default();
     }
-    // SAFETY: the buffer has room for all bits.
+    // SAFETY: `bytes` is sized from `BN_num_bits`, so it has room for the whole number.
     unsafe {
         let bits = usize::try_from((functions.BN_num_bits)(number)).unwrap_or(0);
         let mut bytes = Zeroizing::new(vec![0; bits.div_ceil(8)]);
@@ -252,11 +252,12 @@ unsafe extern "C" fn generate_rsa(
         let exponent = bytes(functions, exponent);
         match super::generate_rsa(u32::try_from(bits).unwrap_or(0), &exponent) {
             Ok(KeyReference { handle, public }) => {
-                // This fails only if the modulus is too short to embed a handle, and no HSM key is
-                // that short.
+                // `rsa_number` fails only if the modulus is too short to embed a handle, and no HSM
+                // key is that short.
                 let secret = fake_pem::rsa_number(public.len(), handle.0).unwrap_or_default();
                 let new = |bytes| number(functions, bytes);
-                // The key can't be written to a file without its primes and CRT parameters.
+                // Set the primes and CRT parameters to zero, because OpenSSL can't write the key to
+                // a file if they are missing.
                 let zero = || new(&[]);
                 c_int::from(
                     (functions.RSA_set0_key)(key, new(&public), new(&exponent), new(&secret)) == 1
@@ -296,7 +297,7 @@ unsafe extern "C" fn sign_ec(
                 let (r, s) = signed.split_at(signed.len() / 2);
                 let signature = (functions.ECDSA_SIG_new)();
                 let [r, s] = [r, s].map(|bytes| number(functions, bytes));
-                // These calls fail only if memory has run out.
+                // Creating and filling in the signature fails only if OpenSSL is out of memory.
                 let is_set =
                     !signature.is_null() && (functions.ECDSA_SIG_set0)(signature, r, s) == 1;
                 if is_set { signature } else { null_mut() }

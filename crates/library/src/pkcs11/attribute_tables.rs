@@ -14,14 +14,14 @@ use super::vendor::PARAMETER_SET;
 /// How an attribute is accessed. Selects a column of the tables.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Access {
-    /// In the template of `C_GenerateKey` or `C_GenerateKeyPair`. Templates that modify or copy a
-    /// key use this column, too.
+    /// Set in the template of `C_GenerateKey` or `C_GenerateKeyPair`. Templates that modify or copy
+    /// a key use this column, too.
     Generate,
-    /// In the template of `C_CreateObject`.
+    /// Set in the template of `C_CreateObject`.
     Create,
-    /// In the template of `C_UnwrapKey`.
+    /// Set in the template of `C_UnwrapKey`.
     Unwrap,
-    /// In the template of `C_DeriveKey`.
+    /// Set in the template of `C_DeriveKey`.
     Derive,
     /// Read from an existing key.
     Read,

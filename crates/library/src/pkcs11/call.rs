@@ -27,7 +27,7 @@ pub struct Call<'a> {
 }
 
 impl Call<'_> {
-    /// Sends the function's request on a connection that no other thread is using.
+    /// Sends this call's request to the cluster, on a connection that no other thread is using.
     pub fn send<T>(
         self,
         operation: Operation,
@@ -45,8 +45,8 @@ impl Call<'_> {
         self.token.with(|session| update(session, request(self.function, operation), run))
     }
 
-    /// Like [`Call::update`], but never uses the guest session, which serves keys that need no
-    /// login. Used for certificates, data objects and a crypto officer's requests.
+    /// Like [`Call::update`], but never uses the guest session (the HSM session for keys that need
+    /// no login). Used for certificates, data objects and a crypto officer's requests.
     pub fn on_cluster<T>(
         self,
         operation: Operation,
@@ -83,7 +83,7 @@ impl Call<'_> {
             let same = FindKey { id: Some(id), class: Some(class), ..FindKey::default() };
             Ok(is_named && request.find_key(&same).into_result()?.len() > 1)
         });
-        // The key already exists, so a failed search must not fail the call.
+        // Ignore a failed search: the key has already been created, so the call must succeed.
         if found.unwrap_or(false) {
             FRONTEND.log.warn(&"another key has the same CKA_ID, which hsm1.medium would reject");
         }
@@ -130,8 +130,8 @@ pub fn end<T>(operation: &mut Option<T>) -> Result<T> {
     operation.take().ok_or(Error::CKR_OPERATION_NOT_INITIALIZED)
 }
 
-/// Rejects a single-part call during a multi-part operation. The real library returns a wrong
-/// result instead.
+/// Fails if `is_wrong`, which means that a single-part call was made during a multi-part operation.
+/// The real library returns an incorrect result instead of failing.
 pub fn check_order(is_wrong: bool) -> Result<()> {
     let reason =
         "a multi-part operation is in progress: finish it with the matching Final function";

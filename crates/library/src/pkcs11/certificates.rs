@@ -14,9 +14,9 @@ use super::template::{self, TemplateAttribute};
 /// An attribute type, its rule symbol (see `attribute_tables`) and its maximum length in bytes.
 pub type ObjectAttributeRow = (CK_ATTRIBUTE_TYPE, u8, usize);
 
-/// The certificate attributes. The plain token (`KMU_PKCS11=standard`) accepts any valid value for
-/// the booleans and the category, and so does Azure's library, except for `CKA_PRIVATE`. If one of
-/// them isn't stored, its symbol gives its value.
+/// The attributes of a certificate. The plain token (`KMU_PKCS11=standard`) accepts any valid value
+/// for the booleans and the category, and so does Azure's library, except for `CKA_PRIVATE`. If one
+/// of those isn't stored, it reads as its rule symbol: `1` is true, and `0` is false or zero.
 const CERTIFICATE: [ObjectAttributeRow; 19] = [
     (CKA_CLASS, b'!', 8),
     (CKA_CERTIFICATE_TYPE, b'!', 8),
@@ -119,7 +119,8 @@ pub fn is_session_object(handle: Handle) -> bool {
     handle.0 & SESSION_FLAG == SESSION_FLAG
 }
 
-/// Whether a `CKA_CLASS` entry is `CKO_CERTIFICATE` or, on a plain token, `CKO_DATA`.
+/// Whether a `CKA_CLASS` entry is `CKO_CERTIFICATE` or, on the plain token (`KMU_PKCS11=standard`),
+/// `CKO_DATA`.
 pub fn is_class(rules: &Rules, class: &TemplateAttribute<'_>) -> bool {
     match class.number() {
         Ok(CKO_DATA) => rules.is_standard,

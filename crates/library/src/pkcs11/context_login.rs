@@ -11,13 +11,14 @@ use super::extra_attributes;
 use super::rules::Rules;
 use super::token::Token;
 
-/// Tracks whether an operation is still waiting for the PIN.
+/// Tracks whether an operation still needs a `CKU_CONTEXT_SPECIFIC` login.
 pub struct ContextLogin {
     is_pending: bool,
 }
 
 impl ContextLogin {
-    /// The initial state for an operation that uses `key`.
+    /// Creates the login state for a new operation with `key`. `ability` is the attribute that
+    /// permits the operation, such as `Attribute::Sign`.
     pub fn new(rules: &Rules, key: &Key, ability: Attribute) -> Self {
         let is_private = matches!(ability, Attribute::Sign | Attribute::Decrypt);
         Self { is_pending: rules.is_standard && is_private && extra_attributes::needs_pin(key) }

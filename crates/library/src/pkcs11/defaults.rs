@@ -27,8 +27,8 @@ pub const STANDARD: Defaults = Defaults(&[&[
     (CKA_COPYABLE,    b"11111"),
     (CKA_DESTROYABLE, b"11111"),
     (CKA_DERIVE,      b"000--"),
-    // PKCS#11 leaves these defaults to the token, except that secret keys default to non-sensitive
-    // and unwrapped keys to extractable.
+    // PKCS#11 leaves the defaults below up to the token, except that secret keys default to
+    // non-sensitive and unwrapped keys to extractable.
     (CKA_SENSITIVE,   b"-10--"),
     (CKA_EXTRACTABLE, b"1uu--"),
     (CKA_PRIVATE,     b"01100"),

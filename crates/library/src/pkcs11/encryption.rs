@@ -50,13 +50,13 @@ pub enum BufferOutput {
 /// An active encryption or decryption.
 pub struct CipherOperation {
     direction: Direction,
-    /// `None` once the last input has been processed.
+    /// The cipher's running state, or `None` once the last input has been processed.
     cipher: Option<kmu_hsm::Encryption>,
     key: Handle,
     /// The mechanism, and the key attribute that must permit the operation.
     usage: (&'static Mechanism, Attribute),
-    /// Output that didn't fit the caller's buffer, and a digest of its input to recognize the
-    /// retry.
+    /// Output that didn't fit the caller's buffer, and a hash of the input that produced it. The
+    /// hash identifies a retry of the same call.
     pending: Option<(Zeroizing<Vec<u8>>, Vec<u8>)>,
     /// Whether the operation has become multi-part.
     has_parts: bool,
@@ -137,9 +137,9 @@ pub fn run(
     check_order(running.has_parts && matches!(data, Chunk::All(_)))?;
     let max_output = running.max_output(data);
     let Some(capacity) = capacity else {
-        // For a non-empty part, the plain token reports at least 1 byte, because some programs pass
-        // NULL for a 0-byte buffer. That would look like another length query, and the input would
-        // be lost.
+        // For non-empty input to an `Update` call, the plain token (`KMU_PKCS11=standard`) asks for
+        // at least 1 byte. Some programs pass NULL for a 0-byte buffer, which would look like
+        // another length query, so the input would be lost.
         let needs_buffer = call.token.rules.is_standard && matches!(data, Chunk::Part([_, ..]));
         return Ok(BufferOutput::RequiredLength(max_output.max(needs_buffer.into())));
     };
@@ -152,7 +152,7 @@ pub fn run(
     let digest = || signature::Hash::Sha256.of(data.bytes());
     let mut pending = match running.pending.take() {
         Some((pending, of)) if !matches!(data, Chunk::Part(_)) && of == digest() => {
-            // The user may have lost access to the key since the output was computed.
+            // Check the key again: the user may have lost access since the output was computed.
             call.token.with(|session| {
                 let request = session.begin_without_fault();
                 key_check::check_key(call.token, &request, running.key, running.usage)

@@ -13,8 +13,8 @@ pub struct Error {
     pub code: CK_RV,
     /// The cause and how to fix it, for the log.
     pub reason: Cow<'static, str>,
-    /// True if an injected fault specified this PKCS#11 code or ended the session. False if the
-    /// fault only specified an HSM return code.
+    /// Whether fault injection produced this PKCS#11 code, by specifying it or by ending the
+    /// session. False for a fault that only specified an HSM return code.
     pub is_injected: bool,
     /// The HSM's own return code, if it rejected the request.
     pub hsm_code: Option<ReturnCode>,
@@ -50,8 +50,9 @@ impl Error {
     }
 }
 
-/// Declares a constant such as `Error::CKR_SESSION_COUNT` for each code and its advice. There is no
-/// other conversion from a bare code, so the compiler ensures that every error has a reason.
+/// Declares an `Error` constant, such as `Error::CKR_SESSION_COUNT`, for each return code, with the
+/// given advice as its reason. There is no other conversion from a bare code, so the compiler
+/// ensures that every error has a reason.
 macro_rules! advice {
     ($($code:ident: $advice:literal,)*) => {
         impl Error {

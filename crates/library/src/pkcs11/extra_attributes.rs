@@ -35,8 +35,8 @@ pub fn set(key: &mut KeyTemplate, attribute: CK_ATTRIBUTE_TYPE, value: &[u8]) {
 pub fn apply(key: &mut KeyTemplate, entry: &TemplateAttribute<'_>) -> Result<()> {
     let TemplateAttribute { attribute, value, .. } = *entry;
     match attribute {
-        // These are the defaults, and a key can't be changed back to them, so they needn't be
-        // stored.
+        // Don't store `CKA_COPYABLE` true or `CKA_ALWAYS_AUTHENTICATE` false: they are the
+        // defaults, and a key can't be changed back to them.
         CKA_COPYABLE if entry.boolean()? => {}
         CKA_ALWAYS_AUTHENTICATE if !entry.boolean()? => {}
         CKA_ALWAYS_AUTHENTICATE | CKA_COPYABLE | CKA_SIGN_RECOVER | CKA_VERIFY_RECOVER => {

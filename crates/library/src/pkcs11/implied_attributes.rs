@@ -54,7 +54,8 @@ pub fn check_change(template: &[TemplateAttribute<'_>], key: &Key) -> Result<()>
     })
 }
 
-/// Rejects an attribute unless it matches the key.
+/// Fails with `CKR_TEMPLATE_INCONSISTENT` if `matches` is false, meaning that the template's value
+/// for `attribute` disagrees with the key.
 pub fn check(attribute: CK_ATTRIBUTE_TYPE, matches: bool) -> Result<()> {
     if matches {
         return Ok(());

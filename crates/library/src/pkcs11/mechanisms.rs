@@ -59,7 +59,8 @@ pub enum Signs {
     Message(HashScheme, Hash),
     /// Passes the caller's data to the scheme without hashing it first.
     Data(SignatureScheme),
-    /// RSA-PSS, with the salt length in the parameter. With `None`, the input is already a hash.
+    /// RSA-PSS, with the salt length from the mechanism's parameter. Holds the hash function to
+    /// apply, or `None` if the input is already a hash.
     Pss(Option<Hash>),
     /// Ed25519, or Ed25519ph if the parameter sets `phFlag`.
     Edwards,
@@ -89,7 +90,8 @@ pub enum Wraps {
     With(Wrapping),
     /// Uses the wrap mechanism at this index in `Token::key_wraps`.
     Mapped(usize),
-    /// Uses the mechanism's data encryption cipher. FIPS mode allows only unwrapping.
+    /// Encrypts the key with the cipher that the mechanism uses for data. FIPS mode allows only
+    /// unwrapping.
     Cipher,
 }
 
@@ -126,7 +128,7 @@ pub struct Mechanism {
     /// The maximum input length per call (per message for a MAC) in the vendors' libraries, in
     /// bytes. The plain token (`KMU_PKCS11=standard`) ignores it.
     pub limit: usize,
-    /// Whether only a plain token supports the mechanism.
+    /// Whether only the plain token (`KMU_PKCS11=standard`) supports the mechanism.
     pub is_only_standard: bool,
 }
 
@@ -191,7 +193,7 @@ impl Mechanism {
         Self { limit, ..self }
     }
 
-    /// Restricts the mechanism to plain tokens.
+    /// Restricts the mechanism to the plain token (`KMU_PKCS11=standard`).
     const fn only_standard(self) -> Self {
         Self { is_only_standard: true, ..self }
     }

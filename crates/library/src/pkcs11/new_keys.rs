@@ -157,7 +157,8 @@ pub fn copy(
     object: CK_OBJECT_HANDLE,
     template: &[TemplateAttribute<'_>],
 ) -> Result<CK_OBJECT_HANDLE> {
-    // Ignore an invalid handle for now, because `CKR_FUNCTION_NOT_SUPPORTED` takes precedence.
+    // Don't report an invalid handle yet: `CKR_FUNCTION_NOT_SUPPORTED` from `check_edits` takes
+    // precedence.
     if let Some(handle) = call.object(object).ok().filter(|it| StoredCertificate::has(*it)) {
         return stored_objects::copy(call, handle, template);
     }
@@ -245,7 +246,7 @@ pub fn kind_of(rules: &Rules, template: &[TemplateAttribute<'_>]) -> Result<KeyK
 pub fn length(token: &Token, template: &[TemplateAttribute<'_>], key_type: KeyType) -> Result<u32> {
     let requested = implied_attributes::value_length(template)?;
     let length = token.client.secret_length(key_type, requested.unwrap_or(0))?;
-    // Triple DES keys have a fixed length.
+    // The lengths can differ, because a Triple DES key has a fixed length whatever was requested.
     implied_attributes::check(CKA_VALUE_LEN, requested.is_none_or(|it| it == length))?;
     Ok(length)
 }

@@ -50,7 +50,7 @@ impl ObjectHandles {
 
     /// Returns the HSM handle for an object handle.
     pub fn find(&self, number: CK_OBJECT_HANDLE) -> Option<Handle> {
-        // Leave it to the HSM to reject an unknown handle.
+        // With `uses_hsm_handles`, pass any handle through, and let the HSM reject an unknown one.
         let kept = self.uses_hsm_handles.then_some(Handle(number));
         kept.or_else(|| self.handles.get(&number).copied())
     }
@@ -88,7 +88,7 @@ pub enum AttributeData {
     Known(Vec<u8>),
     /// A wrap or unwrap template, as boolean attributes and their values.
     Template(Vec<(CK_ATTRIBUTE_TYPE, bool)>),
-    /// Key material, which must be fetched from the cluster separately.
+    /// The attribute is key material, whose value must be fetched from the cluster separately.
     Secret,
 }
 

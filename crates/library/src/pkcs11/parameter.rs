@@ -9,7 +9,7 @@ use super::mechanisms::Mechanism;
 /// The caller's `CK_MECHANISM`.
 pub struct RequestedMechanism<'a> {
     pub number: CK_MECHANISM_TYPE,
-    /// The row in the mechanism table, or `None` for an unknown mechanism.
+    /// The mechanism's row in `MECHANISMS`, or `None` if the mechanism is unknown.
     pub row: Option<&'static Mechanism>,
     /// The parsed `pParameter`.
     pub parameter: Parameter<'a>,

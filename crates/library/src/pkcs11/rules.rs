@@ -74,7 +74,7 @@ pub struct Rules {
     pub curves_without_fips_ecdh: &'static [u16],
     /// Whether `C_OpenSession` fails if the cluster is unreachable.
     pub opens_sessions_on_hsm: bool,
-    /// The HSM's return codes that this library reports differently from the others.
+    /// Overrides for the default mapping from HSM return codes to PKCS#11 codes.
     codes: &'static [(ReturnCode, CK_RV)],
     /// Troubleshooting hints that refer to this library's tools.
     pub hints: Hints,
@@ -92,7 +92,8 @@ pub struct Rules {
     pub is_azure: bool,
 }
 
-/// The mechanisms that Client SDK 3 uses for `CKM_AES_KEY_WRAP` and `CKM_AES_KEY_WRAP_PAD`.
+/// The wrap algorithms that implement `CKM_AES_KEY_WRAP` and `CKM_AES_KEY_WRAP_PAD` in Client SDK
+/// 3.
 pub const SDK_3_KEY_WRAPS: [Wrapping; 2] = [Wrapping::AesKeyWrapPadPkcs5, Wrapping::NistAesWrapPad];
 
 /// The mechanisms that Client SDK 5 introduced.
@@ -214,7 +215,7 @@ const STANDARD: Rules = Rules {
     tables: &[PLAIN, COMMON],
     unlisted: &[CKM_EC_EDWARDS_KEY_PAIR_GEN, CKM_EDDSA, vendor::EDDSA],
     is_measured: false,
-    // NSS logs in only if this flag is set. CloudHSM's library doesn't set it.
+    // NSS logs in only if `CKF_USER_PIN_INITIALIZED` is set. CloudHSM's library doesn't set it.
     flags: AWS_5.flags | CKF_USER_PIN_INITIALIZED,
     allows_read_only_session_keys: true,
     immutable: &[CKA_CLASS, CKA_KEY_TYPE, CKA_TOKEN, CKA_PRIVATE],
@@ -269,8 +270,8 @@ impl Rules {
         }
     }
 
-    /// Normalizes a template's `CKA_KEY_TYPE`. A plain token treats the HMAC key types as generic
-    /// secrets.
+    /// Normalizes a template's `CKA_KEY_TYPE`. The plain token (`KMU_PKCS11=standard`) treats the
+    /// HMAC key types as generic secrets.
     pub fn key_type(&self, number: CK_KEY_TYPE) -> CK_KEY_TYPE {
         match number {
             CKK_SHA_1_HMAC | CKK_SHA224_HMAC | CKK_SHA256_HMAC | CKK_SHA384_HMAC
@@ -294,8 +295,8 @@ impl Rules {
         (self.is_standard || !row.is_only_standard) && !self.without.contains(&row.number)
     }
 
-    /// Returns a mechanism's table row with this library's overrides, or `None` if it is
-    /// unsupported.
+    /// Returns this library's version of a row from `MECHANISMS`: its override if it has one, or
+    /// else `common`. Returns `None` if the library doesn't support the mechanism.
     pub fn row(&self, common: Option<&'static Mechanism>) -> Option<&'static Mechanism> {
         let common = common.filter(|row| self.has(row))?;
         Some(self.overrides.iter().find(|row| row.number == common.number).unwrap_or(common))

@@ -72,7 +72,8 @@ fn find_keys(
             CKA_KEY_TYPE if number() == Some(vendor::ML_DSA_KEY as u32) => {
                 filter.key_type = Some(kmu_hsm::key::ML_DSA.into());
             }
-            // The cluster stores both types as EC keys.
+            // The cluster stores `CKK_EC` and `CKK_EC_EDWARDS` keys as the same type, so each
+            // result's type must be compared afterward.
             CKA_KEY_TYPE
                 if rules.is_standard && matches!(entry.number(), Ok(CKK_EC | CKK_EC_EDWARDS)) =>
             {
@@ -93,7 +94,7 @@ fn find_keys(
             }
             CKA_LABEL => match std::str::from_utf8(entry.value) {
                 Ok(label) => filter.label = Some(label.to_owned()),
-                // Labels are always UTF-8, so nothing can match.
+                // Stored labels are always UTF-8, so a label that isn't can't match any key.
                 Err(_) => return Ok(Vec::new()),
             },
             // The cluster's filter narrows the search, but the attribute must still be compared,
@@ -115,8 +116,8 @@ fn find_keys(
             _ => others.push(entry),
         }
     }
-    // Exclude unsupported key types, because programs stop at an object whose attributes they can't
-    // read.
+    // Exclude unsupported key types, because programs stop iterating when they reach an object
+    // whose attributes they can't read.
     let candidates = request.find_other_keys(&filter, &HIDDEN_KEY_TYPES).into_result()?;
     if others.is_empty() {
         return Ok(candidates);
@@ -136,8 +137,8 @@ fn find_keys(
         let is_match =
             others.iter().all(|entry| match objects::read(rules, &key, entry.attribute) {
                 Ok(AttributeData::Known(value)) => value == entry.value,
-                // The key lacks the attribute, or it is a secret value or a nested template, which
-                // never match.
+                // No match if the key lacks the attribute, or if its value is key material or a
+                // nested template.
                 _ => false,
             });
         found.extend(is_match.then_some(handle));

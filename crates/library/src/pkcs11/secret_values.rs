@@ -64,7 +64,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn storage_failure_is_an_error_rather_than_a_sensitive_key() {
+    fn storage_failure_during_export_is_an_error_not_a_denial() {
         let export = |code| {
             let status = Status { code, nodes: None, detail: None };
             revealed(Answer::<()> { status, value: None })

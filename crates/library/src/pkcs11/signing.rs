@@ -25,7 +25,7 @@ pub struct SignOperation {
     scheme: SignatureScheme,
     /// The hash function and its running state, if the mechanism hashes.
     hasher: Option<(Hash, Hasher)>,
-    /// The data so far, if the mechanism doesn't hash.
+    /// The input buffered so far, if the mechanism doesn't hash it first.
     data: Vec<u8>,
     /// The allowed input lengths, in bytes.
     lengths: RangeInclusive<usize>,
@@ -59,7 +59,7 @@ fn eddsa_scheme(mechanism: &RequestedMechanism<'_>) -> Result<(SignatureScheme, 
         mechanism.check_no_parameter()?;
         return Ok(whole);
     };
-    // The flag is one byte, and the rest of its `CK_ULONG` is padding.
+    // `phFlag` is one byte, and the rest of its `CK_ULONG` is padding.
     match (flag.to_ne_bytes()[0], context) {
         (CK_FALSE, 0) => Ok(whole),
         (_, 0) => Ok((SignatureScheme::Hash(HashScheme::Ed25519ph), Some(Hash::Sha512))),

@@ -167,7 +167,7 @@ impl Slot {
             self.token.client.abandon_login()?;
         }
         match ended {
-            // The user was deleted, so this logout error is expected.
+            // Logout fails with this code if the user was deleted, so ignore it.
             Err(error) if error.code == CKR_USER_NOT_LOGGED_IN => guests_ended,
             ended => ended.and(guests_ended),
         }
@@ -178,9 +178,9 @@ impl Slot {
         self.end_login(Some(call.function))
     }
 
-    /// Runs a call in a session. If any thread triggers a fault that closes the sessions meanwhile,
-    /// the call fails, because without the login even a successful search would be wrong. The
-    /// exception is a change that the cluster has already applied, which must be reported as a
+    /// Runs a call in a session. If an injected fault on any thread closes the sessions during the
+    /// call, the call fails: with the login gone, even a successful search could have wrong
+    /// results. However, a change that the cluster has already applied is still reported as a
     /// success.
     pub fn run(
         &self,
@@ -201,7 +201,8 @@ impl Slot {
             return Err(injected.unwrap_or(Error::CKR_SESSION_HANDLE_INVALID));
         }
         if result.as_ref().is_err_and(|error| error.code == CKR_USER_NOT_LOGGED_IN) {
-            // The call's own error matters more, and the next `C_Login` retries the cleanup.
+            // Ignore a cleanup error so that it doesn't hide the call's error. The next `C_Login`
+            // retries the cleanup.
             let _ = self.end_login_of_deleted_user();
         }
         result
@@ -239,7 +240,8 @@ impl Slot {
     }
 
     /// Logs out, and clears whatever could leak to the next user: active operations, pending output
-    /// and key handles. If `function` is `None`, this happens only if the user was deleted.
+    /// and key handles. `function` is the PKCS#11 function that is logging out. If it is `None`,
+    /// does nothing unless the user was deleted.
     fn end_login(&self, function: Option<&'static str>) -> Result<()> {
         let public = if function.is_some() { self.public_keys() } else { Vec::new() };
         self.token.log_out(function, || {
@@ -269,7 +271,8 @@ impl Slot {
             keys.retain(|key| request.describe_key(*key).value.is_some_and(is_public));
             Ok(keys)
         });
-        // An error must not prevent the logout. It only invalidates more handles than necessary.
+        // An error must not prevent the logout. An empty list just invalidates more handles than
+        // necessary.
         public.unwrap_or_default()
     }
 

@@ -42,8 +42,8 @@ impl Limit {
     }
 
     fn check(self, length: CK_ULONG) -> Result<usize> {
-        // A failed `C_GetAttributeValue` sets the length to `CK_UNAVAILABLE_INFORMATION`, and some
-        // programs pass that on.
+        // Some programs pass `CK_UNAVAILABLE_INFORMATION` as a length, because a failed
+        // `C_GetAttributeValue` left it in their template. Report that as a bad argument.
         let code = if length == CK_UNAVAILABLE_INFORMATION { CKR_ARGUMENTS_BAD } else { self.code };
         let known = usize::try_from(length).ok().filter(|length| *length <= self.max);
         known.ok_or_else(|| {
@@ -76,7 +76,7 @@ impl<const MAX: usize, const CODE: CK_RV> Argument for Bytes<MAX, CODE> {
     type Value<'a> = &'a [u8];
 
     unsafe fn read<'a>(raw: *mut u8, length: CK_ULONG) -> Result<&'a [u8]> {
-        // SAFETY: the trait requires `length` readable bytes at `raw`.
+        // SAFETY: `Argument::read` requires `length` readable bytes at `raw`.
         unsafe { slice(raw, length, Limit::new(MAX, CODE)) }
     }
 }
@@ -90,7 +90,8 @@ impl<T: 'static, const MAX: usize> Argument for InOut<T, MAX> {
     type Value<'a> = &'a mut [T];
 
     unsafe fn read<'a>(raw: *mut T, length: CK_ULONG) -> Result<&'a mut [T]> {
-        // SAFETY: the trait requires `length` writable elements at `raw`, which nothing else uses.
+        // SAFETY: `Argument::read` requires `length` writable elements at `raw`, which nothing else
+        // uses.
         unsafe { slice_mut(raw, length, Limit::new(MAX, CKR_ARGUMENTS_BAD)) }
     }
 }
@@ -111,7 +112,7 @@ impl Argument for TemplateArgument {
         length: CK_ULONG,
     ) -> Result<Vec<TemplateAttribute<'a>>> {
         let flat = |it: &CK_ATTRIBUTE| {
-            // SAFETY: the trait requires `ulValueLen` readable bytes at `pValue`.
+            // SAFETY: `Argument::read` requires `ulValueLen` readable bytes at `pValue`.
             let value = unsafe { slice(it.pValue.cast::<u8>(), it.ulValueLen, VALUE) }?;
             Ok(TemplateAttribute { attribute: it.type_, value, inner: Vec::new() })
         };
@@ -121,13 +122,14 @@ impl Argument for TemplateArgument {
             }
             // Only one level of nesting is meaningful, so deeper templates aren't parsed.
             let count = it.ulValueLen / size_of::<CK_ATTRIBUTE>() as CK_ULONG;
-            // SAFETY: the value of these two attributes is an array of `ulValueLen` bytes.
+            // SAFETY: for a wrap or unwrap template, `pValue` is a `CK_ATTRIBUTE` array that is
+            // `ulValueLen` bytes long.
             let inner = unsafe { slice(it.pValue.cast::<CK_ATTRIBUTE>(), count, INNER_TEMPLATE) }?;
             let inner = inner.iter().map(flat).collect::<Result<_>>()?;
             Ok(TemplateAttribute { attribute: it.type_, value: &[], inner })
         };
         let limit = Limit::new(MAX_ATTRIBUTES, CKR_ARGUMENTS_BAD);
-        // SAFETY: the trait requires `length` attributes at `raw`.
+        // SAFETY: `Argument::read` requires `length` attributes at `raw`.
         unsafe { slice(raw, length, limit) }?.iter().map(attribute).collect()
     }
 }
@@ -137,8 +139,8 @@ pub struct OutPointer<T>(*mut T);
 
 impl<T> OutPointer<T> {
     pub fn put(self, value: T) -> Result<()> {
-        // SAFETY: `read` requires that the pointer is valid for writes, and has checked that it
-        // isn't NULL.
+        // SAFETY: `Argument::read` requires that the pointer is valid for writes, and has checked
+        // that it isn't NULL.
         unsafe { self.0.write(value) };
         Ok(())
     }
@@ -182,8 +184,8 @@ impl<T: Copy> Buffer<T> {
 
     /// The number of elements that fit in the buffer, or `None` if it is NULL.
     pub fn capacity(&self) -> Option<usize> {
-        // SAFETY: `read` requires that `length` is valid for reads, and has checked that it isn't
-        // NULL.
+        // SAFETY: `Argument::read` requires that `length` is valid for reads, and has checked that
+        // it isn't NULL.
         let capacity = || unsafe { self.length.read() };
         (!self.buffer.is_null()).then(|| usize::try_from(capacity()).unwrap_or(usize::MAX))
     }
@@ -195,7 +197,8 @@ impl<T: Copy> Buffer<T> {
 
     fn fill(&self, elements: &[T]) -> Result<()> {
         check_fit(elements, self.capacity())?;
-        // SAFETY: `read` requires that a non-NULL buffer is valid for `capacity` elements.
+        // SAFETY: `Argument::read` requires that a non-NULL buffer is valid for `capacity`
+        // elements.
         unsafe { self.buffer.copy_from(elements.as_ptr(), elements.len()) };
         OutPointer(self.length).put(number(elements.len()))
     }
@@ -224,7 +227,8 @@ fn check_fit<T>(elements: &[T], capacity: Option<usize>) -> Result<()> {
     Err(Error::new(CKR_GENERAL_ERROR, reason))
 }
 
-/// A buffer for one batch of results. Some programs overstate its capacity.
+/// The output buffer for one batch of `C_FindObjects` results. Some programs overstate its
+/// capacity, so it can't be treated as a slice of `max_count` elements.
 pub struct PartialBuffer<T> {
     buffer: *mut T,
     max_count: usize,
@@ -252,7 +256,7 @@ impl<T: Copy> PartialBuffer<T> {
 
     pub fn fill(&self, elements: &[T]) -> Result<()> {
         check_fit(elements, (!self.is_missing()).then_some(self.max_count))?;
-        // SAFETY: `read` requires that a non-NULL buffer is valid for the results, up to
+        // SAFETY: `Argument::read` requires that a non-NULL buffer is valid for the results, up to
         // `max_count`.
         unsafe { self.buffer.copy_from(elements.as_ptr(), elements.len()) };
         Ok(())
@@ -321,7 +325,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn result_longer_than_predicted_is_not_written() {
+    fn output_that_would_overflow_the_buffer_fails_without_writing() {
         for (count, code) in [(4, None), (5, Some(CKR_GENERAL_ERROR))] {
             type Fill = fn(&Buffer<u8>, Vec<u8>) -> Result<()>;
             let fills: [Fill; 3] = [
@@ -340,7 +344,7 @@ mod tests {
     }
 
     #[test]
-    fn null_buffer_is_not_written() {
+    fn writing_to_a_null_output_buffer_fails() {
         let mut length = 4;
         let buffer = Buffer { buffer: null_mut(), length: &raw mut length };
         let error = buffer.put_output(BufferOutput::Data(vec![7])).unwrap_err();
@@ -350,7 +354,7 @@ mod tests {
     }
 
     #[test]
-    fn batch_longer_than_requested_is_not_written() {
+    fn partial_buffer_rejects_more_than_max_count_elements() {
         let mut memory = [0; 4];
         let batch = PartialBuffer { buffer: memory.as_mut_ptr(), max_count: 2 };
         assert_eq!(batch.fill(&[7; 3]).unwrap_err().code, CKR_GENERAL_ERROR);

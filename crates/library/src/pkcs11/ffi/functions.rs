@@ -300,7 +300,8 @@ functions! {
         C_FindObjects(_, found; objects[max_count]: PartialBuffer<CK_OBJECT_HANDLE>, count: OutPointer<CK_ULONG>) {
             let found = running(found)?;
             if objects.is_missing() {
-                // AWS's samples pass NULL to count the results, so don't consume them.
+                // AWS's samples pass a NULL buffer to count the results, so keep them for the next
+                // call.
                 return count.put(number(found.len().min(objects.max_count())));
             }
             let next = search::next(found, objects.max_count());
@@ -384,7 +385,8 @@ functions! {
             key.put(deriving::derive_key(call, keys, &mechanism, base, &template)?)
         }
         C_SeedRandom(call; seed: *mut u8, _length: CK_ULONG) {
-            // The system RNG doesn't need a seed. Only AWS's libraries reject the call.
+            // The seed is ignored, because the system RNG doesn't need one. Only AWS's libraries
+            // reject the call.
             let is_accepted = !call.token.rules.is_aws();
             if is_accepted { required(seed) } else { Err(Error::CKR_RANDOM_SEED_NOT_SUPPORTED) }
         }

@@ -17,7 +17,8 @@ use crate::pkcs11::slots::Slots;
 enum LibraryState {
     #[default]
     Uninitialized,
-    /// Shared, because calls in progress can outlive `C_Finalize`.
+    /// The library is initialized. The slots are in an `Arc` because calls in progress can outlive
+    /// `C_Finalize`.
     Open(Arc<Slots>),
     /// `kmu_reset` closed the slots after `sessions` session handles had been assigned. The program
     /// may call `C_Initialize` again, or continue without doing so.
@@ -109,8 +110,9 @@ fn open(state: &mut LibraryState, sessions: CK_ULONG) -> Result<Arc<Slots>> {
     Ok(slots)
 }
 
-/// Returns the emulated library that the environment, the cluster file or this library's file name
-/// selects. Errors are ignored, because the result only affects the wording of another error.
+/// Returns which library to emulate, according to the environment, the cluster file or this
+/// library's file name. Errors are ignored, because the result only affects the wording of another
+/// error.
 fn configured_library() -> Option<Library> {
     let options = options_of(library_path().as_deref()).ok()?;
     let in_cluster_file = || read_description(&options).ok()?.clients.library;

@@ -39,9 +39,10 @@ impl Argument for MechanismArgument<'_> {
     type Value<'a> = MechanismArgument<'a>;
 
     unsafe fn read<'a>(raw: *mut CK_MECHANISM, (): ()) -> Result<MechanismArgument<'a>> {
-        // SAFETY: the trait requires one readable mechanism at `raw`.
+        // SAFETY: `Argument::read` requires one readable `CK_MECHANISM` at `raw`.
         let raw = unsafe { slice(raw, 1, FIELD) }?.first().ok_or(Error::CKR_ARGUMENTS_BAD)?;
-        // SAFETY: the trait's conditions include the parameter and its pointers.
+        // SAFETY: the requirements of `Argument::read` also cover the mechanism's parameter and the
+        // pointers in it.
         unsafe { read_mechanism(raw) }
     }
 }
