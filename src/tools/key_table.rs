@@ -30,7 +30,7 @@ const BRIEF_COLUMNS: usize = 8;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Layout {
-    /// The columns up to `shared with`.
+    /// The columns from `handle` through `shared with`.
     Brief,
     /// All columns. Empty cells show `-`, so that a row is unambiguous without its padding.
     Full,

@@ -42,7 +42,7 @@ impl Flattened {
             let Some(heredoc) = heredoc else { continue };
             parts.push((text.len(), range.start, None));
             text.push('<');
-            // The quotes map to the newlines before and after the body.
+            // The string's quotes map to the newlines before and after the here-document's body.
             parts.push((text.len(), heredocs[heredoc].text.start - 1, Some(heredoc)));
             text += &heredocs[heredoc].as_string(source);
         }
@@ -96,13 +96,13 @@ impl Heredoc {
 /// The shell construct that the scanner is inside.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum ScanContext {
-    /// Commands, terminated by the byte `end`. `cases` counts the open `case` statements.
+    /// A command list that ends at the byte `end`. `cases` counts the open `case` statements.
     Commands {
         cases: usize,
         end: u8,
     },
     Arithmetic,
-    /// Parentheses in arithmetic.
+    /// A parenthesized group in an arithmetic expression.
     Group,
     /// `${…}`.
     Braces {

@@ -8,7 +8,7 @@ use crate::shell::input::words;
 /// Splits a line into words. `in_shell` means that the shell expands the line first, as in a
 /// here-document.
 pub fn split(line: &str, in_shell: bool) -> Result<Vec<ShellWord>, String> {
-    // Hide substitutions behind markers so that the spaces in them don't split words.
+    // Temporarily replace `$(…)` substitutions with markers so that their spaces don't split words.
     let inner = if in_shell { substitutions(line) } else { Vec::new() };
     let mark = |at| format!("${{kmu_{at}}}");
     let marked = inner

@@ -12,7 +12,7 @@ pub struct LoginState {
     is_preco: bool,
     /// The login to emit before the next command.
     next_login: Option<String>,
-    /// The login that takes effect after the command being translated.
+    /// The login to emit after the current command, which changes the password.
     new_login: Option<String>,
 }
 

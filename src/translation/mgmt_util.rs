@@ -16,13 +16,14 @@ pub fn translate(
     let Lookup::Command(command) = find(name) else { return None };
     if !command.words.contains(&words.len()) {
         let usage = format!("The old tool expects {}.", command.usage());
-        // Without arguments, it may be the `key_mgmt_util` command of the same name.
+        // With no arguments, this might be the `key_mgmt_util` command of the same name, so return
+        // `None` instead of a usage error.
         return (!words.is_empty()).then_some(Err(usage));
     }
     equivalent(script, command.name, words).transpose()
 }
 
-/// The new command, or `None` if there is no rule for it here.
+/// The translated command, or `None` if this module has no rule for the original.
 type Equivalent = Result<Option<String>, String>;
 
 fn equivalent(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord]) -> Equivalent {
@@ -49,7 +50,7 @@ fn equivalent(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord]) ->
 /// Translates the commands that log in and manage users.
 fn user_command(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord]) -> Equivalent {
     Ok(Some(match name {
-        // `cluster activate` needs no login.
+        // A PRECO login translates to nothing, because `cluster activate` needs no login.
         "loginHSM" if value(words, 0) == "PRECO" => {
             script.login_state.begin_preco(&words[1]);
             String::new()
@@ -174,7 +175,8 @@ fn change_password(
     let is_preco = user_type == "PRECO";
     let role = if is_preco { "admin" } else { role(user_type)? };
     if new.is_none() {
-        // From here on, a password entered at the tool's prompt is the new one.
+        // The new password is entered at a prompt. Stop matching the variable for this user's old
+        // prompted password, so that later prompts use a new variable.
         let asked = (name.written.clone(), None);
         let old = script.passwords.values_mut().filter(|owner| **owner == asked);
         old.for_each(|owner| owner.1 = Some(String::new()));

@@ -42,7 +42,8 @@ pub struct Translation {
     pub data: Option<TrailingData>,
     /// Whether the script contains TODO comments.
     pub needs_attention: bool,
-    /// Describes the first typographic character outside comment lines, such as a curly quote.
+    /// A warning about the source's first typographic character, such as a curly quote, outside
+    /// comment lines.
     pub typography: Option<String>,
 }
 

@@ -72,7 +72,7 @@ fn pair(
 /// Translates `importPubKey`. Reads the key file, because `cloudhsm-cli` needs the key type.
 pub fn public_key(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
     let file = flags.get("-f").and_then(|file| file.value.as_deref()).unwrap_or_default();
-    // An unreadable file fails to parse below, and gets a TODO there.
+    // Treat an unreadable file as empty. It then fails to parse below, which produces a TODO.
     let content = read::key_text(Path::new(file)).unwrap_or_default();
     let key_type = match pem::read_public_key(&content) {
         Ok(key) if key.curve().is_some() => KeyType::Ec,
@@ -127,8 +127,8 @@ pub fn attributes(flags: &Flags, class: Class, key_type: KeyType) -> Result<Stri
     Ok(all.join(" "))
 }
 
-/// The options shared by all commands that create keys. `half` is `private-` for a key pair, whose
-/// quorum options name the private key, and empty otherwise.
+/// Builds the options shared by all commands that create keys. `half` is the prefix in quorum
+/// option names: `private-` for a key pair, and empty otherwise.
 pub fn options(script: &mut ScriptWriter<'_>, flags: &Flags, half: &str) -> Result<String, String> {
     let mut options = String::new();
     if flags.has("-sess") {
@@ -140,7 +140,7 @@ pub fn options(script: &mut ScriptWriter<'_>, flags: &Flags, half: &str) -> Resu
     if flags.has("-id") {
         let note = "The old tool rejected a duplicate ID, but cloudhsm-cli allows it. Check first \
             that no key has this ID.";
-        // Shell scripts are often rerun, which would create duplicates.
+        // Use a TODO in a shell script: those are often rerun, which would create duplicate IDs.
         if script.is_for_shell { script.add_todo(note) } else { script.note(note) }
     }
     if flags.has("-u") {

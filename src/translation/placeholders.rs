@@ -19,15 +19,16 @@ const RESERVED: &str = "BASH CDPATH CLOUDHSM_PIN CLOUDHSM_ROLE COLUMNS DISPLAY E
 const RESERVED_PREFIXES: [&str; 8] =
     ["BASH_", "DYLD_", "KMU_", "LC_", "LD_", "SSH_", "SUDO_", "XDG_"];
 
-/// Anything in angle brackets that isn't a pair of redirections.
+/// Matches any placeholder: text in angle brackets that isn't a pair of shell redirections.
 static ANY: LazyLock<Option<Regex>> =
     LazyLock::new(|| Regex::new(r"<[^<>\s(]([^<>]*[^<>\s])?>").ok());
 
-/// A placeholder that has an obvious variable name.
+/// Matches a placeholder whose text can serve as a variable name, such as `<app user>`.
 static NAMED: LazyLock<Option<Regex>> =
     LazyLock::new(|| Regex::new(r"<([A-Za-z][A-Za-z0-9 _-]*)>").ok());
 
-/// Surrounds a variable's name while a line is escaped. NUL doesn't normally occur in text.
+/// A temporary delimiter around variable names while a line is being escaped. NUL doesn't normally
+/// occur in text.
 const MARK: &str = "\0";
 
 /// Whether a command contains a placeholder. The text of a here-document doesn't count.
@@ -49,7 +50,7 @@ pub fn remain_in(command: &str) -> bool {
 /// Tracks the shell variables in a runbook, including those that replace placeholders.
 #[derive(Default)]
 pub struct Variables {
-    /// Variables that the reader must set.
+    /// Variables that the runbook's reader must set.
     pub required: BTreeSet<String>,
     /// Variables that the runbook's own shell commands may set.
     assigned: BTreeSet<String>,
@@ -61,8 +62,8 @@ impl Variables {
         self.assigned.extend(words.filter(|word| is_variable_name(word)).map(str::to_owned));
     }
 
-    /// Escapes a tool's command for a here-document, with a variable for each placeholder. A `$`
-    /// starts a variable only if that variable is a whole word.
+    /// Escapes an SDK 3 command for a here-document, replacing each placeholder with a variable. An
+    /// existing `$` starts a variable only if that variable is a whole word.
     pub fn heredoc_line(&mut self, line: &str) -> String {
         let Some(pattern) = NAMED.as_ref() else { return escaped(line) };
         let marked = pattern.replace_all(line, |found: &Captures<'_>| {

@@ -148,7 +148,7 @@ fn text_step(line: &str, is_in_shell: bool) -> Option<Step> {
     if let Some(command) = item.strip_prefix("$ ") {
         return Some(dollar_step(command.trim(), is_in_shell));
     }
-    // The tools indent their usage messages, which quote commands.
+    // Treat indented text as output: the tools indent their usage messages, which quote commands.
     let is_output = !is_in_shell && line.starts_with([' ', '\t']);
     let is_command = !is_output && session_tool(text).is_none() && prose::may_be_command(text);
     let comment = prose::comment(line.trim_end());
@@ -177,7 +177,7 @@ fn translate_command(script: &mut ScriptWriter<'_>, line: &str, used: &[&(String
     }
 }
 
-/// Translates a shell command. One that only opens a tool's prompt needs no equivalent.
+/// Translates a shell command. Skips one that only starts an SDK 3 tool's interactive prompt.
 fn translate_for_shell(script: &mut ScriptWriter<'_>, command: &str) {
     if session_tool(command).is_none() {
         let mut own = ScriptWriter::new(script.users);

@@ -38,7 +38,7 @@ pub struct ScriptWriter<'a> {
     /// Maps each password variable to its user and the password in the source, if any.
     pub passwords: BTreeMap<String, (String, Option<String>)>,
     pub login_state: LoginState,
-    /// Whether the new script has set or required the variables for a login.
+    /// Whether the new script already sets the login variables or checks that they are set.
     pub has_credentials: bool,
     text: String,
     /// Comments for the next command.
@@ -136,7 +136,7 @@ impl<'a> ScriptWriter<'a> {
         (self.text, self.needs_attention)
     }
 
-    /// A filter that selects the key with this handle.
+    /// Returns a `cloudhsm-cli` filter that selects the key with this handle.
     pub fn key(&mut self, handle: &ShellWord) -> String {
         let Some(value) = &handle.value else {
             return format!("key-reference={}", handle.written);

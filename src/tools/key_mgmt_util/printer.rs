@@ -15,8 +15,8 @@ pub struct Printer {
     record: json::JsonRecord,
     /// Hints to print on standard error after the JSON object.
     details: Vec<Hint>,
-    /// True if the caller should print the login hint. That hint may contain a password, so JSON
-    /// output gets a generic one instead.
+    /// True if the caller should print the hint on how to log in. That hint may contain a password,
+    /// so JSON output gets a generic one instead.
     pub(super) needs_login: bool,
 }
 

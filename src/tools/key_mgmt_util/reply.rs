@@ -25,11 +25,12 @@ pub enum Reply {
     UnknownCommand(String),
     /// Usage errors, followed by the named command's help.
     Usage(&'static str, Usage),
-    /// Usage errors of a command whose initial partition query failed.
+    /// The usage errors of a command that first queries the partition's FIPS state, and the status
+    /// of that query, which failed.
     PartitionQueryFailed(Usage, Status),
     /// Hints about the values that probably caused the command to fail.
     Hints(Vec<String>),
-    /// What to do about a failure that the client itself reported.
+    /// A hint on how to fix an error that the client itself reported.
     Advice(Hint),
     /// The reason why a command line was rejected. Text output prefixes it with `Error: `.
     Rejected(String),
@@ -69,7 +70,7 @@ pub enum Reply {
     UnreadablePublicKey(UnreadableKey),
     /// `importPrivateKey` was given a fake PEM file, which holds this handle instead of a key.
     AlreadyImported(Handle),
-    /// A private key file that can't be opened, and the reason.
+    /// A private key file couldn't be opened. Holds its path and the reason.
     KeyFileNotOpened(PathBuf, String),
     UnreadablePrivateKey(UnreadableKey),
     /// The result of `wrapKey`, its output file, and the length of the wrapped key without its
@@ -110,7 +111,7 @@ pub enum Reply {
     UnreadableInput,
 
     TokenIssued(Answer<IssuedToken>),
-    /// A token file that can't be written, and the reason.
+    /// A token file couldn't be written. Holds its path and the reason.
     TokenFileNotOpened(PathBuf, String),
     TokensListed(Answer<Vec<TokenInfo>>),
 
@@ -127,7 +128,7 @@ pub struct KeyCreated {
     pub attested: Option<bool>,
 }
 
-/// A key file that contains no key that the HSM accepts, and the reason.
+/// A key file that has no usable key, and why the key can't be used.
 pub struct UnreadableKey {
     pub file: PathBuf,
     pub reason: Unusable,
@@ -146,9 +147,9 @@ impl UnreadableKey {
 
 pub struct HostWrapped {
     pub direction: HostWrap,
-    /// True for `aesUnwrapPkcs8Buffer`.
+    /// Whether the command is `aesUnwrapPkcs8Buffer` rather than `aesWrapUnwrap`.
     pub pkcs8: bool,
-    /// Also reflects a failure to write the output file.
+    /// The command's status, which also reflects a failure to write the output file.
     pub status: Status,
     /// The wrapped or unwrapped bytes.
     pub result: Option<Zeroizing<Vec<u8>>>,
@@ -161,7 +162,7 @@ pub enum FakePem {
     Written(PathBuf),
     /// The file can't be written. Holds the reason.
     NotOpened(String),
-    /// One of the key's attributes can't be read or used.
+    /// A key attribute that the fake PEM file needs can't be read or has an unusable value.
     NoAttribute,
     /// The key isn't an RSA or EC private key.
     WrongKey,
@@ -179,8 +180,8 @@ pub enum ValidHandle {
     RealKey,
     /// The file holds the handle of a private key that is visible to the user.
     Known(u32),
-    /// The file holds a handle that isn't a private key visible to the user, or the search for it
-    /// failed.
+    /// The file's handle doesn't refer to a private key that is visible to the user, or the key
+    /// search failed.
     Unknown(u32),
 }
 
@@ -211,7 +212,7 @@ pub struct Exported {
     pub step: ExportStep,
     /// Whether the key was unwrapped locally rather than in the HSM.
     pub on_host: bool,
-    /// Also reflects a failure to write the output file.
+    /// The export's status, which also reflects a failure to write the output file.
     pub status: Status,
     pub file: PathBuf,
     pub opened: bool,
@@ -233,7 +234,7 @@ pub enum PolledKey {
 }
 
 pub struct AttributesRead {
-    /// Also reflects a failure to write the output file.
+    /// The command's status, which also reflects a failure to write the output file.
     pub status: Status,
     pub dump: Option<AttributeDump>,
     /// Whether the size and value attestations passed. Empty if they weren't requested.
@@ -284,7 +285,8 @@ impl Reply {
             Self::Hints(hints) => hints.iter().map(Hint::from).collect(),
             Self::UnreadablePublicKey(key) | Self::UnreadablePrivateKey(key) => vec![key.hint()],
             Self::Advice(hint) => vec![hint.clone()],
-            // Later firmware uses a different code for an unknown name.
+            // Later firmware returns `UNKNOWN_USER` for an unknown user name. Give the same advice
+            // as for `UNKNOWN_USER_NAME`.
             Self::LoginReturned(_, status) if status.code == ReturnCode::UNKNOWN_USER => {
                 advice(ReturnCode::UNKNOWN_USER_NAME).into_iter().collect()
             }

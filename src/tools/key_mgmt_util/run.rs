@@ -82,7 +82,7 @@ pub fn run(start: &Start, input: InputMode, indent: Option<Indent>) -> io::Resul
                 .as_deref(),
         );
     let tool = KeyMgmtUtil::new(session, output).with_hints(hints);
-    // From here on, the password is needed only for a recording.
+    // Keep the login, which holds the password, only if the session is being recorded.
     let login = login.filter(|_| start.recording.is_some()).map(|it| recorded_login(it, output));
     let ended = match input {
         InputMode::Lines => {
@@ -105,8 +105,8 @@ pub fn run(start: &Start, input: InputMode, indent: Option<Indent>) -> io::Resul
     Ok(start.end(ended, &opened.cluster))
 }
 
-/// Logs in before the first command: for `--login`, or as `KMU_USER` for a `singlecmd` without its
-/// own `loginHSM`. Returns the login only for `--login`.
+/// Logs in before the first command if `--login` was given, or as `KMU_USER` if a `singlecmd` has
+/// no `loginHSM` of its own. Returns the completed login only for `--login`.
 fn log_in(
     start: &Start,
     input: &InputMode,

@@ -17,8 +17,8 @@ pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
         return Some(found);
     }
     let command = commands::find(name)?;
-    // A command without a password flag is safe to show, unless a word looks like such a flag or
-    // the command takes no arguments, in which case any word could be a stray password.
+    // A command without a password flag is safe to show, with two exceptions: a word looks like a
+    // password flag, or the command takes no arguments, so any word could be a stray password.
     if !command.takes_secret()
         && !command.flags.is_empty()
         && !rest.iter().any(|word| command.flag(word).is_none() && is_like_secret_flag(word))
@@ -80,7 +80,7 @@ mod tests {
     use crate::shell::input::secrets::{kept, masked, mistyped};
 
     #[test]
-    fn masking_replaces_the_password_and_rejects_suspect_lines() {
+    fn masking_hides_password_and_rejects_lines_that_might_leak_one() {
         for (line, expected) in [
             ("loginHSM -u CU -p my_secret -s 'a b'", "loginHSM -u CU -p ******** -s 'a b'"),
             ("loginHSM -p 'two words' -s x", "loginHSM -p ******** -s x"),

@@ -103,7 +103,8 @@ impl Tool for KeyMgmtUtil {
     fn login_length(&self, words: &[Word]) -> usize {
         let command = words.first().and_then(|name| commands::find(name));
         let Some(login) = command.filter(|it| it.operation == Operation::Login) else { return 0 };
-        // Either `-u TYPE -s NAME -p PASSWORD` or `-u TYPE -s NAME -hpswd`.
+        // A login is 7 words (`loginHSM -u TYPE -s NAME -p PASSWORD`), or 6 if the `-hpswd` switch
+        // replaces `-p PASSWORD`.
         let is_switch = |word: &Word| {
             login.flag(word).is_some_and(|flag| flag.declaration().placeholder.is_empty())
         };

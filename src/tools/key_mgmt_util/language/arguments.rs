@@ -15,7 +15,8 @@ pub struct Arguments {
     /// The cluster's FIPS mode and vendor, for the checks and handlers that depend on them.
     pub(super) fips_mode: bool,
     pub(super) vendor: Vendor,
-    /// True if the help will be shown regardless, in which case some checks add no message.
+    /// True if the help will be shown whatever the command's checks find. Some checks then add no
+    /// message.
     pub(super) shows_help: bool,
     /// Hints about suspicious values, to show if the command fails.
     pub(super) hints: Vec<String>,
@@ -24,7 +25,7 @@ pub struct Arguments {
 /// A usage error or help request: what to print instead of running the command.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Usage {
-    /// The files that can't be read. They are reported first.
+    /// The file arguments that can't be read. They are reported before `messages`.
     pub unreadable_files: Vec<UnreadableFile>,
     pub messages: Vec<Message>,
     /// How many of `messages` were added before the command's checks ran.
@@ -98,7 +99,7 @@ impl Arguments {
         self.vendor
     }
 
-    /// Whether the help will be shown regardless of the checks.
+    /// Whether the help will be shown whatever the command's checks find.
     pub fn shows_help(&self) -> bool {
         self.shows_help
     }

@@ -58,7 +58,7 @@ pub type Check = fn(&Arguments) -> Option<Message>;
 pub enum PartitionQuery {
     Never,
     AfterChecks,
-    /// Queries before the checks, whose messages are dropped if the query fails.
+    /// The query precedes the command's checks, so their error messages are dropped if it fails.
     BeforeChecks,
 }
 
@@ -98,7 +98,7 @@ pub struct Command {
 }
 
 impl Command {
-    /// Default field values: a read-only command with no flags.
+    /// Creates a read-only command with no flags, to supply the default field values.
     pub const fn new(run: Handler) -> Self {
         Self {
             names: &[],

@@ -16,15 +16,15 @@ use kmu_hsm::settings::Vendor;
 /// A usage error message. The variants differ in indentation, prefix and line breaks.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Message {
-    /// Indented, prefixed with `Error: `.
+    /// An indented message prefixed with `Error: `.
     Error(String),
-    /// Indented, without a prefix.
+    /// An indented message without a prefix.
     Plain(String),
-    /// Unindented, prefixed with `Error: `.
+    /// An unindented message prefixed with `Error: `.
     Unindented(String),
     /// Like [`Message::Error`], but without a trailing newline.
     NoNewline(String),
-    /// Unindented, with no prefix and no leading blank line.
+    /// An unindented message with no prefix and no leading blank line.
     Remark(String),
     /// A [`Message::Remark`] about a value that only FIPS mode forbids.
     FipsRemark(String),
@@ -70,8 +70,8 @@ pub enum Rejection {
     ShowHelp,
     /// This message is shown, then the command's help.
     Message(Message),
-    /// The unknown curve error and the list of curves are shown instead of the help. Errors in
-    /// later words are reported only on standard error.
+    /// The curve is unknown. An error and the list of curves are shown instead of the help. Errors
+    /// in later arguments are reported only on standard error.
     UnknownCurve,
 }
 
@@ -125,7 +125,7 @@ pub struct Declaration {
     choice_text: fn(&str, &str) -> String,
     /// The documented values. The client passes some others through for the HSM to reject.
     pub valid: Valid,
-    /// The template for `Valid::describe`.
+    /// The template that `Valid::describe` fills in to describe the valid values.
     takes: &'static str,
     /// Describes the default value. Empty if the flag is required or takes no value.
     pub default: &'static str,
@@ -319,7 +319,7 @@ impl<T: FlagValue> Flag<T> {
         self.valid(Valid::Numbers(ranges))
     }
 
-    /// Sets the template for [`Valid::describe`].
+    /// Sets the template that [`Valid::describe`] fills in to describe the valid values.
     pub const fn takes(mut self, values: &'static str) -> Self {
         self.declaration.takes = values;
         self

@@ -29,7 +29,7 @@ impl<'a> KeyName<'a> {
     pub fn parse(word: &'a str) -> Option<Self> {
         let (class, label) = word.split_once('@')?;
         let named = ALL_CLASSES.into_iter().find(|it| it.to_string() == class);
-        // `@$LABEL` with an unset variable must not select a key that has no label.
+        // Reject an empty label: if `$LABEL` is unset, `@$LABEL` must not select an unlabeled key.
         let is_name = !label.is_empty() && (class.is_empty() || named.is_some());
         is_name.then_some(Self { class: named, label })
     }
@@ -106,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn long_list_of_candidates_is_shortened() {
+    fn ambiguous_label_error_truncates_long_list_of_keys() {
         let keys: Vec<_> = (6..20).map(|handle| (Handle(handle), Class::Secret)).collect();
         let error = KeyName { class: None, label: "a" }.select(&ALL_CLASSES, &keys).unwrap_err();
         assert!(error.starts_with("14 keys match: secret key 6, "), "{error}");

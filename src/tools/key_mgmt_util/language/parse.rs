@@ -204,8 +204,8 @@ impl Parser<'_> {
         let explained = |reason| format!("{} {}: {reason}", flag.name, quoted(word));
         Some(match keys(name.label) {
             Ok(labeled) => name.select(flag.classes, &labeled).map_err(explained),
-            // Run the command with a dummy handle. Its request fails for the same reason, so the
-            // output is the same as for a numeric handle.
+            // The lookup failed. Run the command with a dummy handle: its request fails for the
+            // same reason, so the output is the same as for a numeric handle.
             Err(status) => {
                 self.arguments.hints.extend(status.detail.map(explained));
                 Ok(NO_KEY)
@@ -260,7 +260,7 @@ impl Parser<'_> {
         if help_requested || has_error || !usage.messages.is_empty() {
             usage.help_requested = help_requested && !has_error && usage.messages.is_empty();
             usage.reasons.append(&mut arguments.hints);
-            // The command won't run, so it can't report these files itself.
+            // The command won't run, so report the unreadable files on its behalf.
             usage.reasons.extend(arguments.unreadable.iter().map(|(_, file)| file.detail()));
             return Err(usage);
         }

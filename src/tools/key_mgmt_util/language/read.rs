@@ -173,7 +173,7 @@ pub fn key_text(path: &Path) -> Result<Zeroizing<Vec<u8>>, String> {
     };
     let file = own::open(path).map_err(reason)?;
     let mut text = Zeroizing::new(Vec::with_capacity(pem::MAX_LENGTH + 1));
-    // Callers report empty text as a file without a key.
+    // On a read error, return empty text, which callers report as a file without a key.
     if Utf8::new(file).take(pem::MAX_LENGTH as u64 + 1).read_to_end(&mut text).is_err() {
         text.clear();
     }

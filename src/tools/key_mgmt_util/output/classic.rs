@@ -66,7 +66,7 @@ pub const TEMPLATES: Templates = Templates {
 fn signed(s: Style, status: &Status, file: &Path) -> String {
     let i = s.indent;
     let message = match status.code {
-        // The real client prints this even if the write failed.
+        // The real client reports the signature as written even if the write failed.
         ReturnCode::SUCCESS | ReturnCode::WRITE_OUTPUT_FILE => {
             format!("\n{i}signature is written to file {}\n", file.display())
         }

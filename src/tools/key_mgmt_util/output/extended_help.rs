@@ -80,7 +80,7 @@ mod tests {
             let style = OutputFormat::default().style();
             let text = render(style, command);
             let (_, added) = text.split_at(help::render(style, command).trim_end().len());
-            // The `createPublicKey` example contains a full modulus, so it can't fit.
+            // Skip the `createPublicKey` example, whose full modulus can't fit in 100 columns.
             for line in added.lines().filter(|line| !line.contains("createPublicKey")) {
                 assert!(line.chars().count() <= 100, "{line}");
             }
@@ -88,7 +88,7 @@ mod tests {
     }
 
     #[test]
-    fn values_section_lists_each_value_flag_once() {
+    fn extended_help_lists_each_flag_that_takes_a_value_once() {
         let command = crate::tools::key_mgmt_util::commands::find("genECCKeyPair").unwrap();
         let rows = flags(Vendor::Azure, command);
         for flag in command.flags_of(Vendor::Azure) {

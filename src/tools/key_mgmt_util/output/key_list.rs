@@ -56,7 +56,7 @@ mod tests {
     }
 
     #[test]
-    fn chunk_boundaries_do_not_affect_line_wrapping() {
+    fn handle_list_wraps_the_same_across_chunk_boundaries() {
         let classic = Style {
             indent: "  ",
             templates: &classic::TEMPLATES,

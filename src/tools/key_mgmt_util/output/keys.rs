@@ -101,7 +101,7 @@ pub fn key_exported(s: Style, exported: &Exported) -> String {
     text + &match (exported.class, exported.written) {
         (Class::Private, true) => format!("\nPEM formatted private key is written to {file}\n"),
         (Class::Private, false) if !exported.opened => String::from("failed to open file bio\n\n"),
-        // The real client prints both messages.
+        // The real client prints the success message even after reporting the failure.
         (Class::Private, false) => {
             format!("failed to write to file\n\n\nPEM formatted private key is written to {file}\n")
         }

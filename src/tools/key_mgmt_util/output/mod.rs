@@ -103,7 +103,8 @@ impl OutputFormat {
         Self { is_alibaba, is_extended: name.is_none(), ..self }
     }
 
-    /// The options that a replay needs to reproduce this output, excluding the session's options.
+    /// The kmu options that a replay needs to reproduce this output format, excluding the session
+    /// options.
     pub fn recorded_options(self) -> impl Iterator<Item = String> {
         let brief = self.is_brief.then(|| String::from("--brief-help"));
         let program = if self.is_alibaba { ALIBABA_NAME } else { "key_mgmt_util" };
@@ -160,7 +161,7 @@ impl OutputFormat {
     pub fn render(&self, reply: &Reply) -> String {
         match reply {
             Reply::HelpTable if self.is_brief => lists::brief_help(self.vendor, usize::MAX),
-            // The hint on standard error is enough.
+            // Skip the help table. The hint on standard error is enough.
             Reply::UnknownCommand(_) if self.is_brief => String::new(),
             Reply::Usage(command, usage) if self.is_brief && !usage.help_requested => {
                 replies::brief_usage(self.style(), command, usage)

@@ -30,7 +30,8 @@ pub struct Templates {
     pub cluster: &'static str,
     /// One node's status line. Takes the node ID, the code in hex, and the code's message.
     pub node: &'static str,
-    /// Whether the highest node comes first, except for `loginHSM` and `logoutHSM`.
+    /// Whether the cluster status block lists nodes in descending order. Doesn't apply to
+    /// `loginHSM` and `logoutHSM`.
     pub highest_node_first: bool,
     /// The API call names printed in result lines.
     pub calls: Calls,
@@ -180,7 +181,8 @@ mod tests {
             let files = files.map(|entry| entry.unwrap().path());
             let files = files.filter(|file| file.extension().is_some_and(|it| it == "txt"));
             let recorded: String = files.map(|it| std::fs::read_to_string(it).unwrap()).collect();
-            // `Debug` prints one template per line, and escapes templates and transcripts alike.
+            // Pretty `Debug` output lists the templates one per line. The transcripts go through
+            // `Debug` too, so that both are escaped the same way.
             let (recorded, fields) = (format!("{recorded:?}"), format!("{templates:#?}"));
             let texts = fields.lines().filter_map(|it| it.split_once('"')?.1.strip_suffix("\","));
             let lines = texts.flat_map(|text| text.split("\\n"));

@@ -66,7 +66,7 @@ pub const TEMPLATES: Templates = Templates {
 fn signed(s: Style, status: &Status, file: &Path) -> String {
     let i = s.indent;
     let message = match status.code {
-        // The real client prints this even if the write failed.
+        // The real client reports the signature as written even if the write failed.
         ReturnCode::SUCCESS | ReturnCode::WRITE_OUTPUT_FILE => {
             let file = file.display();
             format!(
@@ -87,7 +87,8 @@ fn verified(s: Style, answer: &Answer<Verdict>) -> String {
             let word = if s.is_alibaba { "verification" } else { "verifition" };
             (line(&format!("Signature {word} successful")), status.code)
         }
-        // Errors that the client detects itself use a different return code.
+        // For a signature that the client itself rejects, it prints `INVALID_INPUT` instead of the
+        // request's return code.
         Some(verdict) => match signature_error(verdict) {
             Some(words) => (line(words), ReturnCode::INVALID_INPUT),
             None => (String::new(), status.code),

@@ -35,7 +35,7 @@ pub const BEFORE_HANDLES: [&str; 3] = ["Key Handle:", "key handle:", "imported w
 /// Strings that follow a handle at the start of a line.
 pub const AFTER_HANDLES: [&str; 2] = [" is not a symmetric key", " is not a private key"];
 
-/// The names of `name: value` rows whose values vary.
+/// The `name: value` rows whose values vary between runs: each row's name and kind of value.
 pub const ROWS: [(&str, Item); 16] = [
     ("Key handle", Item::Handles),
     ("Token", Item::Tokens),

@@ -16,7 +16,7 @@ use values::NodeResult;
 /// The JSON schema version. Bump it for any change other than adding a field.
 pub const SCHEMA: u32 = 1;
 
-/// Accumulates a command's replies.
+/// Accumulates a command's replies for its JSON object.
 #[derive(Default, Serialize)]
 pub struct JsonRecord {
     #[serde(skip_serializing_if = "Map::is_empty")]
@@ -27,7 +27,7 @@ pub struct JsonRecord {
     steps: Vec<JsonStep>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     polls: Vec<Poll>,
-    /// Set once a rollback starts deleting the new keys.
+    /// The results of the key deletions in a rollback. `None` until a rollback starts.
     #[serde(skip_serializing_if = "Option::is_none")]
     rollback: Option<Vec<RequestResult>>,
     #[serde(skip_serializing_if = "Vec::is_empty")]

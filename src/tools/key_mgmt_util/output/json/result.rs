@@ -84,7 +84,7 @@ impl JsonRecord {
                     self.set("length", *length);
                 }
             }
-            // The bytes are left out, as they may be an unencrypted key.
+            // Omit the output bytes, because they may be an unencrypted key.
             Reply::HostWrapped(wrapped) => {
                 if let Some(bytes) =
                     wrapped.result.as_ref().filter(|_| wrapped.status.code.is_success())
@@ -121,7 +121,8 @@ impl JsonRecord {
             {
                 self.add_lines(files::INVALID_KEY_TYPE)
             }
-            // Add only the message, because the command's `code` already covers the result line.
+            // Add the error message but not the result line, which would duplicate the `code`
+            // field.
             Reply::UnreadablePublicKey(key) => {
                 self.add_lines(&files::unreadable_public_key("", key));
             }
