@@ -25,7 +25,8 @@ const BYTES_PER_HEX_LINE: usize = 32;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Inspection<'a> {
     Files(FileInspection<'a>),
-    /// `$ keys [LABEL]`. The tool runs this one, because it needs the cluster.
+    /// `$ keys [LABEL]`, which lists keys. The emulated tool runs it, rather than this module,
+    /// because it needs access to the cluster.
     Keys(Option<&'a str>),
 }
 
@@ -129,7 +130,7 @@ pub fn output(result: &Result<Found, Failure>) -> Zeroizing<String> {
 fn read(name: &str) -> Result<Zeroizing<Vec<u8>>, Failure> {
     let path = Path::new(name);
     let contents = match path.metadata() {
-        // A pipe or device could block forever, or swallow the rest of the script.
+        // Reading a pipe or device could block forever, or consume the rest of a piped script.
         Ok(found) if !found.is_file() && !found.is_dir() => {
             Err(io::Error::other("it isn't a regular file"))
         }

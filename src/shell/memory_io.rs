@@ -47,7 +47,7 @@ impl MemoryIo {
         self.interrupts.clone()
     }
 
-    /// The answer to the next password prompt.
+    /// Removes and returns the next queued password, to answer a password prompt.
     pub(super) fn password(&self) -> Option<Word> {
         let passwords = &mut self.buffers.borrow_mut().passwords;
         (!passwords.is_empty()).then(|| passwords.remove(0))
@@ -55,7 +55,8 @@ impl MemoryIo {
 }
 
 impl Read for MemoryIo {
-    /// Reads one line at most, so that [`MemoryIo::feed`] can replace the rest.
+    /// Reads at most one line, so that later lines stay in the input buffer, where
+    /// [`MemoryIo::feed`] can replace them.
     fn read(&mut self, target: &mut [u8]) -> io::Result<usize> {
         let mut buffers = self.buffers.borrow_mut();
         let newline = buffers.input.iter().position(|byte| *byte == b'\n');
@@ -72,7 +73,8 @@ impl Write for MemoryIo {
         let mut buffers = self.buffers.borrow_mut();
         if buffers.output.len() + text.len() > MAX_OUTPUT_LENGTH {
             buffers.overflowed = true;
-            // Interrupt the command, or one that polls and prints in a loop would never finish.
+            // Simulate Ctrl-C. Otherwise, a command that polls and prints in a loop would never
+            // finish.
             self.interrupts.press();
             return Err(io::ErrorKind::FileTooLarge.into());
         }

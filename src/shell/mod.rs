@@ -58,7 +58,8 @@ pub struct Shell {
     silent_command: Option<SilentCommand>,
 }
 
-/// A command that ran before the first prompt. Its output appears only in a recording.
+/// A command that ran before the first prompt, such as an automatic login. Its output isn't
+/// printed, but is included in a recording.
 pub struct SilentCommand {
     pub line: Word,
     pub output: String,
@@ -75,7 +76,8 @@ pub struct ShellOptions {
 }
 
 impl ShellOptions {
-    /// Returns the result for an invalid command line. The real tools treat that as success.
+    /// Returns how the run ends when its command line is invalid. The real tools treat that as
+    /// success.
     pub fn refused(self) -> Ended {
         match (self.strict, self.presentation.persona) {
             (true, _) => Ended::CommandFailed,
@@ -134,7 +136,7 @@ impl Shell {
             Input::Keyboard => LineSource::piped(standard_input::open_for_prompt()?),
             Input::Terminal => LineSource::Terminal(Terminal::plain()?),
             Input::Editor(editing) => {
-                // Only their color distinguishes inline hints from typed text.
+                // Inline hints need color, or they would look like typed text.
                 let hints = screen == Screen::Color;
                 LineSource::Terminal(Terminal::with_editor(history, editing, hints)?)
             }
@@ -308,8 +310,8 @@ impl Shell {
         self.console.print(&self.tool.notice(notice, self.options.presentation.format));
     }
 
-    /// Prints the notice that precedes a line's output. It may contain a password, so it isn't
-    /// recorded.
+    /// Prints a notice that echoes a script line or a `singlecmd` command. The notice may contain a
+    /// password, so it isn't recorded.
     fn print_frame(&mut self, notice: Notice<'_>) {
         self.console.print_frame(&self.tool.notice(notice, self.options.presentation.format));
     }

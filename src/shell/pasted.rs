@@ -17,7 +17,7 @@ fn typed<'l>(line: &'l str, tool: &dyn Tool) -> Option<&'l str> {
     if let Some(typed) = after_prompt(line) {
         return Some(typed);
     }
-    // Guides are inconsistent about the spaces around `>`.
+    // Also match the prompt with different spacing around `>`, which varies between guides.
     let (name, typed) = line.split_once('>')?;
     let name = name.trim_end_matches(' ');
     let is_prompt = |text: &str| after_prompt(text).is_some_and(str::is_empty);

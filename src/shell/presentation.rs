@@ -38,21 +38,21 @@ pub enum Format {
 pub enum Persona {
     #[default]
     Kmu,
-    /// Invoked under a real tool's name, which disables kmu's conveniences.
+    /// Invoked under a real tool's name, which disables extras such as kmu's banner and spinners.
     RealTool,
 }
 
 /// Where command lines come from.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Input {
-    /// A pipe or a file.
+    /// A script on standard input, from a pipe or a file.
     #[default]
     Script,
-    /// A terminal, but with output redirected, as in `kmu | tee log`.
+    /// Input is typed at a terminal, but output is redirected, as in `kmu | tee log`.
     Keyboard,
     /// A terminal without the line editor.
     Terminal,
-    /// A terminal with a line editor, and its key bindings if `--editing` chose them.
+    /// A terminal with the line editor. Holds the editing mode from `--editing`, if given.
     Editor(Option<Editing>),
 }
 
@@ -67,7 +67,8 @@ pub enum Echo {
     Masked,
 }
 
-/// What standard output can show. The tools' output is never colored in a pipe or a file.
+/// Whether standard output is a terminal, and if so, whether to use color. The tools' output is
+/// never colored in a pipe or a file.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Screen {
     /// Standard output isn't a terminal.
@@ -77,11 +78,12 @@ pub enum Screen {
     Color,
 }
 
-/// What kmu prints on standard error besides fatal errors. Each level includes the one before.
+/// The verbosity level of standard error, apart from fatal errors. Each level also prints what the
+/// lower levels do.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Remarks {
-    /// Nothing, because a program that automates the real tool through a terminal sees both
-    /// streams.
+    /// No warnings or progress. A program that automates the real tool through a terminal would see
+    /// them mixed into standard output.
     Silent,
     #[default]
     Warnings,
@@ -180,8 +182,8 @@ impl Presentation {
         Self { format, persona, input, echo, screen, remarks }
     }
 
-    /// Adapts the presentation for `singlecmd` or a script file, where standard input only answers
-    /// questions.
+    /// Adapts the presentation for `singlecmd` or a script file, where standard input supplies
+    /// answers to questions rather than commands.
     pub(super) fn without_prompt(self) -> Self {
         let echo = if self.echo == Echo::Masked { Echo::Off } else { self.echo };
         Self { input: Input::Script, echo, ..self }

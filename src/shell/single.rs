@@ -20,7 +20,7 @@ impl Shell {
                 Outcome::Ran(code) if !code.is_success() => return Ok(Ended::LoginFailed),
                 Outcome::Refused if self.options.strict => return Ok(Ended::CommandFailed),
                 Outcome::Refused => {
-                    // As in the real client, the command still runs.
+                    // As in the real client, the command after an invalid login still runs.
                     self.console.warn(&format!(
                         "the {} arguments are invalid, so the command runs without a login",
                         login[0].as_str()
@@ -63,10 +63,10 @@ impl Shell {
     }
 }
 
-/// Whether standard input is a file or a pipe that isn't known to be empty. Nothing is read from
-/// it, because it may be the rest of a shell script that runs kmu.
+/// Whether standard input might hold a script: it is a file or a pipe that isn't known to be empty.
+/// This doesn't read from it, because it may be the rest of a shell script that runs kmu.
 fn may_have_script() -> bool {
-    /// How long to wait for a parent process to close a pipe that it doesn't use.
+    /// How long to wait for the parent process to close the stdin pipe if it has nothing to send.
     const GRACE: Timespec = Timespec { tv_sec: 0, tv_nsec: 200_000_000 };
 
     let input = io::stdin();

@@ -108,7 +108,8 @@ mod tests {
             length in 0..3 * BUFFER_LENGTH,
             step in 1..BUFFER_LENGTH * 2,
         ) {
-            // The period is prime, so a lost or repeated buffer shifts the pattern.
+            // The pattern repeats every 251 bytes, a prime, so a dropped or repeated buffer shifts
+            // it.
             let bytes = &Vec::from_iter(0..251).repeat(length / 251 + 1)[..length];
             let mut reader = WipingReader::new(bytes);
             let mut read = Vec::new();

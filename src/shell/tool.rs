@@ -74,7 +74,7 @@ pub trait Tool {
         0
     }
 
-    /// Whether the words are a login, which has no lasting effect as a single command.
+    /// Whether `words` is a login command. As a `singlecmd` command, a login has no lasting effect.
     fn is_login(&self, _words: &[Word]) -> bool {
         false
     }
@@ -100,7 +100,7 @@ pub trait Tool {
         false
     }
 
-    /// The command with this name, or the one that was probably meant.
+    /// Returns the command name that matches `name` or that `name` is probably a misspelling of.
     fn nearest_command(&self, name: &str) -> Option<&'static str>;
 
     fn completer(&self) -> Completer;
@@ -150,7 +150,8 @@ pub trait Console {
         self.print(text);
     }
 
-    /// Moves to a new line if the prompt's line is still open, as it is in a pipe without `--echo`.
+    /// Prints a newline if the output still ends with the prompt, as it does for piped input
+    /// without `--echo`.
     fn end_prompt_line(&mut self) {}
 
     /// The number of columns for kmu's own help; `None` if it must not be wrapped.

@@ -50,8 +50,8 @@ pub struct ApprovalTemplate {
     pub approvals: Vec<ApproverEntry>,
     /// The name of each field whose value is invalid, and that value's length in bytes.
     pub incompatible: Vec<(&'static str, usize)>,
-    /// Describes the first typographic character outside `#` lines, such as a curly quote, as a
-    /// possible cause of errors.
+    /// A description of the first typographic character (such as a curly quote) outside `#` lines.
+    /// It is shown as a possible cause if the approval fails.
     pub typography: Option<String>,
 }
 
@@ -165,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn huge_approval_count_is_kept_but_parsing_stops_at_the_limit() {
+    fn huge_approval_count_is_kept_but_parsing_stops_at_max_approvals() {
         let header =
             "Token File Path:\nMulti Token File Path: m\nNumber of Approvals: 4000000000\n";
         let approval = "Approver Type: 1\nApprover Name: a\nApproval File: f\n";

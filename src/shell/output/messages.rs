@@ -80,7 +80,7 @@ mod tests {
     use crate::shell::Hint;
 
     #[test]
-    fn command_gets_its_own_line_and_is_never_wrapped() {
+    fn hint_command_gets_its_own_line_and_is_never_wrapped() {
         let hint = Hint::with_command("restart kmu or log in first", "loginHSM -u CU -s alice");
         let expected = "kmu: restart kmu or\n     log in first:\n       loginHSM -u CU -s alice";
         assert_eq!(layout(&format!("{hint:#}"), Some(20)), expected);

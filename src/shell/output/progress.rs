@@ -80,7 +80,7 @@ impl LineCounter {
         Self(shown.then(|| Spinner::new("{spinner} line {pos}, {elapsed}")))
     }
 
-    /// Hides the count while `print` writes to standard error.
+    /// Hides the line counter while `print` writes to standard error.
     pub fn suspend(&self, print: impl FnOnce()) {
         match self.0.as_ref().and_then(|spinner| spinner.bar.as_ref()) {
             Some(bar) => bar.suspend(print),

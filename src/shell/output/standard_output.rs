@@ -48,7 +48,7 @@ impl Write for StandardOutput {
             return Ok(bytes.len());
         }
         match rustix::io::write(io::stdout(), bytes) {
-            // Like the standard library, ignore a descriptor that isn't open for writing.
+            // Like `std::io::Stdout`, discard the output if the descriptor isn't open for writing.
             Err(Errno::BADF) => Ok(bytes.len()),
             Err(Errno::PIPE) if !FAILS_WHEN_CLOSED.load(Ordering::Relaxed) => {
                 IS_CLOSED.store(true, Ordering::Relaxed);

@@ -39,7 +39,8 @@ pub fn fenced(lines: &str) -> String {
     if !has_command || !is_github_actions() {
         return lines.to_owned();
     }
-    // The text can't contain its own hash, so it can't use the token to re-enable commands.
+    // Use the hash of `lines` as the stop token. Text can't contain its own hash, so nothing in
+    // `lines` can re-enable workflow commands.
     let token = hexadecimal::encode(&Sha256::digest(lines));
     format!("::stop-commands::{token}\n{lines}::{token}::\n")
 }

@@ -20,7 +20,8 @@ use recorded_files::RecordedFiles;
 use recorded_inspections::{RecordedInspections, Replay};
 use recording_file::{Ending, RecordingFile};
 
-/// The reason for leaving out a line that can't be masked.
+/// The reason given when a line is omitted from the recording because a possible password in it
+/// can't be masked.
 const MAY_BE_SECRET: &str = "it isn't a known command, or may contain a password";
 
 /// How a recorded session was set up.
@@ -28,7 +29,8 @@ const MAY_BE_SECRET: &str = "it isn't a known command, or may contain a password
 pub struct Header {
     /// The first lines of the recording.
     pub text: String,
-    /// The cluster and faults files that `text` is based on. They may not exist yet.
+    /// The cluster configuration and fault injection files that `text` is based on. They might not
+    /// exist yet.
     pub sources: Vec<PathBuf>,
     pub replay: Replay,
 }
@@ -79,8 +81,8 @@ enum LineState {
     Listing,
     /// A `$ cmp` command and its two files.
     Comparison([PathBuf; 2]),
-    /// A word of the line may be a password. The line is recorded only if the command prompts for
-    /// its password and succeeds, which rules that out.
+    /// A command with a word that may be a misplaced password. It is recorded only if it prompts
+    /// for its password and succeeds, which shows that the word wasn't one.
     Suspect {
         prompt: String,
         line: Word,
@@ -111,8 +113,8 @@ impl Recorder {
         Ok(recorder)
     }
 
-    /// Marks the commands so far as run by kmu rather than the user, so that the recording still
-    /// counts as empty.
+    /// Treats the commands recorded so far as automatic, such as a login at startup. The recording
+    /// counts as empty until the user runs a command.
     pub fn note_automatic_commands(&mut self) {
         self.has_commands = false;
     }
@@ -171,7 +173,8 @@ impl Recorder {
         if let Some(comment) = line.trim_start().strip_prefix('#') {
             return self.write_comment(&line::comment(comment));
         }
-        // In a tool without `$` lines, `secrecy` returns `None`, as for any unknown command.
+        // If the tool doesn't support `$` commands, `secrecy` returns `None` for them, so they are
+        // handled below as unknown commands.
         if let Ok(words) = words::split(line)
             && let Some(inspection) =
                 Inspection::parse(&words).filter(|_| secrecy(&words).is_some())

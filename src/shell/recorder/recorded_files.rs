@@ -23,7 +23,7 @@ pub struct RecordedFiles {
     command_files: Vec<(NamedFile, Option<Version>)>,
     /// The files that commands have used, with their versions after the last use.
     used: BTreeMap<PathBuf, (FileUse, Version)>,
-    /// Names already listed in the recording or warned about.
+    /// The files and directories that already have a `# copy:` line or have caused a warning.
     known: BTreeSet<String>,
     /// The non-secret files that the session wrote, with their versions after the write.
     public: BTreeMap<PathBuf, Version>,
@@ -126,7 +126,7 @@ impl RecordedFiles {
         let command_files = std::mem::take(&mut self.command_files);
         let mut lines = String::new();
         for (file, before) in &command_files {
-            // A command may read a file and then write it.
+            // A file that is named twice may be both the command's input and its output.
             let is_named_twice =
                 command_files.iter().filter(|it| it.0.name == file.name).count() > 1;
             if let Some(needed) = self.needed_for(file, *before, is_named_twice)
@@ -137,9 +137,10 @@ impl RecordedFiles {
                 self.initial.extend(first_component(Path::new(&needed)));
             }
         }
-        // The journal also covers output files with default names, such as `wrapped_key`.
+        // Take the written files from the journal, which also has those that aren't named in the
+        // arguments, such as the default `wrapped_key`.
         for (path, readers) in journal::finish().written {
-            // A file that is already gone can't be read by a later command.
+            // Skip a file that no longer exists, because a later command can't read it.
             let Some((path, version)) = path.canonicalize().ok().zip(version(&path)) else {
                 continue;
             };
@@ -177,7 +178,7 @@ impl RecordedFiles {
         let has_changed = before != Some(after);
         let may_be_read = before.is_some() && !file.is_output && (!has_changed || is_named_twice);
         let access = match may_be_read {
-            // To the command, a file that can't be opened is the same as a missing one.
+            // A replay doesn't need a file that can't be opened: the command treats it as missing.
             true => own::open(path).ok().map(|_| FileUse::Read)?,
             false => has_changed.then_some(FileUse::Written)?,
         };
@@ -197,7 +198,8 @@ impl RecordedFiles {
             }
             _ => {}
         }
-        // A replay starts in an empty directory, so an output file's parent must be created.
+        // A replay recreates a file that the session wrote, but needs its parent directory to
+        // exist.
         if is_own { directory_entry(path.parent()?) } else { Some(file.name.to_string()) }
     }
 

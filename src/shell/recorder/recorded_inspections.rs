@@ -103,7 +103,8 @@ impl RecordedInspections {
         Ok(())
     }
 
-    /// Adds new input files to the earlier listings, because a replay has them from the start.
+    /// Inserts newly discovered input files into the `$ ls` output recorded earlier, because a
+    /// replay has those files from the start.
     pub fn update_listings(
         &mut self,
         files: &RecordedFiles,

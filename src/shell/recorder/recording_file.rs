@@ -60,9 +60,9 @@ impl RecordingFile {
         match &self.target {
             Target::New(file) if !text.is_empty() => {
                 let rest = format!("{}{UNFINISHED}\n", &self.text[offset..]);
-                // This write overwrites the old marker and may be interrupted before it writes the
-                // new one. Extending the file first leaves NUL bytes in that case, so a replay
-                // still rejects the file.
+                // The write below overwrites the `UNFINISHED` marker and may be interrupted before
+                // it writes the new one. Extending the file first leaves NUL bytes in that case, so
+                // a replay still rejects the file.
                 file.set_len((offset + rest.len()) as u64)?;
                 file.write_all_at(rest.as_bytes(), offset as u64)
             }
@@ -127,8 +127,8 @@ impl Target {
             }
             let mut file = NewFile::open(path, Readers::Owner)?;
             if let NewFile::Replacement(_, _, readers, _) = &mut file {
-                // The permissions are already set. `Anybody` makes the commit an atomic rename,
-                // whereas `Owner` would delete the old file first.
+                // The file already has owner-only permissions. Switch to `Anybody` so that the
+                // commit is an atomic rename; with `Owner`, it would delete the old file first.
                 *readers = Readers::Anybody;
             }
             return Ok(Self::Replacement(file));

@@ -2,7 +2,7 @@
 
 use rustyline::EditMode;
 
-/// Which keys edit a line.
+/// The editing mode: Emacs or vi key bindings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub enum Editing {
     /// Emacs key bindings

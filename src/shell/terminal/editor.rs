@@ -55,8 +55,8 @@ impl LineEditor {
         let mut editor = Editor::with_config(config.build()).map_err(io::Error::other)?;
         let screen = Screen::new()?;
         editor.set_helper(Some(EditorHelper { completer: None, hints, screen: screen.clone() }));
-        // A paste marker only gets here if it arrived slowly. Ignore it, or rustyline would wait
-        // for the end marker.
+        // `Keyboard` strips bracketed paste markers unless they arrive too slowly. Ignore a start
+        // marker that gets through, or rustyline would wait for the end marker.
         editor.bind_sequence(KeyEvent(KeyCode::BracketedPasteStart, Modifiers::NONE), Cmd::Noop);
         let keys = KeyHandler { screen: screen.clone() };
         editor.bind_sequence(Event::Any, EventHandler::Conditional(Box::new(keys)));
@@ -145,7 +145,7 @@ fn print(text: &str) -> io::Result<()> {
 /// Provides rustyline with completions, hints and the prompt.
 #[derive(Helper, Validator)]
 struct EditorHelper {
-    /// `None` while reading the answer to a question.
+    /// The tab completer for commands, or `None` while reading the answer to a question.
     completer: Option<Completer>,
     /// Whether hints are shown. Only their color distinguishes them from typed text.
     hints: bool,
@@ -167,12 +167,14 @@ impl rustyline_completion::Completer for EditorHelper {
         if !found.meanings.is_empty() {
             self.screen.print_below(line, before_cursor, &found.meanings.join("\n"));
         }
-        // The editor inserts the common prefix of the replacements, but doesn't know about quotes.
+        // rustyline inserts the replacements' common prefix without regard to quotes, so set each
+        // replacement to the exact text to insert.
         found.pairs.iter_mut().for_each(|pair| pair.replacement.clone_from(&found.inserted));
         Ok((found.start, found.pairs))
     }
 
-    /// Replaces the word before the cursor, and a closing quote after it that is no longer needed.
+    /// Replaces the word before the cursor with the completion `text`. If `text` closes the word's
+    /// quote, also removes a duplicate closing quote after the cursor.
     fn update(&self, line: &mut LineBuffer, start: usize, text: &str, changes: &mut Changeset) {
         let open_quote = |text| words::last_word(text).open_quote;
         let closed = open_quote(&line[start..line.pos()]).filter(|_| open_quote(text).is_none());
@@ -199,7 +201,7 @@ impl Highlighter for EditorHelper {
     }
 }
 
-/// Sees keys that have no binding of their own in kmu before the editor acts on them.
+/// Intercepts key presses before rustyline handles them, except for keys that kmu binds separately.
 struct KeyHandler {
     screen: Screen,
 }

@@ -40,7 +40,7 @@ pub fn append(path: &Path, command: &str) -> io::Result<()> {
         new += &(entry.replace('\\', r"\\") + "\n");
     }
     if !file.metadata()?.is_file() {
-        // A link to /dev/null turns the history off.
+        // Don't write to a special file. Linking the history file to /dev/null disables saving.
         return Ok(());
     }
     // Ignore failure: only the owner can change the mode, but others may have write access.

@@ -21,8 +21,8 @@ use crate::shell::signals::saved_terminal;
 
 pub const ESCAPE: u8 = 0x1b;
 
-/// Replaces input that isn't valid text or exceeds the length limit. The line is rejected unless
-/// the user deletes it.
+/// The character inserted in place of input that isn't valid text or exceeds the length limit. The
+/// line is rejected unless the user deletes this character.
 const PLACEHOLDER: char = char::REPLACEMENT_CHARACTER;
 
 /// The markers of a bracketed paste. kmu doesn't request them, but some terminals and programs send
@@ -41,7 +41,7 @@ const CHUNK_GAP: Duration = Duration::from_millis(100);
 /// How long to wait after an escape byte before it counts as the Escape key.
 const ESCAPE_GAP: Duration = Duration::from_millis(50);
 
-/// How long to wait for the rest of a character, a marker or a bracketed paste.
+/// How long to wait for the rest of a UTF-8 character, a paste marker or a bracketed paste.
 const SEQUENCE_GAP: Duration = Duration::from_secs(1);
 
 /// How often a blocking wait polls for cancellation.
@@ -110,24 +110,24 @@ impl Keyboard {
         if self.mode.enter(special_keys)? {
             let waiting = ioctl_fionread(&self.mode.terminal)?;
             self.canonical_bytes = usize::try_from(waiting).unwrap_or(usize::MAX);
-            // A truncated line fills the kernel's buffer, so only the first pending line can be
-            // affected.
+            // Canonical mode truncates a line when it fills the kernel's input buffer, so only the
+            // first unread line can have been truncated.
             self.line.may_be_truncated = self.canonical_bytes >= CANONICAL_LIMIT;
         }
         Ok(())
     }
 
-    /// Lets Ctrl-C interrupt the command that runs after this line.
+    /// Hands Ctrl-C back to the kernel after `line` is read, so that it can interrupt the command.
     pub fn end_input(&mut self, line: &Line) -> io::Result<()> {
-        // The terminal may be gone at the end of the input.
+        // Ignore an error at end of input, because the terminal may have been closed.
         self.enter_raw_mode(SpecialKeys::Kernel).or_else(|error| match line {
             Line::End => Ok(()),
             _ => Err(error),
         })
     }
 
-    /// Leaves raw mode until the next line is read if the command uses the terminal as a file, as
-    /// in `-f /dev/stdin`. Ctrl-D signals end of file only in canonical mode.
+    /// If `command` uses the terminal as a file, as in `-f /dev/stdin`, leaves raw mode until the
+    /// next line is read. Ctrl-D signals end of file only in canonical mode.
     pub fn lend_to(&self, command: &str) {
         let device = |file: io::Result<Metadata>| file.ok().map(|file| file.rdev());
         let is_terminal = |path: &str| {
@@ -169,7 +169,8 @@ impl Keyboard {
         Ok(None)
     }
 
-    /// Returns the next key if it has arrived, or arrives as part of the current paste.
+    /// Returns the next key, or `None` if no input is pending. During a paste, waits briefly for
+    /// more input.
     pub fn queued_key(&mut self) -> io::Result<Option<Key>> {
         while let Some(byte) = self.peek(0, Duration::ZERO)? {
             let follows_return = FOLLOWS_RETURN.swap(byte == b'\r', Ordering::Relaxed);
@@ -215,7 +216,7 @@ impl Keyboard {
         Line::Interrupted
     }
 
-    /// Whether a control character that was just consumed is text, rather than a key press.
+    /// Whether the control character `byte`, just consumed, is pasted text rather than a key press.
     fn is_pasted(&mut self, byte: u8) -> io::Result<bool> {
         if self.is_in_paste {
             return Ok(!self.is_assigned(byte, SpecialCodeIndex::VINTR));
@@ -291,8 +292,8 @@ impl Keyboard {
 }
 
 impl LineState {
-    /// Returns the character to add to the line, or `None` past the length limit, so that memory
-    /// use stays bounded.
+    /// Counts a character toward the line's length and returns it, or `PLACEHOLDER` if it is
+    /// invalid or crosses the length limit. After that limit, returns `None` to bound memory use.
     fn add(&mut self, text: Result<char, Unreadable>) -> Option<char> {
         let (limit, excess) = match self.may_be_truncated {
             true => (CANONICAL_LIMIT - 1, Unreadable::Truncated),

@@ -15,7 +15,7 @@ const TAB_WIDTH: usize = 8;
 /// How a line is shown while it is typed.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Echo {
-    /// As typed, unless the terminal's echo is turned off.
+    /// The text is shown as typed, unless the terminal's echo is turned off.
     Text,
     /// A password, shown as asterisks.
     Asterisks,
@@ -35,8 +35,8 @@ pub fn read_line(
     let mut draft = Draft::new(prompt, echo);
     let mut previous = None;
     let line = loop {
-        // Delay the echo until input pauses: the sender may not read until it has written its whole
-        // line.
+        // Buffer the echo until input pauses, because a program that is sending input might not
+        // read the echo until it has written its whole line.
         let mut key = if is_interrupted() { None } else { keyboard.queued_key()? };
         if key.is_none() {
             draft.flush(output)?;

@@ -15,11 +15,11 @@ use crate::shell::signals;
 use crate::shell::signals::default_action;
 use crate::shell::signals::saved_terminal;
 
-/// Who handles Ctrl-C, Ctrl-Z and flow control.
+/// Whether the kernel or kmu handles Ctrl-C, Ctrl-Z and the flow control keys.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum SpecialKeys {
     Kernel,
-    /// kmu reads them as ordinary input.
+    /// kmu reads these keys as ordinary input.
     Reader,
 }
 
@@ -28,7 +28,7 @@ pub enum SpecialKeys {
 pub struct RawMode {
     pub terminal: File,
     pub original: Termios,
-    /// Whether another `RawMode` had already changed the settings.
+    /// Whether another `RawMode` had already changed the terminal's settings.
     is_nested: bool,
 }
 

@@ -18,8 +18,9 @@ use zeroize::Zeroizing;
 use super::keyboard::{Key, Keyboard, is_readable};
 use super::raw_mode::SpecialKeys;
 
-/// Sent after each key that might end the line. If rustyline is still editing, it reads the probe
-/// and calls [`acknowledge`]. Otherwise the pseudo-terminal is closed.
+/// A byte sent to rustyline after each key that might end the line, to find out whether it did. If
+/// rustyline is still editing, it reads the probe and calls [`acknowledge`]. Otherwise the
+/// pseudo-terminal is closed.
 const PROBE: u8 = 0;
 
 /// Ctrl-V, which makes the editor insert the next character literally.
@@ -76,7 +77,8 @@ pub fn acknowledge(key: &KeyEvent) -> bool {
     is_probe
 }
 
-/// Closes the editor's terminal when dropped, which ends the relay even after a panic.
+/// Restores the original standard input when dropped. This closes the pseudo-terminal, which ends
+/// the relay thread even after a panic.
 struct RestoreStdin(OwnedFd);
 
 impl Drop for RestoreStdin {
@@ -89,7 +91,7 @@ impl Drop for RestoreStdin {
 fn relay_line(keyboard: &mut Keyboard, keys: Vec<Key>, mut editor: File) -> io::Result<Relayed> {
     let mut relayed = Relayed::default();
     let mut keys = keys.into_iter();
-    // An escape sequence must be written in one piece.
+    // Batch the keys, because an escape sequence must reach the editor in a single write.
     let mut batch = Zeroizing::new(Vec::new());
     loop {
         let mut key = keys.next().map_or_else(|| keyboard.queued_key(), |key| Ok(Some(key)))?;

@@ -126,7 +126,7 @@ impl Screen {
         let (last_row, rows_below) = (row(line), row(line) - row(before_cursor));
         let (down, padding) = ("\n".repeat(rows_below), "\n".repeat(last_row));
         let up = "\x1b[A".repeat(rows_below);
-        // The note is optional, and the next read notices if the terminal is gone.
+        // Ignore a failed write: the note is optional, and the next read detects a closed terminal.
         let _ = self.shared.print(&format!("{down}\n{note}\n{padding}{up}"));
     }
 

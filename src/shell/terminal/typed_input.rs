@@ -13,7 +13,7 @@ use super::plain::{self, Echo};
 use super::raw_mode::SpecialKeys;
 use crate::shell::input::line::{Line, MAX_LINE_LENGTH, Unreadable};
 
-/// Delivers typed lines as a pipe would.
+/// A reader that presents lines typed at the terminal as if they came from a pipe.
 pub struct TypedInput {
     /// Created lazily, so that `kmu listUsers | less` leaves the terminal alone.
     keyboard: Option<Keyboard>,
@@ -32,7 +32,8 @@ impl TypedInput {
         Some(Self { keyboard: None, echo, line: io::Cursor::default() })
     }
 
-    /// Enters raw mode right away, so that nothing sent after the first prompt is truncated.
+    /// Enters raw mode now rather than on the first read, so that canonical mode can't truncate a
+    /// long line sent right after the first prompt.
     pub fn for_prompt(self) -> io::Result<Self> {
         Ok(Self { keyboard: Some(Keyboard::new(io::stdin())?), ..self })
     }

@@ -10,8 +10,8 @@ use kmu_hsm::crypto::curve;
 use kmu_hsm::crypto::ml_dsa::ParameterSet;
 use kmu_hsm::key::{Class, Key, KeyType, ML_DSA};
 
-/// The boolean attributes, in display order. `modifiable` has no `Attribute`, because the SDK 3
-/// tools lack it.
+/// The boolean attributes, in display order. `modifiable` has no `Attribute` variant, because the
+/// SDK 3 tools don't have that attribute.
 pub const BOOLEANS: [(&str, Option<Attribute>); 18] = [
     ("encrypt", Some(Attribute::Encrypt)),
     ("decrypt", Some(Attribute::Decrypt)),
@@ -203,7 +203,7 @@ pub fn bytes(text: &str) -> Option<Vec<u8>> {
 
 /// Encodes a DER OCTET STRING, which is how hsm2m.medium reports an EC point.
 fn octet_string(content: &[u8]) -> Vec<u8> {
-    // No point is longer than 255 bytes.
+    // The cast can't truncate, because no EC point is longer than 255 bytes.
     let length = content.len() as u8;
     let header = if length < 128 { vec![4, length] } else { vec![4, 0x81, length] };
     [&header, content].concat()

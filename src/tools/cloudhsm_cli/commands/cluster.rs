@@ -38,7 +38,8 @@ impl ClusterCommand {
 /// Activates a new cluster by setting the password of its precrypto officer (PRECO), who then
 /// becomes the admin.
 fn activate(context: &mut Context<'_>, password: Option<String>) -> CommandResult {
-    // Prompt before any check can fail, or a password typed ahead would run as the next command.
+    // Prompt first. If a check failed before the prompt, a password that was typed ahead would run
+    // as the next command.
     let password = context.password(password, true)?;
     let mut users = context.users()?.into_iter();
     let first = users.find(|user| user.user_type == UserType::PrecryptoOfficer);
@@ -95,7 +96,8 @@ impl Hsm {
                 let firmware_id = "CNN35XX-NFBE-FW-2.06-16";
                 ("NITROX-III CNN35XX-NFBE", ["5", "3"], ["2", "6", "16"], firmware_id)
             } else {
-                // The hardware version and the firmware build number haven't been published.
+                // The zeros are placeholders: the real hardware version and firmware build number
+                // haven't been published.
                 ("LS2", ["0", "0"], ["10", "23", "0"], "MARVELL-LS2-FW-10.23-0")
             };
         Self {
