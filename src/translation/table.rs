@@ -15,7 +15,7 @@ use kmu_cluster_setup::typography;
 pub enum Rule {
     /// A fixed translation that ignores the arguments.
     Always(&'static str),
-    /// The translation depends on the flags.
+    /// A function that builds the translation from the command's flags.
     ByFlags(fn(&mut ScriptWriter<'_>, &Flags) -> Result<String, String>),
     /// The command is dropped, with this explanation.
     Unnecessary(&'static str),

@@ -17,7 +17,8 @@ impl Tree<'_> {
             match self.kind(*at) {
                 "variable_name" if self.kind(holder).ends_with("expansion") => false,
                 "variable_name" => !keeps("export") && !keeps("readonly"),
-                // `read` and arithmetic expressions can assign to a bare name.
+                // Count any bare word as a possible assignment, because `read` and arithmetic
+                // expressions can assign to one.
                 kind => kind == "word",
             }
         };

@@ -73,7 +73,7 @@ fn known(before: &str) -> Vec<String> {
 fn documented_keys_match_the_parser() {
     for (heading, before) in TABLES {
         let mut documented: Vec<_> = rows(heading).into_iter().map(|row| row.0).collect();
-        // `node` and `user` are documented in their own tables.
+        // Ignore the top-level keys `node` and `user`, which the page documents in separate tables.
         let mut known = known(before);
         known.retain(|key| !before.is_empty() || !["node", "user"].contains(&key.as_str()));
         documented.sort_unstable();

@@ -15,7 +15,7 @@ fn every_help_example_runs_as_written() {
     let mut prepared = Vec::new();
     for command in COMMANDS {
         let (name, example) = (command.name(), &command.example);
-        // Any line after the command answers its prompt.
+        // The example must end with the command, optionally followed by a reply to its prompt.
         let from_end = example.lines.iter().rev().position(|line| runs(command, line));
         assert!(from_end.is_some_and(|answers| answers < 2), "{name} is not in its own example");
         if !example.needs.is_empty() {
@@ -32,7 +32,8 @@ fn every_help_example_runs_as_written() {
         let shown = finished.stdout() + &finished.stderr();
         assert_eq!(finished.status(), 0, "{name}: {shown}");
         assert!(!shown.contains("Syntax:"), "{name}: {shown}");
-        // Expect one prompt for each line that isn't an answer, and a final one.
+        // Expect a `Command:` prompt for each input line, except a reply to the command's own
+        // prompt, plus one at the end.
         let prompts = example.lines.len() + 1 - from_end.unwrap_or_default();
         assert_eq!(shown.matches("\nCommand:  ").count(), prompts, "{name}: {shown}");
     }

@@ -127,8 +127,8 @@ impl Reader {
                 }
                 "rust" => {
                     self.scratch.write("test.rs", &block.text);
-                    // Call `rustc` next to Cargo directly, because it needs no settings from the
-                    // home directory.
+                    // Run the `rustc` binary in Cargo's own directory, which works without any
+                    // settings from the home directory.
                     let rustc = std::path::Path::new(env!("CARGO")).with_file_name("rustc");
                     let report =
                         self.run(&format!("'{}' --test test.rs; ./test", rustc.display()), &at);

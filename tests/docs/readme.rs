@@ -21,7 +21,7 @@ fn readmes_contain_the_package_description() {
     }
 }
 
-/// Each command runs in a fresh shell.
+/// Runs each command from the README's table in a fresh shell.
 #[test]
 fn commands_in_the_readme_table_succeed() {
     let readme = read("README.md");

@@ -15,7 +15,8 @@ fn installed_library_emulates_azure_unless_a_setting_overrides_it() {
     let machine = installed();
     machine.0.write("program.c", include_str!("azure.c"));
     machine.shell("cc -Wall -Wextra -Werror -I root/opt/azurecloudhsm -o program program.c -ldl");
-    // Create a key under the AWS profile. It must stay visible with Azure's node IDs.
+    // Create a key under the AWS profile. The library must still find it when it emulates Azure,
+    // which uses different node IDs.
     machine.shell(
         "kmu singlecmd loginHSM -u CU -s example_user -p example_pwd genECCKeyPair -i 2 -l earlier",
     );

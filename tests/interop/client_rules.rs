@@ -54,7 +54,7 @@ const RULES: [Rule; 6] = [
         ],
         free: None,
     },
-    // The same limit applies to imported public keys.
+    // Imported RSA public keys also need at least 2048 bits.
     Rule {
         cluster: "fips_mode = false\n",
         reason: "2048 to 4096 bits",

@@ -43,7 +43,7 @@ pub fn rsa() -> usize {
     };
     let names = ["1024", "2048", "3072", "4096"].map(str::to_owned);
     both_ways(&scratch, &names, make, |bits, mechanism| {
-        // SHA-512 and a salt of the same length don't fit in 1024 bits.
+        // Skip PSS with SHA-512 for 1024-bit keys: the hash and an equally long salt don't fit.
         let fits =
             bits != "1024" || (mechanism.scheme, mechanism.hash) != (Scheme::Pss, Hash::Sha512);
         mechanism.scheme != Scheme::Ecdsa && fits

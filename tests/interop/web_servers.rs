@@ -62,7 +62,8 @@ impl Machine {
     }
 }
 
-/// A script that creates a self-signed certificate with `key`, and verifies it.
+/// Returns a script that creates a self-signed certificate with `key` and verifies it. `how` holds
+/// extra `openssl req` options, such as `-engine`.
 fn certify(key: &str, how: &str) -> String {
     format!(
         "openssl req {how} -new -x509 -sha512 -key {key}.key -subj /CN=localhost -out {key}.crt
@@ -154,7 +155,7 @@ fn openssl_reports_why_a_reference_pem_fails() {
     machine.0.write("faults", "C_Sign: code CKR_DEVICE_ERROR\n");
     machine.fails(sign, "C_Sign: CKR_DEVICE_ERROR");
     machine.0.write("faults", "");
-    // In a new cluster, the same handle refers to a different key.
+    // Recreate the cluster, so that the handle in the old reference PEM belongs to a different key.
     machine.shell("mv prime256v1.key kept; rm -r state");
     machine.make_ec("prime256v1");
     machine.fails(&sign.replace("-sign prime256v1.key", "-sign kept"), "belongs to another key");
@@ -236,7 +237,8 @@ fn unprivileged_workers_sign_when_nginx_is_started_as_root() {
         let get = format!(
             "curl --silent --retry 5 --retry-connrefused --cacert prime256v1.crt https://localhost:{port}/"
         );
-        // A worker that failed to open the cluster must retry the same cluster.
+        // Make the state directory inaccessible for three requests. Afterward, the workers must
+        // retry and open the same cluster.
         let closed = format!("chown root state; ! {get}; ! {get}; ! {get}; chown www-data state");
         let closed = if start.is_empty() { closed.as_str() } else { "" };
         let (shown, succeeded) = machine.run(&format!(

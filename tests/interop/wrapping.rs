@@ -106,7 +106,7 @@ fn prepare(scratch: &Scratch) -> (String, Vec<Subject>) {
         );
     }
     scratch.write("aad", ADDITIONAL_DATA);
-    // AES, Triple DES, a generic secret that isn't block-aligned, EC and RSA.
+    // The keys to wrap: AES, Triple DES, a generic secret that isn't block-aligned, EC and RSA.
     let mut subjects = Vec::new();
     for (class, key_type, file) in [
         (4, 31, "secret32"),
@@ -185,7 +185,8 @@ pub fn both_ways() -> usize {
         assert!(scratch.path(&opened).exists(), "{what}: {output}");
         assert_eq!(bytes(&scratch, &opened), bytes(&scratch, subject.file), "{what}");
         if matches!(method.tool, Tool::Gcm { tag: 4, .. } | Tool::LeadingGcm { tag: 4, .. }) {
-            // kmu unwraps with a 4-byte tag, but refuses to wrap with one.
+            // kmu unwraps with a 4-byte GCM tag but refuses to wrap with one, so it writes no
+            // wrapped key file.
             assert!(!scratch.path(&format!("{at}.ours")).exists(), "{what}");
             continue;
         }

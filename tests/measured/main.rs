@@ -169,7 +169,8 @@ fn ask_kmu() {
     }
 }
 
-/// `MEASURE=FILE` runs the queries against another library, as `answers.toml` explains.
+/// Runs the queries that have no published response yet. Set `MEASURE` to the path of a PKCS#11
+/// library to query it instead of kmu's (see `answers.toml`).
 #[test]
 fn unmeasured_queries_each_get_a_response() {
     let questions = read().open;

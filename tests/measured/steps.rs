@@ -38,7 +38,7 @@ pub fn ask(library: &Path, pin: &str, questions: &str) -> Vec<String> {
     questions.lines().map(answer).collect()
 }
 
-/// A key pair. For a single key, both fields hold the same handle.
+/// The handles of a key pair. For a single key, both fields hold the same handle.
 #[derive(Clone, Copy, Default)]
 struct Pair {
     public: CK_OBJECT_HANDLE,
@@ -51,7 +51,7 @@ impl From<CK_OBJECT_HANDLE> for Pair {
     }
 }
 
-/// The state that the steps of one query share.
+/// The interpreter's state while it runs the steps of one `answers.toml` query.
 struct Steps {
     loaded: Library,
     session: CK_SESSION_HANDLE,
@@ -65,7 +65,7 @@ impl Steps {
         let (library, session) = (self.loaded, self.session);
         let words: Vec<_> = step.split(' ').collect();
         let (verb, words) = (words[0], &words[1..]);
-        // The first key is the wrapping and unwrapping key. Everything else uses the last key.
+        // Steps wrap and unwrap with the query's first key, and otherwise use its most recent key.
         let first = self.keys.first().copied().unwrap_or_default();
         let last = self.keys.last().copied().unwrap_or_default();
         let mechanism = || self.mechanism(words[0]);
@@ -162,7 +162,8 @@ impl Steps {
         call!(self.loaded, C_CloseAllSessions(self.loaded.slots()[0]));
     }
 
-    /// A field of `C_GetInfo` or `C_GetTokenInfo`.
+    /// Returns the named field of the `C_GetInfo` or `C_GetTokenInfo` result, or the slot ID, as
+    /// text.
     fn info(&self, field: &str) -> String {
         let slot = self.loaded.slots()[0];
         let (mut library, mut token) = (CK_INFO::default(), CK_TOKEN_INFO::default());
@@ -185,7 +186,8 @@ impl Steps {
         }
     }
 
-    /// The key sizes and uses of a mechanism, or `no` if it isn't listed.
+    /// Formats a mechanism's key size range and capability flags, or returns `no` if
+    /// `C_GetMechanismList` omits it.
     fn supports(&self, name: &str) -> String {
         let (slot, wanted) = (self.loaded.slots()[0], number("CKM", name).unwrap());
         let (mut listed, mut count, mut info) = ([0; 200], 200, CK_MECHANISM_INFO::default());

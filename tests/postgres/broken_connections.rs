@@ -143,7 +143,7 @@ fn retried_commit_gets_a_new_handle_if_its_handle_was_taken() {
 }
 
 #[test]
-fn old_session_fails_after_a_cluster_reset() {
+fn session_opened_before_a_cluster_reset_fails_afterward() {
     let server = Server::common();
     let scratch = Scratch::on_cluster(&server.url("replaced", ""));
     let mut old = Repl::logged_in(&scratch, &[], "example_user");

@@ -5,7 +5,8 @@ use crate::support::postgres::Server;
 use crate::support::repl::{Repl, code, found};
 use crate::support::{LOGIN, Scratch};
 
-/// Turns a cluster into one that an older version could have created.
+/// SQL that drops the search indexes and key counts, to simulate a cluster created by an older
+/// version.
 const DROP_INDEXES: &str = "DROP FUNCTION count_keys CASCADE; DROP TABLE key_groups;
     DROP INDEX keys_by_group, keys_by_check_value, keys_by_modulus";
 

@@ -1,5 +1,5 @@
-//! Tests clusters in PostgreSQL on a temporary server, and reruns the tests from `session` and
-//! `trust` that depend on the store. Plain `cargo test` skips this program.
+//! Tests clusters stored in PostgreSQL on a temporary server, and reruns the `session` and `trust`
+//! tests that depend on the storage backend. Plain `cargo test` skips this test binary.
 //!
 //! `KMU_SECONDS`, `KMU_RESTARTS` and `KMU_CUTS` lengthen the stress tests.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
@@ -28,7 +28,8 @@ mod urls;
 
 use kmu_test_support::{self as support, proxy};
 
-/// Creates the scratch directory for the tests that this program shares with `session` and `trust`.
+/// Creates a PostgreSQL-backed scratch directory for the tests shared with the `session` and
+/// `trust` test binaries.
 fn new_scratch() -> support::Scratch {
     support::Scratch::on_postgres()
 }

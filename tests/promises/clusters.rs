@@ -172,7 +172,8 @@ fn format_1_cluster_keeps_its_certificates() {
     assert_eq!(scratch.read("again"), scratch.read("certificate"));
 }
 
-/// `example_user` and `bob` have registered quorum keys, and may use key 20 together.
+/// In the fixture, `example_user` and `bob` have registered quorum keys, and can jointly approve
+/// the use of key 20.
 #[test]
 fn quorum_keys_of_an_old_cluster_still_approve_tokens() {
     let scratch = restore(FORMAT_2);

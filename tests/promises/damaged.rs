@@ -7,7 +7,7 @@ use rusqlite::Connection;
 use crate::clusters::{FORMAT_1, OPTIONS, restore};
 use crate::support::{LOGIN, Scratch};
 
-/// The handle of the key to damage, and the handles of all keys.
+/// The handle of the key to damage. `ALL` lists it along with the other keys' handles.
 const DAMAGED: u64 = 42;
 const ALL: &str = "262177, 262179, 36, 37, 38, 39, 40, 41, 42, 43, 44, 45, 46, 47, 48\n";
 

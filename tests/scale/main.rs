@@ -8,10 +8,11 @@ use std::sync::{Mutex, PoisonError};
 use kmu_test_support::scale::{CASES, Case, FullCluster};
 use kmu_test_support::{kmu, library_path};
 
-/// Key counts. The larger one exceeds 3,300, above which the key limit depends on the HSM type.
+/// The number of keys in the small and the large cluster. The large one exceeds 3,300, above which
+/// the maximum number of keys depends on the HSM type.
 const SIZES: [usize; 2] = [600, 6_000];
 
-/// The tests change the environment and read the counters of the whole process.
+/// Serializes the tests, because they change environment variables and read process-wide counters.
 static SERIAL: Mutex<()> = Mutex::new(());
 
 fn fill(url: Option<String>, keys: usize) -> FullCluster {
@@ -26,8 +27,8 @@ fn assert_constant_cost(clusters: &[FullCluster; 2], cost: impl Fn(&dyn Fn()) ->
         let run = |cluster: &FullCluster, case: Case| unsafe { cluster.run(case, 1) };
         let [small, large] = clusters.each_ref().map(|it| cost(&|| run(it, *case)));
         println!("{small:>6} {large:>6}  {}", case.name());
-        // Tab completion reads up to 200 keys per key group, and the small cluster has fewer pairs
-        // than that.
+        // Give tab completion a fixed allowance: it reads up to 200 keys per key group, and the
+        // small cluster has too few key pairs to reach that cap.
         let floor = if case.name().starts_with("Tab") { 500 } else { 0 };
         if large > small.max(floor) * 3 / 2 {
             report += &format!("{}: {small} and {large}\n", case.name());
@@ -40,7 +41,7 @@ fn assert_constant_cost(clusters: &[FullCluster; 2], cost: impl Fn(&dyn Fn()) ->
 #[test]
 fn commands_read_about_as_many_pages_with_ten_times_the_keys() {
     let _serial = SERIAL.lock().unwrap_or_else(PoisonError::into_inner);
-    // This includes the child processes that have exited.
+    // Counts this process's read system calls, including those of child processes that have exited.
     let read_calls = || -> u64 {
         let counters = std::fs::read_to_string("/proc/self/io").unwrap();
         counters.lines().find_map(|line| line.strip_prefix("syscr: ")).unwrap().parse().unwrap()
@@ -64,7 +65,8 @@ fn commands_read_about_as_many_postgres_rows_with_ten_times_the_keys() {
     let clusters = SIZES.map(|keys| fill(Some(server.url(&format!("keys{keys}"), "")), keys));
     let number = |sql| server.sql(sql).trim().parse::<u64>().unwrap();
     let rows_read = || {
-        // A server process reports its counters when it exits.
+        // A PostgreSQL backend reports its statistics when it exits, so wait for the other
+        // connections to close.
         let clients = "SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'client backend'";
         wait_until(|| number(clients) == 1);
         number(

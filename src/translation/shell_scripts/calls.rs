@@ -168,7 +168,7 @@ impl CallTranslator<'_, '_, '_> {
             let Some(value) = self.tree.after(at + 1).next() else { continue };
             let position = self.tree.start(value);
             let text = self.tree.text(value).trim_matches(['"', '\'']);
-            // These values disable the calls, as in a dry run.
+            // Assigning one of these values turns the tool calls into no-ops, as in a dry run.
             let is_off = ["", "echo", ":", "true"].contains(&text);
             let is_used = self.aliases.contains_key(self.tree.name(at));
             if is_used && !is_off && !invocations::names_tool(text) && !self.edits.has(position) {
@@ -259,7 +259,7 @@ impl CallTranslator<'_, '_, '_> {
             Ok(new) => start.login.clone() + &new.replacen("cloudhsm-cli", &start.program, 1),
             Err(reason) => return self.leave(at, &reason),
         };
-        // If the new command redirects its output to a file, it prints nothing.
+        // A command that redirects its output to a file leaves nothing for later commands to parse.
         let writes = new.contains(" > ");
         let prints = !writes && new != "true";
         let new = command_lines(&new, self.tree.indent(self.tree.start(at)));
@@ -378,7 +378,7 @@ impl CallTranslator<'_, '_, '_> {
         self.edits.add_todo(self.tree.start(at), reason);
     }
 
-    /// Puts the pending comments above a command.
+    /// Inserts the comments collected while translating the command at node `at` above it.
     fn explain(&mut self, at: usize) {
         self.edits.explain(self.tree.start(at), self.script.take_comments());
     }

@@ -22,9 +22,9 @@ pub enum Consumer {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum StatusConsumer {
     Nothing,
-    /// The script's caller, because the status becomes the script's own.
+    /// The process that runs the script, because the status becomes the script's exit status.
     Caller,
-    /// `set -e`, which exits the script if the command fails.
+    /// The shell itself: under `set -e`, it exits if the command fails.
     Shell,
     Command,
 }
@@ -96,7 +96,8 @@ impl<'a> DataFlow<'a> {
             has_pipefail: options.contains(&"pipefail"),
             of_script: Consumer::Nobody,
             waits: tree.commands("wait").any(|it| tree.words(it).count() > 1),
-            // The trap may call a function, so look for `$?` in the whole script.
+            // An `EXIT` trap can read the script's exit status. It may do so in a function, so
+            // search the whole script for `$?`.
             caller: match ends_with_trap && tree.source.contains("$?") {
                 true => StatusConsumer::Command,
                 false => StatusConsumer::Caller,
@@ -137,7 +138,8 @@ impl<'a> DataFlow<'a> {
     /// Follows a command's output up the tree to the first node that captures it.
     fn output_consumer(&self, command: usize) -> Consumer {
         let tree = self.tree;
-        // The last redirection wins, and those after the arguments come last.
+        // The last redirection wins, so check the enclosing statement's redirections, which follow
+        // the arguments, before the command's own.
         let statement = Some(tree.parent(command));
         let statement = statement.filter(|it| tree.kind(*it) == "redirected_statement");
         if let Some(found) =
@@ -145,9 +147,10 @@ impl<'a> DataFlow<'a> {
         {
             return found;
         }
-        // A redirection applies only to the last command before it.
+        // Whether `command` is last in the enclosing list. A redirection after a list applies only
+        // to its last command.
         let mut is_last = true;
-        // Whether nothing else is mixed into the output.
+        // Whether the output at this level of the tree comes from `command` alone.
         let mut is_alone = true;
         for (at, parent) in self.ancestry(command) {
             let has_next = tree.after(at).next().is_some();
@@ -188,7 +191,8 @@ impl<'a> DataFlow<'a> {
                 "list" if next.is_some() => (Command, false),
                 "negated_command" => (Command, true),
                 "command_substitution" | "process_substitution" => {
-                    // `local x=$(false)` succeeds.
+                    // A declaration hides the substitution's exit status: `local x=$(false)`
+                    // succeeds.
                     let is_bare = |it| tree.kind(tree.parent(it)) != "declaration_command";
                     (Nothing, self.assignment(parent).is_some_and(is_bare))
                 }
@@ -203,7 +207,7 @@ impl<'a> DataFlow<'a> {
                     let unread = if self.has_errexit { Shell } else { Nothing };
                     let branches = ["elif_clause", "else_clause", "case_item"];
                     let is_last = next.is_none_or(|next| branches.contains(&tree.kind(next)));
-                    // Without an argument, these return the previous command's status.
+                    // A bare `exit` or `return` passes on the previous command's status.
                     (if is_read { Command } else { unread }, is_last || is_next(["exit", "return"]))
                 }
             };
@@ -344,6 +348,6 @@ fn is_read(tree: &Tree<'_>, file: &str, writes: usize) -> bool {
     }
     let variables = tree.named("variable_name", name);
     let expansions = variables.filter(|at| tree.kind(tree.parent(*at)).ends_with("expansion"));
-    // Allow one mention of the variable's value, for its assignment.
+    // The variable's assignment accounts for one mention of the path. Any other may be a read.
     expansions.count() > writes || tree.known.get(name).is_some_and(|path| mentions(path) > 1)
 }

@@ -46,7 +46,8 @@ impl<'a> Edits<'a> {
         }
     }
 
-    /// Adds a TODO about `position`, in the same place as `explain` would.
+    /// Adds a TODO comment above the line at `position`, or above the nearest earlier line where a
+    /// comment can go.
     pub fn add_todo(&mut self, position: usize, request: &str) {
         self.explain(position, [format!("{TODO}: {request}")]);
     }

@@ -77,7 +77,8 @@ pub fn translate(output: &ToolOutput, filters: &[Vec<String>], of_status: bool) 
     }
     if text.is_empty() && failures.iter().all(|(text, found)| text.is_empty() && *found != is_found)
     {
-        // `cloudhsm-cli` succeeds even if no key matches. Empty output counts as a failure.
+        // Test the JSON rather than the exit status, because `cloudhsm-cli` succeeds even if no key
+        // matches. If it prints nothing, treat the command as failed.
         let test = match (command, is_found) {
             ("findSingleKey", true) => "(.[0].data.total_key_count? // 0) > 0",
             ("findSingleKey", false) => "(.[0].data.total_key_count? // 0) == 0",
@@ -89,7 +90,8 @@ pub fn translate(output: &ToolOutput, filters: &[Vec<String>], of_status: bool) 
     let (number, position) = JSON_PATHS.iter().find(|(number, _)| text.contains(number))?;
     let format = text.replace(number, "%d").replace('\n', "\\n");
     let characters = format.matches(|it: char| it.is_ascii_digit() || "%'\\".contains(it)).count();
-    // Besides `%d`, allow only one digit or special character, such as the backslash of `\n`.
+    // Give up if the `printf` format has more than one digit, `%`, quote or backslash besides the
+    // `%` of `%d`. The one allowed is typically the backslash of `\n`.
     if characters > 2 || failures.iter().any(|(text, _)| !text.trim().is_empty()) {
         return None;
     }
@@ -112,7 +114,8 @@ fn run(filters: &[Vec<String>], mut text: String) -> Option<(String, bool)> {
                 let found = grep(options, pattern, &text)?;
                 is_found = !found.is_empty();
                 let is_quiet = options.iter().any(|option| option.contains('q'));
-                // An expression such as [0-9]* also matches empty text, which isn't printed.
+                // Drop empty matches, such as those of `[0-9]*`, because `grep -o` doesn't print
+                // them.
                 found.into_iter().filter(|part| !is_quiet && !part.is_empty()).collect()
             }
             ["awk", program] => awk(" ", program, &text)?,

@@ -9,13 +9,13 @@ use crate::translation::values::unescaped;
 
 /// The commands that a script feeds to a tool.
 pub struct SessionInput {
-    /// The commands in here-document syntax: the shell expands each `$` that isn't escaped.
+    /// The commands, escaped as in a here-document: the shell expands each unescaped `$`.
     text: String,
     /// The redirection that supplies the input, or `None` for a pipe.
     pub redirection: Option<usize>,
     /// The source ranges that only produce the input, and are removed from the new script.
     pub positions: Vec<Range<usize>>,
-    /// Whether the call is a statement by itself, with no other redirections.
+    /// Whether the tool call is a standalone statement with no redirections besides this input.
     pub is_alone: bool,
 }
 

@@ -37,9 +37,10 @@ const BARRIERS: [&str; 7] = ["-", "-i", "--ignore-environment", "--login", "-l",
 /// How much of a tool call a command prefix covers. The prefix may be in a variable or a function.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum InvocationKind {
-    /// The program itself.
+    /// The prefix ends with the tool's executable.
     Program(LegacyTool),
-    /// `key_mgmt_util singlecmd`. The field is true if a login follows.
+    /// The prefix includes `key_mgmt_util singlecmd`. The field is true if it also includes a
+    /// login.
     Single(bool),
     Login,
 }
@@ -51,7 +52,7 @@ pub struct Invocation {
     /// Whether variable assignments in front of the call reach the program. `env -i` blocks them,
     /// for example.
     pub takes_variables: bool,
-    /// The new program, with any wrappers such as `sudo`.
+    /// The replacement for the tool's executable, preceded by any wrappers such as `sudo`.
     pub program: String,
     pub kind: InvocationKind,
     pub length: usize,
@@ -152,7 +153,7 @@ pub fn program(words: &[ShellWord]) -> Option<usize> {
     (0..words.len()).find(|at| !is_wrapper_prefix(&words[..=*at]))
 }
 
-/// Whether `words` are only wrappers and their options.
+/// Whether `words` consist of nothing but wrapper programs, such as `sudo`, and their options.
 fn is_wrapper_prefix(words: &[ShellWord]) -> bool {
     let is_wrapper = |word: &ShellWord| base_name(word).is_some_and(|it| WRAPPERS.contains(&it));
     let is_option = |(at, word): (usize, &ShellWord)| {

@@ -17,7 +17,8 @@ pub enum Place {
     /// A line inside a here-document, in a file that has no code blocks.
     Heredoc,
     Code,
-    /// Between code blocks. Fences count as empty lines there.
+    /// A line outside the code blocks of a file that has some. A code fence becomes an empty line
+    /// of this kind.
     Outside,
 }
 

@@ -47,13 +47,13 @@ pub const FINDERS: [&str; 4] = ["command", "which", "type", "hash"];
 /// The operators of `[` that test whether a file exists.
 const FILE_TESTS: [&str; 3] = ["-e ", "-f ", "-x "];
 
-/// The kinds of node that can enclose a mention.
+/// The node kinds to search for when finding the command that mentions an SDK 3 tool.
 const AROUND: [&str; 3] = ["command", "test_command", "redirected_statement"];
 
 const SECRET: &str = "This comment may contain a password. Remove it.";
 
-/// Marks the remaining mentions of the old tools. A script that checks whether an old tool exists
-/// checks for the new one instead.
+/// Adds TODOs for the remaining references to the SDK 3 tools. A check that such a tool exists is
+/// rewritten to check for `cloudhsm-cli` instead.
 pub fn mark(tree: &Tree<'_>, flow: &DataFlow<'_>, edits: &mut Edits<'_>) {
     for (pattern, advice) in MENTIONS {
         // The patterns are valid constants, so compiling them can't fail.
@@ -89,7 +89,7 @@ fn is_shown(tree: &Tree<'_>, flow: &DataFlow<'_>, position: usize) -> bool {
         return !(tree.text(at).contains("loginHSM") && tree.text(at).contains("-p "));
     }
     let Some(around) = tree.around(at, &AROUND) else { return false };
-    // The text of a here-document belongs to the command before it.
+    // A here-document is part of the redirected statement, whose first child is the command.
     let is_statement = tree.kind(around) == "redirected_statement";
     let command = if is_statement { around + 1 } else { around };
     let name = tree.name(command);

@@ -97,7 +97,7 @@ pub fn translate(script: &mut ScriptWriter<'_>, file: &[u8]) -> (Vec<u8>, bool) 
     let (text, is_misparsed) = check(&text, tree.parsed_until < source.len());
     let has_todo = has_todo || script.needs_attention || is_misparsed;
     let stop = if has_todo { STOP } else { "" };
-    // Sessions that weren't translated need no passwords.
+    // Require a password variable only if the new script uses it. An untranslated session doesn't.
     let is_needed = |name: &&String| text.contains(&format!("${{{name}:?}}"));
     let names = script.passwords.keys().filter(is_needed).chain(&script.placeholders);
     let needed: String = names.map(|name| format!(": \"${{{name}:?Set it first}}\"\n")).collect();

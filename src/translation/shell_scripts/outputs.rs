@@ -118,7 +118,8 @@ impl<'a> OutputTracker<'a> {
             words.collect::<Option<Vec<_>>>().filter(|_| tree.kind(*at) == "command")
         };
         let texts: Vec<Vec<String>> = nodes.iter().take(MAX_FILTERS).map_while(values).collect();
-        // Translate the longest prefix possible. Later filters stay and get the same input.
+        // Translate as many leading filters as possible. The rest stay unchanged, because their
+        // input is the same as before.
         (1..=texts.len()).rev().find_map(|count| {
             let last = nodes[count - 1];
             let of_status = self.flow.consumers(last).status != StatusConsumer::Nothing;

@@ -33,17 +33,18 @@ fn has_tool_output(text: &str) -> bool {
 pub struct Runbook {
     pub text: String,
     pub variables: Variables,
-    /// False if the source was a shell script already, and `text` is unchanged.
+    /// Whether the source was converted. If false, it was already a shell script, and `text` is a
+    /// copy of it.
     pub is_converted: bool,
     pub has_todo: bool,
 }
 
-/// How the previous line was classified.
+/// The classification of the previous runbook line.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Previous {
-    /// A command after a prompt, or its output.
+    /// A command that follows a shell prompt, or that command's output.
     Prompted,
-    /// A line that was marked with this TODO.
+    /// A line that got a TODO. The field is the TODO's text.
     Marked(&'static str),
     Other,
 }

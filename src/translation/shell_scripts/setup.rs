@@ -47,7 +47,8 @@ pub fn libraries(tree: &Tree<'_>) -> Vec<&'static str> {
     LIBRARIES.iter().filter(|(_, it)| is_used(it).is_some()).map(|(tool, _)| *tool).collect()
 }
 
-/// Translates a setup command. Returns `None` for other commands.
+/// Translates a command that configures or controls the client daemon. Returns `None` for other
+/// commands.
 pub fn translate(words: &[ShellWord], libraries: &[&str]) -> Option<ClientSetup> {
     let (before, words) = words.split_at(program(words)?);
     let (program, arguments) = words.split_first()?;

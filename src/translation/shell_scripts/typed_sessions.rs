@@ -40,7 +40,8 @@ pub fn find(lines: &[Line]) -> Option<TypedSession<'_>> {
         let entry = Entry::of(line);
         entries.push(entry);
         let Some(name) = entry.name() else { continue };
-        // The shell also has commands such as `exit` and `sign`.
+        // Names such as `exit` and `sign` could be shell commands, so the session's first command
+        // must contain an underscore or an uppercase letter.
         let is_distinctive = name.contains(|it: char| it == '_' || it.is_uppercase());
         if length == 0 && !(is_distinctive && command_names::is_known(name)) {
             return None;
@@ -104,7 +105,8 @@ impl<'a> Entry<'a> {
     fn of(line: &'a Line) -> Self {
         let text = line.trimmed();
         let typed = prompts::after_prompt(text).map_or(text, str::trim);
-        // A mistyped command can look like a sentence.
+        // A mistyped command can look like a sentence, so a line with a prompt or an option isn't
+        // prose.
         let is_prose = typed == text && prose::is_prose(text) && !prose::has_option(text);
         match typed {
             "" => Self::Blank,
@@ -143,7 +145,8 @@ fn take_answer<'a>(entries: &mut [Entry<'a>]) -> &'a str {
         |entry: &Entry<'_>| matches!(entry, Entry::Typed(it) if it.starts_with(QUESTION));
     let question = entries.iter().position(is_question);
     for entry in entries.iter_mut().take(question.map_or(0, |at| at + 1)) {
-        // A question with an unexpected answer, such as "no", stays and gets a TODO.
+        // Keep a confirmation prompt with an unexpected reply, such as "no", so that it gets a
+        // TODO.
         if let Entry::Typed(text) = *entry
             && !prose::may_be_command(text)
             && (!is_question(entry) || text == QUESTION || entry.answer().is_some())

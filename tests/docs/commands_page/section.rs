@@ -20,7 +20,7 @@ pub fn render(command: &Command, wording: &mut Rewording) -> String {
     }
     match command.example.needs {
         "" => text + &example(command),
-        // The example can't run without files from other programs.
+        // The example needs files from other programs, so describe those instead of running it.
         needs => format!("{text}\n{}\n", wording.of(&[needs])),
     }
 }
@@ -57,7 +57,8 @@ fn row(command: &Command, flag: &Declaration, wording: &mut Rewording) -> String
     };
     let default = match flag.requirement {
         _ if flag.optional => wording.of(&[flag.default]),
-        // The parser accepts either flag, but the built-in help lists this one as required.
+        // The built-in help lists the password flag as required, but the parser also accepts
+        // `-hpswd` instead.
         None if flag.secret && command.flag("-hpswd").is_some() => {
             "required, unless you use `-hpswd`".into()
         }
@@ -85,7 +86,7 @@ fn example(command: &Command) -> String {
     format!("\nExample{cluster}{setup}:\n\n```text\n{}\n```\n", shown(command, first))
 }
 
-/// Runs the example, and returns its transcript starting at input line `first`.
+/// Runs the command's help example, and returns the transcript from input line `first` onward.
 fn shown(command: &Command, first: usize) -> String {
     let example = &command.example;
     let typed = format!("Command:  {}", example.lines[first]);

@@ -1,6 +1,7 @@
 //! Replaces phrases of the built-in help with the reference's wording from `wording.txt`.
 
-/// Each phrase of the help, its replacement, and whether it has been used.
+/// The entries of `wording.txt`: a phrase from the built-in help, its replacement in the command
+/// reference, and whether the entry has been used.
 pub struct Rewording(Vec<(&'static str, &'static str, bool)>);
 
 impl Rewording {

@@ -1,4 +1,5 @@
-//! Names from declarations: options, commands, flags, their values, and cluster file keys.
+//! Collects the public names that are declared in the code: options, commands, flags, their values,
+//! and cluster file keys.
 
 use std::path::Path;
 
@@ -64,7 +65,7 @@ fn add_command(names: &mut Names, path: &str, command: &Command) {
     }
     for subcommand in command.get_subcommands() {
         let path = format!("{path} {}", subcommand.get_name());
-        // `help` repeats all commands.
+        // Don't recurse into clap's `help` subcommand, which duplicates the command tree.
         if subcommand.get_name() == "help" {
             names.insert(path);
             continue;
@@ -100,7 +101,7 @@ fn values(flag: &dyn AnyFlag) -> Vec<String> {
     numbers.chain(types).filter(|word| flag.read(word).is_ok()).collect()
 }
 
-/// Each command, once for every number of arguments that it accepts.
+/// The `cloudhsm_mgmt_util` commands, each listed once per argument count that it accepts.
 pub fn cloudhsm_mgmt_util() -> Names {
     let mut names = Names::from([String::from("cloudhsm_mgmt_util help")]);
     for command in cloudhsm_mgmt_util::commands::COMMANDS {

@@ -1,4 +1,5 @@
-//! Names that can't be enumerated. Each candidate from the baseline or the docs is probed instead.
+//! Finds the public names that can't be enumerated from the code, by probing each candidate from
+//! the baseline files (`interface/*.txt`) or the docs.
 
 use std::process::Command;
 

@@ -16,7 +16,7 @@ const VARIANTS: [&str; 5] =
 /// its old fields here.
 const OTHERS: &str = include_str!("sessions/others");
 
-/// `cloudhsm-cli` at its prompt, as a crypto user and as an admin.
+/// Input for an interactive `cloudhsm-cli` session, with crypto user and admin commands.
 const CLOUDHSM_CLI: &str = include_str!("sessions/cloudhsm-cli");
 
 /// Runs each command line in the baseline, and returns those whose exit status still matches. All
@@ -75,7 +75,8 @@ pub fn json_fields() -> Names {
     names
 }
 
-/// Adds the fields of `key_mgmt_util`'s responses on a cluster with a slow node.
+/// Runs `lines` in `key_mgmt_util` on a cluster with a slow node, and adds the JSON fields of the
+/// responses to `names`.
 fn add_answers(names: &mut Names, cluster: &str, lines: &str) {
     let scratch = Scratch::new();
     scratch.write("cluster.toml", cluster);
@@ -105,7 +106,7 @@ fn add_cloudhsm_cli(names: &mut Names) {
     scratch.write("authority.pem", include_str!("../clusters/by-1cda412/authority.pem"));
     scratch.write("message", "message");
     scratch.write("signature", keys::sign("rsa", b"message"));
-    // FIPS mode refuses some mechanisms.
+    // Turn off FIPS mode, which rejects some mechanisms.
     scratch.write("cluster.toml", "fips_mode = false");
     let options = ["--ephemeral", "--cluster", "cluster.toml", "cloudhsm-cli", "interactive"];
     let output = scratch.run(&options, CLOUDHSM_CLI).stdout();
