@@ -38,7 +38,7 @@ fn main() -> ExitCode {
     // Failing to install either handler isn't fatal: the signal just keeps its default action.
     let _ = signal_hook::flag::register(signal_hook::consts::SIGXFSZ, Arc::default());
     let _ = suspension::defer_during_transactions();
-    // This program never forks without exec, so its process ID can be cached.
+    // Enable caching of the process ID, which is safe because kmu never forks without `exec`.
     kmu_hsm::forks::watch();
     let arguments: Vec<_> = std::env::args_os().collect();
     if let Some(done) = installation::run_as_named(&arguments) {
@@ -132,7 +132,7 @@ fn run_tool(cli: &Cli) -> io::Result<Exit> {
             cloudhsm_mgmt_util::run::run(&start, wording, file.as_deref())
         }
         RunMode::CloudhsmCli(arguments) => cloudhsm_cli::run::run(&start, arguments),
-        // Under the name `kmu` there is no real tool to imitate, so print a one-line error.
+        // When invoked as `kmu`, there is no real tool to imitate, so print a one-line error.
         RunMode::Unknown(reason) if presentation.persona == Persona::Kmu => {
             let meant = cli.suggestion().map_or_else(
                 || String::from("see kmu --help"),

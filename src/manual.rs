@@ -18,7 +18,7 @@ pub fn page(sink: &mut dyn Write) -> io::Result<()> {
     let mut text = Vec::new();
     let mut command = Cli::command();
     command.build();
-    // The page also explains the options that `-h` leaves out.
+    // Include the options that `-h` hides in the manual page.
     let explained = Cli::command().mut_args(|option| option.hide_short_help(false));
     let explained = explained.long_about(env!("CARGO_PKG_DESCRIPTION"));
     let man = Man::new(explained).section("1");

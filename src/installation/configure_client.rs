@@ -105,7 +105,7 @@ impl ConfigureTool {
         if !self.is_for_libraries {
             return tool;
         }
-        // Older versions of the real tools had `-v`.
+        // Accept `-v` as an alias for `-V`, because older versions of the real tools used it.
         let version = Arg::new("version").short('V').short_alias('v').long("version");
         let version = version.action(ArgAction::Version).help("Print version");
         tool.version(env!("CARGO_PKG_VERSION")).disable_version_flag(true).arg(version)

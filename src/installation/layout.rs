@@ -97,7 +97,8 @@ const AWS_LIBRARY: LibraryNames = LibraryNames {
         // Client SDK 3's engine and PKCS#11 library.
         "lib/libcloudhsm_openssl.so",
         "lib/libcloudhsm_pkcs11_standard.so",
-        // For `openssl list -providers -provider-path /opt/cloudhsm/lib -provider cloudhsm`.
+        // The name that `openssl list -providers -provider-path /opt/cloudhsm/lib -provider
+        // cloudhsm` loads.
         if cfg!(target_os = "macos") { "lib/cloudhsm.dylib" } else { "lib/cloudhsm.so" },
         // Client SDK 3's native library for Java.
         "lib/libcaviumjca.so",
@@ -109,7 +110,8 @@ const AZURE_LIBRARY: LibraryNames = LibraryNames {
     name: "lib64/libazcloudhsm_pkcs11.so",
     links: &[
         "lib64/azcloudhsm_openssl.so",
-        // Azure's guide adds these directories to `LD_LIBRARY_PATH`.
+        // The native library for Java, in the directories that Azure's guide adds to
+        // `LD_LIBRARY_PATH`.
         "jce/jce-11/libcaviumjca.so",
         "jce/jce-1.8.0/libcaviumjca.so",
     ],

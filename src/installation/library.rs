@@ -18,8 +18,8 @@ const INSTALLED: [&str; 2] = ["../lib/libcloudhsm_pkcs11.so", "../lib64/libazclo
 /// to.
 const PYTHON: [&str; 2] = ["../lib", "../lib64"];
 
-/// Finds the newest library that belongs to `program`. If there is none, the error says how to
-/// install it.
+/// Finds the newest PKCS#11 library that was built or installed with the binary at `program`. If
+/// there is none, the error says how to install it.
 pub fn find(program: &Path) -> Result<PathBuf, String> {
     // Resolve symbolic links, so that the search starts from the real binary.
     let program = program.canonicalize().map_err(|error| error.to_string())?;

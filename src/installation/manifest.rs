@@ -35,8 +35,8 @@ pub fn lock(directory: &Path) -> Result<std::fs::File, String> {
 pub fn configure(file: &Path, content: &[u8]) -> io::Result<()> {
     let installed = file.ancestors().nth(2).and_then(|prefix| {
         let name = file.strip_prefix(prefix).ok()?.to_str()?;
-        // A manifest that can't be read mustn't block the change. The file then counts as changed
-        // by the user and is kept.
+        // Write the file even if the manifest is unreadable. kmu then treats the file as modified
+        // by the user, and won't remove it.
         let manifest = Manifest::read(prefix).ok()??;
         let state = manifest.state(prefix, name);
         let is_own = matches!(state, Ok(FileState::Unchanged | FileState::Configured));
@@ -45,7 +45,8 @@ pub fn configure(file: &Path, content: &[u8]) -> io::Result<()> {
     write_file(file, content, Readers::Anybody)?;
     if let Some((prefix, name, mut manifest)) = installed {
         manifest.add(name, format!("{CONFIGURED}{}", fingerprint(file).unwrap_or_default()));
-        // Without this entry, the file counts as changed by the user and is kept.
+        // If the manifest can't be saved, kmu treats the file as modified by the user, and won't
+        // remove it.
         let _ = manifest.to_file().create(&prefix.join(NAME));
     }
     Ok(())
@@ -55,13 +56,13 @@ pub fn configure(file: &Path, content: &[u8]) -> io::Result<()> {
 #[derive(Debug, PartialEq, Eq)]
 pub enum FileState {
     Missing,
-    /// It is unchanged since kmu created it.
+    /// kmu created the file, and it hasn't been modified.
     Unchanged,
-    /// kmu created it, and only kmu's own tools have changed it since.
+    /// kmu created the file, and only kmu's `configure` tools have modified it.
     Configured,
-    /// kmu created it, and it was changed since.
+    /// kmu created the file, but something else has modified it.
     Changed,
-    /// kmu didn't create it.
+    /// The file exists, but kmu didn't create it.
     Foreign,
 }
 

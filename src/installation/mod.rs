@@ -26,7 +26,7 @@ use configure_client::TOOLS;
 use layout::{LOGS, Layout, SDK_3_FILES};
 use manifest::{FileState, Manifest};
 
-/// Whose package is imitated.
+/// The vendor whose client package kmu installs a stand-in for.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum Package {
     /// /opt/cloudhsm
@@ -36,7 +36,7 @@ pub enum Package {
     Azure,
 }
 
-/// A version of AWS's Client SDK that can be installed alone.
+/// A version of AWS's Client SDK to install without the files of the other versions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Sdk {
     /// cloudhsm-cli and the libraries, without key_mgmt_util and com.cavium
@@ -53,7 +53,7 @@ pub enum Error {
     /// A parent directory is a symbolic link, which could point outside the installation root.
     #[error("{} is a symbolic link, and kmu doesn't install or remove files through links", .0.display())]
     Link(PathBuf),
-    /// A version of AWS's SDK was chosen for another vendor.
+    /// `--client` was used with a vendor other than AWS.
     #[error(
         "--client selects a version of AWS's Client SDK, so it can't be used with another vendor"
     )]
@@ -220,7 +220,7 @@ pub fn remove(package: Package, root: &Path) -> Result<String, Error> {
         // Keep the directory if it contains other files.
         let _ = fs::remove_dir(prefix.join(directory));
     }
-    // This also fails, as it should, if any files were kept.
+    // Likewise, keep the package directory if any files remain in it.
     let _ = fs::remove_dir(&prefix);
     Ok(report)
 }

@@ -14,13 +14,14 @@ const LIBRARIES: [&str; 7] = [
     "usr/lib64",
     "usr/local/lib",
     "usr/local/lib64",
-    // Homebrew on Apple silicon, Intel Macs and Linux.
+    // Homebrew's OpenSSL on Apple silicon, Intel Macs and Linux, respectively.
     "opt/homebrew/opt/openssl@3/lib",
     "usr/local/opt/openssl@3/lib",
     "home/linuxbrew/.linuxbrew/opt/openssl@3/lib",
 ];
 
-/// Module directories, grouped by OpenSSL version. If one exists, all in its group get a link.
+/// The names of OpenSSL's module directories, grouped by version. If any directory in a group
+/// exists, each directory in that group gets a link.
 const MODULES: [&[&str]; 2] = [&["engines-3", "ossl-modules"], &["engines-1.1"]];
 
 /// A symbolic link in one of OpenSSL's module directories.
@@ -29,7 +30,8 @@ pub struct ModuleLink {
     target: PathBuf,
 }
 
-/// Returns the links that a library needs. If `root` has no OpenSSL, the host's layout is used.
+/// Returns the symbolic links through which OpenSSL finds `library`. If `root` has no OpenSSL, the
+/// host's directory layout is used.
 pub fn links(root: &Path, prefix: &str, library: &LibraryNames) -> Vec<ModuleLink> {
     let mut directories = directories(root);
     if directories.is_empty() {

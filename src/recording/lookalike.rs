@@ -44,7 +44,7 @@ impl Lookalike {
 pub fn conflict_markers(lines: &[String]) -> BTreeSet<usize> {
     let (mut complete, mut open) = (BTreeSet::new(), Vec::new());
     for (index, line) in lines.iter().enumerate() {
-        // This covers both Git's and jj's separators.
+        // Git and Jujutsu (jj) separate the sections of a conflict with these characters.
         let is_separator = || "=|%+-".chars().any(|symbol| is_marker(line, symbol));
         if is_marker(line, '<') {
             open = vec![index];

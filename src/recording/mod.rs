@@ -89,7 +89,8 @@ impl Recording {
         }
         let bytes = read_whole(std::fs::File::open(path)?, MAX_LENGTH)?;
         let recording = Self::parse(&bytes).map_err(|error| match error {
-            // `kmu record` extends the file before it fills in the new bytes.
+            // Trailing NUL bytes indicate an unfinished write: `kmu record` extends the file before
+            // it fills in the new bytes.
             Error::ControlCharacter { line, code: 0 } if bytes.ends_with(&[0, 0]) => {
                 Error::Unfinished { line }
             }

@@ -35,7 +35,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn prompts_of_both_tools_are_recognized() {
+    fn key_mgmt_util_and_cloudhsm_mgmt_util_prompts_are_recognized() {
         for (line, typed) in [
             ("Command:  findKey", Some("findKey")),
             ("\t Command: findKey -l x ", Some("findKey -l x")),

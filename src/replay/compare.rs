@@ -210,7 +210,7 @@ mod tests {
     }
 
     #[test]
-    fn handles_are_mapped_even_if_the_lines_differ() {
+    fn recorded_handle_is_mapped_even_if_the_rest_of_its_line_differs() {
         let mut roles = Roles::default();
         assert!(differ(&compared("Made. Key Handle: 21", "Made!  Key Handle: 6", &mut roles)));
         assert!(!differ(&compared("Key Handle: 21", "Key Handle: 6", &mut roles)));

@@ -16,7 +16,7 @@ use crate::shell::tool::{AfterPrompt, Console, Outcome, Tool};
 /// Validates the paths in a command's arguments and in the responses to its prompts.
 pub type CheckPaths = fn(&[Word], &str) -> Result<(), String>;
 
-/// The state that a replay shares with its confined tools.
+/// The state that a replay shares with its `Confined` tools, which check each command's paths.
 #[derive(Default)]
 pub struct Confinement {
     /// The prompt responses available to the next command, one per line.
@@ -25,8 +25,8 @@ pub struct Confinement {
     pub refusal: Cell<Option<String>>,
 }
 
-/// A tool that runs only the commands that pass `check`. Of the optional methods, it forwards only
-/// those that a replay uses.
+/// Wraps a tool so that it runs only the commands whose paths pass `check`. Of the optional `Tool`
+/// methods, it forwards only those that a replay uses.
 pub struct Confined<T> {
     pub tool: T,
     pub check: CheckPaths,

@@ -6,10 +6,11 @@ const REPLACED: [(&str, &str); 2] = [
     ("GCM mechanisms: 8 or 12 to 16", "GCM mechanisms: 4, 8 or 12 to 16"),
 ];
 
-/// A flag that was missing from the help of Azure's key pair commands.
+/// A flag that earlier kmu versions omitted from the help for Azure's key pair commands.
 const ADDED_FLAG: &str = "-wrap_with_trusted";
 
-/// Rewrites the actual output to its older form wherever the recording still expects that form.
+/// Rewrites the actual output to what earlier kmu versions printed, wherever the recording still
+/// expects that text.
 pub fn undo(printed: &[String], expected: &[String]) -> Vec<String> {
     // Ignore whitespace, because the recording may have `# free: layout`.
     let squeezed = |text: &str| text.split_whitespace().collect::<String>();

@@ -12,7 +12,8 @@ use crate::recording::Recording;
 pub struct Difference {
     /// The step's 1-based line number.
     pub line: usize,
-    /// The text of that line; empty for the output before the first prompt.
+    /// The step's line as it appears in the recording; empty for the output before the first
+    /// prompt.
     pub title: String,
     pub rows: Vec<DiffLine>,
 }
@@ -78,7 +79,8 @@ pub fn truncated_line(recording: &Recording, plan: &Plan, results: &[StepResult]
 /// Merges a step's recorded lines and the added lines into diff order.
 pub fn rows<'a>(step: &ReplayStep, hunks: &'a [Hunk]) -> Vec<Row<'a>> {
     let mut missing: BTreeSet<usize> = BTreeSet::new();
-    // With `# free: node-order`, hunks may not be in line order.
+    // Each added line, with the index of the recorded line that it precedes. With
+    // `# free: node-order`, hunks can be out of line order.
     let mut added: Vec<(usize, &str)> = Vec::new();
     let mut next = step.region.start;
     for hunk in hunks {

@@ -50,7 +50,8 @@ pub fn recordings(path: &Path, options: &ReplayOptions) -> Vec<(PathBuf, Action)
         let resolved = file.canonicalize().ok();
         let reader = resolved.as_ref().and_then(|file| readers.get(file));
         if !recordings.contains(file) {
-            // Keep a stray `*.txt` file, so that its replay reports what is wrong with it.
+            // This `*.txt` file isn't a recording. If it is named like one and isn't an input file
+            // or the JUnit report, replay it anyway to report what is wrong with it.
             let is_report = junit.is_some() && junit == resolved;
             return reader.is_none() && !is_report && is_named_like_recording(file);
         }
@@ -111,7 +112,7 @@ fn name_of(file: &Path) -> &[u8] {
 /// True unless the file is known not to be a recording. A damaged or unreadable recording counts,
 /// so that its error is reported.
 fn may_be_recording(file: &Path) -> bool {
-    // This excludes dangling links, and named pipes, which would block.
+    // Skip dangling links, and named pipes, which would block when opened.
     if !file.is_file() {
         return false;
     }

@@ -13,7 +13,7 @@ pub struct InjectedFaults {
     lines: Vec<Option<usize>>,
 }
 
-/// Which faults a replay never triggered.
+/// The injected faults that a replay never triggered.
 #[derive(Default)]
 pub struct FaultUse {
     /// One warning for each fault that was never triggered.

@@ -234,8 +234,8 @@ fn foreign_items((step, result): Failure<'_>) -> Option<String> {
         modes.set(items, MatchMode::Free).is_ok()
             && !differ(&compare_step(step, &result.printed, &modes, &mut Roles::default()))
     };
-    // This comparison ignores the value mappings from earlier commands, so the step may pass
-    // without any `# free:` setting. Give no hint in that case.
+    // `passes` ignores the value mappings from earlier commands, so it can succeed without any
+    // `# free:` setting. Give no hint in that case.
     let items = FOREIGN_ITEMS.into_iter().find(passes).filter(|_| !passes(&""))?;
     let reason = "only nodes or whitespace differ, as in a transcript from another cluster";
     Some(add(reason, &[format!("free: {items}")]))

@@ -27,7 +27,7 @@ pub const WRONG_PASSWORD: &str = "a wrong password";
 
 pub struct CommandInput {
     pub line: Word,
-    /// The line for display, without the real password substituted for the mask.
+    /// The line for display, in which a masked password stays masked.
     pub shown: String,
     /// The answers to password prompts.
     pub passwords: Vec<Word>,
@@ -152,7 +152,8 @@ pub fn answers(step: &ReplayStep, output: OutputFormat) -> String {
         let answer = match line.split_once(question) {
             Some((_, answer)) => answer,
             None if asked && line.trim() == output.render(&Reply::UnreadableInput).trim() => {
-                // The last empty line is part of the question's output, not typed input.
+                // Drop the last empty answer: that line was printed by the tool, not typed by the
+                // user.
                 answers.pop();
                 break;
             }
@@ -207,7 +208,8 @@ impl Parsed {
 
     /// Returns the password to send in place of `********`.
     fn password(&self, step: Option<&ReplayStep>, users: &[InitialUser]) -> Word {
-        // A login can succeed even if some nodes reject it.
+        // Send a wrong password only if the recorded login failed overall. It can succeed even if
+        // some nodes report an error.
         if self.is_login()
             && step.is_some_and(|it| it.shows_refused_login() && !it.expects(SUCCEEDED))
         {

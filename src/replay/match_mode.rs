@@ -8,7 +8,8 @@ use crate::tools::key_mgmt_util::output::Item;
 pub enum MatchMode {
     /// Must match byte for byte.
     Exact,
-    /// Ignores trailing whitespace and empty lines around comments. Applies only to `layout`.
+    /// Must match, except for trailing whitespace and the empty lines around comments. Valid only
+    /// for the `layout` item.
     Trimmed,
     /// Values may differ, but each recorded value must always map to the same value in the run.
     ByRole,

@@ -36,7 +36,7 @@ pub struct Passwords {
 }
 
 impl Passwords {
-    /// Starts with the passwords of the cluster's initial users.
+    /// Creates a tracker that knows the passwords of `users`, the cluster's initial users.
     pub fn new(users: Vec<InitialUser>) -> Self {
         Self { users, changed: Vec::new(), changing: None }
     }
@@ -88,7 +88,7 @@ impl Passwords {
 /// Chooses responses to a command's password prompts so as to reproduce the recorded outcome.
 fn prompted(step: &ReplayStep, password: &Word) -> Vec<Word> {
     if step.expects(NO_PASSWORD) {
-        // Only the last prompt was left unanswered.
+        // The recording shows that no password was entered, so answer each prompt but the last.
         let prompts = step.texts().concat().matches("password:").count();
         vec![password.clone(); prompts.saturating_sub(1)]
     } else if step.expects(PASSWORDS_DIFFER) {
@@ -157,7 +157,8 @@ pub fn answers(step: &ReplayStep) -> String {
         questions.find_map(|question| Some((*question, line.split_once(question)?.1.to_owned())))
     };
     let mut answers: Vec<_> = step.expected.iter().filter_map(|(_, line)| answer(line)).collect();
-    // An empty answer that isn't followed by a repeated prompt means end of input.
+    // An empty answer makes these prompts repeat. If the last one didn't repeat, the input had
+    // ended, so drop that answer.
     answers.pop_if(|(question, answer)| CHOICES.contains(question) && answer.is_empty());
     answers.into_iter().map(|(_, answer)| answer + "\n").collect()
 }

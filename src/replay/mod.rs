@@ -87,7 +87,8 @@ impl ReplayOptions {
         self.junit.as_deref().map_or(Ok(()), report::junit_file::reserve)
     }
 
-    /// The directory containing a recording's `# copy:` files: `--files`, or the recording's own.
+    /// Returns the directory to read `# copy:` files from: `--files` if given, or else the
+    /// directory that contains the recording.
     fn files_of<'a>(&'a self, recording: &'a Path) -> &'a Path {
         self.files.as_deref().unwrap_or_else(|| kmu_cluster_setup::own::directory(recording))
     }

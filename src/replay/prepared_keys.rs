@@ -51,7 +51,8 @@ impl PreparedKeys {
     pub fn note_use(&mut self, recorded: &str, line: usize, roles: &mut Roles) {
         let current = roles.run(Handles, recorded).map(str::to_owned);
         let listed_at = match &current {
-            // Reserved handles are the same on every cluster.
+            // Handles below `FIRST_SERIAL` are reserved by the HSM and are the same on every
+            // cluster.
             None if recorded.parse().is_ok_and(|handle: u64| handle < FIRST_SERIAL) => return,
             None => None,
             Some(current) => match self.keys.iter().find(|key| key.handle == *current) {
@@ -61,7 +62,8 @@ impl PreparedKeys {
         };
         let others = self.keys.iter().filter(|key| key.listed_at == listed_at);
         let others = others.map(|key| Some(key.handle.clone())).filter(|it| *it != current);
-        // The first guess keeps the current mapping, in which an unmapped handle refers to no key.
+        // Try the current mapping first. If it is `None`, that guess is that the handle refers to
+        // no key.
         let mut candidates: Vec<_> = [current.clone()].into_iter().chain(others).collect();
         let chosen = candidates.swap_remove(self.guesses.next(line, candidates.len()));
         let Some(chosen) = chosen else { return };
@@ -76,8 +78,9 @@ impl PreparedKeys {
         self.keys.retain(|key| key.handle != chosen);
     }
 
-    /// Updates the keys from the handles in a step's expected output. Call this after comparing the
-    /// step. A key's mapping becomes final once the key has been printed twice.
+    /// Notes which prepared keys a step printed, given the `recorded` handles in its expected
+    /// output. Call this after comparing the step. A key's mapping becomes final once the key has
+    /// been printed twice.
     pub fn note_output(&mut self, recorded: &[String], line: usize, roles: &Roles) {
         self.keys.retain_mut(|key| {
             let name = roles.recorded(Handles, &key.handle);

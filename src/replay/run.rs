@@ -63,7 +63,7 @@ pub struct StepResult {
     /// The prompt and command line for display, with handles translated and passwords as recorded.
     heading: String,
     pub printed: Vec<String>,
-    /// The outcome, unless the step is the text before the first prompt.
+    /// The command's outcome; `None` for the step that covers the output before the first prompt.
     pub outcome: Option<Outcome>,
     /// The command's handles, as (recorded, sent) pairs.
     pub handles: Vec<(String, String)>,
@@ -165,7 +165,8 @@ impl StepResult {
 
 struct Run {
     shell: Shell,
-    /// The shell of the inactive tool, if the recording needs `cloudhsm_mgmt_util`.
+    /// The shell of whichever tool isn't active: `key_mgmt_util` or `cloudhsm_mgmt_util`. `None` if
+    /// the recording doesn't use `cloudhsm_mgmt_util`.
     other_shell: Option<Shell>,
     memory: MemoryIo,
     confinement: Rc<Confinement>,
@@ -250,7 +251,7 @@ impl Run {
         }
         let is_exact = |step: &ReplayStep| step.modes.of(Item::Handles) == MatchMode::Exact;
         let is_exact = plan.steps.iter().any(is_exact);
-        // Several commands can print the same handle.
+        // Remove duplicates, because several commands can print the same handle.
         created.sort_by_key(|handle| handle.parse::<u64>().ok());
         created.dedup();
         for handle in created {

@@ -20,7 +20,7 @@ use crate::tools::cloudhsm_mgmt_util::config_file::{PORT, ServerEntry};
 use crate::tools::key_mgmt_util::output::OutputFormat;
 use kmu_cluster_setup::{Error, Opened, Options, cluster_file, open};
 
-/// A new cluster, and the settings of its tools.
+/// The cluster that was started for a replay, and the settings for the tools that run on it.
 pub struct Setup {
     pub opened: Opened,
     pub output: OutputFormat,
@@ -105,7 +105,8 @@ pub fn not_started(error: &dyn std::error::Error) -> Diagnostic {
 /// Writes the `# cluster:` lines, which start at `line`, to a temporary file and validates it.
 fn embedded_file(text: &str, line: usize, options: &Options) -> Result<NamedTempFile, Diagnostic> {
     check_files(text).map_err(|reason| Diagnostic::at(line, reason))?;
-    // Paths in a cluster file are relative to it, so it must be next to the session's files.
+    // Paths in a cluster file are relative to that file, so create it in the scratch directory,
+    // next to the session's files.
     let mut file = NamedTempFile::new_in(".").map_err(Diagnostic::system)?;
     file.write_all(text.as_bytes()).map_err(Diagnostic::system)?;
     cluster_file::read(file.path(), options)

@@ -78,8 +78,8 @@ impl ReplayStep {
         self.next == Terminator::End
     }
 
-    /// Returns the expected output without the trailing empty lines that the run didn't print.
-    /// Before a prompt, at most one is dropped.
+    /// Returns the expected output without the trailing empty lines that exceed `empty_at_end`, the
+    /// number that the run printed. If a prompt follows, at most one line is dropped.
     pub fn trimmed(&self, empty_at_end: usize) -> &[(usize, String)] {
         let empty = self.expected.iter().rev().take_while(|(_, line)| line.trim().is_empty());
         let spare = empty.count().saturating_sub(empty_at_end);

@@ -10,7 +10,7 @@ use crate::files::journal;
 pub fn check(line: Option<usize>) -> Result<(), Diagnostic> {
     let noted = journal::finish().system_error;
     journal::start();
-    // The journal doesn't track reads or other programs' writes, so also attempt a test write.
+    // `journal` doesn't track failed reads or other programs' writes, so also try a test write.
     let probe = || tempfile::tempfile_in(".").and_then(|mut file| file.write_all(b"\n"));
     let Some(cause) = noted.or_else(|| probe().err().map(|error| error.to_string())) else {
         return Ok(());

@@ -16,7 +16,8 @@ use crate::tools::key_table;
 pub struct Segment {
     /// The text that must match exactly, with placeholders for the varying values.
     pub skeleton: String,
-    /// The values behind the placeholders. Those set to `# free:` are omitted, except for handles.
+    /// The values that the placeholders stand for. Kinds listed in `# free:` are omitted, except
+    /// for handles.
     pub values: Vec<VaryingValue>,
     /// The 0-based indexes of the lines in this segment.
     pub lines: Vec<usize>,
@@ -110,8 +111,8 @@ fn key_rows(lines: &[String], modes: &MatchModes) -> Vec<Segment> {
     segments
 }
 
-/// If the line `before` introduces a value that isn't compared exactly, returns its kind and how
-/// many lines it spans.
+/// If the line `before` is the heading of a value that isn't compared exactly, returns the value's
+/// kind and how many lines of `next` it spans.
 fn rows_after(before: &str, next: &[String], modes: &MatchModes) -> Option<(Item, usize)> {
     let rows = |is_row: fn(&str) -> bool| next.iter().take_while(|row| is_row(row.trim())).count();
     let (item, length) = match before {
@@ -127,8 +128,8 @@ fn rows_after(before: &str, next: &[String], modes: &MatchModes) -> Option<(Item
     (length > 0 && modes.of(item) != MatchMode::Exact).then_some((item, length))
 }
 
-/// Whether a row could be the length of an encoded RSA or DSA key, which varies from key to key.
-/// AES and EC keys are shorter.
+/// Whether a row is a number large enough to be the length of an encoded RSA or DSA key, which
+/// varies from key to key. AES and EC keys are shorter.
 fn is_random_length(row: &str) -> bool {
     let length = row.strip_prefix("0x").and_then(|digits| u32::from_str_radix(digits, 16).ok());
     length.is_some_and(|length| length >= 300)
@@ -150,7 +151,7 @@ fn is_list(row: &str) -> bool {
         && row.bytes().all(|byte| byte.is_ascii_digit() || b", (os)".contains(&byte))
 }
 
-/// Builds one segment from the rows of a single value.
+/// Builds the segment for a value that occupies whole lines, such as a modulus.
 fn multiline_segment(
     rows: &[String],
     range: Range<usize>,
@@ -189,7 +190,7 @@ fn line_segment(
         skeleton.push_str(&line[end..span.start]);
         skeleton.push_str(&placeholder(item));
         end = span.end;
-        // Later commands need the handles, even if they are not compared here.
+        // Keep handles even if they aren't compared, because later commands need their mapping.
         let strict = mode == MatchMode::ByRole;
         if strict || item == Item::Handles {
             let text = line[span.clone()].to_owned();
@@ -225,7 +226,7 @@ fn spans(line: &str, in_list: bool) -> Vec<(Item, Range<usize>)> {
         // Give an empty value the same position with or without trailing whitespace.
         let from = (line.len() - value.trim_start().len()).min(line.trim_end().len());
         if *item == Item::Handles && digits(value.trim()) != value.trim().len() {
-            // A value from a file may not be a number, in which case it isn't a handle.
+            // A value that came from a file might not be numeric, in which case it isn't a handle.
             return Vec::new();
         }
         return vec![(*item, from..from.max(line.trim_end().len()))];

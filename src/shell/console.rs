@@ -52,7 +52,8 @@ pub struct ShellConsole {
     presentation: Presentation,
     /// The number of lines that were read from a pipe.
     lines_read: usize,
-    /// Whether the cursor stays on the prompt's line because input isn't echoed.
+    /// Whether the cursor is still on the prompt's line after a read, because the input and its
+    /// newline weren't echoed.
     is_prompt_line_open: bool,
     pub line: CurrentLine,
     counter: LineCounter,
@@ -130,7 +131,8 @@ impl ShellConsole {
         self.recorder.as_ref().map_or(Ok(()), Recorder::note_idle)
     }
 
-    /// Ends the recording. It replaces an existing file only if the session `is_complete`.
+    /// Finishes the recording. An existing recording file is replaced only if `is_complete` is
+    /// true.
     pub fn finish_recording(&mut self, tool: &dyn Tool, is_complete: bool) -> io::Result<()> {
         self.recorder.take().map_or(Ok(()), |recorder| recorder.finish(&tool.prompt(), is_complete))
     }
@@ -280,7 +282,8 @@ impl ShellConsole {
             Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
             _ => return Err(NoAnswer::Unusable),
         }
-        // The line editor reads Ctrl-C as a key, so no signal reports it.
+        // The line editor reads Ctrl-C as a keystroke rather than a signal, so `record_end` won't
+        // warn about the interruption. Warn here instead.
         if self.recorder.is_some() && !self.interrupts.pressed() {
             warn_of_replay(&INTERRUPTED);
         }

@@ -1,4 +1,5 @@
-//! State of the running line, for error messages: its number, its command, and why it failed.
+//! The state of the command line being run, for error messages: its line number, its command, and
+//! why it failed.
 
 use super::outcome::Outcome;
 
@@ -9,7 +10,7 @@ pub struct CurrentLine {
     /// The command's name, for `--strict` messages. `None` if the tool doesn't know it, because an
     /// unknown word may be a password.
     pub command: Option<String>,
-    /// Why the line failed, if it has no return code.
+    /// The error message for a failure that has no HSM return code.
     pub error: Option<String>,
     /// A requirement such as `-min_srv` that wasn't met even though the command succeeded.
     pub unmet: Option<String>,

@@ -47,14 +47,14 @@ pub fn collect(
     warnings
 }
 
-/// Whether a step fails, and its recorded output doesn't already report the same failure.
+/// Whether a step failed in this run with an error that its recorded output doesn't contain.
 fn is_new_failure(step: &ReplayStep, result: &StepResult, is_mgmt_util: bool) -> bool {
     let printed = result.printed.iter().map(|line| line.trim()).filter(|line| !line.is_empty());
     let report: Vec<_> = match result.outcome {
         Some(Outcome::Ran(code)) if !code.is_success() => {
             printed.filter(|line| reports(line, code)).collect()
         }
-        // key_mgmt_util prints the error first, and then the command's help.
+        // `key_mgmt_util` prints the error on the first line, followed by the command's help.
         Some(Outcome::Refused) if !is_mgmt_util => printed.take(1).collect(),
         Some(outcome) if !outcome.is_success() => Vec::new(),
         _ => return false,
@@ -80,8 +80,8 @@ fn retargeted_handles(old: &Plan, new: &Plan, new_run: &RunResult) -> Vec<Diagno
                         moved.map(|it| format!(", whose new handle is {it}")).unwrap_or_default()
                     )
                 }
-                // If the old recording doesn't show the handle that the key was created with, there
-                // is nothing to compare against.
+                // Warn only if the old recording shows a handle for the step that created the key.
+                // Otherwise, there is nothing to compare against.
                 (None, Some(&(creator, _)))
                     if !created_handles(&old.steps[creator].texts()).is_empty() =>
                 {

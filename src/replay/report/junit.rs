@@ -22,10 +22,10 @@ pub fn unfinished() -> String {
 #[derive(Default)]
 struct TestCase {
     name: String,
-    /// The line to annotate, if `name` is a file.
+    /// The value of the `line` attribute; `None` if the test case isn't for a recording.
     line: Option<usize>,
     duration: Duration,
-    /// `None` if the test passed.
+    /// Whether the test failed, had an error or was skipped; `None` if it passed.
     verdict: Option<Verdict>,
     message: String,
     details: String,

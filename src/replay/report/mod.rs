@@ -83,7 +83,8 @@ impl ReplayReport {
         self.denies_warnings && !self.warnings.is_empty()
     }
 
-    /// The recording's path with URL passwords masked, because a misplaced argument may be a URL.
+    /// Returns the recording's path for display. A URL may have been passed as the path by mistake,
+    /// so any password in it is masked.
     fn name(&self) -> String {
         without_passwords(&self.file.to_string_lossy())
     }

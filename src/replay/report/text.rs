@@ -114,7 +114,7 @@ pub fn summary(
     let files: Vec<_> = different.map(|it| argument(&it.file)).collect();
     if !files.is_empty() {
         let mut words = repeated_options(options, session);
-        // With `--bless`, a recording stays `Different` only if `--deny-warnings` failed it.
+        // `--bless` leaves a recording `Different` only if `--deny-warnings` blocked the update.
         let despite = if options.bless { " despite the warnings" } else { "" };
         if options.deny_warnings && !options.bless {
             words.push(String::from("--deny-warnings"));

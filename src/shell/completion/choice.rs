@@ -16,7 +16,7 @@ impl Choice {
         Self { value: value.to_string(), meaning: meaning.to_owned(), names }
     }
 
-    /// Replaces the default alias with `names`.
+    /// Sets the choice's aliases to `names`. By default, its description is its only alias.
     pub fn known_as(self, names: impl IntoIterator<Item = impl AsRef<str>>) -> Self {
         Self { names: names.into_iter().map(|name| normalized(name.as_ref())).collect(), ..self }
     }

@@ -36,7 +36,7 @@ pub enum Expected {
     Values(Vec<Choice>),
     /// A comma-separated list of these values.
     List(Vec<Choice>),
-    /// A key: one of the `handles`, or one of the `names` once the word contains `@`.
+    /// A key reference. Completes from `names` if the word contains `@`, or else from `handles`.
     Key {
         handles: Vec<Choice>,
         names: Vec<Choice>,
@@ -52,7 +52,7 @@ pub struct Completions {
     /// The text that replaces the word: the only candidate, the candidates' common prefix, or the
     /// word as typed.
     pub inserted: String,
-    /// Lines to print below the input: the meaning of a value that was inserted for an alias, or
+    /// Lines to print below the input: the description of the value that replaced a typed alias, or
     /// the candidates from `list_without_inserting`.
     pub meanings: Vec<String>,
 }
@@ -115,7 +115,8 @@ fn complete(line: &str, completer: &Completer) -> Completions {
 }
 
 impl Choice {
-    /// `gap` separates the value from its meaning in a list.
+    /// Converts the choice to a completion candidate. In the candidate list, `gap` separates the
+    /// value from its description.
     fn candidate(&self, gap: &str, suffix: &'static str) -> Candidate {
         let display = format!("{}{gap}{}", self.value, self.meaning).trim_end().to_owned();
         Candidate { value: self.value.clone(), display, suffix }
@@ -196,7 +197,8 @@ fn common_start(typed: &str, candidates: &[Candidate]) -> Option<String> {
     })
 }
 
-/// Lists the candidates without inserting if completion would change one number into another.
+/// If completion would replace the typed number with a different one, keeps the typed number and
+/// just lists the candidates.
 fn keep_number(typed: &str, completions: Completions) -> Completions {
     let word = words::last_word(typed).text;
     let inserted = words::last_word(completions.inserted.trim_end()).text;
@@ -297,7 +299,7 @@ mod tests {
     }
 
     #[test]
-    fn files_are_completed() {
+    fn file_and_directory_names_are_completed() {
         let folder = tempfile::tempdir().unwrap();
         for name in ["key.pem", "key two.pem", ".hidden"] {
             std::fs::write(folder.path().join(name), "").unwrap();
@@ -361,7 +363,7 @@ mod tests {
         }
 
         #[test]
-        fn inserted_prefix_never_rules_out_a_candidate(
+        fn text_inserted_by_tab_is_a_prefix_of_every_candidate(
             values in prop::collection::btree_set("[abé '\"\\\\]{1,6}", 1..4),
         ) {
             let values: Vec<_> = values.iter().map(|value| format!("k{value}")).collect();

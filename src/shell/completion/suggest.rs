@@ -53,7 +53,7 @@ pub fn by_meaning<'n>(
     let mut close: Vec<_> = names
         .filter_map(|(name, others)| {
             let own = normalized(name);
-            // Allow two typos in the name itself, or one in a synonym.
+            // Allow up to two typos in the name itself, or one in an alias or a synonym.
             let direct = Some(edits(&own)).filter(|edits| *edits <= allowed.min(2));
             let others =
                 others.iter().map(|other| normalized(other)).chain(synonym_spellings(name));

@@ -18,8 +18,8 @@ pub enum Secrecy {
     Suspect,
 }
 
-/// Returns the line without its secret and suspect words, for the history. Returns `None` if the
-/// line isn't a command, because it may be a password.
+/// Returns the line for the history, with its `Secret` and `Suspect` words removed. Returns `None`
+/// if the line isn't a command, because the whole line might be a password.
 pub fn kept(line: &str, secrecy: impl Fn(&[Word]) -> Option<Vec<Secrecy>>) -> Option<String> {
     let words = words::split(line).ok()?;
     let secrecy = secrecy(&words)?;
