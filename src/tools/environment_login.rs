@@ -43,8 +43,9 @@ pub fn user_name() -> Result<Word, String> {
     Ok(variable(environment::USER)?.unwrap_or_else(|| Word::new(DEFAULT_USER.to_owned())))
 }
 
-/// Performs the `--login` login. Uses the password from the environment if there is one. Otherwise
-/// tries the user's documented default password, and prompts if there is none or it's rejected.
+/// Logs in for the `--login` option. Uses the password from the environment if there is one.
+/// Otherwise tries the user's documented default password, and prompts if there is none or it's
+/// rejected.
 pub fn log_in_by_option(
     session: &mut Session,
     documented: &DocumentedPasswords,

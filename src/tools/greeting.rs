@@ -55,7 +55,8 @@ impl LoginSyntax {
         })
     }
 
-    /// Tells a user who isn't logged in what to do first.
+    /// Returns the hint for a user who isn't logged in: how to log in, or how to activate a new
+    /// cluster.
     pub fn first_step(&self, opened: &Opened) -> Result<Hint, StartError> {
         let mut session = opened.cluster.session()?;
         let Some(users) = session.begin_without_fault().list_users().value else {

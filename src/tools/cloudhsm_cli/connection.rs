@@ -137,7 +137,8 @@ impl Connection {
             if !code.is_success() && !UP_TO_DATE.contains(&code) {
                 missed.push(node);
             }
-            // Another admin deleted the logged-in user, and will also update the other nodes.
+            // If another admin has deleted the logged-in user on this node, stop here: that
+            // deletion will reach the other nodes too.
             let is_deleted = code == ReturnCode::NOT_LOGGED_IN
                 && client.session().begin_without_fault().login_status().value == Some(None);
             match answer.into_result() {

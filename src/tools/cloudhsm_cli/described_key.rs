@@ -71,7 +71,8 @@ impl Context<'_> {
     }
 }
 
-/// Extracts the key, or returns `None` if another process deleted it after it was found.
+/// Returns the key or error in `answer`, or `None` if another process has deleted the key since the
+/// search found it.
 pub fn unless_deleted(answer: Answer<Key>) -> Option<Result<Key, Failure>> {
     let is_deleted = answer.status.code == ReturnCode::INVALID_HANDLE;
     (!is_deleted).then(|| answer.into_result().map_err(Failure::from))

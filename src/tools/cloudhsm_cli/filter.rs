@@ -14,8 +14,8 @@ use kmu_hsm::names::Handle;
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::{FindKey, Status};
 
-/// The page size for selecting a single key. It is more than 1 because damaged keys don't count as
-/// matches, but are dropped only after the page has been fetched.
+/// The page size that `select` uses to find its one key. It is more than 1 because damaged keys
+/// don't count as matches, but are dropped only after the page has been fetched.
 const SELECTION_LIMIT: usize = 10;
 
 /// The conditions that a key must meet.
@@ -61,10 +61,11 @@ impl Filter {
         Ok(filter)
     }
 
-    /// Builds an indexed search that finds at least the matching keys, and returns whether it finds
-    /// only those. Conditions that aren't indexed can be checked only by decrypting each key.
+    /// Builds an indexed search for this filter. The flag is true if the search is exact, and false
+    /// if it can also return keys that don't match: checking a condition that isn't indexed
+    /// requires decrypting each key.
     fn request(&self) -> (FindKey, bool) {
-        /// Sets a criterion, and returns false if it was already set.
+        /// Sets a field of the search request. Returns false if the field was already set.
         fn set<T>(criterion: &mut Option<T>, value: T) -> bool {
             criterion.replace(value).is_none()
         }
@@ -188,7 +189,8 @@ impl Context<'_> {
         match answer.into_result() {
             Ok(key) => Ok(filter.matches(&key)),
             Err(status) if status.code == ReturnCode::INVALID_HANDLE => Ok(false),
-            // One damaged key must not block every search that has it as a candidate.
+            // Skip a damaged key unless it was requested by reference, so that it doesn't fail the
+            // whole search.
             Err(status)
                 if status.code == ReturnCode::RECORD_DAMAGED && filter.reference.is_none() =>
             {
@@ -261,7 +263,7 @@ impl Context<'_> {
     }
 }
 
-/// The real tool's error when the availability check fails, as it does with a single HSM.
+/// The real tool's error when a key can't be on enough HSMs, as in a single-HSM cluster.
 fn unavailable() -> String {
     format!(
         "Cannot perform the requested key operation as the key must be available on at least {MIN_HSMS} \

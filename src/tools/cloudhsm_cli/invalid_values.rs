@@ -19,7 +19,7 @@ pub fn combined_failure(mut matches: &ArgMatches, client: &Client) -> Option<Fai
     while let Some((name, inner)) = matches.subcommand() {
         (command, matches) = (name, inner);
     }
-    // These lookups fail for the options that this command doesn't have.
+    // Use the `try_get_*` lookups, because this command might not define the option.
     let words = |name: &&str| matches.try_get_many::<String>(name).ok().flatten();
     let number = |name| matches.try_get_one::<u32>(name).ok().flatten().copied();
     let filters = FILTERS.iter().filter_map(words).flatten();

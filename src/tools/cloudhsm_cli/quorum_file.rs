@@ -37,7 +37,8 @@ pub struct QuorumFile {
 #[derive(Serialize, Deserialize)]
 struct ApproverSignature {
     username: String,
-    /// Defaults to `crypto-user` for a key's token, and to `admin` otherwise.
+    /// The approver's role. Defaults to `crypto-user` if the file has a key reference, and to
+    /// `admin` otherwise.
     role: Option<String>,
     signature: String,
 }
@@ -146,7 +147,8 @@ impl Context<'_> {
 
     /// Reads the token and its approvals from a signed quorum file.
     fn approvals(&self, file: &Path) -> Result<(Vec<u8>, Vec<Approval>), Failure> {
-        // A registration file is valid, but has no approvals. Parse errors are reported below.
+        // Treat a registration file as having no approvals, rather than as malformed. Other parse
+        // errors are reported below.
         let is_unsigned = self.read_token::<RegistrationFile>(file).is_ok();
         let (token, approvals) = match self.read_token::<QuorumFile>(file) {
             Err(_) if is_unsigned => (Vec::new(), Vec::new()),

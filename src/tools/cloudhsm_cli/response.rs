@@ -47,7 +47,7 @@ impl Failure {
         Self { reason: reason.into(), advice: None }
     }
 
-    /// A failure with a separate hint for standard error.
+    /// Creates a failure with `advice`, a hint that is printed separately on standard error.
     pub fn advised(reason: impl Into<String>, advice: &'static str) -> Self {
         Self { reason: reason.into(), advice: Some(advice) }
     }
@@ -153,7 +153,8 @@ impl From<Status> for Failure {
         let reason = REASONS.iter().find(|(known, _)| *known == code).map(|(_, reason)| *reason);
         let is_explained = detail.is_some();
         let reason = match (reason, detail) {
-            // This code comes with an explanation only when an approval's signature is invalid.
+            // `BAD_PKCS_DATA` has a detail message only when a quorum approval's signature is
+            // invalid.
             (_, Some(detail)) if code == ReturnCode::BAD_PKCS_DATA => {
                 format!("InvalidQuorumSignature: {detail}")
             }

@@ -35,7 +35,7 @@ pub fn parse(mut command: Command, mut words: Vec<OsString>) -> Result<ArgMatche
         }
         suggest(&mut error);
         errors.push(error);
-        // Work around this error and parse again to find the next one.
+        // Relax the parser or drop the bad argument, so that the next parse finds the next error.
         match kind {
             _ if errors.len() == MAX_ERRORS || argument.is_empty() => break,
             ErrorKind::InvalidValue | ErrorKind::ValueValidation => {

@@ -126,7 +126,7 @@ mod tests {
     ];
 
     #[test]
-    fn every_parameter_has_a_rule_or_is_exempt() {
+    fn every_command_parameter_has_a_validation_rule_or_is_exempt() {
         for command in COMMANDS {
             for parameter in parameters(command) {
                 let is_known = RULES.iter().any(|(known, ..)| *known == parameter);

@@ -1,4 +1,4 @@
-//! How a command is declared.
+//! The types that declare a command: its syntax, the modes it works in, and its handler.
 
 use std::ops::RangeInclusive;
 
@@ -10,11 +10,11 @@ use kmu_hsm::fault::Operation;
 /// The modes in which a command can be used.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CommandMode {
-    /// Global mode and server mode.
+    /// Available in both global mode and server mode.
     Both,
-    /// Only global mode, before `server`.
+    /// Available only in global mode, where commands are sent to all servers.
     Global,
-    /// Only server mode, after `server`.
+    /// Available only in server mode, after the `server` command has selected one server.
     Server,
 }
 

@@ -130,8 +130,8 @@ impl Context<'_> {
                 code = answer.status.code;
                 let is_lost = answer.status.reason() == Some(Reason::SessionLost);
                 match self.fail(number, &answer.status) {
-                    // The lost session also undid this login on the preceding servers, so start
-                    // over.
+                    // Losing the session also logged the user out of the earlier servers, so retry
+                    // the login from the first server.
                     Recovery::Retry if is_lost && operation == Operation::Login => {
                         return self.each_with(send, show);
                     }

@@ -18,12 +18,13 @@ pub fn missing(configuration: &Path) -> Option<PathBuf> {
     if !installed.join(config_file::NAME).exists() {
         return None;
     }
-    // `Servers::connect` warns about an unreadable configuration when it reads the server list.
+    // Ignore an unreadable configuration file here: `Servers::connect` warns about it.
     let certificate = configured_path(&config_file::read_value(configuration).ok()?)?;
     let is_packaged = certificate == Path::new(PACKAGED_CERTIFICATE);
     let mut candidates = vec![certificate];
     if is_packaged {
-        // `kmu install --root DIR` puts the certificate under `DIR` instead.
+        // `kmu install --root DIR` puts the certificate under `DIR`, so also look next to the
+        // configuration file and in the installed configuration directory.
         let beside = configuration.parent().map(Path::to_owned);
         candidates
             .extend(beside.into_iter().chain([installed]).map(|it| it.join("customerCA.crt")));

@@ -9,11 +9,11 @@ use kmu_hsm::settings::{Firmware, Vendor};
 /// The vendor whose messages the tool prints.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Wording {
-    /// AWS's tool until about 2019.
+    /// The messages of AWS's tool until about 2019.
     FirstAws,
-    /// Later versions of AWS's tool.
+    /// The messages of later versions of AWS's tool.
     Aws,
-    /// Azure, Alibaba and Oracle.
+    /// The messages of Azure's, Alibaba's and Oracle's tools.
     Azure,
 }
 
@@ -39,7 +39,8 @@ pub const PASSWORDS_DIFFER: &str = "The passwords differ";
 pub const FAREWELL: &str = "\ndisconnecting from servers, please wait...\n";
 
 impl Wording {
-    /// Adjusts the wording to match the cluster's firmware and vendor. Only `Aws` is adjusted.
+    /// Returns the wording to use for a cluster. `Aws` becomes `Azure` or `FirstAws` if the
+    /// cluster's vendor or firmware calls for it; other wordings are unchanged.
     pub fn of(self, firmware: Firmware, vendor: Vendor) -> Self {
         match self {
             Self::Aws if vendor == Vendor::Azure => Self::Azure,

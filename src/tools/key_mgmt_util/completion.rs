@@ -48,7 +48,8 @@ fn value(flag: &Declaration, known: &CompletionSource, vendor: Vendor) -> Expect
     })
 }
 
-/// `@LABEL` and `CLASS@LABEL` for each labeled key in `own_keys` whose class suits the flag.
+/// Returns the completions `@LABEL` and `CLASS@LABEL` for each labeled key in `known.own_keys`
+/// whose class `flag` accepts.
 fn key_names(flag: &Declaration, known: &CompletionSource) -> Vec<Choice> {
     let keys = known.own_keys.iter().filter(|(_, class, _)| flag.classes.contains(class));
     let keys = keys.filter(|(.., label)| !label.is_empty());
@@ -57,7 +58,7 @@ fn key_names(flag: &Declaration, known: &CompletionSource) -> Vec<Choice> {
         .collect()
 }
 
-/// Completes a `$` line, given the words after the `$`.
+/// Completes an inspection command such as `$ keys`, given the words after the `$`.
 fn inspection(words: &[Word], known: &CompletionSource) -> NextWord {
     let mut with_another: Vec<_> = words.iter().map(|word| word.as_str()).collect();
     with_another.push("");
@@ -170,7 +171,7 @@ mod tests {
     }
 
     #[test]
-    fn hint_shows_first_missing_flag_or_value() {
+    fn inline_hint_shows_first_missing_flag_or_value() {
         assert_eq!(hint("genECCKeyPair ", &completer()).as_deref(), Some("-i <EC curve id>"));
         assert_eq!(hint("genECCKeyPair -i ", &completer()).as_deref(), Some("<EC curve id>"));
         assert_eq!(hint("genECCKeyPair -i 2 ", &completer()).as_deref(), Some("-l <label>"));

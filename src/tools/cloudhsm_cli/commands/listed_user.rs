@@ -8,7 +8,7 @@ use serde::Serialize;
 pub struct ListedUser {
     username: String,
     role: &'static str,
-    /// A string rather than a boolean, as in the real tool's responses.
+    /// Whether the user is locked out. It's a string rather than a boolean, as in the real tool.
     locked: &'static str,
     mfa: Vec<Strategy>,
     quorum: Vec<Strategy>,

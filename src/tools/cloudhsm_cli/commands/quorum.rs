@@ -97,7 +97,7 @@ struct TokenPath {
 struct QuorumValues {
     user: u8,
     quorum: u8,
-    /// Present only on hsm2m.medium.
+    /// The quorum value of the `cluster` service, which exists only on hsm2m.medium.
     #[serde(skip_serializing_if = "Option::is_none")]
     cluster: Option<u8>,
 }
@@ -152,8 +152,8 @@ impl QuorumCommand {
     }
 }
 
-/// Maps each `--service` value to its name in responses, and to the HSM's service and key handle.
-/// Registration has no HSM service.
+/// Each row is a `--service` value, its name in responses, and the service and key handle sent to
+/// the HSM. `registration` is absent because the HSM has no such service.
 const SERVICES: [(TokenService, &str, Service, Handle); 5] = [
     (TokenService::User, "user", Service::ManageUsers, Handle(0)),
     (TokenService::Cluster, "cluster", Service::ManageQuorum, WHOLE_CLUSTER),
@@ -198,7 +198,7 @@ impl GenerateToken {
             let send = |node: &mut kmu_hsm::Admitted<'_>| node.get_token(&request);
             let issued = context.connection.on_each_node(Operation::Token, send)?;
             let records: Vec<_> = issued.into_iter().flat_map(|token| token.record).collect();
-            // This service has a different name in token files than in responses.
+            // The `user` service is called `user-management` in token files.
             let name = if name == "user" { "user-management" } else { name };
             QuorumFile::new(name, None, &records)
         } else {

@@ -115,7 +115,8 @@ impl CredentialArgs {
                 return Answer { status: Status::local(ReturnCode::USER_EXISTS), value: None };
             }
             let answer = request.create_user(user_type, &name, &credentials);
-            // Another admin created the user concurrently, and will also update the other nodes.
+            // If the user has appeared since it was looked up, another admin is creating it
+            // concurrently. Leave the remaining nodes to that admin.
             is_late = lacked_user && answer.status.code == ReturnCode::USER_EXISTS;
             answer
         })?;
@@ -123,8 +124,9 @@ impl CredentialArgs {
     }
 }
 
-/// Returns the user's existing role on each node, if any. Fails if the name is invalid, `known` is
-/// an error, the user already exists on every node, or any node has the user with a different role.
+/// Returns the role that user `name` has on each node, if any, given each node's users in `known`.
+/// Fails if the name is invalid, `known` is an error, the user already exists on every node, or any
+/// node has the user with a different role.
 fn known_roles(
     known: Result<Vec<Vec<User>>, Failure>,
     name: &str,

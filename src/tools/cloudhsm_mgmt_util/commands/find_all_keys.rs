@@ -24,7 +24,7 @@ pub static COMMAND: Command = Command {
                     let (server_name, success) =
                         (context.server_name(number), context.success(number));
                     text += &format!("Keys on {server_name}:\n{}", keys(&found));
-                    // The hash covers all keys. It is left out for a user without keys.
+                    // Print one hash for the whole key list, unless the list is empty.
                     if let Some(hash) = hash.filter(|_| !found.is_empty()) {
                         let hash = hexadecimal::encode(&hash);
                         text += &format!("Key Hash:\n{hash}\n\n");

@@ -22,8 +22,8 @@ pub static LOG_OUT: Command = Command {
     ..Command::new("logoutHSM", "", 0..=0, |context, _| context.each(|request| request.log_out()))
 };
 
-/// Rechecks whether a missing owner certificate now exists. Apart from that, the command only
-/// prints the status, because the connection is already encrypted. Older scripts still call it.
+/// `enable_e2e`, which older scripts run to turn on end-to-end encryption. The connection is
+/// already encrypted, so it just rechecks a missing owner certificate and prints the status.
 pub static ENABLE_E2E: Command = Command {
     needs_no_certificate: true,
     ..Command::new("enable_e2e", "", 0..=0, |context, _| {

@@ -62,7 +62,7 @@ pub static COMMANDS: &[&Command] = &[
 ];
 
 /// Commands of the real tools that kmu doesn't implement; only their names are known. `help` is
-/// here too, because it isn't in `COMMANDS` but must match by prefix.
+/// also listed so that prefix lookup finds it, since it isn't in `COMMANDS`.
 const UNSUPPORTED: [&str; 42] = [
     "backupPartition",
     "clone",

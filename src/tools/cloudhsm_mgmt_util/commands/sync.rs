@@ -3,7 +3,7 @@
 use super::prelude::*;
 use kmu_hsm::names::{NodeId, UserId};
 
-/// The cluster replicates keys automatically, so this only checks that the key exists.
+/// `syncKey`. The cluster replicates keys automatically, so this only checks that the key exists.
 pub static KEY: Command = Command {
     mode: CommandMode::Server,
     operation: Operation::Set,

@@ -85,7 +85,7 @@ fn get(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
     Ok(code)
 }
 
-/// Builds the text of a fake PEM file for a key.
+/// Builds a fake PEM file, which holds a private key's handle in place of its secret values.
 fn fake(context: &mut Context<'_>, key: Handle) -> Result<String, (ReturnCode, FakePem)> {
     let request = context.begin();
     let value = |attribute: Attribute| {
@@ -153,7 +153,7 @@ fn verdict(context: &mut Context<'_>, file: &Path) -> (ReturnCode, ValidHandle) 
         }
         Ok(Examined::RealKey) => (ReturnCode::SUCCESS, ValidHandle::RealKey),
         Ok(Examined::Handle(handle)) => {
-            // The real client compares only the lower 32 bits.
+            // The real client compares only the lower 32 bits of key handles.
             let handle = handle as u32;
             let request = context.begin();
             // If a private key has exactly this handle, filter by its modulus to avoid listing

@@ -6,8 +6,8 @@ use super::prelude::*;
 use crate::tools::key_mgmt_util::reply::{KeyCreated, PairAlgorithm, Polled, PolledKey};
 use kmu_hsm::{Answer, KeyPair, Status};
 
-/// Shows a new key pair and its attestation, then waits for `-min_srv` nodes to have it. Returns
-/// the command's return code.
+/// Prints the reply for a new key pair, including any attestation result, then waits for the pair
+/// to replicate to `-min_srv` nodes. Returns the command's return code.
 pub fn pair(
     context: &mut Context<'_>,
     arguments: &Arguments,
@@ -27,8 +27,8 @@ pub fn pair(
     if code.is_success() && attested == Some(false) { ReturnCode::ATTESTATION_CHECK } else { code }
 }
 
-/// Shows a new key and its attestation using `reply`, then waits for `-min_srv` nodes to have it.
-/// Returns the command's return code.
+/// Prints the reply that `reply` builds for a new key, including any attestation result, then waits
+/// for the key to replicate to `-min_srv` nodes. Returns the command's return code.
 pub fn key(
     context: &mut Context<'_>,
     arguments: &Arguments,
@@ -58,8 +58,8 @@ pub fn key(
     wait(context, arguments, &status, &Created::Key(handle), again)
 }
 
-/// The longest wait in simulated time, in seconds, unless the cluster needs longer to settle. Once
-/// the cluster has settled, further waiting can't change the result.
+/// The cap on polling with a virtual clock, in seconds. It's raised if the nodes need longer to
+/// synchronize; after that, more waiting can't change the result.
 const LONGEST_VIRTUAL_WAIT: u64 = 3600;
 
 enum Created {
@@ -89,9 +89,10 @@ fn timeout(context: &Context<'_>, arguments: &Arguments) -> Option<u64> {
     Some(wanted.map_or(longest, |wanted| wanted.min(longest)))
 }
 
-/// Waits until `-min_srv` nodes have the new keys, then shows `again`. `status` comes from the
-/// request that created them; unless it's `INCOMPLETE`, there is no wait. If too few nodes have the
-/// first key on timeout or Ctrl-C, deletes the keys and fails. Returns the command's return code.
+/// Waits for the new keys to replicate to `-min_srv` nodes, then prints `again`, which repeats
+/// their handles. Waits only if `status`, from the create request, is `INCOMPLETE`. On timeout or
+/// Ctrl-C, deletes the keys and fails if the first (a pair's private key) is on too few nodes.
+/// Returns the command's return code.
 fn wait(
     context: &mut Context<'_>,
     arguments: &Arguments,
@@ -110,7 +111,7 @@ fn wait(
         return status.code;
     }
     let polled = created.polled();
-    // The create request reported the first key's node count. The others start at zero.
+    // The number of nodes that have each key. The create request reported it for the first key.
     let mut counts = vec![0; polled.len()];
     counts[0] = status.successes();
     let mut code = status.code;
@@ -149,7 +150,8 @@ fn wait(
         }
         return ReturnCode::INCOMPLETE;
     }
-    // Only the first key triggers a rollback, so a public key can remain on too few nodes.
+    // A pair is rolled back based on its private key, so the public key can remain on too few
+    // nodes.
     if let Some(count) = counts.iter().find(|count| **count < wanted) {
         note_too_few(context, wanted, *count);
     }
@@ -159,7 +161,8 @@ fn wait(
     code
 }
 
-/// Makes `--strict` fail because a key was kept on too few nodes, which the real tool accepts.
+/// Records that a key is on fewer nodes than `-min_srv` asks for. The real tool accepts this, but
+/// it makes `--strict` fail.
 fn note_too_few(context: &mut Context<'_>, wanted: usize, count: usize) {
     context
         .console

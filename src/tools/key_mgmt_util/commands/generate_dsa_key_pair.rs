@@ -20,7 +20,8 @@ static MODULUS: Flag<u32> = Flag::required(
 .numbers(&[2048..=2048, 3072..=3072, 1024..=1024])
 .takes("{} or {}; outside FIPS mode {}, too");
 
-/// Unlike other commands, this one prints an error for an out-of-range value, not just the help.
+/// `-min_srv`. Unlike other commands, `genDSAKeyPair` prints an error for an out-of-range value,
+/// not just the help.
 static MINIMUM_SERVERS: Flag<u8> =
     new_key_flags::MINIMUM_SERVERS.read_by(|word| match read::integer(word) {
         Ok(value) if value <= u32::from(MAX_CLUSTER_SIZE) => Ok(value as u8),
@@ -60,8 +61,8 @@ pub static COMMAND: Command = Command {
     ..Command::new(run)
 };
 
-/// Unlike in `genRSAKeyPair`, the modulus is checked before the flag combinations, such as
-/// `-timeout` without `-min_srv`.
+/// Returns an error if the modulus size isn't allowed. Unlike in `genRSAKeyPair`, this check runs
+/// before those for flag combinations, such as `-timeout` without `-min_srv`.
 fn modulus_is_allowed(arguments: &Arguments) -> Option<Message> {
     let bits = arguments.get(&MODULUS);
     let is_allowed = |fips_mode| bits.is_some_and(|bits| dsa_modulus_allowed(fips_mode, bits));

@@ -34,7 +34,7 @@ static EXPONENT: Flag<u32> = Flag::required(
 .numbers(&[65_537..=i32::MAX as u64])
 .takes("{}, odd");
 
-/// Unlike other commands, this one rejects 0.
+/// `-m_value`. Unlike other commands, `genRSAKeyPair` rejects 0.
 static M_VALUE: Flag<u8> = new_key_flags::M_VALUE
     .read_by(|word| match read::m_value(word) {
         Ok(value) if value > 0 => Ok(value),
@@ -110,7 +110,7 @@ fn read_exponent(word: &str) -> Result<u32, Rejection> {
     match word.parse::<u64>() {
         Ok(value) if value <= MAX_EXPONENT => Ok(value as u32),
         Ok(_) => reject(format!("exponent value {word} is more than {MAX_EXPONENT}")),
-        // The word is empty.
+        // After the checks above, only an empty string fails to parse.
         Err(_) => Err(Rejection::CountsAsMissing),
     }
 }

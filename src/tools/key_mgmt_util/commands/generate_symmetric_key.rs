@@ -54,7 +54,7 @@ pub static COMMAND: Command = Command {
 
 fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, Usage> {
     let state = context.session.fips_state();
-    // The real client rejects this without calling the HSM.
+    // The real client rejects RC4 in FIPS mode without calling the HSM.
     if arguments.required(&SYMMETRIC_KEY_TYPE)? == u32::from(KeyType::Rc4.number())
         && state != FipsState::Off
     {

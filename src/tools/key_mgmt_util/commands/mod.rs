@@ -115,7 +115,7 @@ pub fn find(name: &str) -> Option<&'static Command> {
     COMMANDS.iter().find(|command| command.names.contains(&name)).copied()
 }
 
-/// Built-ins that aren't in `COMMANDS`.
+/// The names of the built-in commands, which aren't in `COMMANDS`.
 pub const OTHER_NAMES: [&str; 3] = ["exit", "help", "quit"];
 
 /// Whether `word` is one of `OTHER_NAMES` or another way to ask for help.
@@ -193,8 +193,8 @@ fn parse_and_run(
     Ok(code)
 }
 
-/// Shows a command's usage errors or help instead of running it. If the command queries the
-/// partition first and the cluster is unreachable, that failure replaces the help.
+/// Prints a command's usage errors or help instead of running it. If the command queries the
+/// partition's FIPS state even then, and the cluster is unreachable, that error replaces the help.
 fn reject(command: &Command, mut usage: Usage, context: &mut Context<'_>) -> Outcome {
     if command.partition_query != PartitionQuery::Never
         && let Some(status) = context.session.unreachable()
@@ -281,7 +281,7 @@ fn unknown_command(name: &str) -> String {
     )
 }
 
-/// Suggests the equivalent `$` line for an unknown command such as `ls` or `cat`.
+/// Suggests an inspection command, such as `$ ls`, for an unknown command such as `ls` or `cat`.
 fn inspection_hint(name: &str) -> Option<String> {
     let name = name.to_lowercase();
     let advice = match name.strip_prefix(inspect::PREFIX).unwrap_or(&name) {

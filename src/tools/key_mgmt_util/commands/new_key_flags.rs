@@ -26,7 +26,8 @@ pub static SYMMETRIC_KEY_TYPE: Flag<u32> = Flag::required(
 )
 .choices(KEY_TYPES.split_at(3).1, |value, name| listed(value, name, &["16"], "\n"));
 
-/// Formats a choice in a comma-separated list. Values in `breaks` start a new line.
+/// Formats one entry of a comma-separated list of choices in the help. The entry is prefixed with
+/// the line break `line` if `value` is in `breaks`, and with a space otherwise.
 pub fn listed(value: &str, name: &str, breaks: &[&str], line: &str) -> String {
     format!("{}{value} = {name},", if breaks.contains(&value) { line } else { " " })
 }
@@ -149,7 +150,8 @@ pub fn options_with_label(arguments: &Arguments, label: Label) -> KeyOptions {
         id: arguments.get(&ID).unwrap_or_default(),
         session: arguments.has(&SESSION),
         extractable: !arguments.has(&NON_EXTRACTABLE),
-        // Azure defaults to true, so only keys that an officer marked as trusted can wrap.
+        // On Azure this defaults to true, so the new key can be wrapped only by keys that an
+        // officer has marked as trusted.
         wrap_with_trusted: arguments
             .get(&WRAP_WITH_TRUSTED)
             .unwrap_or(arguments.vendor() == Vendor::Azure),

@@ -8,7 +8,8 @@ use kmu_hsm::crypto::signature::Mechanism;
 use kmu_hsm::key::Class;
 use kmu_hsm::{Answer, Status};
 
-/// An unreadable file is reported and followed by the help, without the "is missing" error.
+/// `-f` for `sign`. If the file is unreadable, the command reports that and prints the help,
+/// without the "is missing" error.
 static SIGNED_MESSAGE: Flag<FileContent> = Flag::required(
     "-f",
     "<msg file>",
@@ -32,7 +33,8 @@ static PRIVATE_KEY: Flag<Handle> = key_flags::KEY
     .explained(&["Handle of the private key"])
     .classes(&[Class::Private]);
 
-/// The client's message says "private key" here, too, but the command needs the public one.
+/// `-k` for `verify`. It takes a public key, but the real client's error for a missing `-k` still
+/// says "Private Key".
 static PUBLIC_KEY: Flag<Handle> =
     PRIVATE_KEY.explained(&["Handle of the public key"]).classes(&[Class::Public]);
 
@@ -155,7 +157,7 @@ fn run_verify(context: &mut Context<'_>, arguments: &Arguments) -> Result<Return
     context.end(&Reply::Verified(answer))
 }
 
-/// Reads the key type first, as the real client does, and reports any failure.
+/// Reads the key's type and reports any failure, because the real client starts with this request.
 fn read_key_type(context: &mut Context<'_>, key: Handle) -> Result<(), Status> {
     let request = context.session.begin_without_fault();
     let status = request.get_attribute(key, Attribute::KeyType.number()).status;

@@ -111,7 +111,7 @@ fn user_name(word: &str) -> Result<String, Rejection> {
     if word.len() > MAX_NAME_LENGTH { Err(Rejection::ShowHelp) } else { Ok(word.to_owned()) }
 }
 
-/// Accepts only `ONLY_FLAG`. For any other number, the help is printed.
+/// Parses the value of `getToken -F` or `delToken -f`. Any number but `ONLY_FLAG` prints the help.
 fn only_flag(word: &str) -> Result<(), Rejection> {
     if read::integer(word)? == ONLY_FLAG { Ok(()) } else { Err(Rejection::ShowHelp) }
 }

@@ -42,7 +42,8 @@ static IV_FILE: Flag<FileContent> = Flag::optional(
 )
 .default("none");
 
-/// Accepts 4-byte tags, which existing files may have even though `wrapKey` doesn't write them.
+/// The GCM tag length. It can also be 4 bytes here: `wrapKey` doesn't write such tags, but existing
+/// files might have them.
 static TAG_LENGTH: Flag<u8> = wrap_key::TAG_LENGTH
     .explained(&["Bytes of the tag of the GCM mechanisms: 4, 8 or 12 to 16, the default"])
     .read_by(|word| wrap_key::read_tag_length(word, 4))
@@ -128,7 +129,8 @@ fn unwrap(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode
         labelled: label.is_some(),
         options: new_key_flags::options_with_label(arguments, label.unwrap_or_default()),
     };
-    // Warn only for a key without a header, because a header supplies the mechanism.
+    // Warn about ignored flags only if the wrapped key has no header, because a header supplies the
+    // mechanism.
     let ignored_flags = ignored_flags(arguments, request.how.mechanism).filter(|_| bare);
     let (step, mut answer) = context.begin().unwrap_key(&request);
     if answer.status.code.is_success() {

@@ -170,7 +170,8 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
     }))
 }
 
-/// Prints the client's warnings about the IV, the mechanism and the template.
+/// Prints the real client's warnings about a missing IV or mechanism, and about whether the
+/// template option was given.
 fn warn_of_defaults(context: &mut Context<'_>, arguments: &Arguments) {
     if !arguments.has(&IV) {
         context.warn(

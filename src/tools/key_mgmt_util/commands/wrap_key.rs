@@ -171,7 +171,8 @@ pub fn wrap_mechanism(arguments: &Arguments, iv: Option<Vec<u8>>) -> WrapMechani
     }
 }
 
-/// Requires `-m` with AWS's version 3 client, which has no default mechanism.
+/// Fails if `-m` wasn't given and the emulated client is AWS's version 3, which has no default
+/// mechanism.
 pub fn check_mechanism(context: &Context<'_>, is_given: bool) -> Result<(), Usage> {
     let has_default =
         context.session.firmware() == Firmware::First || context.session.vendor() != Vendor::Aws;
@@ -246,7 +247,7 @@ fn write_wrapped<'path>(
         let new = NewFile::open(path, Readers::Anybody).map_err(|error| (path, error))?;
         files.push((new, content, path));
     }
-    // Writing to a stream can't be undone, so streams come last.
+    // Write to streams last: unlike an uncommitted file, a stream can't be rolled back.
     files.sort_by_key(|(new, ..)| matches!(new, NewFile::Stream(_)));
     for (new, content, path) in &mut files {
         new.write(content).map_err(|error| (*path, error))?;

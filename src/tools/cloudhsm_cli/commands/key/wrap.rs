@@ -74,7 +74,7 @@ pub struct WrapArgs {
     payload_approval: Option<PathBuf>,
 }
 
-/// The response for most mechanisms.
+/// The `key wrap` response for mechanisms other than RSA-OAEP and RSA-AES.
 #[derive(Serialize)]
 struct WrapResponse {
     payload_key_reference: String,

@@ -15,7 +15,7 @@ fn declared_flags_match_the_syntax_and_have_help_text() {
         }
         let syntax = command.syntax.join(" ");
         let words: Vec<_> = syntax.split([' ', '[', ']', '\t']).collect();
-        // Vendor-specific flags are appended to the syntax when the help is rendered.
+        // Skip vendor-specific flags, which are added to the syntax only when the help is rendered.
         let of_all = command.flags.iter().filter(|flag| flag.declaration().only_for.is_none());
         for flag in of_all.map(name) {
             assert!(words.contains(&flag), "{} {flag}", command.name());
@@ -42,7 +42,8 @@ fn command_names_and_aliases_are_unique() {
     }
 }
 
-/// Flags whose range is enforced after parsing. Tests that use a session cover them.
+/// The (command, flag) pairs whose range is enforced after parsing. Tests that run the commands in
+/// a session check those ranges.
 const LIMITED_BY_THE_HSM: [(&str, &str); 9] = [
     ("genDSAKeyPair", "-m"),
     ("genRSAKeyPair", "-m"),

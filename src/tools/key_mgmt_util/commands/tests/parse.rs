@@ -87,7 +87,7 @@ fn arguments_contain_only_the_given_flags() {
 }
 
 #[test]
-fn repeating_a_flag_clears_its_unreadable_file() {
+fn repeating_a_flag_with_a_readable_file_clears_the_earlier_read_error() {
     let arguments = parsed("importPrivateKey -wk /no/such -w 4 -l x -f x").ok().unwrap();
     assert!(arguments.is_unreadable(&HOST_KEY) && !arguments.is_unreadable(&LABEL));
     assert_eq!(arguments.unreadable_files().count(), 1);
@@ -134,7 +134,7 @@ fn usage_errors_explain_their_cause() {
             "-i 99: must be 1 to 16\n-min_srv 99: must be 0 to 32",
         ),
         ("deleteKey x 1", "deleteKey has no flag \"x\"; quote values that contain spaces"),
-        // The shell explains the wrong dash.
+        // No advice about the en dash is expected here, because the shell gives it.
         ("deleteKey \u{2013}k 7", "deleteKey has no flag \"\u{2013}k\""),
         (
             "deleteKey -k\t7",
