@@ -59,7 +59,7 @@ fn out_of_range_numbers_are_rejected() {
     for ((line, error), reply) in cases.iter().zip(replies) {
         assert!(reply.starts_with(&format!("\n        Error: {error}\n")), "{line}: {reply}");
     }
-    // The real client prints its help here, without an error message.
+    // For this out-of-range `-m_value`, the real client prints the help page and no error message.
     let output = feed(b"genECCKeyPair -i 2 -l x -m_value 256");
     assert!(output.contains("\nCommand:  \n\nDescription\n"), "{output}");
     let output = feed(b"deleteKey -k 18446744073709551615");

@@ -139,8 +139,8 @@ impl Response {
         value.as_str().unwrap_or_else(|| panic!("{pointer}: {}", self.text)).to_owned()
     }
 
-    /// Asserts that the response matches `published` line by line, ignoring the values of the
-    /// members listed in `own`.
+    /// Asserts that the response matches the sample output `published` line by line, ignoring the
+    /// values of the JSON fields named in `own`.
     fn assert_matches(&self, published: &str, own: &[&str]) {
         let lines = |text: &str| -> Vec<String> {
             let line = |line: &str| match line.split_once("\": ") {

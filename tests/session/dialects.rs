@@ -1,5 +1,5 @@
-//! Startup banners, and the profile that each program name selects. tests/transcripts/v3 covers the
-//! output of commands.
+//! Tests the startup banners, and which profile each program name selects. Command output is tested
+//! in tests/transcripts/v3.
 
 use crate::support::{LOGIN, Scratch};
 

@@ -1,5 +1,5 @@
-//! ECDSA signatures from `sign` are unpadded DER, and `s` isn't normalized. With a seed, keys that
-//! are generated after signing are the same as in earlier versions.
+//! Tests that `sign` writes ECDSA signatures as unpadded DER without normalizing `s`, and that
+//! `--seed` still yields the same keys after signing as in earlier versions.
 
 use crate::support::Scratch;
 
@@ -14,14 +14,15 @@ fn signing_script(scratch: &Scratch, curve: u8, count: usize) -> String {
 #[test]
 fn signatures_are_unpadded_der_and_s_is_not_normalized() {
     for options in [&["--ephemeral"][..], &["--ephemeral", "--seed", "7"]] {
-        // P-256, P-384 and secp256k1.
+        // The IDs of P-256, P-384 and secp256k1, each with the length of its order in bytes.
         for (curve, order_length) in [(2, 32), (14, 48), (16, 32)] {
             let scratch = Scratch::new();
             scratch.as_user(options, &signing_script(&scratch, curve, 40));
             let is_high = |file: &usize| {
                 let der = std::fs::read(scratch.path(&file.to_string())).unwrap();
                 assert_eq!(der.len(), 2 + usize::from(der[1]));
-                // DER adds a leading zero byte if the top bit of `s` is set.
+                // `s` is longer than the order if its top bit is set, because DER then prepends a
+                // zero byte.
                 der[5 + usize::from(der[3])] > order_length
             };
             let high = (0..40).filter(is_high).count();

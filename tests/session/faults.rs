@@ -114,7 +114,8 @@ fn legacy_fault_tables_are_reloaded_during_a_session() {
     let mut session =
         Repl::logged_in(&scratch, &["--ephemeral", "--cluster", "cluster.toml"], "example_user");
     assert_eq!(code(&session.send(GENERATE_KEY)), 0xbc);
-    // Rewriting the fault in the new syntax keeps its count, so it triggers once more.
+    // Rewriting the `[[fault]]` table as a `faults` entry keeps its trigger count, so one of its
+    // two triggers remains.
     scratch.write("cluster.toml", "faults = ['genSymKey: code 0xbc times 2']\n");
     assert_eq!((code(&session.send(GENERATE_KEY)), code(&session.send(GENERATE_KEY))), (0xbc, 0));
     let table = table.replace("0xbc", "0xbd");
@@ -134,13 +135,13 @@ fn min_srv_wait_in_virtual_time_ends_when_the_key_syncs_or_times_out() {
         scratch.run(&arguments, lines).stdout()
     };
     let polls = |output: &str| output.matches("Checking private key status").count();
-    // The key reaches the slow node, whether there is no timeout or one of over a century.
+    // With no `-timeout`, or one of over a century, the wait lasts until the slow node has the key.
     for words in ["", " -timeout 4000000000"] {
         let output = run("5000000", words);
         assert_eq!(polls(&output), 5000, "{words}");
         assert!(!output.contains("Cfm3DeleteKey"), "{words}");
     }
-    // A short timeout is honored.
+    // With a short `-timeout`, the wait gives up and both keys are deleted.
     let output = run("5000000", " -timeout 9");
     assert_eq!((polls(&output), output.matches("Cfm3DeleteKey returned: 0x00").count()), (10, 2));
     // The wait also times out if a node never receives the key.
@@ -169,8 +170,8 @@ fn rsa_and_dsa_generation_query_the_partition_before_showing_help() {
     let replies: Vec<_> = lines.lines().map(|line| repl.send(line)).collect();
     assert_eq!(replies[..3], [lost, &missing, lost]);
     assert!(replies[3].contains("Syntax: genECCKeyPair"));
-    // The modulus is validated after the partition query. `genDSAKeyPair` validates its optional
-    // flags after it, too.
+    // An invalid modulus size isn't reported, because the partition query fails before it is
+    // checked. The same goes for the optional flags of `genDSAKeyPair`.
     let servers = "\n        Error: Minimum servers (-min_srv) option is missing\n";
     for (line, said) in [
         ("genRSAKeyPair -m 1 -e 65537 -l x", ""),
@@ -205,7 +206,7 @@ fn rsa_and_dsa_generation_query_the_partition_before_showing_help() {
 }
 
 #[test]
-fn virtual_clock_orders_key_creation_and_fault_changes() {
+fn read_only_node_keeps_earlier_keys_and_misses_later_ones_in_virtual_time() {
     let scratch = Scratch::new();
     let options = ["--ephemeral", "--faults", "faults", "--clock", "virtual"];
     let mut session = Repl::logged_in(&scratch, &options, "example_user");

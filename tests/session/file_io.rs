@@ -6,7 +6,7 @@ use crate::support::{LOGIN, Scratch};
 const KEYS: &str = "genSymKey -t 31 -s 32 -l wrapping\ngenSymKey -t 31 -s 16 -l wrapped\n";
 
 #[test]
-fn unreadable_optional_file_fails_the_command() {
+fn unreadable_aad_or_wk_file_fails_the_command() {
     let scratch = Scratch::new();
     let output = scratch.session(&format!("{KEYS}wrapKey -w 6 -k 7 -m 10 -out w -aad none"));
     assert!(output.contains("WARNING: Failed to read from the file \"none\"."), "{output}");
@@ -177,7 +177,7 @@ fn large_files_are_signed_in_full_or_rejected() {
     scratch.write("image", &image);
     image[(1 << 24) + 1] ^= 1;
     scratch.write("other", &image);
-    // A sparse file uses no disk space.
+    // Create a file just over the 64 MiB limit. It is sparse, so it uses no disk space.
     let long = std::fs::File::create(scratch.path("long")).unwrap();
     long.set_len((64 << 20) + 1).unwrap();
     let lines = "genECCKeyPair -i 2 -l x\nsign -f image -k 7 -m 17 -out signature\n\
@@ -270,7 +270,7 @@ fn inherited_descriptors_can_be_output_files() {
 }
 
 #[test]
-fn later_output_to_a_descriptor_follows_the_exported_key() {
+fn key_exported_to_a_descriptor_stays_in_order_with_other_writes() {
     let scratch = Scratch::new();
     let lines = export_a_known_key(&scratch, "/dev/fd/3");
     let kmu = env!("CARGO_BIN_EXE_kmu");
@@ -284,7 +284,7 @@ fn later_output_to_a_descriptor_follows_the_exported_key() {
 fn stdin_and_internal_descriptors_cannot_be_output_files() {
     let scratch = Scratch::new();
     let kmu = env!("CARGO_BIN_EXE_kmu");
-    // Closes the descriptors that the test has inherited.
+    // Shell redirections that close descriptors 3 to 9, so that kmu doesn't inherit them.
     let closed: String = (3..10).map(|stream| format!(" {stream}>&-")).collect();
     for stream in [0, 3, 4, 5, 6, 7, 8, 9] {
         let lines = export_a_known_key(&scratch, &format!("/dev/fd/{stream}"));
@@ -369,7 +369,8 @@ const EXPORT: &str = "exportPubKey -k 6 -out closed/out";
 #[test]
 fn a_file_that_cannot_be_replaced_is_written_in_place() {
     let scratch = Scratch::new();
-    // A read-only directory, then another user's file in a sticky directory like /tmp.
+    // Two directories in which `out` can't be replaced: a read-only one, and a sticky one like
+    // /tmp, where `out` belongs to another user.
     for mode in [0o555, 0o1777] {
         create_dir_with_file(&scratch, "closed", mode);
         scratch.write("closed/out", "a longer old content\n".repeat(100));
@@ -392,8 +393,8 @@ fn failed_in_place_write_warns_that_the_file_may_be_incomplete() {
     remove(&scratch, "closed");
 }
 
-/// Exports a secret to a file that can only be overwritten in place, and checks that this succeeds
-/// only for the file's owner.
+/// Exports a secret key to an existing file that can't be replaced, in a directory with the
+/// permissions `mode`. The export must succeed only if the user owns the file (`is_own`).
 fn export_secret_in_place(is_own: bool, mode: u32) {
     use std::os::unix::fs::{MetadataExt, chown};
     let scratch = Scratch::new();
@@ -424,7 +425,7 @@ fn a_secret_is_not_written_into_a_file_created_as_root() {
 }
 
 #[test]
-fn output_file_is_checked_before_the_key_as_in_the_real_client() {
+fn output_path_is_validated_before_the_key_handle_as_in_the_real_client() {
     let scratch = Scratch::new();
     std::fs::create_dir(scratch.path("directory")).unwrap();
     for (line, said) in [

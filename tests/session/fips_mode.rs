@@ -1,4 +1,5 @@
-//! Keys and mechanisms that FIPS mode forbids, including keys that were created before it was on.
+//! Tests that FIPS mode restricts weak keys and mechanisms, including keys that were created before
+//! it was enabled.
 
 use crate::support::{LOGIN, Scratch};
 
@@ -45,7 +46,8 @@ fn weak_keys_can_verify_and_be_exported_but_cannot_sign_or_wrap() {
 fn triple_des_key_with_repeated_subkeys_is_rejected() {
     let scratch = Scratch::new();
     let import = "imSymKey -f des -t 21 -l x -w 4";
-    // Only the last key has three distinct subkeys. Parity bits are ignored, so 2 and 3 are equal.
+    // Only the last key has three distinct subkeys: the bytes 2 and 3 differ only in the parity
+    // bit, which is ignored.
     for (key, strong) in [
         ([[2; 8], [2; 8], [2; 8]], false),
         ([[2; 8], [3; 8], [2; 8]], false),

@@ -13,7 +13,7 @@ const TABLE: &str = "Help Commands Available:";
 fn outputs_of(lines: &[String]) -> Vec<String> {
     let output = Scratch::new().run(&["--ephemeral"], lines.join("\n") + "\nexit\n").succeeded();
     let replies: Vec<_> = output.split("\nCommand:  ").map(str::to_owned).collect();
-    // The split adds one part before the first prompt and one after the last.
+    // The two extra parts are the output before the first prompt and the output of `exit`.
     assert_eq!(replies.len(), lines.len() + 2, "{output}");
     replies[1..=lines.len()].to_vec()
 }
@@ -49,8 +49,8 @@ fn every_command_and_alias_has_a_help_page() {
     for ((name, command), page) in names.iter().zip(outputs_of(&lines)) {
         assert!(page.contains("Description"), "{name}: {page}");
         assert!(!page.contains(TABLE), "{name}: {page}");
-        // `listAttributes` and `listECCCurveIds` ignore `-h`, and short pages have no syntax
-        // section.
+        // Some pages have no syntax section: `listAttributes` and `listECCCurveIds` ignore `-h`,
+        // and the short help pages omit it.
         if let Some((_, syntax)) = page.split_once("Syntax:") {
             assert_eq!(syntax.split_ascii_whitespace().next(), Some(*command));
         }

@@ -32,7 +32,7 @@ fn cat_hex_cmp_and_ls_print_the_expected_output() {
 }
 
 #[test]
-fn dollar_command_runs_as_a_single_command() {
+fn dollar_command_can_be_given_as_command_line_arguments() {
     let output = with_files().run(&["--ephemeral", "$", "cat", "copy", "--strict"], "").succeeded();
     assert!(output.ends_with("\none\n\ttwo\n"), "{output}");
 }

@@ -247,7 +247,7 @@ fn install_refuses_to_overwrite_existing_files() {
 }
 
 #[test]
-fn files_that_the_user_changed_are_kept() {
+fn reinstall_and_remove_keep_files_that_the_user_changed() {
     let scratch = Scratch::new();
     assert_eq!(install(&scratch, &[]).status(), 0);
     let changed = ["etc/customerCA.crt", "bin/configure"];

@@ -156,7 +156,7 @@ fn ctrl_c_cancels_prompts_and_waits_without_exiting() {
 }
 
 #[test]
-fn ctrl_c_cancels_every_wait_after_a_password_prompt_at_startup() {
+fn ctrl_c_still_cancels_min_srv_waits_after_a_password_prompt_at_startup() {
     let scratch = Scratch::new();
     let user = "[[user]]\nname = 'carol'\ntype = 'CU'\npassword = 'carol_pwd'\n";
     scratch.write("slow.toml", format!("{SLOW}{user}"));

@@ -41,7 +41,7 @@ fn unmet_min_srv_stops_a_strict_script_but_keeps_the_key() {
 }
 
 #[test]
-fn unmet_min_srv_in_a_before_line_does_not_fail_the_replay() {
+fn unmet_min_srv_in_a_before_directive_does_not_fail_the_replay() {
     let scratch = Scratch::new();
     scratch.run(&["--ephemeral", "--login", "record", "keys.txt"], "listUsers\n").succeeded();
     let before = "# before: loginHSM -u CU -s alice -p example_pwd\n\

@@ -38,8 +38,8 @@ const HANDLES: [(&str, &str); 8] = [
     ("{private}@rsa", "11"),
 ];
 
-/// Uses every flag that takes a handle. A `{public}` or `{private}` marker gives the key class that
-/// the flag must infer.
+/// A script that uses every flag that takes a key handle. `{public}` and `{private}` mark the key
+/// class that the flag must infer, and are removed before the script runs.
 const USES: &str = "\
 sign -f message -k {private}@ec -m 17 -out signature
 verify -f message -k {public}@ec -m 17 -s signature
@@ -122,8 +122,8 @@ fn test_script_covers_every_flag_that_takes_a_handle() {
     }
 }
 
-/// Runs a script with `--seed`, so that any use of randomness would show. Returns its output, its
-/// files and its audit log.
+/// Runs `script` with a fixed `--seed`, so that two runs can be compared exactly. Returns its
+/// output, the files that it wrote, and the audit log.
 fn seeded_run(options: &[&str], script: &str) -> (String, Vec<Option<Vec<u8>>>, String) {
     let scratch = Scratch::new();
     scratch.write("message", "hello");
@@ -133,7 +133,7 @@ fn seeded_run(options: &[&str], script: &str) -> (String, Vec<Option<Vec<u8>>>, 
     let files = ["signature", "wrapped", "masked", "token"];
     let files = files.iter().map(|name| std::fs::read(scratch.path(name)).ok()).collect();
     let log = scratch.run(&[&cluster[..], &["cluster", "log"]].concat(), "").succeeded();
-    // The session handle is random even with a seed.
+    // Drop the session handle from the log, because it is random even with a seed.
     let log = log.split_inclusive('\n').filter(|line| !line.starts_with("Session Handle"));
     (output, files, log.collect())
 }
@@ -231,7 +231,7 @@ fn delete_by_name_deletes_nothing_unless_exactly_one_key_matches() {
 }
 
 #[test]
-fn unresolved_name_fails_like_an_invalid_value_and_lists_the_candidates() {
+fn unresolved_key_name_fails_like_an_invalid_handle_and_lists_the_candidates() {
     let scratch = Scratch::new();
     scratch.write("message", "hello");
     let keys = "genECCKeyPair -i 2 -l 'my pair'\ngenSymKey -t 31 -s 16 -l twin\n\
@@ -280,7 +280,7 @@ fn tab_completes_only_the_names_of_usable_keys() {
 }
 
 #[test]
-fn other_flags_take_an_at_sign_literally() {
+fn flags_that_take_no_handle_treat_an_at_sign_literally() {
     let output = Scratch::new().session("genSymKey -t 31 -s 16 -l @a\nfindSingleKey -k @@a");
     assert_eq!(handle(&output, "Key Handle"), 6);
     assert!(output.contains("Cfm3FindKey returned: 0x00"), "{output}");

@@ -141,12 +141,12 @@ fn tab_replaces_a_curve_or_user_name_with_its_id_and_shows_both() {
         pty.screen()
     );
 
-    // This also works when the line wraps.
+    // Completion also shows the typed name and its ID when the line wraps.
     let label = "x".repeat(90);
     pty.send(format!("-l {label} -u ali\t")).expect("4  alice").expect("-u 4");
     let lines = format!("x -u ali\n4  alice\nCommand:  genECCKeyPair -i 2 -l {label} -u 4");
     assert!(pty.screen().contains(&lines), "{}", pty.screen());
-    // No space follows a user ID, so the list can continue.
+    // Completion adds no space after a user ID, so more IDs can be appended with commas.
     pty.send(",5\r").expect("private key handle: 7");
     pty.send("getKeyInfo -k 7\r").expect("shared to following 2 user(s)");
 }

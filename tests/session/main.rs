@@ -58,7 +58,8 @@ mod wrapped_keys;
 
 use kmu_test_support as support;
 
-/// Creates the scratch directory for the modules that the `postgres` suite also runs.
+/// Creates a scratch directory. Test modules that are shared with the `postgres` suite call this,
+/// so that each suite can supply its own.
 fn new_scratch() -> support::Scratch {
     support::Scratch::new()
 }

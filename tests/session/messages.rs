@@ -17,7 +17,7 @@ fn run_into_one_file(arguments: &[&str], lines: &str) -> String {
 }
 
 #[test]
-fn a_message_follows_the_output_of_its_command() {
+fn kmus_diagnostic_is_printed_right_after_the_output_of_its_command() {
     let lines = "loginStatus\ngenEccKeypair\nfindKey -q\nloginStatus\n";
     for format in ["text", "json"] {
         let text = run_into_one_file(&["--ephemeral", "--output", format], lines);
@@ -62,7 +62,7 @@ fn strict_mode_reports_the_failed_command_but_never_echoes_an_unknown_one() {
         (&[][..], "\nhunter2_pwd", "unknown command"),
         (&[], "\n$ cat missing", "$ cat: "),
         (&[], "\nfindKey -q", "findKey: invalid arguments"),
-        // The error is reported for the command on line 2, not for its answer on line 3.
+        // The error names line 2, the command, rather than line 3, the answer to its prompt.
         (&["--login"], "\nsetAttribute -o 99 -a 1\n1", "setAttribute: 0xa8 ("),
         (mgmt_util, "\nhunter2_pwd", "Unknown command"),
         (mgmt_util, "\ndeleteUser CU", "deleteUser: Syntax: deleteUser"),
@@ -96,7 +96,7 @@ fn json_details_have_no_line_numbers_or_line_breaks() {
 }
 
 #[test]
-fn login_as_a_single_command_warns_that_it_ignores_a_script() {
+fn login_as_a_single_command_warns_that_stdin_is_ignored() {
     let scratch = Scratch::new();
     scratch.write("script", "deleteKey -k 99\n");
     scratch.write("empty", "");
@@ -132,7 +132,8 @@ fn subcommand_help_lists_only_relevant_options() {
         let help = scratch.run(&[command, &["--help"]].concat(), "").succeeded();
         assert!(help.matches(used).count() == 1 && !help.contains(unused), "{help}");
     }
-    // Scripts may pass the same options to every subcommand.
+    // A subcommand still accepts options that its help omits, so that scripts can pass the same
+    // options to each one.
     scratch.run(&["man", "--state", "unused"], "").succeeded();
 }
 

@@ -239,7 +239,7 @@ fn store_cert_fails_until_an_officer_logs_in() {
     assert!(printed.contains("storeCert success"), "{printed}");
 }
 
-/// Matches the output in Alibaba's documentation.
+/// The expected spacing comes from the sample output in Alibaba's documentation.
 #[test]
 fn alibabas_tool_prints_spaces_before_the_port() {
     let scratch = Scratch::new();

@@ -11,7 +11,8 @@ const OFFICERS: [(&str, &str); 3] = [("admin", "rsa"), ("alice", "alice"), ("bob
 /// The error for a change that lacks enough approvals.
 const NOT_APPROVED: &str = "failed: RET_MXN_AUTH_FAILED\n";
 
-/// Three officers with registered keys. The first one is logged in.
+/// A test cluster with three officers who have registered quorum keys, and a session in which
+/// `admin` is logged in.
 struct Quorum {
     scratch: Scratch,
     admin: Repl,
@@ -48,7 +49,8 @@ impl Quorum {
         assert!(reply.contains("success on server 2"), "{line}: {reply}");
     }
 
-    /// Sends and confirms `line`, aborts at the first error, and checks that server 0 failed.
+    /// Sends and confirms `line`, answers the error prompt with `A` (abort), and checks that the
+    /// command failed on server 0.
     fn fail(&mut self, line: &str) -> String {
         let reply = self.admin.send(&format!("{line}\ny\nA"));
         assert!(reply.contains("failed on server 0"), "{line}: {reply}");
@@ -186,7 +188,8 @@ fn user_needed_for_a_key_quorum_cannot_be_deleted_or_unshared() {
     assert!(officer.send("deleteUser CU alice").contains("success on server 2"));
     let refused = officer.send("deleteUser CU bob\nA");
     assert!(refused.contains("M value is more than the number of users"), "{refused}");
-    // Deleted users don't count.
+    // Unsharing the key from bob also fails, because alice was deleted and no longer counts toward
+    // the quorum.
     officer.send("logoutHSM");
     officer.send("loginHSM CU example_user example_pwd");
     let refused = officer.send("shareKey 6 5 0\ny\nA");

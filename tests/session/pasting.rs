@@ -9,8 +9,8 @@ use crate::support::{LOGIN, Scratch};
 const PASTE_START: &str = "\x1b[200~";
 const PASTE_END: &str = "\x1b[201~";
 
-/// Creates the initial keys. Unwanted tab completion could expand `6` or `master` to refer to key
-/// 7.
+/// Commands that create the initial keys. Key 7 is a decoy: unwanted tab completion could turn `6`
+/// or `master` into a reference to it.
 const SETUP: &str = "genSymKey -t 31 -s 16 -l old\ngenSymKey -t 31 -s 16 -l master-aes256\n\
                      genECCKeyPair -i 2 -l pair\ndeleteKey -k 6";
 
@@ -18,7 +18,7 @@ struct Tool {
     name: &'static str,
     arguments: &'static str,
     login: &'static str,
-    /// Templates, in which `%` stands for a generated name.
+    /// Command templates, in which `%` stands for a generated name.
     commands: &'static [&'static str],
 }
 
@@ -125,8 +125,8 @@ fn check_generated_scripts(tool: &Tool) {
     }
 }
 
-/// Generates a script's lines, each with its line ending. Each command appears once intact, and
-/// twice with random names and a chance of noise.
+/// Generates a script's lines, each with its line ending. Each command appears once with a plain
+/// name, and twice with random names and, at random, stray bytes from `add_noise`.
 fn generate(tool: &Tool, rng: &mut Rng) -> Vec<Vec<u8>> {
     const NAMES: [&str; 9] =
         ["a", "master", "'b c'", "\"d\\\"e\"", "f\tg", "'h\t i'", "j\t", "ü鍵", "'open"];
@@ -184,7 +184,8 @@ fn prepared(tool: &Tool) -> Scratch {
     scratch
 }
 
-/// The cluster's users and keys, and the files that commands wrote.
+/// Returns a snapshot of what commands can change: the cluster's users and keys, and the files in
+/// the scratch directory.
 fn effects(scratch: &Scratch) -> BTreeMap<String, String> {
     let users = scratch.run(&["listUsers"], "").succeeded();
     let login = CLOUDHSM_CLI.login;
@@ -278,7 +279,7 @@ fn command_reads_a_file_from_the_terminal_up_to_control_d() {
 }
 
 #[test]
-fn key_mgmt_util_editing_and_echo_behave_like_canonical_mode() {
+fn key_mgmt_util_edits_and_echoes_input_like_a_terminal_in_canonical_mode() {
     let scratch = Scratch::new();
     scratch.link("key_mgmt_util");
     let start = |script| Pty::spawn(scratch.program("sh").args(["-c", script]), None);

@@ -74,7 +74,7 @@ fn piped_commands_are_echoed_to_a_terminal_with_passwords_masked() {
 }
 
 #[test]
-fn terminal_and_piped_output_match_with_echo_json_or_a_real_tool_name() {
+fn terminal_output_equals_piped_output_with_echo_or_json_or_as_key_mgmt_util() {
     let scratch = Scratch::new();
     let real = scratch.link("key_mgmt_util");
     for (program, option) in [

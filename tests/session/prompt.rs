@@ -48,8 +48,8 @@ fn inline_hint_is_gray_and_only_shown_with_colors() {
     for pty in &mut ptys {
         pty.prompt().send("genECCKeyPair ").expect("genECCKeyPair ").idle();
     }
-    // The other two terminals got their input earlier, so they have had at least as long to show a
-    // hint.
+    // Wait for the hint on the third terminal. The other two got their input earlier, so by then
+    // they would have shown one too.
     ptys[2].expect("\x1b[90m-i <EC curve id>\x1b[0m");
     let [plain, dumb, _] = ptys.map(|mut pty| pty.send("\x03").exit());
     for text in [&plain, &dumb] {
@@ -155,7 +155,7 @@ fn second_ctrl_c_exits_when_a_command_is_blocked() {
     use std::os::unix::process::ExitStatusExt;
     for terminal in ["xterm", "dumb"] {
         let scratch = Scratch::new();
-        // Opening a FIFO that has no writer blocks.
+        // `verify` will block when it opens this FIFO, which has no writer.
         assert!(scratch.shell("mkfifo pipe").status.success());
         let mut pty = scratch.on_plain_terminal(terminal, &["--ephemeral"]);
         pty.enter(LOGIN).expect("Cfm3LoginHSM returned: 0x00");

@@ -37,7 +37,7 @@ fn pexpect_sees_one_echo_response_and_prompt_per_command() {
             runs.push((name, terminal, command.spawn().unwrap()));
         }
     }
-    // The runs are mostly idle, so they were all started in parallel.
+    // Collect the results. The runs were started in parallel because they are mostly idle.
     for (name, terminal, run) in runs {
         let output = run.wait_with_output().unwrap();
         let errors = String::from_utf8_lossy(&output.stderr);
@@ -134,8 +134,8 @@ fn real_tool_name_prints_no_hints_or_escapes_on_a_terminal() {
     };
     let mut client = start("key_mgmt_util", ["--seed", "1"]);
     client.prompt().send("genECCKeyPair ").idle();
-    // With `--editing`, hints are shown. Waiting for this one also gives `client` time to show one,
-    // which it must not do.
+    // With `--editing`, the same tool does show a hint. Waiting for it also gives `client` time to
+    // show one, which it must not do.
     start("key_mgmt_util", ["--editing", "emacs"])
         .prompt()
         .send("genECCKeyPair ")
@@ -146,7 +146,7 @@ fn real_tool_name_prints_no_hints_or_escapes_on_a_terminal() {
         .enter("genEccKeypair")
         .expect("did you mean genECCKeyPair?")
         .exit();
-    // Startup errors are printed under any name.
+    // kmu prints its startup errors even when it runs under a real tool's name.
     start("key_mgmt_util", ["--cluster", "missing.toml"])
         .expect("kmu: cluster file missing.toml")
         .wait();
@@ -158,6 +158,6 @@ fn editor_uses_the_new_width_after_a_resize_before_the_first_keystroke() {
     let scratch = Scratch::new();
     let mut pty = scratch.on_terminal(&["--ephemeral"]);
     pty.prompt().idle().resize(20, 30).idle().send("a").idle();
-    // Ctrl-A moves up from the second row of the line.
+    // The line wraps at the new width, so Ctrl-A must move the cursor up a row.
     pty.send("bcdefghijklmnopqrstuvwxyz\x01").expect("\x1b[A").send("\x0bexit\r").wait();
 }

@@ -306,7 +306,7 @@ fn token_is_valid_only_for_its_service() {
     assert!(session.send(SIGN).contains(QUORUM_NOT_MET));
     assert!(succeeded(&session.send(masked)));
     assert!(session.send(masked).contains(QUORUM_NOT_MET));
-    // The copy has the same quorum requirement as the original.
+    // The key restored from the masked object has the same quorum requirement as the original.
     let output = session.send("insertMaskedObject -f masked");
     assert!(output.contains("New Key Handle: 8"), "{output}");
     assert!(session.send("getKeyInfo -k 8").contains("2 Users need to approve"));
@@ -346,7 +346,7 @@ fn every_use_of_a_quorum_key_needs_and_consumes_a_token() {
 }
 
 #[test]
-fn two_quorum_keys_consume_both_tokens_or_neither() {
+fn command_using_two_quorum_keys_consumes_both_tokens_or_neither() {
     let quorum = Quorum::new();
     let mut session = quorum.session("example_user");
     session.send("genSymKey -t 31 -s 32 -l one -u 2 -m_value 2");

@@ -108,7 +108,7 @@ fn read_only_session_sees_concurrent_writes() {
     let scratch = Scratch::new();
     let lines = format!("{LOGIN}\ngenECCKeyPair -i 2 -l x\n");
     assert_eq!(scratch.run(&["--strict", "--state", "s"], lines).status(), 0);
-    // The writer makes the directory writable only for the duration of each change.
+    // A second kmu process adds a key. The state directory is writable only while it runs.
     let write = format!(
         "shell chmod 700 s; ./kmu --state s singlecmd {LOGIN} genSymKey -t 31 -s 16 -l y; chmod 500 s"
     );

@@ -1,4 +1,5 @@
-//! Fault injection in `cloudhsm-cli`. A fault can use any tool's name for a command.
+//! Fault injection in `cloudhsm-cli`. A fault can also refer to a command by its name in another
+//! tool, such as `sign` for `crypto sign`.
 
 use super::{ADMIN, Cluster, OWNER, Response, User};
 use crate::support::{Finished, LOGIN};
@@ -13,7 +14,7 @@ fn run(cluster: &Cluster, faults: &[&str], (role, pin): User, line: &str) -> Fin
 }
 
 #[test]
-fn fault_triggers_once_whichever_command_name_it_uses() {
+fn fault_triggers_once_whether_it_names_sign_crypto_sign_or_use() {
     let cluster = Cluster::new();
     let pair = "key generate-asymmetric-pair ec --curve secp256r1 --public-label a --private-label b \
                 --private-attributes sign=true";

@@ -1,4 +1,4 @@
-//! A typical first week with a cluster, with a separate process for each step.
+//! Simulates an admin's first week with a new cluster. Each step runs in a separate process.
 
 use super::mutual_tls::certificate;
 use super::quorum::{approve, register};

@@ -14,7 +14,7 @@ fn generated_keys_match_the_published_json() {
         "key generate-asymmetric-pair rsa --public-exponent 65537 --modulus-size-bits 2048 \
          --public-label rsa-public-key-example --private-label rsa-private-key-example",
     );
-    // The encoded length of an RSA private key varies by a few bytes.
+    // Ignore `key-length-bytes`, because an RSA private key's encoded length varies slightly.
     let own = ["key-reference", "username", "check-value", "modulus", "key-length-bytes"];
     pair.assert_matches(include_str!("answers/rsa-pair.json"), &own);
     assert_eq!(pair.json["data"]["public_key"]["attributes"]["key-length-bytes"], 512);

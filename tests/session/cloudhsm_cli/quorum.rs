@@ -67,7 +67,7 @@ fn user_management_needs_the_admin_quorum() {
     approve(&cluster, "token", &[("admin", "admin", "rsa")]);
     assert!(cluster.fail(Some(ADMIN), &create).contains("approval is required"));
     approve(&cluster, "token", &[("admin", "admin", "rsa"), ("admin2", "admin", "alice")]);
-    // The guide's examples omit the `role` and `service` fields, so both must be optional.
+    // The token files in AWS's guide omit `role` and `service`, so both fields must be optional.
     let mut token = read(&cluster, "token");
     assert_eq!(token.as_object_mut().unwrap().remove("service").unwrap(), "user-management");
     token["signatures"][1].as_object_mut().unwrap().remove("role");

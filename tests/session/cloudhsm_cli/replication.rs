@@ -44,7 +44,7 @@ fn users_and_keys_replicate_only_to_a_cloned_cluster() {
     assert_eq!(copied.text_at("/data/user/username"), "carol");
     // Replicating an identical user again succeeds.
     cluster.succeed(ADMIN, &format!("{user} cluster-2"));
-    // A new password is copied, too.
+    // Replicating the user after a password change updates the password in the clone.
     let account = "--username carol --role crypto-user --password carols_new_pwd";
     cluster.succeed(ADMIN, &format!("user change-password {account} --cluster-id cluster-1"));
     cluster.succeed(ADMIN, &format!("{user} cluster-2"));

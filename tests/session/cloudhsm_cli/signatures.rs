@@ -80,7 +80,7 @@ fn large_files_are_signed_in_full_or_rejected() {
     image[(1 << 24) + 1] ^= 1;
     cluster.scratch.write("image", &image);
     assert_eq!(cluster.fail(Some(OWNER), &verify), "Signature verification failed");
-    // A sparse file uses no disk space.
+    // Create a file just over the 1 GiB limit. It is sparse, so it uses no disk space.
     let image = std::fs::File::create(cluster.scratch.path("image")).unwrap();
     image.set_len((1 << 30) + 1).unwrap();
     for line in [&sign, &verify, &format!("{sign} --data-type digest")] {

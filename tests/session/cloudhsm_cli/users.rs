@@ -26,7 +26,8 @@ fn admin_can_create_and_delete_users_and_change_their_passwords() {
     assert!(!cluster.run(None, "user list").stdout().contains("new_user"));
 }
 
-/// The user is created separately on each node, with different passwords and roles.
+/// The test makes the user inconsistent by creating it separately on each node, with different
+/// passwords and roles.
 #[test]
 fn user_that_is_inconsistent_across_nodes_can_be_deleted() {
     let cluster = Cluster::new();
@@ -52,8 +53,8 @@ fn user_that_is_inconsistent_across_nodes_can_be_deleted() {
     assert!(!cluster.run(None, "user list").stdout().contains("part"));
 }
 
-/// When two admins delete each other, the first node decides who wins, even if the deletion hasn't
-/// reached the other nodes yet.
+/// When two admins delete each other, the deletion that reaches the first node first takes effect,
+/// even if it hasn't reached the other nodes yet.
 #[test]
 fn admin_deleted_on_the_first_node_cannot_delete_another_admin() {
     let cluster = Cluster::new();

@@ -17,7 +17,7 @@ fn wrap_and_unwrap_round_trip_with_every_mechanism() {
         cluster.succeed(OWNER, "key generate-symmetric aes --label payload --key-length-bytes 16");
     let check_value = payload.text_at("/data/key/attributes/check-value");
     let oaep = "--hash-function sha256 --mgf mgf1-sha256";
-    // The expected lengths come from published responses.
+    // The expected wrapped key lengths come from published sample responses.
     for (mechanism, options, length) in [
         ("aes-gcm", "--tag-length-bits 64 --aad 0xab", 24),
         ("cloudhsm-aes-gcm", "--tag-length-bits 64", 36),

@@ -14,7 +14,8 @@ use serde_json::{Value, json};
 /// A cluster outside FIPS mode, so that every command can succeed.
 const CLUSTER: &str = "fips_mode = false\n";
 
-/// The wrapping key. Neither it nor `WRONG_PASSWORD` may appear in any JSON output.
+/// The contents of the test's wrapping key. Neither it nor `WRONG_PASSWORD` may appear in the JSON
+/// output.
 const SECRET_KEY: &[u8; 32] = b"wrapping key that nobody may see";
 const WRONG_PASSWORD: &str = "wr0ng_pwd";
 
@@ -179,8 +180,8 @@ fn objects(output: &str) -> Vec<Value> {
     output.lines().map(object).collect()
 }
 
-/// Checks that each message is a single trimmed line that doesn't repeat the `returned` status
-/// line, and that a failure with no code or result has a message.
+/// Checks that each entry in `messages` and `details` is a single trimmed line that doesn't repeat
+/// the `returned` status line. A failure with no `code` or `result` must have an entry.
 fn check_messages(object: &Value) {
     let told = |name: &str| object[name].as_array().cloned().unwrap_or_default();
     for message in told("messages").iter().chain(&told("details")) {
@@ -228,8 +229,8 @@ fn success_and_failure_output_of_every_command_matches_the_schema() {
             seen[1] |= object["ok"] == false;
         }
     }
-    // These ignore their arguments and need no login, so they never fail. `approveToken` can't
-    // succeed without an approver.
+    // The `never_fail` commands ignore their arguments and need no login. `approveToken` is exempt
+    // from succeeding, because it needs an approver.
     let never_fail = ["listAttributes", "listECCCurveIds"];
     for command in COMMANDS {
         let [succeeds, fails] = seen.get(command.name()).copied().unwrap_or_default();
@@ -390,7 +391,7 @@ fn json_output_contains_no_keys_or_passwords() {
 }
 
 #[test]
-fn polls_and_rollback_are_reported_as_arrays() {
+fn json_lists_min_srv_status_checks_and_rolled_back_keys_as_arrays() {
     let scratch = Scratch::new();
     let options = ["--ephemeral", "--clock", "virtual", "--output", "json"];
     let fault = ["--fault", "node 2 synchronization_delay 5000"];
@@ -449,7 +450,7 @@ fn every_mode_prints_only_json_except_record_which_is_rejected() {
 }
 
 #[test]
-fn batched_commands_print_their_objects_in_order() {
+fn json_objects_of_500_piped_commands_are_printed_in_order() {
     let scratch = Scratch::new();
     let lines: String =
         (0..500).map(|number| format!("genECCKeyPair -i 2 -l k{number}\n")).collect();

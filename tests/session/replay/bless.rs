@@ -178,7 +178,7 @@ fn blessing_warns_only_about_failures_that_are_new() {
 }
 
 #[test]
-fn masked_password_replays_as_wrong_only_if_recorded_as_rejected() {
+fn masked_password_is_replayed_as_correct_unless_the_recording_rejects_it() {
     let scratch = Scratch::new();
     let faulty = record(&scratch, &["--fault", "login: code 0xbc"], "findKey");
     for text in [
@@ -200,7 +200,7 @@ fn masked_password_replays_as_wrong_only_if_recorded_as_rejected() {
 }
 
 #[test]
-fn extra_blank_lines_fail_unless_next_to_a_comment_or_layout_is_ignored() {
+fn extra_blank_lines_fail_a_replay_except_near_a_comment_or_with_free_layout() {
     let scratch = Scratch::new();
     let padded = |text: &str| {
         SESSION.replace("Command:  exit", &format!("{}{text}Command:  exit", "\n".repeat(50)))
@@ -227,7 +227,7 @@ fn output_that_would_not_replay_is_not_blessed() {
 }
 
 #[test]
-fn replay_explains_a_misplaced_line_that_differs_and_accepts_one_that_matches() {
+fn mistyped_dollar_line_gets_a_hint_and_conflict_markers_in_real_output_are_kept() {
     let scratch = Scratch::new();
     let (status, printed, _) = replayed(&scratch, format!("{SESSION}$cat f\n"));
     assert!(status == 1 && printed.contains("hint  line 6: this looks like a $ line"), "{printed}");

@@ -33,7 +33,8 @@ enum Interruption {
 }
 
 impl Interruption {
-    /// Records `lines`, and interrupts the session partway through. `count` controls how early.
+    /// Records `lines`, and interrupts the session partway through. A lower `count` interrupts it
+    /// sooner.
     fn record(self, scratch: &Scratch, lines: &[&str], count: usize) {
         let script = |lines: &[&str]| lines.iter().flat_map(|it| [it, "\n"]).collect::<String>();
         let (start, rest) = (script(&lines[..count]), script(&lines[count..]));
@@ -164,7 +165,7 @@ fn a_session_without_commands_never_replaces_a_recording() {
 }
 
 #[test]
-fn record_and_replay_both_warn_about_each_omitted_line() {
+fn record_and_replay_both_warn_about_each_line_left_out_of_the_recording() {
     let scratch = Scratch::new();
     let script =
         [LOGIN.as_bytes(), b"\nfindKye\nfindKey\nf\0i\0\n\xff\nlogoutHSM password\n"].concat();
@@ -186,7 +187,7 @@ fn labels_that_look_like_recording_syntax_replay_as_output() {
     });
     let recording = record(&scratch, &[], &lines.collect::<String>());
     assert_eq!(replayed(&scratch, &recording), (0, "ok    s.txt\n".into(), String::new()));
-    // `--bless` can also rewrite these lines, like any other output.
+    // `--bless` can rewrite output lines that look like recording syntax, like any other output.
     scratch.write("s.txt", recording.replace("-a 3", "-a 0"));
     scratch.run(&["replay", "--bless", "s.txt"], "").succeeded();
 }
