@@ -99,7 +99,7 @@ fn failed_login_makes_singlecmd_exit_with_status_255() {
 }
 
 #[test]
-fn invalid_login_arguments_fail_singlecmd_except_under_a_real_tool_name() {
+fn invalid_singlecmd_login_exits_nonzero_unless_invoked_as_key_mgmt_util() {
     let scratch = Scratch::new();
     scratch.link("key_mgmt_util");
     let words = "singlecmd loginHSM -u cu -s example_user -p example_pwd listECCCurveIds";
@@ -108,7 +108,8 @@ fn invalid_login_arguments_fail_singlecmd_except_under_a_real_tool_name() {
         let finished = scratch.run(&line.split(' ').collect::<Vec<_>>(), "");
         assert_eq!(finished.status(), status, "{options}");
         assert!(finished.stdout().contains("Invalid user type"));
-        // Without `--strict`, the command still runs, as it does in the real client.
+        // Without `--strict`, `listECCCurveIds` runs despite the invalid login, as it does in the
+        // real client.
         let is_strict = status == 1;
         assert_eq!(finished.stdout().contains("prime256v1"), !is_strict);
         assert_eq!(finished.stderr().contains("runs without a login"), !is_strict);
@@ -393,7 +394,7 @@ fn blank_lines_before_the_answer_to_a_prompt_are_skipped() {
 }
 
 #[test]
-fn a_line_that_was_copied_with_its_prompt_runs() {
+fn command_pasted_with_its_prompt_still_runs() {
     let scratch = Scratch::new();
     for (arguments, plain, copied) in [
         (
@@ -430,7 +431,7 @@ fn a_line_that_was_copied_with_its_prompt_runs() {
 }
 
 #[test]
-fn config_file_before_the_mode_is_accepted_only_under_a_real_tool_name() {
+fn leading_config_file_argument_is_accepted_as_key_mgmt_util_but_not_as_kmu() {
     let scratch = Scratch::new();
     scratch.link("key_mgmt_util");
     scratch.write("key_mgmt_util.cfg", "");

@@ -63,7 +63,8 @@ fn translated_sdk_3_guide_produces_a_valid_signature() {
     let machine = new_machine();
     let guide = guides().into_iter().find(|guide| guide.ends_with("aws_2018.sh")).unwrap();
     let text = fs::read_to_string(guide).unwrap();
-    // The package names have changed, and `translate` leaves that edit to the user.
+    // Drop the `yum install` lines: they name SDK 3 packages, which `translate` leaves for the user
+    // to update.
     let lines = text.lines().filter(|line| !line.contains("yum install"));
     let old = lines.map(|line| format!("{line}\n")).collect::<String>();
     machine.write("old.sh", old);

@@ -12,7 +12,7 @@ fn bytes(length: usize) -> Vec<u8> {
 }
 
 #[test]
-fn a_wrapped_file_can_be_unwrapped() {
+fn files_up_to_the_size_limit_round_trip_through_aes_wrap() {
     for length in [1, 7, 8, 4087, 4088, 4096] {
         let scratch = Scratch::new();
         scratch.write("plain", bytes(length));

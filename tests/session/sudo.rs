@@ -64,7 +64,7 @@ fn output_files_are_written_as_root_but_the_cluster_belongs_to_the_user() {
 #[ignore = "needs root"]
 fn sudo_does_not_fall_back_to_roots_cluster() {
     let scratch = scratch();
-    // This user has no home directory.
+    // The user who calls `sudo` has no home directory, so kmu must ask for `--state`.
     let refused = with_sudo(&scratch, "cluster init");
     assert!(String::from_utf8_lossy(&refused.stderr).contains("--state"), "{refused:?}");
     assert!(!scratch.path(".local").exists());

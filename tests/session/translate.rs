@@ -51,7 +51,7 @@ impl Clusters {
 
     fn translate(&self, script: &str) -> Finished {
         self.new.write("old", script);
-        // User IDs in the scripts refer to the default cluster's users.
+        // An empty cluster file makes `translate` resolve user IDs to the default cluster's users.
         self.new.write("cluster.toml", "");
         let finished = self.new.run(&["--cluster", "cluster.toml", "translate", "old"], "");
         assert!(finished.status() < 2, "{}", finished.stderr());
@@ -101,7 +101,8 @@ pub fn keys_in(cluster: &Scratch, state: &str, user: &str) -> Vec<String> {
         let attributes = &key["attributes"];
         let mut attributes = attributes.clone();
         if attributes["class"] == "public-key" && attributes["key-type"] == "rsa" {
-            // `key_mgmt_util` wraps with RSA public keys regardless of this attribute.
+            // Ignore differences in `wrap`: `key_mgmt_util` wraps with RSA public keys even if it
+            // is false.
             attributes["wrap"] = true.into();
         }
         let values = COMPARED.map(|name| format!("{name}={}", attributes[name]));
@@ -533,7 +534,8 @@ fn configure_keeps_its_hsm_address_when_translated() {
     }
 }
 
-/// In Client SDK 3, one `configure` call also covered the libraries.
+/// In Client SDK 3, one `configure` call set up both the tools and the libraries. The translation
+/// needs a separate call for each library.
 #[test]
 fn translated_configure_also_configures_the_libraries_that_the_script_uses() {
     let clusters = Clusters::new();
@@ -641,7 +643,7 @@ fn passwords_in_the_comments_of_a_command_list_are_masked() {
 }
 
 #[test]
-fn translated_find_key_lists_as_many_keys_as_any_hsm_holds() {
+fn translated_find_key_sets_max_items_to_at_least_the_hsm_key_capacity() {
     let translation = Clusters::new().translate("findKey\n").stdout();
     let (_, rest) = translation.split_once("--max-items ").unwrap();
     let limit: u64 = rest.split_whitespace().next().unwrap().parse().unwrap();
@@ -650,7 +652,7 @@ fn translated_find_key_lists_as_many_keys_as_any_hsm_holds() {
 
 #[test]
 #[ignore = "needs xxd"]
-fn long_iv_is_passed_as_one_word() {
+fn translation_passes_a_long_iv_as_a_single_argument() {
     let clusters = Clusters::new();
     clusters.write("iv", &"a".repeat(64));
     let line = "unWrapKey -f wrapped -w 7 -noheader -kc 4 -kt 31 -l x -m 10 -iv_file iv\n";

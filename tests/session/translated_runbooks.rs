@@ -103,7 +103,7 @@ impl Runbook {
         runbook
     }
 
-    /// Adds a template, and returns its unique word.
+    /// Appends `template` to the runbook with `@` replaced by a unique word, and returns that word.
     fn add(&mut self, template: &str) -> String {
         self.count += 1;
         let word = format!("w{}x", self.count);
@@ -317,7 +317,7 @@ fn ambiguous_lines_get_a_todo_in_any_position() {
 }
 
 #[test]
-fn command_list_without_a_login_lists_the_login_variables() {
+fn translation_requires_login_variables_if_the_commands_have_no_login() {
     let scratch = Scratch::new();
     let (status, script) = translate(&scratch, "genSymKey -t 31 -s 16 -l a\nfindKey\n");
     assert_eq!((status, listed_variables(&script)), (0, vec!["CLOUDHSM_ROLE", "CLOUDHSM_PIN"]));
@@ -326,7 +326,7 @@ fn command_list_without_a_login_lists_the_login_variables() {
 }
 
 #[test]
-fn password_in_a_quoted_command_is_not_copied() {
+fn password_in_a_command_quoted_in_prose_is_left_out_of_the_translation() {
     let start = "$ cloudhsm_mgmt_util\nloginHSM CO admin admin_pwd\n";
     let sentence = "Add the user with `createUser CU carol my_secret` and confirm.\n";
     for runbook in [format!("{start}{sentence}listUsers\n"), format!("{start}quit\n{sentence}")] {
@@ -336,7 +336,7 @@ fn password_in_a_quoted_command_is_not_copied() {
 }
 
 #[test]
-fn dollar_commands_get_a_todo() {
+fn built_in_shell_commands_get_a_todo_in_the_translation() {
     for line in ["$ cat f", "$ hex f", "$ cmp a b", "$ ls", "$ keys", "$ keys root"] {
         for source in [
             format!("{LOGIN}\n{line}\n"),
@@ -352,7 +352,7 @@ fn dollar_commands_get_a_todo() {
 }
 
 #[test]
-fn key_names_get_a_todo_but_other_values_with_an_at_sign_do_not() {
+fn key_label_references_get_a_todo_but_other_values_with_an_at_sign_do_not() {
     let sources = |command: &str| {
         [
             format!("{LOGIN}\n{command}\n"),
@@ -378,7 +378,7 @@ fn key_names_get_a_todo_but_other_values_with_an_at_sign_do_not() {
 }
 
 #[test]
-fn every_declined_command_leaves_a_comment() {
+fn command_declined_at_its_prompt_is_translated_to_a_comment() {
     for (launch, prompt, answer) in
         [("cloudhsm_mgmt_util\n", "", "n"), ("", "aws-cloudhsm>", "n"), ("", "> ", "> n")]
     {

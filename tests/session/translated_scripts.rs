@@ -13,8 +13,8 @@ use std::thread;
 use crate::support::{Finished, Scratch};
 use crate::translate::{DEFAULT_STATE_DIR, keys_in};
 
-/// A wrapper for the tools. It discards output that the script doesn't capture, because the format
-/// of that output may differ.
+/// A wrapper script for the CloudHSM tools. It discards their output unless the calling script
+/// captures it, because the old and new tools may format it differently.
 const TOOL: &str = "#!/bin/sh
 [ \"$(readlink /proc/$$/fd/1)\" = \"$SHOWN\" ] && exec > /dev/null
 exec \"$TOOLS/${0##*/}\" \"$@\"
@@ -78,7 +78,7 @@ fn translate(file: &Path) -> Finished {
 fn translate_text(script: &[u8]) -> Finished {
     let scratch = Scratch::new();
     let file = scratch.write("script", script);
-    // User IDs in the scripts refer to the default cluster's users.
+    // An empty cluster file makes `translate` resolve user IDs to the default cluster's users.
     let cluster = scratch.write("cluster.toml", "");
     let cluster = cluster.to_str().unwrap();
     scratch.run(&["--cluster", cluster, "translate", file.to_str().unwrap()], "")
@@ -201,7 +201,7 @@ fn unfinished_translations_print_a_notice_and_do_nothing() {
         scratch.write("script", &translation.0.stdout);
         let output = scratch.shell("sh script; ls -A");
         let says_so = String::from_utf8_lossy(&output.stderr).contains("Not finished");
-        // The script must not have created any files.
+        // `ls` must list nothing but the script, which shows that the script created no files.
         if says_so && output.stdout == b"script\n" { Ok(()) } else { Err(format!("{output:?}")) }
     });
 }

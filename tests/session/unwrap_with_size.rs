@@ -12,15 +12,15 @@ const OTHER: &str = "0001020304050607";
 /// The output of `openssl enc CIPHER -K 00010203..1f -iv IV`. Each comment gives the cipher, IV and
 /// input.
 const WRAPPED: [(&str, &str); 5] = [
-    // -id-aes256-wrap, DEFAULT, the secret and four zeros
+    // Cipher `-id-aes256-wrap`, IV `DEFAULT`, input `SECRET` plus four zero bytes.
     ("bare", "1d0c766d47fcc2c1fc6acaddf85fc65cb8cadc96a27e44acda9b4390560f77aa"),
-    // -id-aes256-wrap, OTHER, the secret and four zeros
+    // Cipher `-id-aes256-wrap`, IV `OTHER`, input `SECRET` plus four zero bytes.
     ("other", "1bbe1f858cccdfa06e4fa8931b1b0acb6d8693373efed6054bc6fa252c8ce52f"),
-    // -id-aes256-wrap-pad, A65959A6, the secret
+    // Cipher `-id-aes256-wrap-pad`, IV A65959A6, input `SECRET`.
     ("with-length", "cf0be4ef72e26cf8ba5c72fd843018e70a8e48dd0d2de2b4f09f36893eeb5aa4"),
-    // -id-aes256-wrap, DEFAULT, the secret and four 0x04 bytes
+    // Cipher `-id-aes256-wrap`, IV `DEFAULT`, input `SECRET` plus four 0x04 bytes.
     ("padded", "5d74db59ca3ded00dcce48cb7abe0b3ea5a98a8f879a98c4afb11a95703fe8c8"),
-    // -id-aes256-wrap, DEFAULT, 32 bytes of 0x07
+    // Cipher `-id-aes256-wrap`, IV `DEFAULT`, input 32 bytes of 0x07.
     ("sevens", "e41d3429e7503fde29e9ddf523ddf43be5b991a9cbd52d2be9f075779e754fcc43f4d9b6363c107f"),
 ];
 

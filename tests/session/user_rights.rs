@@ -2,8 +2,8 @@
 
 use crate::support::{LOGIN, Scratch, keys, user_entry};
 
-/// Commands that create or use keys and print a return code. The input files exist, so that a
-/// command gets far enough to be rejected for the user type.
+/// Commands that create or use keys and print a return code. The test creates their input files, so
+/// that they fail because of the user type rather than a missing file.
 const KEY_COMMANDS: [&str; 30] = [
     "genRSAKeyPair -m 2048 -e 65537 -l x",
     "genDSAKeyPair -m 2048 -l x",
@@ -142,7 +142,7 @@ fn failed_login_count_ignores_invalid_length_passwords_and_resets_on_login() {
         let row = format!("example_user              NO               {failures}");
         assert!(output.contains(&row), "{length}: {output}");
     }
-    // A login resets the count.
+    // A successful login resets the failed login count.
     let lines = format!("{LOGIN}\nlistUsers\n");
     let output = scratch.run(&["--cluster", "cluster.toml"], lines).stdout();
     assert!(output.contains("example_user              NO               0"), "{output}");

@@ -9,7 +9,7 @@ const DES3: u64 = 7;
 const RSA_PUBLIC: u64 = 8;
 const RSA_PRIVATE: u64 = 9;
 
-/// The keys that wrap and unwrap with each mechanism.
+/// Each wrapping mechanism's number, with the handles of its wrapping and unwrapping keys.
 const MECHANISMS: [(u32, u64, u64); 9] = [
     (4, AES, AES),
     (5, AES, AES),
@@ -79,7 +79,8 @@ fn corrupted_blobs_and_mismatched_arguments_are_rejected() {
     run(&scratch, "genSymKey -t 31 -s 16 -l x\nwrapKey -k 10 -w 6 -out w");
     let wrapped = std::fs::read(scratch.path("w")).unwrap();
     let mut lines = String::new();
-    // `run` imports the same AES key again, so the flipped bit is the only thing wrong.
+    // Flip one bit in each byte of the blob in turn. `run` imports the same AES wrapping key each
+    // time, so that bit is the only reason for an unwrap to fail.
     for at in 0..wrapped.len() {
         let mut changed = wrapped.clone();
         changed[at] ^= 1;
@@ -116,7 +117,7 @@ fn corrupted_blobs_and_mismatched_arguments_are_rejected() {
 }
 
 #[test]
-fn bytes_are_wrapped_and_unwrapped_on_the_client_side() {
+fn aes_wrap_unwrap_round_trips_a_file_and_rejects_invalid_arguments() {
     let scratch = Scratch::new();
     scratch.write("3DES.key", [0x11; 24]);
     scratch.write("long", vec![1; 4097]);
@@ -159,7 +160,7 @@ fn bytes_are_wrapped_and_unwrapped_on_the_client_side() {
 }
 
 #[test]
-fn arguments_bad_error_is_explained_on_stderr() {
+fn cause_of_err_arguments_bad_is_explained_on_stderr() {
     let scratch = Scratch::new();
     let lines = format!(
         "{LOGIN}\ngenSymKey -t 31 -s 32 -l x\n\

@@ -1,8 +1,8 @@
-//! Runs a function in a child process, because the library keeps its state per process.
+//! Runs a function in a child process, because the PKCS#11 library keeps its state per process.
 //!
-//! The child is the same executable. It starts in the test [`TEST`], which each test program that
-//! uses this module defines as a call to [`self_test`], and looks the function up by name. So list
-//! each such function in [`programs!`](crate::programs).
+//! The child is the same test binary, running the test [`TEST`]. Each binary that uses this module
+//! defines that test as a call to [`self_test`], which looks up the function by name. Register each
+//! such function with [`programs!`](crate::programs).
 
 use std::any::type_name_of_val;
 use std::path::{Path, PathBuf};
@@ -36,8 +36,8 @@ pub use programs;
 
 programs![print_process_id, fail];
 
-/// A command that runs `program` and exits. Pass the function itself: a closure or a `fn()` pointer
-/// has no name.
+/// Returns a command that runs the function `program` in a child process. The child looks it up by
+/// name, so pass the function itself, not a closure or a `fn()` pointer.
 pub fn command(program: impl Fn()) -> Command {
     let mut command = Command::new(std::env::current_exe().unwrap());
     let name = type_name_of_val(&program);
@@ -51,7 +51,7 @@ pub fn command_in(program: impl Fn(), home: &Path, behavior: &str) -> Command {
     let mut command = command(program);
     command.env_remove("KMU_STATE").env_remove("XDG_DATA_HOME").env_remove("KMU_PKCS11_LOG");
     command.env("HOME", home).env("KMU_PKCS11", behavior);
-    // A test that needs these files writes them to the home directory.
+    // Point each variable to its file in `home` if the test created one, or else leave it empty.
     for (variable, name) in [
         ("CLOUDHSM_CONFIG_FILENAME", "cloudhsm-pkcs11.cfg"),
         ("KMU_CLUSTER", "cluster.toml"),
@@ -74,8 +74,8 @@ pub fn run(program: impl Fn(), home: &Path, behavior: &str) -> String {
     text.lines().filter_map(|line| line.strip_prefix("host: ")).collect::<Vec<_>>().join("\n")
 }
 
-/// Checks that a child's output and failure reach the parent. In a child, runs its function
-/// instead, which must be in one of `lists`.
+/// In the parent process, checks that a child's output and failure are reported. In a child
+/// process, runs the requested function instead, which must be in one of `lists`.
 pub fn self_test(lists: &[&[Program]]) {
     if let Some(name) = std::env::args().find_map(|it| Some(it.strip_prefix(PREFIX)?.to_owned())) {
         let mut programs = lists.iter().copied().flatten().chain(PROGRAMS);

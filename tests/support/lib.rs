@@ -26,7 +26,8 @@ pub use scratch::*;
 
 /// The path of the program under test. `KMU_TEST_PROGRAM` selects another build of it.
 pub fn kmu() -> PathBuf {
-    // Cargo sets the variable, but a runner such as sudo drops it.
+    // Cargo sets `CARGO_BIN_EXE_kmu`, but a runner such as sudo drops it, so fall back to a path
+    // relative to the test binary.
     let built = || std::env::current_exe().unwrap().parent().unwrap().with_file_name("kmu");
     let configured = ["KMU_TEST_PROGRAM", "CARGO_BIN_EXE_kmu"].iter().find_map(std::env::var_os);
     configured.map_or_else(built, PathBuf::from)
@@ -37,7 +38,7 @@ pub fn library_name() -> String {
     format!("{DLL_PREFIX}kmu_pkcs11{DLL_SUFFIX}")
 }
 
-/// The path of the library under test, which Cargo builds next to the test programs.
+/// The path of the PKCS#11 library under test, which Cargo builds next to the test binaries.
 pub fn library_path() -> PathBuf {
     std::env::current_exe().unwrap().with_file_name(library_name())
 }
@@ -207,7 +208,8 @@ impl Finished {
         self.stdout()
     }
 
-    /// The exit status; a panic (101) or a signal fails the test.
+    /// Returns the exit status. Fails the test if the process panicked (status 101) or was killed
+    /// by a signal.
     pub fn status(&self) -> i32 {
         let status = self.0.status.code().unwrap_or_else(|| panic!("killed: {}", self.stderr()));
         assert_ne!(status, 101, "panicked: {}", self.stderr());

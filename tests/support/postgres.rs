@@ -1,4 +1,4 @@
-//! Temporary PostgreSQL servers, which stop with the test program even if it is killed.
+//! Temporary PostgreSQL servers, which stop when the test process ends, even if it is killed.
 
 use std::io::{BufRead, BufReader, Write};
 use std::net::{TcpListener, TcpStream};
@@ -44,7 +44,8 @@ pub fn free_port() -> u16 {
     ports.take(1_000).find(|port| TcpListener::bind(("127.0.0.1", *port)).is_ok()).unwrap()
 }
 
-/// A command that drops root privileges, if any, because PostgreSQL refuses to run as root.
+/// Returns a command that runs `program` as a non-root user, because PostgreSQL refuses to run as
+/// root.
 fn as_user(program: &Path) -> Command {
     if !rustix::process::geteuid().is_root() {
         return Command::new(program);

@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::thread;
 use std::time::Duration;
 
-/// The SQL that marks the end of a write transaction.
+/// The SQL that ends a write transaction. The proxy looks for it to recognize a commit.
 const END: &[u8] = b"INSERT INTO writers";
 
 /// A proxy that runs until the test process exits.
@@ -74,7 +74,7 @@ impl Proxy {
         Self { port, state }
     }
 
-    /// The number of round trips since the last call.
+    /// Returns the number of round trips to the server, and resets the count.
     pub fn trips(&self) -> u64 {
         self.state.trips.swap(0, Ordering::SeqCst)
     }

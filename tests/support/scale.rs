@@ -1,5 +1,5 @@
-//! The commands whose cost must not depend on the number of stored keys, and clusters to run them
-//! on. The test `scale` counts what they read, and the benchmark `scale` times them.
+//! Commands whose cost must not depend on the number of stored keys, and prefilled clusters to run
+//! them on. The `scale` test counts the commands' reads, and the `scale` benchmark times them.
 
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
@@ -29,7 +29,7 @@ pub enum Case {
     /// A `cloudhsm_mgmt_util` command to run as the crypto officer, and part of its expected
     /// output.
     MgmtUtil(&'static str, &'static str),
-    /// `C_FindObjects` by one attribute of the RSA or EC key.
+    /// A `C_FindObjects` search for the RSA or EC key by one attribute, given as its name and type.
     Pkcs11(&'static str, CK_ATTRIBUTE_TYPE),
     /// A request that a front end makes on behalf of a user.
     Request(&'static str, &'static str, fn(&mut Session, &Keys)),
@@ -269,7 +269,7 @@ fn log_in(state: &str, user: &str) -> Session {
     session
 }
 
-/// Finds both halves of a pair.
+/// Runs a search that must find exactly two keys, the halves of a pair, and returns them.
 fn describe(session: &mut Session, request: &FindKey) -> Vec<Key> {
     let keys = session.begin(Operation::Find).describe_keys(request).into_result().unwrap();
     assert_eq!(keys.len(), 2);

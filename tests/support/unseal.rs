@@ -15,7 +15,7 @@ pub struct Unsealed {
     pub cluster_key: SealingKey,
     /// The password-derived key that encrypts this user's key slot.
     pub slot_key: SealingKey,
-    /// Every key with its material.
+    /// Every key in the cluster, with its decrypted key material.
     pub keys: Vec<(Key, Zeroizing<Vec<u8>>)>,
 }
 

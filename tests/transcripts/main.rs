@@ -35,7 +35,8 @@ fn main() -> std::process::ExitCode {
             tests.push(test.with_ignored_flag(needs_openssl));
         }
     }
-    // Cargo passes the same arguments to every test program, and libtest-mimic takes only one filter.
+    // Accept several test filters: Cargo passes the same arguments to every test binary, but
+    // libtest-mimic takes only one filter.
     let matches = Arguments::command().mut_arg("filter", |it| it.num_args(1..).action(Append));
     let matches = matches.get_matches();
     let arguments = Arguments { filter: None, ..Arguments::from_arg_matches(&matches).unwrap() };

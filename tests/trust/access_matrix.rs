@@ -100,13 +100,13 @@ fn run_ok(hsm: &mut Session, line: &str) -> Vec<u64> {
     handles
 }
 
-/// Values for the placeholders in the table's command lines.
+/// Values for the placeholders in the command lines of the access table in access.md.
 struct Placeholders {
     names: Vec<(&'static str, String)>,
 }
 
 impl Placeholders {
-    /// Creates the keys and files that all cells share.
+    /// Creates the keys and files that are shared by all cells of the access table.
     fn lasting(owner: &mut Session, directory: &Path) -> Self {
         for (name, content) in [
             ("private.pem", keys::file("ec.pem")),
@@ -122,7 +122,7 @@ impl Placeholders {
         Self { names: vec![("MODULUS", modulus)] }
     }
 
-    /// Creates fresh keys for one cell, and the files that are derived from them.
+    /// Creates fresh keys for one cell of the access table, and the files derived from those keys.
     fn fresh(&self, owner: &mut Session, line: &str, user: &str) -> Self {
         let pair = run_ok(owner, "genECCKeyPair -i 2 -l pair -u 4");
         let secret = run_ok(owner, "genSymKey -t 31 -s 32 -l secret -u 4")[0];
@@ -196,8 +196,8 @@ fn key_mgmt_util_permissions_match_the_access_table() {
     );
 
     let scratch = Scratch::new();
-    // The table uses relative paths. No other test in this program depends on the working
-    // directory.
+    // The access table's commands use relative paths. Changing the working directory is safe,
+    // because no other test in this binary depends on it.
     std::env::set_current_dir(scratch.path("")).unwrap();
     std::fs::write("alice.pem", keys::file("alice.pub")).unwrap();
     let template = "Token File Path = token;\nMulti Token File Path = token;\n\

@@ -340,7 +340,8 @@ fn stored_check_value_does_not_reveal_a_short_secret() {
     let check_value = |state: &str| -> Vec<u8> {
         let lines = format!("{LOGIN}\nimSymKey -f pin -t 16 -l pin -w 4\nfindKey -kcv 7c4a8d\n");
         let output = scratch.run(&["--state", state], lines).stdout();
-        // The SHA-1 of the digits begins with 7c4a8d, which an attacker can compute for all PINs.
+        // The key's check value is 7c4a8d, the start of the PIN's SHA-1. If it were stored as is,
+        // an attacker could find the PIN by hashing every candidate.
         assert!(output.contains("Total number of keys present 1"), "{output}");
         let file = scratch.path(&format!("{state}/cluster.sqlite"));
         let connection = rusqlite::Connection::open(file).unwrap();

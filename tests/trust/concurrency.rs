@@ -37,7 +37,7 @@ pub const STORAGE_FAILURE: u32 = 0xbc;
 #[derive(Clone)]
 struct Key {
     handle: u64,
-    /// Shared by both halves of a pair.
+    /// The key's label. Both keys of a pair have the same one.
     label: String,
     id: Option<String>,
     public: bool,

@@ -42,7 +42,7 @@ struct Stats {
     early: u64,
     acknowledged_keys: u64,
     acknowledged_deletions: u64,
-    /// Commands that took effect but weren't acknowledged.
+    /// The number of commands that took effect but weren't acknowledged before the kill.
     done_unheard: u64,
     lost: u64,
     resurrected: u64,
@@ -233,7 +233,8 @@ impl Ledger {
         for command in unacknowledged {
             let labelled = found(replies.next().unwrap());
             let done = self.resolve(command, &there, &labelled);
-            // A partially stored group would show up as a gap.
+            // If this command took effect but an earlier one didn't, their group was only partly
+            // committed.
             self.stats.lost += u64::from(done && !all_done);
             all_done &= done;
         }

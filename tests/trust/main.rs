@@ -18,7 +18,8 @@ mod tampering;
 
 use kmu_test_support as support;
 
-/// Creates the scratch directory for the tests that the `postgres` test program also runs.
+/// Creates a scratch directory for the test modules that are shared with the `postgres` test
+/// binary, which defines its own version of this function.
 fn new_scratch() -> support::Scratch {
     support::Scratch::new()
 }

@@ -67,8 +67,8 @@ fn secrets_are_wiped_from_memory_after_logout() {
     let mut repl = Repl::start(&scratch, &arguments);
     let wrong = format!("loginHSM -u CU -s user -p {WRONG_PASSWORD}");
     assert_eq!(code(&repl.send(&wrong)), 0xa3);
-    // Every line after the last login is shorter, so that none overwrites the login line in memory
-    // by accident.
+    // The lines after the last login are shorter than the login line, so that they can't hide a
+    // leaked password by overwriting it in memory.
     for line in [
         login.as_str(),
         "importPrivateKey -f ec.pem -l x -w 4",

@@ -1,4 +1,4 @@
-//! No command may read or write the cluster's own files.
+//! Tests that commands can't read or write the files in the cluster's state directory.
 
 use crate::support::{LOGIN, Scratch};
 

@@ -1,4 +1,4 @@
-//! Data that persists between processes.
+//! Tests the cluster state that persists from one kmu process to the next.
 
 use crate::support::{LOGIN, Scratch, handle};
 
@@ -68,7 +68,7 @@ fn same_seed_generates_different_keys_on_each_run_against_one_cluster() {
 }
 
 #[test]
-fn cluster_file_users_are_only_created_with_a_new_cluster() {
+fn users_in_a_cluster_file_are_added_only_when_the_cluster_is_created() {
     let scratch = crate::new_scratch();
     run(&scratch, "findKey");
     scratch

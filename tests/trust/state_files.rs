@@ -1,4 +1,4 @@
-//! The files in a state directory, including damaged and unrelated ones.
+//! Tests how kmu handles the files in a state directory, including damaged and unrelated ones.
 
 use std::os::unix::fs::PermissionsExt;
 
@@ -20,7 +20,7 @@ fn state_files_are_owner_only_and_have_no_plaintext_secrets() {
     let holds = |part: &[u8]| content.windows(part.len()).any(|window| window == part);
     assert!(holds(b"mark"), "labels are readable, so this is the state");
     assert!(!holds(b"example_pwd"));
-    // The first bytes of a generated P-256 key in PKCS#8.
+    // The state files must not contain the PKCS#8 header of a plaintext P-256 private key.
     assert!(!holds(&[0x30, 0x81, 0x87, 0x02, 0x01, 0x00, 0x30, 0x13]));
 }
 

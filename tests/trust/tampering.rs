@@ -76,7 +76,7 @@ fn tampering_with_any_key_column_is_detected() {
         let names = statement.query_map([], |row| row.get(0)).unwrap();
         names.collect::<Result<_, _>>().unwrap()
     };
-    // The values to write to each column.
+    // Returns the tampered values to try in `column`, as SQL expressions.
     let changes = |column: &str| -> Vec<&str> {
         match column {
             "handle" => vec!["70"],
@@ -126,13 +126,13 @@ fn swapped_and_foreign_key_records_are_detected() {
     let clusters = Clusters::new();
     let look = format!("{LOGIN}\ngetKeyInfo -k 7");
     for sql in [
-        // Two whole rows swapped.
+        // Swap the rows of keys 7 and 9.
         "UPDATE keys SET handle = 70, serial = 70 WHERE handle = 7;
          UPDATE keys SET handle = 7, serial = 7 WHERE handle = 9;
          UPDATE keys SET handle = 9, serial = 9 WHERE handle = 70",
-        // One key's sealed material in another key's row.
+        // Copy key 9's encrypted material into key 7's row.
         "UPDATE keys SET sealed = (SELECT sealed FROM keys WHERE handle = 9) WHERE handle = 7",
-        // The row with the same handle from another cluster.
+        // Replace key 7's row with the row that has the same handle in another cluster.
         "DELETE FROM keys WHERE handle = 7; INSERT INTO keys SELECT * FROM other.keys WHERE handle = 7",
         // The attacker shares a key with themselves, or takes ownership of it.
         "UPDATE keys SET shared_with = ',3,4,' WHERE handle = 7",
@@ -166,7 +166,7 @@ fn tampering_with_users_is_detected_at_any_login() {
         "INSERT INTO users SELECT 7, -1, 'mallory', user_type, 0, memory, passes, salt, sealed, NULL, 0 FROM users WHERE id = 6",
         "INSERT INTO users SELECT id, 0, name, user_type, 0, memory, passes, salt, sealed, NULL, 0 FROM users WHERE id = 6",
         "UPDATE users SET second_factor = 1 WHERE id = 5",
-        // A user of another cluster, whose password the attacker knows.
+        // Replace a user with one from another cluster, whose password the attacker knows.
         "DELETE FROM users WHERE id = 5; INSERT INTO users SELECT * FROM other.users WHERE id = 5",
         "DELETE FROM blobs WHERE name = 'users'",
         "UPDATE blobs SET value = (SELECT value FROM other.blobs WHERE name = 'users') WHERE name = 'users'",
@@ -174,8 +174,8 @@ fn tampering_with_users_is_detected_at_any_login() {
         clusters.restore();
         clusters.tamper(sql);
         clusters.tamper(WITHOUT_DIGEST);
-        // Tampering may rename one of the default users, so the cluster file lists only two of
-        // them.
+        // List just the two users who log in below, because the tampering may have renamed another
+        // default user.
         let names = [("admin", "PCO", "admin_pwd"), ("example_user", "CU", "example_pwd")];
         let users = names.map(|(name, user_type, password)| {
             format!("[[user]]\nname = '{name}'\ntype = '{user_type}'\npassword = '{password}'\n")
@@ -259,13 +259,14 @@ fn damaged_key_slot_fails_login_as_a_damaged_record() {
     ] {
         assert_eq!(clusters.codes_after(sql, LOGIN), [code], "{sql}");
     }
-    // Without the digest, a damaged slot looks like a wrong password.
+    // If the digest of the users table is deleted too, a damaged key slot looks like a wrong
+    // password.
     let sql = format!("UPDATE users SET sealed = x'00' WHERE id = 3; {WITHOUT_DIGEST}");
     assert_eq!(clusters.codes_after(&sql, LOGIN), [0xa3]);
     // kmu doesn't start if a user's row can't be parsed.
     let sql = "UPDATE users SET memory = -1 WHERE id = 3";
     assert_eq!(clusters.codes_after(sql, other_user), [0; 0]);
-    // Login also fails for a user whose own key slot is intact.
+    // Damage to one user's key slot also makes another user's login fail.
     let sql = "UPDATE users SET sealed = x'00' WHERE id = 3";
     assert_eq!(clusters.codes_after(sql, other_user), [RECORD_DAMAGED]);
 }

@@ -6,15 +6,15 @@ use crate::support::{Finished, LOGIN, Scratch};
 
 const OUTSIDE: &str = "is outside the replay's directory";
 
-/// The ways in which a recording can spell one tool's commands.
+/// The variants of one tool's command syntax that a recording can contain.
 struct Tool {
     /// The prefixes that mark a line of a recording as a command: a prompt or `# before:`.
     beginnings: &'static [&'static str],
-    /// The prompts that the shell strips from a pasted line.
+    /// Prompts that may be pasted along with a command, and that kmu strips before running it.
     pasted: &'static [&'static str],
-    /// Commands that write the file `FILE`.
+    /// Commands that write a file. `FILE` is a placeholder for its path.
     commands: &'static [&'static str],
-    /// The line that ends a recording.
+    /// The tool's exit command, as the last line of a recording.
     end: &'static str,
 }
 
@@ -47,7 +47,7 @@ fn replay(scratch: &Scratch, lines: &str) -> Finished {
 }
 
 #[test]
-fn no_command_syntax_can_write_outside_the_replay_directory() {
+fn replay_cannot_write_outside_its_directory_however_a_command_is_written() {
     let scratch = Scratch::new();
     let mut rng = Rng::from_environment("REPLAY_SEED", 1);
     let absolute = scratch.path("outside").display().to_string();

@@ -91,7 +91,8 @@ fn keys_from_before_lines_are_mapped_to_the_transcripts_handles() {
     let before = ["genSymKey -t 31 -s 32 -l aes", "genECCKeyPair -i 2 -l pair"];
     let uses = "getKeyInfo -k 99\nexportPrivateKey -k 8 -w 4 -out k\nexportPubKey -k 7 -out p\n\
                 deleteKey -k 6\nsign -f p -k 8 -m 17 -out s";
-    // In the transcript's list, the private key comes before the public key.
+    // Replace the recorded handles with another cluster's, where the private key's handle is lower
+    // than the public key's.
     let handles = [
         ("6, 7, 8", "524401, 262177, 262179"),
         ("-k 6", "-k 524401"),

@@ -1,4 +1,4 @@
-//! `$` lines and `@LABEL` in recordings.
+//! Tests recordings that contain `$` commands, such as `$ cat`, or refer to keys as `@LABEL`.
 
 use super::{record, replayed};
 use crate::support::rng::{Rng, repetitions};
@@ -15,7 +15,7 @@ fn assert_replays(scratch: &Scratch, recording: &str) {
 }
 
 #[test]
-fn key_ceremony_using_labels_replays_whichever_cluster_recorded_it() {
+fn recording_that_refers_to_keys_by_label_replays_from_a_new_or_used_cluster() {
     let scratch = Scratch::new();
     scratch.write("manifest", "a manifest");
     scratch.write("used.toml", "first_handles = [6, 7, 400, 300, 200, 9]\n");
@@ -51,7 +51,7 @@ fn key_table_comparison_checks_handles_and_ignores_padding() {
 }
 
 #[test]
-fn only_the_contents_of_public_output_files_are_saved() {
+fn record_saves_file_contents_only_for_non_secret_output_files() {
     let scratch = Scratch::new();
     scratch.write("input", "not for the recording\n");
     std::os::unix::fs::symlink("public.pem", scratch.path("link")).unwrap();
@@ -86,7 +86,7 @@ fn only_the_contents_of_public_output_files_are_saved() {
 }
 
 #[test]
-fn recorded_ls_output_lists_only_the_files_that_a_replay_has() {
+fn recorded_ls_output_omits_files_that_will_not_exist_in_a_replay() {
     let lines = [
         "$ ls",
         "$ ls",
@@ -113,7 +113,7 @@ fn recorded_ls_output_lists_only_the_files_that_a_replay_has() {
 }
 
 #[test]
-fn echoed_lines_replay_but_cannot_read_outside_the_directory() {
+fn echoed_shell_commands_replay_but_cannot_read_outside_the_replay_directory() {
     let scratch = Scratch::new();
     let script = "genECCKeyPair -i 2 -l k\nexportPubKey -k @k -out k.pem\n$ cat k.pem\n$ keys\n\
                   $ cmp k.pem missing\n$ ls";
@@ -127,7 +127,7 @@ fn echoed_lines_replay_but_cannot_read_outside_the_directory() {
 }
 
 #[test]
-fn bless_warns_about_a_dollar_command_that_starts_to_fail() {
+fn bless_warns_when_a_recorded_shell_command_newly_fails() {
     let scratch = Scratch::new();
     let start = "# file: a 1\n# file: b 2\nCommand:  listUsers\n";
     for (line, fails) in [

@@ -107,8 +107,8 @@ fn invalid_recording_is_reported_with_its_line_number() {
     assert_eq!(status, 1);
     assert!(printed.contains("x\" -out /tmp/kmu-xy'"), "{printed}");
     assert!(!std::path::Path::new("/tmp/kmu-xy'\"").exists());
-    // A value in a file is treated as a handle only if it is numeric, and a field such as
-    // `session_handle` may have no value.
+    // Malformed handles must not crash the replay or overwrite `kept`: a non-numeric value in a
+    // file isn't treated as a handle, and a field such as `session_handle` may have no value.
     let lines = "# file: f Key handle : 1' -out ../kept \"\n# role: sessions\n\
                  Command: Error2String -r 0\n\nsession_handle \n$ cat f\nKey handle : 7\n\
                  Command: getKeyInfo -k 7\nCommand: exit\n";
@@ -169,7 +169,7 @@ fn replay_tolerates_different_handles_and_encoded_key_lengths() {
 }
 
 #[test]
-fn key_from_an_edited_line_does_not_take_a_recorded_handle() {
+fn key_created_by_an_edited_line_is_not_mapped_to_another_keys_recorded_handle() {
     let scratch = Scratch::new();
     let secret = |label: &str| format!("genSymKey -t 31 -s 32 -l {label}");
     let lines = format!(
@@ -379,7 +379,7 @@ fn copy_lines_list_only_files_that_a_replay_can_read() {
 }
 
 #[test]
-fn hpswd_error_without_a_terminal_replays() {
+fn recorded_error_for_hpswd_without_a_terminal_replays() {
     let scratch = Scratch::new();
     let recording = "Command:  loginHSM -u CU -s example_user -hpswd\n\n        Enter password: \n        \
                      Error: -hpswd needs a terminal to read the password from.\n\nCommand:  exit\n";
@@ -406,7 +406,7 @@ fn output_without_echoed_commands_is_rejected() {
 }
 
 #[test]
-fn a_recording_has_no_password_and_replays() {
+fn recording_omits_passwords_and_still_replays() {
     let scratch = Scratch::new();
     let lines = format!(
         "{LOGIN}\ngenECCKeyPair -i 2 -l x -sess\nsetAttribute -o 7 -a 1\n1\n\

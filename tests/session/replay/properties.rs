@@ -85,7 +85,8 @@ const KEY_LINES: [&str; 52] = [
     "",
 ];
 
-/// Lines for `cloudhsm_mgmt_util`. A prompt repeats until it gets a valid answer.
+/// Input lines for `cloudhsm_mgmt_util`: commands, and the answers to their prompts. Some answers
+/// are invalid, which makes the prompt repeat.
 const USER_LINES: [&str; 19] = [
     "listUsers",
     "createUser CU carol hunter2_carol\ny",
@@ -148,7 +149,7 @@ impl Session {
             let line = rng.pick(if is_for_users { &USER_LINES[..] } else { &KEY_LINES });
             lines += &(line.replace("KEY", &(6 + rng.below(5)).to_string()) + "\n");
         }
-        // The input may end while a command is prompting.
+        // End the input with or without `exit`, or while a command is waiting for an answer.
         lines += *rng.pick(&["", "exit\n", "setAttribute -o 6 -a 1\n", "deleteUser CU nobody\n"]);
         let lines =
             lines.replace("PASSWORD", if has_cluster { "hunter2_pwd" } else { "example_pwd" });
@@ -192,7 +193,7 @@ impl Session {
     }
 }
 
-/// A directory with the files that sessions read.
+/// Creates a scratch directory with the input files that the generated sessions read.
 fn with_inputs() -> Scratch {
     let scratch = Scratch::new();
     scratch.write("message", "sixteen bytes ..");
@@ -207,7 +208,7 @@ fn sessions(seed: u64, count: u64) -> impl Iterator<Item = (u64, Session)> {
 }
 
 #[test]
-fn every_recording_passes_its_own_replay() {
+fn recordings_of_random_sessions_replay_successfully() {
     for (number, session) in sessions(1, repetitions(8)) {
         let recording = session.record(number % 5 < 2);
         // The recording must not contain the passwords, or the unwrapped message in hex.
@@ -217,7 +218,8 @@ fn every_recording_passes_its_own_replay() {
         let scratch = with_inputs();
         scratch.write("session.txt", &recording);
         let replayed = scratch.run(&["replay", "session.txt"], "");
-        // A generated session may have a mistyped line, or lack the command that triggers its fault.
+        // Allow two warnings: a mistyped line was left out of the recording, or no command
+        // triggered the session's fault.
         let stderr = replayed.stderr();
         let omissions = recording.matches("\n# A line is left out").count();
         assert_eq!(stderr.matches("left out a line").count(), omissions, "{stderr}");
@@ -265,9 +267,9 @@ fn deleted_output_line_or_changed_number_fails_the_replay() {
     assert!(unnoticed.is_empty(), "{unnoticed:#?}");
 }
 
-/// Returns the mutations to try: deleting each output line, and changing up to four of its numbers
-/// unless they are random, describe the hardware or answer a prompt. Each is a line index and the
-/// replacement line, or `None` to delete it.
+/// Returns the mutations to try on a recording, each as a line index and the replacement line
+/// (`None` deletes the line). Each output line is deleted, and up to four of its numbers are
+/// changed, except for numbers that are random, describe the hardware or answer a prompt.
 fn changes_of(lines: &[&str], is_seeded: bool) -> Vec<(usize, Option<String>)> {
     let is_input = |line: &str| {
         // The asterisks are a masked answer to a prompt.

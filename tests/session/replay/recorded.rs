@@ -173,7 +173,7 @@ fn passwords_for_any_tool_are_masked_in_comments() {
 }
 
 #[test]
-fn a_script_is_not_replaced_by_its_own_recording() {
+fn record_refuses_to_overwrite_the_script_on_its_stdin() {
     let scratch = Scratch::new();
     let script = std::fs::File::open(scratch.write("script", "listUsers\n")).unwrap();
     let mut command = scratch.command(&["--ephemeral", "record", "--force", "script"]);
@@ -228,7 +228,8 @@ fn partial_recording_of_a_killed_script_is_rejected() {
     }
     assert_eq!(scratch.read("s.txt"), fragment);
     assert_eq!(scratch.run(&["translate", "s.txt"], "").status(), 2);
-    // The commands that finished aren't lost.
+    // The partial recording has the commands that finished before the kill, and they replay once
+    // the rest is cut off.
     let (finished, _) = fragment.split_once("\nCommand:  findKey").unwrap();
     assert!(finished.contains("private key handle: 7"), "{fragment}");
     scratch.write("s.txt", finished);

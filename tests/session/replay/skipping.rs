@@ -1,5 +1,5 @@
-//! Nothing is skipped silently: every recording in a directory and every fault either takes effect
-//! or is named in each report.
+//! Tests that `kmu replay` skips nothing silently: each report must name any recording in a
+//! directory that didn't run, and any fault that wasn't triggered.
 
 use std::collections::BTreeMap;
 use std::os::unix::fs::symlink;
@@ -28,7 +28,7 @@ struct GeneratedFile {
     /// The path relative to the `golden` directory.
     name: String,
     content: Content,
-    /// The index of the file listed in this file's `# copy:` line.
+    /// The index of the generated file that this file's `# copy:` line names as an input, if any.
     input: Option<usize>,
     has_unused_fault: bool,
 }

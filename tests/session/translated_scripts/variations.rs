@@ -6,7 +6,7 @@ use crate::support::rng::stride;
 
 const LOGIN: &str = "loginHSM -u CU -s example_user -p example_pwd";
 
-/// Prefixes for a tool call that work for both single commands and sessions.
+/// Shell text to put before a tool invocation, whether it uses `singlecmd` or runs a session.
 const BEFORE: [&str; 10] = [
     "KMU_STATE=$HOME/other ",
     "NOTE='a b' KMU_STATE=\"$HOME/other\" ",
@@ -20,7 +20,7 @@ const BEFORE: [&str; 10] = [
     "cd .. && ",
 ];
 
-/// Prefixes that are used only with single commands.
+/// Like `BEFORE`, but used only for `singlecmd` invocations.
 const BEFORE_ONE: [&str; 5] = [
     "time ",
     "time -p timeout 60 ",
@@ -29,15 +29,17 @@ const BEFORE_ONE: [&str; 5] = [
     "env -i HOME=$HOME PATH=$PATH TOOLS=$TOOLS SHOWN=$SHOWN KMU_STATE=$HOME/other ",
 ];
 
-/// Suffixes for any tool call.
+/// Shell text to put after a tool invocation, whether it uses `singlecmd` or runs a session.
 const AFTER: [&str; 5] =
     [" > /dev/null 2>&1", " 2> errors", " # one key", " & wait", "; echo over"];
 
-/// Suffixes that use the exit status, which `translate` can predict only for sessions.
+/// Like `AFTER`, but these use the tool's exit status, which `translate` can predict for a session
+/// but not for `singlecmd`.
 const AFTER_SESSION: [&str; 4] =
     [" && echo yes", " || echo no", " > /dev/null && echo yes", "; echo $?"];
 
-/// Ways to feed commands to a tool. `TOOL` stands for the tool and its prefix.
+/// Shell templates that feed commands to a tool's standard input. `TOOL` stands for the tool's name
+/// and the shell text before it.
 const INPUTS: [&str; 11] = [
     "TOOL <<END{AFTER}\n{LINES}\nEND\n",
     "TOOL <<'END OF LIST'{AFTER}\n{LINES}\nEND OF LIST\n",
@@ -47,7 +49,7 @@ const INPUTS: [&str; 11] = [
     "printf '%s\\n' '{LINES}' | TOOL{AFTER}\n",
     "{ echo '{LINES}'; sleep 0; echo exit; } | TOOL{AFTER}\n",
     "(echo '{LINES}' && echo exit) |\n    TOOL{AFTER}\n",
-    // These need bash.
+    // The remaining templates need bash.
     "TOOL <<< '{LINES}'{AFTER}\n",
     "TOOL < <(echo '{LINES}'){AFTER}\n",
     "echo -e \"${LINES_WITH_SIGNS}\" | TOOL{AFTER}\n",
@@ -112,7 +114,8 @@ fn translation_preserves_the_shell_context_of_a_call() {
     });
 }
 
-/// These scripts depend on output or exit statuses that differ in `cloudhsm-cli`.
+/// These scripts can't be fully translated, because they depend on output or exit statuses that
+/// differ in `cloudhsm-cli`.
 #[test]
 fn unfinished_translations_are_valid_scripts() {
     let single_after = ["> file", "| grep -c Node", "&& echo yes", "|| exit 1", "; echo $?"];
