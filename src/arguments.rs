@@ -120,7 +120,7 @@ fn without_unused_options(kmu: Command) -> Command {
     })
 }
 
-/// Separates kmu's own options from the arguments of the tool that it was invoked as.
+/// Separates kmu's own options from the tool's arguments when kmu is invoked as `tool`.
 fn options_of_tool(tool: &OsStr, words: &[OsString]) -> (Vec<OsString>, Vec<OsString>) {
     if tool != cloudhsm_cli::NAME {
         // `cloudhsm_mgmt_util` has no options of its own. Extract unknown ones too, so that they

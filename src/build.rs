@@ -33,13 +33,13 @@ fn commit_of_environment() -> Option<String> {
 /// Returns the current commit, if this is a Git checkout and `git` is installed.
 fn commit_of_git() -> Option<String> {
     let home = env::var("CARGO_MANIFEST_DIR").ok()?;
-    // The package may be inside an unrelated repository.
+    // Ignore an unrelated repository that merely contains this package.
     let top = git(&["rev-parse", "--show-toplevel"])?;
     if fs::canonicalize(top).ok()? != fs::canonicalize(home).ok()? {
         return None;
     }
-    // At least one of these changes with every commit and checkout. Cargo treats a missing file as
-    // always changed.
+    // Rebuild after a commit or checkout, which changes at least one of these files. Skip a missing
+    // file, because Cargo would treat it as always changed.
     for file in ["HEAD", "logs/HEAD"] {
         if let Some(path) = git(&["rev-parse", "--git-path", file])
             && Path::new(&path).exists()

@@ -133,12 +133,12 @@ pub struct Cli {
     #[arg(short = 'V', long, action = ArgAction::Version, display_order = 999, hide_short_help = true)]
     version: Option<bool>,
 
-    /// A command of kmu itself.
+    /// The subcommand, such as `cluster` or `replay`, if one was given.
     #[command(subcommand)]
     pub command: Option<TopCommand>,
 }
 
-/// The commands of kmu itself.
+/// kmu's own subcommands, as opposed to the commands of the emulated tools.
 #[derive(Clone, Debug, PartialEq, Eq, Subcommand)]
 pub enum TopCommand {
     /// Create, inspect, copy or delete a cluster
@@ -334,8 +334,8 @@ impl Cli {
         }
     }
 
-    /// Returns the configuration file that Oracle's manual passes to `key_mgmt_util` before the
-    /// mode. kmu ignores its contents.
+    /// Returns the `.cfg` file given before the mode, if any. Oracle's manual invokes
+    /// `key_mgmt_util` that way. kmu ignores the file's contents.
     pub fn configuration(&self) -> Option<&Path> {
         self.session.name?;
         let file = Path::new(self.mode.first()?);
@@ -357,7 +357,7 @@ mod tests {
     #[test]
     fn short_help_fits_an_80_by_24_terminal() {
         let help = Cli::command().term_width(80).render_help().to_string();
-        // One line is left for the next prompt.
+        // Leave one of the 24 lines for the shell's next prompt.
         assert!(help.lines().count() < 24, "{help}");
     }
 

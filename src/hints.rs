@@ -55,8 +55,8 @@ impl Cli {
     /// Suggests the command line that the user probably meant when the mode is unknown.
     pub fn suggestion(&self) -> Option<String> {
         let word = self.mode.first()?.to_str()?;
-        // No mode contains a dot or a slash, so such a word is a file name, even if it doesn't
-        // exist.
+        // Mode names contain no dot or slash, so treat a word with either as a file name, even if
+        // the file doesn't exist.
         if word.contains(['.', '/']) || Path::new(word).is_file() {
             let word = words::quoted(word);
             return Some(format!("kmu < {word} or kmu scriptfile {word}"));

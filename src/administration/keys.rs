@@ -49,8 +49,8 @@ pub fn list(
     Ok(ActionOutput { text: table.to_text(), result: Some(json!({ "keys": table.to_json() })) })
 }
 
-/// Decrypts a key. Returns `None` if the user can't open it, so that the table shows only its
-/// unencrypted attributes.
+/// Decrypts a key. Returns `None` if the user can't access it or it is damaged, so that the table
+/// shows only its unencrypted attributes.
 fn opened_key(session: &mut Session, handle: Handle) -> Result<Option<Key>, Error> {
     let status = match session.begin_without_fault().describe_key(handle).into_result() {
         Ok(key) => return Ok(Some(key)),

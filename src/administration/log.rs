@@ -48,7 +48,7 @@ pub fn print(
             events.iter().filter(|event| is_wanted(event)).try_for_each(|event| page.add(event))?;
         }
         let is_empty = page.events == 0;
-        // An HSM that was removed from the cluster may still have events.
+        // Reject an unknown HSM only if it has no events, since a removed HSM may still have some.
         if let Some(unknown) = hsm.filter(|_| is_empty && !follows)
             && !settings.nodes.iter().any(|node| node.id == unknown)
         {
@@ -110,8 +110,8 @@ impl<W: Write> EventPage<W> {
         write!(self.output, "{before}{}", escape_json(&object.to_string()))
     }
 
-    /// Finishes and flushes the batch. In JSON, an empty batch is still printed unless `follows` is
-    /// set.
+    /// Finishes and flushes the batch. In JSON, an empty batch is printed too, except with
+    /// `--follow` (`follows`).
     fn end(mut self, follows: bool) -> io::Result<()> {
         if self.format == Format::Json {
             match self.events {

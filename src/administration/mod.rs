@@ -195,8 +195,8 @@ fn initialize(
         return Err(Error::Exists(location.to_string()));
     }
     if let Some(hsm_type) = hsm_type {
-        // Use default settings and no seed. The configured settings may make the cluster
-        // unreachable, and a seed would advance the run counter that seeded keys are derived from.
+        // Use default settings, because the configured ones might make the cluster unreachable.
+        // Pass no seed: seeded keys are derived from a count of runs, which this would increment.
         let reachable = Settings { users: Vec::new(), ..Settings::default() };
         let cluster = Cluster::open(reachable, state, Clock::System, None)?;
         cluster.set_hsm_type(hsm_type)?;
@@ -225,7 +225,8 @@ fn copy(from: &OsStr, to: &OsStr, lock_timeout: Duration) -> Result<String, Erro
     let parse = |text| Location::parse(text).map_err(Error::Refused);
     let (from, to) = (parse(from)?, parse(to)?);
     let mut source = open(&from, lock_timeout)?;
-    // Reject a source with unmigrated keys before creating anything in the target database.
+    // If the source's keys are still in an older storage format, fail before creating anything in
+    // the target database.
     if to.directory().is_none() {
         source.check_upgraded()?;
     }

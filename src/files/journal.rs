@@ -22,7 +22,7 @@ pub struct Journal {
     pub system_error: Option<String>,
 }
 
-/// Starts a new journal for this thread.
+/// Starts tracking this thread's file writes in a new journal.
 pub fn start() {
     JOURNAL.set(Some(Journal::default()));
 }

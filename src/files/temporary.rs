@@ -16,9 +16,9 @@ const PREFIX: &str = ".kmu-";
 /// Who may read a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Readers {
-    /// Whoever the umask allows, or whoever could read the file being replaced.
+    /// Ordinary permissions: those of the file being replaced, or else what the umask allows.
     Anybody,
-    /// Only the owner, because the file contains a secret.
+    /// Readable only by its owner, because the file contains a secret.
     Owner,
 }
 

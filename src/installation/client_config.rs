@@ -8,7 +8,8 @@ use kmu_cluster_setup::client_file::NO_ADDRESS;
 
 /// Returns the default configuration that the package installs for `client`.
 pub fn template(client: &str) -> Value {
-    // OpenSSL's engine and provider write to standard error, which is the log of a web server.
+    // The OpenSSL engine and provider log to standard error ("term"), which ends up in the web
+    // server's log.
     let log_type =
         if client.ends_with("-dyn") || client.ends_with("-provider") { "term" } else { "file" };
     json!({
@@ -58,7 +59,7 @@ pub fn change(content: &mut Value, arguments: &ArgMatches) -> Result<(), String>
     if let Some(addresses) = addresses {
         let cluster = object(cluster, CLUSTER)?;
         cluster.insert(String::from("servers"), addresses.map(|it| server(it)).collect());
-        // The old ID may not match the new addresses.
+        // Remove the cluster ID, because the new addresses might belong to a different cluster.
         cluster.remove("cluster_id");
     }
     Ok(())
@@ -107,7 +108,7 @@ fn has_id(cluster: &Value, arguments: &ArgMatches) -> bool {
 /// Applies the command-line options to a cluster entry.
 fn configure(cluster: &mut Value, arguments: &ArgMatches) -> Result<(), String> {
     if arguments.contains_id(CLUSTER_ID) {
-        // The real tool asks AWS for the addresses.
+        // The real tool looks up the cluster's HSM addresses in AWS; kmu uses a fixed address.
         let servers = json!([server("10.0.0.1")]);
         object(cluster, CLUSTER)?.insert(String::from("servers"), servers);
     }

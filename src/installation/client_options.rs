@@ -24,13 +24,13 @@ pub const LOGGING: &[&str] = &["logging"];
 pub const CLUSTER: &[&str] = &["cluster"];
 pub const BEHAVIOR: &[&str] = &["cluster", "options"];
 
-/// The field that lets applications store certificates.
+/// The configuration file field that lets applications store certificates.
 pub const CERTIFICATE_STORAGE: &str = "enable_certificate_storage";
 
-/// The field that lets Java applications read keys in plaintext.
+/// The configuration file field that lets Java applications read keys in plaintext.
 pub const CLEAR_EXTRACTION: &str = "enable_clear_key_extraction_in_software";
 
-/// The field that lets applications get the raw ECDH shared secret.
+/// The configuration file field that lets applications get the raw ECDH shared secret.
 pub const RAW_ECDH: &str = "ecdh_without_kdf";
 
 /// The option that identifies a cluster.
@@ -99,8 +99,8 @@ fn cluster_id(text: &str) -> Result<String, String> {
 }
 
 impl ClientOption {
-    /// Whether this option is available to a kind of tool. `is_library` includes the options for
-    /// libraries. `ConfigureTool::command` makes exceptions for individual fields.
+    /// Whether a configure tool accepts this option. `is_library` is true if the tool configures a
+    /// library. `ConfigureTool::command` makes exceptions for individual fields.
     pub fn is_known(&self, is_library: bool) -> bool {
         is_library || !self.is_for_libraries
     }

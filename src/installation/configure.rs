@@ -28,7 +28,7 @@ struct ConfigureArgs {
     servers: bool,
     /// Whether to write the address to `cloudhsm_client.cfg` as well.
     client: bool,
-    /// Whether the client gets a new certificate.
+    /// Whether to set the TLS client certificate and its private key (`--ssl`).
     ssl: bool,
     private_key: Option<PathBuf>,
     certificate: Option<PathBuf>,

@@ -28,7 +28,8 @@ impl Slots {
         &self.slots
     }
 
-    /// The highest number of session handles that any slot has assigned or skipped.
+    /// The highest session handle that any slot has assigned or skipped, as an offset into that
+    /// slot's range of handles.
     pub fn opened_sessions(&self) -> CK_ULONG {
         self.slots.iter().map(|slot| slot.last_session() % HANDLES_PER_SLOT).max().unwrap_or(0)
     }

@@ -1,6 +1,6 @@
 //! Creates, finds, modifies and destroys certificates, which are readable without a login unless
-//! they are private. The plain token (`KMU_PKCS11=standard`) also supports data objects, and both
-//! it and Azure's library support session certificates.
+//! they are private. Standard mode (`KMU_PKCS11=standard`) also supports data objects, and both it
+//! and Azure's library support certificates as session objects.
 
 use cryptoki_sys::*;
 use kmu_client::lock;
@@ -64,7 +64,7 @@ fn find_object(token: &Token, request: &Admitted<'_>, handle: Handle) -> Result<
         true => lock(&token.certificates).find(handle)?.clone(),
         false => request.find_certificate(handle).into_result()?,
     };
-    // Only a plain token can access a user's private objects.
+    // A user's private objects are accessible only in standard mode.
     let is_available = is_visible(token, &found, is_logged_in(token))
         && (found.is_shared() || token.rules.is_standard);
     if is_available { Ok(found) } else { Err(Error::CKR_KEY_HANDLE_INVALID) }
@@ -120,7 +120,7 @@ fn store(call: Call<'_>, token: bool, attributes: &[(u32, &[u8])]) -> Result<CK_
             };
             added.into_result().map_err(|status| match Error::from(status) {
                 error if error.is_injected => error,
-                // The real library returns this code when storage is full.
+                // The real library returns `CKR_FUNCTION_FAILED` when its storage is full.
                 error => Error { code: CKR_FUNCTION_FAILED, ..error },
             })
         })?
@@ -204,8 +204,8 @@ fn check_change(token: &Token, object: &StoredCertificate, new: &[(u32, &[u8])])
     for (attribute, value) in new {
         let (attribute, is_true) = (CK_ATTRIBUTE_TYPE::from(*attribute), *value == [CK_TRUE]);
         let reason = match attribute {
-            // Microsoft's sample code sets `CKA_TOKEN` to false on a stored certificate, and the
-            // certificate stays stored.
+            // Allow this for Azure: Microsoft's sample code sets `CKA_TOKEN` to false on a stored
+            // certificate, which remains a token object.
             CKA_TOKEN if token.rules.is_azure && !is_session_object(object.handle) => continue,
             CKA_TOKEN | CKA_PRIVATE if is_true != is_set(object, attribute) => {
                 "can be set only when an object is created or copied"

@@ -50,9 +50,9 @@ pub fn boolean_attribute(number: CK_ATTRIBUTE_TYPE) -> Option<Attribute> {
 }
 
 impl TemplateAttribute<'_> {
-    /// Whether this entry only restates the effective value of an attribute that the key lacks.
-    /// That value is false, except for `CKA_EXTRACTABLE`, because public keys are always
-    /// extractable.
+    /// Whether this entry is harmless on a key type that lacks the attribute, because it specifies
+    /// the value that applies anyway: true for `CKA_EXTRACTABLE`, since public keys are always
+    /// extractable, and false for the other settable flags.
     fn is_implied(&self) -> bool {
         let is_use = BOOLEANS[..FIRST_READ_ONLY].iter().any(|(known, _)| *known == self.attribute)
             || matches!(self.attribute, CKA_SIGN_RECOVER | CKA_VERIFY_RECOVER);

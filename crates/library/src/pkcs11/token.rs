@@ -45,7 +45,7 @@ pub struct Token {
 }
 
 impl Token {
-    /// Opens a configured cluster. Its object handles start above `last`.
+    /// Opens the token for a configured cluster. Its object handles start above `last`.
     pub fn open(config: ClusterConfig, last: CK_ULONG) -> Result<Self> {
         let failed = |reason: String| Error::new(CKR_GENERAL_ERROR, reason);
         let library =
@@ -62,7 +62,7 @@ impl Token {
             rules,
             stores_certificates: rules.is_standard
                 || settings.certificate_storage.unwrap_or_else(has_azure_storage),
-            // Only AWS's libraries require a setting to allow it.
+            // Only AWS's libraries require a setting to allow ECDH without a KDF.
             reveals_shared_secrets: !rules.is_aws() || settings.ecdh_without_kdf == Some(true),
             key_wraps: rules.key_wraps.or(mapped),
             objects: Mutex::new(ObjectHandles::new(last, rules.uses_hsm_handles)),
@@ -79,7 +79,8 @@ impl Token {
         if matches!(row.wraps, Some(Wraps::Cipher)) && self.client.fips_mode {
             info.flags &= !CKF_WRAP;
         }
-        // A minimum of 2048 identifies the RSA mechanisms. Keys under 1024 bits can't encrypt.
+        // Lower the minimum key size of the RSA mechanisms, which are recognized by their usual
+        // minimum of 2048 bits. Keys under 1024 bits can't encrypt.
         if info.ulMinKeySize == 2048 && self.client.has_short_rsa && !self.client.fips_mode {
             let encrypts = info.flags & (CKF_ENCRYPT | CKF_WRAP) != 0;
             info.ulMinKeySize = if encrypts || self.rules.is_azure { 1024 } else { 512 };
@@ -93,7 +94,7 @@ impl Token {
     pub fn request_session(&self) -> Result<()> {
         const FUNCTION: &str = "C_OpenSession";
         if self.rules.opens_sessions_on_hsm {
-            // A query also fails if the cluster's database is down.
+            // List the users as a connectivity check, which also fails if the database is down.
             self.client.login().begin_without_fault().list_users().into_result()?;
         }
         if !self.client.cluster.has_fault_for(FUNCTION)
@@ -105,7 +106,8 @@ impl Token {
         self.client.with(|session| Ok(session.ping(FUNCTION).into_result()?))
     }
 
-    /// Locks the session for keys that need no login. Returns `None` except on the plain token.
+    /// Locks the guest session, which serves keys that need no login. Returns `None` outside
+    /// standard mode.
     fn guests(&self) -> Option<MutexGuard<'_, Session>> {
         self.guests.as_ref().map(lock)
     }
@@ -121,7 +123,8 @@ impl Token {
         let session_keys = FindKey { session: Some(true), ..FindKey::default() };
         match guests.begin_without_fault().find_key(&session_keys).value {
             Some(keys) => guests.end_session_keys(&keys),
-            // Searches fail during an outage. Dropping the session destroys its keys too.
+            // The search fails during an outage. Replace the session instead, because dropping it
+            // also destroys its keys.
             None => *guests = open_guests(&self.client)?,
         }
         Ok(())
@@ -172,8 +175,9 @@ impl Token {
         })
     }
 
-    /// Logs the user out, which destroys session keys, except those moved to the guest session. If
-    /// `function` is `None`, does so only if the user was deleted. Calls `forget` before anyone
+    /// Logs the user out and destroys the session keys, except those moved to the guest session.
+    /// `function` is the PKCS#11 function name that injected faults match against; with `None`, the
+    /// logout happens only if the user was deleted. After a logout, calls `forget` before anyone
     /// else can log in.
     pub fn log_out(&self, function: Option<&'static str>, forget: impl FnOnce()) -> Result<()> {
         let mut guests = self.guests();
@@ -203,8 +207,8 @@ impl Token {
         if function.is_some() { Ok(answer.into_result()?) } else { Ok(()) }
     }
 
-    /// Runs `work` with exclusive use of a connection. Unless a crypto user is logged in, the plain
-    /// token uses its guest session, which can access only keys that need no login.
+    /// Runs `work` with exclusive use of a connection. In standard mode, unless a crypto user is
+    /// logged in, that is the guest session, which can access only keys that need no login.
     pub fn with<T>(&self, work: impl FnOnce(&mut Session) -> Result<T>) -> Result<T> {
         match &self.guests {
             Some(guests) if self.role() != Some(LoginType::CryptoUser) => work(&mut lock(guests))

@@ -161,8 +161,8 @@ pub fn unwrap_key(
     Ok(call.created(keys, handle, key.token))
 }
 
-/// Resolves a mechanism to its table row and wrap parameters. If a cipher is returned too, wrapping
-/// uses the cipher instead of those parameters.
+/// Returns the definition of the requested mechanism and its wrap parameters. If a cipher is
+/// returned too, wrapping uses the cipher instead of those parameters.
 fn resolve_mechanism(
     token: &Token,
     mechanism: &RequestedMechanism<'_>,
@@ -171,7 +171,8 @@ fn resolve_mechanism(
     let row = token.rules.mechanism(mechanism, Attribute::Wrap).map_err(|_| cannot_wrap(token))?;
     if !matches!(row.wraps, Some(Wraps::Cipher)) {
         let how = wrap_mechanism(token, mechanism, row, direction)?;
-        // The standard zero-pads an unaligned key for this mechanism, whereas CloudHSM rejects it.
+        // With `CKM_AES_KEY_WRAP`, PKCS#11 zero-pads a key whose length isn't a multiple of 8
+        // bytes, whereas CloudHSM rejects it.
         let pads = row.number == CKM_AES_KEY_WRAP && token.rules.is_standard;
         let cipher = (pads && direction == Direction::Encrypt).then_some(how.mechanism);
         return Ok((row, how, cipher.map(CipherScheme::KeyWrap)));
@@ -183,7 +184,7 @@ fn resolve_mechanism(
     if mechanism.bytes()?.len() != CBC_IV_LENGTH {
         return Err(invalid("the parameter must be a 16-byte IV"));
     }
-    // A placeholder, because the cipher is used instead.
+    // The wrap parameters are a placeholder, because the caller uses the returned cipher instead.
     let unused = without_parameters(Wrapping::NistAesWrapPad);
     Ok((row, unused, Some(cipher_scheme(token, mechanism, row, direction)?)))
 }

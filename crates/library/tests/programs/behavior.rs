@@ -667,7 +667,8 @@ fn find_older_keys() {
     let mut class = attributes(&[(CKA_CLASS, &[0; 8])]);
     let read = call!(library, C_GetAttributeValue(session, 6, class.as_mut_ptr(), 1));
     assert_eq!(read, CKR_OBJECT_HANDLE_INVALID);
-    // Only Client SDK 5 and standard mode support ML-DSA.
+    // The count is 10 with Client SDK 5 and in standard mode. The other libraries don't support
+    // ML-DSA, so they hide that key pair.
     assert!([8, 10].contains(&library.count(session)));
     for (wanted, expected) in
         [(Some(CKK_EC), 6), (Some(CKK_AES), 1), (Some(CKK_DSA), 0), (Some(CKK_RC4), 0)]

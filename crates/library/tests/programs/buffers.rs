@@ -217,7 +217,8 @@ fn pass_unset_fields(library: Library, session: CK_SESSION_HANDLE, key: CK_OBJEC
             refuse(name, call!(library, C_EncryptInit(session, &mut how, key)));
             refuse(name, library.wrap(session, how, key, key).err().unwrap_or(CKR_OK));
         }
-        // Next, the parameters for AES-CTR, AES-CBC, RSA-OAEP, RSA-AES key wrap and RSA-PSS.
+        // Pass invalid lengths in the parameters of AES-CTR, AES-CBC, RSA-OAEP, RSA-AES key wrap
+        // and RSA-PSS.
         let mut how_parameter = [unset, 0, 0];
         let mut how = mechanism(CKM_AES_CTR, &mut how_parameter);
         refuse("ulCounterBits", call!(library, C_EncryptInit(session, &mut how, key)));

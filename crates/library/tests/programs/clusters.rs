@@ -41,8 +41,8 @@ fn each_cluster_is_a_slot_with_its_own_keys_and_users() {
     configure(home.path(), &format!("{one}, {two}"));
     assert_eq!(run(use_two_clusters, home.path(), ""), "done");
     assert!(home.path().join(".local/share/kmu/clusters/cluster-2/cluster.sqlite").exists());
-    // The first cluster is the user's default cluster. The second keeps its keys when it is
-    // configured alone.
+    // Each cluster keeps its keys when it is configured alone: one pair in the first, which is the
+    // user's default cluster, and two pairs in the second.
     for (clusters, keys) in [(&one, "2"), (&two, "4")] {
         configure(home.path(), clusters);
         assert_eq!(run(count_keys, home.path(), ""), keys, "{clusters}");

@@ -27,7 +27,7 @@ crate::child::programs![
     load_without_libcrypto
 ];
 
-/// Runs a test program with `KMU_PKCS11=standard` and an empty faults file.
+/// Runs `program` in a child process with `KMU_PKCS11=standard` and an empty faults file.
 fn run_with_faults(program: impl Fn()) {
     let home = home();
     std::fs::write(home.path().join("faults"), "").unwrap();
@@ -182,11 +182,11 @@ fn load_without_libcrypto() {
         assert!(!symbol.is_null(), "{name:?}");
         symbol
     };
-    // `bind_engine` locates libcrypto through the first field, and `OSSL_provider_init` through the
-    // second.
+    // A fake function table that points into libc. `bind_engine` locates libcrypto through the
+    // table's first field, and `OSSL_provider_init` through the second.
     let host = [libc::getpid as Pointer; 4];
-    // SAFETY: the functions have these signatures. They use the NULL pointers only after they have
-    // found libcrypto's functions.
+    // SAFETY: `Bind` and `Start` match the functions' signatures. The functions use the NULL
+    // arguments only after finding libcrypto's functions, which libc doesn't have.
     unsafe {
         let bind = std::mem::transmute::<*mut c_void, Bind>(find(c"bind_engine"));
         assert_eq!(bind(null(), null(), host.as_ptr()), 0);

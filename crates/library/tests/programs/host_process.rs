@@ -46,8 +46,8 @@ fn keys_after(program: impl Fn()) -> String {
 
 #[test]
 fn parent_and_child_can_both_use_the_library_after_fork() {
-    // Four pairs: the parent's before and after the fork, and the child's before and after the
-    // parent's `C_Finalize`.
+    // Expect four key pairs: the parent generates one before and one after the fork, and the child
+    // one before and one after the parent's `C_Finalize`.
     assert_eq!(keys_after(fork_and_go_on), "8");
 }
 
@@ -68,7 +68,7 @@ fn closing_all_descriptors_loses_no_keys_and_corrupts_no_files() {
 
 #[test]
 fn threads_share_session_keys() {
-    // Four threads have each generated ten token key pairs.
+    // Four threads each generate ten token key pairs, which leaves 80 keys.
     assert_eq!(keys_after(sign_in_threads), "80");
 }
 
@@ -109,14 +109,14 @@ fn lose_the_user() {
 }
 
 #[test]
-fn pending_results_do_not_leak_to_the_next_user() {
+fn results_cached_after_buffer_too_small_do_not_leak_to_the_next_user() {
     let directory = tempfile::tempdir().unwrap();
     assert_eq!(run(leave_results_to_the_next_user, directory.path(), ""), "done");
 }
 
 const YES: &[u8] = &[CK_TRUE];
 
-/// A user's active operations, whose results are pending after `CKR_BUFFER_TOO_SMALL`.
+/// Operations that returned `CKR_BUFFER_TOO_SMALL`, so the library still holds their results.
 struct PendingOperations {
     library: Library,
     session: CK_SESSION_HANDLE,
@@ -192,7 +192,7 @@ fn leave_results_to_the_next_user() {
 }
 
 #[test]
-fn pending_result_is_withheld_if_its_key_was_changed_or_deleted() {
+fn result_cached_after_buffer_too_small_is_withheld_if_key_is_changed_or_deleted() {
     let directory = tempfile::tempdir().unwrap();
     assert_eq!(
         run(change_a_key_before_its_result_is_fetched, directory.path(), "standard"),
@@ -231,7 +231,7 @@ fn delete_the_user() {
 }
 
 #[test]
-fn a_thread_may_outlive_the_library() {
+fn thread_can_exit_after_the_library_is_unloaded() {
     assert_eq!(keys_after(unload_while_a_thread_lives), "2");
 }
 

@@ -18,7 +18,7 @@ const CLIENT_3: &str = "cloudhsm-3.jar";
 
 const PROVIDER: &str = "com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider";
 
-/// A user's home, with the jar and the library as `kmu install` places them.
+/// A temporary home directory, with the jars and the library laid out as by `kmu install`.
 struct Home(TempDir);
 
 impl Home {
@@ -30,7 +30,7 @@ impl Home {
         }
         std::fs::create_dir(home.path("lib")).unwrap();
         symlink(kmu_test_support::library_path(), home.path("lib/libcloudhsm_pkcs11.so")).unwrap();
-        // So that Triple DES and weak hashes work.
+        // Turn FIPS mode off, so that Triple DES and weak hashes work.
         std::fs::write(home.path("cluster.toml"), "fips_mode = false").unwrap();
         home
     }
@@ -303,11 +303,11 @@ fn each_login_failure_throws_its_own_exception() {
 
 #[test]
 #[ignore = "needs java"]
-fn dropped_providers_long_messages_and_passwords_do_not_stay_on_the_heap() {
+fn long_running_jvm_does_not_retain_providers_messages_or_passwords() {
     let home = Home::new();
     assert_eq!(succeed(home.java("Lasting").env("JAVA_TOOL_OPTIONS", "-Xmx80m")), "done\n");
     let heap = std::fs::read(home.path("heap.hprof")).unwrap();
-    // Part of the password, as UTF-8 and as UTF-16.
+    // Search the heap dump for part of the password, in both UTF-8 and UTF-16.
     for part in [&b"\xa4ZZZZ"[..], b"\0\xe4\0Z\0Z\0Z\0Z"] {
         assert!(!heap.windows(part.len()).any(|found| found == part), "{part:?}");
     }
@@ -365,7 +365,7 @@ fn public_key_has_the_hash_code_of_the_equal_jdk_key() {
 
 #[test]
 #[ignore = "needs java"]
-fn class_loaders_and_pkcs11_share_one_library_and_a_copy_is_refused() {
+fn class_loaders_and_pkcs11_share_one_library_and_a_second_copy_fails_to_initialize() {
     let home = Home::new();
     let (library, copy) = (home.path("lib/libcloudhsm_pkcs11.so"), home.path("copy.so"));
     std::fs::copy(&library, &copy).unwrap();
@@ -452,7 +452,7 @@ fn the_credentials_file_may_have_a_byte_order_mark() {
 
 #[test]
 #[ignore = "needs java"]
-fn outage_fails_secure_random_and_threads_see_lost_sessions_as_lost_connections() {
+fn secure_random_fails_in_an_outage_and_lost_sessions_appear_as_lost_connections() {
     let home = Home::new();
     std::fs::write(home.path("faults"), "").unwrap();
     assert_eq!(succeed(home.java("Outages").env("KMU_FAULTS", home.path("faults"))), "done\n");
@@ -481,8 +481,8 @@ fn files(folder: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
     files
 }
 
-/// `crates/library/java/make` builds the jars. Other JDK versions produce different bytecode for
-/// some classes.
+/// If this fails, rebuild the jars with `crates/library/java/make`. The test needs JDK 17, because
+/// other versions produce different bytecode for some classes.
 #[test]
 #[ignore = "needs JDK 17"]
 fn committed_jars_match_their_sources() {

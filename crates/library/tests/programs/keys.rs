@@ -121,7 +121,7 @@ fn derive_in_counter_mode() {
         numbers.iter().flat_map(|number| number.to_ne_bytes()).collect()
     };
     let (counter, length) = (&bytes(&[32])[..], &bytes(&[1, 32])[..]);
-    // With the type constants from the older header file, the parameters can be in any order.
+    // With the data parameter types from older CloudHSM headers (4 to 7), order doesn't matter.
     let older: library::Template<'_> = &[(4, counter), (7, length), (5, b"label"), (6, b"context")];
     let expected = count(CKM_SHA512_HMAC, key, older).unwrap();
     // The KDF depends only on the key's bytes, not on its type.
@@ -129,7 +129,7 @@ fn derive_in_counter_mode() {
     let fixed: &[u8] = b"label\0context";
     let array: library::Template<'_> = &[(4, counter), (7, length), (8, fixed)];
     assert_eq!(count(CKM_SHA512_HMAC, key, array).as_ref(), Ok(&expected));
-    // The same input, using the PKCS#11 standard's constants and struct layouts.
+    // Pass the same KDF input again, using the PKCS#11 standard's constants and struct layouts.
     let (counter, length) = (&bytes(&[0, 32])[..], &bytes(&[1, 0, 32])[..]);
     let newer: library::Template<'_> = &[(1, counter), (4, fixed), (3, length)];
     assert_eq!(count(CKM_SHA512_HMAC, key, newer).as_ref(), Ok(&expected));

@@ -103,7 +103,7 @@ fn everything_is_gone() {
         add_fault("C_GenerateKey: session lost");
         assert_eq!(make_session_key(library, guest, CK_FALSE), CKR_SESSION_HANDLE_INVALID);
         let guest = library.open_session();
-        // The other object is the pair's public key.
+        // The two visible objects are the new session key and the key pair's public key.
         assert_eq!((make_session_key(library, guest, CK_FALSE), library.count(guest)), (CKR_OK, 2));
     }
     println!("host: done");
@@ -133,7 +133,7 @@ fn repair_by_initializing() {
 }
 
 #[test]
-fn fault_stays_used_up_until_the_cluster_is_recreated() {
+fn one_shot_fault_does_not_fire_again_until_the_cluster_is_recreated() {
     run_with_each_library(faults_stay_used_up);
 }
 
@@ -153,7 +153,7 @@ fn faults_stay_used_up() {
 }
 
 #[test]
-fn each_kind_of_function_can_lose_the_session() {
+fn session_loss_can_be_injected_into_each_kind_of_function() {
     run_with_each_library(lose_in_each_function);
 }
 
@@ -217,7 +217,7 @@ fn threads_repair_together() {
 }
 
 #[test]
-fn random_numbers_need_the_cluster_and_trigger_only_their_own_faults() {
+fn c_generate_random_needs_the_cluster_and_triggers_only_faults_that_name_it() {
     run_with_each_library(random_numbers_under_faults);
 }
 
@@ -235,14 +235,15 @@ fn random_numbers_under_faults() {
 }
 
 #[test]
-fn a_call_that_fails_with_a_lost_session_has_created_nothing() {
+fn key_generation_that_fails_with_a_lost_session_creates_no_keys() {
     run_with_each_library(create_during_a_loss);
 }
 
 fn create_during_a_loss() {
     let (library, session) = Library::begin();
     let other = library.open_session();
-    // The second delay lets the first call begin. The outcome must be consistent in any order.
+    // Delaying `C_GenerateRandom` lets `C_GenerateKeyPair` start before the session is lost. The
+    // assertions must hold in either order.
     add_fault("C_GenerateKeyPair: delay 400\nC_GenerateRandom: delay 100 session lost");
     let creating = thread::spawn(move || library.make_pair(session));
     let lost = call!(library, C_GenerateRandom(other, [0].as_mut_ptr(), 1));

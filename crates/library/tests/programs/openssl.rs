@@ -359,7 +359,8 @@ fn derive_keys() {
         check_aes(library, session, key, &openssl(&format!("{words} X963KDF"), &[]));
     }
 
-    // The SP 800-108 KDF, with the data parameter constants from the older and the newer header.
+    // Check the SP 800-108 KDF with the data parameter types from both older and newer CloudHSM
+    // headers.
     let (class, generic) = (number(CKO_SECRET_KEY), number(CKK_GENERIC_SECRET));
     let base: Template<'_> =
         &[(CKA_CLASS, &class), (CKA_KEY_TYPE, &generic), (CKA_VALUE, &AES), (CKA_DERIVE, YES)];

@@ -113,7 +113,7 @@ fn lose_the_answer_to_a_login() {
     let session = library.open_session();
     // Only standard mode can create a key without logging in.
     let public = make_key(library, session, NO, NO);
-    // This leaves a connection in the pool that isn't logged in.
+    // Before the login, make the library open a pooled connection that isn't logged in.
     assert_eq!(call!(library, C_GenerateRandom(session, [0; 8].as_mut_ptr(), 8)), CKR_OK);
     let log_in = || {
         let (pin, length) = (library::PIN.as_ptr().cast_mut(), library::PIN.len());
@@ -224,7 +224,7 @@ fn keep_notes() {
 }
 
 #[test]
-fn private_objects_in_the_old_shared_storage_stay_readable() {
+fn private_objects_that_earlier_versions_put_in_shared_storage_stay_readable() {
     let home = tempfile::tempdir().unwrap();
     assert_eq!(run(store_as_before, home.path(), "standard"), "done");
     assert_eq!(run(read_as_another_user, home.path(), "standard"), "done");

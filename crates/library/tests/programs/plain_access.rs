@@ -195,9 +195,10 @@ fn count_copies(database: &rusqlite::Connection) -> i64 {
     database.query_row(count, [], |row| row.get(0)).unwrap()
 }
 
-/// Older versions of kmu change and delete keys without updating their unencrypted copies.
+/// The unencrypted copy of a public key can go stale, because older versions of kmu change and
+/// delete keys without updating it.
 #[test]
-fn stale_public_key_copy_is_hidden() {
+fn stale_unencrypted_copy_of_a_public_key_is_hidden() {
     let (home, database) = cluster_with_a_pair();
     database.execute_batch("CREATE TEMP TABLE before AS SELECT * FROM blobs").unwrap();
     assert_eq!(run(rename_the_public_key, home.path(), "standard"), "done");
@@ -214,7 +215,7 @@ fn stale_public_key_copy_is_hidden() {
 }
 
 #[test]
-fn damaged_public_key_copy_is_hidden_until_a_login_repairs_it() {
+fn damaged_unencrypted_copy_of_a_public_key_is_hidden_until_a_login_repairs_it() {
     let (home, database) = cluster_with_a_pair();
     let other_end = "unhex(hex(substr(value, 1, length(value) - 8)) || hex('damaged!'))";
     for value in ["x''", "substr(value, 1, 40)", other_end] {

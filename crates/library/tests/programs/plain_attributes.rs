@@ -41,7 +41,8 @@ pub fn home() -> tempfile::TempDir {
     home
 }
 
-/// A session for a child process. Prints "done" when dropped, unless the thread is panicking.
+/// The library and an open session, for use in a test's child process. Prints "done" when dropped,
+/// unless the thread is panicking.
 pub struct Token {
     pub library: Library,
     pub session: CK_SESSION_HANDLE,

@@ -15,7 +15,7 @@ const GENERIC: Template<'_> = &[SECRET, (CKA_KEY_TYPE, &CKK_GENERIC_SECRET.to_ne
 const INCONSISTENT: CK_RV = CKR_TEMPLATE_INCONSISTENT;
 
 #[test]
-fn cka_value_len_is_honored_or_rejected() {
+fn cka_value_len_must_be_consistent_with_the_key_material() {
     assert_eq!(run(specify_lengths, home().path(), "standard"), "done");
 }
 
@@ -41,7 +41,7 @@ fn specify_lengths() {
     assert_eq!(wrapped, wrap(CKM_AES_KEY_WRAP, &padded));
     assert_eq!(unwrap(CKM_AES_KEY_WRAP, &wrapped, GENERIC, 20), Ok(vec![9; 20]));
     assert_eq!(unwrap(CKM_AES_KEY_WRAP, &wrapped, GENERIC, 24), Ok(padded.clone()));
-    // This mechanism records the length, so the zeros are part of the key.
+    // `CKM_AES_KEY_WRAP_PAD` encodes the key's length, so the trailing zeros are part of the key.
     let exact = wrap(CKM_AES_KEY_WRAP_PAD, &padded);
     let before = token.find(&[]);
     for (how, wrapped, kind, length) in [

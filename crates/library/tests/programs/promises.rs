@@ -56,7 +56,8 @@ fn migrate_public_keys() {
     let public_key = (CKA_CLASS, &CKO_PUBLIC_KEY.to_ne_bytes()[..]);
     assert!(token.find(&[public_key]).is_empty());
     let others = token.find(&[]).len();
-    // Log in from another process, which isn't in standard mode.
+    // Listing the mechanisms logs in from another process. That login must make the public keys
+    // visible here, even though that process isn't in standard mode.
     assert_eq!(
         run(list_mechanisms, Path::new(&std::env::var_os("HOME").unwrap()), "aws-5").get(..2),
         Some("0x")
@@ -87,7 +88,7 @@ const USES: [(CK_FLAGS, &str); 9] = [
     (CKF_DERIVE, "derive"),
 ];
 
-/// Run with `UPDATE_PROMISES=1` to add new mechanisms to the list.
+/// Run with `UPDATE_PROMISES=1` to add new mechanisms to `mechanisms.txt`.
 #[test]
 fn supported_mechanisms_match_the_compatibility_list() {
     let list = "../../tests/promises/interface/mechanisms.txt";
@@ -221,8 +222,8 @@ impl Program {
         Ok(())
     }
 
-    /// A secret key must reproduce the old signature. A public key must verify both the old
-    /// signature and a new one.
+    /// Checks a signature from the fixture. A secret key must reproduce it. For a key pair, the
+    /// public key must verify both that signature and a new one.
     fn sign(&self, how: &str, key: &str, signature: &str) -> Result<(), String> {
         let sign = |key| self.library.sign_data(self.session, mechanism(how), key, MESSAGE);
         let signature = bytes(signature);

@@ -11,7 +11,8 @@ fn pkcs11_tool(home: &Path, words: &str) -> String {
     run(home, &["pkcs11-tool", "--pin", "example_user:example_pwd", "--module"], words)
 }
 
-/// Runs the command `before`, followed by the library's path and `words`, and returns its output.
+/// Runs the command line that consists of `before`, the library's path and `words`. Asserts that it
+/// succeeds, and returns its standard output followed by its standard error.
 fn run(home: &Path, before: &[&str], words: &str) -> String {
     let library = kmu_test_support::library_path();
     let mut tool = Command::new("timeout");
