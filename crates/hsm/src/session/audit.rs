@@ -94,7 +94,7 @@ impl AuditSession {
 }
 
 impl Admitted<'_> {
-    /// Sets the pending audit event for a request that operates on existing keys.
+    /// Sets the pending audit event for a request that operates on existing keys or certificates.
     pub(crate) fn announce(&self, action: Action, keys: [Handle; 2]) {
         self.announce_with(action, keys.map(|key| key.0), "");
     }

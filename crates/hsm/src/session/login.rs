@@ -145,7 +145,7 @@ impl Session {
     }
 
     /// Checks a password. A wrong password counts toward lockout, unless another node has already
-    /// counted it, its length is invalid, or it contains a line break.
+    /// counted it, its length is invalid, it contains a line break, or the database is read-only.
     fn check_password(
         &mut self,
         login_type: LoginType,

@@ -54,9 +54,9 @@ impl Admitted<'_> {
         Ok(found.and_then(|(row, copy)| self.open_copy(&row, &copy)))
     }
 
-    /// Finds the public token keys that match `search` and `check_value`, for a session without a
-    /// login. The database indexes check values by their MACs, which such a session can't compute,
-    /// so this function compares the check values itself.
+    /// Finds the non-private public token keys that match `search` and `check_value`, for a session
+    /// without a login. The database indexes check values by their MACs, which such a session can't
+    /// compute, so this function compares the check values itself.
     pub(crate) fn public_keys_of_guest(
         &self,
         search: &KeySearch,

@@ -140,7 +140,8 @@ fn is_url(text: &str) -> bool {
     let has_password =
         |part: &str| part.split_once(':').is_some_and(|(_, rest)| rest.contains('@'));
     let has_scheme = ["postgres", "jdbc"].iter().any(|scheme| text.starts_with(scheme));
-    // Treat a leading `name:` as a URL scheme, unless it is one letter (a Windows drive).
+    // Treat a first path component `name:` as a URL scheme, unless it is one letter (a Windows
+    // drive).
     first.ends_with(':') && first.len() > 2
         || text.contains("://")
         || has_scheme && (first.contains(':') || text.contains("//"))

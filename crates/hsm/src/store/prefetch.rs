@@ -39,7 +39,8 @@ impl Query<'_> {
 
 impl Store {
     /// Batches `queries` with the next query or transaction if the database is remote, and caches
-    /// the results until the next write. A query that isn't prefetched costs its own round trip.
+    /// the results until the next write or `forget`. A query that isn't prefetched costs its own
+    /// round trip.
     pub(crate) fn prefetch(&self, queries: &[Query<'_>]) {
         self.backend.prefetch(&|| queries.iter().for_each(|query| query.queue(&self.read())));
     }

@@ -110,7 +110,8 @@ pub struct Event {
     /// The action's numeric arguments: key or certificate handles, a user type number, or a
     /// timestamp.
     pub numbers: [u64; 2],
-    /// The user's name. For `ChangeCertificate` and `Removed` events, a list of numbers instead.
+    /// The user's name, or empty if the action isn't about a user. For `ChangeCertificate` and
+    /// `Removed` events, a list of numbers instead.
     pub name: String,
 }
 

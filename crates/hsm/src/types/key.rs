@@ -295,6 +295,7 @@ pub struct KeyOptions {
     /// The number of users who must approve using or managing the private or secret key.
     pub m_value: u8,
     /// The number of nodes that must receive the new key, or the request is reported as incomplete.
+    /// Ignored if the cluster has fewer nodes than that.
     pub minimum_servers: u8,
     /// Explicit attributes for the new key. If set, they override the HSM's defaults, `label`,
     /// `id`, `extractable`, `wrap_with_trusted` and the management quorum. Superseded by

@@ -68,7 +68,7 @@ reasons! {
     PublicKey(key: Handle) => ARGUMENTS_BAD, "{} is a public key, which needs no wrapping";
     /// The quorum token doesn't have enough approvals.
     TooFewApprovals {
-        /// The number of users who have approved the token.
+        /// The number of eligible users who have approved the token.
         given: usize,
         /// The number of approvals that the token needs.
         needed: u8,

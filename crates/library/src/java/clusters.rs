@@ -304,8 +304,8 @@ fn first(clusters: Vec<ClusterConfig>) -> Result<ClusterConfig, String> {
     clusters.into_iter().next().ok_or_else(|| String::from("the configuration contains no cluster"))
 }
 
-/// Resolves the command that a fault targets to `None`, and logs that the fault is ignored. Java
-/// providers don't run the command-line tools' commands.
+/// Resolves the command that a fault targets to a placeholder that matches no request, and logs
+/// that the fault is ignored. Java providers don't run the command-line tools' commands.
 fn ignore_command(name: &str) -> Option<&'static str> {
     FRONTEND.ignore_command(name, &format!("Java faults can target {}", JAVA_CLASSES.join(", ")))
 }

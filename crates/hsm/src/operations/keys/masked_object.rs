@@ -15,7 +15,8 @@ const FORMAT: &[u8] = b"kmu masked object 1\n";
 const MASKING_KEY_CONTEXT: &[u8] = b"kmu masking key 1";
 
 impl Admitted<'_> {
-    /// Exports a key as a masked object. Only the owner may do this.
+    /// Exports a key as a masked object. Only the owner may do this. If the key has a management
+    /// quorum, this needs and consumes an approved token.
     ///
     /// Fails with 0xa8 (invalid handle) if the user can't see the key, or 0xc6 (access denied) if
     /// another user owns it.

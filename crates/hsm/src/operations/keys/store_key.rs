@@ -40,7 +40,8 @@ struct Sealed {
     keys: Vec<Key>,
     token_rows: Vec<KeyRow>,
     session_rows: Vec<KeyRow>,
-    /// Unencrypted copies of the public token keys, for sessions without a login to read.
+    /// Unencrypted copies of the public token keys not marked private, for sessions without a login
+    /// to read.
     copies: Vec<(Handle, Vec<u8>)>,
 }
 

@@ -64,7 +64,7 @@ pub enum PgError {
     RolledBack,
     /// The connection broke, and another transaction has since modified data that this one read.
     Conflict,
-    /// A permanent error, which retrying wouldn't fix.
+    /// An error that isn't retried, such as a lock timeout or a deleted schema.
     Fatal(Error),
 }
 
