@@ -45,7 +45,8 @@ pub enum Persona {
 /// Where command lines come from.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Input {
-    /// A script on standard input, from a pipe or a file.
+    /// A script on standard input, from a pipe or a file. Also used whenever commands don't come
+    /// from standard input, as with `singlecmd`, even if it is a terminal.
     #[default]
     Script,
     /// Input is typed at a terminal, but output is redirected, as in `kmu | tee log`.

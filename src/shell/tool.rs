@@ -101,6 +101,7 @@ pub trait Tool {
     }
 
     /// Returns the command name that matches `name` or that `name` is probably a misspelling of.
+    /// `cloudhsm-cli` always returns `None`.
     fn nearest_command(&self, name: &str) -> Option<&'static str>;
 
     fn completer(&self) -> Completer;

@@ -19,7 +19,8 @@ const RESERVED: &str = "BASH CDPATH CLOUDHSM_PIN CLOUDHSM_ROLE COLUMNS DISPLAY E
 const RESERVED_PREFIXES: [&str; 8] =
     ["BASH_", "DYLD_", "KMU_", "LC_", "LD_", "SSH_", "SUDO_", "XDG_"];
 
-/// Matches any placeholder: text in angle brackets that isn't a pair of shell redirections.
+/// Matches a placeholder: text in angle brackets. To rule out most shell redirections, the text
+/// can't start or end with whitespace, or start with `(`.
 static ANY: LazyLock<Option<Regex>> =
     LazyLock::new(|| Regex::new(r"<[^<>\s(]([^<>]*[^<>\s])?>").ok());
 

@@ -23,7 +23,8 @@ pub struct RecordedFiles {
     command_files: Vec<(NamedFile, Option<Version>)>,
     /// The files that commands have used, with their versions after the last use.
     used: BTreeMap<PathBuf, (FileUse, Version)>,
-    /// The files and directories that already have a `# copy:` line or have caused a warning.
+    /// The files and directories that already have a `# copy:` line or a warning that a replay
+    /// can't use them.
     known: BTreeSet<String>,
     /// The non-secret files that the session wrote, with their versions after the write.
     public: BTreeMap<PathBuf, Version>,

@@ -127,8 +127,8 @@ impl Target {
             }
             let mut file = NewFile::open(path, Readers::Owner)?;
             if let NewFile::Replacement(_, _, readers, _) = &mut file {
-                // The file already has owner-only permissions. Switch to `Anybody` so that the
-                // commit is an atomic rename; with `Owner`, it would delete the old file first.
+                // The new file already has owner-only permissions. Switch to `Anybody` so that the
+                // commit is an atomic rename; with `Owner`, it might delete the old file first.
                 *readers = Readers::Anybody;
             }
             return Ok(Self::Replacement(file));

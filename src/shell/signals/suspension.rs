@@ -17,7 +17,8 @@ static IS_IDLE: LazyLock<Arc<AtomicBool>> = LazyLock::new(|| Arc::new(true.into(
 /// Whether Ctrl-Z was pressed.
 static IS_REQUESTED: LazyLock<Arc<AtomicBool>> = LazyLock::new(Arc::default);
 
-/// Installs handlers that defer Ctrl-Z while a transaction is open.
+/// Installs handlers that defer Ctrl-Z during the transactions that `watch_changes` reports. That
+/// excludes those while a store is being opened or is the source of a copy.
 pub fn defer_during_transactions() -> io::Result<()> {
     if !is_ignored(SIGTSTP) {
         // A Ctrl-Z that suspends the process immediately also sets `IS_REQUESTED`. The next

@@ -153,7 +153,8 @@ impl QuorumCommand {
 }
 
 /// Each row is a `--service` value, its name in responses, and the service and key handle sent to
-/// the HSM. `registration` is absent because the HSM has no such service.
+/// the HSM. The key services send the selected key's handle instead. `registration` is absent
+/// because the HSM has no such service.
 const SERVICES: [(TokenService, &str, Service, Handle); 5] = [
     (TokenService::User, "user", Service::ManageUsers, Handle(0)),
     (TokenService::Cluster, "cluster", Service::ManageQuorum, WHOLE_CLUSTER),

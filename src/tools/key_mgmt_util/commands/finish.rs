@@ -28,7 +28,8 @@ pub fn pair(
 }
 
 /// Prints the reply that `reply` builds for a new key, including any attestation result, then waits
-/// for the key to replicate to `-min_srv` nodes. Returns the command's return code.
+/// for the key to replicate to `-min_srv` nodes, unless the attestation decides the outcome.
+/// Returns the command's return code.
 pub fn key(
     context: &mut Context<'_>,
     arguments: &Arguments,
