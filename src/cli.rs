@@ -334,8 +334,8 @@ impl Cli {
         }
     }
 
-    /// Returns the `.cfg` file given before the mode, if any. Oracle's manual invokes
-    /// `key_mgmt_util` that way. kmu ignores the file's contents.
+    /// Returns the `.cfg` file given before the mode, if kmu was invoked under a real tool's name.
+    /// Oracle's manual invokes `key_mgmt_util` that way. kmu ignores the file's contents.
     pub fn configuration(&self) -> Option<&Path> {
         self.session.name?;
         let file = Path::new(self.mode.first()?);

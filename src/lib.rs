@@ -25,8 +25,8 @@
 //! opens it.
 
 #![deny(unsafe_code)]
-// This crate's public items are used only by the `kmu` binary and the fuzz targets, so they are
-// documented only where the name isn't enough.
+// This crate's public items are used only by the `kmu` binary, the tests and the fuzz targets, so
+// they are documented only where the name isn't enough.
 #![allow(missing_docs)]
 
 pub mod administration;

@@ -36,8 +36,8 @@ pub enum RunMode {
 }
 
 impl RunMode {
-    /// Parses the run mode from the positional arguments, skipping any leading program name such as
-    /// `key_mgmt_util` or `Cfm3Util`.
+    /// Parses the run mode from the positional arguments, skipping any leading `key_mgmt_util`,
+    /// `azcloudhsm_util` or `Cfm3Util`.
     pub fn from_words(words: &[OsString]) -> Self {
         match words {
             [first, rest @ ..] if [NAME, AWS_NAME, AZURE_NAME].iter().any(|it| first == it) => {

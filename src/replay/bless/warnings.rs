@@ -47,7 +47,8 @@ pub fn collect(
     warnings
 }
 
-/// Whether a step failed in this run with an error that its recorded output doesn't contain.
+/// Whether a step failed in this run with an error that its recorded output doesn't contain. A
+/// failure whose error message can't be identified counts as new.
 fn is_new_failure(step: &ReplayStep, result: &StepResult, is_mgmt_util: bool) -> bool {
     let printed = result.printed.iter().map(|line| line.trim()).filter(|line| !line.is_empty());
     let report: Vec<_> = match result.outcome {

@@ -19,7 +19,7 @@ pub enum Secrecy {
 }
 
 /// Returns the line for the history, with its `Secret` and `Suspect` words removed. Returns `None`
-/// if the line isn't a command, because the whole line might be a password.
+/// if the line can't be split or isn't a command, because the whole line might be a password.
 pub fn kept(line: &str, secrecy: impl Fn(&[Word]) -> Option<Vec<Secrecy>>) -> Option<String> {
     let words = words::split(line).ok()?;
     let secrecy = secrecy(&words)?;

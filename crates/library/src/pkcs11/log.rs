@@ -20,8 +20,8 @@ pub fn write_result(function: &str, code: CK_RV, reason: &str) {
     if !FRONTEND.log.is_enabled(level) {
         return;
     }
-    // Include the real library's wording ("failed, returning" and the numeric code), because users
-    // search for that text.
+    // Unless `KMU_PKCS11_LOG` selects a log file, include the real library's wording ("failed,
+    // returning" and the numeric code), because users search for that text.
     let failure = match FRONTEND.log.file() {
         None if code != CKR_OK => format!(" failed, returning {code:#010x}"),
         _ => String::new(),

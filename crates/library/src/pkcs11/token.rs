@@ -45,7 +45,8 @@ pub struct Token {
 }
 
 impl Token {
-    /// Opens the token for a configured cluster. Its object handles start above `last`.
+    /// Opens the token for a configured cluster. Its object handles start above `last`, unless the
+    /// library exposes the HSM's own handles.
     pub fn open(config: ClusterConfig, last: CK_ULONG) -> Result<Self> {
         let failed = |reason: String| Error::new(CKR_GENERAL_ERROR, reason);
         let library =

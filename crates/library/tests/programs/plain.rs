@@ -113,7 +113,7 @@ fn lose_the_answer_to_a_login() {
     let session = library.open_session();
     // Only standard mode can create a key without logging in.
     let public = make_key(library, session, NO, NO);
-    // Before the login, make the library open a pooled connection that isn't logged in.
+    // Outside standard mode, this makes the library open a pooled connection that isn't logged in.
     assert_eq!(call!(library, C_GenerateRandom(session, [0; 8].as_mut_ptr(), 8)), CKR_OK);
     let log_in = || {
         let (pin, length) = (library::PIN.as_ptr().cast_mut(), library::PIN.len());
