@@ -23,7 +23,7 @@ pub struct Frontend {
     name: &'static str,
     /// The logger, which is configured when the configuration file is read.
     pub log: Logger,
-    /// A cache of the cluster configurations, with the process that loaded them.
+    /// A cache of the cluster configurations, with the process that last looked them up.
     last: Mutex<Option<(u32, Vec<ClusterConfig>)>>,
 }
 
@@ -41,8 +41,8 @@ impl Frontend {
     }
 
     /// Finds the clusters that the program uses. `library` is the path that kmu's library was
-    /// loaded from. A forked child reuses its parent's clusters, because some programs clear the
-    /// child's environment.
+    /// loaded from. A forked child's first call reuses its parent's clusters, because some programs
+    /// clear the child's environment. Later calls read the configuration again.
     pub fn clusters(
         &self,
         library: Option<&Path>,

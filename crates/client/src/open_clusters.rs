@@ -65,8 +65,8 @@ fn database(location: &Location) -> Option<PathBuf> {
 }
 
 /// Whether something else in this process, such as a second copy of the library, has the database
-/// open. Returns `None` if there is no database file or the location is invalid. An invalid
-/// location is reported when the cluster is opened.
+/// open while this copy doesn't. Returns `None` if there is no database file or the location is
+/// invalid. An invalid location is reported when the cluster is opened.
 fn is_open_in_another_copy(options: &Options) -> Option<bool> {
     let database = own::identity(&database(&options.location().ok()?)?)?;
     Some(!store::is_open(database) && posix::is_open(database))

@@ -151,7 +151,7 @@ pub enum LogType {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Level {
-    /// The level at which failed calls are logged.
+    /// The level at which most failed calls are logged.
     Error,
     /// The level for problems that the user should fix.
     Warn,

@@ -93,6 +93,7 @@ pub struct Fault {
     /// How long the response is delayed.
     pub delay: Milliseconds,
     /// Whether the node or cluster acts as if it were down, so that the request gets no response.
+    /// Combined with `Stop::Before`, it means that the session is lost instead.
     pub down: bool,
     /// The point at which the request is aborted.
     pub stop: Option<Stop>,

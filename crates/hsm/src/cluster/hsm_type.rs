@@ -23,7 +23,8 @@ fn stored(state: &View<'_>) -> Result<Option<HsmType>, store::Error> {
 }
 
 /// Whether the database explicitly records the HSM type as hsm1.medium. Returns false for older
-/// databases that record no type, so that hsm1.medium's restrictions don't apply to them.
+/// databases that record no type, which exempts them from the restrictions that use this check.
+/// Others, such as the key quota, use `read` and still apply.
 pub fn is_hsm1(state: &View<'_>) -> Result<bool, store::Error> {
     Ok(stored(state)? == Some(HsmType::Hsm1))
 }

@@ -20,8 +20,8 @@ impl Cost {
     /// settings in OWASP's Password Storage Cheat Sheet, this one needs the least memory.
     pub const AT_REST: Self = Self { memory: 7168, passes: 5 };
 
-    /// The minimum cost. It is used for in-memory clusters and for passwords that appear in the
-    /// documentation, where an expensive hash would protect nothing.
+    /// The minimum cost. It is used for in-memory clusters and for the documented default
+    /// passwords, where an expensive hash would protect nothing.
     pub const LOWEST: Self = Self { memory: 8, passes: 1 };
 }
 

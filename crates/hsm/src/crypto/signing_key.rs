@@ -43,7 +43,7 @@ struct EcSigner {
 struct RsaSigner {
     fast: Option<RsaKeyPair>,
     /// The key for the portable implementation, parsed lazily. It handles the keys and schemes that
-    /// AWS-LC doesn't support.
+    /// AWS-LC doesn't support, and all signing if the engine isn't AWS-LC.
     portable: OnceCell<rsa::PrivateKey>,
     /// The AWS-LC key for raw RSA, parsed lazily.
     raw: OnceCell<Option<aws_lc_rsa::RsaKey>>,

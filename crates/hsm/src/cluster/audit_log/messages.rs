@@ -23,7 +23,7 @@ pub struct LoggedOperation {
 enum Details {
     Bare,
     User,
-    /// Two key handles: the private or secret key's, then the public key's (0 if there is none).
+    /// Two key handles: a pair's private and public key, or a single key of any class and 0.
     Keys([u64; 2]),
 }
 
@@ -32,8 +32,9 @@ enum LoggedOn {
     SessionNode,
     /// The request is logged on every HSM that responded with the event's return code.
     Everywhere,
-    /// The session's HSM logs the request and the extraction of the keys with these handles, and
-    /// the other HSMs log their insertion. A handle of 0 means no key.
+    /// The session's HSM logs the request. On success, if there are other HSMs, it also logs the
+    /// extraction of the keys with these handles, and the other HSMs log their insertion. A handle
+    /// of 0 means no key.
     Copied([u64; 2]),
 }
 

@@ -169,8 +169,8 @@ impl Admitted<'_> {
         let pair = match kind {
             PairKind::Ec(curve) => engine.generate_ec(curve, random)?,
             PairKind::Rsa { modulus_bits, exponent } => {
-                // Move the random generator to the worker thread. The session keeps a substitute
-                // until the thread hands the original back.
+                // Move the random generator into the computation, which may run on a worker thread.
+                // The session keeps a substitute until the computation hands the original back.
                 let meanwhile = random::beside(random);
                 let mut random = std::mem::replace(random, meanwhile);
                 let generate = move || {
