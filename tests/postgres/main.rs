@@ -1,4 +1,4 @@
-//! Tests clusters stored in PostgreSQL on a temporary server, and reruns the `session` and `trust`
+//! Tests clusters stored in PostgreSQL on a temporary server, and reruns some `session` and `trust`
 //! tests that depend on the storage backend. Plain `cargo test` skips this test binary.
 //!
 //! `KMU_SECONDS`, `KMU_RESTARTS` and `KMU_CUTS` lengthen the stress tests.

@@ -370,7 +370,7 @@ const EXPORT: &str = "exportPubKey -k 6 -out closed/out";
 fn a_file_that_cannot_be_replaced_is_written_in_place() {
     let scratch = Scratch::new();
     // Two directories in which `out` can't be replaced: a read-only one, and a sticky one like
-    // /tmp, where `out` belongs to another user.
+    // /tmp, where `out` belongs to another user if the test runs as root.
     for mode in [0o555, 0o1777] {
         create_dir_with_file(&scratch, "closed", mode);
         scratch.write("closed/out", "a longer old content\n".repeat(100));

@@ -123,7 +123,7 @@ fn test_script_covers_every_flag_that_takes_a_handle() {
 }
 
 /// Runs `script` with a fixed `--seed`, so that two runs can be compared exactly. Returns its
-/// output, the files that it wrote, and the audit log.
+/// output, some of the files that it wrote, and the audit log.
 fn seeded_run(options: &[&str], script: &str) -> (String, Vec<Option<Vec<u8>>>, String) {
     let scratch = Scratch::new();
     scratch.write("message", "hello");

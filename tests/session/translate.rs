@@ -51,7 +51,7 @@ impl Clusters {
 
     fn translate(&self, script: &str) -> Finished {
         self.new.write("old", script);
-        // An empty cluster file makes `translate` resolve user IDs to the default cluster's users.
+        // With a cluster file, even an empty one, `translate` resolves user IDs without a TODO.
         self.new.write("cluster.toml", "");
         let finished = self.new.run(&["--cluster", "cluster.toml", "translate", "old"], "");
         assert!(finished.status() < 2, "{}", finished.stderr());

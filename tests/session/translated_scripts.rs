@@ -78,7 +78,7 @@ fn translate(file: &Path) -> Finished {
 fn translate_text(script: &[u8]) -> Finished {
     let scratch = Scratch::new();
     let file = scratch.write("script", script);
-    // An empty cluster file makes `translate` resolve user IDs to the default cluster's users.
+    // With a cluster file, even an empty one, `translate` resolves user IDs without a TODO.
     let cluster = scratch.write("cluster.toml", "");
     let cluster = cluster.to_str().unwrap();
     scratch.run(&["--cluster", cluster, "translate", file.to_str().unwrap()], "")

@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::thread;
 use std::time::Duration;
 
-/// The SQL that ends a write transaction. The proxy looks for it to recognize a commit.
+/// Part of the SQL that ends a write transaction. The proxy looks for it to recognize a commit.
 const END: &[u8] = b"INSERT INTO writers";
 
 /// A proxy that runs until the test process exits.

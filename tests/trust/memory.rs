@@ -158,7 +158,8 @@ fn key_material_is_not_kept_in_memory_between_commands() {
     assert_eq!(found, 0, "{text}");
 }
 
-/// A key's secret components, in the forms in which they could appear in memory.
+/// A key's secret components, in the forms in which they could appear in memory. For RSA, these are
+/// only `d`, `p` and `q`, not the CRT values.
 fn secrets(key: &Key, material: &[u8]) -> Vec<Vec<u8>> {
     match (key.class, key.key_type) {
         (Class::Public, _) => Vec::new(),

@@ -1,4 +1,4 @@
-//! Tests that commands can't read or write the files in the cluster's state directory.
+//! Tests that commands can't read or write kmu's own files in the cluster's state directory.
 
 use crate::support::{LOGIN, Scratch};
 

@@ -1,4 +1,4 @@
-//! Tests how kmu handles the files in a state directory, including damaged and unrelated ones.
+//! Tests how kmu handles the files in a state directory, including damaged ones.
 
 use std::os::unix::fs::PermissionsExt;
 

@@ -168,7 +168,7 @@ impl CallTranslator<'_, '_, '_> {
             let Some(value) = self.tree.after(at + 1).next() else { continue };
             let position = self.tree.start(value);
             let text = self.tree.text(value).trim_matches(['"', '\'']);
-            // Assigning one of these values turns the tool calls into no-ops, as in a dry run.
+            // These values are typically assigned to disable the tool calls, as in a dry run.
             let is_off = ["", "echo", ":", "true"].contains(&text);
             let is_used = self.aliases.contains_key(self.tree.name(at));
             if is_used && !is_off && !invocations::names_tool(text) && !self.edits.has(position) {

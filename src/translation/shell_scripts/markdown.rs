@@ -17,8 +17,8 @@ pub enum Place {
     /// A line inside a here-document, in a file that has no code blocks.
     Heredoc,
     Code,
-    /// A line outside the code blocks of a file that has some. A code fence becomes an empty line
-    /// of this kind.
+    /// A line outside the code blocks of a file that has some, unless it looks like a command. A
+    /// code fence becomes an empty line of this kind.
     Outside,
 }
 

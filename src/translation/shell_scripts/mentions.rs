@@ -52,8 +52,9 @@ const AROUND: [&str; 3] = ["command", "test_command", "redirected_statement"];
 
 const SECRET: &str = "This comment may contain a password. Remove it.";
 
-/// Adds TODOs for the remaining references to the SDK 3 tools. A check that such a tool exists is
-/// rewritten to check for `cloudhsm-cli` instead.
+/// Adds TODOs for the remaining references to the SDK 3 tools, except those that are only meant for
+/// people to read. A check that such a tool exists is rewritten to check for `cloudhsm-cli`
+/// instead.
 pub fn mark(tree: &Tree<'_>, flow: &DataFlow<'_>, edits: &mut Edits<'_>) {
     for (pattern, advice) in MENTIONS {
         // The patterns are valid constants, so compiling them can't fail.

@@ -48,7 +48,7 @@ pub fn libraries(tree: &Tree<'_>) -> Vec<&'static str> {
 }
 
 /// Translates a command that configures or controls the client daemon. Returns `None` for other
-/// commands.
+/// commands, and for options or actions that have no translation.
 pub fn translate(words: &[ShellWord], libraries: &[&str]) -> Option<ClientSetup> {
     let (before, words) = words.split_at(program(words)?);
     let (program, arguments) = words.split_first()?;

@@ -34,7 +34,7 @@ enum Interruption {
 
 impl Interruption {
     /// Records `lines`, and interrupts the session partway through. A lower `count` interrupts it
-    /// sooner.
+    /// sooner, except with `ClosedOutput`.
     fn record(self, scratch: &Scratch, lines: &[&str], count: usize) {
         let script = |lines: &[&str]| lines.iter().flat_map(|it| [it, "\n"]).collect::<String>();
         let (start, rest) = (script(&lines[..count]), script(&lines[count..]));
