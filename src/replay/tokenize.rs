@@ -16,8 +16,8 @@ use crate::tools::key_table;
 pub struct Segment {
     /// The text that must match exactly, with placeholders for the varying values.
     pub skeleton: String,
-    /// The values that the placeholders stand for. Kinds that are free, by default or through `#
-    /// free:`, are omitted, except for handles.
+    /// The values that the placeholders stand for. Kinds that are free, by default or through
+    /// `# free:`, are omitted, except for handles.
     pub values: Vec<VaryingValue>,
     /// The 0-based indexes of the lines in this segment.
     pub lines: Vec<usize>,
