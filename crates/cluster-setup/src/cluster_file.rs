@@ -327,8 +327,7 @@ fn handles_of(numbers: &[u64]) -> Result<Vec<Handle>, Error> {
         if numbers[..index].contains(number) {
             return invalid(format!("first_handles: {number} is there twice"));
         }
-        // Handles must differ in their serial numbers, not just their nodes, so that the highest
-        // serial number is an upper bound on the key count.
+        // Handles must differ in their serial numbers, not just their nodes.
         let serial = Handle(*number).serial();
         if let Some(other) = numbers[..index].iter().find(|it| Handle(**it).serial() == serial) {
             return invalid(format!(
