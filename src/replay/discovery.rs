@@ -50,8 +50,8 @@ pub fn recordings(path: &Path, options: &ReplayOptions) -> Vec<(PathBuf, Action)
         let resolved = file.canonicalize().ok();
         let reader = resolved.as_ref().and_then(|file| readers.get(file));
         if !recordings.contains(file) {
-            // This `*.txt` file isn't a recording. If it is named like one and isn't an input file
-            // or the JUnit report, replay it anyway to report what is wrong with it.
+            // The contents don't look like a recording. If the name does, replay it to report the
+            // error, unless it is an input file or the JUnit report.
             let is_report = junit.is_some() && junit == resolved;
             return reader.is_none() && !is_report && is_named_like_recording(file);
         }

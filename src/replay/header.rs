@@ -33,7 +33,8 @@ pub fn header(session: &SessionOptions, cluster: &mut Options, is_new: bool) -> 
         }
     }
     let cluster_file = session.cluster.clone();
-    // A file that can't be read or parsed isn't embedded. Opening the cluster reports the error.
+    // Parse the cluster file so that it can be embedded in the recording. Ignore errors here,
+    // because they are reported when the cluster is opened.
     let description = cluster_file
         .as_deref()
         .and_then(|file| Some((file, read_regular(file)?.parse::<Table>().ok()?)));

@@ -25,7 +25,8 @@ use kmu_hsm::user::UserType;
 /// How many failing commands to examine. Later failures are usually caused by these.
 const MAX_EXAMINED_FAILURES: usize = 5;
 
-/// Candidate `# free:` settings for a transcript from another cluster, in the order they are tried.
+/// The `# free:` values to try when a transcript may come from another cluster. The hint suggests
+/// the first one that makes the output match.
 const FOREIGN_ITEMS: [&str; 5] =
     ["node-order", "node-count", "layout", "layout, node-order", "layout, node-order, node-count"];
 

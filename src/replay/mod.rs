@@ -135,7 +135,8 @@ impl fmt::Display for Diagnostic {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ReplayResult {
     Same,
-    /// The output differs, or a warning counts as a failure.
+    /// The output differs from the recording, there was a warning under `--deny-warnings`, or a
+    /// `--fault` was never triggered under `--strict`.
     Different,
     Unreadable,
 }

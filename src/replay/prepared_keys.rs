@@ -17,8 +17,8 @@ pub struct PreparedKeys {
 struct PreparedKey {
     /// The key's actual handle in this run.
     handle: String,
-    /// The line number of the first command that printed the key. Keys listed by the same command
-    /// may appear in a different order in the recording.
+    /// The line of the first command that printed this key, if any. Keys printed by the same
+    /// command may be in a different order in the recording, so `note_use` may swap them.
     listed_at: Option<usize>,
 }
 

@@ -68,8 +68,8 @@ pub struct SilentCommand {
 #[derive(Clone, Copy, Debug, Default)]
 pub struct ShellOptions {
     pub presentation: Presentation,
-    /// Whether a failed command fails the run. Unless the session is interactive, it also stops the
-    /// run.
+    /// Whether kmu exits with status 1 if a command fails (`--strict`). Unless commands are typed
+    /// at a terminal, it also stops at the first failure.
     pub strict: bool,
     /// Whether `shell` lines in a script file may run (`--allow-shell`).
     pub allow_shell: bool,
@@ -95,7 +95,8 @@ pub enum Ended {
     CommandFailed,
     /// The login before a `singlecmd` command failed.
     LoginFailed,
-    /// The command line was invalid.
+    /// The command line was invalid, or the script file couldn't be opened. For `--strict` and real
+    /// tool names, `ShellOptions::refused` returns `CommandFailed` and `Normally` instead.
     Refused,
     /// The tool couldn't start, so no command ran.
     NotStarted,

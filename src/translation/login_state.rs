@@ -36,8 +36,8 @@ impl LoginState {
         self.is_preco && needs_login(command)
     }
 
-    /// A shell prefix that runs a command only if this user is the one logged in. Returns an empty
-    /// prefix if they certainly are, and `None` if they certainly aren't or no login is recorded.
+    /// Returns a shell guard, `[ A != B ] || `, that runs a command only if this user is logged in.
+    /// It is empty if that is already known, and `None` if another user or nobody is logged in.
     pub fn condition(&self, role: &str, name: &ShellWord) -> Option<String> {
         let (_, own) = self.user.as_ref().filter(|(own, _)| *own == role)?;
         match (&own.value, &name.value) {

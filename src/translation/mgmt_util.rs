@@ -175,8 +175,8 @@ fn change_password(
     let is_preco = user_type == "PRECO";
     let role = if is_preco { "admin" } else { role(user_type)? };
     if new.is_none() {
-        // The new password is entered at a prompt. Stop matching the variable for this user's old
-        // prompted password, so that later prompts use a new variable.
+        // Prompted passwords are unknown, so a user's prompts share one shell variable. The
+        // password is changing, so retire that variable and let `password` allocate a new one.
         let asked = (name.written.clone(), None);
         let old = script.passwords.values_mut().filter(|owner| **owner == asked);
         old.for_each(|owner| owner.1 = Some(String::new()));

@@ -128,8 +128,8 @@ impl Steps {
         Ok(String::from("OK"))
     }
 
-    /// Creates keys, or generates them if `verb` is a mechanism. Words after a `/` apply to the
-    /// private key.
+    /// Creates a key from the template in `words` if `verb` is `create`, or else generates one with
+    /// the mechanism `verb`. For a key pair, `/` separates the public and private templates.
     fn make(&self, verb: &str, words: &[&str]) -> Answer<Pair> {
         let (library, session) = (self.loaded, self.session);
         let mut halves = words.split(|word| *word == "/").map(|half| self.template(verb, half));

@@ -23,7 +23,8 @@ pub struct Frontend {
     name: &'static str,
     /// The logger, which is configured when the configuration file is read.
     pub log: Logger,
-    /// A cache of the cluster configurations, with the process that last looked them up.
+    /// The ID of the process that last called `clusters`, and the result. A forked child sees a
+    /// different ID and reuses the result on its first call.
     last: Mutex<Option<(u32, Vec<ClusterConfig>)>>,
 }
 

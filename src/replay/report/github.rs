@@ -33,7 +33,7 @@ pub fn annotations(report: &ReplayReport) -> Vec<String> {
     lines
 }
 
-/// An annotation for an error that doesn't belong to a file.
+/// Formats a GitHub Actions error annotation for the run as a whole, with no file or line.
 pub fn run_error(message: &str) -> String {
     format!("::error::{}\n", escaped(&defused(&without_passwords(message))))
 }

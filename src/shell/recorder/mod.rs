@@ -51,8 +51,8 @@ impl Header {
 pub struct Recorder {
     file: RecordingFile,
     is_seeded: bool,
-    /// Whether the input is a terminal, in which case the recording is complete after every
-    /// command.
+    /// Whether standard input is a terminal. If so, the file is marked complete whenever all input
+    /// so far has been recorded, rather than only at the end of the session.
     is_typed: bool,
     /// The empty line, if any, that the tool prints before its prompt.
     spacing: String,
@@ -61,7 +61,8 @@ pub struct Recorder {
     /// How the current line is recorded, if a line is in progress.
     line_state: Option<LineState>,
     has_prompt: bool,
-    /// Whether the user has run anything besides empty lines, `exit` and `quit`.
+    /// Whether the user has run a command other than `exit` or `quit`. If not, the session counts
+    /// as empty and doesn't replace an existing recording.
     has_commands: bool,
     /// The output that hasn't been written to the file yet.
     pending_output: Zeroizing<String>,

@@ -60,7 +60,8 @@ impl LineEditor {
         editor.bind_sequence(KeyEvent(KeyCode::BracketedPasteStart, Modifiers::NONE), Cmd::Noop);
         let keys = KeyHandler { screen: screen.clone() };
         editor.bind_sequence(Event::Any, EventHandler::Conditional(Box::new(keys)));
-        // The file is missing until the first line is saved, and the editor works without it.
+        // Ignore errors when loading the history: the file may not exist yet, and the editor works
+        // without it.
         for line in history.and_then(|file| history::load(file).ok()).unwrap_or_default() {
             editor.add_history_entry(line).map_err(io::Error::other)?;
         }

@@ -39,8 +39,8 @@ pub const PASSWORDS_DIFFER: &str = "The passwords differ";
 pub const FAREWELL: &str = "\ndisconnecting from servers, please wait...\n";
 
 impl Wording {
-    /// Returns the wording to use for a cluster. `Aws` becomes `Azure` or `FirstAws` if the
-    /// cluster's vendor or firmware calls for it; other wordings are unchanged.
+    /// Adapts the `Aws` wording to the cluster: returns `Azure` for an Azure cluster, or else
+    /// `FirstAws` for first-generation firmware. In all other cases, returns `self`.
     pub fn of(self, firmware: Firmware, vendor: Vendor) -> Self {
         match self {
             Self::Aws if vendor == Vendor::Azure => Self::Azure,

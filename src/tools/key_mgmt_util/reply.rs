@@ -111,7 +111,8 @@ pub enum Reply {
     UnreadableInput,
 
     TokenIssued(Answer<IssuedToken>),
-    /// A token file couldn't be written. Holds its path and the reason.
+    /// The output file for a quorum token couldn't be opened or written. The fields are its path
+    /// and the error message.
     TokenFileNotOpened(PathBuf, String),
     TokensListed(Answer<Vec<TokenInfo>>),
 

@@ -162,7 +162,7 @@ impl CallTranslator<'_, '_, '_> {
     }
 
     /// Adds a TODO wherever a variable that holds a tool's command prefix is assigned something
-    /// else, except a value that disables the calls.
+    /// else. Skips values that disable the calls, name a tool, or already have an edit.
     fn mark_variables(&mut self) {
         for at in self.tree.all("variable_assignment") {
             let Some(value) = self.tree.after(at + 1).next() else { continue };

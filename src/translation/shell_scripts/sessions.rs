@@ -207,8 +207,8 @@ fn subshell(
         // Stop on failure, because `cloudhsm_mgmt_util` would treat the next lines as replies to a
         // prompt.
         text += if tool == LegacyTool::Users && !is_last { " &&\n" } else { "\n" };
-        // Verify the credentials once and exit on failure. Otherwise, each later command would
-        // retry a wrong password.
+        // `export` only sets the credentials. If several commands follow, test the login first and
+        // exit on failure, so that a wrong password isn't tried once per command.
         if tool == LegacyTool::Keys && command.starts_with("export ") && at + 2 < commands.len() {
             text += &format!("  {program} key list --max-items 1 > /dev/null || exit\n");
         }

@@ -1,5 +1,5 @@
-//! No matter how `kmu record` exits, the output file is complete, unchanged, or rejected by
-//! `kmu replay`.
+//! Tests that an interrupted `kmu record` never leaves a partial recording that `kmu replay`
+//! accepts.
 
 use std::io::Write;
 use std::process::Stdio;
@@ -22,7 +22,7 @@ const LINES: [&str; 6] = [
     "",
 ];
 
-/// A way for a recorded script to end before its last line.
+/// A way to interrupt `kmu record` before it finishes its script.
 #[derive(Clone, Copy, Debug)]
 enum Interruption {
     SignalWhileWaiting(Signal),

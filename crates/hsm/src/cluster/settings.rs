@@ -134,7 +134,8 @@ impl Vendor {
 pub struct Settings {
     /// The nodes, sorted by ID.
     pub nodes: Vec<Node>,
-    /// The node that sessions use and that creates their keys, while it is up.
+    /// The node that a new session connects to by default. If it doesn't respond, the session fails
+    /// over to the next node that does.
     pub session_node: NodeId,
     /// Whether SP 800-131A is enforced.
     pub fips_mode: bool,

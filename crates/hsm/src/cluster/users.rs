@@ -109,7 +109,8 @@ pub fn deleted(user: &UserRow) -> UserRow {
     }
 }
 
-/// Decrypts a user's key slot. Returns the cluster key, or `None` if the password is wrong.
+/// Decrypts a user's key slot. Returns the cluster key, or `None` if the password is wrong or the
+/// row was altered so that the slot no longer decrypts.
 pub fn open_slot(user: &UserRow, password: &str) -> Outcome<Option<Box<SealingKey>>> {
     if user.memory > MAXIMUM_COST.memory || user.passes > MAXIMUM_COST.passes {
         return Err(ReturnCode::RECORD_DAMAGED.into());

@@ -14,7 +14,8 @@ const FILL: u32 = 0xeefc_fcea;
 /// imported key. kmu recognizes it, but never writes it.
 const IMPORTED_MARKER: u32 = 0xcafe_feed;
 
-/// The handle's byte offset in a fake RSA private exponent and in a fake EC scalar, respectively.
+/// The byte offset at which the key handle is embedded in a fake private value: the private
+/// exponent for RSA, and the private scalar for EC.
 const RSA_OFFSET: usize = 8;
 const EC_OFFSET: usize = 4;
 

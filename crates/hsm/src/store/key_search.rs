@@ -252,9 +252,8 @@ impl View<'_> {
         );
         let mostly = "owner = g_owner AND shared_with = g_shared_with AND class = g_class";
         if self.backend.has_lateral_joins() {
-            // Match `key_type` with `BETWEEN` and sort by it, to force the use of `keys_by_group`.
-            // With `=`, PostgreSQL would assume that every group is large, and scan the table or
-            // `keys_by_serial`.
+            // `BETWEEN` and sorting by `key_type` make PostgreSQL use the `keys_by_group` index.
+            // With `=`, it would expect large groups and scan the table or `keys_by_serial`.
             let take = if matches!(take, Take::Unordered) { Take::All } else { take };
             let order = take.clauses(["key_type", "serial"]);
             return format!(

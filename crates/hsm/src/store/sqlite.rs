@@ -147,8 +147,8 @@ pub struct Sqlite {
     changes: Arc<AtomicU32>,
     /// The last WAL index header seen, and a sequence number that increases whenever it differs.
     last_header: Cell<(Option<wal_index::Header>, u32)>,
-    /// The sequence number from `last_header`, which reveals other processes' commits. It is cached
-    /// until `forget` is called.
+    /// The cached sequence number of the WAL index header, used to detect commits by other
+    /// processes. `forget` clears it, so that the header is read again.
     others: Cell<Option<u32>>,
     /// The data version after this connection's last commit. See [`Backend::committed_version`].
     committed_version: Cell<Option<u64>>,

@@ -172,8 +172,8 @@ fn rsa_signatures_pass_published_vectors() {
     assert!(by_mechanism.iter().all(|count| *count > 0), "{by_mechanism:?}");
 }
 
-/// Returns whether unwrapping `blob` gives the expected result: `plaintext`, or an error if
-/// `plaintext` is empty. Panics if it unwraps to anything else.
+/// Returns whether `blob` unwraps to `plaintext`, and panics if it unwraps to other bytes. Empty
+/// keys must be rejected, so if `plaintext` is empty, an unwrap error counts as success.
 fn opens(
     mechanism: u32,
     parameters: &Parameters<'_>,

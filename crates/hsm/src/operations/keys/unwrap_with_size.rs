@@ -84,7 +84,8 @@ impl Admitted<'_> {
     }
 }
 
-/// Truncates the key to `size`. Fails unless the excess is less than one block of zeros.
+/// Removes zero padding by truncating the key to `size` bytes, if given. Fails if the key is
+/// shorter than that, or if the padding has a nonzero byte or is a whole block or longer.
 pub(super) fn strip_zero_padding(
     mut bytes: Zeroizing<Vec<u8>>,
     size: Option<u32>,

@@ -32,7 +32,7 @@ fn rsa_private_key_with_inconsistent_components_is_rejected() {
         for addend in [1, 2, 65_536] {
             let mut changed = good.clone();
             changed[at] = plus(&good[at], addend);
-            // Skip version 1 (multi-prime), which fails with a different error.
+            // Don't add 1 to the version field: in PKCS#1, version 1 means a multi-prime key.
             if at > 0 || addend > 1 {
                 refuse_rsa(&changed, &format!("{name} + {addend}"));
             }
