@@ -13,14 +13,16 @@ use crate::types::{
     UserType,
 };
 
-/// A request in progress. Cluster operations are methods of this type, and only [`Session::begin`]
-/// and its variants create it, so that no request bypasses fault injection by accident.
+/// A request in progress. Cluster operations are methods of this type.
 ///
-/// Several operations on the same `Admitted` count as one request and share one fault.
+/// Create one with [`Session::begin`] or a similar method, such as `begin_on_each`. That is where
+/// injected faults are applied, so no operation can skip them by accident. Several operations on
+/// the same `Admitted` count as one request, and get the same fault.
 pub struct Admitted<'s> {
     pub(crate) session: &'s mut Session,
     pub(crate) nodes: Nodes,
-    /// Why the request was rejected, if a fault or unreachable nodes caused that.
+    /// The error that the request's operations fail with, for example because of an injected fault
+    /// or because no node is reachable.
     refusal: Option<Refusal>,
     /// The error code that an injected fault returns after the request has taken effect.
     fault_after: Option<ReturnCode>,
@@ -36,7 +38,8 @@ impl Session {
         self.begin_with(request.into(), self.recipients(), &mut None)
     }
 
-    /// Asks the session's node for random bytes, as in [`Session::ping`].
+    /// Fills `bytes` with random data from the session's node. Injected faults apply as they do for
+    /// [`Session::ping`].
     #[must_use]
     pub fn generate_random(&mut self, command: &str, bytes: &mut [u8]) -> Answer<()> {
         let answer = self.ping(command);
@@ -46,9 +49,10 @@ impl Session {
         answer
     }
 
-    /// Sends a request that needs no login and has no effect. Only faults that name `command`
-    /// apply: programs make such requests incidentally, so they must not consume a fault that
-    /// targets a whole category of requests.
+    /// Sends a request that needs no login and has no effect.
+    ///
+    /// An injected fault applies only if it targets `command` by name. Programs send such requests
+    /// incidentally, and would otherwise use up a fault meant for other requests, such as any read.
     #[must_use]
     pub fn ping(&mut self, command: &str) -> Answer<()> {
         let request = RequestInfo { command, operation: Operation::Read, user: None };
@@ -67,15 +71,18 @@ impl Session {
         sessions.iter_mut().map(begin).collect()
     }
 
-    /// Returns the `Recipients` constructor for this session's requests: its node alone if it is
-    /// pinned, and otherwise also the nodes that its node forwards to.
+    /// Returns a function that maps the session's node to the recipients of a request. A session
+    /// that is pinned to one node reaches just that node. Other sessions also reach the rest of the
+    /// cluster through it.
     fn recipients(&self) -> fn(NodeId) -> Recipients {
         if self.is_pinned { Recipients::Only } else { Recipients::First }
     }
 
-    /// Begins a request on one node. `common` shares a fault between the nodes of a multi-node
-    /// request: if it is empty, the next matching fault is taken. The fault is then left in
-    /// `common` for the remaining nodes, unless it is limited to one node.
+    /// Begins a request on one node.
+    ///
+    /// `common` lets a request to several nodes use the same injected fault on each. If it is
+    /// `None`, this takes the next matching fault from the cluster. Unless the fault is limited to
+    /// one node, it is then stored in `common` for the next call.
     fn begin_with(
         &mut self,
         request: RequestInfo<'_>,
@@ -93,7 +100,8 @@ impl Session {
             // The HSM stays busy, so the client keeps retrying until it times out.
             delay = delay.saturating_add(self.retry_limit);
         }
-        // The nodes respond in parallel, so pass the fault on to the others without its delay.
+        // Save the fault for the request's remaining nodes. Clear its delay, because nodes respond
+        // in parallel and the client should wait only once.
         let others = fault.clone().filter(|fault| fault.node.is_none());
         *common = others.map(|fault| Fault { delay: 0, ..fault });
         let mut waited = self.wait("the cluster's response", delay);
@@ -154,7 +162,8 @@ pub(crate) struct Officer<'a> {
 }
 
 impl Admitted<'_> {
-    /// Fails if the request was rejected when it began.
+    /// Checks that the request can proceed. Fails if, for example, an injected fault rejected it or
+    /// no node is reachable.
     pub(crate) fn check(&self) -> Outcome<()> {
         self.refusal.clone().map_or(Ok(()), Err)
     }
@@ -226,7 +235,8 @@ impl Admitted<'_> {
         }
     }
 
-    /// Runs `operation` and passes its result to [`Admitted::answer`].
+    /// Runs `operation` and builds the response from its result, which includes each node's status.
+    /// See [`Admitted::answer`].
     pub(crate) fn answering<T>(
         &mut self,
         operation: impl FnOnce(&mut Self) -> Outcome<(T, Vec<NodeStatus>)>,
@@ -235,7 +245,8 @@ impl Admitted<'_> {
         self.answer(outcome)
     }
 
-    /// Runs `operation` and passes its result to [`Admitted::answer_everywhere`].
+    /// Runs `operation` and builds the response for a request that has the same result on all
+    /// nodes. See [`Admitted::answer_everywhere`].
     pub(crate) fn answering_everywhere<T>(
         &mut self,
         operation: impl FnOnce(&mut Self) -> Outcome<T>,
@@ -244,8 +255,8 @@ impl Admitted<'_> {
         self.answer_everywhere(outcome)
     }
 
-    /// Like [`Admitted::answer`], but a successful outcome reports success on every node that
-    /// responds and has no injected error.
+    /// Like [`Admitted::answer`], but fills in the per-node statuses itself. If `outcome` is `Ok`,
+    /// each node reports success, unless it doesn't respond or has an injected error.
     pub(crate) fn answer_everywhere<T>(&self, outcome: Outcome<T>) -> Answer<T> {
         let nodes = self.nodes.everywhere(ReturnCode::SUCCESS);
         self.answer(outcome.map(|value| (value, nodes)))

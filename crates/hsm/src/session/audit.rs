@@ -1,10 +1,10 @@
 //! Writes the audit log.
 //!
-//! - An operation announces its event when it starts ([`Admitted::announce`]), whether or not
-//!   logging is enabled.
+//! - An operation prepares its log event when it starts, by calling [`Admitted::announce`]. It
+//!   makes this call whether or not logging is enabled.
 //! - The event is committed in the same transaction as the change, so the log matches what
-//!   happened. If logging is enabled, debug builds panic when a token key or a whole user row is
-//!   written without an event.
+//!   happened. If logging is enabled, debug builds panic when a token key is written, or a user's
+//!   database row is added or replaced, without an event.
 //! - If the request was rejected or changed nothing, [`Admitted::answer`] writes the event instead.
 //!   That write isn't synced to disk and never fails the request.
 //!
@@ -28,8 +28,10 @@ const LIMIT: u32 = 100_000;
 const TRIM_INTERVAL: u32 = 1000;
 
 impl Cluster {
-    /// Enables the audit log, unless the database is read-only, or is locked and has no log yet.
-    /// Call this before the first session begins.
+    /// Enables the audit log. Call this before the first session begins.
+    ///
+    /// Logging stays off if the database is read-only. It also stays off if the log has yet to be
+    /// created and the database is locked.
     ///
     /// # Errors
     /// When the state cannot be read or written.
@@ -79,7 +81,8 @@ fn trim(state: &mut Store, limit: u32) -> Result<(), store::Error> {
 pub(crate) struct AuditSession {
     /// The session's ID in the log, or `None` if logging is disabled.
     pub number: Option<u32>,
-    /// True if the login is shared from another session, which is responsible for logging its end.
+    /// True if this session borrows another session's login. The end of the login is then logged by
+    /// the other session, not this one.
     pub is_companion: bool,
 }
 
@@ -94,25 +97,27 @@ impl AuditSession {
 }
 
 impl Admitted<'_> {
-    /// Sets the pending audit event for a request that operates on existing keys or certificates.
+    /// Prepares the audit log entry for a request that operates on existing keys or certificates.
+    /// The entry is written when the request commits its change or ends.
     pub(crate) fn announce(&self, action: Action, keys: [Handle; 2]) {
         self.announce_with(action, keys.map(|key| key.0), "");
     }
 
-    /// Sets the pending audit event for a request that creates token keys. Session keys aren't
-    /// logged.
+    /// Prepares the audit log entry for a request that creates keys. Does nothing unless `token` is
+    /// true, because session keys aren't logged.
     pub(crate) fn announce_new(&self, action: Action, token: bool) {
         if token {
             self.announce_with(action, [0; 2], "");
         }
     }
 
-    /// Sets the pending audit event for a request on a user.
+    /// Prepares the audit log entry for a request that concerns the user `name`, such as a login or
+    /// a password change.
     pub(crate) fn announce_user(&self, action: Action, login_type: LoginType, name: &str) {
         self.announce_with(action, [type_number(login_type), 0], name);
     }
 
-    /// Sets the pending audit event, with the logged-in user as its subject.
+    /// Prepares an audit log entry that names the logged-in user. Does nothing without a login.
     pub(crate) fn announce_current_user(&self, action: Action) {
         if let Some(login) = &self.session.login {
             self.announce_user(action, LoginType::of(login.user_type()), login.name());
@@ -165,8 +170,9 @@ impl Admitted<'_> {
         let mut codes: Vec<_> = nodes.iter().map(|status| status.code).collect();
         codes.sort_unstable_by_key(|code| code.0);
         codes.dedup();
-        // Creating a key logs its event in the same transaction. Success without that event means
-        // that the key already existed, so don't log it.
+        // A request that stores a new key has already been logged, and returned above. If a request
+        // to create a key gets here and succeeded, the key already existed, so there is nothing to
+        // log.
         let is_event = |code: ReturnCode| !(code.is_success() && event.action.makes_keys());
         for code in codes.into_iter().filter(|code| is_logged_by_hsm(*code) && is_event(*code)) {
             // A logging failure must not fail the request.
@@ -195,7 +201,7 @@ impl Session {
         let log = &self.cluster.log;
         if self.audit.number.is_some() && log.written.load(Ordering::Relaxed) >= TRIM_INTERVAL {
             log.written.store(0, Ordering::Relaxed);
-            // A failure is harmless: the log is trimmed later.
+            // If trimming fails, it is tried again after the next `TRIM_INTERVAL` requests.
             let _ = trim(self.stores.state_mut(), LIMIT);
         }
     }

@@ -1,5 +1,6 @@
-//! Caches what a session has read until the store changes, so that a program that signs repeatedly
-//! doesn't have to read and decrypt the same key each time.
+//! A per-session cache of decrypted keys and other query results. It saves a program that signs
+//! repeatedly from reading and decrypting the same key each time. The cache is cleared when the
+//! stored data changes.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -29,14 +30,14 @@ pub(crate) struct ReadCache {
 pub(crate) type CertificateRecord = Arc<Zeroizing<Vec<u8>>>;
 
 impl ReadCache {
-    /// Clears the cache if either store has changed.
+    /// Clears the cache if the cluster's database or the session key store has changed.
     pub fn invalidate_if_changed(&mut self, versions: Versions) {
         if self.versions != versions {
             *self = Self { versions, ..Self::default() };
         }
     }
 
-    /// Drops the cached keys and certificates, but remembers which nodes the user exists on.
+    /// Drops the cached keys and certificates. The rest of the cache isn't secret, and is kept.
     pub fn forget_secrets(&mut self) {
         *self = Self {
             versions: self.versions,
@@ -68,14 +69,15 @@ impl ReadCache {
         self.keys.insert(key.key.handle, key);
     }
 
-    /// Returns the cached certificate record if it was stored under `start`, the handle just before
-    /// the record's first certificate.
+    /// Returns the cached certificate record if it is the one identified by `start`. A record holds
+    /// several certificates, and `start` is the handle just before that of its first one.
     pub fn certificates(&self, start: Handle) -> Option<CertificateRecord> {
         let (known, record) = self.certificates.as_ref()?;
         (*known == start).then(|| Arc::clone(record))
     }
 
-    /// Caches a certificate record, replacing the previous one.
+    /// Caches the certificate record identified by `start`. The cache holds one record at a time,
+    /// so this evicts any other.
     pub fn set_certificates(&mut self, start: Handle, record: &CertificateRecord) {
         self.certificates = Some((start, Arc::clone(record)));
     }

@@ -1,5 +1,5 @@
-//! Key handles and user names for tab completion. Reading them isn't a request, so it triggers no
-//! faults.
+//! Lists key handles and user names for tab completion. They are read directly from storage, so
+//! injected faults aren't triggered.
 
 use crate::cluster::users::user_type;
 use crate::session::Session;
@@ -7,7 +7,7 @@ use crate::session::own_keys::owned_or_shared;
 use crate::store::{self, KeyFilter};
 use crate::types::{Class, Handle, UserId, UserType};
 
-/// The maximum number of keys to suggest.
+/// The maximum number of keys to offer for tab completion.
 const MAX_KEYS: usize = 200;
 
 /// Candidates for tab completion.
@@ -20,8 +20,8 @@ pub struct CompletionData {
 }
 
 impl Session {
-    /// Returns the keys visible to the user, and all users. Keys are listed only if a crypto user
-    /// is logged in. Read errors yield an empty list, because these are only suggestions.
+    /// Returns the users and keys to offer for tab completion. Keys are included only if a crypto
+    /// user is logged in and can see them. A list that can't be read is left empty.
     #[must_use]
     pub fn completion_data(&self) -> CompletionData {
         let visible = |user| KeyFilter {

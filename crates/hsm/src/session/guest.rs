@@ -16,8 +16,8 @@ use crate::session::login::{GUEST, Login};
 use crate::store::{Store, UserRow};
 use crate::types::{Handle, UserType};
 
-/// The initial "last used" serial number of a guest session. No cluster has this many keys, so the
-/// handles of guest keys stay unique when a user logs in and takes them over.
+/// Keys created without a login get serial numbers above this value. No cluster has this many keys,
+/// so their handles are still unique if a user logs in and the keys move to that user's session.
 const LAST_SERIAL: u64 = 1 << 39;
 
 impl Session {

@@ -1,5 +1,7 @@
-//! Encrypts and looks up key records. Session keys are in the session's own store and token keys
-//! are in the cluster's. A key is available only while a responding node holds it.
+//! Reads keys from storage, and converts them to and from encrypted database rows.
+//!
+//! Session keys are in the session's own store, and token keys are in the cluster's database. A key
+//! is available only while a responding node holds it.
 
 use crate::cluster::nodes::{KeyPlacement, Nodes};
 use crate::crypto::mac;
@@ -17,7 +19,7 @@ const CONTEXT: &[u8] = b"kmu key 1";
 /// The context for deriving the check value MAC key from the cluster key.
 const CHECK_VALUE_CONTEXT: &[u8] = b"kmu check values 1";
 
-/// Check value MACs are truncated to this many bytes.
+/// The length in bytes of the truncated MAC that `hidden_check_value` returns.
 const HIDDEN_LENGTH: usize = 8;
 
 /// Builds a key's database row, with its record encrypted under the cluster key.
@@ -60,8 +62,8 @@ pub(super) fn index(key: &Key, check_value: Vec<u8>) -> KeyIndex {
     }
 }
 
-/// MACs a key check value for the index, because the plain value would help an attacker guess a
-/// short secret.
+/// Returns a MAC of a key check value (KCV), for use in the database's searchable columns. Storing
+/// the KCV itself there would help an attacker guess a short secret.
 pub(crate) fn hidden_check_value(value: &[u8], cluster_key: &SealingKey) -> Vec<u8> {
     let key = seal::derived_key(CHECK_VALUE_CONTEXT, cluster_key);
     mac::authenticate(&key, value)[..HIDDEN_LENGTH].to_vec()
@@ -91,7 +93,8 @@ pub(crate) fn id_is_taken(view: &View<'_>, key: &Key) -> Outcome<bool> {
 }
 
 impl Session {
-    /// Looks up a key in both stores. The flag is true for a token key.
+    /// Looks up a key among the session keys, then among the token keys. Returns its row, along
+    /// with true if it is a token key.
     pub(crate) fn key_row(&self, handle: Handle) -> Result<Option<(KeyRow, bool)>, store::Error> {
         let in_session = self.session_keys().read().key(handle.0)?.map(|row| (row, false));
         let stored = || Ok(self.state().read().key(handle.0)?.map(|row| (row, true)));
@@ -116,8 +119,8 @@ impl Session {
         if let Some(login) = &mut self.login {
             lost.iter().for_each(|handle| login.signing_keys.forget(Handle(*handle)));
         }
-        // Errors are ignored here and above: leftover keys are inaccessible, because no node holds
-        // them, and the next request tries again.
+        // Storage errors in this function are harmless. A lost key can't be used even if its row
+        // remains, and the next request tries to delete it again.
         if let Ok(change) = self.stores.session_keys_mut().change()
             && lost.into_iter().all(|handle| change.delete_key(handle).is_ok())
         {

@@ -67,7 +67,8 @@ impl Admitted<'_> {
         Ok(open)
     }
 
-    /// Stores a copy of another cluster's key, unless this cluster has one already.
+    /// Copies `original`, a key from another cluster, into this cluster. If it has been copied
+    /// before, returns the existing copy instead.
     fn create_once(&mut self, original: &OpenKey) -> Outcome<(Handle, Vec<NodeStatus>)> {
         let key = &original.key;
         let cluster_key = &self.login()?.cluster_key;
@@ -92,16 +93,17 @@ impl Admitted<'_> {
                 is_outdated.set(view.find_keys(&filter)? != alike);
                 if is_outdated.get() { Err(ReturnCode::IN_PROGRESS.into()) } else { Ok(()) }
             });
-            // Return, unless another process stored a similar key in the meantime. In that case,
-            // search for a replica again.
+            // If the keys that match `filter` changed since the search above, another process may
+            // have just copied this key, so search again.
             if !is_outdated.get() {
                 return created;
             }
         }
     }
 
-    /// Finds an existing replica of `original`: a key with the same material, and either the same
-    /// handle or one of the handles in `alike`.
+    /// Looks for an existing copy of `original`: a key with the same class and material. Tries the
+    /// original's own handle first, then the candidate handles in `alike`. Fails if the copy's
+    /// attributes differ.
     fn find_replica(&self, original: &OpenKey, alike: &[u64]) -> Outcome<Option<Key>> {
         let key = &original.key;
         for handle in std::iter::once(key.handle).chain(alike.iter().copied().map(Handle)) {
@@ -112,8 +114,9 @@ impl Admitted<'_> {
             if open.key.class != key.class || open.material != original.material {
                 continue;
             }
-            // Ignore what may differ between clusters: the handle, the creation time, TRUSTED, and
-            // whether the management quorum is stored separately.
+            // A copy may have a different handle, creation time and TRUSTED value, so ignore those.
+            // Also make the management quorum explicit, because one key may store it while the
+            // other falls back to `m_value`.
             let comparable = |key: &Key| {
                 let booleans = key.booleans.with(Attribute::Trusted, false);
                 let mut key = Key { handle, created: 0, booleans, ..key.clone() };
@@ -170,7 +173,8 @@ mod tests {
         let mut source = here.begin(Operation::Create);
         let key = source.generate_key(KeyType::Aes, 32, &template).into_result().unwrap();
         let mut there = logged_in(&copy_of(&original, Store::in_memory().unwrap()), "alice");
-        // Cache the key in the source session, so that the failing query is the destination's.
+        // The next key query is made to fail. Cache the key in the source session first, so that
+        // the failure hits the destination's search for an existing copy.
         source.describe_key(key).into_result().unwrap();
         races::fail_query("FROM keys WHERE handle", 0);
         let copied = source.replicate_key(key, &mut there.begin(Operation::Create));

@@ -1,5 +1,6 @@
-//! The typed requests for new keys, as `key_mgmt_util` sends them: key types are numbers, both keys
-//! of a pair have the same options, and the HSM chooses most attributes.
+//! Requests to generate or import keys in the style of `key_mgmt_util`. The caller gives a few
+//! options, such as the label, and the HSM chooses most other attributes. Both keys of a pair get
+//! the same options.
 
 // This module still supports `KeyOptions::chosen`, whose type is deprecated.
 #![allow(deprecated)]
@@ -46,7 +47,7 @@ pub struct GenerateDsaKeyPair {
     pub options: KeyOptions,
 }
 
-/// A request for a secret key.
+/// A request to generate a symmetric key.
 #[derive(Clone, Debug)]
 pub struct GenerateSymmetricKey {
     /// The numeric key type: 16 (generic secret), 18 (RC4), 21 (Triple DES) or 31 (AES).
@@ -62,7 +63,8 @@ impl Admitted<'_> {
     pub fn generate_ecc_key_pair(&mut self, request: &GenerateEccKeyPair) -> Answer<KeyPair> {
         let GenerateEccKeyPair { curve, options } = request;
         let mut curves = self.nodes.settings().vendor.curves();
-        // On AWS, reject Ed25519 unless the client supplies its own key attributes in `chosen`.
+        // Reject a curve that the emulated vendor doesn't offer, such as Ed25519 for AWS. Clients
+        // that supply their own key attributes in `chosen` are exempt.
         if options.chosen.is_none() && !curves.any(|known| known == *curve) {
             let unknown = Err(crypto::Error::UnknownAlgorithm.into());
             return self.answer(self.check_crypto_user().and(unknown));

@@ -1,4 +1,4 @@
-//! Making session keys persistent.
+//! Turns session keys into token keys, which outlive the session.
 
 use crate::session::Admitted;
 use crate::store::{KeyFilter, View};
@@ -16,10 +16,10 @@ impl Admitted<'_> {
         self.set_token_if(handle, token, |_, _| Ok(()))
     }
 
-    /// Turns a session key into a token key, unless the owner can see a token key with the same
-    /// label.
+    /// Turns a session key into a token key, provided that its label is unique among the token keys
+    /// visible to its owner.
     ///
-    /// Fails with 0x33 (bad arguments) if such a key exists, and otherwise like
+    /// Fails with 0x33 (bad arguments) if the label is taken, and otherwise like
     /// [`Admitted::set_token`].
     pub fn keep_as_only(&mut self, handle: Handle) -> Answer<()> {
         self.set_token_if(handle, true, |state, key| {

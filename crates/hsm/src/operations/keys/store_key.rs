@@ -40,13 +40,14 @@ struct Sealed {
     keys: Vec<Key>,
     token_rows: Vec<KeyRow>,
     session_rows: Vec<KeyRow>,
-    /// Unencrypted copies of the public token keys not marked private, for sessions without a login
-    /// to read.
+    /// Unencrypted copies of the new public keys, so that sessions can read them without logging
+    /// in. Session keys and keys marked private get no copy.
     copies: Vec<(Handle, Vec<u8>)>,
 }
 
 impl NewKeys {
-    /// Runs the checks that need no lock.
+    /// Checks that the keys can be stored, as far as possible without locking the database. For
+    /// example, the HSM type must support their algorithm, and session keys must fit.
     fn check(request: &Admitted<'_>, keys: Vec<OpenKey>) -> Outcome<Self> {
         let (session, nodes) = (&*request.session, &request.nodes);
         nodes.check_writable()?;
@@ -78,8 +79,9 @@ impl NewKeys {
         self.of(true).next().is_none()
     }
 
-    /// Whether the keys can use preallocated handles, which avoids the database lock. They must be
-    /// session keys, and must not need the ID uniqueness check, which requires that lock.
+    /// Returns true if the keys can take handles that the session reserved in advance, which avoids
+    /// locking the database. Token keys can't, and neither can keys whose IDs must be checked for
+    /// duplicates, because that check needs the lock.
     fn can_use_reserve(&self) -> bool {
         self.are_session_keys() && !self.needs_unique_ids
     }
@@ -110,8 +112,8 @@ impl NewKeys {
         }
     }
 
-    /// Checks capacity, ID uniqueness, quorums, `check` and the login, then loads the handle
-    /// allocator. Runs under the database lock.
+    /// Runs the final checks on the new keys, including the caller's `check`, and returns the
+    /// allocator for their handles. Call this while the database is locked.
     fn plan(
         &self,
         state: &View<'_>,
@@ -123,8 +125,8 @@ impl NewKeys {
         check_capacity(state, state, self.of(true), self.max_keys)?;
         self.check_ids(state)?;
         self.check_ids(session_keys)?;
-        // Recheck that each key has enough users to reach its quorum: an officer may have deleted
-        // some while the keys were being generated.
+        // An officer may have deleted users while the keys were being generated, so check again
+        // that each key has enough users to reach its quorum.
         for OpenKey { key, .. } in &self.keys {
             if !tokens::has_approvers(state, key)? {
                 return Err(ReturnCode::M_VALUE_TOO_LARGE.into());
@@ -144,7 +146,7 @@ impl NewKeys {
             if self.separates_management && key.highest_m_value() > 1 {
                 key.separate_management();
             }
-            // Only an officer can mark a key as trusted, and only after it was created.
+            // A new key is never trusted. An officer has to set TRUSTED on it afterward.
             key.booleans = key.booleans.with(Attribute::Trusted, false);
             // Both halves of a key pair have the same check value, so compute its MAC once.
             if sealed.keys.last().is_none_or(|last| last.check_value != key.check_value) {
@@ -160,7 +162,8 @@ impl NewKeys {
     }
 }
 
-/// If the commit's outcome is unknown, adds the new handles to the error so the user can check.
+/// Converts a commit error to a `Refusal`. If the commit may have succeeded after all, the message
+/// lists the new token keys' handles, so that the user can see whether they exist.
 fn mention_handles(error: store::Error, keys: &[Key]) -> Refusal {
     let tokens = keys.iter().filter(|key| key.token);
     let handles: Vec<_> = tokens.map(|key| key.handle.to_string()).collect();
@@ -226,8 +229,9 @@ impl Admitted<'_> {
         self.create_key_if(new, &|_| Ok(()))
     }
 
-    /// Stores a new key if `check` passes under the database lock. A session key may be stored
-    /// without taking the lock, in which case `check` is skipped.
+    /// Stores a new key if `check` passes while the database is locked. `check` is skipped for a
+    /// session key that needs no lock, because it takes a reserved handle or the database is
+    /// read-only.
     pub(crate) fn create_key_if(
         &mut self,
         new: OpenKey,
@@ -265,7 +269,8 @@ impl Admitted<'_> {
         // Other threads may be adding keys, so check again under the lock.
         let change = stores.session_keys_mut().change()?;
         new.check_ids(&change.read())?;
-        // Recheck an explicit key limit. The default limit depends on the HSM type, which is in the
+        // Other threads may also have filled the store since the first capacity check. Only a
+        // configured limit is checked again: the default depends on the HSM type, which is in the
         // cluster's database and can't be read here.
         if new.max_keys != MAX_KEYS_OF_TYPE {
             check_capacity(&change.read(), &change.read(), new.of(false), new.max_keys)?;

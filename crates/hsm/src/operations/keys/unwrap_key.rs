@@ -1,4 +1,5 @@
-//! Unwrapping keys, with or without kmu's header.
+//! Decrypts wrapped keys and stores them in the HSM. A wrapped key may start with kmu's header
+//! (`WrapHeader`), which records the wrapping mechanism and the key's attributes.
 
 use sha2::{Digest, Sha256};
 use zeroize::Zeroizing;
@@ -23,7 +24,7 @@ use crate::types::{
 /// The length in bytes of the header's SHA-256 digest, which precedes the key in the plaintext.
 const DIGEST_LENGTH: usize = 32;
 
-/// The error message for a class that can't be unwrapped.
+/// The error message for a request to unwrap anything but a secret or private key.
 const NOT_WRAPPED: &str = "only secret and private keys are wrapped";
 
 /// The error message for an unwrapped key whose type doesn't match the request.
@@ -44,7 +45,8 @@ pub struct BareKey {
     pub key_type: KeyType,
 }
 
-/// The class and type of a wrapped key without a header.
+/// The caller's description of a wrapped key. It is needed if the wrapped key file has no header to
+/// give the key's class and type.
 #[derive(Clone, Debug)]
 pub struct Described {
     /// The numeric key class: 3 (private) or 4 (secret).
@@ -59,15 +61,20 @@ pub struct UnwrapKey {
     pub wrapped: Vec<u8>,
     /// The handle of the key to decrypt with.
     pub unwrapping_key: Handle,
-    /// The mechanism and its parameters. If there is a header, only the AAD is taken from here.
+    /// The unwrapping mechanism and its parameters. If `wrapped` starts with a header, the header
+    /// supplies all of these except the additional authenticated data (AAD).
     pub how: WrapMechanism,
-    /// Whether the user specified the mechanism. If so, it must match the header's.
+    /// Whether the user specified the mechanism. If so, and `wrapped` starts with a header, the two
+    /// mechanisms must match.
     pub mechanism_given: bool,
-    /// The class and type, if there is no header.
+    /// The wrapped key's class and type, or `None` to read them from a header at the start of
+    /// `wrapped`.
     pub described: Option<Described>,
-    /// Settings for the new key. The label and ID default to those in the header.
+    /// Settings for the new key. If `wrapped` starts with a header, it supplies the default label
+    /// and ID.
     pub options: KeyOptions,
-    /// Whether the user specified a label, which then overrides the one in the header.
+    /// Whether the user specified the label in `options`. If not, the label is taken from the
+    /// header of `wrapped`, if there is one.
     pub labelled: bool,
 }
 
@@ -84,8 +91,8 @@ impl Admitted<'_> {
         self.answer(outcome)
     }
 
-    /// Like [`Admitted::unwrap_bare_key`], but for a key that was encrypted with an ordinary
-    /// cipher. `scheme` is used instead of the request's mechanism.
+    /// Like [`Admitted::unwrap_bare_key`], but decrypts the key with `scheme`, such as AES-CBC,
+    /// instead of the request's wrapping mechanism.
     pub fn unwrap_key_with_cipher(
         &mut self,
         request: &BareKey,
@@ -97,15 +104,16 @@ impl Admitted<'_> {
         self.answer(outcome)
     }
 
-    /// Unwraps a key and stores it. Also returns the last step reached.
+    /// Unwraps a key and stores it. Also returns how far the request got: validating the options
+    /// (`ImportStep::Template`) or unwrapping (`ImportStep::Unwrap`).
     ///
     /// Fails with 0xbe (unwrap failed) if the header is invalid or decryption fails, or 0x33 (bad
     /// arguments) if the unwrapping key, mechanism and parameters are incompatible.
     pub fn unwrap_key(&mut self, request: &UnwrapKey) -> (ImportStep, Answer<Handle>) {
         let owner = match self.check_options(&request.options) {
             Ok(owner) => owner,
-            // For a key without a header, the client builds the template itself, so this error is
-            // local and has no node statuses.
+            // `described` is set if the wrapped key file has no header. The client then builds the
+            // key's template itself, so the error doesn't come from any node.
             Err(refusal) if request.described.is_some() => {
                 return (ImportStep::Template, Answer::local(Err(refusal)));
             }
@@ -149,7 +157,8 @@ impl Admitted<'_> {
             }
             None => self.unwrap(&request.how, &unwrapping, &request.wrapped)?,
         };
-        // With unpadded key wrap or a block cipher, the key may have been padded with zeros.
+        // Some modes, such as AES-CBC and RFC 3394 key wrap, don't pad their input, so zeros may
+        // have been appended to the key to fill the last block.
         let is_filled = scheme.map_or(
             request.how.mechanism == Mechanism::NistAesWrapNoPad,
             CipherScheme::takes_parts,
@@ -264,7 +273,8 @@ impl Admitted<'_> {
 }
 
 impl Described {
-    /// Converts the numbers to a class and a key type.
+    /// Converts the numeric `class` and `key_type` fields to enums. Fails unless they describe a
+    /// secret or private key.
     fn types(&self) -> Outcome<(Class, KeyType)> {
         let class = u8::try_from(self.class).ok().and_then(Class::from_number);
         match class {

@@ -10,7 +10,7 @@ use crate::types::{
     Answer, Attribute, Class, Handle, KeyOptions, KeyType, Outcome, Refusal, UserId,
 };
 
-/// The block length of AES key wrap in bytes. Zero padding must be shorter.
+/// The block length of AES key wrap in bytes. A key is padded with fewer zeros than this.
 const BLOCK_LENGTH: usize = 8;
 
 /// A request to unwrap a key of a known type and length.

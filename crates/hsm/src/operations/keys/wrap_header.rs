@@ -21,7 +21,7 @@ pub struct WrapHeader {
     pub hash: Hash,
     /// The tag length in bytes, for GCM mechanisms.
     pub tag_length: u8,
-    /// Whether the wrapped key is private or secret.
+    /// The wrapped key's class: `Class::Private` or `Class::Secret`.
     pub class: Class,
     /// The wrapped key's algorithm.
     pub key_type: KeyType,

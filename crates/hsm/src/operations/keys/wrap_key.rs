@@ -56,7 +56,8 @@ pub struct WrapKey {
 pub struct WrappedKey {
     /// The wrapped key, with the header if there is one.
     pub file: Vec<u8>,
-    /// The length of the file without the header, in bytes.
+    /// The length of the ciphertext in bytes. This is the length of `file`, minus kmu's header if
+    /// there is one.
     pub length: usize,
     /// The initialization vector, if the HSM generated one.
     pub drawn_vector: Option<Vec<u8>>,
@@ -116,8 +117,8 @@ impl Admitted<'_> {
         })
     }
 
-    /// Encrypts one of the user's keys with a single-part cipher (not ECB, CBC or CTR), and adds no
-    /// header.
+    /// Wraps one of the user's keys with a cipher such as AES-GCM, and returns just the ciphertext.
+    /// ECB, CBC and CTR modes aren't supported.
     ///
     /// Fails with the same codes as [`Admitted::wrap_key`].
     pub fn wrap_key_with_cipher(
@@ -180,8 +181,9 @@ impl Admitted<'_> {
         Ok((open, wrapping))
     }
 
-    /// Opens a key for wrapping or unwrapping. For RSA public keys and DES3 keys, ENCRYPT can stand
-    /// in for WRAP. For DES3 keys, DECRYPT can stand in for UNWRAP.
+    /// Returns the material of a wrapping or unwrapping key, after checking that `attribute` (WRAP
+    /// or UNWRAP) is set on it. RSA public keys and DES3 keys may have ENCRYPT instead of WRAP, and
+    /// DES3 keys may have DECRYPT instead of UNWRAP.
     pub(crate) fn wrapping_key(
         &self,
         handle: Handle,

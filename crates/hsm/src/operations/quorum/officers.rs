@@ -14,30 +14,33 @@ use crate::types::{
     Answer, Handle, LoginType, Outcome, QuorumKey, ReturnCode, Service, UserId, UserType,
 };
 
-/// A category of change that needs officer approval: the service, and the placeholder that its
-/// quorum tokens carry instead of a key handle.
+/// Identifies a kind of change that officers must approve, such as user management. The two values
+/// are the `service` and `key` fields of its quorum tokens. No key is involved, so the handle is a
+/// placeholder.
 pub(crate) type QuorumSubject = (Service, Handle);
 
-/// The quorum subject for changes to users and their registered public keys.
+/// Changes to users and their registered public keys.
 pub(crate) const USERS: QuorumSubject = (Service::ManageUsers, Handle(0));
 
-/// The quorum subject for changes to the number of officers who must approve.
+/// Changes to the quorum sizes, that is, to how many officers must approve each kind of change.
 const QUORUM: QuorumSubject = (Service::ManageQuorum, Handle(0));
 
-/// The quorum subject for changes to the mutual TLS configuration.
+/// Changes to the cluster's mutual TLS configuration. These use the same service as `QUORUM`, and
+/// differ in the placeholder handle.
 pub(crate) const CLUSTER: QuorumSubject = (Service::ManageQuorum, WHOLE_CLUSTER);
 
-/// All subjects, in the order in which their M values (required approvals) are stored. Older kmu
-/// versions don't store the last one.
+/// The kinds of change that officers approve, in the order in which their quorum sizes are stored.
+/// A record written by an older kmu version lacks the last one.
 const SUBJECTS: [QuorumSubject; 3] = [USERS, QUORUM, CLUSTER];
 
-/// The name of the encrypted record of M values. It is also the encryption context.
+/// The name of the encrypted database record that holds the quorum sizes (the M in "M of N"). The
+/// name is also the record's encryption context.
 const M_VALUES_RECORD: &str = "m values";
 
 /// The setting that holds a plaintext copy of the M values, for clients without a login.
 const PUBLISHED: &str = "m_values";
 
-/// The users who can approve a service, and the number of approvals that it needs.
+/// The users who can approve an operation, and how many of them must do so.
 pub(crate) struct Quorum {
     /// The number of approvals required: the M in "M of N".
     pub m_value: u8,
@@ -70,8 +73,11 @@ impl Admitted<'_> {
         self.answer_everywhere(outcome)
     }
 
-    /// The M values for user management, quorum management and mutual TLS. No login is needed,
-    /// unless an older version of kmu was the last to change them.
+    /// Returns how many officers must approve changes to users, quorums and mutual TLS, in that
+    /// order.
+    ///
+    /// Without a login, this reads an unencrypted copy of the values. Older kmu versions don't
+    /// update that copy, so after one of them changes a value, a login is required.
     #[must_use]
     pub fn list_m_values(&self) -> Answer<[u8; 3]> {
         let view = self.session.state().read();
@@ -92,8 +98,9 @@ impl Admitted<'_> {
         self.answer_everywhere(outcome.map(|quorum| quorum.m_value))
     }
 
-    /// Registers a user's public key for token approvals, replacing an earlier one. Officers do
-    /// this for each other and for crypto users. Registering another user's key can need approvals.
+    /// Registers the public key that verifies a user's quorum approvals, replacing any earlier one.
+    /// Requires an officer. Registering a key for someone else is subject to the user management
+    /// quorum.
     ///
     /// Fails with 0xce (unknown user) if the node has no user with this type and name, or 0x84
     /// (invalid parameters) if another user has registered the key.
@@ -143,8 +150,8 @@ impl Admitted<'_> {
         let (node, now) = (self.nodes.session_node(), self.nodes.now());
         let UserChange { change, login, random } = self.session.change_as_user(node)?;
         let mut values = m_values(&change.read(), &login.cluster_key)?;
-        // The client repeats the request on each node, so an unchanged M value succeeds below
-        // without another approval.
+        // The client repeats this request on each node. If the value is already set, succeed
+        // without requiring approval again.
         let Some(value) = values.iter_mut().find(|(it, _)| *it == subject) else {
             return Err(ReturnCode::INVALID_PARAMETERS.into());
         };
@@ -184,8 +191,9 @@ impl Admitted<'_> {
     }
 }
 
-/// Returns the number of approvals that `subject` needs, and the officers who can give them. Before
-/// a write, call this under the database lock, because another officer may be changing the quorum.
+/// Returns which officers can approve a kind of change, such as `USERS`, and how many must do so.
+/// Before a write, call this under the database lock, because another officer may be changing the
+/// quorum.
 pub(crate) fn officers_quorum(
     view: &View<'_>,
     cluster_key: &SealingKey,
@@ -220,8 +228,9 @@ fn m_values(view: &View<'_>, cluster_key: &SealingKey) -> Outcome<[(QuorumSubjec
     Ok(values)
 }
 
-/// Formats the plaintext copy of the M values. It includes a hash of the encrypted record, because
-/// older versions update only the record, which leaves the copy stale.
+/// Formats the unencrypted copy of the quorum sizes: a hash of `sealed`, their encrypted record,
+/// followed by the three numbers. The hash reveals a stale copy, since older kmu versions update
+/// only the encrypted record.
 fn published(sealed: &[u8], values: [u8; 3]) -> String {
     let record = Base64::encode_string(&Sha256::digest(sealed));
     values.iter().fold(record, |text, value| format!("{text} {value}"))

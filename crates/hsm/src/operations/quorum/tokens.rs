@@ -68,7 +68,7 @@ pub struct Approval {
 /// The tokens to delete.
 #[derive(Clone, Copy, Debug)]
 pub enum DeleteTokens<'a> {
-    /// The tokens in these concatenated records.
+    /// The tokens in a token file, given as the file's contents.
     These(&'a [u8]),
     /// All tokens that the user has requested, in every session.
     AllOfUser,
@@ -130,7 +130,8 @@ impl Admitted<'_> {
                 if same && !request.recreate {
                     return Err(ReturnCode::TOKEN_TIMED_OUT.into());
                 }
-                // Delete the timed-out token that this one replaces, and those of other sessions.
+                // Delete the expired token that the new one replaces. Also clean up any expired
+                // tokens from other sessions.
                 if same || timed_out && !same_session {
                     change.delete_token(stored.row)?;
                 }
@@ -150,8 +151,9 @@ impl Admitted<'_> {
         })
     }
 
-    /// Adds all approvals to all tokens that are valid on the session's node, atomically. An
-    /// approval is a user's signature over the exact bytes of `records`.
+    /// Atomically adds `approvals` to each token in a token file. `records` is the file's contents,
+    /// and each approval is a user's signature over exactly those bytes. Tokens that aren't valid
+    /// on the session's node are skipped.
     ///
     /// Fails with 0x1b (bad PKCS data) if a signature doesn't verify, 0x9d (unknown user name) if
     /// an approver doesn't exist, 0xc6 (access denied) if an approver can't use the key, or 0xdb
@@ -163,7 +165,8 @@ impl Admitted<'_> {
             hsm.check_approver()?;
             let cluster_key = &hsm.session.login()?.cluster_key;
             let mut tokens = tokens_of(records, cluster_key)?;
-            // A signed file must not approve more than one officer operation.
+            // One signature covers the whole token file. So that it can't approve several officer
+            // operations at once, the file's officer tokens must all be for the same operation.
             let officers = tokens.iter().filter(|token| token.service.is_officers());
             let mut changes = officers.map(|token| (token.service, token.key, token.requester));
             let first = changes.next();
@@ -171,7 +174,7 @@ impl Admitted<'_> {
                 let reason = "the file has tokens for several changes: approve them one by one";
                 return Err(Refusal::explained(ReturnCode::TOKEN_INVALID, reason.into()));
             }
-            // Officers have one token for each node, all in the same file. Use only this node's.
+            // An officer's token file has one token per node. Skip those for other nodes.
             tokens.retain(|token| token.is_valid_on(hsm.nodes.session_node()));
             let mut quorums = Vec::new();
             for token in &tokens {
@@ -256,8 +259,9 @@ impl Admitted<'_> {
         })
     }
 
-    /// Lists the tokens for keys that the user can see or, for an officer, the officer's own
-    /// tokens, oldest first. Omits expired tokens from other sessions.
+    /// Lists quorum tokens, oldest first. Crypto users get the tokens for the keys that they can
+    /// see, and officers get the tokens that they requested. Expired tokens from other sessions are
+    /// omitted.
     pub fn list_tokens(&mut self) -> Answer<Vec<TokenInfo>> {
         self.answering_everywhere(|hsm| {
             let is_officer = hsm.check_approver()?;
@@ -274,8 +278,8 @@ impl Admitted<'_> {
                 let time_left = token.time_left(now);
                 let is_old = time_left == 0 && Some(token.session) != login.session;
                 let is_own = token.requester == login.user && token.is_valid_on(node);
-                // Officers see only their own tokens. Timed-out tokens are shown only in their own
-                // session.
+                // Skip officer tokens for crypto users. For officers, skip everything but their own
+                // tokens. Also skip expired tokens from other sessions.
                 if token.service.is_officers() != is_officer || is_officer && !is_own || is_old {
                     continue;
                 }
@@ -349,7 +353,7 @@ fn approver_of(
     if approval.user_type == UserType::CryptoUser && !belongs {
         return refuse(ReturnCode::ACCESS_DENIED, "this user neither owns nor shares the key");
     }
-    // Officers need no membership check: any officer with a registered key can approve.
+    // `belongs` doesn't matter for officers: any officer with a registered public key can approve.
     let key = match users::quorum_key(user, cluster_key) {
         Err(refusal) if refusal.is(ReturnCode::NO_QUORUM_KEY) => {
             return refuse(ReturnCode::NO_QUORUM_KEY, "this user has no registered public key");

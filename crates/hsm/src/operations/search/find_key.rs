@@ -24,7 +24,7 @@ pub struct FindKey {
     pub class: Option<u32>,
     /// The numeric key type. An unknown value matches no key.
     pub key_type: Option<u32>,
-    /// Only session keys (true) or only token keys (false).
+    /// Restricts the search to session keys if true, or to token keys if false.
     pub session: Option<bool>,
     /// The label, which must match in full.
     pub label: Option<String>,
@@ -39,12 +39,13 @@ pub struct FindKey {
     pub check_value: Option<Vec<u8>>,
 }
 
-/// The keys of a user, as shown to officers.
+/// The result of listing a user's token keys with `Admitted::find_all_keys`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FoundKeys {
     /// Each key's handle, with true if the user owns the key and false if it is shared with them.
     pub keys: Vec<(Handle, bool)>,
-    /// A hash of the owners and users of all token keys that a responding node holds.
+    /// A SHA-256 hash of each token key's handle, owner and sharing list. It covers the keys of all
+    /// users, except keys that none of the responding nodes holds.
     pub hash: [u8; 32],
 }
 
@@ -113,15 +114,16 @@ impl Admitted<'_> {
         self.find_other_keys(request, &[])
     }
 
-    /// Like [`Admitted::find_key`], but omits the `hidden` key types, which the client doesn't
-    /// support.
+    /// Like [`Admitted::find_key`], but finds only keys whose type isn't in `hidden`. Use this to
+    /// leave out key types that a client doesn't support.
     #[must_use]
     pub fn find_other_keys(&self, request: &FindKey, hidden: &[KeyType]) -> Answer<Vec<Handle>> {
         self.answer(self.matching_handles(request, hidden))
     }
 
-    /// Returns the `page` range of the results of [`Admitted::find_key`], without reading the keys
-    /// after it if possible. Officers may also call this, and see all users' token keys.
+    /// Returns one page of the results of [`Admitted::find_key`], such as results `0..10`. Where
+    /// possible, later results are counted but not read. Officers may also call this, and see all
+    /// users' token keys.
     #[must_use]
     pub fn find_key_page(&self, request: &FindKey, page: Range<usize>) -> Answer<KeyPage> {
         let find_page = || {
@@ -134,7 +136,8 @@ impl Admitted<'_> {
     }
 
     /// Returns the labels of all keys that [`Admitted::find_key`] finds, in the same order, without
-    /// decrypting any key. In a guest session, token keys are omitted.
+    /// decrypting any key. Token keys are omitted if no user is logged in (see
+    /// `Cluster::guest_session`).
     #[must_use]
     pub fn find_labels(&self) -> Answer<Vec<String>> {
         let find_labels = || {
@@ -169,8 +172,8 @@ impl Admitted<'_> {
         self.answer(describe())
     }
 
-    /// Like [`Admitted::find_key`], but returns each key's attributes. Key material isn't included.
-    /// In a guest session, token keys are omitted.
+    /// Like [`Admitted::find_key`], but returns each key's attributes, without its material. Token
+    /// keys are omitted if no user is logged in (see `Cluster::guest_session`).
     #[must_use]
     pub fn describe_keys(&self, request: &FindKey) -> Answer<Vec<Key>> {
         let describe_keys = || {
@@ -213,7 +216,8 @@ impl Admitted<'_> {
         Ok((found.handles, self.nodes.everywhere(ReturnCode::SUCCESS)))
     }
 
-    /// Returns all matching keys, or at least the first `limit`.
+    /// Returns the handles of the matching keys, and the total number of matches. With a `limit`,
+    /// the list may be cut short, but its first `limit` entries are complete.
     fn first_matches(
         &self,
         request: &FindKey,
@@ -224,8 +228,9 @@ impl Admitted<'_> {
         self.check()?;
         let login = self.session.login()?;
         let search = self.search(request, hidden, login);
-        // Apply `limit` only if the database can count the remaining matches. Its count is wrong if
-        // some nodes lack keys, or in a guest session (no login), which can't open every key.
+        // Stopping at `limit` means relying on the database's count for the total. That count can
+        // be wrong if a node is missing keys, or in a session without a login, which can't read
+        // every key. In those cases, read all matches.
         let stores_can_count = self.nodes.hold_everything() && !self.session.is_guest();
         let limit = limit.filter(|_| stores_can_count);
         let (wants_session_keys, wants_token_keys) =
@@ -270,7 +275,7 @@ impl Admitted<'_> {
         let is_officer = LoginType::of(login.user_type()) == LoginType::CryptoOfficer;
         let check_value = request.check_value.as_ref();
         let others = request.shared_with.iter().copied().filter(|other| *other != login.user);
-        // The SDK 3 tools don't support ML-DSA.
+        // Hide ML-DSA keys from the SDK 3 tools, which don't support them.
         let ml_dsa = (self.session.client() == ClientSdk::Three).then_some(ML_DSA);
         KeySearch {
             filter: KeyFilter {
@@ -301,11 +306,11 @@ impl Admitted<'_> {
         Ok(())
     }
 
-    /// Returns the handle, owner and sharing list of each token key that `user` owns or shares.
-    /// Only keys held by a node that is up are included. User 0 means all users.
+    /// Returns the handle, owner and sharing list of each token key that is owned by or shared with
+    /// `user`. Only keys held by a node that is up are included. User 0 means all users.
     fn users_of_held_keys(&self, user: UserId) -> Outcome<Vec<(u64, UserId, Vec<UserId>)>> {
-        // `visible_to` also matches all keys of the given class. Pass class 0, which no key has, to
-        // leave out other users' public keys.
+        // The second value in `visible_to` is a class that matches whoever owns the key, normally
+        // public keys. Those aren't wanted here, so pass 0, which no key has as its class.
         let visible_to = (user != 0).then_some((user, 0));
         let search = KeySearch::from(&KeyFilter { visible_to, ..KeyFilter::default() });
         let mut keys = self.session.state().read().users_of_keys(&search)?;
@@ -336,7 +341,7 @@ mod tests {
     use crate::test_support::{cluster, logged_in};
 
     #[test]
-    fn officer_key_lookups_report_storage_failure_if_the_login_check_fails() {
+    fn key_lookup_by_officer_fails_if_the_user_table_cannot_be_read() {
         let requests: [fn(&Admitted<'_>) -> ReturnCode; 3] = [
             |request| request.find_any_key(Handle(6)).status.code,
             |request| request.describe_key(Handle(6)).status.code,

@@ -9,7 +9,7 @@ use crate::types::{
 /// The result of reading attributes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum AttributeDump {
-    /// The requested attribute.
+    /// A single attribute and its value.
     One(Attribute, AttributeValue),
     /// All attributes of the key, sorted by attribute number.
     All(Vec<(Attribute, AttributeValue)>),

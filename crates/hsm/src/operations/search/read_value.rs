@@ -18,7 +18,8 @@ impl Admitted<'_> {
     }
 
     /// Returns a secret key as raw bytes or a private key as PKCS#8, even if the key is sensitive.
-    /// AWS's Java provider unwraps such keys outside the HSM.
+    /// This emulates AWS's Java provider, which gets the plaintext by unwrapping the key outside
+    /// the HSM.
     ///
     /// Fails with 0xc6 (access denied) if another user owns the key, or 0xb8 (use not permitted) if
     /// it isn't extractable or may only be wrapped by a trusted key.

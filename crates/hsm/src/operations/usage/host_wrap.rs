@@ -12,7 +12,7 @@ use crate::types::{Answer, Attribute, Handle, KEY_ENCRYPTION_KEY, KeyType, Refus
 pub enum HostWrap {
     /// Pads the bytes (PKCS#5) and wraps them (RFC 3394).
     Wrap,
-    /// Unwraps the bytes and removes the padding.
+    /// Unwraps the client's data (RFC 3394) and removes its PKCS#5 padding.
     Unwrap,
 }
 

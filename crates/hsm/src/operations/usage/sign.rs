@@ -41,8 +41,8 @@ impl Admitted<'_> {
     /// Verifies a signature with a public key.
     ///
     /// Fails with 0x32 (invalid user input) if the mechanism doesn't match the key, or 0x1b (bad
-    /// PKCS data) if the signature is invalid. In the latter case, the response still has a
-    /// verdict.
+    /// PKCS data) if the signature is invalid. For an invalid signature, the response still
+    /// contains a `Verdict` that gives the reason.
     #[must_use]
     pub fn verify(
         &self,
@@ -94,7 +94,8 @@ impl Admitted<'_> {
             let mut permit = self.permit();
             let open = self.key_for(key, Attribute::Verify, &mut permit)?;
             scheme.check(&open.key, Class::Public)?;
-            // All users can use public keys, so only secret keys need quorum approvals.
+            // Verification uses either a public key or, for a MAC, a secret key. Public keys have
+            // no quorum, so only a secret key can need approvals.
             if open.key.class == Class::Secret {
                 self.redeem(&mut permit)?;
             }

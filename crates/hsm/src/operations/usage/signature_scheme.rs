@@ -13,7 +13,7 @@ use crate::types::{Class, Key, KeyType, OpenKey, Outcome, Reason, Refusal};
 /// Selects the signing or MAC algorithm, and the form of its input.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SignatureScheme {
-    /// A message digest, as computed by [`HashScheme::hash`].
+    /// A signature scheme whose input is a message digest, as computed by [`HashScheme::hash`].
     Hash(HashScheme),
     /// Raw RSA: a block that the caller has padded, which must be less than the modulus.
     Block,
@@ -42,8 +42,10 @@ impl MessageScheme {
 
 impl SignatureScheme {
     /// Checks that a key is compatible with the scheme. `half` is the half of a key pair (public or
-    /// private) that the operation needs. For hashes and raw blocks, an incompatible key fails
-    /// later, when it is used.
+    /// private) that the operation needs.
+    ///
+    /// For `Hash` and `Block`, the key's type and class aren't checked here. The wrong kind of key
+    /// causes an error during signing or verification instead.
     pub(crate) fn check(self, key: &Key, half: Class) -> Outcome<()> {
         let fits = match self {
             Self::Hash(HashScheme::Pss(hash, salt)) => {

@@ -13,7 +13,8 @@ const MINIMUM_ORDER_BITS: u16 = 224;
 /// The minimum RSA or DSA modulus size in bits that provides 112 bits of security.
 const MINIMUM_MODULUS_BITS: u32 = 2048;
 
-/// The error text for PKCS#1 v1.5 padding, which FIPS mode forbids.
+/// The end of the error message for PKCS#1 v1.5 padding in FIPS mode. It names what is forbidden
+/// and what to use instead.
 pub const PKCS1: &str = "the padding of PKCS #1 v1.5: use OAEP";
 
 /// Whether a curve provides at least 112 bits of security.

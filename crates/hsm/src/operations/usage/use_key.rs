@@ -1,4 +1,4 @@
-//! The checks that precede the use of a key: its attributes, its strength and its quorum.
+//! Checks whether a key may be used for an operation, based on its attributes, strength and quorum.
 
 use crate::cluster::settings::Firmware;
 use crate::crypto::seal;
@@ -23,25 +23,28 @@ impl Admitted<'_> {
         weakness.map_or(Ok(()), |weakness| Err(weakness.into()))
     }
 
-    /// Rejects a legacy algorithm that FIPS mode has forbidden since 2024. See
-    /// [`Admitted::refuses_legacy`].
+    /// Rejects the legacy algorithm named by `what`, such as Triple DES, if FIPS mode forbids it.
     ///
     /// # Errors
-    /// Fails with 0xb3 (policy violation) if this session is subject to those rules.
+    /// Fails with 0xb3 (policy violation) if [`Admitted::refuses_legacy`] is true.
     pub(crate) fn check_legacy(&self, what: &str) -> Outcome<()> {
         if self.refuses_legacy() { Err(Reason::fips_mode(what).into()) } else { Ok(()) }
     }
 
-    /// Whether FIPS mode rejects legacy algorithms, as on AWS since 2024: Triple DES, and PKCS#1
-    /// v1.5 padding for encryption and wrapping. Client SDK 3 on `Firmware::First` is exempt.
+    /// Returns true if this session must not use Triple DES, or PKCS#1 v1.5 padding for encryption
+    /// and wrapping. FIPS mode forbids both, as it has on AWS since 2024. Client SDK 3 on
+    /// first-generation firmware is exempt.
     pub(crate) fn refuses_legacy(&self) -> bool {
         let is_current = self.session.client() == ClientSdk::Five
             || self.nodes.settings().firmware == Firmware::Later;
         self.fips_mode() && is_current
     }
 
-    /// Opens a key that the user can see, and checks that `attribute` permits the use. Adds any
-    /// required quorum approvals to `permit`, which the caller must redeem before using the key.
+    /// Loads and decrypts a key for an operation, and checks that `attribute`, such as SIGN, is set
+    /// on it.
+    ///
+    /// If the key needs quorum approval, that is recorded in `permit`. Pass `permit` to `redeem`
+    /// before using the key, to check and consume the approvals.
     pub(crate) fn key_for(
         &self,
         handle: Handle,
@@ -99,8 +102,8 @@ impl Admitted<'_> {
             && self.open_key(handle)?.key.booleans.has(Attribute::Trusted))
     }
 
-    /// Opens an AES key that wraps exported keys or unwraps imported ones. The HSM's own key
-    /// encryption key (handle 4) does both.
+    /// Returns the material of the AES key that wraps a key for export, or unwraps one on import.
+    /// `handle` may be 4, the HSM's built-in key encryption key, which allows both uses.
     pub(crate) fn transport_key(
         &self,
         handle: Handle,
@@ -114,8 +117,9 @@ impl Admitted<'_> {
             let key = seal::derived_key(KEY_ENCRYPTION_KEY_CONTEXT, user.cluster_key);
             return Ok(zeroize::Zeroizing::new(key.to_vec()));
         }
-        // Require the key's quorum for wrapping, even if `attribute` is ENCRYPT or DECRYPT. The
-        // requirement that `key_for` adds goes to a throwaway permit.
+        // The key is used for wrapping, so its wrapping quorum applies even if `attribute` is
+        // ENCRYPT or DECRYPT. `key_for` would pick the quorum from `attribute`, so give it a
+        // temporary permit and add the right quorum below.
         let open = self.key_for(handle, attribute, &mut self.permit())?;
         permit.require(&open.key, self.session.client().wrapping_service(&open.key));
         if open.key.key_type != KeyType::Aes {
@@ -133,7 +137,7 @@ mod tests {
     use crate::types::{Class, KeyTemplate, LoginType};
 
     #[test]
-    fn wrap_with_trusted_key_is_exported_only_under_trusted_key() {
+    fn exporting_key_marked_wrap_with_trusted_requires_a_trusted_wrapping_key() {
         let cluster = cluster();
         let mut session = logged_in(&cluster, "example_user");
         let mut request = session.begin(Operation::Create);

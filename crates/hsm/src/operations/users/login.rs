@@ -25,8 +25,9 @@ impl Admitted<'_> {
         )
     }
 
-    /// Like [`Admitted::log_in`], but for logins on several nodes and with a second factor. A wrong
-    /// password counts once, even if it is sent to several nodes.
+    /// Like [`Admitted::log_in`], but `attempt` can supply a second factor. It can also mark a
+    /// password that another node just rejected, so that the failure counts only once toward the
+    /// account lockout.
     pub fn log_in_with(
         &mut self,
         login_type: LoginType,
@@ -112,7 +113,8 @@ impl Admitted<'_> {
         })
     }
 
-    /// Logs a user in, and returns the user table as it was at that moment.
+    /// Authenticates a user and logs the session in. Returns the user rows that were read for this,
+    /// so that the caller can work out the result on the other nodes.
     fn begin_login(
         &mut self,
         login_type: LoginType,
@@ -136,8 +138,8 @@ impl Admitted<'_> {
         Ok(users)
     }
 
-    /// Returns each node's status for a login that the session's node has accepted. On other nodes,
-    /// the user may be missing or have a different password.
+    /// Returns the result of a login on each node. The login has already succeeded on the session's
+    /// node, but another node may lack the user or have a different password for them.
     fn login_on_each(
         &self,
         users: &[UserRow],

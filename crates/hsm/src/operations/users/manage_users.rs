@@ -16,12 +16,13 @@ use crate::types::{
     ReturnCode, UserId, UserType,
 };
 
-/// Whether, and how often, a change to a user needs quorum approval from officers.
+/// When a change to a user account needs quorum approval from officers.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ApprovalRule {
     /// No approval is needed, because users are changing their own account.
     Never,
-    /// Approval is needed once. Repeating the same change on another node needs no new approval.
+    /// The change needs approval on the first node that it is made on. Repeating it on other nodes
+    /// needs no new approval.
     Once,
     /// Approval is needed separately for each node.
     Always,
@@ -34,12 +35,13 @@ pub struct Credentials {
     second_factor: Option<QuorumKey>,
     /// Whether to keep the user's existing second factor if no new one is given.
     keeps_factor: bool,
-    /// Whether to remove the registered quorum key from a user who has no second factor.
+    /// Whether a password change also removes the user's registered quorum key. The change fails if
+    /// that key is being kept as the user's second factor.
     drops_quorum_key: bool,
 }
 
 impl Credentials {
-    /// Keeps the user's second factor.
+    /// Makes a password change keep the user's existing second factor, instead of removing it.
     #[must_use]
     pub fn with_old_factor(self) -> Self {
         Self { keeps_factor: true, ..self }
@@ -172,7 +174,8 @@ impl Admitted<'_> {
                 let mut row = credentials
                     .password
                     .row(user.id, &user.name, user_type, cluster_key, random)?;
-                // Removing a user's second factor also removes their registered quorum key.
+                // The second factor is removed unless the caller chose to keep it. It is the same
+                // key as the user's quorum key, so removing it also clears `quorum_key` below.
                 row.second_factor = user.second_factor && credentials.keeps_factor;
                 if row.second_factor && credentials.drops_quorum_key {
                     let reason =
@@ -267,7 +270,7 @@ impl Admitted<'_> {
         })
     }
 
-    /// Sets the pending audit event for a request that creates a user.
+    /// Prepares the audit log entry for a request that creates a user.
     pub(crate) fn announce_new_user(&self, login_type: LoginType, name: &str) {
         let action = match login_type {
             LoginType::CryptoUser => Action::CreateUser,
@@ -345,14 +348,14 @@ fn user_on(change: &Change<'_>, node: NodeId, user: UserId) -> Outcome<UserRow> 
     row.ok_or_else(|| ReturnCode::UNKNOWN_USER.into())
 }
 
-/// Checks that a user can be deleted: they own no keys, and each key that is shared with them keeps
-/// enough users to approve its use.
+/// Checks that deleting a user won't make any key unusable. The user must own no keys, and each key
+/// that is shared with them must still be able to reach its quorum without them.
 fn check_keys(view: &View<'_>, user: UserId, cluster_key: &SealingKey) -> Outcome<()> {
     let mut users = view.users()?;
     users.retain(|row| row.id != user);
     let shared = KeyFilter { shared_with: vec![user], ..KeyFilter::default() };
     for handle in view.find_keys(&shared)? {
-        // A damaged key can't be used anyway.
+        // Skip damaged keys. They are already unusable, so they shouldn't block the deletion.
         let Some(row) = unless_damaged(view.key(handle))?.flatten() else { continue };
         let Ok(OpenKey { key, .. }) = keys::open_row(&row, true, cluster_key) else { continue };
         let (left, m_value) = (tokens::count_approvers(&key, &users), key.highest_m_value());

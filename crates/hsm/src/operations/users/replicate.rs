@@ -51,7 +51,8 @@ impl Admitted<'_> {
             }
             let is_outdated = Cell::new(false);
             let copied = self.change_users(ApprovalRule::Once, None, |change, cluster_key, _| {
-                // Another process may have copied the user meanwhile.
+                // If the user table changed since it was read above, another process may have just
+                // replicated this user, so start over.
                 is_outdated.set(change.read().user_rows()? != rows);
                 if is_outdated.get() {
                     return Err(ReturnCode::IN_PROGRESS.into());
@@ -70,8 +71,8 @@ impl Admitted<'_> {
 
     /// Whether all nodes already have `copy`. Fails if it conflicts with an existing user.
     fn has_copy(&self, rows: &[UserRow], copy: &UserRow) -> Outcome<bool> {
-        // The copy must keep the user's ID, because the record that the password decrypts is bound
-        // to that ID.
+        // A user can't be given a different ID in the destination, because the ID is bound into
+        // their password-encrypted record. An ID conflict is therefore an error.
         let taken = |reason: &str| Refusal::explained(ReturnCode::USER_EXISTS, reason.to_owned());
         let latest = known_to(rows, None);
         let Some(known) = latest.iter().find(|row| has_name(row, &copy.name)) else {
@@ -146,13 +147,15 @@ fn is_locked(user: &UserRow) -> bool {
     user.login_failures >= MAX_LOGIN_FAILURES
 }
 
-/// The fields that replication never overwrites: the role, quorum key and second factor.
+/// Returns a user's role, quorum key and whether they have a second factor. Replication fails if
+/// these differ between the two clusters.
 fn account_of(user: &UserRow, cluster_key: &SealingKey) -> Outcome<(u8, Option<QuorumKey>, bool)> {
     let quorum_key = user.quorum_key.as_ref().map(|_| users::quorum_key(user, cluster_key));
     Ok((user.user_type, quorum_key.transpose()?, user.second_factor))
 }
 
-/// The password, identified by its unique salt, and the lockout state.
+/// Returns a user's password salt and whether they are locked out. Salts are unique, so equal salts
+/// mean equal passwords.
 fn password_and_lockout(user: &UserRow) -> (&[u8], bool) {
     (&user.salt, is_locked(user))
 }

@@ -59,7 +59,7 @@ fn node_that_missed_a_user_change_keeps_the_old_version() {
     assert_eq!(log_in(&cluster, 0, "carol", "first_pwd"), ReturnCode::SUCCESS);
     assert_eq!(log_in(&cluster, 1, "carol", "first_pwd"), ReturnCode::UNKNOWN_USER_NAME);
 
-    // Copying the user to node 1 removes that node's override row.
+    // A separate row records that node 1 lacks the user. Copying the user there removes that row.
     let copied = officer[0].begin(Operation::Create).copy_user(7, 1).status.code;
     assert_eq!((copied, rows(&officer[0])), (ReturnCode::SUCCESS, vec![(7, None)]));
     let again = officer[0].begin(Operation::Create).copy_user(7, 1).status.code;
@@ -167,7 +167,8 @@ fn password_alone_cannot_replace_or_bypass_a_second_factor() {
     assert_eq!(register("carol", "carol_pwd"), ReturnCode::LOGIN_FAILURE);
     assert_eq!(register("trent", "example_pwd"), ReturnCode::SUCCESS);
 
-    // A node that missed the removal of the second factor still requires it.
+    // Remove the second factor on nodes 0 and 2 by changing the password. Node 1 must still require
+    // it.
     let without = officer[0].new_credentials("other_pwd", None).value.unwrap();
     for node in [0, 2] {
         let mut request = officer[node].begin(Operation::Set);
@@ -245,8 +246,8 @@ fn request_fails_if_its_user_is_deleted_concurrently() {
         assert_eq!(code, ReturnCode::NOT_LOGGED_IN, "{number}");
     }
 
-    // `register_quorum_key` needs no login. It authenticates again after the concurrent deletion,
-    // and no longer finds the user.
+    // `register_quorum_key` takes a password instead of a login. If the user is deleted after the
+    // password check, it starts over and reports an unknown user.
     delete_meanwhile(&cluster, LoginType::CryptoUser, "bob");
     let mut anybody = cluster.session().unwrap();
     let mut request = anybody.begin(Operation::Set);
@@ -281,7 +282,8 @@ fn concurrent_user_deletion_cannot_leave_key_below_quorum() {
     let deleted = request.delete_user(LoginType::CryptoUser, "trent").status.code;
     assert_eq!(deleted, ReturnCode::M_VALUE_TOO_LARGE);
 
-    // The quorum is also rechecked when a key is created or unshared.
+    // Creating or unsharing a key must also fail if a concurrent deletion leaves it too few users.
+    // Carol is created to be the user who gets deleted.
     let password = credentials(&mut admin, "example_pwd");
     let create = |admin: &mut Session| create(admin, "carol", &password);
     assert_eq!(create(&mut admin), ReturnCode::SUCCESS);
@@ -301,7 +303,7 @@ fn concurrent_user_deletion_cannot_leave_key_below_quorum() {
 }
 
 #[test]
-fn self_deletion_and_unreachable_quorum_are_rejected() {
+fn officer_cannot_delete_self_or_set_quorum_above_number_of_approvers() {
     let (_, mut officer) = officer();
     let mut request = officer[0].begin(Operation::Delete);
     let own = request.delete_user(LoginType::CryptoOfficer, "admin").status.code;
