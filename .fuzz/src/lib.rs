@@ -177,7 +177,8 @@ pub fn wrapped_key_seeds() -> Vec<Vec<u8>> {
         for number in 4..13 {
             let mechanism = Mechanism::from_number(number).unwrap();
             for header in [true, false] {
-                // RSA wraps with the public key, whose handle precedes the private key's.
+                // RSA wrapping needs the public key. `unwrapper.rsa` is the private key's handle,
+                // and the public key's handle is one less.
                 let wrapping_key = unwrapper.key(mechanism);
                 let wrapping_key = if wrapping_key == unwrapper.rsa {
                     Handle(wrapping_key.0 - 1)
@@ -226,7 +227,8 @@ impl Masker {
     }
 }
 
-/// Inserts the input as a masked object, both as is and sealed with the cluster's masking key.
+/// Fuzzes importing a masked object (an encrypted key backup) into the cluster. `data` is tried as
+/// is, and then encrypted with the cluster's masking key so that it gets past decryption.
 pub fn masked_object(data: &[u8]) {
     MASKER.with_borrow_mut(|masker| {
         masker.hsm.begin_without_fault().insert_masked_object(data, 0);
@@ -267,7 +269,8 @@ pub fn masked_object_seeds() -> Vec<Vec<u8>> {
     })
 }
 
-/// Uses the input as a quorum token file, both as is and as a single record with a valid MAC.
+/// Fuzzes approving and deleting quorum tokens, with `data` as the token file. A second attempt
+/// cuts `data` down to at most one token and appends a valid MAC, to get past the MAC check.
 pub fn token_file(data: &[u8]) {
     let approval = Approval {
         user_type: UserType::CryptoUser,
@@ -330,7 +333,8 @@ impl Console for NullConsole {
     }
 }
 
-/// Runs `approveToken` with the input as its template. Any files that the template names are read.
+/// Fuzzes `approveToken -af FILE`, with `data` as the contents of `FILE`. If `data` names other
+/// files, the command reads them from disk.
 pub fn approval_template(data: &[u8]) {
     MASKER.with_borrow_mut(|masker| {
         let file = masker.directory.path().join("template");

@@ -36,8 +36,8 @@ const BULK: [(&str, usize); 2] =
 /// The number of keys that SoftHSM2 generates for one measurement.
 const PEER_BULK: usize = 200;
 
-/// Arguments that make this benchmark, run as a child process, generate EC key pairs or AES keys in
-/// SoftHSM2.
+/// The argument that makes a child process of this benchmark generate EC key pairs in SoftHSM2.
+/// `PEER_KEYS` does the same for AES keys.
 const PEER_PAIRS: &str = "softhsm2-key-pairs";
 const PEER_KEYS: &str = "softhsm2-keys";
 

@@ -30,7 +30,8 @@ fn main() {
     println!("{:<24}{size:>8.1} MiB", "the program's file");
 }
 
-/// Milliseconds to the first prompt, and the resident memory at that point in MiB.
+/// Starts `program` and waits for its first prompt. Returns the time that took (in milliseconds)
+/// and the program's resident memory (in MiB).
 fn measure(program: &str, arguments: &[&str]) -> (f64, f64) {
     let start = Instant::now();
     let mut child = Command::new(program)

@@ -1,6 +1,8 @@
-//! Times each command on a default cluster with 1,500 keys, and on one with 15,000 keys where
-//! another 20,000 were created and deleted:
-//! `cargo bench --profile dist -p kmu-benches --bench scale [-- postgres]`.
+//! Measures how each command's time grows with the number of keys. It compares a default cluster of
+//! 1,500 keys with a cluster of 15,000. In the larger one, another 20,000 keys have been created
+//! and deleted.
+//!
+//! Run it with `cargo bench --profile dist -p kmu-benches --bench scale [-- postgres]`.
 //!
 //! It measures CPU time for SQLite, and elapsed time for PostgreSQL so that the server's work is
 //! included. Client startup and login time is subtracted.
@@ -13,8 +15,8 @@ use kmu_test_support::library_name;
 use kmu_test_support::postgres::Server;
 use kmu_test_support::scale::{CASES, Case, FullCluster};
 
-/// How many times each measurement is repeated. Keep this small: the keys that the runs generate
-/// must fit within the larger cluster's key limit.
+/// How many times each measurement is repeated. Keep this small: the runs generate keys, which must
+/// not push the 15,000-key cluster over its key limit.
 const RUNS: usize = 3;
 const COMMANDS_PER_RUN: usize = 100;
 

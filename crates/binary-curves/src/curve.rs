@@ -47,7 +47,7 @@ pub(super) trait CurveGroup: Sync {
 
 /// The domain parameters of the curve y² + xy = x³ + ax² + b, in hexadecimal.
 pub(super) struct Constants {
-    /// The coefficient a: 0 or 1 on all ten curves.
+    /// The coefficient a, which is 0 or 1 on every curve that this crate supports.
     pub(super) a: &'static str,
     /// The coefficient b: 1 on the Koblitz curves.
     pub(super) b: &'static str,
@@ -68,7 +68,8 @@ pub(super) struct Curve<const WORDS: usize> {
     /// Precomputed multiples of the generator, built after [`MULTIPLES_WITHOUT_TABLE`]
     /// multiplications.
     table: OnceLock<Table<WORDS>>,
-    /// Counts the generator multiplications done before the table was built.
+    /// How many times the generator has been multiplied without `table`. This determines when
+    /// `table` is built.
     multiples: AtomicU32,
     /// The Frobenius map, computed on first use. `None` unless this is a Koblitz curve.
     frobenius: OnceLock<Option<Frobenius>>,
@@ -99,8 +100,8 @@ impl<const WORDS: usize> Curve<WORDS> {
         self.order_words.iter().rev().flat_map(|word| word.to_be_bytes()).collect()
     }
 
-    /// Multiplies the generator by a scalar that is less than its order and has the same byte
-    /// length.
+    /// Multiplies the generator by `scalar`. The scalar must be less than the generator's order n,
+    /// and be encoded in as many bytes as n.
     fn generator_multiple(&self, scalar: &[u8]) -> Option<Point<WORDS>> {
         let by_ladder = || self.equation.multiply(scalar, self.generator).into_option();
         if self.table.get().is_none()

@@ -10,7 +10,7 @@ use crate::error::Error;
 pub struct Signature {
     /// The x coordinate of nonce · G, modulo n, where G is the base point.
     pub r: Vec<u8>,
-    /// (hash + r · private key) / nonce, modulo n.
+    /// The signature's second integer: s = (hash + r · private key) / nonce, modulo n.
     pub s: Vec<u8>,
 }
 

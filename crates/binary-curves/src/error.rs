@@ -6,7 +6,8 @@ pub enum Error {
     /// The private key has the wrong length, is zero, or is not below the order of the base point.
     #[error("the private key has the wrong length or is out of range")]
     Secret,
-    /// The point's encoding or length isn't the one that this function expects.
+    /// The encoded point has the wrong length or prefix byte, e.g. it is compressed where an
+    /// uncompressed point is required.
     #[error("the point has the wrong form or length")]
     PointForm,
     /// A coordinate has bits above the degree of the field.

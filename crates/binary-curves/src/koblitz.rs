@@ -21,7 +21,7 @@ pub(super) struct Frobenius {
     mu_is_negative: Choice,
     /// δ = (τ^m - 1) / (τ - 1), which maps every point in the subgroup to infinity.
     annihilator: Integer<U896>,
-    /// The norm of δ, which is the order of the subgroup.
+    /// The order of the subgroup, computed as the norm of `annihilator`.
     order: NonZero<U896>,
 }
 
@@ -86,7 +86,8 @@ impl Frobenius {
         bytes[start..].copy_from_slice(scalar);
         let scalar = U896::from_be_slice(&bytes);
 
-        // The quotient is the scalar times the conjugate of δ, divided by the norm.
+        // To divide the scalar by δ (`annihilator`), multiply it by the conjugate of δ and divide
+        // by the norm of δ (`order`).
         let [d0, d1] = self.annihilator;
         let quotient = |coefficient: U896| {
             let negative = coefficient.as_int().is_negative();
@@ -144,7 +145,8 @@ mod tests {
 
     impl<const WORDS: usize> Subgroup<WORDS> {
         fn new() -> Self {
-            // The three-word curve, sect163k1, is the only SEC 2 Koblitz curve with a = 1.
+            // Of the SEC 2 Koblitz curves, only sect163k1 has a = 1. Its field elements take three
+            // 64-bit words.
             let a = if WORDS == 3 { Element::ONE } else { Element::ZERO };
             let equation = Equation { a, b: Element::ONE };
             let frobenius = Frobenius::new(&equation).unwrap();

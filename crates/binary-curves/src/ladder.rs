@@ -48,7 +48,7 @@ impl<const WORDS: usize> Equation<WORDS> {
 }
 
 impl<const WORDS: usize> Ladder<WORDS> {
-    /// Swaps the two points in constant time if `choice` is true.
+    /// Swaps `self.lower` and `self.upper` in constant time if `choice` is true.
     fn swap(&mut self, choice: Choice) {
         self.lower.x.ct_swap(&mut self.upper.x, choice);
         self.lower.z.ct_swap(&mut self.upper.z, choice);
@@ -70,8 +70,10 @@ impl<const WORDS: usize> Ladder<WORDS> {
         lower.z = x_square * z_square;
     }
 
-    /// Recovers the affine coordinates of P = `lower` from P, P + `base` and `base`, with one
-    /// inversion. See lemma 3 and Mxy in López and Dahab.
+    /// Converts the ladder's result, `self.lower`, to an affine point. The ladder tracks only x
+    /// coordinates, so y is recovered from `base` and `self.upper`, which is `self.lower` + `base`.
+    ///
+    /// This takes one inversion. See lemma 3 and the algorithm "Mxy" in López and Dahab.
     fn recover(&self, base: Point<WORDS>) -> CtOption<Point<WORDS>> {
         let Self { lower, upper } = self;
         let Point { x, y } = base;
@@ -83,7 +85,8 @@ impl<const WORDS: usize> Ladder<WORDS> {
         let slope = (product + (x.square() + y) * zz) * inverse;
         let affine_y = (x + affine_x) * slope + y;
 
-        // P + base is the point at infinity when P = -base.
+        // If `upper.z` is zero, `upper` = `lower` + `base` is the point at infinity. The formulas
+        // above don't apply then, and the result is the negative of `base`.
         let is_negative = upper.z.is_zero();
         let point = Point { x: affine_x, y: affine_y }.ct_select(&base.negate(), is_negative);
         CtOption::new(point, !lower.z.is_zero())

@@ -18,9 +18,10 @@ const MODULI: [Modulus; 5] = [
 ];
 
 impl Modulus {
-    /// Returns the modulus for the field whose elements are `words` words long. Each field has a
-    /// different word count, so the count identifies the field at the type level. Any other count
-    /// is a compile-time error, because only tests call this outside const contexts.
+    /// Returns the modulus of the field whose elements are `words` words long. No two fields have
+    /// the same word count.
+    ///
+    /// Panics if there is no such field. In a const context, that is a compile-time error.
     pub(super) const fn of_words(words: usize) -> &'static Self {
         let mut i = 0;
         while MODULI[i].degree.div_ceil(64) != words {
@@ -32,9 +33,10 @@ impl Modulus {
 
 /// Reduces a double-width product, given as its low and high halves, modulo the field's polynomial.
 ///
-/// Because x^m is congruent to the sum of the lower terms, bits at and above x^m are shifted down
-/// by m and up again by each term: whole words first, from the top, then the partial word above
-/// x^m. No term exceeds m - 64, so a word only folds into lower words.
+/// The polynomial is x^m plus a few lower terms x^t, so x^m is congruent to the sum of those terms.
+/// Bits at or above position m are therefore shifted down by m - t for each t, and added back in.
+/// Whole words are handled first, from the top, and then the word that contains bit m. Because t is
+/// at most m - 64, a whole word affects only the words below it.
 pub(super) fn reduce<const WORDS: usize>(mut product: [[u64; WORDS]; 2]) -> [u64; WORDS] {
     let Modulus { degree, terms } = const { Modulus::of_words(WORDS) };
     let words = product.as_flattened_mut();

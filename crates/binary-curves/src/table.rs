@@ -15,7 +15,8 @@ use crate::projective::Projective;
 /// The window width: the number of bits per digit.
 const WIDTH: usize = 5;
 
-/// The largest magnitude of a digit, which is the number of entries per position.
+/// The number of points that a `Table` stores for each digit of a scalar. This is also the largest
+/// absolute value of a signed digit.
 const ENTRIES: usize = 1 << (WIDTH - 1);
 
 /// Precomputed multiples of a fixed point.
@@ -26,9 +27,10 @@ pub(super) struct Table<const WORDS: usize> {
 }
 
 impl<const WORDS: usize> Table<WORDS> {
-    /// Builds the table for scalars of up to `bits` bits. Variable time.
+    /// Precomputes the multiples of `point` that are needed for scalars of up to `bits` bits. Runs
+    /// in variable time.
     ///
-    /// The points of all positions are converted to affine form together, to share one inversion.
+    /// The multiples are converted to affine coordinates in batches, with one inversion per batch.
     pub(super) fn new(equation: &Equation<WORDS>, point: Point<WORDS>, bits: usize) -> Self {
         let mut power = Projective::from(point);
         // Cover one extra bit, because the top digit can carry.
@@ -47,8 +49,8 @@ impl<const WORDS: usize> Table<WORDS> {
                 .zip(&powers)
                 .zip(&firsts)
                 .map(|((multiple, power), first)| match entry {
-                    // Entry 1 is `power` + `power`, which `add` can't compute. No other entry adds
-                    // a point to itself.
+                    // The second multiple is `power` + `power`. `add` can't add a point to itself,
+                    // so double it instead.
                     1 => power.double(equation),
                     _ => Projective::from(*multiple).add(equation, first),
                 })
@@ -59,9 +61,11 @@ impl<const WORDS: usize> Table<WORDS> {
         Self { positions: (0..firsts.len()).map(position).collect() }
     }
 
-    /// Multiplies the point by a big-endian scalar no longer than the table was built for. Returns
-    /// `None` if the result is infinity, and for scalars that lead to an addition of equal or
-    /// opposite points, which are too rare to occur by chance.
+    /// Multiplies the table's point by a big-endian scalar, which must fit in the number of bits
+    /// passed to `new`.
+    ///
+    /// Returns `None` if the result is infinity, or if a step adds two equal or opposite points.
+    /// The chance of that is negligible for a random scalar.
     pub(super) fn multiply(
         &self,
         equation: &Equation<WORDS>,
@@ -80,7 +84,7 @@ impl<const WORDS: usize> Table<WORDS> {
     }
 }
 
-/// A digit from -15 to 16.
+/// One 5-bit window of a scalar, recoded as a signed digit from -15 to 16.
 #[derive(Clone, Copy)]
 struct Digit {
     magnitude: u32,
@@ -104,7 +108,8 @@ fn signed_digit(number: u32) -> (Digit, u32) {
     (Digit { magnitude, negative: Choice::from_u8_lsb(carry as u8) }, carry)
 }
 
-/// Selects a digit's entry in constant time. A zero digit selects the first entry.
+/// Returns `digit` times the point `entries[0]`, by a constant-time lookup in `entries`. If `digit`
+/// is zero, the result is a dummy value that the caller must discard.
 fn select_entry<const WORDS: usize>(
     entries: &[Point<WORDS>; ENTRIES],
     digit: Digit,
@@ -122,7 +127,8 @@ mod tests {
     use crate::field::Element;
     use proptest::prelude::*;
 
-    /// Checks that the table and the ladder give the same result on an arbitrary test curve.
+    /// Checks that `Table::multiply` and the Montgomery ladder (`Equation::multiply`) give the same
+    /// multiple of a point on an arbitrary curve.
     fn agrees<const WORDS: usize>(scalar: &[u8]) {
         let equation: Equation<WORDS> = Equation { a: Element::ONE, b: Element::from_hex("7") };
         let x = ["2", "3", "4", "5", "6", "7", "8", "9"].map(Element::from_hex);

@@ -1,5 +1,5 @@
-//! The client that a front end uses to talk to a cluster. Its threads share one login and a
-//! connection pool.
+//! The client through which a library, such as the PKCS#11 library, sends requests to a cluster.
+//! Threads that use the same client share one login and one connection pool.
 
 use std::ops::{Deref, DerefMut};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
@@ -87,8 +87,8 @@ struct Connections {
 }
 
 impl Client {
-    /// Opens a cluster as Client SDK 5. `configure` is the tool that edits the client's
-    /// configuration.
+    /// Opens a cluster and returns a client that emulates Client SDK 5. `configure` is the name of
+    /// the configuration tool to suggest in error messages, such as `configure-pkcs11`.
     pub fn open(config: &ClusterConfig, configure: &str) -> Result<Self, Error> {
         Self::open_as(config, configure, |_| Library::Aws5)
     }
@@ -328,7 +328,7 @@ pub struct LoginGuard<'a> {
 }
 
 impl LoginGuard<'_> {
-    /// Logs a user in. `command` is the name that fault lines use to match this request.
+    /// Logs a user in. `command` names the request for fault injection, e.g. `C_Login`.
     pub fn log_in(
         &mut self,
         command: &str,
@@ -379,7 +379,8 @@ pub fn update<T, E: From<Error>>(
     Ok(changed)
 }
 
-/// Builds the metadata for a request. `command` is the name that fault lines match against.
+/// Builds the description of a request that injected faults are matched against. `command` is the
+/// request's name, e.g. `C_Sign`.
 #[must_use]
 pub fn request(command: &str, operation: Operation) -> RequestInfo<'_> {
     RequestInfo { command, operation, user: None }

@@ -23,13 +23,14 @@ pub struct Frontend {
     name: &'static str,
     /// The logger, which is configured when the configuration file is read.
     pub log: Logger,
-    /// The ID of the process that last called `clusters`, and the result. A forked child sees a
-    /// different ID and reuses the result on its first call.
+    /// The last result of `clusters`, and the ID of the process that computed it. This is kept so
+    /// that a forked child can reuse its parent's result. The ID is how the fork is detected.
     last: Mutex<Option<(u32, Vec<ClusterConfig>)>>,
 }
 
 impl Frontend {
-    /// Creates a front end. `name` is the `NAME` in `cloudhsm-NAME.cfg`, such as `pkcs11`.
+    /// Creates the configuration state for one library. `name` selects its configuration file, e.g.
+    /// `pkcs11` selects `cloudhsm-pkcs11.cfg`.
     #[must_use]
     pub const fn new(name: &'static str, log: Logger) -> Self {
         Self { name, log, last: Mutex::new(None) }
@@ -41,9 +42,11 @@ impl Frontend {
         format!("configure-{}", self.name)
     }
 
-    /// Finds the clusters that the program uses. `library` is the path that kmu's library was
-    /// loaded from. A forked child's first call reuses its parent's clusters, because some programs
-    /// clear the child's environment. Later calls read the configuration again.
+    /// Returns the configuration of each cluster that the host program uses. `library` is the path
+    /// that kmu's shared library was loaded from.
+    ///
+    /// Each call reads the configuration again, except the first call after a fork. That one
+    /// returns the parent's result, because some programs clear the child's environment.
     pub fn clusters(
         &self,
         library: Option<&Path>,
@@ -59,9 +62,11 @@ impl Frontend {
         Ok(clusters)
     }
 
-    /// Logs that an injected fault is ignored because it targets a CLI command. Any command name is
-    /// accepted, because only the CLI tools know which commands exist. `supported` tells the user
-    /// which targets this library does support, apart from command groups.
+    /// Handles an injected fault whose target, `command`, isn't one that this library supports.
+    /// Logs that the fault is ignored, and returns a placeholder name that matches no request.
+    ///
+    /// This isn't an error, because `command` may be valid for the command-line tools. `supported`
+    /// is a hint for the log, such as "PKCS#11 faults can target functions such as `C_Sign`".
     pub fn ignore_command(&self, command: &str, supported: &str) -> Option<&'static str> {
         let ignored = format!("the fault for {command} is");
         match misspelled_target(command) {
@@ -79,20 +84,23 @@ impl Frontend {
         Some("a command")
     }
 
-    /// Forgets the clusters and the log's destination, as if the library had just been loaded.
+    /// Clears the cached cluster configurations and log destination, as if the library had just
+    /// been loaded.
     pub fn reset(&self) {
         *self.last() = None;
         self.log.reset();
     }
 
-    /// Whether the cached cluster configurations were inherited from the parent process: this is a
-    /// forked child that hasn't looked them up yet.
+    /// Returns true if this process was forked and still has its parent's cached cluster
+    /// configurations, because it hasn't called `clusters` yet.
     pub fn is_inherited(&self) -> bool {
         self.last().as_ref().is_some_and(|(owner, _)| *owner != forks::process())
     }
 
-    /// Locks the cache of cluster configurations. Don't use `process::lock` here: it lets another
-    /// thread fork while the mutex is being acquired, which could leave it locked in the child.
+    /// Locks `self.last`.
+    ///
+    /// This avoids `process::lock`, which allows forks while it waits. A fork at that moment could
+    /// leave the mutex locked in the child.
     fn last(&self) -> MutexGuard<'_, Option<(u32, Vec<ClusterConfig>)>> {
         self.last.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -126,7 +134,8 @@ pub enum ConfigurationError {
     NoAddress {
         /// The path of the configuration file.
         file: PathBuf,
-        /// The real client's error message, followed by a hint on how to set an address.
+        /// The real client's error message, followed by the command that sets the HSM's IP address,
+        /// such as `configure-pkcs11 -a 10.0.0.1`.
         reason: String,
     },
     /// Any other error, such as an unreadable file or an invalid environment variable.

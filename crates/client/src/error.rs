@@ -12,8 +12,8 @@ pub enum Error {
     OpenFailed(String),
     /// The HSMs require mutual TLS, and the client has no certificate that they trust.
     MutualTls(String),
-    /// A database operation failed outside a request. If it was syncing a change to disk, the
-    /// change was made but might not survive a power failure.
+    /// Syncing a change to disk failed, so the change was made but might not survive a power
+    /// failure. Other database errors outside a request also use this variant.
     SyncFailed(String),
     /// One of the client's own checks rejected the request.
     Forbidden(String),

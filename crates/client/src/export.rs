@@ -1,4 +1,4 @@
-//! Tells whether a key export failed because the HSM denied it, or for another reason.
+//! Distinguishes key exports that the HSM denied from those that failed for another reason.
 
 use kmu_hsm::return_code::ReturnCode;
 

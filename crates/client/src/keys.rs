@@ -67,8 +67,8 @@ impl Client {
         let required = |(number, name)| get(number).ok_or(Error::Missing(name));
         let number = |attribute| required(attribute).map(strip_leading_zeros);
         let curve = || self.curve(required(EC_PARAMS)?);
-        // Whether the point or private value may be a complete DER-encoded key, which is allowed
-        // for Ed25519 or if no curve is specified.
+        // The `EC_POINT` or `VALUE` attribute may hold a whole DER-encoded key instead of a raw
+        // value. That is allowed if the curve is Ed25519 or `EC_PARAMS` is missing.
         let is_encoded = || curve().map_or(get(EC_PARAMS.0).is_none(), Curve::is_edwards);
         Ok(match (class, key_type) {
             (Class::Secret, _) => KeyMaterial::Secret(key_type, required(VALUE)?.to_vec().into()),

@@ -63,14 +63,15 @@ impl Logger {
         self.current.read().unwrap_or_else(PoisonError::into_inner).unwrap_or(&self.initial)
     }
 
-    /// Clears the cached destination, so that the environment variable and the configuration file
-    /// are read again.
+    /// Clears the cached log file and logging settings. The environment variable `self.variable` is
+    /// read again on next use, and `configure` can apply new settings.
     pub(crate) fn reset(&self) {
         let destination = Box::leak(Box::new(Destination::new()));
         *self.current.write().unwrap_or_else(PoisonError::into_inner) = Some(destination);
     }
 
-    /// The log file that the environment variable selects, if it is set.
+    /// Returns the log file named by this logger's environment variable, such as `KMU_PKCS11_LOG`,
+    /// or `None` if the variable is unset or empty.
     pub fn file(&self) -> Option<&PathBuf> {
         let name = || {
             let name = std::env::var_os(self.variable).filter(|name| !name.is_empty())?;

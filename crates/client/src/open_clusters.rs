@@ -14,9 +14,10 @@ use crate::error::Error;
 use crate::posix;
 use crate::process::{PerProcess, lock};
 
-/// The trigger counts of the injected faults in each cluster that this process has opened. The lock
-/// also serializes opening, so that a database that another thread is opening isn't mistaken for
-/// one held by a second copy of the library.
+/// For each cluster that this process has opened, how many times each injected fault has triggered.
+///
+/// `open` holds this lock while it opens a cluster. Otherwise, it could mistake another thread's
+/// half-opened database for one held by a second copy of the library.
 static OPENED: PerProcess<Mutex<HashMap<ClusterIdentity, LostSessions>>> = PerProcess::new();
 
 /// Identifies a cluster together with its fault configuration.

@@ -19,7 +19,8 @@ pub fn call<T, E: From<Error>>(run: impl FnOnce() -> Result<T, E>) -> Result<T, 
         // update counters and wait.
         let failure =
             unsafe { libc::pthread_atfork(Some(before_fork), Some(in_parent), Some(in_child)) };
-        // Registration fails only if memory runs out, in which case forks don't wait for calls.
+        // `pthread_atfork` fails only if memory runs out. Without the handlers, `fork` won't wait
+        // for other threads' calls to finish, but this call can still go ahead.
         if failure == 0 {
             forks::watch();
         }
@@ -41,8 +42,11 @@ extern "C" fn in_child() {
     forks::in_child();
 }
 
-/// Locks a mutex, ignoring poisoning: the cluster changes its state in transactions, so a panic
-/// leaves no change half done. Other threads may fork while this one waits.
+/// Locks a mutex. While this thread is blocked on it, a `fork` in another thread doesn't have to
+/// wait for this thread's call to finish.
+///
+/// Poisoning is ignored: the cluster changes its state in transactions, so a panic leaves no change
+/// half done.
 pub fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     forks::lock(mutex)
 }
@@ -76,7 +80,8 @@ impl<T: Default + Sync> PerProcess<T> {
         Self { value: AtomicPtr::new(null_mut()) }
     }
 
-    /// Returns this process's value, which is never dropped.
+    /// Returns the current process's instance of `T`, creating a default one on first use. The
+    /// instance is never dropped.
     pub fn get(&'static self) -> &'static T {
         let process = forks::process();
         let found = self.value.load(Ordering::Acquire);

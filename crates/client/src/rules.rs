@@ -90,7 +90,8 @@ impl Client {
         }
     }
 
-    /// Checks the size in bits of an imported RSA public key. Private keys can be shorter.
+    /// Checks that an RSA public key with a modulus of `bits` bits can be imported. The size must
+    /// be from the policy's minimum to 4096. That minimum doesn't apply to private keys.
     pub(crate) fn check_public_modulus(&self, bits: u32) -> Result<(), Error> {
         let minimum = self.policy().min_public_modulus;
         let reason = || Error::Invalid(format!("a public RSA key has {minimum} to 4096 bits"));

@@ -22,7 +22,8 @@ pub struct CertificateFiles {
     pub(crate) hsm_ca_file: Option<PathBuf>,
     client_cert_hsm_tls_path: Option<PathBuf>,
     client_key_hsm_tls_path: Option<PathBuf>,
-    /// The names that earlier client versions use for the two fields above.
+    /// The name that earlier client versions use for `client_cert_hsm_tls_path`. Likewise,
+    /// `client_key_path` is their name for `client_key_hsm_tls_path`.
     client_cert_path: Option<PathBuf>,
     client_key_path: Option<PathBuf>,
 }

@@ -90,7 +90,8 @@ struct Switches {
     enable_ecdsa_with_weak_hash: Option<bool>,
     enable_clear_key_extraction_in_software: Option<bool>,
     default_retry_mode: Option<RetryMode>,
-    /// Any non-null value enables the mapping, because AWS doesn't document the valid values.
+    /// Makes `CKM_AES_KEY_WRAP` and `CKM_AES_KEY_WRAP_PAD` work as in Client SDK 3. Any non-null
+    /// value turns this on, because AWS doesn't document the valid values.
     aes_key_wrap_mapping: Option<IgnoredAny>,
     /// Options that kmu doesn't use, including misspelled ones.
     #[serde(flatten)]
@@ -143,7 +144,7 @@ pub enum LogType {
     /// The file named by `log_file`, or standard error if that isn't set. This is the default.
     #[default]
     File,
-    /// The terminal, that is, standard error.
+    /// Standard error, selected by `term` in the configuration file.
     Term,
 }
 
@@ -155,7 +156,7 @@ pub enum Level {
     Error,
     /// The level for problems that the user should fix.
     Warn,
-    /// The level for notices, such as that a library ignores an injected fault. The default.
+    /// The default level, used for notices such as "the fault for sign is ignored".
     #[default]
     Info,
     /// The level at which successful calls are logged.
@@ -200,8 +201,8 @@ impl ClientFile {
         self.check_addresses_of("configure-pkcs11")
     }
 
-    /// Like [`ClientFile::check_addresses`], but `configure` is the tool that the error message
-    /// recommends.
+    /// Checks that no cluster still has the placeholder address. `configure` is the name of the
+    /// tool that the error message suggests running, such as `configure-jce`.
     ///
     /// # Errors
     /// As [`ClientFile::check_addresses`].
@@ -231,12 +232,13 @@ impl ClientFile {
         })
     }
 
-    /// The options for each configured cluster, in file order.
+    /// Returns the options for opening each configured cluster, in file order.
     ///
-    /// A cluster that already exists under its ID (see [`Options::location`]) stays there. Of the
-    /// others, the first maps to the user's default cluster, whatever its ID, and the rest are
-    /// created under their IDs. This way a cluster keeps its keys when another one is added or
-    /// removed, and every tool sees the same cluster regardless of the order in its file.
+    /// A cluster can be stored in the user's default location, or in one named after its ID (see
+    /// [`Options::location`]). If the location named after its ID already exists, that is used. The
+    /// first of the remaining clusters gets the default location, and the rest get their own. This
+    /// way a cluster keeps its keys when another is added or removed, and tools agree even if their
+    /// configuration files list the clusters in different orders.
     ///
     /// # Errors
     /// If the file lists no cluster, or a database can't be reached.
@@ -263,8 +265,8 @@ impl ClientFile {
                 certificate: certificate.clone(),
                 ..options.clone()
             };
-            // Ignore an invalid ID here: the default cluster doesn't need a valid one, and an
-            // additional cluster reports it when it is opened.
+            // `location` fails if the cluster ID is invalid. Ignore that here: the default cluster
+            // needs no ID, and any other cluster fails with the same error when it is opened.
             let is_kept = match further.location() {
                 Ok(place) if !options.ephemeral => place.exists(options.lock_timeout),
                 _ => Ok(false),

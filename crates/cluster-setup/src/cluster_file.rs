@@ -143,7 +143,8 @@ pub struct Description {
     pub settings: Settings,
     /// The HSM type, if the file specifies one.
     pub hsm_type: Option<HsmType>,
-    /// The client options that the file sets. The rest are `None`.
+    /// The options for the emulated client libraries. An option is `None` if the cluster file
+    /// doesn't set it.
     pub clients: Clients,
 }
 
@@ -164,7 +165,8 @@ pub fn read(path: &Path, options: &Options) -> Result<Description, Error> {
     read_all(path, options).map(|(description, _)| description)
 }
 
-/// Like [`read`], but also returns the `Extras`.
+/// Like [`read`], but also returns whether the cluster file enables the audit log and whether it
+/// defines users.
 pub(crate) fn read_all(path: &Path, options: &Options) -> Result<(Description, Extras), Error> {
     let text = read_text(path)?;
     parse_all(&text, path.parent().unwrap_or(Path::new("")), options)
@@ -327,7 +329,8 @@ fn handles_of(numbers: &[u64]) -> Result<Vec<Handle>, Error> {
         if numbers[..index].contains(number) {
             return invalid(format!("first_handles: {number} is there twice"));
         }
-        // Handles must differ in their serial numbers, not just their nodes.
+        // A handle combines a node ID with a serial number. Serial numbers are unique across the
+        // cluster, so reject two handles that differ only in their node ID.
         let serial = Handle(*number).serial();
         if let Some(other) = numbers[..index].iter().find(|it| Handle(**it).serial() == serial) {
             return invalid(format!(
@@ -394,7 +397,7 @@ mod tests {
     }
 
     #[test]
-    fn legacy_fault_tables_apply_after_fault_lines() {
+    fn legacy_fault_tables_are_applied_after_entries_of_the_faults_array() {
         let read = |text: &str| settings(text).faults;
         let table = "[[fault]]\non = 'sign'\nstop = 'after'\nalways = true";
         let mixed = format!("faults = ['sign: pass']\n{table}\n[[node]]\nid = 0");

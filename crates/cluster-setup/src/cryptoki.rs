@@ -25,7 +25,7 @@ macro_rules! codes {
     ($($name:ident),*) => { [$((stringify!($name), cryptoki_sys::$name as u32)),*] };
 }
 
-/// The return codes that kmu knows by name: most of those in PKCS#11 2.40.
+/// The names and values of most of the PKCS#11 2.40 return codes.
 const CODES: [(&str, u32); 89] = codes! {
     CKR_OK, CKR_CANCEL, CKR_HOST_MEMORY, CKR_SLOT_ID_INVALID, CKR_GENERAL_ERROR,
     CKR_FUNCTION_FAILED, CKR_ARGUMENTS_BAD, CKR_NO_EVENT, CKR_NEED_TO_CREATE_THREADS, CKR_CANT_LOCK,
@@ -74,7 +74,8 @@ pub fn code_name(number: u32) -> Option<&'static str> {
     CODES.iter().find(|(_, known)| *known == number).map(|(name, _)| *name)
 }
 
-/// Converts an injected PKCS#11 error, specified by name or number, to a tagged `ReturnCode`.
+/// Converts the PKCS#11 error in an injected fault, such as `CKR_DEVICE_ERROR` or `0x30`, to a
+/// `ReturnCode`. Sets the `PKCS11_TAG` bit to distinguish the result from an HSM return code.
 pub(crate) fn fault_code(word: &str, number: Option<u32>) -> Option<ReturnCode> {
     let named = CODES.iter().find(|(name, _)| *name == word).map(|(_, number)| *number);
     named.or(number).filter(|number| *number != 0).map(|number| ReturnCode(number | PKCS11_TAG))
@@ -93,7 +94,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn hsm_return_codes_never_collide_with_tagged_pkcs11_codes() {
+    fn injected_pkcs11_errors_are_distinguishable_from_hsm_return_codes() {
         assert!(RETURN_CODES.iter().all(|(code, ..)| code_of(*code).is_none()));
         let device_error = fault_code("CKR_DEVICE_ERROR", None).unwrap();
         assert_eq!(code_of(device_error).and_then(code_name), Some("CKR_DEVICE_ERROR"));

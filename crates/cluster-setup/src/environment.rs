@@ -42,8 +42,10 @@ pub fn variable(name: impl AsRef<OsStr>) -> Option<OsString> {
     env::var_os(&name).filter(|_| !counts_as_unset(name))
 }
 
-/// Whether a variable is set but empty, as is common in CI. An empty [`STATE`] is rejected instead,
-/// because treating it as unset would silently select the user's default cluster.
+/// Returns true if a variable is set but empty, as is common in CI, and should be treated as unset.
+///
+/// [`STATE`] is the exception. An empty value is an error there, because ignoring it would silently
+/// select the user's default cluster.
 #[must_use]
 pub fn counts_as_unset(name: impl AsRef<OsStr>) -> bool {
     name.as_ref() != STATE && env::var_os(name).is_some_and(|value| value.is_empty())

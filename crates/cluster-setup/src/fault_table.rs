@@ -1,5 +1,5 @@
-//! Parses the legacy `[[fault]]` tables of a cluster file. `on` corresponds to the part of a fault
-//! line before the colon, and the other keys to the keywords after it.
+//! Parses the legacy `[[fault]]` tables of a cluster file by translating them to the one-line fault
+//! syntax. For example, a table with `on = "sign"` and `times = 2` becomes `sign: times 2`.
 
 use toml::{Table, Value};
 
@@ -13,7 +13,8 @@ pub fn read(table: &Table, find_command: FindCommand) -> Result<Fault, String> {
     for (key, value) in table {
         match (key.as_str(), value) {
             ("on", Value::String(text)) => on = Some(text),
-            // Keep the user name out of `words`: a fault line can't express a name with spaces.
+            // The user name may contain spaces, so it can't be appended to `words`, which is later
+            // split on whitespace.
             ("user", Value::String(name)) => user = Some(name.clone()),
             ("stop", Value::String(when)) if !when.contains(char::is_whitespace) => {
                 words += &format!(" stop {when}");
@@ -30,7 +31,8 @@ pub fn read(table: &Table, find_command: FindCommand) -> Result<Fault, String> {
             ) => {
                 return Err(format!("unexpected {key} = {value}"));
             }
-            // Don't echo the value: it may be a password that belongs in another table.
+            // Leave the value out of the error: it could be a user's password that was put under
+            // `[[fault]]` by mistake.
             _ => return Err(format!("unexpected {key}")),
         }
     }

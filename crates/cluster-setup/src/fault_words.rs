@@ -1,5 +1,6 @@
-//! Parses fault lines, which come from `--fault`, the `--faults` file and the cluster file. A line
-//! either changes the cluster's condition or injects a fault into matching requests.
+//! Parses fault lines: the one-line fault injection rules in `--fault`, the `--faults` file and the
+//! cluster file. A line either changes the cluster's state, like `node 1 down`, or injects a fault
+//! into matching requests, like `sign: code 0xbc`.
 
 use kmu_hsm::fault::{Fault, OPERATIONS, Stop, Target};
 use kmu_hsm::return_code::ReturnCode;
@@ -8,14 +9,15 @@ use kmu_hsm::settings::{Node, Settings};
 use crate::options::FindCommand;
 use crate::{cryptoki, ineffective, typography};
 
-/// The Java classes that a fault line can target. Tools and other libraries ignore such lines.
+/// The Java classes that an injected fault can target, as in `Cipher: down`. The command-line tools
+/// and the other libraries ignore such faults.
 pub const JAVA_CLASSES: [&str; 10] = [
     "AuthProvider", "Cipher", "KeyAgreement", "KeyFactory", "KeyGenerator", "KeyPairGenerator",
     "KeyStore", "Mac", "SecretKeyFactory", "Signature",
 ];
 
-/// The name of Java's random number class, which a fault line can target. Group targets such as
-/// `any` don't match its requests.
+/// The name by which an injected fault targets Java's `SecureRandom`. Faults with a general target,
+/// such as `any` or `read`, don't apply to that class.
 pub const SECURE_RANDOM: &str = "SecureRandom";
 
 /// Applies one fault line to `settings`. Blank lines and `#` comments are ignored.
@@ -66,8 +68,11 @@ fn apply_trimmed(
     }
 }
 
-/// Suggests a correction if `word` looks like a misspelled function, class or group name. Libraries
-/// warn only in that case, because any other unknown target may be a CLI command.
+/// Suggests a correction if `word` looks like a misspelled fault target: a PKCS#11 function, a Java
+/// class, or a request category such as `login`.
+///
+/// kmu's libraries warn about an unknown target only if there is a suggestion, because it could
+/// otherwise be a valid command of the command-line tools.
 #[must_use]
 pub fn misspelled_target(word: &str) -> Option<&'static str> {
     let groups = OPERATIONS.map(|(name, _)| name).into_iter().chain(["any"]);
@@ -188,8 +193,8 @@ pub(super) fn fault(on: &str, words: &str, find_command: FindCommand) -> Result<
     Ok(if lost { fault.losing_session() } else { fault })
 }
 
-/// Parses the value of `code`: a PKCS#11 error if `on` is a PKCS#11 function, and an HSM return
-/// code otherwise.
+/// Parses the word after the `code` keyword, as in `sign: code 0xbc`. It is a PKCS#11 error if
+/// `on`, the fault's target, is a PKCS#11 function, and an HSM return code otherwise.
 fn code_for<'a>(on: &str, words: &mut impl Iterator<Item = &'a str>) -> Result<ReturnCode, String> {
     if !cryptoki::is_function(on) {
         return Ok(ReturnCode(number("code", words)?));
@@ -242,7 +247,7 @@ mod tests {
     }
 
     #[test]
-    fn fault_lines_are_parsed() {
+    fn fault_specification_is_parsed_into_target_effect_and_repeat_count() {
         let pass = read("sign: pass");
         assert_eq!(pass, read("sign:"));
         assert_eq!((pass.target, pass.times), (Target::Command("sign"), Some(1)));

@@ -46,8 +46,8 @@ fn read(file: &Path) -> Fingerprint {
     Some(hasher.finish())
 }
 
-/// Returns `None` if the file changed so recently that, given the granularity of timestamps,
-/// another write might leave the stamp unchanged.
+/// Returns a file's device, inode, size and timestamps, for detecting later writes. Returns `None`
+/// if the file changed so recently that another write could get the same timestamps.
 fn stamp(found: &Metadata) -> Option<Stamp> {
     use std::os::unix::fs::MetadataExt;
     use std::time::{Duration, SystemTime};

@@ -32,8 +32,10 @@ impl Ignored<'_> {
     }
 }
 
-/// Lists the cluster file's settings that are ignored because the cluster already exists. Only the
-/// first missing user is reported, and a deleted user doesn't count as missing.
+/// Lists the cluster file's settings that have no effect because the cluster already exists.
+///
+/// These are the first of `users` that the cluster has never had, and `first_handles` if the
+/// cluster was created without them. A user who was deleted later isn't reported.
 pub fn in_stored_cluster<'a>(
     store: &Store,
     users: &'a [InitialUser],
@@ -48,7 +50,8 @@ pub fn in_stored_cluster<'a>(
     Ok(user.into_iter().chain(differ.then_some(Ignored::FirstHandles)).collect())
 }
 
-/// Returns a warning for each nonexistent user or node that a fault refers to.
+/// Checks the users and nodes that injected faults are limited to, as in `sign: user alice down`.
+/// Returns a warning for each one that doesn't exist.
 pub fn faults(store: &Store, settings: &Settings) -> Result<Vec<String>, store::Error> {
     let mut warnings = Vec::new();
     for fault in &settings.faults {

@@ -56,12 +56,13 @@ struct KeyFormat {
     description: &'static str,
     /// Substrings that identify this format.
     texts: &'static [&'static str],
-    /// Identifies a DER file in this format: the number of nested SEQUENCE headers that it starts
-    /// with, and the bytes that follow them.
+    /// How to recognize the format in a DER file: the number of nested SEQUENCE headers at the
+    /// start of the file, and the bytes that follow them.
     der: Option<(usize, &'static [u8])>,
     /// The shell command that converts the file to a PEM public key, or empty if there is none.
     to_public: &'static str,
-    /// The shell command that converts the file to a PEM private key, or empty if there is none.
+    /// The shell command to suggest for converting the user's file to a PEM private key. Empty if
+    /// no such conversion exists.
     to_private: &'static str,
 }
 

@@ -42,7 +42,7 @@ const NETWORK_FILE_SYSTEMS: [(u32, &str); 6] = [
 /// The name of the directory's file system, if it is a network file system.
 #[cfg(target_os = "linux")]
 fn network_file_system(directory: &Path) -> Option<&'static str> {
-    // The result is only for a warning, so a failure isn't worth reporting.
+    // Ignore a `statfs` error: at worst, the user misses a warning about network file systems.
     let found = rustix::fs::statfs(directory).ok()?.f_type as u32;
     let known = NETWORK_FILE_SYSTEMS.iter().find(|(number, _)| *number == found);
     known.map(|(_, name)| *name)

@@ -19,7 +19,7 @@ use crate::{ineffective, own, sudo};
 pub struct Opened {
     /// The cluster handle, from which sessions are opened.
     pub cluster: Arc<Cluster>,
-    /// The settings at the time of opening, including the initial users' passwords.
+    /// The settings that the cluster was opened with, including the initial users' passwords.
     pub settings: Settings,
     /// Where the cluster is stored, or `None` if it is in memory.
     pub location: Option<Location>,
@@ -106,8 +106,8 @@ pub fn open(options: Options) -> Result<Opened, Error> {
                 warn(&setting.warning(file));
             }
         }
-        // The cluster already exists, so drop the initial users. Otherwise, `Cluster::open` could
-        // fail on one that isn't in the database.
+        // Initial users are only for creating a cluster, so don't pass them for an existing one.
+        // `Cluster::open` could fail if one of them isn't in the database.
         current.users.clear();
     }
     let cluster = Cluster::open(current, store, options.clock(), seed).map_err(failed)?;

@@ -37,7 +37,8 @@ pub struct Options {
     pub profile: Option<Profile>,
     /// Overrides the profile's firmware.
     pub firmware: Option<Firmware>,
-    /// The profile implied by the program's name. The cluster file overrides it.
+    /// The vendor profile (which vendor's cluster and client to emulate) that the program's name
+    /// implies. A profile in the cluster file overrides it.
     pub program: Option<Profile>,
     /// The PKCS#11 library to emulate. It overrides the cluster file.
     pub library: Option<Library>,
@@ -54,15 +55,15 @@ pub struct Options {
     pub faults: Vec<String>,
     /// The path of the faults file, which lists one fault per line and is reloaded when it changes.
     pub faults_file: Option<PathBuf>,
-    /// Resolves the commands that fault lines can target.
+    /// Looks up the command that an injected fault targets, such as `sign` in `sign: down`.
     pub find_command: FindCommand,
     /// Receives warnings for the user, such as errors in a reloaded file.
     pub warn: fn(&dyn Display),
 }
 
 impl Default for Options {
-    /// Selects the user's default cluster, accepts no CLI commands as fault targets, and discards
-    /// warnings.
+    /// Returns options that select the user's default cluster and discard warnings. `find_command`
+    /// recognizes no names, so a fault that targets a command such as `sign` is rejected.
     fn default() -> Self {
         Self {
             state: None,
@@ -129,9 +130,10 @@ impl Options {
         Settings { firmware, ..settings }
     }
 
-    /// Where the cluster is stored, unless it is in memory. An additional cluster is in
-    /// `clusters/ID` under the default cluster's directory, or under that name in the same
-    /// database.
+    /// Returns where the cluster is stored, assuming that it isn't in memory.
+    ///
+    /// An additional cluster is stored with the default one: in the subdirectory `clusters/ID`, or,
+    /// with PostgreSQL, as the cluster named `ID` in the default cluster's database.
     ///
     /// # Errors
     /// If `state` is invalid, an additional cluster has no valid ID, or the user has no home

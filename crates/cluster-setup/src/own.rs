@@ -23,7 +23,8 @@ pub fn keep(mut files: Vec<PathBuf>) {
     protected.append(&mut files);
 }
 
-/// Protects the file that this session is being recorded to. Only the first call has an effect.
+/// Prevents commands from reading or overwriting `file`, which this session is being recorded to.
+/// Only the first call has an effect.
 pub fn keep_recording(file: &Path) {
     RECORDING.get_or_init(|| file.to_owned());
 }

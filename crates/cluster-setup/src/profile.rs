@@ -8,9 +8,9 @@ use kmu_hsm::settings::{Firmware, Node, Settings, Vendor};
 
 /// One allowed value of a setting, with its name and help text.
 pub struct Word<T> {
-    /// The value's name, as written in options and the cluster file.
+    /// The text that users write in an option or the cluster file, such as `azure`.
     pub name: &'static str,
-    /// The value that the name selects.
+    /// The value that `name` parses to, such as `Profile::Azure`.
     pub value: T,
     /// A one-line description for users.
     pub description: &'static str,
@@ -154,6 +154,7 @@ impl Profile {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct ProfileChoice {
     pub profile: Option<Profile>,
-    /// The firmware implied by an explicit dialect. It overrides the profile's firmware.
+    /// The firmware generation selected by a `dialect` setting, such as `dialect = "v3"`. It
+    /// overrides the profile's firmware.
     pub firmware: Option<Firmware>,
 }

@@ -49,9 +49,10 @@ pub struct SettingsSource {
     fingerprints: [Fingerprints; 2],
     /// Caches a cluster file that can be read only once, such as a pipe.
     cached_cluster: Option<Description>,
-    /// Caches a faults file that can be read only once.
+    /// The contents of the `--faults` file, if it is a pipe or otherwise can't be read twice.
     cached_faults: Option<Zeroizing<String>>,
-    /// Whether the cluster file enables the audit log and lists users, as of its last read.
+    /// Two flags from the last read of the cluster file: whether it enables the audit log, and
+    /// whether it defines users.
     pub(crate) extras: Extras,
 }
 
@@ -122,8 +123,8 @@ impl SettingsSource {
         Ok(description)
     }
 
-    /// Returns the new settings if either file has changed since the last read. An invalid file
-    /// causes one warning and leaves the previous settings in effect.
+    /// Returns the new settings if the cluster file or the `--faults` file has changed since it was
+    /// last read. An invalid file causes one warning and leaves the previous settings in effect.
     pub fn changed(&mut self) -> Option<Settings> {
         let now = self.fingerprints();
         if self.last == Some(now) {

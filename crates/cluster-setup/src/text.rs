@@ -27,7 +27,7 @@ const BYTE_ORDER_MARKS: [(&[u8], Encoding); 3] = [
 /// The line ending that a text uses.
 #[derive(Clone, Copy, PartialEq)]
 enum LineEnd {
-    /// LF or CRLF.
+    /// Lines end with LF or CRLF, and need no conversion.
     LineFeed,
     /// A bare CR, which is converted to LF.
     CarriageReturn,
@@ -37,8 +37,10 @@ enum LineEnd {
 /// reports the line.
 const INVALID: u8 = 0xff;
 
-/// A reader that converts text to UTF-8 without a byte-order mark. Input without a mark passes
-/// through unchanged, unless its lines end with a bare CR.
+/// A reader that normalizes text to UTF-8.
+///
+/// It strips a byte-order mark, and decodes UTF-16 if the mark indicates that encoding. If the
+/// first line ends with a bare CR, it also converts CR to LF. Other input is unchanged.
 pub struct Utf8<R> {
     source: R,
     /// `None` until the beginning of the text has been read.
@@ -242,7 +244,7 @@ mod tests {
             ("# a\r\rb", "# a\n\nb"),
             ("a\r", "a\n"),
             ("\r", "\n"),
-            // If the first line ends with LF, carriage returns are preserved.
+            // In these cases the first line ends with LF or CRLF, so no CR may be converted.
             ("a\r\nb\r\n", "a\r\nb\r\n"),
             ("a\r\r\nb\r", "a\r\r\nb\r"),
             ("a\nb\rc\n", "a\nb\rc\n"),
@@ -257,7 +259,7 @@ mod tests {
     }
 
     #[test]
-    fn without_string_removes_quoted_values_from_errors() {
+    fn quoted_string_values_are_removed_from_error_messages() {
         for (error, expected) in [
             (
                 r#"invalid type: string "a\"s3cret", expected u8 at line 1"#,

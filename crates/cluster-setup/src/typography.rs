@@ -49,8 +49,9 @@ pub fn as_typed(text: &str) -> String {
     typed
 }
 
-/// Describes the first typographic character of a line, as in "has a curly quote (U+201C): replace
-/// it with …". The line isn't quoted, because it may contain a password.
+/// Returns a hint about the first curly quote, typographic dash or unusual space in `line`, such as
+/// "has a curly quote (U+201C): replace it with …". The hint doesn't include the line itself, which
+/// may contain a password.
 #[must_use]
 pub fn in_line(line: &str) -> Option<String> {
     let (character, (name, plain)) = line.chars().find_map(|it| Some((it, identify(it)?)))?;

@@ -17,7 +17,8 @@ use crate::modulus::{self, Modulus};
 pub(super) struct Processor(());
 
 impl Processor {
-    /// Returns `Some` if the CPU has the instructions. The standard library caches the result.
+    /// Returns `Some` if the CPU supports PCLMULQDQ and SSE4.1. The standard library caches the
+    /// feature detection.
     #[inline]
     pub(super) fn detect() -> Option<Self> {
         let present = is_x86_feature_detected!("pclmulqdq") && is_x86_feature_detected!("sse4.1");
@@ -31,7 +32,7 @@ impl Processor {
         left: &[u64; WORDS],
         right: &[u64; WORDS],
     ) -> [u64; WORDS] {
-        // SAFETY: `self` exists only where the processor has both instruction sets.
+        // SAFETY: a `Processor` exists only if the CPU supports PCLMULQDQ and SSE4.1.
         let product = unsafe { multiply(left, right) };
         self.reduce(product)
     }
@@ -39,18 +40,20 @@ impl Processor {
     /// Squares a field element and reduces the result.
     #[inline]
     pub(super) fn square<const WORDS: usize>(self, operand: &[u64; WORDS]) -> [u64; WORDS] {
-        // SAFETY: `self` exists only where the processor has both instruction sets.
+        // SAFETY: a `Processor` exists only if the CPU supports PCLMULQDQ and SSE4.1.
         let square = unsafe { square(operand) };
         self.reduce(square)
     }
 
-    /// Reduces a product. If the low terms of the modulus fit in one word, one multiplication by
-    /// that word replaces a shift per term. For three-word elements, moving the words between
-    /// registers costs more than it saves.
+    /// Reduces a double-width product modulo the field's polynomial.
+    ///
+    /// Uses PCLMULQDQ if the polynomial's lower terms fit in one word, and portable shifts
+    /// otherwise. Three-word elements also use shifts, because at that size moving words between
+    /// registers costs more than PCLMULQDQ saves.
     #[inline]
     fn reduce<const WORDS: usize>(self, product: [[u64; WORDS]; 2]) -> [u64; WORDS] {
         match const { low_word(WORDS) } {
-            // SAFETY: `self` exists only where the processor has both instruction sets.
+            // SAFETY: a `Processor` exists only if the CPU supports PCLMULQDQ and SSE4.1.
             Some(low) if WORDS > 3 => unsafe { reduce(product, low) },
             _ => modulus::reduce(product),
         }
@@ -113,7 +116,8 @@ fn multiply_words(left: u64, right: u64) -> [u64; 2] {
 #[target_feature(enable = "pclmulqdq,sse4.1")]
 fn multiply<const WORDS: usize>(left: &[u64; WORDS], right: &[u64; WORDS]) -> [[u64; WORDS]; 2] {
     let mut pairs = [_mm_setzero_si128(); WORDS];
-    // Prefix sums of the Dᵢ, excluding and including each index.
+    // With Dᵢ = `left[i]` · `right[i]`, `sums[i]` holds D₀ + … + Dᵢ₋₁ and D₀ + … + Dᵢ. The sum of
+    // any range of the Dᵢ then takes one XOR.
     let mut sums = [[_mm_setzero_si128(); 2]; WORDS];
     let mut sum = _mm_setzero_si128();
     for i in 0..WORDS {
@@ -143,7 +147,8 @@ fn multiply<const WORDS: usize>(left: &[u64; WORDS], right: &[u64; WORDS]) -> [[
     words
 }
 
-/// Squaring is linear over GF(2): the square of a sum is the sum of the squares.
+/// Squares a polynomial without reducing it. Each word is squared separately, because the cross
+/// terms cancel over GF(2).
 #[target_feature(enable = "pclmulqdq,sse4.1")]
 fn square<const WORDS: usize>(operand: &[u64; WORDS]) -> [[u64; WORDS]; 2] {
     let mut words = [[0; WORDS]; 2];
@@ -206,7 +211,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn pclmulqdq_matches_portable_for_random_operands(
+        fn pclmulqdq_matches_portable_implementation_for_random_operands(
             left in uniform::<_, 9>(any::<u64>()),
             right in uniform::<_, 9>(any::<u64>()),
         ) {

@@ -171,7 +171,8 @@ fn refuses_wrong_points<const WORDS: usize>(curve: &Curve<WORDS>) {
         let verified = ecdsa::verify(curve, &encode(point), &[1; 32], &signature);
         assert_eq!(verified, Err(Error::WrongOrder));
     }
-    // The ladder requires x ≠ 0.
+    // The point of order two has x = 0, which the Montgomery ladder can't handle, so `decode` must
+    // reject it too.
     let decoded = curve.decode(&encode(order_two(curve)));
     assert_eq!(decoded, Err(Error::WrongOrder));
 

@@ -110,7 +110,8 @@ fn public_points_match_openssl_test_vectors() {
     }
 }
 
-/// The prefix byte of each known point when compressed (`openssl ec -conv_form compressed`).
+/// The first byte of the compressed form of each point in `KNOWN_POINTS`, as produced by
+/// `openssl ec -conv_form compressed`.
 const KNOWN_FORMS: [u8; 10] = [3, 2, 3, 3, 3, 3, 2, 3, 3, 3];
 
 #[test]
@@ -218,8 +219,9 @@ fn private_keys_must_be_nonzero_and_below_the_order() {
 #[test]
 fn generate_secret_masks_bits_above_the_order() {
     for curve in BinaryCurve::ALL {
-        // The first candidate has all bits set, so it exceeds the order on every curve. The second
-        // is 5 plus the bits above the order's top bit, which must be masked off.
+        // The RNG supplies two values. The first is all ones, which exceeds the curve's order and
+        // is rejected. The second is 5 with the unused high bits set, so masking must turn it into
+        // 5.
         let length = curve.scalar_length();
         let top = order(curve)[0].leading_zeros();
         let mut second = vec![0; length];
@@ -278,7 +280,8 @@ fn hash_is_truncated_to_the_bit_length_of_the_order() {
     let hash = [0x5a; 32];
     let signature = curve.sign_prehash(&secret, &hash, &mut system()).unwrap();
 
-    // The order has 163 bits, so only the top three bits of byte 20 count.
+    // The order has 163 bits, so ECDSA uses the hash's first 20 bytes and the top three bits of the
+    // next. Flipping the 163rd bit must invalidate the signature, and flipping the 164th must not.
     let mut last_counted = hash;
     last_counted[20] ^= 0b0010_0000;
     let result = curve.verify_prehash(&point, &last_counted, &signature);

@@ -21,7 +21,8 @@ const ROWS_PER_QUERY: u64 = 1000;
 /// out of order is attributed to a wrong clock.
 const LONGEST_WAIT: u64 = 60_000;
 
-/// The index of the cluster's stream in `Reader::counts`. Lower indexes are HSM node IDs.
+/// The index in `Reader::counts` that counts cluster-level events (`Stream::Cluster`). The lower
+/// indexes count each HSM's events, by node ID.
 const CLUSTER_STREAM: usize = MAX_CLUSTER_SIZE as usize;
 
 /// The log stream that an event belongs to.
@@ -78,8 +79,9 @@ pub fn is_kept(state: &Store) -> Result<bool, store::Error> {
 pub struct Reader {
     /// The ID of the last row that was read.
     last: i64,
-    /// The time of the last row in milliseconds, and of the last event in microseconds. Events in
-    /// the same millisecond are spaced one microsecond apart.
+    /// The timestamps of the last database row read (in milliseconds) and of the last log event
+    /// produced from it (in microseconds). One row can produce several events, so events in the
+    /// same millisecond are spaced one microsecond apart.
     times: [u64; 2],
     /// The number of events in each stream.
     counts: [u64; CLUSTER_STREAM + 1],
@@ -119,7 +121,8 @@ impl Reader {
         }
     }
 
-    /// Advances the cursor and the sequence numbers through row `end`, discarding the events.
+    /// Counts the events in the database rows up to and including row `end`, without returning
+    /// them. The next read continues after that row, with the correct sequence numbers.
     pub(crate) fn count(&mut self, view: &View<'_>, end: i64) -> Result<(), store::Error> {
         loop {
             let rows = view.events(self.last, ROWS_PER_QUERY)?;
@@ -157,8 +160,9 @@ impl Reader {
     /// Expands one stored log row into its log events, and passes each to `emit`.
     fn expand_row(&mut self, at: u64, event: &Event, mut emit: impl FnMut(LogEvent)) {
         if event.action == Action::Removed {
-            // This is a summary row, whose name holds each stream's event count. An unparsable
-            // count restarts that stream's sequence numbers at 0.
+            // This row was written by `summary` in place of trimmed rows. It reuses the `name`
+            // field for the number of events in each log stream so far. If a number doesn't parse,
+            // that stream's sequence numbers restart at 0.
             let counts = event.name.split(' ').map(|count| count.parse().unwrap_or(0));
             self.times = [at, event.numbers[0]];
             self.counts.iter_mut().zip(counts).for_each(|(current, count)| *current = count);

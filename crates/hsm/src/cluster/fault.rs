@@ -27,7 +27,7 @@ pub enum Operation {
     Logout,
     /// Requests, approves, deletes or lists quorum tokens.
     Token,
-    /// Reads information, in a request that none of the other variants covers.
+    /// Any other read-only request.
     Read,
 }
 
@@ -60,7 +60,8 @@ impl Operation {
 /// The requests that a fault applies to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Target {
-    /// Any request, except those such as pings that a fault must target by command name.
+    /// Any request. The exceptions are pings and similar requests, which only `Target::Command`
+    /// matches.
     Any,
     /// Requests of this kind, regardless of which command sends them.
     Operation(Operation),
@@ -93,7 +94,9 @@ pub struct Fault {
     /// How long the response is delayed.
     pub delay: Milliseconds,
     /// Whether the node or cluster acts as if it were down, so that the request gets no response.
-    /// Combined with `Stop::Before`, it means that the session is lost instead.
+    ///
+    /// As a special case, setting both this and `stop: Some(Stop::Before)` ends the session
+    /// instead. See `losing_session`.
     pub down: bool,
     /// The point at which the request is aborted.
     pub stop: Option<Stop>,
@@ -103,8 +106,8 @@ impl Fault {
     /// Makes the fault also end the session, which discards its login and session keys.
     #[must_use]
     pub fn losing_session(self) -> Self {
-        // Session loss is encoded as `down` plus `Stop::Before`, an otherwise invalid combination,
-        // because adding a field would break programs that construct this struct.
+        // Adding a field for this would break programs that construct a `Fault`. Instead, it is
+        // represented by a combination of the `down` and `stop` fields that has no other meaning.
         Self { down: true, stop: Some(Stop::Before), ..self }
     }
 
@@ -132,7 +135,9 @@ impl Fault {
         }
     }
 
-    /// If the fault fails the whole request, returns the overall return code and the abort point.
+    /// Returns the error code if the fault fails the whole request, and whether the request fails
+    /// before or after taking effect.
+    ///
     /// The code defaults to `DAEMON_UNREACHABLE`, or to `INVALID_SESSION` if the session is lost.
     pub(crate) fn refusal(&self, session_node: NodeId) -> Option<(ReturnCode, Stop)> {
         let refuses = match self.node {
@@ -153,9 +158,9 @@ impl Fault {
 pub struct RequestInfo<'a> {
     /// The name of the client command that sent the request, or empty if there is none.
     pub command: &'a str,
-    /// The request's category, which `Target::Operation` is compared with.
+    /// The kind of request, for matching faults that target a whole category, such as `find`.
     pub operation: Operation,
-    /// The user name being logged in or, for other requests, the session's current user.
+    /// The name of the user who is logging in or, for other requests, who is already logged in.
     pub user: Option<&'a str>,
 }
 
@@ -192,8 +197,8 @@ pub(crate) enum Recipients {
     First(NodeId),
     /// Requests go only to the given node.
     Only(NodeId),
-    /// Like `Only`, but `Target::Any` and `Target::Operation` faults don't apply: a fault must name
-    /// the request's command.
+    /// Requests go only to the given node, and trigger only faults that target their command by
+    /// name. This keeps a ping from using up a fault meant for `any` or `read` requests.
     ByName(NodeId),
 }
 
@@ -207,9 +212,11 @@ pub(crate) struct FaultQueue {
     shared: LostSessions,
 }
 
-/// The trigger counts of a cluster's faults, kept across reopens because a program may recover from
-/// a fault by reopening the cluster. Despite the name, it isn't limited to faults that end a
-/// session.
+/// A shared record of how many times each of a cluster's faults has triggered. It covers all
+/// faults, not just those that end a session.
+///
+/// A program may recover from a fault by reopening the cluster. Keeping this record stops the fault
+/// from starting over when it does.
 #[derive(Clone, Debug, Default)]
 pub struct LostSessions(Arc<Mutex<Vec<Counted>>>);
 
@@ -227,7 +234,8 @@ impl FaultQueue {
         shared.clone_from(&self.entries);
     }
 
-    /// Keeps the trigger counts in `shared`, so that they carry over when the cluster is reopened.
+    /// Switches to `shared` as the record of how many times each fault has triggered, so that
+    /// reopening the cluster doesn't reset the counts.
     pub fn share_counts(&mut self, shared: LostSessions) {
         self.shared = shared;
         self.replace(self.entries.iter().map(|(fault, _)| fault.clone()).collect());
@@ -244,7 +252,8 @@ impl FaultQueue {
         self.entries.iter().any(|(fault, _)| names(fault))
     }
 
-    /// Returns the first matching fault that isn't used up, and counts this request.
+    /// Returns the first fault that matches `request` and hasn't reached its `times` limit, and
+    /// increments that fault's trigger count.
     pub fn take(&self, request: RequestInfo<'_>, recipients: Recipients) -> Option<Fault> {
         let triggers = |(fault, count): &&Counted| {
             let next = |count: u32| {
@@ -301,7 +310,7 @@ mod tests {
     }
 
     #[test]
-    fn unlimited_fault_shadows_later_faults() {
+    fn fault_without_a_repeat_limit_keeps_later_faults_from_triggering() {
         let queue = queue(vec![Fault { times: None, ..fault(5) }, fault(6)]);
         assert_eq!(codes(&queue, seen(Operation::Use, "sign", None), 3), [5, 5, 5]);
     }
@@ -333,7 +342,7 @@ mod tests {
     }
 
     #[test]
-    fn fault_trigger_counts_are_shared_across_opens_of_a_cluster() {
+    fn reopening_a_cluster_does_not_reset_how_often_a_fault_has_triggered() {
         let (sign, shared) = (seen(Operation::Use, "sign", None), LostSessions::default());
         let open = || {
             let mut queue = queue(vec![Fault { times: Some(3), ..fault(1) }]);

@@ -14,7 +14,7 @@ const RECORD_NAME: &str = "handles";
 /// The handle allocator: preset handles first, then consecutive serial numbers.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HandlePlan {
-    /// The next serial number to assign once the preset handles are used up.
+    /// The serial number for the next key handle, once `planned` is empty.
     next_serial: u64,
     /// The preset handles (`first_handles` in the cluster file) that haven't been assigned yet.
     planned: Vec<Handle>,
@@ -44,7 +44,7 @@ impl HandlePlan {
         Ok(plan)
     }
 
-    /// Writes the allocator with its MAC in the given transaction.
+    /// Saves the state of key handle allocation, with a MAC, as part of the transaction `change`.
     pub fn save(&self, change: &Change<'_>, mac_key: &MacKey) -> Result<(), store::Error> {
         let text = self.to_text();
         let tag = mac_key.compute(&mac_input(text.as_bytes()));
@@ -61,15 +61,18 @@ impl HandlePlan {
         }
     }
 
-    /// Preallocates handles for session keys on `node`. Returns none while handles from the cluster
-    /// file remain.
+    /// Allocates `count` handles in advance for session keys on `node`. Returns an empty list if
+    /// some of the cluster file's `first_handles` haven't been assigned yet.
     pub fn reserve(&mut self, node: NodeId, count: u64) -> Vec<Handle> {
         let count = if self.planned.is_empty() { count } else { 0 };
         (0..count).map(|_| self.take(node)).collect()
     }
 
-    /// Whether this allocator could have started with the preset handles `first` and then assigned
-    /// `keys`. Pass only keys whose serial numbers don't exceed the highest in `first`.
+    /// Returns true if this state is consistent with a cluster that was created with `first` as its
+    /// `first_handles`.
+    ///
+    /// `keys` are the handles of existing keys. Leave out those with a higher serial number than
+    /// any in `first`, because they were assigned after `first` ran out.
     fn can_follow(&self, first: &[Handle], keys: &[Handle]) -> bool {
         let start = Self::new(first).next_serial;
         let Some(assigned) = first.strip_suffix(self.planned.as_slice()) else { return false };
@@ -96,13 +99,15 @@ impl HandlePlan {
     }
 }
 
-/// Returns true if the cluster definitely wasn't created with `first` as its preset handles. The
-/// original list isn't stored, so this is inferred from the handle allocator and the existing keys.
-/// Nothing is authenticated, so use the result only for warnings. Returns false if the database
-/// can't be read.
+/// Returns true if `first` can't be the `first_handles` list that the cluster was created with.
+/// Returns false if it could be, or if the database can't be read.
+///
+/// The original list isn't stored, so this is inferred from the stored `HandlePlan` and the
+/// existing keys. Their MACs aren't checked, so use the result only for warnings.
 #[must_use]
 pub fn contradicts_first_handles(state: &View<'_>, first: &[Handle]) -> bool {
-    // Read the keys first, so that the allocator accounts for any key created concurrently.
+    // Read the keys before the `HandlePlan`. In the other order, a key created between the two
+    // reads would have a handle that still appears to be unassigned.
     let Ok(keys) = state.keys_before(HandlePlan::new(first).next_serial) else { return false };
     let keys: Vec<_> = keys.into_iter().map(Handle).collect();
     let blob = state.blob(RECORD_NAME).ok().flatten().unwrap_or_default();
@@ -120,8 +125,8 @@ pub fn upgrade(change: &Change<'_>) -> Result<(), store::Error> {
         (Some(tag), Some(text)) if tag.len() == MAC_LENGTH => {
             change.set_blob(RECORD_NAME, &[&tag, text.as_bytes()].concat())
         }
-        // A missing or damaged allocator doesn't fail the upgrade: existing keys still work,
-        // although no new ones can be created.
+        // Let the upgrade succeed even if the `HandlePlan` record is missing or damaged. Existing
+        // keys still work, although no new ones can be created.
         _ => Ok(()),
     }
 }
@@ -146,12 +151,12 @@ mod tests {
     }
 
     #[test]
-    fn first_handle_is_6_without_preset_handles() {
+    fn first_key_handle_is_6_by_default() {
         assert_eq!(HandlePlan::new(&[]).take(0), Handle(6));
     }
 
     #[test]
-    fn no_handles_are_reserved_until_preset_handles_are_used_up() {
+    fn reserve_returns_no_handles_until_configured_first_handles_are_assigned() {
         let mut plan = HandlePlan::new(&[Handle(7)]);
         assert_eq!(plan.reserve(0, 2), []);
         plan.take(0);

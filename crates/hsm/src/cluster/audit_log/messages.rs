@@ -23,22 +23,25 @@ pub struct LoggedOperation {
 enum Details {
     Bare,
     User,
-    /// Two key handles: a pair's private and public key, or a single key of any class and 0.
+    /// The handles of the keys involved: `[private, public]` for a key pair, or `[handle, 0]` for a
+    /// single key.
     Keys([u64; 2]),
 }
 
 /// Which HSMs log a request.
 enum LoggedOn {
     SessionNode,
-    /// The request is logged on every HSM that responded with the event's return code.
+    /// Every HSM logs the request, except those that returned a different code from `Event::code`.
     Everywhere,
-    /// The session's HSM logs the request. On success, if there are other HSMs, it also logs the
-    /// extraction of the keys with these handles, and the other HSMs log their insertion. A handle
-    /// of 0 means no key.
+    /// The session's HSM logs the request, and then copies these keys to the other HSMs (0 means no
+    /// key). A copy is logged as an extraction on the session's HSM and an insertion on each other
+    /// HSM. No copy is logged if the request failed or there are no other HSMs.
     Copied([u64; 2]),
 }
 
-/// Expands a request into its events, each with its node, or `None` for the cluster's stream.
+/// Returns the audit log entries for the request recorded in `event`. Each comes with the HSM that
+/// logs it, or `None` for a cluster-level entry.
+///
 /// Operation names include the opcode if it is publicly known.
 pub fn steps(event: &Event) -> Vec<(Option<NodeId>, LoggedOperation)> {
     let [first, second] = event.numbers;
@@ -78,8 +81,8 @@ pub fn steps(event: &Event) -> Vec<(Option<NodeId>, LoggedOperation)> {
         }
         Action::WrapBytes => (vec![wrapping(first)], LoggedOn::SessionNode),
         Action::Extract => (vec![on(EXTRACT, [first, 0])], LoggedOn::SessionNode),
-        // Equal handles mean that a session key became a token key, so it is copied to the other
-        // HSMs.
+        // When a session key becomes a token key, the event records its handle twice. That change
+        // is logged as copying the key to the other HSMs.
         Action::Modify if first == second => (vec![on("CN_MODIFY_OBJECT", [first, 0])], copied),
         Action::Modify => (vec![on("CN_MODIFY_OBJECT", [first, 0])], LoggedOn::Everywhere),
         Action::Share => {
@@ -116,7 +119,7 @@ pub fn steps(event: &Event) -> Vec<(Option<NodeId>, LoggedOperation)> {
 const EXTRACT: &str = "CN_EXTRACT_MASKED_OBJECT_USER (0xf0)";
 const INSERT: &str = "CN_INSERT_MASKED_OBJECT_USER (0xf1)";
 
-/// Formats an event in an HSM's stream.
+/// Formats one entry of an HSM's audit log, with one field per line.
 pub fn message(time: u64, sequence: u64, event: &Event, step: &LoggedOperation) -> String {
     let seconds = DateTime::from_unix_duration(Duration::from_secs(time / 1_000_000));
     // A timestamp after the year 9999 has no date, but still appears as `usecs`.
@@ -185,7 +188,8 @@ const ATTRIBUTES: [(u32, &str); 18] = [
     (0x172, "Destroyable"),
 ];
 
-/// Formats a certificate event in the cluster's stream as JSON.
+/// Formats the JSON audit log entry for a certificate operation. These entries are logged for the
+/// whole cluster, not for an individual HSM.
 pub fn certificate(at: u64, event: &Event, operation: &str) -> String {
     let response = match event.code {
         ReturnCode::SUCCESS => "OK",
