@@ -213,8 +213,8 @@ fn administer(cli: &Cli, action: &ClusterAction) -> io::Result<Exit> {
         Format::Text => done.text,
     };
     match administration::run(action, cli.cluster(), cli.login, cli.output) {
-        // A closed pipe is a normal end for the audit log, as in `kmu cluster log --follow | head`,
-        // except with `--strict`.
+        // The reader may close the pipe early, as in `kmu cluster log --follow | head`. That is an
+        // error only with `--strict`.
         Err(administration::Error::Io(error)) if error.kind() == io::ErrorKind::BrokenPipe => {
             if cli.strict { Err(error) } else { Ok(Exit::Succeeded) }
         }

@@ -18,7 +18,7 @@ pub fn page(sink: &mut dyn Write) -> io::Result<()> {
     let mut text = Vec::new();
     let mut command = Cli::command();
     command.build();
-    // Include the options that `-h` hides in the manual page.
+    // The manual page also lists the options that are hidden from `-h`.
     let explained = Cli::command().mut_args(|option| option.hide_short_help(false));
     let explained = explained.long_about(env!("CARGO_PKG_DESCRIPTION"));
     let man = Man::new(explained).section("1");
@@ -111,13 +111,15 @@ pub fn completions(shell: Shell, sink: &mut dyn Write) -> io::Result<()> {
     sink.write_all(&text)
 }
 
-/// Returns the command definition with the modes added as subcommands, so that they are completed.
+/// Returns the clap definition used for shell completion. Modes such as `singlecmd` are really
+/// positional arguments, so they are added as subcommands for the shell to suggest.
 fn with_modes(kmu: clap::Command) -> clap::Command {
     let commands = COMMANDS
         .iter()
         .map(|command| clap::Command::new(command.name()).about(command.summary.join(" ")));
     let file = clap::Arg::new("file").value_hint(clap::ValueHint::FilePath);
-    // Omit positional arguments, or zsh would complete only those and not the subcommands.
+    // Copy only the options from `kmu`. If it had positional arguments, zsh wouldn't suggest the
+    // subcommands.
     let is_option = |argument: &&clap::Arg| {
         !argument.is_positional() && !matches!(argument.get_action(), clap::ArgAction::Version)
     };

@@ -1,5 +1,5 @@
-//! The positional arguments after kmu's options, which select a tool and the source of its
-//! commands.
+//! Parses kmu's positional arguments, such as `scriptfile FILE`. They select which tool to run and
+//! where it reads commands from.
 
 use std::ffi::{OsStr, OsString};
 use std::path::PathBuf;
@@ -11,10 +11,11 @@ use crate::tools::key_mgmt_util::commands;
 use crate::tools::key_mgmt_util::run::InputMode;
 use crate::tools::start::RawArguments;
 
-/// The real client's internal name, which may precede the mode.
+/// The real `key_mgmt_util`'s internal name. It is accepted as a prefix, as in
+/// `kmu Cfm3Util singlecmd ...`.
 pub const NAME: &str = "Cfm3Util";
 
-/// The name of the client in AWS's package.
+/// The name of the key management tool in AWS's package.
 const AWS_NAME: &str = "key_mgmt_util";
 
 /// The name of the client in Azure's package.
@@ -28,10 +29,11 @@ pub const MODES: [&str; 3] = [SINGLE_COMMAND, "scriptfile", AWS_NAME];
 #[derive(Debug, PartialEq, Eq)]
 pub enum RunMode {
     KeyMgmtUtil(InputMode),
-    /// Runs `cloudhsm_mgmt_util` with a vendor's messages and an optional configuration file.
+    /// Runs `cloudhsm_mgmt_util`. Holds which variant's messages to print (such as AWS's or
+    /// Azure's), and the configuration file, if one was given.
     CloudhsmMgmtUtil(Wording, Option<PathBuf>),
     CloudhsmCli(RawArguments),
-    /// The arguments select no mode. Holds the error message.
+    /// The positional arguments are invalid. Holds the error message.
     Unknown(String),
 }
 

@@ -1,4 +1,5 @@
-//! The default contents of the Client SDK 5 configuration files, and the edits that options make.
+//! Builds the default Client SDK 5 configuration files, and applies the command-line options of the
+//! `configure-*` tools to them.
 
 use clap::ArgMatches;
 use serde_json::{Map, Value, json};
@@ -116,7 +117,8 @@ fn configure(cluster: &mut Value, arguments: &ArgMatches) -> Result<(), String> 
     set(cluster, BEHAVIOR, arguments)
 }
 
-/// Applies the options whose fields belong to the object at `path`.
+/// Copies command-line option values into the JSON object at `path`, such as `logging`. Options
+/// that set a field in another object are skipped.
 fn set(parent: &mut Value, path: &[&str], arguments: &ArgMatches) -> Result<(), String> {
     for option in OPTIONS.iter().filter(|option| option.object == path) {
         if let Some(value) = option.value(arguments) {

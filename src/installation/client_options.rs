@@ -44,7 +44,8 @@ enum OptionValue {
     Id,
     /// One of a fixed set of values. Holds the value name shown in `--help`, and the choices.
     OneOf(&'static str, &'static [&'static str]),
-    /// A flag that takes no value and sets the field to this Boolean.
+    /// A flag without a value, such as `--enable-certificate-storage`. Holds the Boolean that the
+    /// flag writes to its JSON field.
     Is(bool),
 }
 
@@ -99,8 +100,9 @@ fn cluster_id(text: &str) -> Result<String, String> {
 }
 
 impl ClientOption {
-    /// Whether a configure tool accepts this option. `is_library` is true if the tool configures a
-    /// library. `ConfigureTool::command` makes exceptions for individual fields.
+    /// Returns false for a library-only option, unless `is_library` says that the tool configures a
+    /// library. `ConfigureTool::command` overrides this for a few options, such as
+    /// `--enable-certificate-storage`, which only `configure-pkcs11` accepts.
     pub fn is_known(&self, is_library: bool) -> bool {
         is_library || !self.is_for_libraries
     }
@@ -125,7 +127,8 @@ impl ClientOption {
 
     /// Returns the JSON value to store, or `None` if the option wasn't given.
     pub fn value(&self, arguments: &ArgMatches) -> Option<Value> {
-        // The lookups fail for the options that this tool or subcommand doesn't have.
+        // `try_get_one` fails if this tool or subcommand doesn't define the option. Treat that as
+        // if the option wasn't given.
         let text = || arguments.try_get_one::<String>(self.name).ok()?.cloned();
         match self.kind {
             // Store an absolute path, because clients may run in any directory.

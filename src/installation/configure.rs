@@ -127,7 +127,7 @@ fn set_client_certificate(
     ClientCertificate::new(&content(certificate)?, &content(private_key)?)
         .map_err(|error| format!("{}: {error}", certificate.display()))?;
     let path = |file: &Path| {
-        // This fails only without a working directory, so keep the path as given.
+        // If the working directory is gone, `absolute` fails. Fall back to the path as given.
         let path = std::path::absolute(file).unwrap_or_else(|_| file.to_owned());
         Value::from(path.to_string_lossy())
     };

@@ -48,7 +48,8 @@ const OPENSSL_PROVIDER: ConfigureTool = tool(
     "Configure the OpenSSL provider",
 );
 const JCE: ConfigureTool = ConfigureTool {
-    // The only library-specific options that this tool accepts are those in `extra_fields`.
+    // The Java provider is a library, but setting this would enable options that `configure-jce`
+    // doesn't accept, such as `--aes-key-wrap-mapping`.
     is_for_libraries: false,
     extra_fields: &[CLEAR_EXTRACTION, RAW_ECDH],
     ..tool("configure-jce", "cloudhsm-jce", "Configure the Java provider")
@@ -146,7 +147,8 @@ impl ConfigureTool {
 pub fn share_address(directory: &Path, address: &str) -> Result<(), String> {
     let lacks_address = |tool: &ConfigureTool| {
         let text = read_text(&directory.join(tool.file_name()));
-        // Skip a missing or unreadable file: the library's own tool reports that.
+        // Skip a missing or unreadable file. The error is reported if the user runs the tool for
+        // that file, such as `configure-pkcs11`.
         text.is_ok_and(|text| text.contains(NO_ADDRESS))
     };
     [PKCS11, DYN, JCE].into_iter().filter(lacks_address).try_for_each(|tool| {

@@ -10,7 +10,7 @@ use serde_json::Value;
 use sha2::{Digest, Sha256};
 use tempfile::NamedTempFile;
 
-/// The name of the binary, which most links point to.
+/// The file name of the installed kmu binary. Tools such as `key_mgmt_util` are symlinks to it.
 pub const PROGRAM: &str = "kmu";
 
 /// A file to install.
@@ -41,7 +41,8 @@ impl File {
     pub fn create(&self, path: &Path) -> io::Result<()> {
         match self {
             Self::Link(target) => {
-                // There may be no old file. If one can't be removed, `symlink` fails.
+                // Ignore errors, because the path may not exist yet. If an existing file can't be
+                // removed, `symlink` fails below.
                 let _ = fs::remove_file(path);
                 symlink(target, path)
             }
@@ -49,7 +50,8 @@ impl File {
         }
     }
 
-    /// Returns the SHA-256 hash of the content, or the target of a link.
+    /// Returns a string for detecting later changes: the SHA-256 hash of a regular file, or
+    /// `link:TARGET` for a symlink.
     pub fn fingerprint(&self) -> String {
         match self {
             Self::Link(target) => fingerprint_of_link(Path::new(target)),

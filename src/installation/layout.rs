@@ -152,7 +152,8 @@ impl Layout {
         }
     }
 
-    /// Returns the library file with this `content`, and the links to it.
+    /// Returns the PKCS#11 library and its symlinks as files to install, each with its path.
+    /// `content` is the compiled library.
     pub fn library_files(&self, content: &[u8]) -> Vec<(String, File)> {
         let library = self.library();
         let link = |name: &&str| ((*name).to_owned(), File::Link(target(name, library.name)));
@@ -160,8 +161,8 @@ impl Layout {
         [library_file].into_iter().chain(library.links.iter().map(link)).collect()
     }
 
-    /// Returns all files except the library and its links, with their paths. `kmu` is the content
-    /// of this binary.
+    /// Returns the package's files, each with its path, except for those from `library_files`.
+    /// `kmu` is the content of the kmu binary.
     pub fn files(&self, kmu: &[u8]) -> io::Result<Vec<(String, File)>> {
         let (programs, texts) = match self.package {
             Package::Aws => (

@@ -16,7 +16,7 @@ pub const NAME: &str = ".installed-by-kmu";
 #[derive(Default)]
 pub struct Manifest(BTreeMap<String, BTreeSet<String>>);
 
-/// The prefix of a fingerprint that was taken after a `configure` tool edited the file.
+/// Prefixes a file's hash in the manifest to show that a `configure` tool wrote that version.
 const CONFIGURED: &str = "configured:";
 
 /// Locks the configuration directory until the result is dropped, so that concurrent tools don't
@@ -35,8 +35,8 @@ pub fn lock(directory: &Path) -> Result<std::fs::File, String> {
 pub fn configure(file: &Path, content: &[u8]) -> io::Result<()> {
     let installed = file.ancestors().nth(2).and_then(|prefix| {
         let name = file.strip_prefix(prefix).ok()?.to_str()?;
-        // Write the file even if the manifest is unreadable. kmu then treats the file as modified
-        // by the user, and won't remove it.
+        // An unreadable manifest is not an error: the configuration file is still written below. It
+        // then counts as modified by the user, so kmu won't remove it.
         let manifest = Manifest::read(prefix).ok()??;
         let state = manifest.state(prefix, name);
         let is_own = matches!(state, Ok(FileState::Unchanged | FileState::Configured));
@@ -45,8 +45,8 @@ pub fn configure(file: &Path, content: &[u8]) -> io::Result<()> {
     write_file(file, content, Readers::Anybody)?;
     if let Some((prefix, name, mut manifest)) = installed {
         manifest.add(name, format!("{CONFIGURED}{}", fingerprint(file).unwrap_or_default()));
-        // If the manifest can't be saved, kmu treats the file as modified by the user, and won't
-        // remove it.
+        // Ignore a failure to save the manifest. The configuration file then counts as modified by
+        // the user, so kmu won't remove it.
         let _ = manifest.to_file().create(&prefix.join(NAME));
     }
     Ok(())
@@ -83,7 +83,7 @@ impl Manifest {
         Ok((!manifest.0.is_empty()).then_some(manifest))
     }
 
-    /// Adds a file that kmu is about to create.
+    /// Adds `fingerprint` to the manifest as a known version of the file `name`.
     pub fn add(&mut self, name: &str, fingerprint: String) {
         self.0.entry(name.to_owned()).or_default().insert(fingerprint);
     }

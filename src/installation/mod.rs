@@ -26,7 +26,7 @@ use configure_client::TOOLS;
 use layout::{LOGS, Layout, SDK_3_FILES};
 use manifest::{FileState, Manifest};
 
-/// The vendor whose client package kmu installs a stand-in for.
+/// Which vendor's client package `kmu install` imitates.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum Package {
     /// /opt/cloudhsm
@@ -36,7 +36,7 @@ pub enum Package {
     Azure,
 }
 
-/// A version of AWS's Client SDK to install without the files of the other versions.
+/// The AWS Client SDK version selected by `--client`. Files for other versions aren't installed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Sdk {
     /// cloudhsm-cli and the libraries, without key_mgmt_util and com.cavium
@@ -220,7 +220,7 @@ pub fn remove(package: Package, root: &Path) -> Result<String, Error> {
         // Keep the directory if it contains other files.
         let _ = fs::remove_dir(prefix.join(directory));
     }
-    // Likewise, keep the package directory if any files remain in it.
+    // Remove the package directory too. This fails harmlessly if it isn't empty.
     let _ = fs::remove_dir(&prefix);
     Ok(report)
 }

@@ -5,8 +5,8 @@ use std::borrow::Cow;
 use super::lookalike::{self, Lookalike};
 use super::prompt;
 
-/// Marks a recording as incomplete. It remains the last line until `kmu record` has written the
-/// whole session or is waiting for input from a terminal.
+/// The last line of an incomplete recording. `kmu record` removes this line when the session ends,
+/// and while waiting for input from a terminal.
 pub const UNFINISHED: &str = "# kmu record has not finished writing this file.";
 
 /// The first line of a recording written to a pipe or a device, where an [`UNFINISHED`] marker
@@ -24,7 +24,8 @@ pub enum LineKind {
     Comment(String, String),
     /// A prompt, with what was typed after it.
     Prompt(String),
-    /// `$ WORDS`, which inspects the session's files or keys.
+    /// A line such as `$ cat FILE`, which inspects the session's files or keys. Holds the text
+    /// after the `$`.
     Inspect(String),
     /// Expected output, unescaped.
     Output(String),
@@ -53,8 +54,8 @@ impl LineKind {
     }
 }
 
-/// Prefixes a line of output with a backslash if kmu or a reader could mistake it for something
-/// else.
+/// Escapes a line of output with a leading backslash if it looks like a command, setting, comment,
+/// `$` line or merge conflict marker, or if it already starts with a backslash.
 pub fn escaped(output: &str) -> Cow<'_, str> {
     let is_ambiguous = output.starts_with('\\')
         || Lookalike::of(output).is_some()
@@ -67,12 +68,13 @@ pub fn setting(name: &str, value: &str) -> String {
     format!("# {name}: {value}\n")
 }
 
-/// Formats a `$` line, including the newline.
+/// Formats a newline-terminated line that inspects files or keys, such as `$ cat FILE`.
 pub fn inspection(words: &str) -> String {
     format!("$ {words}\n")
 }
 
-/// Formats a comment that can't be mistaken for a setting, including the newline.
+/// Formats a newline-terminated comment. It starts with `##`, so that it can't be parsed as a
+/// `# NAME: VALUE` setting.
 pub fn comment(text: &str) -> String {
     format!("##{text}\n")
 }
@@ -107,7 +109,7 @@ mod tests {
         #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..Default::default() })]
 
         #[test]
-        fn escaped_output_round_trips_and_never_resembles_other_syntax(
+        fn escaped_output_parses_back_as_the_same_output_line(
             output in "[\\\\#$ \t]{0,2}(Command: |server ?[0-9]>|aws-cloudhsm>|cloudmgmt>|fault:)?\\PC*"
         ) {
             let line = escaped(&output);

@@ -11,7 +11,8 @@ use kmu_cluster_setup::typography::as_typed;
 /// The default length of Git's conflict markers. They can be configured to be longer.
 const MARKER_LENGTH: usize = 7;
 
-/// The kind of recording syntax that a line resembles.
+/// What a line in a recording was probably meant to be. For example, `comand: findKey` was meant to
+/// be a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Lookalike {
     SettingOrComment,
@@ -20,8 +21,9 @@ pub enum Lookalike {
 }
 
 impl Lookalike {
-    /// Classifies a line by what it resembles. Well-formed settings, comments, `$` lines and
-    /// commands match too.
+    /// Guesses whether `line` was meant as a setting or comment, an inspection (`$ cat FILE`) or a
+    /// command, whether or not it is typed correctly. Returns `None` for ordinary or escaped
+    /// output.
     pub fn of(line: &str) -> Option<Self> {
         if line.starts_with('\\') {
             return None;
@@ -66,7 +68,8 @@ fn is_marker(line: &str, symbol: char) -> bool {
     line.len() - rest.len() >= MARKER_LENGTH && (rest.is_empty() || rest.starts_with(' '))
 }
 
-/// Matches lines such as `fault: node 1 down` and `// fault: node 1 down`.
+/// Returns true for a setting that lacks its leading `#`, such as `fault: node 1 down` or
+/// `// fault: node 1 down`.
 fn is_setting_without_hash(line: &str) -> bool {
     line.split_once(':').is_some_and(|(name, _)| {
         let name = name.trim_matches(|it: char| !it.is_alphanumeric());
@@ -88,7 +91,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn mistyped_syntax_is_detected_but_ordinary_output_is_not() {
+    fn mistyped_settings_inspections_and_commands_are_told_apart_from_output() {
         for (lines, expected) in [
             (
                 &["  # fault: x", "\u{a0}# note", "\u{feff}# kmu: x", "fault: x", "// free : x"][..],
@@ -108,7 +111,7 @@ mod tests {
     }
 
     #[test]
-    fn only_complete_sets_of_conflict_markers_count() {
+    fn conflict_markers_are_found_only_with_start_separator_and_end() {
         for (text, expected) in [
             ("a\n<<<<<<< HEAD\nb\n=======\nc\n>>>>>>> other", &[1, 3, 5][..]),
             ("<<<<<<<<<\n||||||||| base\n=========\n>>>>>>>>>\n=======", &[0, 1, 2, 3]),

@@ -1,7 +1,7 @@
 //! The valid names for a recording's `# NAME: VALUE` settings.
 
-/// The settings that describe the cluster and its files. They appear before the first prompt. Only
-/// `copy` may also appear at the command that reads the file.
+/// The settings that describe the cluster and its files. They must come before the first prompt,
+/// except for `# copy:`, which can also be written next to the command that needs the copied file.
 pub const SETUP_SETTINGS: [&str; 8] =
     ["kmu", "cluster", "fault", "copy", "file", "hex", "before", "server"];
 

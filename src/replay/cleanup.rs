@@ -22,7 +22,8 @@ pub struct Cleanup {
 
 static CLEANUP: Mutex<Cleanup> = Mutex::new(Cleanup { is_watching: false, directory: None });
 
-/// Locks the cleanup state. A signal takes effect only after the lock is released.
+/// Locks the record of which scratch directory to delete. On a fatal signal or Ctrl-C, the handler
+/// waits for this lock before it deletes the directory and the process exits.
 pub fn lock() -> MutexGuard<'static, Cleanup> {
     CLEANUP.lock().unwrap_or_else(PoisonError::into_inner)
 }
@@ -59,7 +60,8 @@ fn clean_up(signal: i32) {
     // Never release the lock, so that no other replay can start.
     std::mem::forget(cleanup);
     if signal == SIGINT {
-        // Ctrl-C exits with status 1, like a failed comparison.
+        // On Ctrl-C, report the interruption and exit with status 1, as when a replay's output
+        // differs.
         report_error(&"operation interrupted");
         low_level::exit(1);
     }

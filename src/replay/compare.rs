@@ -17,7 +17,8 @@ const DIFF_TIMEOUT: Duration = Duration::from_secs(1);
 /// A group of consecutive lines in a diff.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Hunk {
-    /// Indexes of expected lines that were printed, or that are optional empty lines.
+    /// Indexes of expected lines that match the actual output. Optional empty lines count as
+    /// matching even if they are absent.
     Same(Vec<usize>),
     /// Indexes of expected lines that weren't printed.
     Missing(Vec<usize>),
@@ -49,7 +50,8 @@ pub fn compare_step(
 ) -> Vec<Hunk> {
     let is_trimmed = modes.of(Item::Layout) == MatchMode::Trimmed;
     let empty = printed.iter().rev().take_while(|line| line.trim().is_empty()).count();
-    // Cap each run of expected empty lines, since it can't match more lines than were printed.
+    // Consecutive empty lines beyond the length of the actual output can't match, so leave them out
+    // of the diff. Their indexes go in `surplus`.
     let (expected, mut surplus) = shorten_empty_runs(step.trimmed(empty), printed.len() + 1);
     let (lines, texts): (Vec<usize>, Vec<String>) = expected.into_iter().unzip();
     if is_trimmed && step.is_last() {
@@ -96,7 +98,8 @@ fn compare(
             }
             continue;
         }
-        // A changed line probably refers to the same keys as the line that it replaces.
+        // These lines differ, but probably still describe the same keys. Pair up their handles and
+        // other values, so that later commands can use the mapping.
         bind_loosely(&wanted[old.clone()], &got[new.clone()], roles);
         parts.extend(wanted[old].iter().map(|segment| (Some(segment), None, false)));
         parts.extend(got[new].iter().map(|segment| (None, Some(segment), false)));
@@ -119,8 +122,9 @@ fn skeletons(segments: &[Segment]) -> Vec<&str> {
     segments.iter().map(|segment| segment.skeleton.as_str()).collect()
 }
 
-/// Maps recorded values to actual values for two segments whose fixed text matches. Returns false
-/// if a `strict` value conflicts with an existing mapping.
+/// Pairs up the varying values, such as handles, in matching pieces of expected and actual output,
+/// and stores the pairs in `roles`. Returns false if a value that must map one-to-one conflicts
+/// with another pair.
 fn bind(wanted: &Segment, got: &Segment, roles: &mut Roles) -> bool {
     let pairs = || wanted.values.iter().zip(&got.values);
     let text =
@@ -134,8 +138,8 @@ fn bind(wanted: &Segment, got: &Segment, roles: &mut Roles) -> bool {
     roles.bind_all(strict.iter().map(|(item, recorded, run)| (*item, &**recorded, &**run)))
 }
 
-/// Maps recorded values to actual values for lines that differ, provided that both sides contain
-/// the same kinds of values in the same order.
+/// Like `bind`, but for expected and actual output whose text doesn't match. Does nothing unless
+/// both contain the same kinds of values in the same order, and ignores conflicts.
 fn bind_loosely(wanted: &[Segment], got: &[Segment], roles: &mut Roles) {
     let values = |segments: &[Segment]| -> Vec<_> {
         segments
@@ -153,8 +157,8 @@ fn bind_loosely(wanted: &[Segment], got: &[Segment], roles: &mut Roles) {
     }
 }
 
-/// Returns a segment's output with actual values replaced by their recorded equivalents. Multi-line
-/// segments are returned unchanged.
+/// Returns the lines of `printed` that `segment` covers, with values such as handles translated to
+/// the ones that the recording uses. A segment of several lines isn't translated.
 fn with_recorded_values(
     segment: &Segment,
     printed: &[String],
@@ -198,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn added_lines_show_the_recorded_handles() {
+    fn unexpected_output_is_shown_in_the_diff_with_recorded_handles() {
         let mut roles = Roles::default();
         compared("Key Handle: 7", "Key Handle: 6", &mut roles);
         let expected = [
@@ -210,7 +214,7 @@ mod tests {
     }
 
     #[test]
-    fn recorded_handle_is_mapped_even_if_the_rest_of_its_line_differs() {
+    fn recorded_handle_is_paired_with_actual_handle_even_if_their_lines_differ() {
         let mut roles = Roles::default();
         assert!(differ(&compared("Made. Key Handle: 21", "Made!  Key Handle: 6", &mut roles)));
         assert!(!differ(&compared("Key Handle: 21", "Key Handle: 6", &mut roles)));

@@ -1,7 +1,7 @@
 //! Keeps a replay's commands inside its scratch directory.
 //!
-//! The replay restores passwords and maps handles, and the shell strips pasted prompts. Paths are
-//! therefore checked after all rewriting, in the arguments that the tool actually receives.
+//! File paths are checked in the arguments that the tool finally receives. Checking the recorded
+//! line wouldn't be enough, because both the replay and the shell rewrite it first.
 
 use std::cell::{Cell, RefCell};
 use std::io;
@@ -25,8 +25,8 @@ pub struct Confinement {
     pub refusal: Cell<Option<String>>,
 }
 
-/// Wraps a tool so that it runs only the commands whose paths pass `check`. Of the optional `Tool`
-/// methods, it forwards only those that a replay uses.
+/// A wrapper that refuses to run a command if `check` rejects a file path in its arguments or
+/// prompt responses. It forwards only the optional `Tool` methods that a replay uses.
 pub struct Confined<T> {
     pub tool: T,
     pub check: CheckPaths,

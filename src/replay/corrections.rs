@@ -1,6 +1,6 @@
 //! Known errors in the output of earlier kmu versions. Recordings that contain them still pass.
 
-/// Pairs of (current text, text that earlier versions printed).
+/// Corrected output, as pairs of (correct text, incorrect text). A recording may expect either one.
 const REPLACED: [(&str, &str); 2] = [
     ("MaxKeys                     :16666", "MaxKeys                     : 3300"),
     ("GCM mechanisms: 8 or 12 to 16", "GCM mechanisms: 4, 8 or 12 to 16"),
@@ -9,8 +9,8 @@ const REPLACED: [(&str, &str); 2] = [
 /// A flag that earlier kmu versions omitted from the help for Azure's key pair commands.
 const ADDED_FLAG: &str = "-wrap_with_trusted";
 
-/// Rewrites the actual output to what earlier kmu versions printed, wherever the recording still
-/// expects that text.
+/// Undoes the corrections in `printed` wherever `expected` has the uncorrected text, so that
+/// recordings made with earlier kmu versions still match.
 pub fn undo(printed: &[String], expected: &[String]) -> Vec<String> {
     // Ignore whitespace, because the recording may have `# free: layout`.
     let squeezed = |text: &str| text.split_whitespace().collect::<String>();

@@ -8,7 +8,7 @@ use super::run::StepResult;
 use super::step::ReplayStep;
 use crate::recording::Recording;
 
-/// A step whose output differs.
+/// The diff for one step of a recording, such as a command, that didn't print the expected output.
 pub struct Difference {
     /// The step's 1-based line number.
     pub line: usize,
@@ -79,8 +79,9 @@ pub fn truncated_line(recording: &Recording, plan: &Plan, results: &[StepResult]
 /// Merges a step's recorded lines and the added lines into diff order.
 pub fn rows<'a>(step: &ReplayStep, hunks: &'a [Hunk]) -> Vec<Row<'a>> {
     let mut missing: BTreeSet<usize> = BTreeSet::new();
-    // Each added line, with the index of the recorded line that it precedes. With
-    // `# free: node-order`, hunks can be out of line order.
+    // Collect each added line with the index of the recorded line to show it before. `next` never
+    // moves backward, because hunks can be out of order if the HSM nodes may reply in any order
+    // (`# free: node-order`).
     let mut added: Vec<(usize, &str)> = Vec::new();
     let mut next = step.region.start;
     for hunk in hunks {

@@ -1,4 +1,5 @@
-//! Finds the recordings in a directory. Every recording is replayed or skipped with a warning.
+//! Searches a directory for recordings to replay. A recording that is another one's input file is
+//! skipped with a warning.
 
 use std::collections::{HashMap, HashSet};
 use std::fs::{DirEntry, File};
@@ -14,7 +15,7 @@ use kmu_cluster_setup::text::utf8;
 
 const SUFFIX: &[u8] = b".txt";
 
-/// What to do with a path that the search found.
+/// What to do with a path that `recordings` returns.
 pub enum Action {
     Replay,
     /// Skip a recording with this warning.
@@ -50,8 +51,8 @@ pub fn recordings(path: &Path, options: &ReplayOptions) -> Vec<(PathBuf, Action)
         let resolved = file.canonicalize().ok();
         let reader = resolved.as_ref().and_then(|file| readers.get(file));
         if !recordings.contains(file) {
-            // The contents don't look like a recording. If the name does, replay it to report the
-            // error, unless it is an input file or the JUnit report.
+            // This file's contents don't look like a recording. If it is named like one, keep it so
+            // that the replay reports what is wrong. Input files and the JUnit report are dropped.
             let is_report = junit.is_some() && junit == resolved;
             return reader.is_none() && !is_report && is_named_like_recording(file);
         }
@@ -84,8 +85,8 @@ fn search(directory: &Path, visited: &mut HashSet<PathBuf>, found: &mut Vec<(Pat
     });
     for entry in entries {
         let path = entry.path();
-        // Without search permission on `directory`, `stat` fails, but the entry still has a file
-        // type.
+        // `is_dir` returns false if `directory` lacks execute permission. Check the entry's own
+        // file type too, so that a subdirectory isn't silently skipped.
         if path.is_dir() || entry.file_type().is_ok_and(|kind| kind.is_dir()) {
             search(&path, visited, found);
         } else if name_of(&path).to_ascii_lowercase().ends_with(SUFFIX) {
@@ -100,7 +101,8 @@ fn sorted_entries(directory: &Path) -> io::Result<Vec<DirEntry>> {
     Ok(entries)
 }
 
-/// False for names that other programs create, such as `.#keys.txt`, `._keys.txt` and `README.TXT`.
+/// Returns true if the file name ends in lowercase `.txt` and doesn't start with a dot. This
+/// excludes other programs' files, such as `.#keys.txt`, `._keys.txt` and `README.TXT`.
 fn is_named_like_recording(file: &Path) -> bool {
     !name_of(file).starts_with(b".") && name_of(file).ends_with(SUFFIX)
 }

@@ -13,7 +13,7 @@ pub struct InjectedFaults {
     lines: Vec<Option<usize>>,
 }
 
-/// The injected faults that a replay never triggered.
+/// The result of checking whether a replay triggered each injected fault.
 #[derive(Default)]
 pub struct FaultUse {
     /// One warning for each fault that was never triggered.
@@ -23,7 +23,8 @@ pub struct FaultUse {
 }
 
 impl InjectedFaults {
-    /// Adds the faults appended to `all` since the last call, with `line` as their source.
+    /// Starts tracking the faults that were appended to `all` since the last call. `line` is the
+    /// line of the recording that set them, or `None` for `--fault` options.
     pub fn update(&mut self, all: &[String], line: Option<usize>) {
         self.faults.extend_from_slice(&all[self.faults.len()..]);
         self.lines.resize(all.len(), line);

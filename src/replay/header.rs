@@ -1,5 +1,5 @@
-//! Writes the header of a new recording: the settings that recreate its cluster, and the list of
-//! values that a replay can compare exactly.
+//! Writes the header of a new recording. It holds the settings that recreate the cluster, and an
+//! `# exact:` line for values that are the same in every run, such as handles on a new cluster.
 
 use std::path::{Path, PathBuf};
 
@@ -19,10 +19,11 @@ use kmu_cluster_setup::read_whole::read_text;
 use kmu_cluster_setup::{DIALECTS, Options, PROFILES, Word, own, read_settings};
 use kmu_hsm::crypto::pem;
 
-/// Builds the recording header for a session. `is_new` is true if it starts on a new cluster.
+/// Builds the header for a session's recording. `is_new` is true if the session starts on a new
+/// cluster.
 ///
-/// If an in-memory cluster has time-dependent nodes and no clock was chosen, this switches it to
-/// the virtual clock that a replay uses.
+/// A replay uses the virtual clock. If an in-memory cluster's nodes have timers, such as
+/// `down_after`, and no clock was chosen, `cluster` is switched to the virtual clock too.
 pub fn header(session: &SessionOptions, cluster: &mut Options, is_new: bool) -> Header {
     let mut session = session.clone();
     if !has_virtual_clock(&session) && depends_on_time(cluster) {
@@ -41,8 +42,9 @@ pub fn header(session: &SessionOptions, cluster: &mut Options, is_new: bool) -> 
     if let Some((_, table)) = &description {
         inherit_profile(&mut session, table);
     }
-    // Record even the default profile, because the program name or environment may select a
-    // different one at replay time.
+    // Record the profile even if it is the default, because the program name or environment may
+    // select another one at replay time. Skip this if the cluster file couldn't be parsed, since
+    // that file may set the profile.
     if description.is_some() || cluster_file.is_none() {
         session.profile = Some(session.profile.or(session.name).unwrap_or_default());
     }
@@ -87,7 +89,8 @@ pub fn option_words(session: &SessionOptions) -> Vec<String> {
     words.flatten().collect()
 }
 
-/// Returns a file's normalized fault lines, or `None` unless it is a readable regular file.
+/// Reads the faults in a `--faults` file, dropping comments, empty lines and extra whitespace.
+/// Returns `None` if it isn't a readable regular file.
 pub fn faults_in(file: &Path) -> Option<Vec<String>> {
     Some(read_regular(file)?.lines().filter_map(fault).collect())
 }
@@ -108,13 +111,14 @@ fn depends_on_time(cluster: &Options) -> bool {
     let (cluster_file, faults_file) =
         (regular(&cluster.cluster_file), regular(&cluster.faults_file));
     let settings = read_settings(&Options { cluster_file, faults_file, ..cluster.clone() });
-    // Invalid settings are reported when the cluster is opened.
+    // Ignore invalid settings here, because they are reported when the cluster is opened.
     settings.iter().flat_map(|settings| &settings.nodes).any(|node| {
         node.down_after.is_some() || node.up_after.is_some() || node.synchronization_delay > 0
     })
 }
 
-/// Lists the kinds of values that are deterministic on a new cluster, for the `# exact:` line.
+/// Returns a list such as `handles, sessions`, naming the values that are the same in every run on
+/// a new cluster. It goes in the `# exact:` setting, which makes a replay compare them literally.
 fn repeatable_items(session: &SessionOptions) -> String {
     let mut items = String::from("handles, sessions");
     if session.seed.is_some() {
@@ -126,7 +130,8 @@ fn repeatable_items(session: &SessionOptions) -> String {
     items
 }
 
-/// Takes the profile and dialect from the cluster file, unless the session options override them.
+/// Copies the cluster file's `profile` and `dialect` settings into `session`. Does nothing if the
+/// session already has a profile, and keeps a dialect that is already set.
 fn inherit_profile(session: &mut SessionOptions, table: &Table) {
     if session.profile.is_none() {
         session.profile = value_in(&PROFILES, table.get("profile"));
@@ -161,12 +166,14 @@ fn public_key(file: &Path) -> Option<String> {
     pem::write_public_key(&key.der).ok()
 }
 
-/// Reads a regular file, or returns `None`. Reading a pipe would leave nothing for the session.
+/// Reads a text file, or returns `None` if it is unreadable or not a regular file. A pipe can be
+/// read only once, and the session still needs its contents.
 fn read_regular(file: &Path) -> Option<Zeroizing<String>> {
     file.is_file().then(|| read_text(file).ok())?
 }
 
-/// Returns the comment for a file that can't be embedded, and warns if it isn't a regular file.
+/// Returns a header comment telling the user to pass `option` again at replay time, for a `file`
+/// that can't be copied into the recording. Also warns if it exists but isn't a regular file.
 fn not_embedded(file: &Path, option: &str) -> String {
     if file.exists() && !file.is_file() {
         warn_of_replay(&format_args!("{option} isn't a regular file; replay with the same option"));

@@ -22,11 +22,12 @@ use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::settings::InitialUser;
 use kmu_hsm::user::UserType;
 
-/// How many failing commands to examine. Later failures are usually caused by these.
+/// Only this many failing commands are examined for hints, because later failures usually follow
+/// from the first few.
 const MAX_EXAMINED_FAILURES: usize = 5;
 
-/// The `# free:` values to try when a transcript may come from another cluster. The hint suggests
-/// the first one that makes the output match.
+/// Differences to try ignoring, in case the recording comes from another cluster. `foreign_items`
+/// suggests the first entry that makes the output match, as a `# free:` setting.
 const FOREIGN_ITEMS: [&str; 5] =
     ["node-order", "node-count", "layout", "layout, node-order", "layout, node-order, node-count"];
 
@@ -88,11 +89,12 @@ fn is_command_without_prompt(line: &str) -> bool {
         && words.next().is_none_or(is_argument)
 }
 
-/// Appends likely causes to an error: a pasted character or a merge conflict.
+/// Appends likely causes to an error: a merge conflict, or a typographic character, such as a
+/// no-break space, that was pasted into the recording.
 pub fn with_cause(mut diagnostic: Diagnostic, recording: &Recording) -> Diagnostic {
     let is_suspect = |line: &str, number: usize| match line.strip_prefix('#') {
-        // Errors in `# cluster:` and `# fault:` settings don't carry the exact line number, so
-        // check all such lines.
+        // Errors in `# cluster:` and `# fault:` settings don't have an exact line number, so search
+        // all of those lines for pasted characters, as well as the reported line.
         Some(comment) => {
             let setting = comment.trim_start();
             diagnostic.line == Some(number)
@@ -217,7 +219,7 @@ fn other_servers((step, result): Failure<'_>) -> Option<String> {
     Some(add("the recording was made with different servers", &lines))
 }
 
-/// Returns the distinct names in `on server N(NAME)`.
+/// Returns the distinct server names from output lines that contain `on server N(NAME)`.
 fn servers_in(lines: &[String]) -> Vec<String> {
     let mut names = Vec::new();
     for line in lines {
@@ -228,15 +230,16 @@ fn servers_in(lines: &[String]) -> Vec<String> {
     names
 }
 
-/// Suggests a `# free:` setting if the output differs only in node order, node count or whitespace.
+/// Returns a hint if the output differs only in node order, node count or whitespace, as it may on
+/// another cluster. The hint gives the `# free:` setting that ignores those differences.
 fn foreign_items((step, result): Failure<'_>) -> Option<String> {
     let passes = |items: &&str| {
         let mut modes = step.modes.clone();
         modes.set(items, MatchMode::Free).is_ok()
             && !differ(&compare_step(step, &result.printed, &modes, &mut Roles::default()))
     };
-    // `passes` ignores the value mappings from earlier commands, so it can succeed without any
-    // `# free:` setting. Give no hint in that case.
+    // `passes` compares this step alone, without the handles and other values from earlier
+    // commands. If it passes with nothing ignored (`""`), a `# free:` setting isn't the fix.
     let items = FOREIGN_ITEMS.into_iter().find(passes).filter(|_| !passes(&""))?;
     let reason = "only nodes or whitespace differ, as in a transcript from another cluster";
     Some(add(reason, &[format!("free: {items}")]))

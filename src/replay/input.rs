@@ -27,7 +27,8 @@ pub const WRONG_PASSWORD: &str = "a wrong password";
 
 pub struct CommandInput {
     pub line: Word,
-    /// The line for display, in which a masked password stays masked.
+    /// A copy of `line` for display. It keeps the recording's `********` instead of the real
+    /// password.
     pub shown: String,
     /// The answers to password prompts.
     pub passwords: Vec<Word>,
@@ -46,8 +47,10 @@ impl CommandInput {
         Self { line: word(line), shown: line.to_owned(), passwords: Vec::new() }
     }
 
-    /// Builds the input for `line`. `recorded` holds its original words and `words` the rewritten
-    /// ones. `unmasked` gives the index of a masked password and the real password to substitute.
+    /// Builds the command line to send by joining `words`, the rewritten arguments. If they equal
+    /// `recorded`, the original arguments, `line` is used as it is.
+    ///
+    /// `unmasked` holds the index of a `********` argument and the password to send in its place.
     pub fn new(
         line: &str,
         recorded: &[Word],
@@ -63,7 +66,8 @@ impl CommandInput {
             words[at] = password;
         }
         let line = joined(&words);
-        // The shell would take the text after a line break as an answer or as another command.
+        // A line break would end the command early, and the shell would read the rest as another
+        // command or as the response to a prompt.
         if line.contains(['\r', '\n']) {
             return Err(String::from("can't replay a password that contains a line break"));
         }
@@ -81,8 +85,9 @@ pub fn word(text: &str) -> Word {
     Word::new(text.to_owned())
 }
 
-/// Converts a recorded line to input for this run. The expected output of `step` determines whether
-/// a masked password should be accepted. If `step` is `None`, the correct password is used.
+/// Converts a recorded command line to input for this run, translating its handles and replacing
+/// `********` with a password. If `step` shows that the recorded login failed, a wrong password is
+/// used to reproduce the failure.
 pub fn typed(
     line: &str,
     step: Option<&ReplayStep>,
@@ -134,15 +139,16 @@ pub fn login(line: &str, step: &ReplayStep) -> Option<RecordedLogin> {
     })
 }
 
-/// Whether a line derives a key from a masked password, so that a replay gets a different key.
+/// Returns true if the command derives a key from a password that the recording hides behind
+/// asterisks. The replay doesn't have that password, so it derives a different key.
 pub fn derives_key_from_mask(line: &str) -> bool {
     let is_derivation =
         |parsed: Parsed| !parsed.is_login() && parsed.value(|it| it.secret).is_some();
     line.contains(SHORT_MASK) && Parsed::of(line).is_some_and(is_derivation)
 }
 
-/// Extracts the answers to a command's questions from its expected output. An answer follows its
-/// question on the same line, or on a later one because empty lines don't count as answers.
+/// Extracts what the user typed at a command's "0 or 1" prompts from its expected output. The
+/// response is normally on the prompt's line; if that is blank, the tool reads on to later lines.
 pub fn answers(step: &ReplayStep, output: OutputFormat) -> String {
     let question = output.render(&Reply::AskBoolean);
     let question = question.lines().last().unwrap_or_default().trim();
@@ -152,8 +158,8 @@ pub fn answers(step: &ReplayStep, output: OutputFormat) -> String {
         let answer = match line.split_once(question) {
             Some((_, answer)) => answer,
             None if asked && line.trim() == output.render(&Reply::UnreadableInput).trim() => {
-                // Drop the last empty answer: that line was printed by the tool, not typed by the
-                // user.
+                // The tool prints an empty line before this error. That line was just collected as
+                // if the user had typed it, so remove it.
                 answers.pop();
                 break;
             }
@@ -206,10 +212,11 @@ impl Parsed {
         self.value(|flag| flag.hint == ValueHint::UserName)
     }
 
-    /// Returns the password to send in place of `********`.
+    /// Returns the password to send for this command. Recordings hide passwords as `********`, so
+    /// it is looked up in `users`; if it isn't there, the asterisks themselves are sent.
     fn password(&self, step: Option<&ReplayStep>, users: &[InitialUser]) -> Word {
-        // Send a wrong password only if the recorded login failed overall. It can succeed even if
-        // some nodes report an error.
+        // Reproduce a failed login by sending a wrong password. A login that succeeded despite
+        // errors from some nodes doesn't count as failed.
         if self.is_login()
             && step.is_some_and(|it| it.shows_refused_login() && !it.expects(SUCCEEDED))
         {
@@ -222,9 +229,10 @@ impl Parsed {
     }
 }
 
-/// Translates a recorded handle for this run. An unmapped handle passes through unchanged, unless
-/// another recorded handle already maps to that number. In that case it is given an unused number,
-/// so that it can't refer to the wrong key.
+/// Translates a key handle from the recording to the same key's handle in this run.
+///
+/// An unknown handle is returned unchanged, unless that would select the wrong key. For example, if
+/// recorded handle 262177 is 6 in this run, a recorded 6 becomes an unused number.
 pub fn handle(recorded: &str, roles: &mut Roles) -> String {
     if let Some(run) = roles.run(Item::Handles, recorded) {
         return run.to_owned();
@@ -239,7 +247,8 @@ pub fn handle(recorded: &str, roles: &mut Roles) -> String {
     run
 }
 
-/// Rejects a command or `$` line if any of its paths may lead outside the scratch directory.
+/// Checks that the file arguments of a command, or of an inspection such as `$ cat FILE`, stay
+/// inside the scratch directory.
 pub fn check_paths(words: &[Word]) -> Result<(), String> {
     if let Some(Inspection::Files(inspection)) = Inspection::parse(words) {
         return inspection.files().into_iter().try_for_each(check_path);
@@ -301,7 +310,7 @@ mod tests {
     }
 
     #[test]
-    fn mask_is_replaced_by_the_real_password_unless_the_recorded_login_failed() {
+    fn masked_login_is_replayed_with_real_password_unless_recorded_as_failed() {
         let login = |expected: &str| {
             line("loginHSM -u CU -s Alice -p ********", expected, &mut Roles::default()).unwrap()
         };

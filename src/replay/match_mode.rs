@@ -8,10 +8,11 @@ use crate::tools::key_mgmt_util::output::Item;
 pub enum MatchMode {
     /// Must match byte for byte.
     Exact,
-    /// Must match, except for trailing whitespace and the empty lines around comments. Valid only
-    /// for the `layout` item.
+    /// The actual output must match the recording, except for trailing whitespace and the empty
+    /// lines around comments. Used only for whitespace (`layout` in settings).
     Trimmed,
-    /// Values may differ, but each recorded value must always map to the same value in the run.
+    /// A value may differ from the recording if it plays the same role throughout. For example,
+    /// once recorded handle 7 has matched actual handle 6, it must always match 6.
     ByRole,
     /// Any value matches.
     Free,
@@ -20,14 +21,16 @@ pub enum MatchMode {
 use MatchMode::{ByRole, Exact, Free, Trimmed};
 
 impl MatchMode {
-    /// Returns the mode that a setting named `exact`, `role` or `free` selects.
+    /// Returns the mode for an `# exact:`, `# role:` or `# free:` line, given the word before the
+    /// colon.
     pub fn from_name(name: &str) -> Option<Self> {
         let mut modes = MODE_SETTINGS.into_iter().zip([Exact, ByRole, Free]);
         modes.find(|(known, _)| *known == name).map(|(_, mode)| mode)
     }
 }
 
-/// Each kind of value, with the name used in settings and its default mode.
+/// The parts of the output that can vary between runs. Each has a name for use in settings such as
+/// `# free: handles`, and a default comparison mode.
 const ITEMS: [(Item, &str, MatchMode); 11] = [
     (Item::Handles, "handles", ByRole),
     (Item::CheckValues, "check-values", ByRole),
@@ -61,7 +64,8 @@ impl MatchModes {
         ITEMS.iter().zip(self.0).find(|((known, ..), _)| *known == item).map_or(Exact, |(_, it)| it)
     }
 
-    /// Downgrades an item from `Exact` to `ByRole`.
+    /// Lets values of this kind differ from the recording, as long as they do so consistently. Has
+    /// no effect unless they were being compared exactly.
     pub fn relax(&mut self, item: Item) {
         for ((known, ..), entry) in ITEMS.iter().zip(&mut self.0) {
             if *known == item && *entry == Exact {
@@ -70,12 +74,13 @@ impl MatchModes {
         }
     }
 
-    /// Whether differences in this kind of value are ignored.
+    /// Returns true if `item` has the `Free` mode, so that a replay ignores differences in it.
     pub fn frees(&self, item: Item) -> bool {
         self.of(item) == Free
     }
 
-    /// Sets the mode of each item in `list`. With [`Exact`], `all` selects every item.
+    /// Sets the comparison mode for each name in `list`, such as `handles, layout`. The name `all`
+    /// stands for every item, and is valid only if `mode` is [`Exact`].
     pub fn set(&mut self, list: &str, mode: MatchMode) -> Result<(), String> {
         for name in list.split([',', ' ']).filter(|name| !name.is_empty()) {
             let mut found = false;
@@ -102,7 +107,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn set_changes_only_listed_items_and_rejects_invalid_lists() {
+    fn setting_a_match_mode_affects_named_items_and_rejects_invalid_ones() {
         let mut modes = MatchModes::default();
         modes.set("handles, node-order layout", Free).unwrap();
         assert!(modes.frees(Item::Handles) && modes.frees(Item::Layout));

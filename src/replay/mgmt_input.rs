@@ -20,14 +20,14 @@ use kmu_hsm::settings::InitialUser;
 /// Prompts that repeat if the answer is empty.
 const CHOICES: [&str; 2] = [QUESTION, RETRY_PROMPT.trim_ascii_start()];
 
-/// A prompt that accepts an empty answer.
+/// The prompt for a file name. Unlike `CHOICES`, it doesn't repeat after an empty answer.
 const FILE_QUESTION: &str = "Enter filename:";
 
 /// Appears in the output when a command that takes a password succeeds on a server.
 const SUCCEEDED: &str = "success";
 
-/// Tracks users' passwords during a replay. The initial users' passwords are known. A new password
-/// is masked in the recording, so the mask itself becomes the password.
+/// Tracks users' passwords during a replay, starting from those of the initial users. A recording
+/// shows a new password as `********`, so the replay sets it to those literal asterisks.
 pub struct Passwords {
     users: Vec<InitialUser>,
     changed: Vec<String>,
@@ -88,7 +88,8 @@ impl Passwords {
 /// Chooses responses to a command's password prompts so as to reproduce the recorded outcome.
 fn prompted(step: &ReplayStep, password: &Word) -> Vec<Word> {
     if step.expects(NO_PASSWORD) {
-        // The recording shows that no password was entered, so answer each prompt but the last.
+        // In the recording, the last password prompt got no response. Reproduce that by answering
+        // only the earlier ones.
         let prompts = step.texts().concat().matches("password:").count();
         vec![password.clone(); prompts.saturating_sub(1)]
     } else if step.expects(PASSWORDS_DIFFER) {
@@ -109,7 +110,8 @@ pub fn check_paths(words: &[Word], answers: &str) -> Result<(), String> {
     let others = arguments.iter().enumerate().filter(|(at, _)| !is_text(*at));
     let mut paths: Vec<&str> = others.map(|(_, word)| word.as_str()).collect();
     if let Some([_, file]) = arguments.windows(2).find(|pair| pair[0].as_str() == "-2fa") {
-        // With `-2fa`, the command also prompts for a file name, so check every response too.
+        // Check the `-2fa` file. The command also prompts for another file name, so treat the
+        // prompt responses as paths too.
         paths.push(file);
         paths.extend(answers.lines());
     }
@@ -121,7 +123,7 @@ pub fn check_paths(words: &[Word], answers: &str) -> Result<(), String> {
     Ok(())
 }
 
-/// Returns the command's key handle argument, if it has one.
+/// Returns the key handles in a command's arguments. There is at most one.
 pub fn handles(line: &str) -> Vec<String> {
     let words = words::split(line).unwrap_or_default();
     handle_in(&words).map(|(_, handle)| handle).into_iter().collect()
@@ -149,16 +151,16 @@ pub fn login(line: &str, step: &ReplayStep) -> Option<RecordedLogin> {
     })
 }
 
-/// Extracts the answers to a command's questions, each of which follows its question on the same
-/// line.
+/// Extracts what the user typed at a command's prompts from its expected output, one response per
+/// line. In the recording, each response is on the same line as its prompt.
 pub fn answers(step: &ReplayStep) -> String {
     let answer = |line: &str| {
         let mut questions = CHOICES.iter().chain(&[FILE_QUESTION]);
         questions.find_map(|question| Some((*question, line.split_once(question)?.1.to_owned())))
     };
     let mut answers: Vec<_> = step.expected.iter().filter_map(|(_, line)| answer(line)).collect();
-    // An empty answer makes these prompts repeat. If the last one didn't repeat, the input had
-    // ended, so drop that answer.
+    // A `CHOICES` prompt repeats after an empty response. So if the final prompt is one of those
+    // and has nothing after it, the user didn't press Enter: the input ended there.
     answers.pop_if(|(question, answer)| CHOICES.contains(question) && answer.is_empty());
     answers.into_iter().map(|(_, answer)| answer + "\n").collect()
 }

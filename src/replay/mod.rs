@@ -67,11 +67,12 @@ pub struct ReplayOptions {
     #[arg(long, value_name = "DIR")]
     pub files: Option<PathBuf>,
 
-    /// Whether recordings may run programs.
+    /// Whether a recording's `$` lines may run external programs during the replay
+    /// (`--allow-shell`).
     #[arg(skip)]
     pub allow_shell: bool,
 
-    /// Whether a `--fault` that no recording triggers fails the run.
+    /// Whether to fail if a `--fault` option isn't triggered by any recording (`--strict`).
     #[arg(skip)]
     pub strict: bool,
 
@@ -152,8 +153,8 @@ pub enum ReplayError {
 
 /// Replays each recording in `paths` in turn, searching any directories, and reports to `sink`.
 ///
-/// The options of `session` apply unless a recording sets them. The process's current directory
-/// changes while a session runs.
+/// `session` supplies defaults for the options that a recording doesn't set. The process's current
+/// directory changes while a recording is being replayed.
 pub fn replay(
     paths: &[PathBuf],
     options: &ReplayOptions,

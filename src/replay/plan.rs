@@ -14,7 +14,8 @@ pub type Setting = (usize, String, String);
 
 #[derive(Clone, Debug)]
 pub struct Plan {
-    /// The setup settings, such as `# cluster:` and `# copy:`, in file order.
+    /// The settings that prepare the cluster and its files, such as `# cluster:` and `# copy:`, in
+    /// the order they appear in the recording.
     pub settings: Vec<Setting>,
     pub steps: Vec<ReplayStep>,
     /// Which variant of `cloudhsm_mgmt_util` was recorded; `None` for a `key_mgmt_util` session.

@@ -7,7 +7,8 @@ use super::roles::Roles;
 use crate::tools::key_mgmt_util::output::Item::Handles;
 use kmu_hsm::names::FIRST_SERIAL;
 
-/// Keys created by `# before:` lines that haven't been firmly matched to a recorded handle yet.
+/// The keys created by `# before:` lines whose handles in the recording are still uncertain. A key
+/// is removed once it has been chosen for a command's argument, or printed by two commands.
 #[derive(Default)]
 pub struct PreparedKeys {
     keys: Vec<PreparedKey>,
@@ -15,10 +16,10 @@ pub struct PreparedKeys {
 }
 
 struct PreparedKey {
-    /// The key's actual handle in this run.
+    /// The handle that the key was given during the replay.
     handle: String,
-    /// The line of the first command that printed this key, if any. Keys printed by the same
-    /// command may be in a different order in the recording, so `note_use` may swap them.
+    /// The line number of the first command whose output included this key, if any. The recording
+    /// may list that command's keys in another order, so their handles are interchangeable for now.
     listed_at: Option<usize>,
 }
 
@@ -26,7 +27,8 @@ struct PreparedKey {
 #[derive(Clone, Debug, Default)]
 pub struct Guesses {
     choices: Vec<Guess>,
-    /// How many entries of `choices` the current run has consumed.
+    /// The number of guesses made so far in this replay attempt, which is also the index of the
+    /// next one in `choices`.
     used: usize,
 }
 
@@ -38,7 +40,8 @@ struct Guess {
 }
 
 impl PreparedKeys {
-    /// Adds a key whose actual handle doesn't appear in the recording.
+    /// Starts tracking a key that a `# before:` line created. `handle` is its handle in the replay,
+    /// and doesn't appear in the recording.
     pub fn add(&mut self, handle: String) {
         self.keys.push(PreparedKey { handle, listed_at: None });
     }
@@ -62,8 +65,8 @@ impl PreparedKeys {
         };
         let others = self.keys.iter().filter(|key| key.listed_at == listed_at);
         let others = others.map(|key| Some(key.handle.clone())).filter(|it| *it != current);
-        // Try the current mapping first. If it is `None`, that guess is that the handle refers to
-        // no key.
+        // The first candidate is the key that the handle already maps to. If there is none, it is
+        // `None`, which leaves the handle unmapped.
         let mut candidates: Vec<_> = [current.clone()].into_iter().chain(others).collect();
         let chosen = candidates.swap_remove(self.guesses.next(line, candidates.len()));
         let Some(chosen) = chosen else { return };
@@ -78,9 +81,9 @@ impl PreparedKeys {
         self.keys.retain(|key| key.handle != chosen);
     }
 
-    /// Notes which prepared keys a step printed, given the `recorded` handles in its expected
-    /// output. Call this after comparing the step. A key's mapping becomes final once the key has
-    /// been printed twice.
+    /// Records which of the tracked keys a step printed; `recorded` holds the handles in its
+    /// expected output. A key printed for the second time keeps its handle and is no longer
+    /// tracked. Call this after comparing the step.
     pub fn note_output(&mut self, recorded: &[String], line: usize, roles: &Roles) {
         self.keys.retain_mut(|key| {
             let name = roles.recorded(Handles, &key.handle);
@@ -100,8 +103,8 @@ impl Guesses {
         self.choices[self.used - 1].chosen.min(candidates - 1)
     }
 
-    /// Backtracks after a mismatch on `line`. Returns the guesses for the next run, or `None` if
-    /// every combination of the guesses up to that line has been tried.
+    /// Picks the next combination of keys to try after the output differed on `line`. Returns
+    /// `None` once every combination for the handles used up to that line has been tried.
     pub fn after_difference(mut self, line: usize) -> Option<Self> {
         let is_open = |guess: &Guess| guess.line <= line && guess.chosen + 1 < guess.candidates;
         let last = self.choices.iter().rposition(is_open)?;

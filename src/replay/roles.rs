@@ -4,23 +4,26 @@ use std::collections::{HashMap, HashSet};
 
 use crate::tools::key_mgmt_util::output::Item;
 
-/// A one-to-one mapping between recorded and actual values, kept separately for each kind of value.
+/// A one-to-one mapping between values in the recording and those that play the same role in the
+/// replay, such as the two handles of one key. Handles, tokens and so on are mapped separately.
 #[derive(Clone, Debug, Default)]
 pub struct Roles {
     run: HashMap<(Item, String), String>,
     recorded: HashMap<(Item, String), String>,
-    /// The values in the recording's expected output, whether or not they are mapped yet.
+    /// The values that appear in the recording's expected output. `name` avoids reusing them for
+    /// something else.
     reserved: HashSet<(Item, String)>,
 }
 
 impl Roles {
-    /// Reserves a recorded value, so that [`Roles::name`] renumbers an unmapped value that collides
-    /// with it. That works only for numeric values.
+    /// Notes that a value appears in the recording, so that [`Roles::name`] doesn't give the same
+    /// number to something else. This works only for numeric values.
     pub fn reserve(&mut self, item: Item, recorded: String) {
         self.reserved.insert((item, recorded));
     }
 
-    /// Maps `recorded` to `run` if both are unmapped. Returns whether they now map to each other.
+    /// Pairs a value in the recording (`recorded`) with its counterpart in the replay (`run`).
+    /// Returns false, and changes nothing, if either is already paired with a different value.
     pub fn bind(&mut self, item: Item, recorded: &str, run: &str) -> bool {
         let keys = ((item, recorded.to_owned()), (item, run.to_owned()));
         match (self.run.get(&keys.0), self.recorded.get(&keys.1)) {
@@ -70,8 +73,9 @@ impl Roles {
         self.recorded.get(&(item, run.to_owned())).map(String::as_str)
     }
 
-    /// Maps a value from this run to the recorded value. An unmapped value is first bound to
-    /// itself, or to an unused number if the recording already uses it.
+    /// Returns the value that stands for `run` in the recording, choosing one if there is none yet.
+    /// The choice is `run` itself, or an unused number if `run` means something else in the
+    /// recording.
     pub fn name(&mut self, item: Item, run: &str) -> String {
         if let Some(recorded) = self.recorded(item, run) {
             return recorded.to_owned();
@@ -97,7 +101,7 @@ mod tests {
     const HANDLES: Item = Item::Handles;
 
     #[test]
-    fn bind_keeps_the_mapping_one_to_one() {
+    fn recorded_and_actual_values_can_each_be_paired_only_once() {
         let mut roles = Roles::default();
         assert!(roles.bind(HANDLES, "262177", "6") && roles.bind(HANDLES, "262177", "6"));
         assert!(!roles.bind(HANDLES, "262177", "7") && !roles.bind(HANDLES, "262179", "6"));
@@ -107,7 +111,7 @@ mod tests {
     }
 
     #[test]
-    fn bind_all_rolls_back_on_conflict() {
+    fn no_pairs_are_stored_if_two_recorded_handles_share_an_actual_handle() {
         let mut roles = Roles::default();
         let pairs = [(HANDLES, "1", "11"), (HANDLES, "2", "11")];
         assert!(!roles.bind_all(pairs.into_iter()));
@@ -116,7 +120,7 @@ mod tests {
     }
 
     #[test]
-    fn unmapped_value_is_renumbered_only_if_it_collides() {
+    fn new_handle_is_renumbered_only_if_the_recording_already_uses_its_number() {
         let mut roles = Roles::default();
         roles.bind(HANDLES, "7", "6");
         assert_eq!(roles.name(HANDLES, "6"), "7");

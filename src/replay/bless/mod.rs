@@ -1,7 +1,7 @@
 //! `--bless`: replaces a recording's expected output with the actual output.
 //!
-//! Only expected output is changed, and the updated recording must replay successfully. If either
-//! can't be guaranteed, the file is left untouched.
+//! The file is left untouched unless the update changes nothing but expected output and the updated
+//! recording replays successfully.
 
 mod warnings;
 
@@ -15,8 +15,8 @@ use super::{Diagnostic, hints};
 use crate::files::write_file::{Readers, write_file};
 use crate::recording::{EditedLine, Recording, line};
 
-/// The maximum number of update-and-rerun passes. One may not be enough, because expected output
-/// also drives a replay: for example, it contains the answers to questions.
+/// How many times to update and replay a recording before giving up. An update can change the next
+/// replay, because input such as the answers to prompts is read from the expected output.
 const MAX_PASSES: usize = 3;
 
 /// An updated recording that hasn't been written yet.
@@ -26,7 +26,8 @@ pub struct Blessed {
     pub warnings: Vec<Diagnostic>,
 }
 
-/// Updates the recording with the output of `ran`, and verifies the result by replaying it.
+/// Returns a copy of `original` that expects the output of the finished replay `ran`. The copy is
+/// replayed to check that it passes.
 pub fn bless(
     original: &Recording,
     plan: &Plan,

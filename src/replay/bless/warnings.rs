@@ -1,4 +1,5 @@
-//! Finds the consequences of `--bless` that are easy to overlook in a diff.
+//! Warns about `--bless` updates that are easy to miss in a diff, such as a command that now fails
+//! or a handle that now refers to another key.
 
 use std::collections::HashMap;
 
@@ -16,8 +17,9 @@ use crate::tools::key_mgmt_util::output::varying::reports;
 /// that step's keys.
 type Origin = (usize, usize);
 
-/// Returns warnings about the changes between the `old` and `new` recordings, which must have the
-/// same steps.
+/// Returns warnings about steps that newly fail, handles that refer to other keys, and faults or
+/// cluster files given outside the recording. `old` and `new` are the recording before and after
+/// `--bless`, and must have the same steps.
 pub fn collect(
     old: &Plan,
     old_run: &RunResult,
@@ -63,7 +65,8 @@ fn is_new_failure(step: &ReplayStep, result: &StepResult, is_mgmt_util: bool) ->
     report.is_empty() || !report.iter().all(|line| step.expects(line))
 }
 
-/// Warns about each handle in a command that refers to a different key than in the old recording.
+/// Warns about handle arguments that refer to a different key after `--bless`. For example, `-k 7`
+/// may have meant the first key created, and now mean the second.
 fn retargeted_handles(old: &Plan, new: &Plan, new_run: &RunResult) -> Vec<Diagnostic> {
     let mut warnings = Vec::new();
     let mut recorded_origins: HashMap<String, Origin> = HashMap::new();
@@ -81,8 +84,8 @@ fn retargeted_handles(old: &Plan, new: &Plan, new_run: &RunResult) -> Vec<Diagno
                         moved.map(|it| format!(", whose new handle is {it}")).unwrap_or_default()
                     )
                 }
-                // Warn only if the old recording shows a handle for the step that created the key.
-                // Otherwise, there is nothing to compare against.
+                // The handle now refers to a key that the `creator` step made. If the old recording
+                // shows no handles for that step, it may be the same key, so don't warn.
                 (None, Some(&(creator, _)))
                     if !created_handles(&old.steps[creator].texts()).is_empty() =>
                 {

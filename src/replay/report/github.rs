@@ -38,9 +38,9 @@ pub fn run_error(message: &str) -> String {
     format!("::error::{}\n", escaped(&defused(&without_passwords(message))))
 }
 
-/// Returns the path relative to the workspace, because GitHub resolves annotations from there and
-/// not from the step's working directory. A file outside the workspace gets its absolute path.
-/// Returns `None` if either can't be resolved, and the path is then used as given.
+/// Returns the path of `file` relative to `GITHUB_WORKSPACE`, which is what GitHub expects in
+/// annotations, or its absolute path if it is outside the workspace. Returns `None` if the
+/// workspace or the file's directory can't be resolved.
 fn path_in_workspace(file: &Path) -> Option<String> {
     let workspace = Path::new(&std::env::var_os("GITHUB_WORKSPACE")?).canonicalize().ok()?;
     let path = match file.canonicalize() {

@@ -115,8 +115,9 @@ fn test_suite(cases: &[TestCase]) -> String {
     )
 }
 
-/// Escapes text for an attribute or an element, and replaces the characters that XML forbids. The
-/// result contains no workflow commands, because the report may be printed to a job's log.
+/// Escapes text for an XML attribute or element, and replaces the characters that XML forbids. Also
+/// escapes GitHub Actions workflow commands such as `::error::`, in case a CI job prints the
+/// report.
 fn escaped(text: &str) -> String {
     let escape = |line: &str| {
         let line = text::printable(line).replace(['\u{fffe}', '\u{ffff}'], "\u{fffd}");

@@ -36,8 +36,9 @@ fn write_placeholder(file: &Path) -> io::Result<()> {
     fs::create_dir_all(directory(file))?;
     let written = write_file(file, junit::unfinished().as_bytes(), Readers::Anybody);
     if written.is_err() && has_content {
-        // Discard the stale results. Deleting works on a full disk, and truncating works in a
-        // read-only directory. If both fail, the write error still fails the run.
+        // Don't leave the previous run's results behind. Try deleting the file, which works on a
+        // full disk, then truncating it, which works in a read-only directory. The error in
+        // `written` is returned either way.
         let _ = file.canonicalize().and_then(fs::remove_file).or_else(|_| truncate(file));
     }
     written

@@ -36,13 +36,13 @@ impl ReportStyle {
     }
 }
 
-/// The result of one recording.
+/// The result of replaying one recording.
 pub struct ReplayReport {
     pub file: PathBuf,
     pub status: ReplayStatus,
     pub warnings: Vec<Diagnostic>,
     pub hints: Vec<String>,
-    /// The session's transcript, with `--verbose`.
+    /// The transcript of the replayed session. Empty unless `--verbose` was given.
     pub session: String,
     pub duration: Duration,
     /// The indexes of the `--fault` options that weren't triggered; `None` if no session ran.
@@ -111,8 +111,8 @@ pub struct Reporter<'a> {
     session: &'a SessionOptions,
     sink: &'a mut dyn Write,
     reports: Vec<ReplayReport>,
-    /// Annotations other than each recording's first. They are printed last because GitHub shows
-    /// only ten per severity level in each step.
+    /// GitHub Actions annotations to print at the end. GitHub shows only ten per severity level in
+    /// a step, so each recording's first annotation is printed right away and the rest wait here.
     deferred_annotations: String,
 }
 
