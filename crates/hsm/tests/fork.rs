@@ -26,7 +26,7 @@ fn session_with_new_key(cluster: &Arc<Cluster>) -> Session {
 }
 
 #[test]
-fn abandon_in_forked_child_avoids_use_after_free_and_leaves_parent_intact() {
+fn forked_child_can_abandon_sessions_without_crashing_or_affecting_parent() {
     // Makes glibc overwrite freed memory, so that a use after free crashes.
     #[cfg(target_env = "gnu")]
     // SAFETY: no other thread is allocating.
@@ -46,7 +46,8 @@ fn abandon_in_forked_child_avoids_use_after_free_and_leaves_parent_intact() {
                 sessions.into_iter().for_each(Session::abandon);
                 drop(session_with_new_key(&cluster));
             }));
-            // SAFETY: `_exit` has no preconditions. It keeps the child out of the test harness.
+            // SAFETY: `_exit` has no preconditions. The child must exit here, or it would return to
+            // its copy of the test harness.
             unsafe { libc::_exit(outcome.is_err().into()) }
         }
         ForkResult::Parent { child } => {

@@ -45,9 +45,9 @@ use libcrypto::LoadError;
 /// One of the emulated OpenSSL engines or providers.
 struct Product {
     frontend: Frontend,
-    /// The supported curves, as OpenSSL NID and name.
+    /// The supported curves, as `(OpenSSL NID, name)` pairs.
     curves: [(u32, &'static str); 3],
-    /// The client library whose rules this product follows.
+    /// The vendor library whose behavior this engine or provider emulates.
     library: Library,
     /// The environment variable that the vendor documents for the PIN.
     pin: &'static str,
@@ -92,8 +92,9 @@ static LOADED: OnceLock<&Product> = OnceLock::new();
 /// as it is in a web server's workers.
 static CLUSTER: Mutex<Option<ClusterConfig>> = Mutex::new(None);
 
-/// Per-process login state. A web server's workers run as another user with an empty environment,
-/// and only they sign, so each process opens the cluster when it first needs a key.
+/// This process's connection and login. Each process opens the cluster when it first needs a key,
+/// because web servers load the library in a parent process but sign in forked workers. Those run
+/// as another user, with an empty environment.
 #[derive(Default)]
 struct ProcessLogin {
     client: Option<Arc<Client>>,
@@ -107,7 +108,8 @@ fn loaded() -> &'static Product {
     LOADED.get().copied().unwrap_or(&ENGINE)
 }
 
-/// Reads the configuration, which this process and its children will use.
+/// Initializes the library as `product`, and reads the cluster configuration. The configuration is
+/// cached now because forked children, such as a web server's workers, may have no environment.
 fn load(product: &'static Product) {
     let read = kmu_client::call(|| {
         LOADED.get_or_init(|| {
@@ -119,8 +121,9 @@ fn load(product: &'static Product) {
         cluster()
     });
     if let Err(error) = read {
-        // Only log the error; it is reported again when a key is used. If loading failed, some
-        // programs would continue without the library and sign with the reference PEM's fake key.
+        // Log the error instead of failing; it is reported again when a key is used. Some programs
+        // carry on without a library that fails to load. They would then sign with the fake key in
+        // the reference PEM, the file that stands in for the HSM's private key.
         loaded().frontend.log.write(Level::Error, &error.reason);
     }
 }
@@ -159,8 +162,8 @@ fn cluster() -> Result<ClusterConfig> {
     Ok(lock_cluster().get_or_insert(first).clone())
 }
 
-/// Locks [`CLUSTER`]. Doesn't use `kmu_client::lock`, which lets another thread fork while the
-/// mutex is being acquired and could leave it locked forever in the child.
+/// Locks [`CLUSTER`]. This avoids `kmu_client::lock`, which allows other threads to fork while it
+/// waits. A child forked at that moment could inherit a mutex that stays locked forever.
 fn lock_cluster() -> MutexGuard<'static, Option<ClusterConfig>> {
     CLUSTER.lock().unwrap_or_else(PoisonError::into_inner)
 }
@@ -301,7 +304,7 @@ enum Padding {
     Pkcs1,
     /// OAEP with SHA-1.
     Oaep,
-    /// No padding, because OpenSSL handles it.
+    /// Raw RSA. OpenSSL adds or removes any padding itself.
     Raw,
 }
 

@@ -6,13 +6,14 @@ use super::value::{Column, Row, Value};
 use super::{Change, Error, View};
 use crate::crypto::password::Cost;
 
-/// A row in the `users` table: one version of a user, for one node or for all.
+/// A row in the `users` table. Each user has a row with their latest data, and an extra row with
+/// outdated data for each node that missed an update.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UserRow {
     /// The user ID, which is the same in all of the user's rows.
     pub id: u16,
-    /// The node that missed a change and has this version of the user. `None` for the latest
-    /// version, which all other nodes have.
+    /// The node that this row applies to, if it holds that node's outdated copy of the user. `None`
+    /// for the up-to-date row, which applies to all other nodes.
     pub node: Option<u8>,
     /// The name used to log in.
     pub name: String,
@@ -27,7 +28,8 @@ pub struct UserRow {
     /// The Argon2id salt for the password.
     pub salt: Vec<u8>,
     /// The cluster key, encrypted under a key that Argon2id derives from the password. Empty if the
-    /// user doesn't exist; such rows are kept so that their IDs aren't reused.
+    /// row marks the user as absent, for example after deletion. Such rows are kept so that user
+    /// IDs aren't reused.
     pub sealed: Vec<u8>,
     /// The user's public key for quorum approvals, encrypted. `None` if none is registered.
     pub quorum_key: Option<Vec<u8>>,
@@ -36,8 +38,8 @@ pub struct UserRow {
 }
 
 impl UserRow {
-    /// Whether the password was hashed at the lowest cost. In a persistent cluster, that is done
-    /// only for passwords that are published in the documentation.
+    /// Returns whether the password is one that is published in the documentation, judging by its
+    /// hashing cost. A persistent cluster hashes only those passwords at the lowest cost.
     #[must_use]
     pub fn has_published_password(&self) -> bool {
         !self.sealed.is_empty() && self.memory == Cost::LOWEST.memory
@@ -49,7 +51,8 @@ impl UserRow {
 pub struct UserList {
     /// Every row in the `users` table, ordered by ID.
     pub rows: Vec<UserRow>,
-    /// The two blobs requested from `users_with`, if they exist.
+    /// The values from the `blobs` table whose names were passed to `users_with`, such as the user
+    /// list's digest and MAC. A missing blob is `None`.
     pub records: [Option<Vec<u8>>; 2],
 }
 
@@ -82,7 +85,8 @@ fn user_of(columns: &mut impl Iterator<Item = Value>) -> Result<UserRow, Error> 
     })
 }
 
-/// The existing users as `node` sees them, or their latest versions if `node` is `None`.
+/// Returns the users that exist on `node`, using that node's outdated row for any user whose update
+/// it missed. If `node` is `None`, returns the up-to-date rows.
 #[must_use]
 pub fn known_to(rows: &[UserRow], node: Option<u8>) -> Vec<UserRow> {
     let has_own = |id| rows.iter().any(|row| row.id == id && row.node == node);
@@ -91,10 +95,11 @@ pub fn known_to(rows: &[UserRow], node: Option<u8>) -> Vec<UserRow> {
 }
 
 impl View<'_> {
-    /// The latest version of each existing user, ordered by ID.
+    /// Returns the cluster's users, ordered by ID. Skips deleted users, and the outdated rows of
+    /// nodes that missed an update.
     ///
     /// # Errors
-    /// When the state cannot be read.
+    /// Fails if the database can't be read.
     pub fn users(&self) -> Result<Vec<UserRow>, Error> {
         Ok(known_to(&self.user_rows()?, None))
     }
@@ -117,11 +122,11 @@ impl View<'_> {
         rows.map(|Row(columns)| user_of(&mut columns.into_iter())).collect()
     }
 
-    /// Reads every user row and the two blobs named in `records`, in a single query for
-    /// consistency.
+    /// Reads every row of the `users` table, and the two entries of the `blobs` table that
+    /// `records` names. Uses a single query, so that the results are consistent with each other.
     ///
     /// # Errors
-    /// When the state cannot be read.
+    /// Fails if the database can't be read.
     pub fn users_with(&self, records: [&str; 2]) -> Result<UserList, Error> {
         let record = |at| format!("(SELECT value FROM blobs WHERE name = ?{at})");
         let sql =
@@ -135,8 +140,9 @@ impl View<'_> {
         Ok(list)
     }
 
-    /// Whether there are any users. Fails if there is other data but no users, because setting up a
-    /// new cluster would make the old keys unusable.
+    /// Returns whether the database has any users. Fails if it has keys, settings or blobs but no
+    /// users: such a database would otherwise be initialized as a new cluster, making its keys
+    /// unusable.
     pub(super) fn has_users(&self) -> Result<bool, Error> {
         match self.first::<u8>(CONTENTS, &[])? {
             Some(1) => Err(Error::NoUsers),
@@ -244,10 +250,11 @@ impl Change<'_> {
         self.backend.execute(sql, &[user.into(), failures.into()])
     }
 
-    /// Sets a user's encrypted public key for quorum approvals on all nodes.
+    /// Stores the encrypted public key that verifies a user's quorum approvals. The change applies
+    /// to all nodes.
     ///
     /// # Errors
-    /// When the state cannot be written.
+    /// Fails if the database can't be written.
     pub fn set_quorum_key(&self, user: u16, sealed: &[u8]) -> Result<(), Error> {
         let sql = "UPDATE users SET quorum_key = ?2 WHERE id = ?1";
         self.backend.execute(sql, &[user.into(), sealed.into()])

@@ -128,12 +128,14 @@ impl<T> Answer<T> {
         self.value.ok_or(self.status)
     }
 
-    /// Runs `operation` and passes its result to [`Answer::local`].
+    /// Runs `operation` and converts its result to a response without per-node statuses, like
+    /// [`Answer::local`].
     pub(crate) fn of(operation: impl FnOnce() -> Outcome<T>) -> Self {
         Self::local(operation())
     }
 
-    /// Builds a response without node statuses.
+    /// Converts `outcome` to a local response: one that has a single return code, instead of a
+    /// status from each node in the cluster.
     pub(crate) fn local(outcome: Outcome<T>) -> Self {
         match outcome {
             Ok(value) => Self { status: Status::local(ReturnCode::SUCCESS), value: Some(value) },

@@ -65,7 +65,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn template_matches_and_applies_only_its_own_attributes() {
+    fn attributes_not_in_template_are_ignored_by_matches_and_apply() {
         let template = AttributeTemplate::default()
             .with(Attribute::Encrypt, true)
             .with(Attribute::Extractable, false);

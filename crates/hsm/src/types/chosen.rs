@@ -9,9 +9,9 @@ use crate::types::names::{KeyId, Label};
 #[deprecated(note = "use `KeyTemplate`")]
 #[derive(Clone, Debug)]
 pub struct ChosenAttributes {
-    /// The attributes of a public key.
+    /// The attributes to use for the public half of a key pair.
     pub public: ChosenHalf,
-    /// The attributes of a private or secret key.
+    /// The attributes to use for the private half of a key pair, or for a secret key.
     pub hidden: ChosenHalf,
     /// The number of users who must approve a change to the private or secret key.
     pub manage_m_value: u8,

@@ -18,8 +18,8 @@ pub enum ClientSdk {
 }
 
 impl ClientSdk {
-    /// The quorum size (M value) that `key` requires for `service`. Client SDK 3 has a single M
-    /// value per key, so it uses the highest one.
+    /// Returns the number of approvals (M value) that `key` requires for `service`. Client SDK 3
+    /// doesn't distinguish a key's usage and management quorums, so the larger of the two applies.
     pub(crate) fn m_value(self, key: &Key, service: Service) -> u8 {
         match self {
             Self::Three => key.highest_m_value(),
@@ -27,8 +27,8 @@ impl ClientSdk {
         }
     }
 
-    /// The quorum service that must approve wrapping `key`, or using it to wrap or unwrap other
-    /// keys. This is `ManageKey`, except that Client SDK 3 uses `UseKey` for a key without a
+    /// Returns which quorum applies when `key` is wrapped, or is used to wrap or unwrap another
+    /// key. This is `ManageKey`, except that Client SDK 3 uses `UseKey` for a key without a
     /// separate management quorum.
     pub(crate) fn wrapping_service(self, key: &Key) -> Service {
         match self {

@@ -2,7 +2,8 @@
 
 use crate::types::{LoginType, NodeId, NodeStatus, ReturnCode, UserType};
 
-/// Declares the actions with their names in the stored log.
+/// Defines the `Action` enum from a list of `Variant = "name";` entries. The name identifies the
+/// action in stored audit events.
 macro_rules! actions {
     ($($(#[$doc:meta])* $name:ident = $word:literal;)*) => {
         /// The kind of operation that an audit event records.
@@ -26,7 +27,7 @@ actions! {
     LogIn = "login";
     /// Logs a user out.
     LogOut = "logout";
-    /// Ends a session whose user is still logged in.
+    /// Closes a session without logging out first. The audit log shows this as `CN_APP_FINALIZE`.
     End = "end";
     /// Creates a crypto user.
     CreateUser = "create-user";
@@ -46,20 +47,22 @@ actions! {
     DeleteToken = "delete-token";
     /// Generates a secret key.
     Generate = "generate";
-    /// Generates a key pair. `numbers` holds the private and public key handles, with 0 for a
-    /// session key.
+    /// Generates a key pair. `Event::numbers` holds the private and public key handles, with 0 for
+    /// a session key.
     GeneratePair = "generate-pair";
-    /// Imports a public key, or copies a key.
+    /// Creates a key object, either by importing a public key or by copying an existing key.
     Create = "create";
-    /// Imports a key that the client has wrapped. `numbers[1]` is the wrapping key's handle.
+    /// Imports a key that the client has wrapped. The second element of `Event::numbers` is the
+    /// wrapping key's handle.
     Import = "import";
     /// Unwraps a key, or imports a private or secret key from plaintext.
     Unwrap = "unwrap";
     /// Derives a key.
     Derive = "derive";
-    /// Exports a key for the client to unwrap. `numbers[1]` is the wrapping key's handle.
+    /// Exports a key for the client to unwrap. The second element of `Event::numbers` is the
+    /// wrapping key's handle.
     Export = "export";
-    /// Wraps a key, or reads its material in plaintext.
+    /// Wraps a key, or exports it in plaintext.
     Wrap = "wrap";
     /// Wraps or unwraps data that the client supplies.
     WrapBytes = "wrap-bytes";
@@ -67,8 +70,8 @@ actions! {
     Extract = "extract";
     /// Imports a masked object.
     Insert = "insert";
-    /// Changes a key attribute. If a session key becomes a token key, both `numbers` hold its
-    /// handle.
+    /// Changes a key attribute. If the change turns a session key into a token key, both elements
+    /// of `Event::numbers` are the key's handle.
     Modify = "modify";
     /// Shares a key, or stops sharing it.
     Share = "share";
@@ -80,9 +83,10 @@ actions! {
     ChangeCertificate = "change-certificate";
     /// Deletes a certificate.
     DeleteCertificate = "delete-certificate";
-    /// Stands in for old events that were trimmed from the log. `numbers[0]` is the last trimmed
-    /// event's time. `name` lists the event count for each node's log stream, then for the
-    /// cluster's.
+    /// Summarizes old events that were trimmed from the log, so that sequence numbers can continue.
+    /// The first element of `Event::numbers` is the time of the last trimmed event. `Event::name`
+    /// holds space-separated event counts: one for each node's log stream, and a final one for the
+    /// cluster's stream.
     Removed = "removed";
 }
 
@@ -110,8 +114,9 @@ pub struct Event {
     /// The action's numeric arguments: key or certificate handles, a user type number, or a
     /// timestamp.
     pub numbers: [u64; 2],
-    /// The user's name, or empty if the action isn't about a user. For `ChangeCertificate` and
-    /// `Removed` events, a list of numbers instead.
+    /// The user's name, or empty if the action isn't about a user. Two actions store
+    /// space-separated numbers here instead: `ChangeCertificate` lists the changed attributes, and
+    /// `Removed` lists each log stream's event count.
     pub name: String,
 }
 

@@ -1,5 +1,5 @@
-//! Decodes keys from storage format 1: masked objects, and rows whose ciphertext is bound to the
-//! other columns.
+//! Support for reading keys in storage format 1. Decodes masked objects, and builds the associated
+//! data that is needed to decrypt the key material in a database row.
 
 use zeroize::Zeroizing;
 

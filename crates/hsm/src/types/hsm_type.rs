@@ -22,7 +22,7 @@ impl HsmType {
         }
     }
 
-    /// AWS CloudHSM's key quotas for this type: the total, and how many may be asymmetric.
+    /// Returns AWS CloudHSM's key quotas for this HSM type, as `(all keys, asymmetric keys)`.
     #[must_use]
     pub fn room_for_keys(self) -> (u64, u64) {
         match self {

@@ -45,13 +45,13 @@ pub struct HsmInformation {
     pub serial_number: String,
     /// Whether FIPS mode is enforced.
     pub fips_state: FipsState,
-    /// The total memory for session keys.
+    /// The total public memory, in kilobytes. Public memory holds session keys.
     pub public_memory: u64,
-    /// The free memory for session keys.
+    /// The public memory that session keys aren't using, in kilobytes.
     pub free_public_memory: u64,
-    /// The total memory for token keys.
+    /// The total private memory, in kilobytes. Private memory holds token (persistent) keys.
     pub private_memory: u64,
-    /// The free memory for token keys.
+    /// The private memory that token keys aren't using, in kilobytes.
     pub free_private_memory: u64,
 }
 

@@ -131,8 +131,9 @@ pub struct Key {
     pub public_exponent: Vec<u8>,
     /// When the key was stored on its home node, which then replicates it to the other nodes.
     pub created: Milliseconds,
-    /// The attributes without a field of their own, by number: MODIFIABLE, the wrap and unwrap
-    /// templates, the management quorum, and any that only a client interprets.
+    /// The attributes that have no field of their own, as `(attribute number, value)` pairs. These
+    /// are MODIFIABLE, the wrap and unwrap templates, the management quorum size, and attributes
+    /// that the HSM stores for a client without interpreting them.
     pub others: Vec<(AttributeNumber, Vec<u8>)>,
 }
 
@@ -212,13 +213,14 @@ impl Key {
         self.m_value.max(self.m_value_for(Service::ManageKey))
     }
 
-    /// Whether the key has a separate management quorum, even one of the same size as its usage
-    /// quorum.
+    /// Returns whether the key stores a management quorum size separately from its usage quorum
+    /// size. The two sizes may still be equal.
     pub(crate) fn separates_management(&self) -> bool {
         self.other(MANAGE_M_VALUE).is_some()
     }
 
-    /// Gives the key a separate management quorum, without changing how many approvals it needs.
+    /// Stores the current management quorum size as an attribute of its own, so that
+    /// `separates_management` returns true. The number of required approvals stays the same.
     pub(crate) fn separate_management(&mut self) {
         self.set_other(MANAGE_M_VALUE, vec![self.m_value_for(Service::ManageKey)]);
     }
@@ -290,16 +292,17 @@ pub struct KeyOptions {
     pub extractable: bool,
     /// Whether only a trusted key may wrap the private or secret key.
     pub wrap_with_trusted: bool,
-    /// The other users who may use the private or secret key, sorted and without duplicates.
+    /// The users besides the owner who may use the private or secret key, sorted and without
+    /// duplicates.
     pub shared_with: Vec<UserId>,
     /// The number of users who must approve using or managing the private or secret key.
     pub m_value: u8,
-    /// The number of nodes that must receive the new key, or the request is reported as incomplete.
-    /// Ignored if the cluster has fewer nodes than that.
+    /// The minimum number of nodes that must receive the new key. If fewer do, the request is
+    /// reported as incomplete. Ignored if it exceeds the size of the cluster.
     pub minimum_servers: u8,
-    /// Explicit attributes for the new key. If set, they override the HSM's defaults, `label`,
-    /// `id`, `extractable`, `wrap_with_trusted` and the management quorum. Superseded by
-    /// [`KeyTemplate`](crate::KeyTemplate).
+    /// Explicit attributes to use instead of the HSM's defaults, including the management quorum
+    /// size. If this is set, the `label`, `id`, `extractable` and `wrap_with_trusted` fields are
+    /// ignored. Superseded by [`KeyTemplate`](crate::KeyTemplate).
     #[allow(deprecated)]
     pub chosen: Option<ChosenAttributes>,
 }

@@ -5,8 +5,8 @@ use std::fmt;
 /// The maximum number of nodes in a cluster.
 pub const MAX_CLUSTER_SIZE: u8 = 32;
 
-/// The maximum number of users that an existing key can be shared with. `key_mgmt_util` also
-/// applies it to a new key's users and quorum size.
+/// The maximum number of users that an existing key can be shared with. When `key_mgmt_util`
+/// creates a key, this is also the limit for the number of users in `-u` and for `-m_value`.
 pub const MAX_USERS_SHARED: usize = 8;
 
 /// The maximum length of a label or key ID in bytes.
@@ -140,7 +140,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn handle_round_trips_node_and_serial(node in 0..MAX_CLUSTER_SIZE, serial in 0u64..1 << 40) {
+        fn handle_keeps_its_node_and_serial(node in 0..MAX_CLUSTER_SIZE, serial in 0u64..1 << 40) {
             let handle = Handle::new(node, serial);
             prop_assert_eq!((handle.node(), handle.serial()), (node, serial));
         }

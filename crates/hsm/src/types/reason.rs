@@ -16,7 +16,8 @@ macro_rules! reasons {
         $({ $($(#[$field_doc:meta])* $field:ident: $field_type:ty,)* })?
         => $code:ident, $text:literal;
     )*) => {
-        /// The reason for a refusal, if the return code alone doesn't show it.
+        /// The specific cause of a refused request. It distinguishes failures that share a return
+        /// code.
         #[derive(Clone, Debug, PartialEq, Eq)]
         #[non_exhaustive]
         pub enum Reason {
@@ -57,7 +58,8 @@ reasons! {
     SecondFactor => LOGIN_FAILURE, "the user needs a second factor";
     /// The key or other object can't be deleted, because its DESTROYABLE attribute is false.
     NotDestroyable => USE_NOT_PERMITTED, "the key is not destroyable";
-    /// The key to wrap needs a trusted wrapping key, and this one isn't trusted.
+    /// The wrapping key with this handle isn't trusted, but the key being wrapped may only be
+    /// wrapped by a trusted key.
     NotTrusted(key: Handle) => USE_NOT_PERMITTED, "key {} is not trusted";
     /// The key to wrap doesn't match this wrapping key's wrap template.
     OtherAttributes(key: Handle) => USE_NOT_PERMITTED,
@@ -87,7 +89,7 @@ reasons! {
     NotEverywhere => INVALID_STATE, "it is not the same on all HSMs";
     /// The user or key already exists in the destination cluster, with different attributes.
     OtherVersion => INVALID_STATE, "the destination has it with other attributes";
-    /// Only the first officer, `admin`, may do this.
+    /// The operation, such as enforcing mutual TLS, is reserved for the crypto officer `admin`.
     OtherOfficer => INVALID_USER_TYPE, "only the officer admin can do this";
     /// FIPS mode forbids the operation that the string describes.
     FipsMode(name: String) => POLICY_VIOLATION, "FIPS mode forbids {}";
@@ -100,14 +102,15 @@ reasons! {
     OtherLength => ARGUMENTS_BAD, "the unwrapped key doesn't have the requested length";
     /// The unwrapped key doesn't match the public key that its template specifies.
     OtherPublicKey => ARGUMENTS_BAD, "the unwrapped key doesn't match the given public key";
-    /// An injected fault ended the session.
+    /// The session was ended by fault injection (a `session lost` fault).
     SessionLost => INVALID_SESSION, "a fault line has ended the session: log in again";
 }
 
 impl std::error::Error for Reason {}
 
 impl Reason {
-    /// A FIPS mode violation. `what` should name what is forbidden, and what to use instead.
+    /// Creates the reason for a FIPS mode violation. `what` names the forbidden feature and ideally
+    /// an alternative, such as `"RC4: use AES"`.
     pub(crate) fn fips_mode(what: &str) -> Self {
         Self::FipsMode(what.to_owned())
     }

@@ -32,7 +32,8 @@ const CREATED: AttributeNumber = KMU_BASE + 1;
 const OWNER: AttributeNumber = KMU_BASE + 2;
 const SHARED_WITH: AttributeNumber = KMU_BASE + 3;
 const M_VALUE: AttributeNumber = KMU_BASE + 4;
-/// The bit set of all boolean attributes except TOKEN.
+/// The attribute number under which a key's boolean attributes, except TOKEN, are stored as one bit
+/// set.
 const BOOLEANS: AttributeNumber = KMU_BASE + 5;
 
 /// The first kmu-specific attribute number.

@@ -4,17 +4,18 @@
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct ReturnCode(pub u32);
 
-/// Where a code's number and text come from.
+/// Whether a return code's value and message come from the real CloudHSM or were chosen by kmu.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Origin {
-    /// The real CloudHSM's number and text, which are publicly known.
+    /// The return code's value and message are publicly known, and match the real CloudHSM's.
     Public,
-    /// The error condition is known, but its real number or text isn't, so kmu chose its own within
-    /// the appropriate range.
+    /// The real CloudHSM's value or message for this error is unknown, so kmu uses its own. The
+    /// value is in the same range as other errors of its kind.
     Kmu,
 }
 
-/// Declares the constants and the table from one list.
+/// Defines the `ReturnCode` constants, `ReturnCode::description` and the `RETURN_CODES` table from
+/// a single list of return codes.
 macro_rules! return_codes {
     ($($(#[$doc:meta])* $name:ident = $number:literal, $prefix:literal $text:literal, $origin:ident;)*) => {
         impl ReturnCode {
@@ -122,8 +123,8 @@ return_codes! {
     TOO_FEW_OFFICERS = 0xbf, "HSM Error: " "M value is more than the number of officers with a registered key", Kmu;
     /// A quorum token was requested for an operation that doesn't need approval.
     QUORUM_NOT_ASKED = 0xc0, "HSM Error: " "This key doesn't need approvals", Kmu;
-    /// The data isn't a valid quorum token for this cluster, or the token file being approved mixes
-    /// crypto officer tokens for different operations.
+    /// The data isn't a valid quorum token for this cluster. Also returned for an attempt to
+    /// approve a token file that covers more than one crypto officer operation.
     TOKEN_INVALID = 0xc1, "HSM Error: " "This is not a token of this cluster", Kmu;
     /// The token was used or deleted, or its session has ended.
     TOKEN_UNKNOWN = 0xc2, "HSM Error: " "This token doesn't exist any more", Kmu;
@@ -138,7 +139,8 @@ return_codes! {
     ACCESS_DENIED = 0xc6, "HSM Error: " "Key Access is denied", Public;
     /// No user has this ID or name.
     UNKNOWN_USER = 0xce, "HSM Error: " "This user doesn't exist", Public;
-    /// Users of this type may not do this.
+    /// The user's type (such as crypto user or crypto officer) isn't allowed for the requested
+    /// operation.
     INVALID_USER_TYPE = 0xdb, "HSM Error: " "Invalid User Type.", Public;
     /// The node doesn't respond, or nothing was sent to it.
     SERVER_UNAVAILABLE = 0x3000_0085, "HSM CLUSTER ERROR: " "Server in cluster is unavailable", Public;
@@ -158,8 +160,8 @@ impl ReturnCode {
         self == Self::SUCCESS
     }
 
-    /// Whether the client generated the code itself, because no HSM responded or the request was
-    /// canceled.
+    /// Returns whether this return code comes from the client rather than from an HSM. That happens
+    /// when no HSM responds or the request is canceled.
     #[must_use]
     pub fn is_without_answer(self) -> bool {
         matches!(self.0, 0x4000_0000..=0x4000_ffff) || self == Self::CANCELLED

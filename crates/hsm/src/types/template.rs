@@ -38,7 +38,7 @@ pub struct KeyTemplate {
     /// The curve that an unwrapped key must have.
     pub curve: Option<&'static Curve>,
     /// The length in bytes that an unwrapped secret key must have. With unpadded key wrap or a
-    /// block cipher, any zero padding beyond it is removed.
+    /// block cipher, trailing zero padding is removed to reach this length.
     pub value_length: Option<u32>,
     /// The SubjectPublicKeyInfo that an unwrapped private key must have, in canonical DER.
     pub public_key_info: Option<Vec<u8>>,

@@ -65,7 +65,8 @@ impl Service {
         SERVICES.iter().find(|row| row.2 == self).map_or(0, |row| row.0)
     }
 
-    /// Whether crypto officers, rather than a key's users, approve this service's operations.
+    /// Returns whether operations in this category are approved by crypto officers. The others,
+    /// `UseKey` and `ManageKey`, are approved by the users of the key.
     #[must_use]
     pub fn is_officers(self) -> bool {
         matches!(self, Self::ManageUsers | Self::ManageQuorum)
@@ -84,8 +85,9 @@ impl Service {
     }
 }
 
-/// The placeholder key handle in tokens for cluster-wide changes, such as mutual TLS settings.
-/// These tokens use [`Service::ManageQuorum`], because Client SDK 3 has no closer match.
+/// A special key handle that marks a quorum token as being for a cluster-wide setting, such as
+/// mutual TLS. Client SDK 3 has no quorum service for these settings, so such tokens use
+/// [`Service::ManageQuorum`].
 pub const WHOLE_CLUSTER: Handle = Handle(u64::MAX);
 
 /// A random ID for the session that requested a token. Its last byte is the session's node.

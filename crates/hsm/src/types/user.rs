@@ -28,7 +28,7 @@ pub enum UserType {
     PrecryptoOfficer,
 }
 
-/// The user types with their numbers and abbreviations.
+/// The numeric code and the abbreviation that the client uses for each user type.
 const USER_TYPES: [(u8, &str, UserType); 5] = [
     (1, "CU", UserType::CryptoUser),
     (2, "CO", UserType::CryptoOfficer),

@@ -1,4 +1,5 @@
-//! Builds arbitrary keys from their components, including invalid ones.
+//! Builds DER-encoded keys from their components. The components aren't validated, so tests can
+//! build invalid keys.
 
 use kmu_hsm::crypto::numbers;
 use pkcs8::PrivateKeyInfoRef;
@@ -63,7 +64,7 @@ pub fn inner_public(spki: &[u8]) -> Vec<u8> {
     info.subject_public_key.as_bytes().unwrap().to_vec()
 }
 
-/// The algorithm's parameters in PKCS#8, as DER.
+/// Extracts the DER-encoded algorithm parameters from a PKCS#8 key, such as DSA's p, q and g.
 pub fn parameters(pkcs8: &[u8]) -> Vec<u8> {
     PrivateKeyInfoRef::from_der(pkcs8).unwrap().algorithm.parameters.to_der().unwrap()
 }

@@ -27,7 +27,7 @@ fn mutations(file: &[u8], thorough: bool) -> impl Iterator<Item = Vec<u8>> {
     cuts.chain(changes).step_by(stride()).chain(longer)
 }
 
-/// The number of mutations, and how many of them were accepted.
+/// Counts how many corrupted copies of a key were tried, and how many of them the parser accepted.
 struct Tally {
     thorough: bool,
     tried: usize,
@@ -105,7 +105,7 @@ fn run(key: &PrivateKey) -> Tally {
 }
 
 #[test]
-fn mutated_rsa_keys_are_rejected_or_valid() {
+fn parsing_mutated_rsa_key_gives_error_or_valid_key() {
     let key = PrivateKey::generate_rsa(1024, 65_537, &mut random::from_seed(61, 0)).unwrap();
     let tally = run(&key);
     println!("RSA: {} mutations, {} accepted", tally.tried, tally.accepted);
@@ -115,7 +115,7 @@ fn mutated_rsa_keys_are_rejected_or_valid() {
 }
 
 #[test]
-fn mutated_dsa_keys_are_rejected_or_valid() {
+fn parsing_mutated_dsa_key_gives_error_or_valid_key() {
     let key = PrivateKey::generate_dsa(1024, &mut random::from_seed(62, 0)).unwrap();
     let mut tally = run(&key);
 
@@ -136,7 +136,7 @@ fn mutated_dsa_keys_are_rejected_or_valid() {
 }
 
 #[test]
-fn mutated_ec_keys_are_rejected_or_valid_on_every_curve() {
+fn parsing_mutated_ec_key_gives_error_or_valid_key() {
     let mut random = random::from_seed(64, 0);
     for curve in &CURVES {
         let key = PrivateKey::generate_ec(curve, &mut random).unwrap();
@@ -160,7 +160,7 @@ fn compressed(key: &PublicKey) -> Vec<u8> {
 }
 
 #[test]
-fn mutated_pem_files_are_rejected_or_valid() {
+fn parsing_mutated_pem_file_gives_error_or_valid_key() {
     let mut tally = Tally::new(true);
     let read = |text: &[u8]| pem::read_private_key(text).ok();
     run_private(include_bytes!("../../../../tests/support/keys/ec.pem"), &mut tally, read);

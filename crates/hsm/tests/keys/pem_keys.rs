@@ -147,7 +147,7 @@ fn pem_layouts_that_openssl_accepts_are_accepted() {
     assert_eq!(read, 3 * (12 * 5 + 6 + 1));
 }
 
-/// Also checks that OpenSSL rejects each malformed block.
+/// Checks that kmu and OpenSSL both reject a PEM block with a damaged header, footer or body.
 #[test]
 #[ignore = "needs openssl"]
 fn malformed_pem_blocks_are_rejected() {

@@ -165,8 +165,8 @@ fn verify_reports_wrong_digest_only_if_pkcs1_padding_is_valid() {
             (block(&[0, 0], 30, &[0]), Mismatch),
         ] {
             scratch.write("block", &block);
-            // Raw decryption is the same operation as signing, and `pkeyutl` won't sign input this
-            // long.
+            // Sign the block with `-decrypt`, because `pkeyutl -sign` rejects input this long.
+            // Without padding, RSA decryption and signing are the same operation.
             let sign = ["-decrypt", "-keyform", "DER", "-inkey", "private.der", "-in", "block"];
             let raw = ["-out", "signature", "-pkeyopt", "rsa_padding_mode:none"];
             openssl(&directory, &[&["pkeyutl"], &sign[..], &raw].concat());

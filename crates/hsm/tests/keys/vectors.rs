@@ -196,8 +196,8 @@ fn opens(
     }
 }
 
-/// Checks that unwrapping `blob` gives the test case's expected result. An empty key must be
-/// rejected even if the case is marked valid (see [`opens`]).
+/// Checks that unwrapping `blob` gives the test case's expected result. If `plaintext` is empty,
+/// unwrapping must fail even for a case that is marked valid, because kmu rejects empty keys.
 fn check_opening(
     case: &Case<'_>,
     mechanism: u32,

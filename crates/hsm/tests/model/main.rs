@@ -207,8 +207,8 @@ fn run(kind: ClusterConfig, seed: u64, steps: &[Step], codes: &mut Codes) -> Res
         if matches!(operation, Operation::InsertMasked(_)) && model.masked() == 0 {
             continue;
         }
-        // Run the real cluster first, because the model must resolve handles as they were before
-        // this step.
+        // The order matters: `real.apply` uses the model to pick key handles, so it must run before
+        // this step changes the model.
         let answered = real.apply(*session, operation, &model);
         let expected = model.apply(*session, operation);
         if answered != expected {

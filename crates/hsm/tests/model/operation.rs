@@ -3,8 +3,9 @@
 use super::rules::{Class, USERS};
 use crate::rng::Rng;
 
-/// One user action. The model maps its numeric arguments to masked objects or to key handles, which
-/// may be invalid.
+/// An operation to run on both the cluster and the reference model. A `u64` argument is a random
+/// number that selects a key handle, which may be invalid. For `InsertMasked`, it selects one of
+/// the masked objects (encrypted keys) that `ExtractMasked` has returned.
 #[derive(Clone, Debug)]
 pub enum Operation {
     LogIn {
@@ -41,7 +42,7 @@ pub enum Operation {
 #[derive(Clone, Debug)]
 pub struct Options {
     pub label: u8,
-    /// The number that the key's ID is built from, or 0 for no ID.
+    /// The number in the key's ID, e.g. 3 for `id3`. 0 means that the key has no ID.
     pub id: u8,
     pub session: bool,
     pub extractable: bool,
@@ -50,7 +51,8 @@ pub struct Options {
 }
 
 impl Options {
-    /// Returns these options adjusted for `class`: a public key has no shared users or quorum.
+    /// Returns the options that apply to a key of this class. For a public key, this clears
+    /// `shared_with` and `m_value`.
     pub fn of(&self, class: Class) -> Self {
         let mut options = self.clone();
         if class == Class::Public {

@@ -57,8 +57,9 @@ pub struct Expected {
     pub code: u32,
     /// The handles of the keys that the operation creates or finds.
     pub handles: Vec<u64>,
-    /// Other returned values: a key's owner, shared users and quorum size (m value), its token
-    /// attribute, or the users' failed login counts.
+    /// The values that a query returns. For `KeyInfo`, these are the key's owner, the users it is
+    /// shared with and its quorum size. For `Token`, this is the TOKEN attribute, and for
+    /// `ListUsers`, each user's failed login count.
     pub numbers: Vec<u64>,
 }
 

@@ -114,7 +114,8 @@ fn wrapping(input: &mut Decoder<'_>) -> Result<(WrapMechanism, Option<CipherSche
         4 => (RsaPkcs, None),
         5 => (RsaOaep, Some(oaep(functions, additional_data.clone())?)),
         6 => (RsaAes, None),
-        // AES-CBC, which is only for unwrapping. The cipher overrides the placeholder mechanism.
+        // AES-CBC is only for unwrapping. `NistAesWrapNoPad` is just a placeholder, since the
+        // mechanism is ignored when there is a cipher.
         7 => (NistAesWrapNoPad, Some(CipherScheme::Cbc(iv.clone()))),
         _ => return Err(malformed()),
     };
@@ -214,7 +215,8 @@ pub fn derive(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     })
 }
 
-/// Computes the raw ECDH shared secret and returns it to the program.
+/// Performs an ECDH key agreement and writes the raw shared secret to `output`. Fails unless ECDH
+/// without a KDF is enabled.
 pub fn agree(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let (base, point) = (input.handle()?, input.bytes()?.to_vec());

@@ -69,8 +69,9 @@ const LOGIN: &str = "AuthProvider";
 /// The maximum number of random bytes per request.
 const MAX_RANDOM: usize = 1 << 20;
 
-/// Reads a request's cluster ID and generation, and returns that cluster. If a lost session ended
-/// an implicit login, logs in again first.
+/// Returns the open cluster whose ID starts the request. Fails if the request's key dates from
+/// before the cluster was recreated. If the session was lost, first repeats any login that was made
+/// with `HSM_USER` and `HSM_PASSWORD`.
 pub fn client(input: &mut Decoder<'_>) -> Result<Arc<OpenCluster>> {
     let (number, generation) = (input.number()?, input.number()?);
     let open = lock(CLUSTERS.get()).get(number)?;
@@ -82,8 +83,9 @@ pub fn client(input: &mut Decoder<'_>) -> Result<Arc<OpenCluster>> {
     Ok(open)
 }
 
-/// Runs a request. If it fails and another thread lost the session in the meantime, returns the
-/// lost-connection error instead of a side effect such as "not logged in".
+/// Runs a request, and replaces its error with the lost-connection error if the session ended on
+/// another thread in the meantime. The original error, such as "not logged in", would hide the real
+/// cause.
 pub fn reporting_loss(
     input: &mut Decoder<'_>,
     run: impl FnOnce(&mut Decoder<'_>) -> Result<()>,
@@ -128,16 +130,16 @@ pub fn open(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     Ok(())
 }
 
-/// Closes the cluster of a provider that the program has dropped.
+/// Closes the connection of a provider that the Java application no longer uses.
 pub fn close(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
     let number = input.number()?;
     let closed = lock(CLUSTERS.get()).open.remove(&number);
-    // Closing is slow, so do it after the lock is released.
+    // Closing the connection is slow, so do it after the `CLUSTERS` lock is released.
     drop(closed);
     Ok(())
 }
 
-/// Closes every provider's cluster and discards the cached configuration.
+/// Closes all providers' connections and discards the cached configuration.
 pub fn reset() {
     lock(CLUSTERS.get()).open.clear();
     FRONTEND.reset();
@@ -148,7 +150,8 @@ impl OpenClusters {
         self.open.get(&number).cloned().ok_or_else(|| Error::other("the provider is closed"))
     }
 
-    /// Reopens a cluster that was deleted and recreated. Providers keep using the same cluster ID.
+    /// Reconnects to a cluster that was deleted and recreated. The new connection is stored under
+    /// the same `number`, because existing providers still send that ID in their requests.
     fn reopen(&mut self, number: u32) -> Result<()> {
         let old = self.get(number)?;
         let new = self.next(old.config.clone(), old.sdk(), old.is_default)?;
@@ -156,7 +159,8 @@ impl OpenClusters {
         Ok(())
     }
 
-    /// Opens a cluster and assigns it the next generation number.
+    /// Opens a new connection to a cluster. It gets a new `generation`, which distinguishes its
+    /// Java key objects from those of earlier connections.
     fn next(
         &mut self,
         config: ClusterConfig,
@@ -188,7 +192,8 @@ impl OpenClusters {
 }
 
 impl OpenCluster {
-    /// Repeats the implicit login if a fault ended the session.
+    /// Logs in again with the saved `HSM_USER` and `HSM_PASSWORD` credentials, if there are any and
+    /// an injected fault has ended the session.
     fn restore_login(&self) -> Result<()> {
         let mut implicit = lock(&self.implicit);
         let Some(user) = implicit.as_mut() else { return Ok(()) };
@@ -250,10 +255,12 @@ fn default_config() -> Result<ClusterConfig, ConfigurationError> {
     Ok(for_java(kmu_client::options_of(library_path().as_deref())?).into())
 }
 
-/// Determines which cluster to open for the program's configuration, `text`. Prefers the cluster in
-/// the configuration file with the same ID or address. Without a match, an ID selects a separate
-/// cluster, and no ID selects the default one. An empty `text` selects the file's first cluster.
-/// The result doesn't depend on which other clusters the program uses.
+/// Chooses the cluster for a provider. `text` is the configuration that the Java application passed
+/// in; if it is empty, the first cluster in `cloudhsm-jce.cfg` is used.
+///
+/// Otherwise, this looks in `cloudhsm-jce.cfg` for a cluster with the same ID or address. If none
+/// matches, `text` refers to a separate cluster if it has an ID, and to the default cluster if it
+/// doesn't. The result doesn't depend on which other clusters the application uses.
 fn resolve_config(text: &str) -> Result<ClusterConfig, ConfigurationError> {
     let installed = FRONTEND.clusters(library_path().as_deref(), for_java);
     if text.is_empty() {
@@ -262,7 +269,8 @@ fn resolve_config(text: &str) -> Result<ClusterConfig, ConfigurationError> {
     let content = ClientFile::from_text(text)?;
     let options = for_java(Options::from_environment().and_then(Options::lasting)?);
     let mut described = first(clusters_in(&content, &options)?)?;
-    // Ignore errors in the configuration file, since the program supplied its own configuration.
+    // Errors in `cloudhsm-jce.cfg` aren't fatal here, because the Java application has passed its
+    // own configuration in `text`.
     let known = installed.unwrap_or_default();
     FRONTEND.log.configure(content.logging);
     let id = &described.options.cluster_id;
@@ -273,7 +281,8 @@ fn resolve_config(text: &str) -> Result<ClusterConfig, ConfigurationError> {
     let same = known.iter().find(|it| has_id(it)).or(known.iter().find(|it| has_address(it)));
     match (same.cloned(), id) {
         (Some(known), _) if described.servers.is_empty() => return Ok(known),
-        // Use the matching cluster from the configuration file, but with the program's settings.
+        // Take the cluster's identity from the matching entry in `cloudhsm-jce.cfg`, and all other
+        // settings from `text`.
         (Some(ClusterConfig { options: Options { cluster_id, is_further, .. }, .. }), _) => {
             described.options = Options { cluster_id, is_further, ..described.options };
         }
@@ -304,14 +313,14 @@ fn first(clusters: Vec<ClusterConfig>) -> Result<ClusterConfig, String> {
     clusters.into_iter().next().ok_or_else(|| String::from("the configuration contains no cluster"))
 }
 
-/// Resolves the command that a fault targets to a placeholder that matches no request, and logs
-/// that the fault is ignored. Java providers don't run the command-line tools' commands.
+/// Logs that an injected fault for the command `name` is ignored, because Java providers don't run
+/// command-line commands. Returns a placeholder name that matches no request.
 fn ignore_command(name: &str) -> Option<&'static str> {
     FRONTEND.ignore_command(name, &format!("Java faults can target {}", JAVA_CLASSES.join(", ")))
 }
 
-/// Logs a user in. An implicit login also succeeds if another provider has already logged in the
-/// same user.
+/// Logs a user in. For an implicit login (one from `HSM_USER` and `HSM_PASSWORD`), it isn't an
+/// error if another provider has already logged in the same user.
 pub fn log_in(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
     let (number, _generation) = (input.number()?, input.number()?);
     let (is_implicit, name, password) = (input.flag()?, input.text()?, input.text()?);
@@ -324,8 +333,8 @@ pub fn log_in(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
     let is_same = login.user().is_some_and(|(_, user)| user.eq_ignore_ascii_case(name));
     if is_implicit && is_valid && is_same {
         drop((implicit, login));
-        // This user is already logged in. Check the password, but don't log in again: the other
-        // providers would lose their session keys.
+        // This user is already logged in, so just check the password. Logging in again would
+        // destroy the session keys of the providers that share this login.
         return Ok(client.check_password(LOGIN, name, password).map(drop)?);
     }
     let answer = login.log_in(LOGIN, LoginType::CryptoUser, name, password);
@@ -378,7 +387,7 @@ pub fn log_out(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
 pub fn random(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let length = input.length()?;
-    // The flag says whether the request is for `SecureRandom`. Older JARs don't send it.
+    // The request's last field is true for `SecureRandom` and false for an IV. Older JARs omit it.
     let command = if input.flag().unwrap_or(true) { SECURE_RANDOM } else { "" };
     if length > MAX_RANDOM {
         return Err(Error::other(format!(

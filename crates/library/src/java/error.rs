@@ -43,11 +43,11 @@ pub struct Error {
     pub reason: String,
     /// The HSM's return code, if the HSM rejected the request.
     pub code: Option<ReturnCode>,
-    /// True if `reason` replaces the HSM's message, for example because it uses Client SDK 5's
-    /// wording. Client SDK 3 then reports the message for `code` instead.
+    /// True if `reason` isn't the HSM's own message, for example because it uses Client SDK 5's
+    /// wording. For Client SDK 3, such a `reason` is replaced with the standard message for `code`.
     pub is_reworded: bool,
-    /// True if this request triggered a `session lost` fault that specifies a return code. That
-    /// code must not be replaced with the generic lost-connection error.
+    /// True if this request ended the session by triggering a `session lost` fault that has its own
+    /// return code. Java must get that code, not the generic lost-connection error.
     pub ends_session: bool,
 }
 

@@ -51,7 +51,8 @@ fn write(
     Ok(())
 }
 
-/// Looks up the key with this handle and serializes its properties for Java.
+/// Looks up a key by its handle, typically one that was just created, and writes its properties to
+/// `output`.
 pub fn write_new(
     client: &OpenCluster,
     admitted: &Admitted<'_>,
@@ -62,7 +63,8 @@ pub fn write_new(
     write(client, admitted, &key, output)
 }
 
-/// Sends a read-only `KeyStore` request.
+/// Runs a key search or lookup as a `KeyStore` request. For Client SDK 5, a "not logged in" error
+/// becomes a lost-connection error.
 fn search<T>(client: &Client, run: impl FnOnce(&mut Admitted<'_>) -> Result<T>) -> Result<T> {
     let found = client.send(request("KeyStore", Operation::Find), run);
     found.map_err(|error| error.for_search(client.sdk()))
@@ -116,7 +118,7 @@ fn allow_absence(
     is_expected: fn(ReturnCode) -> bool,
     result: Result<()>,
 ) -> Result<()> {
-    // A missing flag counts as false: requests that require the key to exist don't send it.
+    // Java omits the "optional" flag when the key is required, so the flag defaults to false.
     let is_optional = input.flag().unwrap_or(false);
     match result {
         Err(Error { code: Some(code), ends_session: false, .. })
@@ -324,8 +326,8 @@ pub fn keep(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
     })
 }
 
-/// Exports a secret or private key in plaintext, if the configuration allows it. For an EC key, the
-/// response also contains the private scalar.
+/// Exports a secret or private key in plaintext, if the configuration allows it. The response has
+/// two fields: the encoded key, and the bare private scalar, which is empty unless it is an EC key.
 pub fn extract(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let handle = input.handle()?;

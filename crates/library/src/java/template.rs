@@ -10,8 +10,8 @@ use kmu_hsm::{ClientSdk, KeyTemplate};
 use super::error::{Error, Result};
 use super::wire::Decoder;
 
-/// The numbers of `CKA_VALUE` and, below, other PKCS#11 attributes that have no `Attribute` variant
-/// with the same number.
+/// The attribute number of `CKA_VALUE`. This and the following PKCS#11 attributes need constants
+/// because no `Attribute` variant has their number.
 pub const VALUE: AttributeNumber = 17;
 const PRIVATE_EXPONENT: AttributeNumber = 291;
 const PRIMES: [AttributeNumber; 2] = [292, 293];
@@ -68,7 +68,8 @@ impl<'a> AttributeList<'a> {
             self.get(attribute.number())
                 .is_none_or(|value| numbers.iter().any(|it| *value == [*it]))
         };
-        // ML-DSA keys are stored as DSA keys, but have their own type number.
+        // `KeyType::Dsa` stands for ML-DSA here: those keys are stored as DSA keys, but their key
+        // type attribute is `ML_DSA`.
         let types = if key_type == KeyType::Dsa { &[ML_DSA] } else { &[key_type.number()] };
         if is(Attribute::Class, &[class.number()]) && is(Attribute::KeyType, types) {
             return Ok(());

@@ -8,7 +8,8 @@ use super::error::{Error, ErrorKind, Result};
 #[derive(Clone)]
 pub struct Decoder<'a>(&'a [u8]);
 
-/// The error for a malformed request, which the matching Java classes shouldn't send.
+/// Returns the error for a request that can't be decoded. The likely cause is that the provider's
+/// JAR and this library are from different versions.
 pub fn malformed() -> Error {
     let reason = "the provider's jar and kmu's library are from different versions";
     Error::new(ErrorKind::Internal, reason)
@@ -71,7 +72,8 @@ impl Encoder {
     }
 
     pub fn length(&mut self, length: usize) {
-        // A length that Java can accept always fits in a `u32`: its arrays hold at most 2^31 bytes.
+        // Java arrays hold at most 2^31 bytes, so a length that saturates here would be too large
+        // for Java anyway.
         self.number(u32::try_from(length).unwrap_or(u32::MAX));
     }
 

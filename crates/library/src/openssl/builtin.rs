@@ -1,6 +1,9 @@
-//! Digests and key methods for programs that request them from Azure's engine, as `openssl dgst
-//! -engine_impl` does. The engine returns OpenSSL's built-in implementations, which call `methods`
-//! for private keys. It doesn't advertise them, so they never become OpenSSL's defaults.
+//! Provides digests and key methods to programs that request them from Azure's engine, as
+//! `openssl dgst -engine_impl` does.
+//!
+//! The engine returns OpenSSL's built-in implementations, which call into the `methods` module for
+//! private key operations. The engine's list of supported algorithms is empty, so it never becomes
+//! OpenSSL's default for these algorithms.
 
 use std::ffi::{CStr, c_int, c_void};
 use std::ptr::null;
@@ -22,7 +25,7 @@ struct Builtin {
 
 // SAFETY: the digests are never modified or freed after they are created.
 unsafe impl Send for Builtin {}
-// SAFETY: as above.
+// SAFETY: the digests are never modified or freed, so threads can share them.
 unsafe impl Sync for Builtin {}
 
 static BUILTIN: OnceLock<Result<Builtin, LoadError>> = OnceLock::new();
@@ -58,7 +61,7 @@ unsafe fn load(library: &SharedObject) -> Result<Builtin, LoadError> {
                 !copy.is_null() && (functions.EVP_MD_meth_set_app_datasize)(copy, STATE_SIZE) == 1;
             is_ready.then_some((number, copy.cast_const()))
         };
-        // If a digest is unavailable, OpenSSL reports that when a program requests it.
+        // Skip any digest that can't be copied. OpenSSL reports an error if a program requests it.
         let digests = DIGESTS.into_iter().filter_map(copy).collect();
         Ok(Builtin { functions, digests })
     }

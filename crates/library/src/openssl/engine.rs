@@ -9,14 +9,14 @@ use crate::pkcs11::ffi::library_path;
 /// The version of OpenSSL's dynamic engine interface.
 const VERSION: c_ulong = 0x30000;
 
-/// The ID and display name of each vendor's engine.
+/// The ID and display name of AWS's engine.
 const AWS: (&CStr, &CStr) = (c"cloudhsm", c"CloudHSM OpenSSL Engine");
 const AZURE: (&CStr, &CStr) = (c"azcloudhsm_openssl", c"CloudHSM hardware engine support");
 
 /// The start of OpenSSL's `dynamic_fns`, which it passes to `bind_engine`.
 #[repr(C)]
 struct LoaderInfo {
-    /// An address inside libcrypto, used to locate that library.
+    /// A pointer to libcrypto's static state. Its address is used to find the loaded libcrypto.
     state: *const c_void,
     _memory: [*const c_void; 3],
 }
@@ -45,7 +45,7 @@ unsafe extern "C" fn bind_engine(
             true => Some(if kmu_client::is_azure(library_path().as_deref()) { AZURE } else { AWS }),
             false => [AWS, AZURE].into_iter().find(|(known, _)| *known == CStr::from_ptr(id)),
         };
-        // OpenSSL asked for another engine.
+        // Fail if `id` is neither AWS's nor Azure's engine ID.
         let Some((id, name)) = known else { return 0 };
         let is_azure = id == AZURE.0;
         super::load(if is_azure { &super::AZURE_ENGINE } else { &super::ENGINE });

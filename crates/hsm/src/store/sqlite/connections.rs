@@ -1,6 +1,6 @@
-//! A registry of this process's connections, so that a forked child can close the ones it inherits.
-//! Until all of them are closed, including those that the parent's other threads were using, SQLite
-//! assumes that the child holds the parent's locks.
+//! Tracks this process's open SQLite connections, so that a forked child can close the ones it
+//! inherits. SQLite assumes that the child holds the parent's locks as long as any inherited
+//! connection is open, even one that belonged to another thread.
 #![allow(unsafe_code)]
 
 use std::mem::ManuallyDrop;
@@ -15,9 +15,9 @@ use crate::forks;
 
 static OPEN: Mutex<List> = Mutex::new(List { process: 0, connections: Vec::new() });
 
-/// How often [`close_inherited`] has closed all connections. The process ID alone can't tell
-/// whether a connection is still open, because a descendant may be given the ID of an ancestor that
-/// exited.
+/// The number of times that [`close_inherited`] has closed all connections. A connection from an
+/// earlier generation is no longer open. Comparing process IDs wouldn't be enough, because a
+/// descendant can be given the ID of the exited process that opened the connection.
 static GENERATION: AtomicU64 = AtomicU64::new(0);
 
 struct List {
@@ -33,8 +33,8 @@ struct RawHandle(*mut ffi::sqlite3);
 // SAFETY: the address is dereferenced only to close a connection that no thread uses any more.
 unsafe impl Send for RawHandle {}
 
-/// A connection in the registry. In a forked child, [`close_inherited`] frees it behind this
-/// value's back, so [`Registered::get`] is the only way to reach it.
+/// An SQLite connection that is listed in `OPEN`. Access goes through [`Registered::get`], because
+/// in a forked child, [`close_inherited`] frees the connection while this value may still exist.
 pub struct Registered {
     connection: ManuallyDrop<Connection>,
     process: u32,
@@ -72,8 +72,8 @@ impl Drop for Registered {
         let closed = handle(&self.connection);
         // SAFETY: nobody uses the field after this.
         unsafe { ManuallyDrop::drop(&mut self.connection) };
-        // SQLite may already have reused the address for a new connection, so remove only one
-        // entry.
+        // Remove just one matching entry from `OPEN`. Another thread may already have registered a
+        // new connection at the address that was just freed.
         let mut open = open();
         if let Some(at) = open.connections.iter().position(|(handle, _)| *handle == closed) {
             open.connections.remove(at);
@@ -91,8 +91,8 @@ pub fn has(file: (u64, u64)) -> bool {
 }
 
 fn handle(connection: &Connection) -> RawHandle {
-    // SAFETY: the connection is open, and its address is used only as a key, until a forked child
-    // closes it.
+    // SAFETY: the connection is open. The pointer is only compared with other pointers, except in a
+    // forked child, where `close_inherited` uses it to close the connection.
     RawHandle(unsafe { connection.handle() })
 }
 

@@ -9,7 +9,8 @@ use crate::store::{Error, format, indexes, schema};
 
 /// Adds the indexes if they are missing, and returns whether the database has them.
 pub fn prepare(connection: &mut Connection, lock_timeout: Duration) -> Result<bool, Error> {
-    // Migrating the keys replaces their table, which would leave the triggers on the old one.
+    // Don't index a database in another storage format. Migration replaces the `keys` table, and
+    // the triggers that maintain the indexes would stay on the old table.
     if format::number(connection)? != schema::FORMAT {
         return Ok(false);
     }
@@ -20,7 +21,8 @@ pub fn prepare(connection: &mut Connection, lock_timeout: Duration) -> Result<bo
         return Ok(false);
     }
     connection.busy_timeout(lock_timeout.min(AUTOCOMMIT_TIMEOUT))?;
-    // A locked database or a full disk must not prevent reading. The next connection tries again.
+    // Ignore a failure to add the indexes, so that a locked database or a full disk doesn't prevent
+    // reading. The next connection will try to add them again.
     let is_added = add(connection).is_ok();
     connection.busy_timeout(lock_timeout)?;
     Ok(is_added)

@@ -41,8 +41,8 @@ pub fn connect(endpoint: &Endpoint) -> Result<Box<dyn Backend>, Error> {
     })
 }
 
-/// Opens a connection. Also returns a `FileStamp` if the connection reads the file but can't detect
-/// changes on its own.
+/// Opens a connection. If SQLite treats the database file as immutable, it won't notice writes by
+/// other processes, so this also returns a `FileStamp` for detecting them.
 fn open(endpoint: &Endpoint) -> Result<(Sqlite, Option<FileStamp>), Error> {
     loop {
         let before = FileStamp::of(&endpoint.database);

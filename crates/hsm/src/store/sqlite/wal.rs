@@ -9,8 +9,8 @@ use std::time::{Duration, Instant};
 
 use crate::store::{Error, permissions};
 
-/// How long a check of the WAL's file descriptor stays valid for cached reads. A system call on
-/// every read would take as long as encrypting a block.
+/// How long cached reads may go without checking that the WAL's file descriptor is still open. The
+/// check is a system call, which takes as long as encrypting a block.
 const RECHECK_INTERVAL: Duration = Duration::from_millis(1);
 
 /// SQLite's write-ahead log. SQLite creates the file when it first reads the database, and keeps it
@@ -28,10 +28,10 @@ pub struct Wal {
 /// Whether the WAL file's directory entry has been synced to disk.
 #[derive(Default)]
 enum DirectoryEntry {
-    /// The entry may not have been synced yet.
+    /// The WAL file may be newly created, so its directory still needs an `fsync`.
     New,
-    /// Like `New`, but with the directory already open for syncing. Opening it before the commit
-    /// ensures that a failure to open it can't fail a transaction that has already taken effect.
+    /// The directory still needs an `fsync`, and has been opened for it. It is opened before the
+    /// commit, so that an error in opening it is reported before the transaction takes effect.
     Opened(File),
     #[default]
     Synced,
@@ -66,7 +66,8 @@ impl Wal {
         self.checked.get().is_some_and(|last| last.elapsed() <= RECHECK_INTERVAL) || self.is_open()
     }
 
-    /// Checks that the WAL is still open and hasn't been deleted, and prepares to sync it.
+    /// Checks that the WAL is safe to write to: its descriptor must still refer to the same file,
+    /// and that file must not have been deleted. Then calls `prepare_sync`.
     pub fn prepare_write(&self) -> Result<(), Error> {
         let metadata = self.file.metadata();
         let is_deleted = metadata.as_ref().is_ok_and(|found| found.nlink() == 0);
@@ -83,7 +84,8 @@ impl Wal {
         self.prepare_sync()
     }
 
-    /// Opens the directory if [`Wal::sync`] will have to sync it.
+    /// Opens the directory that contains the WAL, so that [`Wal::sync`] can flush it to disk. Does
+    /// nothing if the directory is already open or synced.
     pub fn prepare_sync(&self) -> Result<(), Error> {
         self.name.set(match self.name.take() {
             DirectoryEntry::New => match File::open(&self.directory) {

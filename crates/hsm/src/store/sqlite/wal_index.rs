@@ -13,7 +13,7 @@ pub type Header = [u32; 12];
 
 /// Whether exactly one commit separates two headers.
 pub fn is_next(before: &Header, after: &Header) -> bool {
-    // The position of the header's commit counter, which SQLite calls `iChange`.
+    // The index of the word in `Header` that counts commits (`iChange` in SQLite).
     const COMMITS: usize = 2;
     after[COMMITS] == before[COMMITS].wrapping_add(1)
 }
@@ -25,10 +25,10 @@ const REGION: c_int = 32_768;
 pub fn header(connection: &Connection) -> Option<Header> {
     let mut file: *mut ffi::sqlite3_file = null_mut();
     let mut region: *mut c_void = null_mut();
-    // SAFETY: the connection is open, and SQLite writes a pointer to its file. The file's method
-    // returns the first region of the index, or null if the index has no region yet. Both pointers
-    // are valid until the connection is closed, and this function doesn't keep them. Other
-    // processes write to the region, so it is read as atomic values.
+    // SAFETY: the connection is open, and `sqlite3_file_control` sets `file` to its database file.
+    // `xShmMap` sets `region` to the first region of the WAL index, or to null if there is none
+    // yet. Both pointers are valid until the connection is closed, and this function doesn't keep
+    // them. Other processes write to the region, so it is read as atomic values.
     unsafe {
         let handle = connection.handle();
         let target = (&raw mut file).cast();

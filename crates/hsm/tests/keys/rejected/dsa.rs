@@ -1,4 +1,4 @@
-//! Invalid DSA keys.
+//! Tests that invalid DSA keys are rejected.
 
 use crypto_bigint::modular::{BoxedMontyForm, BoxedMontyParams};
 use crypto_bigint::{BoxedUint, ConcatenatingMul, NonZero, Odd, RandomBits, Resize};
@@ -116,7 +116,8 @@ fn dsa_parameters_with_composite_p_or_q_are_rejected() {
     let g = of_order(&q, &group, &p);
     refuse_domain(&[bytes(&p), bytes(&q), bytes(&g)], &[5], &bytes(&g), "a composite p");
 
-    // The same construction with primes gives valid parameters.
+    // As a control, check that parameters built like those above are accepted when both p and q are
+    // prime.
     let p = prime_above(&q, 1024, &mut random);
     let g = of_order(&q, &(&p - &one), &p);
     let parameters = sequence(&[bytes(&p), bytes(&q), bytes(&g)]);
@@ -168,7 +169,8 @@ fn out_of_range_dsa_components_are_rejected() {
         let public = spki(DSA, Some(&parameters), &integer(&y));
         assert_eq!(PublicKey::from_der(&public).err(), Some(Error::InvalidKey), "{y:02x?}");
     }
-    // In OpenSSL's traditional format, y must match x.
+    // OpenSSL's traditional format holds p, q, g, the public value y and the private value x. Check
+    // that a key is rejected if its y doesn't correspond to its x.
     let [p, q, g]: Numbers<3> = read(&parameters);
     let x = numbers::read_one(&inner(&key.der)).unwrap().to_vec();
     let whole = |y: &[u8]| {
