@@ -1,5 +1,5 @@
-//! Access to the current login. Operations get it only through this module, which fails with 0xa0
-//! (not logged in) if there is none.
+//! Accessors for a session's current login. Those that require a login fail with 0xa0 (not logged
+//! in) if nobody is logged in.
 
 use crate::crypto::random::Random;
 use crate::crypto::signing_key::SigningKey;
@@ -33,13 +33,14 @@ impl Session {
         require(self.login.as_ref())
     }
 
-    /// Like [`Session::login`], but also fails if a fault has ended the login since the last
-    /// request. For use between requests.
+    /// Returns the current login, unless an injected fault has ended the session since its last
+    /// request. Use this outside a request, where such a login may not have been cleared yet.
     pub(super) fn login_unless_lost(&self) -> Outcome<&Login> {
         require(self.login.as_ref().filter(|_| !self.is_lost()))
     }
 
-    /// Like [`Session::login`], for an operation that writes.
+    /// Mutably borrows the current login, the stores and the random generator, for an operation
+    /// that writes. Fails if nobody is logged in.
     pub(crate) fn logged_in(&mut self) -> Outcome<LoggedIn<'_>> {
         let Self { login, stores, random, .. } = self;
         Ok(LoggedIn { login: require(login.as_mut())?, stores, random })

@@ -69,8 +69,8 @@ impl Login {
     /// Also detects that another session has promoted the PRECO to a CO.
     pub fn check(&self, view: &View<'_>, node: NodeId) -> Outcome<()> {
         let found = view.type_of_user(node, self.user)?.ok_or(ReturnCode::NOT_LOGGED_IN)?;
-        // Accept only the change from PRECO to CO: no other role change is valid, and the row's
-        // integrity isn't verified here.
+        // The stored role is read without an integrity check, so it may have been tampered with.
+        // Adopt it only for the one legitimate role change, from PRECO to CO.
         if (self.user_type(), UserType::from_number(found))
             == (UserType::PrecryptoOfficer, Some(UserType::CryptoOfficer))
         {
@@ -122,7 +122,8 @@ pub(crate) struct CryptoUser<'a> {
 /// Details of a login attempt besides the password.
 #[derive(Clone, Copy, Default)]
 pub struct Attempt<'a> {
-    /// True if another node just rejected the same password, so the failure isn't counted twice.
+    /// Whether another node has just rejected the same password. If so, a failure doesn't count
+    /// toward lockout a second time.
     pub is_repeated: bool,
     /// The user's second factor: a message and its signature.
     pub factor: Option<(&'a [u8], &'a [u8])>,
@@ -144,8 +145,10 @@ impl Session {
         Ok((login, users))
     }
 
-    /// Checks a password. A wrong password counts toward lockout, unless another node has already
-    /// counted it, its length is invalid, it contains a line break, or the database is read-only.
+    /// Checks a user's password, and returns the login along with all user rows.
+    ///
+    /// A wrong password normally counts toward lockout. It doesn't if `is_repeated` is set, if the
+    /// database is read-only, or if the password has an invalid length or a line break.
     fn check_password(
         &mut self,
         login_type: LoginType,
@@ -167,8 +170,8 @@ impl Session {
             return Err(ReturnCode::LOGIN_FAILURE.into());
         }
         let opened = users::open_slot(&user, password)?;
-        // A wrong password with a line break doesn't count toward lockout either: it can't have
-        // been typed, and CI secrets often end in a newline. A correct one is still accepted.
+        // Don't count a wrong password toward lockout if it contains a line break. Nobody can have
+        // typed it, and CI secrets often end in a stray newline.
         if opened.is_none() && password.contains(['\n', '\r']) {
             let detail = String::from("the password is wrong: it has a line end");
             return Err(Refusal::explained(ReturnCode::LOGIN_FAILURE, detail));
@@ -205,8 +208,8 @@ impl Session {
     }
 }
 
-/// Verifies the second factor if the latest version of the user, or the version on `node`, requires
-/// one.
+/// Verifies the user's second factor, if one is required. A user's settings can differ between
+/// nodes, so it is required if either the latest settings or those on `node` enable it.
 fn check_factor(
     login: &Login,
     users: &[UserRow],

@@ -1,5 +1,5 @@
-//! Session loss caused by a fault. A client may have one session per thread or per node, and all of
-//! them are logged out together.
+//! Logs a client out when an injected fault ends its session. A client may have several sessions,
+//! such as one per thread or per node, and the fault logs out all of them.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -11,12 +11,14 @@ use crate::session::login::GUEST;
 #[derive(Clone, Default)]
 pub(super) struct LossCount {
     all: Arc<AtomicU64>,
-    /// The client's shared loss count (`all`) as of this session's last request.
+    /// The value of `all` at this session's last request. If `all` is higher now, a fault has ended
+    /// the client's sessions since then.
     noticed: u64,
 }
 
 impl Session {
-    /// Makes this session part of the same client as `other`, so a fault that ends one ends both.
+    /// Adds this session to the client that `other` belongs to. A fault that ends either session
+    /// then ends both.
     pub fn join(&mut self, other: &Self) {
         self.losses = LossCount { all: Arc::clone(&other.losses.all), noticed: other.losses() };
     }
@@ -32,7 +34,7 @@ impl Session {
         self.losses.noticed != self.losses()
     }
 
-    /// Ends all sessions of this client. The others notice it at their next request.
+    /// Logs out all of this client's sessions: this one now, and the rest at their next request.
     pub(super) fn lose(&mut self) {
         self.losses.all.fetch_add(1, Ordering::Relaxed);
         self.notice_loss();
@@ -42,7 +44,8 @@ impl Session {
     pub(super) fn notice_loss(&mut self) {
         let losses = self.losses();
         let is_new = std::mem::replace(&mut self.losses.noticed, losses) != losses;
-        // A guest session has no credentials to log in again with, so keep its placeholder login.
+        // A session from `guest_session` has a dummy login and no password to log in again with, so
+        // don't log it out.
         if is_new && self.login.as_ref().is_some_and(|login| login.user != GUEST) {
             self.log_end();
             // The user is logged out even if allocating a new session key store fails.

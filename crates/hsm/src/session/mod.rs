@@ -1,5 +1,5 @@
-//! A user's session: the login, session keys, quorum approvals and request admission. This module
-//! doesn't know what individual requests do.
+//! A user's session. It holds the login, session keys and quorum approvals, and runs the checks
+//! that precede a request. The requests themselves are implemented in `operations`.
 
 mod admitted;
 pub(crate) mod audit;
@@ -64,7 +64,7 @@ pub struct Session {
     node: NodeId,
     /// If true, the session doesn't fail over when its node goes down.
     is_pinned: bool,
-    /// Some validation rules depend on the client SDK.
+    /// The client SDK whose validation rules apply to this session.
     client: ClientSdk,
     /// Whether the client allows duplicate key IDs. The HSM type may still forbid them.
     allows_same_ids: bool,
@@ -160,15 +160,16 @@ impl Session {
         self.cluster.snapshot().settings.firmware
     }
 
-    /// The logged-in user's type and name, or `None` if nobody is logged in. A guest session
-    /// reports a crypto user with an empty name.
+    /// Returns the logged-in user's type and name, or `None` if nobody is logged in. A session from
+    /// `guest_session`, which needs no login, reports a crypto user with an empty name.
     #[must_use]
     pub fn user(&self) -> Option<(UserType, &str)> {
         let login = self.login_unless_lost().ok()?;
         Some((login.user_type(), login.name()))
     }
 
-    /// Fills `bytes` from the session's generator. This isn't a request, so no fault applies.
+    /// Fills `bytes` with random data from the session's generator. This bypasses the emulated HSM,
+    /// so injected faults don't affect it.
     pub fn fill_random(&mut self, bytes: &mut [u8]) {
         self.random.fill_bytes(bytes);
     }
@@ -271,9 +272,9 @@ impl Session {
         Ok(Some(cache))
     }
 
-    /// Records that the user existed on `node` in the transaction that was just committed, so that
-    /// the next request can skip that query unless the database changes first. Errors are ignored:
-    /// the next request then runs the query.
+    /// Caches the fact that the logged-in user existed on `node` in the transaction just committed.
+    /// The next request then needn't look up the user, unless the database changes first. Errors
+    /// are ignored, because they only cost that lookup.
     pub(crate) fn remember_login_check(&self, node: NodeId) {
         if let Some(login) = &self.login
             && let Some(state) = self.state().committed_version()
@@ -380,12 +381,12 @@ mod tests {
     }
 
     #[test]
-    fn shared_keys_are_visible_across_threads_with_in_memory_store() {
+    fn key_shared_by_user_on_another_thread_is_visible_with_in_memory_store() {
         users_on_two_threads(Store::in_memory().unwrap());
     }
 
     #[test]
-    fn shared_keys_are_visible_across_threads_with_on_disk_store() {
+    fn key_shared_by_user_on_another_thread_is_visible_with_on_disk_store() {
         let directory = tempfile::tempdir().unwrap();
         let state = Store::open(&directory.path().join("s"), std::time::Duration::from_secs(10));
         users_on_two_threads(state.unwrap());

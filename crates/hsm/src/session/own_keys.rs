@@ -41,8 +41,8 @@ impl Session {
         for (store, token) in [(self.session_keys(), false), (self.state(), true)] {
             for row in store.read().rows_of_keys(&KeySearch::from(&filter))? {
                 let (handle, created) = (Handle(row.index.handle), row.index.created);
-                // Skip session keys that were lost with their node. They aren't deleted until the
-                // next request.
+                // A session key doesn't survive the loss of its node, but its row stays in the
+                // store until the next request. Leave such keys out.
                 if token || !nodes.have_lost(KeyPlacement { handle, token, created }) {
                     let key = open_row(&row, token, &login.cluster_key).ok().map(|open| open.key);
                     keys.push(OwnKey { index: row.index, key });
@@ -54,7 +54,8 @@ impl Session {
     }
 }
 
-/// Matches a user's own and shared keys, but not other users' public keys.
+/// Returns a filter for the keys that `user` owns or that are shared with `user`. Another user's
+/// public key doesn't match unless it is shared.
 pub(super) fn owned_or_shared(user: UserId) -> KeyFilter {
     const NO_CLASS: u8 = 0;
     KeyFilter { visible_to: Some((user, NO_CLASS)), ..KeyFilter::default() }

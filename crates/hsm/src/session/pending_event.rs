@@ -41,7 +41,8 @@ impl PendingEvent {
         }
     }
 
-    /// Discards the pending event, for requests that aren't logged, such as those on session keys.
+    /// Discards the current request's audit event. This is for requests that the audit log omits,
+    /// such as those on session keys.
     pub fn withdraw(&self) {
         self.event.take();
     }

@@ -11,12 +11,15 @@ use crate::types::{
     UserId,
 };
 
-/// The approvals that one request needs. A request counts as one use of a key, even if it has
-/// several steps, so it needs one token per key and service.
+/// The quorum approvals that one request needs.
+///
+/// A request needs one approved quorum token for each key and service (the kind of operation being
+/// approved). That holds even if the request uses the key in several steps.
 #[derive(Clone)]
 pub(crate) struct QuorumPermit {
     client: ClientSdk,
-    /// The request's node. Officers have separate tokens for each node.
+    /// The node that handles the request. A quorum token counts only if it is valid on this node,
+    /// and officers have a separate token for each node.
     node: NodeId,
     needed: Vec<Requirement>,
     redeemed: Vec<(Service, Handle)>,
@@ -57,8 +60,8 @@ impl QuorumPermit {
         }
     }
 
-    /// Consumes the tokens for all requirements within `change`. On error, the caller must not
-    /// commit `change`.
+    /// Checks that each requirement has an approved quorum token, and deletes those tokens in the
+    /// transaction `change`. On error, the caller must not commit `change`.
     pub(crate) fn redeem(
         &mut self,
         change: &Change<'_>,
@@ -87,8 +90,8 @@ impl QuorumPermit {
             if given < usize::from(needed) {
                 return Err(Reason::TooFewApprovals { given, needed }.into());
             }
-            // An officer's request has one token per node, all approved together. Together they
-            // authorize a single change, so consume all of them.
+            // An officer who requests approval gets one token per node. The whole set authorizes a
+            // single change, so delete the other nodes' tokens too.
             let is_used_up = |other: &&StoredToken| {
                 other.row == best.row
                     || required.service.is_officers()
@@ -105,13 +108,14 @@ impl QuorumPermit {
 }
 
 impl Admitted<'_> {
-    /// Creates a quorum permit for this request, with no requirements yet.
+    /// Returns an empty list of the quorum approvals that this request needs.
     pub(crate) fn permit(&self) -> QuorumPermit {
         let (client, node) = (self.session.client, self.nodes.session_node());
         QuorumPermit { client, node, needed: Vec::new(), redeemed: Vec::new() }
     }
 
-    /// Consumes the tokens that `permit` requires, in one transaction. On error, none is consumed.
+    /// Checks and deletes the quorum tokens needed for `permit`, in a transaction of their own. On
+    /// error, no token is deleted.
     pub(crate) fn redeem(&mut self, permit: &mut QuorumPermit) -> Outcome<()> {
         if permit.needed.is_empty() {
             return Ok(());

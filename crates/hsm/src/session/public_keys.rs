@@ -20,13 +20,13 @@ use crate::session::{Admitted, Session, keys};
 use crate::store::{self, Change, KeyRow, KeySearch, Store, View};
 use crate::types::{Answer, Attribute, Class, Handle, Key, OpenKey, Outcome, record};
 
-/// The length of the SHA-256 digest at the start of a public key's unencrypted copy.
+/// The length of the SHA-256 digest that precedes each unencrypted public key in the database.
 const DIGEST_LENGTH: usize = 32;
 
 impl Session {
-    /// Syncs the unencrypted copies of public keys with their records. This covers keys that older
-    /// versions created or changed, and repairs modified copies. Does nothing if the state is
-    /// read-only.
+    /// Updates the unencrypted copies of public keys, which sessions without a login read, to match
+    /// the encrypted originals. This repairs altered copies, and picks up keys that an older kmu
+    /// created or changed. Does nothing if the database is read-only.
     ///
     /// Fails with 0xa0 (not logged in) if there is no login.
     pub fn refresh_public_keys(&mut self) -> Answer<()> {
@@ -36,10 +36,12 @@ impl Session {
         })
     }
 
-    /// Adds the public key copies in one transaction, if the database predates them.
+    /// Stores unencrypted copies of the existing public keys, unless that has already been done for
+    /// this database. The copies are written in one transaction.
     pub(super) fn migrate_public_keys(&mut self) {
         if let Ok(false) = self.state().read().has_copies() {
-            // Ignore errors: logging in doesn't need the copies, and the next login tries again.
+            // Ignore errors, because the login works without this migration and the next login
+            // retries it.
             let _ = self.refresh_public_keys();
         }
     }
@@ -54,9 +56,11 @@ impl Admitted<'_> {
         Ok(found.and_then(|(row, copy)| self.open_copy(&row, &copy)))
     }
 
-    /// Finds the non-private public token keys that match `search` and `check_value`, for a session
-    /// without a login. The database indexes check values by their MACs, which such a session can't
-    /// compute, so this function compares the check values itself.
+    /// Searches the token keys that are readable without a login: public keys with `CKA_PRIVATE`
+    /// false. Finds nothing unless the session comes from `guest_session`.
+    ///
+    /// `check_value` is compared here rather than in SQL. The database stores a MAC of each check
+    /// value, and computing that MAC takes a login.
     pub(crate) fn public_keys_of_guest(
         &self,
         search: &KeySearch,
@@ -71,8 +75,8 @@ impl Admitted<'_> {
         Ok(matching.map(|key| key.handle.0).collect())
     }
 
-    /// Decodes a public key's unencrypted copy. Returns `None` if the copy is invalid or no
-    /// responding node holds the key.
+    /// Decodes `copy`, the unencrypted form of the public key in `row`. Returns `None` if `copy` is
+    /// damaged or out of date, or if no responding node holds the key.
     fn open_copy(&self, row: &KeyRow, copy: &[u8]) -> Option<OpenKey> {
         let (found, record) = copy.split_at_checked(DIGEST_LENGTH)?;
         let open = record::decode(record).filter(|_| found == digest(row, record))?;
@@ -83,7 +87,8 @@ impl Admitted<'_> {
     }
 }
 
-/// Builds the unencrypted copy of the key in `row`, or `None` if the key requires a login.
+/// Encodes the key in `row` without encryption, for sessions that have no login. Returns `None`
+/// unless it is a public token key with `CKA_PRIVATE` false.
 pub(crate) fn copy(key: &Key, material: &[u8], row: &KeyRow) -> Option<Vec<u8>> {
     is_public(key).then(|| {
         let record = record::encode(key, material);
@@ -91,7 +96,8 @@ pub(crate) fn copy(key: &Key, material: &[u8], row: &KeyRow) -> Option<Vec<u8>> 
     })
 }
 
-/// Updates a modified key's unencrypted copy, or deletes the copy if the key no longer qualifies.
+/// Rewrites the unencrypted copy that sessions without a login read, after `key` has changed.
+/// Deletes the copy instead if reading the key now requires a login.
 pub(crate) fn update(
     change: &Change<'_>,
     key: &Key,
@@ -137,7 +143,7 @@ fn corrections(view: &View<'_>, cluster_key: &SealingKey) -> Outcome<Vec<(u64, O
     let mut stored: BTreeMap<_, _> = view.copies()?.into_iter().collect();
     let mut corrections = Vec::new();
     for row in view.readable_keys(Class::Public.number())? {
-        // A damaged key gets no copy.
+        // If the record is damaged, `expected` is `None`, so any stored copy of the key is deleted.
         let open = keys::open_row(&row, true, cluster_key).ok();
         let expected = open.and_then(|open| copy(&open.key, &open.material, &row));
         if stored.remove(&row.index.handle) != expected {

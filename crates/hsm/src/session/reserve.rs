@@ -36,8 +36,8 @@ impl Session {
         (count <= handles.len()).then(|| handles.drain(..count).collect())
     }
 
-    /// Assigns session key handles from a separate range if the database is read-only and so can't
-    /// record allocations. Returns `None` if it is writable.
+    /// Returns `count` session key handles if the database is read-only, and `None` otherwise. A
+    /// read-only database can't record allocations, so the handles come from a separate range.
     pub(crate) fn unplanned_handles(&self, node: NodeId, count: usize) -> Option<Vec<Handle>> {
         (!self.state().is_writable()).then(|| self.cluster.unplanned_handles(node, count))
     }

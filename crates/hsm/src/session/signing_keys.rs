@@ -15,8 +15,8 @@ const LIMIT: usize = 256;
 pub(crate) struct SigningKeys(HashMap<Handle, SigningKey>);
 
 impl SigningKeys {
-    /// Returns the cached key for `handle` if it matches the PKCS#8 `private_key`, or else parses
-    /// it.
+    /// Parses the PKCS#8 `private_key` and caches the result under `handle`. Parsing is skipped if
+    /// the same key is already cached there.
     pub fn open(
         &mut self,
         handle: Handle,
@@ -45,7 +45,7 @@ mod tests {
     use crate::crypto::signed_hash::{self, HashScheme};
 
     #[test]
-    fn cached_key_is_replaced_when_handle_has_different_material() {
+    fn cached_key_is_replaced_when_its_handle_is_opened_with_another_key() {
         let mut random = random::from_seed(1, 0);
         let mut keys = SigningKeys::default();
         let curve = curve::by_id(2).unwrap();

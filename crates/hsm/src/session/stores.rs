@@ -1,4 +1,5 @@
-//! A session's two stores, and the order in which they are locked.
+//! Holds a session's two stores, the cluster's database and the session key store, and ensures that
+//! they are locked in that order.
 
 use crate::store::{Change, Store};
 use crate::types::Outcome;

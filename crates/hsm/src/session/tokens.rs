@@ -9,12 +9,12 @@ use crate::types::{ClientSdk, Handle, Key, Outcome, ReturnCode, SessionId, Token
 
 /// A decoded quorum token from the store.
 pub(crate) struct StoredToken {
-    /// The database row ID.
+    /// The ID of the token's row in the `tokens` table.
     pub row: i64,
     pub token: Token,
     /// The users who have approved the token, without duplicates.
     pub approvers: Vec<UserId>,
-    /// The content of the token file.
+    /// The encoded form of `token`. The token file that the user receives has the same bytes.
     pub record: Vec<u8>,
 }
 
@@ -29,7 +29,8 @@ pub(crate) fn count_approvers(key: &Key, users: &[UserRow]) -> usize {
     users_of(key).iter().filter(exists).count()
 }
 
-/// Whether enough of a key's users exist to reach its quorum. If not, the key would be unusable.
+/// Returns whether the key still has enough possible approvers to reach its quorum. Deleted users
+/// don't count, so deleting too many makes the key unusable.
 pub(crate) fn has_approvers(view: &View<'_>, key: &Key) -> Outcome<bool> {
     let m_value = usize::from(key.highest_m_value());
     Ok(m_value < 2 || count_approvers(key, &view.users()?) >= m_value)

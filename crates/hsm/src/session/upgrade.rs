@@ -35,16 +35,17 @@ impl Session {
 }
 
 fn open_identities(change: &Change<'_>, cluster_key: &SealingKey) -> Result<(), store::Error> {
-    // A damaged record must not prevent the login. It is safe to leave the keys encrypted, because
-    // `identity_key` can decrypt them when it reads them.
+    // If an identity key's row is damaged, skip this step rather than fail the login. The identity
+    // keys then stay encrypted, which is safe because `identity_key` can decrypt them on use.
     for (name, stored) in store::unless_damaged(change.old_identities())?.unwrap_or_default() {
         change.set_blob(&name, &open_identity(&name, stored, cluster_key))?;
     }
     Ok(())
 }
 
-/// Decrypts an identity key, which format 1 stores encrypted. If decryption fails, the key is
-/// assumed to be plaintext.
+/// Decrypts an identity key, the private key for one of the cluster's certificates. Storage format
+/// 1 encrypts these keys and the current format doesn't, so `stored` is returned unchanged if it
+/// can't be decrypted.
 pub(crate) fn open_identity(
     name: &str,
     stored: Vec<u8>,

@@ -50,21 +50,25 @@ pub trait Backend: Send {
     /// timeout expires.
     fn begin(&self) -> Result<(), Error>;
 
-    /// Commits the transaction. If that fails, the caller must roll it back. [`Backend::sync`]
-    /// needn't flush it to disk unless `is_durable` is set.
+    /// Commits the transaction. If that fails, the caller must roll it back.
+    ///
+    /// Set `is_durable` if the next [`Backend::sync`] must flush this commit to disk.
     fn commit(&self, is_durable: bool) -> Result<(), Error>;
 
     /// Discards the transaction's writes and releases the write lock.
     fn roll_back(&self);
 
-    /// Whether the last transaction failed only because the connection broke and another
-    /// transaction committed first. If so, a retry may succeed.
+    /// Returns whether the last transaction failed because of a conflict, so that a retry may
+    /// succeed. A conflict occurs when a broken connection releases the write lock, and another
+    /// writer then changes data that the transaction had read.
     fn had_conflict(&self) -> bool {
         false
     }
 
-    /// Queues the closure's queries without returning rows to it. A remote backend sends them with
-    /// the next query and caches the results until the next write. A local backend does nothing.
+    /// Fetches query results ahead of time, to save round trips. A local backend does nothing.
+    ///
+    /// A remote backend calls `queries` and records the queries that it makes, which return no
+    /// rows. It sends them with the next real query, and caches the results until the next write.
     fn prefetch(&self, _queries: &dyn Fn()) {}
 
     /// Discards the prefetched rows and the cached data version.

@@ -21,7 +21,7 @@ impl Store {
     /// [`Store::check_upgraded`] if `target` is in PostgreSQL. The rows are copied in one
     /// transaction, so the copy is never partial.
     pub fn copy_to(&mut self, target: &mut Self) -> Result<(), Error> {
-        // A read-only source needs no lock.
+        // Hold this store's write lock during the copy, unless the store is read-only.
         let is_locked = self.is_writable();
         if is_locked {
             self.backend.begin()?;

@@ -1,4 +1,5 @@
-//! Opens, checks and deletes a state directory.
+//! Management of the state directory, which holds a cluster's SQLite database and the command
+//! history files.
 
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -61,7 +62,8 @@ impl Store {
     #[must_use]
     pub fn exists(directory: &Path) -> bool {
         let found = directory.join(FILE_NAME).metadata();
-        // Treat errors other than `NotFound` as an existing file, so that opening it reports them.
+        // Assume that the file exists after any error other than `NotFound`. Opening it will then
+        // report the real problem.
         !found.is_err_and(|error| error.kind() == std::io::ErrorKind::NotFound)
     }
 
@@ -99,8 +101,8 @@ impl Store {
         }
         count(&file).map_err(|error| match error {
             Error::Locked => error,
-            // SQLite reports a variety of errors for non-database files and other programs'
-            // databases.
+            // Assume that any other error means that the file isn't a kmu database. SQLite has no
+            // single error code for that.
             _ => Error::NotAState(directory.to_owned()),
         })
     }
@@ -146,7 +148,8 @@ fn count(file: &Path) -> Result<Contents, Error> {
 fn claim(file: &Path) -> Result<Connection, Error> {
     let flags = OpenFlags::SQLITE_OPEN_READ_WRITE | OpenFlags::SQLITE_OPEN_NO_MUTEX;
     let connection = Connection::open_with_flags(file, flags)?;
-    // Other processes hold the database open for a long time, so waiting wouldn't help.
+    // Fail at once if the database is busy. Leaving WAL mode requires other processes to close it,
+    // and they usually keep it open for a long time.
     connection.busy_timeout(Duration::ZERO)?;
     let check = |row: &rusqlite::Row<'_>| row.get::<_, String>(0);
     let mode = connection.pragma_update_and_check(None, "journal_mode", "DELETE", check);
@@ -165,7 +168,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn examine_fails_with_locked_if_the_database_is_locked() {
+    fn examining_a_locked_database_returns_a_locked_error() {
         let scratch = tempfile::tempdir().unwrap();
         let directory = scratch.path().join("state");
         drop(Store::open(&directory, Duration::from_secs(1)).unwrap());

@@ -40,10 +40,10 @@ pub enum Error {
     /// Other users may write to the directory or the file.
     #[error("{} can be written by other users: take that right away first (chmod go-w)", .0.display())]
     Unprotected(PathBuf),
-    /// The directory's database file can't be read as a cluster.
+    /// The directory isn't a kmu state directory: its database file is unreadable or not kmu's.
     #[error("{} is not the state of a cluster", .0.display())]
     NotAState(PathBuf),
-    /// The destination of a copy already has a cluster.
+    /// A cluster can't be copied to this location, because another cluster is already stored there.
     #[error("there is a cluster already")]
     NotEmpty,
     /// Another process has the database open.
@@ -61,7 +61,7 @@ pub enum Error {
     /// The database has an unknown format, usually because a later version of kmu wrote it.
     #[error("the state has format {0}, which this kmu doesn't know")]
     UnknownFormat(i64),
-    /// Other processes locked the database for the whole lock timeout.
+    /// The lock timeout expired while waiting for another process to release the database.
     #[error("the cluster state is locked by another process: nothing was changed, try again")]
     Locked,
     /// The database has keys or settings, but no users.

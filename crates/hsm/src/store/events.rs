@@ -51,7 +51,8 @@ impl View<'_> {
         self.backend.query(sql, &values)?.into_iter().map(event).collect()
     }
 
-    /// The lowest and highest event IDs, including rows left by other clusters.
+    /// Returns the lowest and highest event IDs in the table, or `(0, 0)` if it is empty. This
+    /// includes events left over from a deleted cluster that used the same database.
     pub(crate) fn range_of_events(&self) -> Result<(i64, i64), Error> {
         // Use two subqueries, because SQLite scans the whole table if one query has both `min` and
         // `max`.

@@ -43,14 +43,14 @@ pub fn prepare(connection: &mut Connection) -> Result<(), Error> {
     }
 }
 
-/// Whether any part of the database is still in format 1.
+/// Returns whether the users or keys have yet to be migrated from version 1 of the storage format.
 pub fn is_old(connection: &Connection) -> Result<bool, Error> {
     let format = number(connection)?;
     Ok(format == UPGRADING || format != 0 && is_behind(connection)?)
 }
 
-/// Whether a migration step may be needed. Another process may be running it, so the result is only
-/// certain inside a transaction.
+/// Returns whether the tables may need to be created or migrated. Outside a transaction this is
+/// only a hint, because another process may be doing that work at the same time.
 fn is_behind(connection: &Connection) -> Result<bool, Error> {
     Ok(match number(connection)? {
         UPGRADING => false,
@@ -67,7 +67,8 @@ fn has_old_keys(connection: &Connection) -> Result<bool, Error> {
 /// transaction, because its queries must see a consistent state.
 fn next_step(connection: &Connection) -> Result<Option<(&[&str], i64)>, Error> {
     let count = |sql| connection.query_row(sql, [], |row| row.get::<_, i64>(0));
-    // If this fails, the database isn't migrated, and `prepare` rejects its format.
+    // Tests whether the `keys` table has the expected columns. If it doesn't, a format 1 database
+    // isn't migrated, and `prepare` rejects it as an unknown format.
     let has_keys = || connection.prepare(&format!("SELECT {} FROM keys", keys::COLUMNS)).is_ok();
     let step: (&[&str], _) = match number(connection)? {
         0 if count("SELECT count(*) FROM sqlite_schema")? > 0 => return Err(Error::OtherProgram),

@@ -1,4 +1,4 @@
-//! The indexes that keep searches and counts independent of the number of stored keys.
+//! Indexes that keep key searches and counts fast, however many keys are stored.
 //!
 //! Class, type, owner and sharing have few distinct values, so keys that agree in all four form a
 //! *group*. Triggers keep the size of each group in the table `key_groups`. A count adds up the
@@ -16,12 +16,12 @@ pub fn modulus_prefix(modulus: &str) -> String {
     format!("substr({modulus}, 1, 8)")
 }
 
-/// SQL that creates the indexes and `key_groups`. Triggers are left to each backend, because their
-/// syntax differs.
+/// Returns SQL that creates the indexes and the `key_groups` table. Each backend adds its own
+/// triggers, because their syntax differs.
 ///
-/// The class comes last in `keys_by_group`, so that storing a key pair writes one index page
-/// instead of two. The tradeoff is that a search for one half of a pair has to skip over the other
-/// half's entries.
+/// `class` is the last column of `keys_by_group`, so the public and private key of a pair are
+/// adjacent, and storing a pair writes one index page instead of two. In exchange, a search for
+/// private keys has to skip over the public keys' entries, and vice versa.
 pub fn create() -> String {
     let prefix = modulus_prefix("modulus");
     format!(
@@ -47,7 +47,8 @@ pub fn count_all() -> String {
     format!("INSERT INTO key_groups SELECT {GROUP}, count(*) FROM keys GROUP BY {GROUP}")
 }
 
-/// The part of a trigger that adds the row `new` to its group.
+/// Returns trigger SQL that increments the `key_groups` count for the inserted or updated key,
+/// `new`.
 pub fn count_new() -> String {
     format!(
         "INSERT INTO key_groups VALUES (new.owner, new.shared_with, new.class, new.key_type, 1)
@@ -55,7 +56,8 @@ pub fn count_new() -> String {
     )
 }
 
-/// The part of a trigger that removes the row `old` from its group.
+/// Returns trigger SQL that decrements the `key_groups` count for the deleted or replaced key,
+/// `old`. A count that reaches zero is deleted.
 pub fn uncount_old() -> String {
     let group = format!("({GROUP}) = (old.owner, old.shared_with, old.class, old.key_type)");
     format!(

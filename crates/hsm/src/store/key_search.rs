@@ -1,7 +1,8 @@
 //! Searches and counts keys.
 //!
 //! A search by ID, modulus, check value or label usually reads only the keys with that value. Any
-//! other search matches whole [groups](super::indexes), and reads only their keys.
+//! other search first finds the matching [groups](super::indexes) (sets of keys with the same
+//! class, type, owner and sharing), and then reads only the keys in them.
 
 use super::indexes::modulus_prefix;
 use super::keys::{COLUMNS, key_of, users_of_list};
@@ -18,9 +19,9 @@ pub struct KeyFilter {
     pub class: Option<u32>,
     /// The key type number, such as 31 for `CKK_AES`.
     pub key_type: Option<u32>,
-    /// Must match the whole label, including case.
+    /// Matches keys with exactly this label. The comparison is case-sensitive.
     pub label: Option<String>,
-    /// Must match the whole `CKA_ID` value.
+    /// Matches keys with exactly this `CKA_ID`.
     pub id: Option<Vec<u8>>,
     /// The key must be shared with all of these users.
     pub shared_with: Vec<u16>,
@@ -34,7 +35,9 @@ pub struct KeyFilter {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct KeySearch {
     pub filter: KeyFilter,
-    /// More `(user, class)` pairs like [`KeyFilter::visible_to`]. A key must match each of them.
+    /// Additional `(user, class)` conditions, all of which must hold. As in
+    /// [`KeyFilter::visible_to`], the key must be owned by `user`, shared with `user`, or of
+    /// `class`.
     pub also_visible_to: Vec<(u16, u8)>,
     /// The numeric codes of the key types to exclude.
     pub hidden_types: Vec<u8>,
@@ -79,15 +82,16 @@ impl KeySearch {
         .into_iter()
         .filter_map(|(column, value)| Some((column, value?)))
         .collect();
-        // Only the first term uses an index, so put the most selective one first. Empty values go
-        // last, because they match many keys. Among empty values, the label comes first, because
-        // its index includes them.
+        // Only the first term uses an index, so put the most selective one first. Empty values
+        // match many keys and go last. If all values are empty, prefer the label: unlike the ID and
+        // modulus indexes, the label index includes empty values.
         by_value.sort_by_key(|(column, value)| {
             (value.is_empty(), value.is_empty() && *column != "label")
         });
         for (number, (column, value)) in (1..).zip(&by_value) {
             terms.push(match *column {
-                // `IS TRUE` keeps both SQLite and PostgreSQL from using an index for this term.
+                // Make the database use the first term's index. Wrapping the other terms in
+                // `IS TRUE` keeps both SQLite and PostgreSQL from choosing theirs.
                 _ if number > 1 => format!("({column} = ?{number}) IS TRUE"),
                 "modulus" if !value.is_empty() => {
                     let [stored, wanted] = ["modulus", "?1"].map(modulus_prefix);
@@ -140,7 +144,7 @@ impl View<'_> {
     /// Counts all keys in this store, regardless of owner.
     ///
     /// # Errors
-    /// When the state cannot be read.
+    /// Fails if the database can't be read.
     pub fn count_keys(&self) -> Result<u64, Error> {
         self.count_matches(&KeySearch::default())
     }
@@ -226,8 +230,8 @@ impl View<'_> {
         self.select("handle, owner, shared_with", search, Take::All)?.into_iter().map(key).collect()
     }
 
-    /// Reads `columns` of the matching keys. This is one statement, so a key that moves to another
-    /// group at the same time is still found exactly once.
+    /// Returns `columns` for each key that matches `search`. It uses a single SQL statement, so a
+    /// key whose owner or sharing changes during the search isn't skipped or returned twice.
     pub(super) fn select(
         &self,
         columns: &str,
@@ -243,8 +247,9 @@ impl View<'_> {
         self.backend.query(&format!("SELECT {columns} FROM {source} {order}"), &values)
     }
 
-    /// Joins the matching groups with their keys. A limit applies to each group, so that large
-    /// groups aren't read to the end.
+    /// Returns a `FROM` clause that joins the `key_groups` rows that satisfy `condition` with their
+    /// keys. Any limit in `take` applies to each group, so that large groups aren't read to the
+    /// end.
     fn keys_of_groups(&self, condition: &str, take: Take) -> String {
         let groups = format!(
             "(SELECT owner AS g_owner, shared_with AS g_shared_with, class AS g_class,
@@ -252,8 +257,9 @@ impl View<'_> {
         );
         let mostly = "owner = g_owner AND shared_with = g_shared_with AND class = g_class";
         if self.backend.has_lateral_joins() {
-            // `BETWEEN` and sorting by `key_type` make PostgreSQL use the `keys_by_group` index.
-            // With `=`, it would expect large groups and scan the table or `keys_by_serial`.
+            // Sort even if the caller needs no order. Sorting by `key_type` and using `BETWEEN`
+            // below make PostgreSQL choose the `keys_by_group` index. With `=`, it would expect
+            // large groups and scan the table or `keys_by_serial`.
             let take = if matches!(take, Take::Unordered) { Take::All } else { take };
             let order = take.clauses(["key_type", "serial"]);
             return format!(
@@ -261,7 +267,8 @@ impl View<'_> {
                      WHERE {mostly} AND key_type BETWEEN g_key_type AND g_key_type {order}) AS keys"
             );
         }
-        // `CROSS JOIN` makes SQLite keep the join order, so the groups are the outer loop.
+        // The queries below use `CROSS JOIN`, which SQLite doesn't reorder. It therefore loops over
+        // `key_groups` and looks up the keys for each row.
         let in_group = format!("{mostly} AND key_type = g_key_type");
         match take {
             Take::Unordered | Take::All => format!("{groups} CROSS JOIN keys ON {in_group}"),

@@ -12,12 +12,13 @@ pub struct KeyRow {
     pub sealed: Vec<u8>,
 }
 
-/// The searchable columns. They duplicate parts of the encrypted record, so tampering is detected.
+/// A key's unencrypted, searchable columns. The encrypted record holds the same values, so
+/// comparing the two reveals tampering.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KeyIndex {
     /// The key handle, which is the table's primary key.
     pub handle: u64,
-    /// The serial number in the handle, by which rows are sorted.
+    /// The serial number part of `handle`. Search results are sorted by it.
     pub serial: u64,
     /// The PKCS#11 object class, such as 4 for `CKO_SECRET_KEY`.
     pub class: u8,
@@ -31,7 +32,7 @@ pub struct KeyIndex {
     pub owner: u16,
     /// The IDs of the users with whom the key is shared.
     pub shared_with: Vec<u16>,
-    /// A MAC of the key check value (KCV), which can only be computed with the cluster key.
+    /// A MAC of the key check value (KCV). Computing the MAC requires the cluster key.
     pub check_value: Vec<u8>,
     /// The RSA modulus, DSA prime, EC point or ML-DSA public key. Empty for a secret key.
     pub modulus: Vec<u8>,
@@ -134,8 +135,8 @@ impl Change<'_> {
         self.insert_keys(std::slice::from_ref(key))
     }
 
-    /// Inserts keys two at a time, because SQLite journals the affected pages for every statement
-    /// that fires a trigger.
+    /// Inserts `keys`, two per SQL statement. SQLite journals the affected pages for each statement
+    /// that fires a trigger, so a key pair then pays that cost once instead of twice.
     pub(crate) fn insert_keys(&self, keys: &[KeyRow]) -> Result<(), Error> {
         const FIRST: &str = "(?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12)";
         const SECOND: &str = ", (?13, ?14, ?15, ?16, ?17, ?18, ?19, ?20, ?21, ?22, ?23, ?24)";

@@ -46,8 +46,8 @@ impl Location {
         ));
     }
 
-    /// The location of the additional cluster `name`: the subdirectory `clusters/NAME`, or the
-    /// cluster with that name in the same database.
+    /// Returns the location of another cluster, called `name`, that is stored alongside this one.
+    /// That is the subdirectory `clusters/NAME`, or the same database URL with `cluster=NAME`.
     ///
     /// # Errors
     /// If `name` isn't a valid cluster name.

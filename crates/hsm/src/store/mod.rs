@@ -47,13 +47,16 @@ pub use sqlite::{close_inherited, has as is_open};
 pub use tokens::TokenRow;
 pub use users::{UserList, UserRow, known_to};
 
-/// The callback that `watch_changes` registered.
+/// The callback from `watch_changes`. It is called with `true` before a write transaction begins,
+/// and with `false` after it ends.
 static WATCHER: OnceLock<fn(bool)> = OnceLock::new();
 
-/// Registers a callback for the start and end of write transactions on a persistent store, except
-/// while it is being opened or is the source of a copy. The program shouldn't be suspended in
-/// between, because other processes would be stuck waiting for the write lock. Only the first call
-/// has an effect.
+/// Registers a callback that gets `true` before a write transaction begins and `false` after it
+/// ends. The program shouldn't be suspended during a transaction, because other processes would be
+/// stuck waiting for the write lock.
+///
+/// The callback isn't called for in-memory stores, while a store is being opened, or when the
+/// source of a copy is locked. Only the first registration has an effect.
 pub fn watch_changes(watcher: fn(is_changing: bool)) {
     let _ = WATCHER.set(watcher);
 }
@@ -90,7 +93,8 @@ pub struct Store {
     backend: Box<dyn Backend>,
     endpoint: Endpoint,
     is_new: bool,
-    /// Whether every transaction that modifies keys or calls `put_user` must add an audit event.
+    /// Whether audit logging is on. If so, debug builds assert that a transaction that modifies
+    /// keys or calls `put_user` also adds an audit event.
     pub(crate) is_logged: bool,
 }
 
@@ -117,8 +121,10 @@ impl Store {
         Ok(Self { backend, endpoint, is_new, is_logged: false })
     }
 
-    /// Opens another connection to the same database. `is_new` is copied, because recomputing it
-    /// would always give true for a session key store, which has no users.
+    /// Opens another connection to the same database.
+    ///
+    /// The new connection inherits `is_new`. `connect` treats a database without users as new,
+    /// which would be wrong for a session key store, because that never has users.
     pub(crate) fn reconnect(&self) -> Result<Self, Error> {
         let backend = self.endpoint.connect()?;
         Ok(Self { backend, endpoint: self.endpoint.clone(), is_new: self.is_new, is_logged: false })
@@ -170,18 +176,24 @@ impl Store {
         Ok(change)
     }
 
-    /// Notifies the watcher that a transaction is starting, unless the store is in memory.
+    /// Calls the `watch_changes` callback to report that a transaction is starting, and returns a
+    /// guard that reports its end. Returns `None` if the store is in memory or there is no
+    /// callback.
     fn watch(&self) -> Option<Watched> {
         WATCHER.get().filter(|_| self.is_on_disk()).map(Watched::new)
     }
 
-    /// Abandons a connection that another process still uses.
+    /// Gives up a connection inherited through `fork`. Unlike a normal close, this doesn't disturb
+    /// the parent process, which still uses the connection.
     pub(crate) fn abandon(self) {
         self.backend.abandon();
     }
 
-    /// Runs `body` in a transaction, and retries if the connection broke and another transaction
-    /// committed first. Use this when the writes depend on shared values, such as the next handle.
+    /// Runs `body` in a transaction, and reruns it after a conflict. A conflict occurs when a
+    /// broken connection releases the write lock, and another writer then changes data that `body`
+    /// had read.
+    ///
+    /// Use this when the writes depend on shared values, such as the next handle.
     pub(crate) fn transact<T>(
         &mut self,
         mut body: impl FnMut(Change<'_>) -> Outcome<T>,
@@ -256,7 +268,8 @@ pub struct Change<'a> {
     _watched: Option<Watched>,
 }
 
-/// A guard that notifies the watcher when a transaction begins and, on drop, when it ends.
+/// A guard that calls the `watch_changes` callback with `true` when it is created, and with `false`
+/// when it is dropped.
 struct Watched(fn(bool));
 
 impl Watched {

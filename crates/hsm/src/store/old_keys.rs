@@ -1,4 +1,5 @@
-//! Keys in format 1, which keep their old columns until the first login migrates them.
+//! Reads, copies and migrates `keys` tables in storage format 1. Such a table keeps its old columns
+//! until the first login migrates it.
 
 use super::format::HAS_OLD_KEYS;
 use super::schema::{self, FORMAT, KEYS, UPGRADING};
@@ -49,8 +50,8 @@ impl Change<'_> {
     /// Renames the format 1 `keys` table and creates one in the current format. Returns the old
     /// keys' handles.
     pub(crate) fn replace_keys_table(&self) -> Result<Vec<i64>, Error> {
-        // There is nothing to replace if the keys are already in the current format. Some
-        // development versions wrote such keys but marked the database as format 1.
+        // A database marked as format 1 may already have a current `keys` table, because some
+        // development versions of kmu wrote that combination. There is nothing to migrate then.
         if self.read().first(HAS_OLD_KEYS, &[])? == Some(0u8) {
             return Ok(Vec::new());
         }
@@ -72,7 +73,8 @@ impl Change<'_> {
         Ok(rows.into_iter().flatten().find_map(|Row(row)| old_key(&mut row.into_iter())))
     }
 
-    /// Copies a damaged key without changes, so that it is still reported as damaged.
+    /// Copies a key that can't be migrated from the old table to the new `keys` table as it is. The
+    /// key is then reported as damaged instead of disappearing.
     pub(crate) fn keep_damaged_key(&self, handle: i64) -> Result<(), Error> {
         let columns = keys::COLUMNS.replace(" id,", " CAST(id AS BLOB),");
         let sql = format!(

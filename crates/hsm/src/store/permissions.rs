@@ -1,6 +1,8 @@
 //! Checks the state directory's permissions. Only its owner may have write access, because anyone
-//! who can write to it could roll the cluster back. Root may use any user's directory, and leaves
-//! the files owned by that user, because web servers start as root and then drop their privileges.
+//! who can write to it could roll the cluster back.
+//!
+//! A process running as root may use any user's directory, and makes that user the owner of the
+//! files that it creates. This is for web servers, which start as root and then drop privileges.
 
 use std::fs::Metadata;
 use std::io;
@@ -30,8 +32,9 @@ pub fn make(directory: &Path, file: &Path) -> std::io::Result<()> {
         if let Some((user, group)) = STATE_OWNER.get() {
             missing.iter().try_for_each(|created| lchown(created, Some(*user), *group))?;
         }
-        // SQLite syncs the directory's contents, but not its entry in the parent. Skip the sync if
-        // the parent can't be opened, since it may be writable but not readable.
+        // Sync the parent directory, so that the new state directory survives a power failure.
+        // SQLite syncs only what is inside it. Skip this if the parent can't be opened, since it
+        // may be writable but not readable.
         let parent = directory.parent().filter(|parent| !parent.as_os_str().is_empty());
         if let Ok(parent) = std::fs::File::open(parent.unwrap_or(Path::new("."))) {
             sync_directory(&parent)?;
@@ -107,7 +110,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn another_users_files_are_rejected_unless_either_user_is_root() {
+    fn another_users_files_are_rejected_unless_owner_or_caller_is_root() {
         assert!(may_use(1000, 1000));
         assert!(may_use(0, 1000));
         assert!(may_use(1000, 0));

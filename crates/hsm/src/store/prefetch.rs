@@ -38,9 +38,9 @@ impl Query<'_> {
 }
 
 impl Store {
-    /// Batches `queries` with the next query or transaction if the database is remote, and caches
-    /// the results until the next write or `forget`. A query that isn't prefetched costs its own
-    /// round trip.
+    /// Queues `queries` to be sent with the next query or transaction, which saves a round trip for
+    /// each. The results are cached until the next write or call to `Store::forget`. Does nothing
+    /// for a local database.
     pub(crate) fn prefetch(&self, queries: &[Query<'_>]) {
         self.backend.prefetch(&|| queries.iter().for_each(|query| query.queue(&self.read())));
     }

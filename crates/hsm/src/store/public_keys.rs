@@ -8,17 +8,19 @@ use super::{Change, Error, KeyFilter, KeyRow, KeySearch, View};
 /// The name prefix of the blobs that hold unencrypted public keys. The key's handle follows it.
 const PREFIX: &str = "public key ";
 
-/// The name of the setting that records that public keys from older versions of kmu have been given
-/// unencrypted copies.
+/// The name of the setting that marks a one-time migration as done: storing unencrypted copies of
+/// the public keys that an older kmu created.
 const MIGRATED: &str = "public keys copied";
 
 impl View<'_> {
-    /// Whether public keys from older versions of kmu have been given unencrypted copies.
+    /// Returns whether the one-time migration has run that copies existing public keys into
+    /// unencrypted blobs, for sessions without a login.
     pub(crate) fn has_copies(&self) -> Result<bool, Error> {
         Ok(self.setting(MIGRATED)?.is_some())
     }
 
-    /// Returns a key's row and its unencrypted copy, or `None` if it has no copy or is damaged.
+    /// Looks up a public key, and returns its row with the blob that holds the key unencrypted.
+    /// Returns `None` if either is missing or the row is damaged.
     pub(crate) fn key_with_copy(&self, handle: u64) -> Result<Option<(KeyRow, Vec<u8>)>, Error> {
         let sql =
             format!("SELECT value, {COLUMNS} FROM keys, blobs WHERE handle = ?1 AND name = ?2");
@@ -26,8 +28,8 @@ impl View<'_> {
         Ok(self.backend.query(&sql, &values)?.into_iter().find_map(row_with_copy))
     }
 
-    /// Returns the row and the unencrypted copy for each matching key that has a copy, skipping
-    /// damaged rows.
+    /// Searches for keys, and returns each row with the blob that holds the key unencrypted. Skips
+    /// damaged rows and keys that have no such blob.
     pub(crate) fn keys_with_copies(
         &self,
         search: &KeySearch,
@@ -45,7 +47,8 @@ impl View<'_> {
         Ok(rows.filter_map(|Row(columns)| key_of(&mut columns.into_iter()).ok()).collect())
     }
 
-    /// Returns each unencrypted public key copy with its handle, even if the key no longer exists.
+    /// Returns `(handle, blob)` for each public key that is stored unencrypted for sessions without
+    /// a login. This includes blobs left over from deleted keys.
     pub(crate) fn copies(&self) -> Result<Vec<(u64, Vec<u8>)>, Error> {
         let sql = format!("SELECT name, value FROM blobs WHERE name LIKE '{PREFIX}%'");
         let copy = |Row(columns)| {
@@ -58,17 +61,18 @@ impl View<'_> {
 }
 
 impl Change<'_> {
-    /// Records that public keys from older versions of kmu have been given unencrypted copies.
+    /// Records that the existing public keys have been copied into unencrypted blobs, so that
+    /// `has_copies` returns true.
     pub(crate) fn mark_copied(&self) -> Result<(), Error> {
         self.set_setting(MIGRATED, "1")
     }
 
-    /// Inserts or replaces a key's unencrypted copy.
+    /// Stores `copy`, the unencrypted form of the public key `handle`, replacing any previous one.
     pub(crate) fn set_copy(&self, handle: u64, copy: &[u8]) -> Result<(), Error> {
         self.set_blob(&name(handle), copy)
     }
 
-    /// Deletes a key's unencrypted copy, if it has one.
+    /// Deletes the blob that holds the public key `handle` unencrypted, if there is one.
     pub(crate) fn delete_copy(&self, handle: u64) -> Result<(), Error> {
         self.delete_blob(&name(handle))
     }
@@ -78,8 +82,8 @@ fn name(handle: u64) -> String {
     format!("{PREFIX}{handle}")
 }
 
-/// Splits a query result into a key's row and its unencrypted copy. Returns `None` if the key has
-/// no copy or the row is damaged, so that one bad row doesn't fail the whole search.
+/// Splits a query result into a key's row and the blob that holds the key unencrypted. Returns
+/// `None` if the blob is missing or the row is damaged, so that one bad row doesn't fail a search.
 fn row_with_copy(Row(columns): Row) -> Option<(KeyRow, Vec<u8>)> {
     let mut columns = columns.into_iter();
     let copy = Row::next(&mut columns).ok()?;

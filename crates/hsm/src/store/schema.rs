@@ -1,6 +1,7 @@
 //! The table definitions and the format version.
 
-/// The format that this version of kmu writes. Later versions must still be able to open it.
+/// The version number of the storage format that kmu writes. Later releases must still be able to
+/// open databases in this format.
 pub const FORMAT: i64 = 2;
 
 /// Marks a partial migration from format 1 to 2: the keys stay in format 1 until the first login

@@ -37,9 +37,9 @@ const MEMORY_LOCK_TIMEOUT: Duration = Duration::from_secs(10);
 /// The number of prepared statements that a connection keeps, enough for all frequent ones.
 const STATEMENTS: usize = 64;
 
-/// The WAL size in bytes above which kmu forces a checkpoint. SQLite deletes the WAL when the last
-/// connection closes, but many programs exit without closing it, and the next program then has to
-/// read the whole WAL.
+/// The size in bytes above which kmu forces a checkpoint of the write-ahead log (WAL). SQLite
+/// deletes the WAL when the last connection closes, but many programs exit with their connection
+/// still open. The next program then has to read the whole WAL.
 const LONG_WAL: u64 = 2 << 20;
 
 /// Connection settings, plus the counters that all connections from this endpoint share.
@@ -55,8 +55,8 @@ pub struct Endpoint {
     commits: Arc<Commits>,
 }
 
-/// Counts an endpoint's durable commits. Its connections share the counters, because a client may
-/// commit on one connection and sync on another.
+/// Counts the commits that `sync` must flush to disk. All connections made from one `Endpoint`
+/// share these counters, because a client may commit on one connection and sync on another.
 #[derive(Default)]
 struct Commits {
     done: AtomicU64,
@@ -147,8 +147,8 @@ pub struct Sqlite {
     changes: Arc<AtomicU32>,
     /// The last WAL index header seen, and a sequence number that increases whenever it differs.
     last_header: Cell<(Option<wal_index::Header>, u32)>,
-    /// The cached sequence number of the WAL index header, used to detect commits by other
-    /// processes. `forget` clears it, so that the header is read again.
+    /// Tracks commits by other processes: the sequence number from `last_header` when `version`
+    /// last checked. `forget` clears it, so that `version` reads the WAL index header again.
     others: Cell<Option<u32>>,
     /// The data version after this connection's last commit. See [`Backend::committed_version`].
     committed_version: Cell<Option<u64>>,
@@ -170,7 +170,8 @@ impl Sqlite {
         self.wal.as_ref().and_then(|_| wal_index::header(self.connection.get().ok()?))
     }
 
-    /// Returns the sequence number for `header`, incrementing it if the header has changed.
+    /// Records `header` as the last one that this connection has seen, and returns its sequence
+    /// number. The number goes up by one whenever a header differs from the previous one.
     fn number_of(&self, header: wal_index::Header) -> u32 {
         let (last, number) = self.last_header.get();
         let number = if last == Some(header) { number } else { number.wrapping_add(1) };
@@ -182,8 +183,8 @@ impl Sqlite {
     /// closed all of its file descriptors and reused their numbers for other files.
     fn check_open(&self) -> Result<&Connection, Error> {
         let connection = self.connection.get()?;
-        // Skip the check inside a transaction: it ran when the transaction began, and the host
-        // program doesn't regain control until the transaction ends.
+        // Inside a transaction, assume that the files are still open. They were checked when it
+        // began, and the host program doesn't regain control until it ends.
         let is_open = !connection.is_autocommit() || self.wal.as_ref().is_none_or(Wal::is_open);
         if is_open { Ok(connection) } else { Err(Error::Closed) }
     }
@@ -256,8 +257,9 @@ impl Backend for Sqlite {
         if !self.is_writable {
             return Ok(None);
         }
-        // Read the WAL index header to detect other processes' commits, unless the result is
-        // cached. An in-memory database has no WAL, but other processes can't modify it.
+        // Other processes' commits change the WAL index header, so read it again if `forget` has
+        // cleared the cached value. An in-memory database has no WAL and needs no such check,
+        // because other processes can't modify it.
         if let (None, Some(wal)) = (self.others.get(), &self.wal) {
             let connection = self.connection.get()?;
             if !wal.was_open() {
@@ -295,7 +297,8 @@ impl Backend for Sqlite {
             return Ok(false);
         }
         self.lock()?;
-        // Another process may have migrated the keys while we waited for the lock.
+        // Check again that the migration is still needed, because another process may have run it
+        // while we waited for the lock.
         let is_first = self.is_upgrading();
         if !matches!(is_first, Ok(true)) {
             self.roll_back();
@@ -306,13 +309,14 @@ impl Backend for Sqlite {
     fn commit(&self, is_durable: bool) -> Result<(), Error> {
         let (header_before, changes_before) = (self.header(), self.changes.load(Ordering::Acquire));
         let committed = self.run("COMMIT");
-        // Count the commit only now, because a sync that began earlier doesn't cover it.
+        // Increment `done` after the commit. Otherwise, a concurrent `sync` could mark this commit
+        // as flushed before it was written.
         self.commits.done.fetch_add(is_durable.into(), Ordering::AcqRel);
-        // Count the change only now, because other connections still saw the old data until the
-        // commit.
+        // Invalidate cached reads after the commit, because other connections could still read and
+        // cache the old data until then.
         let changes = self.count_change();
-        // The commit released the lock, so record the new version only if no other thread or
-        // process has written since.
+        // Work out the data version for `committed_version`. `COMMIT` has released the write lock,
+        // so the version is known only if no other thread or process has written since.
         let is_last = committed.is_ok() && changes == changes_before.wrapping_add(1);
         let others = match header_before.zip(self.header()) {
             Some((before, after)) => {
@@ -351,7 +355,8 @@ impl Backend for Sqlite {
         Ok(())
     }
 
-    /// Leaves an inherited connection to [`close_inherited`], which may have freed it already.
+    /// Gives up a connection inherited through `fork`. [`close_inherited`] is responsible for
+    /// closing it, and may already have done so.
     fn abandon(self: Box<Self>) {
         // Closing the last connection would checkpoint and delete the WAL, which the parent still
         // uses.
@@ -456,8 +461,9 @@ mod tests {
         assert!(setting.unwrap());
     }
 
-    /// Opening the directory can fail, for example if the program runs out of file descriptors. If
-    /// that happened after the commit, the program would get an error for a key that was created.
+    /// If the directory can't be opened for syncing, such as when file descriptors run out, the
+    /// transaction must fail at `begin`. Failing after the commit would report an error for a key
+    /// that was in fact created.
     #[test]
     fn begin_fails_if_directory_cannot_be_opened_for_sync() {
         let directory = tempfile::tempdir().unwrap();
@@ -487,7 +493,7 @@ mod tests {
     }
 
     #[test]
-    fn sync_covers_commits_from_other_connections() {
+    fn sync_flushes_commits_made_on_other_connections_to_disk() {
         let directory = tempfile::tempdir().unwrap();
         let file = directory.path().join("database");
         File::create(&file).unwrap();
@@ -503,7 +509,8 @@ mod tests {
         assert_eq!(done.load(Ordering::Relaxed), synced.load(Ordering::Relaxed));
     }
 
-    /// A leaked connection simulates a program that exits without closing it.
+    /// Syncing must keep the WAL within `LONG_WAL` without losing data. The connection is leaked to
+    /// simulate a program that exits without cleaning up.
     #[test]
     fn wal_stays_small_if_connection_is_never_closed() {
         let directory = tempfile::tempdir().unwrap();

@@ -28,8 +28,8 @@ fn create(directory: &Path) -> Store {
     store
 }
 
-/// Picks a byte string. Two of the choices share their first 8 bytes, which is all that the modulus
-/// index covers.
+/// Returns one of five fixed byte strings at random. The two `same prefix` strings collide in the
+/// `keys_by_modulus` index, which holds only the first 8 bytes.
 fn bytes(rng: &mut Rng) -> Vec<u8> {
     rng.pick(&[&b""[..], b"\0", b"a", b"same prefix 1", b"same prefix 2"]).to_vec()
 }
@@ -124,7 +124,7 @@ fn assert_searches_match(rng: &mut Rng, store: &Store, keys: &[KeyIndex]) {
 }
 
 #[test]
-fn searches_and_counts_match_a_scan_with_and_without_indexes() {
+fn indexed_and_unindexed_searches_find_the_same_keys_as_a_linear_scan() {
     let mut rng = Rng::from_environment("KMU_SEED", 1);
     let directory = tempfile::tempdir().unwrap();
     let directory = directory.path();
@@ -144,7 +144,7 @@ fn searches_and_counts_match_a_scan_with_and_without_indexes() {
     assert!(indexed.backend.has_indexes());
     assert_searches_match(&mut rng, &indexed, &keys);
 
-    // The triggers keep the indexes current, even for writers that don't know about them.
+    // Writes from connections that don't use the indexes must still update them, via the triggers.
     churn(&mut rng, &mut unindexed, &mut keys);
     other.execute_batch("UPDATE keys SET owner = 4 WHERE owner = 44 AND class = 3").unwrap();
     keys.iter_mut().filter(|key| key.owner == 44 && key.class == 3).for_each(|key| key.owner = 4);

@@ -22,8 +22,8 @@ use crate::forks;
 use crate::store::Error;
 use crate::store::value::{Row, Value};
 
-/// How long to wait for authentication, and how much longer than the lock timeout to wait for a
-/// response.
+/// The time allowed for the server to respond. It is added to the connect timeout when logging in,
+/// and to the lock timeout when running statements.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// How long a client may be idle in a transaction before the server ends its session.
@@ -120,8 +120,8 @@ impl PgConnection {
         })
     }
 
-    /// Disables bitmap scans, which read all matches even if a query has a limit, and keep
-    /// revisiting deleted rows until the next vacuum.
+    /// Disables bitmap scans in later transactions. A bitmap scan reads all matches even if the
+    /// query has a limit. It also revisits deleted rows until the next vacuum.
     pub fn prefer_index_scans(&mut self) {
         self.begin.sql += "; SET LOCAL enable_bitmapscan = off";
     }
@@ -131,7 +131,7 @@ impl PgConnection {
         self.open.as_ref().is_some_and(|open| !open.client.is_closed())
     }
 
-    /// The statements that begin a transaction.
+    /// Returns the SQL that begins a transaction and sets its schema and timeouts.
     pub fn begin(&self) -> Statement {
         self.begin.clone()
     }
@@ -209,8 +209,8 @@ impl PgConnection {
             };
             reasons.push(format!("{}: {reason}", url::host_name(&config)));
         }
-        // A server without TLS rejects the TLS attempt and the plaintext fallback for the same
-        // reason.
+        // Report a repeated error once. If the server has no TLS, the first attempt and the
+        // plaintext retry fail with the same message.
         reasons.dedup();
         Err(PgError::Lost(reasons.join("; ")))
     }
@@ -325,7 +325,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn load_balance_hosts_random_shuffles_hosts() {
+    fn hosts_are_shuffled_if_load_balance_hosts_is_random() {
         let first = |options: &str| -> BTreeSet<_> {
             let url = Url::parse(&format!("postgresql://kmu@one,two,three/kmu?{options}")).unwrap();
             let first = || url::host_name(in_connection_order(&url.hosts)[0]);

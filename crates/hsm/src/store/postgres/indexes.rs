@@ -27,7 +27,8 @@ pub fn prepare(connection: &mut PgConnection, url: &Url, lock_timeout: Duration)
         Some((false, true)) => {
             let timeout = lock_timeout.min(AUTOCOMMIT_TIMEOUT).as_millis().max(1);
             let add = Statement::new(&add(&url.schema(), timeout), &[]);
-            // Creating the indexes fails if another client got there first, so check again.
+            // Creating the indexes fails if another client has just created them, so after a
+            // failure, check whether they exist now.
             connection.transact(&[add]).is_ok() || matches!(status(connection), Some((true, _)))
         }
         status => matches!(status, Some((true, _))),

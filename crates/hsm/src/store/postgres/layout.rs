@@ -5,9 +5,11 @@ use super::url::Url;
 use crate::store::value::Row;
 use crate::store::{Error, schema};
 
-/// The tables that only PostgreSQL needs. `cluster` has a single row, which every write transaction
-/// locks, with the format version and a random cluster ID. `writers` records each connection's last
-/// committed transaction number.
+/// The tables that only PostgreSQL needs.
+///
+/// `cluster` has a single row, which holds the format version and a random cluster ID. Every write
+/// transaction locks that row. `writers` holds the number of each connection's last committed
+/// transaction.
 const SHARED: &str = "
 CREATE TABLE cluster (
     id       BIGINT PRIMARY KEY,
@@ -55,7 +57,8 @@ pub fn identity(connection: &mut PgConnection, url: &Url) -> Result<Option<Strin
     }
 }
 
-/// Parses the result of [`IDENTIFY`], and checks that this version of kmu knows the format.
+/// Returns the cluster's random ID from the result of [`IDENTIFY`]. Fails if the cluster's storage
+/// format version isn't supported.
 pub fn read_identity(row: Option<Row>) -> Result<String, PgError> {
     let read = |Row(columns): Row| {
         let columns = &mut columns.into_iter();

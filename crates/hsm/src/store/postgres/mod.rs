@@ -1,8 +1,9 @@
 //! The PostgreSQL backend, for a cluster that several machines share. Each cluster is a schema.
 //!
-//! Round trips can be slow, so writes are sent with the next query or the commit, and prefetched
-//! queries with the next request. The connection can break at any time, so a transaction records
-//! its statements for replay.
+//! Round trips can be slow, so statements are batched. Writes are held back until the next query or
+//! the commit. Prefetched queries are sent along with the next query or transaction.
+//!
+//! The connection can break at any time, so a transaction records its statements for replay.
 
 mod connection;
 mod indexes;
@@ -46,8 +47,9 @@ impl Endpoint {
         Self { url: url.clone(), lock_timeout, identity: None }
     }
 
-    /// Pins the endpoint to the cluster with this identity, so that connecting fails if the cluster
-    /// is deleted and recreated.
+    /// Returns an endpoint that connects only to the cluster whose random ID is `cluster`.
+    /// Connecting then fails if the cluster has been deleted, even if it was recreated under the
+    /// same name.
     pub fn of(self, cluster: &str) -> Self {
         Self { identity: Some(cluster.to_owned()), ..self }
     }
@@ -123,7 +125,8 @@ pub struct Postgres {
     identity: String,
     /// This connection's random ID in the `writers` table.
     name: String,
-    /// The number of transactions that this connection has begun.
+    /// The sequence number of this connection's latest transaction. `begin` increments it, and a
+    /// commit stores it in the `changes` column of the `writers` table.
     changes: Cell<u64>,
     /// Whether the last error was a conflict with another transaction.
     has_conflict: Cell<bool>,

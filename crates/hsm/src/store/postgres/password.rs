@@ -11,8 +11,8 @@ use super::url::Url;
 /// PostgreSQL's default socket directories. In `.pgpass`, the host name `localhost` matches them.
 const SOCKET_DIRECTORIES: [&str; 2] = ["/tmp", "/var/run/postgresql"];
 
-/// Looks up `config` in the password file. Fails if it has a match but is accessible to other
-/// users.
+/// Returns the password for `config` from the password file (`~/.pgpass` by default). Fails if the
+/// password is found in a file that other users can access.
 pub fn find(config: &Config, url: &Url) -> Result<Option<Zeroizing<String>>, String> {
     let home = || Some(PathBuf::from(std::env::var_os("HOME")?).join(".pgpass"));
     let Some(file) = url.password_file.clone().or_else(home) else {

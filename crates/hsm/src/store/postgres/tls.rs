@@ -43,7 +43,8 @@ impl Tls {
             .map_err(|error| error.to_string())?;
         let builder = if options.mode == TlsMode::VerifyFull {
             let mut store = RootCertStore::empty();
-            // Unreadable system certificates are skipped, which can only make verification fail.
+            // Skip system certificates that can't be read. That is safe, because trusting fewer
+            // roots can't let a bad certificate through.
             let of_system = || rustls_native_certs::load_native_certs().certs;
             store.add_parsable_certificates(roots.clone().unwrap_or_else(of_system));
             match roots {
@@ -98,8 +99,9 @@ impl Tls {
     }
 }
 
-/// Returns `config` with TLS disabled if `sslmode=prefer` falls back after `error`, that is, if the
-/// handshake failed or `pg_hba.conf` rejected the connection.
+/// Returns a copy of `config` with TLS disabled, if the connection should be retried in plaintext.
+/// That is the case with `sslmode=prefer` when `error` is a failed handshake or a rejection by
+/// `pg_hba.conf`.
 pub fn fallback(config: &Config, error: &Error) -> Option<Config> {
     let may_help = handshake_error(error).is_some()
         || error.code() == Some(&SqlState::INVALID_AUTHORIZATION_SPECIFICATION);
@@ -121,8 +123,8 @@ fn root_file(options: &TlsOptions) -> Result<Option<PathBuf>, String> {
     let file = match &options.roots {
         Roots::Default => default_file("root.crt"),
         Roots::System => None,
-        // `require` verifies the server only if the file exists. In stricter modes, a missing file
-        // is an error.
+        // With `sslmode=require`, a missing `sslrootcert` file just means that the server isn't
+        // verified. In stricter modes, it is an error.
         Roots::File(file) if options.mode == TlsMode::Require && !file.exists() => None,
         Roots::File(file) => Some(file.clone()),
     };
@@ -138,7 +140,8 @@ fn root_file(options: &TlsOptions) -> Result<Option<PathBuf>, String> {
     }
 }
 
-/// Loads the client certificate and its private key, if there is one.
+/// Loads the client certificate and its private key. Returns `None` if there is no client
+/// certificate.
 fn identity(
     options: &TlsOptions,
     provider: &CryptoProvider,

@@ -11,7 +11,8 @@ use super::options::{ConnectionOptions, name_of};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum TlsMode {
     Disable,
-    /// Also used for `allow`, which in libpq differs only in trying plaintext before TLS.
+    /// Tries TLS, and falls back to plaintext. `sslmode=allow` also maps to this, although libpq
+    /// tries plaintext first in that mode.
     Prefer,
     Require,
     VerifyCa,
@@ -26,7 +27,7 @@ const VERSIONS: [(&str, Option<&SupportedProtocolVersion>); 4] =
 /// The certificates that the server's certificate is verified against.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Roots {
-    /// `~/.postgresql/root.crt`, if it exists.
+    /// The default when `sslrootcert` isn't set: those in `~/.postgresql/root.crt`, if it exists.
     Default,
     System,
     File(PathBuf),

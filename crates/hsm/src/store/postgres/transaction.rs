@@ -16,8 +16,8 @@ pub(super) struct Transaction {
     pub is_open: bool,
     /// Whether a commit was sent, but its result is unknown.
     pub is_in_doubt: bool,
-    /// Whether the `writers` table shows that this transaction has committed. This settles a commit
-    /// whose response was lost.
+    /// Whether the transaction has already committed, even though the server's response was lost.
+    /// After reconnecting, this is determined by finding the transaction's number in `writers`.
     pub is_committed: bool,
 }
 
@@ -53,8 +53,9 @@ impl Postgres {
         let mut statements = Vec::new();
         if !was_open {
             transaction.done = 0;
-            // A statement sees only data committed before it began, so take the lock before running
-            // any query.
+            // Begin the transaction, take the write lock, and then read the number of this
+            // connection's last commit. The lock must come before any query, because a statement
+            // sees only data that was committed before it began.
             let last = "SELECT changes FROM writers WHERE id = ?1";
             statements.push(self.connection.borrow().begin());
             statements.push(Statement::new(layout::LOCK, &[]));
@@ -87,8 +88,9 @@ impl Postgres {
         }
         for step in &mut transaction.steps[transaction.done..] {
             let result = next()?;
-            // If a replayed query returns different rows, another transaction has modified them.
-            // Detect that before a later write fails for the same reason.
+            // If a replayed query returns different rows, another transaction has changed them.
+            // Check each result in order, so that this is reported as a conflict and not as an
+            // error from a later write that relied on the old rows.
             if step.result.as_ref().is_some_and(|before| *before != result) {
                 return Err(PgError::Conflict);
             }

@@ -15,8 +15,10 @@ use crate::store::cluster_name::check_name;
 
 const SCHEMES: [&str; 2] = ["postgresql://", "postgres://"];
 
-/// The error for a malformed URL. Like all URL errors, it quotes nothing but known option names,
-/// because one misplaced character can make a password parse as any other component.
+/// The error message for a malformed URL.
+///
+/// URL errors repeat nothing from the URL except known option names. After one misplaced character,
+/// any part of the URL could hold the password.
 pub const FORM: &str = "a database is written as postgresql://user@host/database (if this is a \
                         directory, write ./ before its name)";
 
@@ -124,7 +126,8 @@ fn is_socket(host: &str) -> bool {
 fn options_of(text: &str) -> Result<ConnectionOptions, String> {
     let rest = SCHEMES.iter().find_map(|scheme| text.strip_prefix(scheme));
     let rest = rest.ok_or(FORM)?;
-    // Look for the `@` up to the first `/`. Don't stop at a `?`, which a password may contain.
+    // The `user:password` part ends at the last `@` before the first `/`. A `?` doesn't end the
+    // search, because a password may contain one.
     let end = rest.find('/').unwrap_or(rest.len());
     let (user, rest) =
         rest[..end].rfind('@').map_or(("", rest), |at| (&rest[..at], &rest[at + 1..]));
@@ -164,8 +167,10 @@ fn options_of(text: &str) -> Result<ConnectionOptions, String> {
                 at + 1 - own
             ));
         };
-        // An `=` in a value probably starts another option, such as a password after a semicolon.
-        // `password` and `options` are exempt: they are never displayed, and often contain `=`.
+        // Reject an unescaped `=` in a value. It suggests a wrong separator, as in
+        // `user=ann;password=secret`, where the password would be displayed as part of the user
+        // name. `password` and `options` are exempt: they are never displayed, and often contain
+        // `=`.
         if value.contains('=') && !["password", "options"].contains(&name.as_str()) {
             return Err(format!(
                 "the URL's {name} has an =: write it as %3D, and separate options by &"
@@ -180,7 +185,7 @@ fn options_of(text: &str) -> Result<ConnectionOptions, String> {
 }
 
 fn host_and_port(text: &str) -> (&str, &str) {
-    // An IPv6 address is in brackets, because its own colons don't separate the port.
+    // An IPv6 address contains colons, so it is written in brackets, as in `[::1]:5432`.
     match text.strip_prefix('[').and_then(|text| text.split_once(']')) {
         Some((address, port)) => (address, port.strip_prefix(':').unwrap_or(port)),
         None => text.split_once(':').unwrap_or((text, "")),
@@ -298,8 +303,8 @@ mod tests {
         }
     }
 
-    /// A missing or unescaped delimiter must not move part of a password into a displayed
-    /// component.
+    /// A URL with a missing or unescaped delimiter must be rejected, without the password appearing
+    /// in the error. Otherwise, the password could be displayed as, say, the database name.
     #[test]
     fn url_errors_never_leak_the_password() {
         for text in [

@@ -1,4 +1,5 @@
-//! Verifies a server's certificate as `psql` does, where that differs from rustls.
+//! Server certificate verifiers that match `psql`'s behavior. They accept some certificates that
+//! rustls's standard verifier rejects.
 
 use std::sync::Arc;
 
@@ -39,8 +40,9 @@ impl AnyName {
     ) -> Result<(), rustls::Error> {
         let current = current_version(certificate, now);
         let mut roots = roots.iter().filter(|root| current_version(root, now).is_some());
-        // webpki rejects both kinds of certificate that the PostgreSQL manual's examples create:
-        // self-signed CA certificates and X.509 v1 certificates.
+        // Handle two kinds of certificate here, because webpki rejects them: a trusted self-signed
+        // CA certificate, and an X.509 v1 certificate. The PostgreSQL manual's examples create
+        // both.
         if roots.clone().any(|root| root == certificate) {
             return Ok(());
         }
