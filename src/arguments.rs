@@ -1,5 +1,8 @@
-//! Parses the process's arguments. The program name can select a tool, and kmu's own options are
-//! accepted after the mode as well as before it.
+//! Parses kmu's command line.
+//!
+//! The *mode* is the positional argument that selects what to run, such as `singlecmd` or
+//! `cloudhsm-cli`. The program name can also select a tool. kmu's own options may come before or
+//! after the mode.
 
 use std::ffi::{OsStr, OsString};
 use std::path::Path;
@@ -31,25 +34,26 @@ impl Cli {
             let (program, words) = arguments.split_at(1);
             let (options, words) = options_of_tool(stem, words);
             if !options.is_empty() {
-                // Parse the options alone first, so that one with a missing value can't consume the
-                // mode.
+                // Exit now if an option lacks its value. In the reordered command line, clap would
+                // take the tool name that follows as that value.
                 let _ = Self::parse_or_exit(&[program, &options].concat());
             }
             arguments = [program, &options, &[stem.to_owned()], &words].concat();
         }
         let arguments = without_client_name(arguments);
         let mut cli = Self::parse_or_exit(&arguments);
-        // If kmu was invoked under a real tool's name, every argument after the mode belongs to
-        // that tool. The same goes for the `cloudhsm-cli` mode, whose options look like kmu's.
+        // Move kmu's options to the front, so that `kmu singlecmd findKey --strict` works. Skip
+        // this when running under a real tool's name or as `kmu cloudhsm-cli`, whose options look
+        // like kmu's. In those cases, the trailing arguments belong to the tool.
         if name.is_none() && cli.mode.first().is_none_or(|mode| mode != cloudhsm_cli::NAME) {
-            // Extract unknown options too, so that clap rejects them.
+            // Move unknown `--options` to the front as well, where clap reports them as errors.
             let (options, words) =
                 split_options(&cli.mode, |name| takes_value(name).or(Some(false)));
             if !options.is_empty() {
                 let (first, rest) = arguments.split_at(1);
                 let rest = &rest[..rest.len() - cli.mode.len()];
-                // Parse the options alone first, so that one with a missing value can't consume the
-                // mode.
+                // Exit now if an option lacks its value. In the reordered command line, clap could
+                // take the next word, such as `singlecmd`, as that value.
                 let _ = Self::parse_or_exit(&[first, &options].concat());
                 cli = Self::parse_or_exit(&[first, &options, rest, &words].concat());
             }
@@ -96,7 +100,8 @@ impl Cli {
             let command = without_unused_options(command);
             let mut error = command.try_get_matches_from(arguments).err().unwrap_or(error);
             if error.kind() == ErrorKind::UnknownArgument {
-                // clap suggests inserting `--`, which would turn the option into a file name.
+                // Remove clap's tip to put `--` before the unknown option. Following it would turn
+                // that option into a file name.
                 error.remove(ContextKind::Suggested);
             }
             exit_with(&error)
@@ -123,8 +128,8 @@ fn without_unused_options(kmu: Command) -> Command {
 /// Separates kmu's own options from the tool's arguments when kmu is invoked as `tool`.
 fn options_of_tool(tool: &OsStr, words: &[OsString]) -> (Vec<OsString>, Vec<OsString>) {
     if tool != cloudhsm_cli::NAME {
-        // `cloudhsm_mgmt_util` has no options of its own. Extract unknown ones too, so that they
-        // aren't mistaken for its configuration file.
+        // `cloudhsm_mgmt_util` has no options, so treat any `--option` as kmu's. Otherwise a
+        // misspelled one would be taken for the tool's configuration file.
         return split_options(words, |name| takes_value(name).or(Some(false)));
     }
     let option_at = |at: usize| {
@@ -153,8 +158,8 @@ fn takes_value(name: &str) -> Option<bool> {
     Some(value.is_none() && option.get_action().takes_values())
 }
 
-/// Removes `Cfm3Util`, the real client's internal name, from before the mode so that options can
-/// follow it. The name has no effect.
+/// Removes the optional `Cfm3Util` word, as in `kmu Cfm3Util --echo singlecmd findKey`. It is the
+/// real client's internal name and has no effect, but clap would stop parsing options at it.
 fn without_client_name(mut arguments: Vec<OsString>) -> Vec<OsString> {
     let mode = |word: &OsString| {
         word == cloudhsm_cli::NAME || MODES.iter().any(|mode| word == mode) || is_command(word)
@@ -178,7 +183,7 @@ fn split_options(
     let mut words = words.iter().cloned();
     while let Some(word) = words.next() {
         let text = word.to_string_lossy();
-        // --help after a command asks for the help of that command.
+        // Leave `--help` in place, so that `findKey --help` shows the help for `findKey`.
         let option = text.strip_prefix("--").filter(|name| !["", "help"].contains(name));
         let (list, takes_value) = if let Some(takes_value) = option.and_then(&option_takes_value) {
             (&mut options, takes_value)

@@ -14,7 +14,7 @@ fn main() {
     let version = env::var("CARGO_PKG_VERSION").unwrap_or_default();
     let release = env::var("PROFILE").is_ok_and(|profile| profile == "release");
     let found = || if release { commit_of_git().or_else(commit_of_package) } else { None };
-    // The commit is optional, so the build succeeds even if it can't be determined.
+    // If the commit hash can't be determined, leave it out of the version rather than fail.
     let commit = commit_of_environment().or_else(found);
     let version = commit.map_or(version.clone(), |commit| format!("{version} ({commit})"));
     println!("cargo::rustc-env=KMU_VERSION={version}");

@@ -54,7 +54,7 @@ Examples:
   kmu replay tests/golden
   kmu replay --bless tests/golden/keys.txt";
 
-/// The command line of kmu.
+/// kmu's parsed command-line arguments.
 #[derive(Clone, Parser)]
 #[command(name = "kmu", version = VERSION, max_term_width = 100, disable_help_subcommand = true,
     disable_version_flag = true,
@@ -129,7 +129,7 @@ pub struct Cli {
     pub mode: Vec<OsString>,
 
     /// Print version
-    // Declared here, because the short help has no room for it.
+    // This replaces clap's built-in `--version` flag, so that it can be hidden from the short help.
     #[arg(short = 'V', long, action = ArgAction::Version, display_order = 999, hide_short_help = true)]
     version: Option<bool>,
 
@@ -155,7 +155,7 @@ pub enum TopCommand {
         /// Recordings, or directories to search for *.txt files
         #[arg(required = true, value_name = "PATH")]
         recordings: Vec<PathBuf>,
-        /// The options of the replay.
+        /// The options that `kmu replay` accepts.
         #[command(flatten)]
         options: replay::ReplayOptions,
     },
@@ -307,7 +307,8 @@ impl Cli {
 
     fn presentation(&self) -> Presentation {
         let format = match self.mode() {
-            // cloudhsm-cli always prints JSON, and adds prompts only at a terminal.
+            // `cloudhsm-cli` prints its results as JSON in either format. `Format::Text` only adds
+            // the prompts that are needed at a terminal.
             RunMode::CloudhsmCli(_) if shell::is_interactive() => Format::Text,
             RunMode::CloudhsmCli(_) => Format::Json,
             _ => self.output,
@@ -326,7 +327,8 @@ impl Cli {
         RunMode::from_words(self.words())
     }
 
-    /// Returns the arguments that select the mode, and those after it.
+    /// Returns the positional arguments that specify what to run, such as `singlecmd findKey`. For
+    /// `kmu record`, these are its `TOOL` arguments.
     pub(crate) fn words(&self) -> &[OsString] {
         match &self.command {
             Some(TopCommand::Record { tool, .. }) => tool,

@@ -23,11 +23,16 @@ pub enum Exit {
 }
 
 impl Exit {
-    /// As in the SDK 3 tools, the exit status is 0 regardless of what commands returned, and 255 if
-    /// startup or the `singlecmd` login failed. The status is 1 for a failure under `--strict`, in
-    /// `cloudhsm-cli` or in a subcommand, and for an I/O error, a replay that differs or an
-    /// incomplete translation. It is 2 for an invalid command line or a file that can't be replayed
-    /// or translated.
+    /// Returns the process's exit status.
+    ///
+    /// Like the SDK 3 tools, kmu exits with 0 even if commands failed, and with 255 if startup or
+    /// the `singlecmd` login failed.
+    ///
+    /// Status 1 means that a command failed under `--strict`, or that `cloudhsm-cli` or a kmu
+    /// subcommand failed. It also covers an I/O error, a replay that differs and an incomplete
+    /// translation.
+    ///
+    /// Status 2 means an invalid command line, or a file that can't be replayed or translated.
     pub fn status(self) -> u8 {
         match self {
             Self::Shell(Ended::Normally)

@@ -63,7 +63,7 @@ pub fn section(heading: &str, rows: &[HelpRow]) -> String {
     format!("{style}{heading}:{style:#}{}", rows.iter().map(row).collect::<String>())
 }
 
-/// Wraps help text to the window. clap's own wrapping would break the column alignment.
+/// Wraps help text to the terminal width. clap's own wrapping would break the column alignment.
 pub fn fitted(text: &str) -> String {
     fit(text, window())
 }

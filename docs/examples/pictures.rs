@@ -16,12 +16,14 @@ const PICTURES: [(&str, &str, &str); 2] = [
     ("replay.svg", "kmu replay shows a diff for a golden test that fails", REPLAY),
 ];
 
-/// The terminal size. Each picture is cropped to the height of its text.
+/// The height of the terminal that kmu runs in. The SVG images are cropped to the height of their
+/// text.
 const ROWS: NonZeroU16 = NonZeroU16::new(60).unwrap();
 const COLUMNS: NonZeroU16 = NonZeroU16::new(112).unwrap();
 
-/// Tab lists the curves, then replaces a curve's name with its number. Every hint ends with
-/// `ESC 8`, which restores the cursor.
+/// An `expect` script that demonstrates tab completion: Tab lists the curves, then replaces a
+/// curve's name with its number. To wait for an argument hint such as `<label>`, the script matches
+/// the `ESC 8` (restore cursor) that ends each hint.
 const COMPLETION: &str = r#"
 set drawn "\0338"
 spawn -noecho sh -c {exec "$KMU" --ephemeral 2>/dev/null}
@@ -48,7 +50,8 @@ spawn -noecho sh -c {
 expect eof
 "#;
 
-/// Draws all pictures using the binary `kmu`, and returns their paths and SVG source.
+/// Draws the manual's terminal screenshots by running the executable at `kmu`. Returns each image's
+/// path and SVG source.
 ///
 /// # Errors
 /// If a temporary directory can't be created, or `expect` can't be started or fails.
@@ -157,7 +160,8 @@ fn escape(text: &str) -> String {
     text.replace('&', "&amp;").replace('<', "&lt;").replace(' ', "\u{a0}")
 }
 
-/// Redraws the pictures with the kmu that was built with the same Cargo profile.
+/// Regenerates the screenshots in `docs/images`. Uses the `kmu` executable from this example's own
+/// build directory, such as `target/debug`.
 #[allow(dead_code, reason = "the test uses the rest of this file")]
 fn main() -> io::Result<()> {
     let kmu = std::env::current_exe()?.with_file_name("../kmu");

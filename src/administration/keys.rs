@@ -38,7 +38,7 @@ pub fn list(
     let users = view.users()?.into_iter().map(|user| (user.id, user.name));
     let mut table = KeyTable::new(layout, users.collect());
     for handle in view.find_keys(&KeyFilter::default())? {
-        // Another process may have deleted the key since the search.
+        // Skip a key that another process has deleted since `find_keys` returned.
         let Some(row) = view.key(handle)? else { continue };
         let key = match session.user() {
             Some(_) => opened_key(&mut session, Handle(handle))?,
@@ -58,7 +58,7 @@ fn opened_key(session: &mut Session, handle: Handle) -> Result<Option<Key>, Erro
     };
     match status.code {
         ReturnCode::INVALID_HANDLE | ReturnCode::INVALID_USER_TYPE => {}
-        // The list is how users find a damaged key, so it must not fail because of one.
+        // Warn instead of failing, because users rely on `kmu cluster keys` to find damaged keys.
         ReturnCode::RECORD_DAMAGED => warn(&format_args!("key {handle} is damaged")),
         _ => return Err(Error::Refused(error_hints::text(&status))),
     }

@@ -30,7 +30,8 @@ pub fn print(
         return Err(Error::NoLog);
     }
     let settings = read_settings(options).map_err(Error::Refused)?;
-    // Identifies the database file, to detect its deletion. It is `None` if there is no file.
+    // Returns the file system identity of the database file, or `None` if there is no such file.
+    // `--follow` stops when the identity changes, since the cluster was then deleted.
     let database = || {
         let location = options.location().ok()?;
         own::identity(Store::files(location.directory()?).first()?)
@@ -48,7 +49,8 @@ pub fn print(
             events.iter().filter(|event| is_wanted(event)).try_for_each(|event| page.add(event))?;
         }
         let is_empty = page.events == 0;
-        // Reject an unknown HSM only if it has no events, since a removed HSM may still have some.
+        // Report an `--hsm` ID that is in neither the settings nor the log. A removed HSM may still
+        // have events, and with `--follow`, events may arrive later.
         if let Some(unknown) = hsm.filter(|_| is_empty && !follows)
             && !settings.nodes.iter().any(|node| node.id == unknown)
         {
@@ -70,7 +72,8 @@ pub fn print(
 
 /// Whether the reader has closed the output. If `poll` fails, the next call checks again.
 fn is_closed(output: &io::Stdout) -> bool {
-    // macOS only watches a descriptor if some event is requested. This one never occurs on a pipe.
+    // Only errors and hangups matter here, but macOS doesn't report them unless an event is
+    // requested. Request `RDBAND`, which never occurs on a pipe.
     let mut watched = [PollFd::new(output, PollFlags::RDBAND)];
     poll(&mut watched, Some(&Timespec::default())).is_ok()
         && watched[0].revents().intersects(PollFlags::ERR | PollFlags::HUP)
@@ -110,8 +113,8 @@ impl<W: Write> EventPage<W> {
         write!(self.output, "{before}{}", escape_json(&object.to_string()))
     }
 
-    /// Finishes and flushes the batch. In JSON, an empty batch is printed too, except with
-    /// `--follow` (`follows`).
+    /// Closes the JSON object, if any, and flushes the output. If there were no events, the JSON
+    /// format prints an empty `events` list, unless `follows` is set.
     fn end(mut self, follows: bool) -> io::Result<()> {
         if self.format == Format::Json {
             match self.events {

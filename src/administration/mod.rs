@@ -146,11 +146,14 @@ pub fn run(
     report.map(Some)
 }
 
-/// Warns if a stored cluster has keys, modified users or failed logins, because a session recorded
-/// on it may not replay. Returns whether there is a stored cluster that can be opened.
+/// Warns before recording on a cluster that has keys, modified users or failed logins. A replay
+/// starts from a new cluster, so its output could differ from the recording.
+///
+/// Returns whether a stored cluster exists and can be opened, whether or not there was a warning.
 pub fn warn_if_used(options: &Options) -> bool {
     kmu_cluster_setup::work_for_caller();
-    // Ignore errors: this is only a warning, and the session reports them when it uses the cluster.
+    // Don't report a failure to open the cluster here. The recorded session reports it when it uses
+    // the cluster.
     let Ok(location) = options.location() else { return false };
     let Ok(state) = open(&location, options.lock_timeout) else { return false };
     let Ok(settings) = read_settings(options) else { return true };
@@ -196,7 +199,8 @@ fn initialize(
     }
     if let Some(hsm_type) = hsm_type {
         // Use default settings, because the configured ones might make the cluster unreachable.
-        // Pass no seed: seeded keys are derived from a count of runs, which this would increment.
+        // Don't pass the seed: opening with one increments the cluster's run counter, which would
+        // change the keys that later seeded runs generate.
         let reachable = Settings { users: Vec::new(), ..Settings::default() };
         let cluster = Cluster::open(reachable, state, Clock::System, None)?;
         cluster.set_hsm_type(hsm_type)?;
@@ -225,8 +229,8 @@ fn copy(from: &OsStr, to: &OsStr, lock_timeout: Duration) -> Result<String, Erro
     let parse = |text| Location::parse(text).map_err(Error::Refused);
     let (from, to) = (parse(from)?, parse(to)?);
     let mut source = open(&from, lock_timeout)?;
-    // If the source's keys are still in an older storage format, fail before creating anything in
-    // the target database.
+    // Keys in the old storage format can be copied to a directory, but not to a database URL. Check
+    // for them now, before opening the target creates anything in that database.
     if to.directory().is_none() {
         source.check_upgraded()?;
     }

@@ -26,7 +26,8 @@ pub fn named_by(path: &Path) -> Option<RawFd> {
             return None;
         }
         let parent = directory(&path);
-        // A directory that can't be resolved is compared as written, because `/dev` may be missing.
+        // If the parent directory can't be resolved, use it as written. That way, `/dev/stdout` is
+        // recognized even on a system without `/dev`.
         let entry = parent.canonicalize().as_deref().unwrap_or(parent).join(path.file_name()?);
         if let Some((number, _)) = (0..).zip(STANDARD_STREAMS).find(|(_, name)| entry == **name) {
             return Some(number);

@@ -27,7 +27,7 @@ pub fn start() {
     JOURNAL.set(Some(Journal::default()));
 }
 
-/// Stops this thread's journal and returns it.
+/// Stops tracking this thread's file writes, and returns what was recorded since `start`.
 pub fn finish() -> Journal {
     JOURNAL.take().unwrap_or_default()
 }

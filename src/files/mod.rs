@@ -1,9 +1,12 @@
-//! Writes output files atomically, tracks those writes, and recognizes paths such as `/dev/stdout`.
+//! File output for kmu's commands: replacing files safely, tracking writes for recording and
+//! replay, and mapping paths such as `/dev/stdout` to open descriptors.
 
 pub mod descriptor;
 pub mod journal;
 mod temporary;
 pub mod write_file;
 
-/// The size limit of most files that a `key_mgmt_util` command or a `$` line reads, in bytes.
+/// The default size limit, in bytes, for a file read by a `key_mgmt_util` command or by one of
+/// kmu's `$`-prefixed inspection commands. Some files, such as quorum approvals, have a lower
+/// limit.
 pub const MAX_FILE_LENGTH: u64 = 64 * 1024 * 1024;

@@ -10,13 +10,15 @@ use tempfile::{Builder, NamedTempFile};
 
 use kmu_cluster_setup::own;
 
-/// The file name prefix, used when a temporary file can't be anonymous.
+/// The prefix of temporary file names. A name is needed if `O_TMPFILE` is unavailable, or to rename
+/// the file over an existing one.
 const PREFIX: &str = ".kmu-";
 
 /// Who may read a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Readers {
-    /// Ordinary permissions: those of the file being replaced, or else what the umask allows.
+    /// Not restricted to the owner. The file inherits the permissions of the file that it replaces,
+    /// or gets those that the umask allows.
     Anybody,
     /// Readable only by its owner, because the file contains a secret.
     Owner,
@@ -52,8 +54,9 @@ impl TempFile {
     pub fn persist(self, target: &Path, readers: Readers) -> io::Result<()> {
         match self {
             Self::Unnamed(file) => match link(&file, target) {
-                // Never link a secret under a temporary name, which a killed process would leave
-                // behind. The cost is that the target is briefly missing.
+                // To replace a file with a secret, delete the old file and retry, which leaves the
+                // target briefly missing. Renaming would be atomic, but a killed process could
+                // leave the secret behind under the temporary name.
                 Err(error) if already_exists(&error) && readers == Readers::Owner => {
                     std::fs::remove_file(target)?;
                     Self::Unnamed(file).persist(target, readers)
@@ -82,7 +85,8 @@ fn already_exists(error: &io::Error) -> bool {
 fn unnamed(directory: &Path, mode: u32) -> Option<File> {
     use rustix::fs::{Mode, OFlags};
     let flags = OFlags::TMPFILE | OFlags::WRONLY | OFlags::CLOEXEC;
-    // After any error, the caller tries a named file, and reports that attempt's error instead.
+    // Discard the error, because `TempFile::create` falls back to a named temporary file and
+    // reports any error from that.
     let file = rustix::fs::open(directory, flags, Mode::from_raw_mode(mode)).ok()?;
     Path::new("/proc/self/fd").exists().then(|| file.into())
 }

@@ -1,9 +1,12 @@
-//! Writes a result to a path that the user specified.
+//! Writes a command's output to a path that the user specified.
 //!
-//! Writes are atomic: a temporary file replaces the target. It inherits the target's permissions,
-//! except that a secret is readable only by its owner. For a secret, the target may be briefly
-//! missing. A file that can't be replaced, such as a mount point, is overwritten in place. Devices,
-//! pipes and open descriptors such as `/dev/stdout` are written to directly.
+//! A regular file is written to a temporary file, which then replaces the target, so readers don't
+//! see partial content. The replacement is atomic, except that the target may be briefly missing
+//! when the content is a secret. A secret is readable only by its owner; any other file inherits
+//! the target's permissions.
+//!
+//! A file that can't be replaced, such as a mount point, is overwritten in place. Devices, pipes
+//! and open descriptors such as `/dev/stdout` are written to directly.
 
 use std::fs::{File, Permissions};
 use std::io::{self, IsTerminal, Write};
@@ -39,7 +42,8 @@ pub enum NewFile {
     /// A new or replaced regular file: the temporary file, its target, and a copy of the content in
     /// case it must be written in place after all.
     Replacement(TempFile, PathBuf, Readers, Zeroizing<Vec<u8>>),
-    /// A regular file that can't be replaced, its path, and its new content.
+    /// A regular file that must be overwritten in place, such as a mount point. Holds the open
+    /// file, its path, who may read it, and the content to write on commit.
     InPlace(File, PathBuf, Readers, Zeroizing<Vec<u8>>),
     /// A device, a pipe or an open descriptor.
     Stream(File),
@@ -49,9 +53,10 @@ impl NewFile {
     /// Opens the file without changing its content.
     ///
     /// # Errors
-    /// If the file can't be opened, is read-only, is in use by kmu itself, would be created
-    /// directly in `/dev`, or is another user's pipe in a shared directory. A secret doesn't
-    /// overwrite another user's regular file in place there either.
+    /// If the file can't be opened, is read-only, is in use by kmu itself, or would be created
+    /// directly in `/dev`. In a directory that others can write to, it also fails for another
+    /// user's pipe, and for another user's file that would have to be overwritten in place with a
+    /// secret.
     pub fn open(path: &Path, readers: Readers) -> io::Result<Self> {
         own::check(path)?;
         if let Some(stream) = open_stream(path, readers)? {
@@ -104,8 +109,8 @@ impl NewFile {
         }
     }
 
-    /// Moves the file into place, or overwrites the target if it can't be replaced. The error
-    /// message says if the file may be incomplete.
+    /// Moves the file into place, or overwrites the target if it can't be replaced. If overwriting
+    /// fails partway, the error message ends with "the file may be incomplete".
     pub fn commit(self) -> io::Result<()> {
         match self {
             Self::Replacement(file, target, readers, content) => {
@@ -137,7 +142,8 @@ impl NewFile {
 
 /// Syncs a file's directory, if supported, so that the directory entry survives a crash.
 fn sync_directory(file: &Path) {
-    // The file is already in place, and not every directory can be opened or synced.
+    // Ignore errors. Some directories can't be opened or synced, and the file itself has already
+    // been written.
     let _ = File::open(directory(file)).and_then(|directory| directory.sync_all());
 }
 
@@ -155,7 +161,8 @@ fn is_irreplaceable(error: &io::Error) -> bool {
     matches!(error.kind(), PermissionDenied | ReadOnlyFilesystem | ResourceBusy)
 }
 
-/// Opens a regular file for overwriting. For a secret, restricts it to its owner first.
+/// Opens a regular file for overwriting. If the file will hold a secret, also makes it accessible
+/// only to its owner.
 fn open_in_place(path: &Path, readers: Readers) -> io::Result<File> {
     let file = File::options().write(true).open(path)?;
     if readers == Readers::Owner {
@@ -324,7 +331,7 @@ mod tests {
     }
 
     #[test]
-    fn only_another_users_file_in_a_shared_directory_is_untrusted() {
+    fn file_is_untrusted_if_another_user_owns_it_and_its_directory_is_shared() {
         assert!(is_untrusted(1001, 1000, 0o1777) && is_untrusted(1001, 0, 0o775));
         assert!(!is_untrusted(1000, 1000, 0o1777) && !is_untrusted(1001, 1000, 0o755));
     }

@@ -28,8 +28,9 @@ impl Slots {
         &self.slots
     }
 
-    /// The highest session handle that any slot has assigned or skipped, as an offset into that
-    /// slot's range of handles.
+    /// Returns the largest number of session handles that any one slot has used up, including those
+    /// from before a `kmu_reset`. Slots reopened after a reset skip that many, so old handles stay
+    /// invalid.
     pub fn opened_sessions(&self) -> CK_ULONG {
         self.slots.iter().map(|slot| slot.last_session() % HANDLES_PER_SLOT).max().unwrap_or(0)
     }

@@ -22,7 +22,7 @@ use super::objects::AttributeData;
 use super::template::{self, TemplateAttribute};
 use super::token::Token;
 
-/// The certificates and data objects that the program can see.
+/// Returns the certificates and data objects that are visible to the calling application.
 fn all(token: &Token, request: &Admitted<'_>) -> Result<Vec<StoredCertificate>> {
     let mut all = request.certificates().into_result()?;
     all.extend(lock(&token.certificates).all().cloned());
@@ -64,7 +64,8 @@ fn find_object(token: &Token, request: &Admitted<'_>, handle: Handle) -> Result<
         true => lock(&token.certificates).find(handle)?.clone(),
         false => request.find_certificate(handle).into_result()?,
     };
-    // A user's private objects are accessible only in standard mode.
+    // An object that isn't shared belongs to a single user. Such objects are available only with
+    // `KMU_PKCS11=standard`.
     let is_available = is_visible(token, &found, is_logged_in(token))
         && (found.is_shared() || token.rules.is_standard);
     if is_available { Ok(found) } else { Err(Error::CKR_KEY_HANDLE_INVALID) }

@@ -50,9 +50,9 @@ pub fn boolean_attribute(number: CK_ATTRIBUTE_TYPE) -> Option<Attribute> {
 }
 
 impl TemplateAttribute<'_> {
-    /// Whether this entry is harmless on a key type that lacks the attribute, because it specifies
-    /// the value that applies anyway: true for `CKA_EXTRACTABLE`, since public keys are always
-    /// extractable, and false for the other settable flags.
+    /// Returns whether this entry can be ignored for a key type that lacks the attribute. That is
+    /// the case for a settable flag that is false, such as `CKA_SIGN` on a public key.
+    /// `CKA_EXTRACTABLE` must be true instead, because public keys are always extractable.
     fn is_implied(&self) -> bool {
         let is_use = BOOLEANS[..FIRST_READ_ONLY].iter().any(|(known, _)| *known == self.attribute)
             || matches!(self.attribute, CKA_SIGN_RECOVER | CKA_VERIFY_RECOVER);
@@ -232,8 +232,8 @@ pub fn check_against(
     Ok(())
 }
 
-/// Rejects a duplicate attribute. The plain token (`KMU_PKCS11=standard`) allows duplicates with
-/// equal values, as PKCS#11 does.
+/// Checks that `entry` doesn't repeat an attribute in `before`. With `KMU_PKCS11=standard`, a
+/// repeat with the same value is allowed, as in the PKCS#11 specification.
 pub fn check_repetition(
     rules: &Rules,
     before: &[TemplateAttribute<'_>],

@@ -1,4 +1,4 @@
-//! A token: a cluster, combined with the rules of the library that kmu emulates.
+//! Presents a cluster as a PKCS#11 token, and manages the token's login and HSM sessions.
 
 use std::sync::{Mutex, MutexGuard};
 
@@ -23,7 +23,7 @@ use super::rules::{Rules, SDK_3_KEY_WRAPS};
 pub struct Token {
     /// The serial number, which is the cluster ID without the `cluster-` prefix.
     pub serial: String,
-    /// The rules of the emulated library.
+    /// The behavior of the emulated PKCS#11 library, such as its mechanisms and key attributes.
     pub rules: &'static Rules,
     /// Whether ECDH allows `CKD_NULL`, which yields the raw shared secret.
     pub reveals_shared_secrets: bool,
@@ -34,19 +34,21 @@ pub struct Token {
     pub key_wraps: Option<[Mechanism; 2]>,
     /// Maps PKCS#11 object handles to the cluster's keys and certificates.
     pub objects: Mutex<ObjectHandles>,
-    /// The certificates and data objects that are session objects.
+    /// The certificates and data objects whose `CKA_TOKEN` is false. They exist only in memory.
     pub certificates: Mutex<SessionObjects>,
     /// The cluster client, which holds the login and the connection pool.
     pub client: Client,
-    /// The guest session: an HSM session for keys that are usable without a login. Only the plain
-    /// token (`KMU_PKCS11=standard`) has one. Its keys have `CKA_PRIVATE` false, and are either
-    /// session keys or token keys of class `CKO_PUBLIC_KEY`. Lock this session before the login.
+    /// The guest session, which is the HSM session used while no crypto user is logged in. It
+    /// exists only with `KMU_PKCS11=standard`. It can access session keys and `CKO_PUBLIC_KEY`
+    /// token keys, provided that their `CKA_PRIVATE` is false.
+    ///
+    /// To hold both locks, take this one before calling `client.login()`.
     guests: Option<Mutex<Session>>,
 }
 
 impl Token {
-    /// Opens the token for a configured cluster. Its object handles start above `last`, unless the
-    /// library exposes the HSM's own handles.
+    /// Opens the token for a configured cluster. Object handles are numbered from `last + 1`,
+    /// unless the emulated library uses the HSM's key handles as object handles.
     pub fn open(config: ClusterConfig, last: CK_ULONG) -> Result<Self> {
         let failed = |reason: String| Error::new(CKR_GENERAL_ERROR, reason);
         let library =
@@ -80,8 +82,8 @@ impl Token {
         if matches!(row.wraps, Some(Wraps::Cipher)) && self.client.fips_mode {
             info.flags &= !CKF_WRAP;
         }
-        // Lower the minimum key size of the RSA mechanisms, which are recognized by their usual
-        // minimum of 2048 bits. Keys under 1024 bits can't encrypt.
+        // If short RSA keys are enabled, report a lower minimum key size. A minimum of 2048 bits
+        // identifies an RSA mechanism. Mechanisms that encrypt or wrap still need 1024 bits.
         if info.ulMinKeySize == 2048 && self.client.has_short_rsa && !self.client.fips_mode {
             let encrypts = info.flags & (CKF_ENCRYPT | CKF_WRAP) != 0;
             info.ulMinKeySize = if encrypts || self.rules.is_azure { 1024 } else { 512 };
@@ -89,9 +91,10 @@ impl Token {
         Ok(info)
     }
 
-    /// Contacts the cluster for `C_OpenSession`. Libraries that normally open sessions locally do
-    /// this only if an injected fault targets that function, because the fault would otherwise
-    /// never trigger.
+    /// Makes the cluster requests for `C_OpenSession`.
+    ///
+    /// Some emulated libraries open sessions without contacting the HSM. Even for those, a request
+    /// is sent if an injected fault targets `C_OpenSession`, so that the fault can trigger.
     pub fn request_session(&self) -> Result<()> {
         const FUNCTION: &str = "C_OpenSession";
         if self.rules.opens_sessions_on_hsm {
@@ -107,25 +110,25 @@ impl Token {
         self.client.with(|session| Ok(session.ping(FUNCTION).into_result()?))
     }
 
-    /// Locks the guest session, which serves keys that need no login. Returns `None` outside
-    /// standard mode.
+    /// Locks the HSM session for keys that need no login. Returns `None` unless
+    /// `KMU_PKCS11=standard` is in effect.
     fn guests(&self) -> Option<MutexGuard<'_, Session>> {
         self.guests.as_ref().map(lock)
     }
 
-    /// Whether some keys can be used without a login.
+    /// Returns whether this token lets applications use non-private keys without logging in.
     pub fn has_guests(&self) -> bool {
         self.guests.is_some()
     }
 
-    /// Destroys the session keys held by the guest session, which serves keys that need no login.
+    /// Destroys the session keys that are usable without a login.
     pub fn end_guests(&self) -> Result<()> {
         let Some(mut guests) = self.guests() else { return Ok(()) };
         let session_keys = FindKey { session: Some(true), ..FindKey::default() };
         match guests.begin_without_fault().find_key(&session_keys).value {
             Some(keys) => guests.end_session_keys(&keys),
-            // The search fails during an outage. Replace the session instead, because dropping it
-            // also destroys its keys.
+            // `find_key` fails during an outage, so the keys can't be destroyed by handle. Dropping
+            // the old session destroys them without a search.
             None => *guests = open_guests(&self.client)?,
         }
         Ok(())
@@ -176,10 +179,14 @@ impl Token {
         })
     }
 
-    /// Logs the user out and destroys the session keys, except those moved to the guest session.
-    /// `function` is the PKCS#11 function name that injected faults match against; with `None`, the
-    /// logout happens only if the user was deleted. After a logout, calls `forget` before anyone
-    /// else can log in.
+    /// Logs the user out and destroys the session keys, except those that are usable without a
+    /// login.
+    ///
+    /// `function` is the PKCS#11 function name that injected faults match against. Pass `None` to
+    /// log out only if the user's account has been deleted.
+    ///
+    /// `forget` lets the caller discard state that belonged to the login. It runs after a logout,
+    /// before another thread can log in.
     pub fn log_out(&self, function: Option<&'static str>, forget: impl FnOnce()) -> Result<()> {
         let mut guests = self.guests();
         let mut login = self.client.login();
@@ -208,8 +215,8 @@ impl Token {
         if function.is_some() { Ok(answer.into_result()?) } else { Ok(()) }
     }
 
-    /// Runs `work` with exclusive use of a connection. In standard mode, unless a crypto user is
-    /// logged in, that is the guest session, which can access only keys that need no login.
+    /// Runs `work` with exclusive use of an HSM session. With `KMU_PKCS11=standard` and no crypto
+    /// user logged in, `work` gets a session that can access only the keys that need no login.
     pub fn with<T>(&self, work: impl FnOnce(&mut Session) -> Result<T>) -> Result<T> {
         match &self.guests {
             Some(guests) if self.role() != Some(LoginType::CryptoUser) => work(&mut lock(guests))
@@ -270,8 +277,8 @@ impl Token {
     }
 }
 
-/// Opens the session for keys that need no login. A session loss affects it along with the client's
-/// other sessions.
+/// Opens the HSM session for keys that need no login. An injected `session lost` fault ends this
+/// session together with the client's other sessions.
 fn open_guests(client: &Client) -> Result<Session> {
     let guests = client.cluster.guest_session();
     let mut guests = guests.map_err(|error| Error::new(CKR_GENERAL_ERROR, error.to_string()))?;
@@ -285,8 +292,8 @@ fn is_deleted(session: &mut Session) -> bool {
     session.user().is_some() && session.begin_without_fault().login_status().value == Some(None)
 }
 
-/// Moves non-private session keys from `from` to `to`. Does nothing unless `to` is the guest
-/// session or is logged in as a crypto user.
+/// Moves the session keys whose `CKA_PRIVATE` is false from `from` to `to`. Does nothing unless
+/// `to` acts as a crypto user, which the session from `open_guests` also does.
 fn take_public_keys(to: &mut Session, from: &mut Session) -> Result<()> {
     match to.user() {
         Some((UserType::CryptoUser, _)) => Ok(to.take_public_keys(from).into_result()?),

@@ -34,8 +34,9 @@ pub const PARAMETER_SET: CK_ATTRIBUTE_TYPE = 0x8000_061d;
 /// The vendor bit that CloudHSM adds to the standard `CKD_*` constants.
 pub const KDF: CK_EC_KDF_TYPE = 0x8000_0000;
 
-/// The data parameter types of the counter KDF in older headers. The input is always assembled in
-/// this order, with a zero byte after the label.
+/// The counter KDF's data parameter type for the counter, as numbered in older CloudHSM headers.
+/// With these older types, the KDF input is always the counter, the label, a zero byte, the context
+/// and the length, in that order.
 pub const COUNTER_FORMAT: CK_ULONG = 4;
 pub const LABEL: CK_ULONG = 5;
 pub const CONTEXT: CK_ULONG = 6;

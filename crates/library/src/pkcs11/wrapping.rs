@@ -64,13 +64,15 @@ pub fn wrap_key(
     Ok((BufferOutput::Data(wrapped.key), wrapped.iv))
 }
 
-/// Whether the user can still use these keys, and nobody has changed them.
+/// Returns whether each snapshot in `keys` still matches the key in the HSM. A key that the current
+/// login can't access counts as changed.
 fn are_unchanged(token: &Token, keys: &[Key]) -> bool {
     let is_same = |session: &mut kmu_hsm::Session, key: &Key| {
         session.begin_without_fault().describe_key(key.handle).value.as_ref() == Some(key)
     };
     let all = token.with(|session| Ok(keys.iter().all(|key| is_same(session, key))));
-    // On error, treat the keys as changed. The caller wraps again and reports any persistent error.
+    // If the check itself fails, return false so that `wrap_key` discards its cached result and
+    // repeats the wrap. A persistent error is reported then.
     all.unwrap_or(false)
 }
 
@@ -184,7 +186,8 @@ fn resolve_mechanism(
     if mechanism.bytes()?.len() != CBC_IV_LENGTH {
         return Err(invalid("the parameter must be a 16-byte IV"));
     }
-    // The wrap parameters are a placeholder, because the caller uses the returned cipher instead.
+    // AES-CBC wraps with the `CipherScheme` in the third tuple field, so the second field is a
+    // dummy value.
     let unused = without_parameters(Wrapping::NistAesWrapPad);
     Ok((row, unused, Some(cipher_scheme(token, mechanism, row, direction)?)))
 }

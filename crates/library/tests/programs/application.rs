@@ -16,7 +16,8 @@ const CHUNK: usize = 16_000;
 /// The bytes that AES-GCM adds: the prepended IV and the tag.
 const OVERHEAD: usize = 12 + 16;
 
-/// Runs `count` concurrent processes that each encrypt a file, then one that decrypts all files.
+/// Checks that files encrypted by `count` concurrent processes can all be decrypted by a later
+/// process.
 fn keep_files(home: &Path, count: usize) {
     let sealed = std::thread::scope(|scope| {
         let processes: Vec<_> =
@@ -35,7 +36,7 @@ fn eight_processes_encrypt_files_concurrently() {
 }
 
 #[test]
-fn application_survives_an_hsm_outage_and_a_failed_call() {
+fn application_encrypts_with_one_hsm_down_and_retries_a_failed_c_encrypt() {
     let home = tempfile::tempdir().unwrap();
     run(prepare, home.path(), "aws-5");
     let faults = "node 1 down\nC_Encrypt: pass\nC_Encrypt: code CKR_DEVICE_ERROR\n";

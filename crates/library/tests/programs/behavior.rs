@@ -102,7 +102,8 @@ fn each_emulated_library_returns_the_expected_return_codes() {
     }
 }
 
-/// Runs every case in `CASES` and prints its return code.
+/// Runs each case in `CASES` against the PKCS#11 library, and prints the case's name and return
+/// code.
 fn ask() {
     let (library, session) = Library::begin();
     println!();
@@ -173,7 +174,7 @@ fn no_verification(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
     made.err().unwrap_or(OK)
 }
 
-/// Generates a key of `key_type` with `mechanism`, and returns the return code.
+/// Tries to generate a key of `key_type` with `mechanism`. Returns the status of `C_GenerateKey`.
 fn make(
     library: Library,
     session: CK_SESSION_HANDLE,
@@ -633,8 +634,8 @@ fn java_opens_a_key_store_with_keys_of_all_types() {
     assert_eq!(String::from_utf8_lossy(&output.stdout), "[Aes, GenericSecret]\n", "{errors}");
 }
 
-/// Generates keys of many types directly in the cluster, including RC4 and DSA keys, which the
-/// library doesn't expose.
+/// Generates keys directly in the cluster, bypassing PKCS#11. They include the legacy types RC4 and
+/// DSA, which the PKCS#11 library hides.
 fn make_older_keys() {
     let opened = kmu_cluster_setup::open(Options::from_environment().unwrap()).unwrap();
     let mut session = opened.cluster.session().unwrap();
@@ -662,13 +663,14 @@ fn make_older_keys() {
 
 fn find_older_keys() {
     let (library, session) = Library::begin();
-    // Handle 6 is the first one that a cluster assigns, so it is the RC4 key. Some of the libraries
-    // expose HSM key handles as object handles.
+    // Check that a hidden key can't be read by guessing its handle, since some emulated libraries
+    // use HSM key handles as object handles. `make_older_keys` creates its RC4 key first, so that
+    // key has the cluster's first handle, 6.
     let mut class = attributes(&[(CKA_CLASS, &[0; 8])]);
     let read = call!(library, C_GetAttributeValue(session, 6, class.as_mut_ptr(), 1));
     assert_eq!(read, CKR_OBJECT_HANDLE_INVALID);
-    // The count is 10 with Client SDK 5 and in standard mode. The other libraries don't support
-    // ML-DSA, so they hide that key pair.
+    // Client SDK 5 and `KMU_PKCS11=standard` find 10 keys. The other libraries find 8, because they
+    // don't support ML-DSA and hide the ML-DSA key pair.
     assert!([8, 10].contains(&library.count(session)));
     for (wanted, expected) in
         [(Some(CKK_EC), 6), (Some(CKK_AES), 1), (Some(CKK_DSA), 0), (Some(CKK_RC4), 0)]

@@ -144,7 +144,8 @@ fn pass_unset_lengths() {
     println!("\nhost: done");
 }
 
-/// Gives each attribute in turn an invalid length, including one in a nested template.
+/// Checks that a template is rejected if an attribute's length looks uninitialized (see `UNSET`).
+/// This also covers an attribute nested in `CKA_WRAP_TEMPLATE`.
 fn pass_unset_lengths_of_attributes(
     library: Library,
     session: CK_SESSION_HANDLE,
@@ -190,7 +191,8 @@ fn pass_unset_lengths_of_attributes(
     }
 }
 
-/// Makes length fields of the mechanism parameters invalid, one at a time.
+/// Checks that a mechanism is rejected if a length in its parameters looks uninitialized (see
+/// `UNSET`).
 fn pass_unset_fields(library: Library, session: CK_SESSION_HANDLE, key: CK_OBJECT_HANDLE) {
     let mut memory = [0_u8; 64];
     let place = memory.as_mut_ptr();
@@ -217,8 +219,8 @@ fn pass_unset_fields(library: Library, session: CK_SESSION_HANDLE, key: CK_OBJEC
             refuse(name, call!(library, C_EncryptInit(session, &mut how, key)));
             refuse(name, library.wrap(session, how, key, key).err().unwrap_or(CKR_OK));
         }
-        // Pass invalid lengths in the parameters of AES-CTR, AES-CBC, RSA-OAEP, RSA-AES key wrap
-        // and RSA-PSS.
+        // Put the garbage value `unset` in one length field of each of these mechanisms: AES-CTR,
+        // AES-CBC, RSA-OAEP, RSA-AES key wrap and RSA-PSS.
         let mut how_parameter = [unset, 0, 0];
         let mut how = mechanism(CKM_AES_CTR, &mut how_parameter);
         refuse("ulCounterBits", call!(library, C_EncryptInit(session, &mut how, key)));
@@ -244,7 +246,9 @@ fn pass_unset_fields(library: Library, session: CK_SESSION_HANDLE, key: CK_OBJEC
             let how = mechanism(CKM_ECDH1_DERIVE, &mut fields);
             refuse(name, library.derive(session, how, ec, &new).err().unwrap_or(CKR_OK));
         }
-        // `fields` has the layout of `CK_SP800_108_KDF_PARAMS`, with a counter and a label.
+        // Put the garbage value in the counter KDF's parameter count, then in its label length.
+        // `fields` below has the layout of `CK_SP800_108_KDF_PARAMS`, and `parts` holds a counter
+        // and a label.
         for (name, count, label) in [("ulNumberOfDataParams", unset, 1), ("ulValueLen", 2, unset)] {
             let mut width: CK_ULONG = 32;
             let mut parts = [4, (&raw mut width) as CK_ULONG, 8, 5, pointer, label];

@@ -1,4 +1,4 @@
-//! The library's configuration file, and access to multiple clusters.
+//! Tests how the library reads its configuration file, including files that list several clusters.
 
 use std::path::Path;
 use std::ptr::null_mut;
@@ -41,8 +41,8 @@ fn each_cluster_is_a_slot_with_its_own_keys_and_users() {
     configure(home.path(), &format!("{one}, {two}"));
     assert_eq!(run(use_two_clusters, home.path(), ""), "done");
     assert!(home.path().join(".local/share/kmu/clusters/cluster-2/cluster.sqlite").exists());
-    // Each cluster keeps its keys when it is configured alone: one pair in the first, which is the
-    // user's default cluster, and two pairs in the second.
+    // Configure one cluster at a time to check where the keys were stored. The first cluster, which
+    // is also the default one, has one pair (2 keys). The second has two pairs (4 keys).
     for (clusters, keys) in [(&one, "2"), (&two, "4")] {
         configure(home.path(), clusters);
         assert_eq!(run(count_keys, home.path(), ""), keys, "{clusters}");
@@ -70,7 +70,7 @@ fn use_two_clusters() {
     let keys = [second, other].map(|session| library.make_pair(session).unwrap());
     library.sign(first, key);
     library.sign(second, keys[1]);
-    // A handle from one slot is invalid in the other.
+    // Check that signing fails if the key handle comes from the other slot.
     let mut mechanism = CK_MECHANISM { mechanism: CKM_ECDSA, ..CK_MECHANISM::default() };
     for (session, key) in [(first, keys[0]), (second, key)] {
         let code = call!(library, C_SignInit(session, &mut mechanism, key));
@@ -116,7 +116,7 @@ fn begin_to_sign() {
 }
 
 #[test]
-fn aes_key_wrap_mapping_option_restores_sdk_3_key_wrapping() {
+fn ckm_aes_key_wrap_works_as_in_sdk_3_when_aes_key_wrap_mapping_is_set() {
     let home = tempfile::tempdir().unwrap();
     for (options, length) in [("", "0x70"), (r#""aes_key_wrap_mapping": "PKCS5""#, "48")] {
         configure(home.path(), &format!(r#"{{ "cluster": {{ "options": {{ {options} }} }} }}"#));
@@ -124,7 +124,8 @@ fn aes_key_wrap_mapping_option_restores_sdk_3_key_wrapping() {
     }
 }
 
-/// Wraps a 32-byte key, which grows by 8 bytes of padding and an 8-byte integrity check.
+/// Wraps a 32-byte key with `CKM_AES_KEY_WRAP`, and prints the output's length or the error code.
+/// The expected length is 48: the key, 8 bytes of padding and an 8-byte integrity check.
 fn wrap_as_the_standard_says() {
     let (library, session) = Library::begin();
     let length = CK_ULONG::to_ne_bytes(32);

@@ -141,14 +141,15 @@ fn digest_under_a_fault() {
 }
 
 #[test]
-fn closing_the_last_session_during_an_outage_destroys_keys_that_need_no_login() {
+fn closing_last_session_in_an_outage_destroys_non_private_session_keys() {
     run_with_faults(close_during_an_outage);
 }
 
 fn close_during_an_outage() {
     let token = Token::anonymous();
     let library = token.library;
-    // The response is lost, so the key is created but no PKCS#11 session tracks it.
+    // A `stop after` fault fails the call after the HSM has carried it out. The key therefore
+    // exists, but no PKCS#11 session tracks it.
     add_fault("C_CreateObject: stop after");
     assert_eq!(token.aes(&[(CKA_TOKEN, NO), (CKA_PRIVATE, NO)]), Err(CKR_DEVICE_ERROR));
     assert_eq!(library.count(token.session), 1);
@@ -170,7 +171,8 @@ fn engine_and_provider_report_the_missing_libcrypto_function() {
     }
 }
 
-/// Loads the engine and the provider with the C library in place of libcrypto.
+/// Checks that the OpenSSL engine and provider fail to initialize if they can't find libcrypto's
+/// functions.
 fn load_without_libcrypto() {
     type Pointer = *const c_void;
     type Bind = unsafe extern "C" fn(Pointer, Pointer, *const Pointer) -> c_int;
@@ -182,11 +184,12 @@ fn load_without_libcrypto() {
         assert!(!symbol.is_null(), "{name:?}");
         symbol
     };
-    // A fake function table that points into libc. `bind_engine` locates libcrypto through the
-    // table's first field, and `OSSL_provider_init` through the second.
+    // Both entry points locate libcrypto from an address in the table that OpenSSL passes them:
+    // `bind_engine` uses the first field, and `OSSL_provider_init` the second. Fill the table with
+    // an address in libc, so that they search the wrong library.
     let host = [libc::getpid as Pointer; 4];
-    // SAFETY: `Bind` and `Start` match the functions' signatures. The functions use the NULL
-    // arguments only after finding libcrypto's functions, which libc doesn't have.
+    // SAFETY: `Bind` and `Start` match the signatures of the two entry points. Neither uses its
+    // NULL arguments, because each returns early when its libcrypto symbol lookup fails.
     unsafe {
         let bind = std::mem::transmute::<*mut c_void, Bind>(find(c"bind_engine"));
         assert_eq!(bind(null(), null(), host.as_ptr()), 0);

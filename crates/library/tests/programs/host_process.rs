@@ -46,8 +46,8 @@ fn keys_after(program: impl Fn()) -> String {
 
 #[test]
 fn parent_and_child_can_both_use_the_library_after_fork() {
-    // Expect four key pairs: the parent generates one before and one after the fork, and the child
-    // one before and one after the parent's `C_Finalize`.
+    // The parent and the child each generate two key pairs, which makes 8 keys. The child generates
+    // its second pair after the parent has called `C_Finalize`.
     assert_eq!(keys_after(fork_and_go_on), "8");
 }
 
@@ -109,7 +109,7 @@ fn lose_the_user() {
 }
 
 #[test]
-fn results_cached_after_buffer_too_small_do_not_leak_to_the_next_user() {
+fn cached_output_is_not_returned_after_a_different_user_logs_in() {
     let directory = tempfile::tempdir().unwrap();
     assert_eq!(run(leave_results_to_the_next_user, directory.path(), ""), "done");
 }
@@ -148,7 +148,7 @@ impl PendingOperations {
     }
 
     fn wrap(&self, mut room: CK_ULONG) -> CK_RV {
-        // CKM_CLOUDHSM_AES_KEY_WRAP_ZERO_PAD.
+        // 0x8000_216f is the vendor mechanism `CKM_CLOUDHSM_AES_KEY_WRAP_ZERO_PAD`.
         let (mut how, mut wrapped) = (mechanism(0x8000_216f, &mut [0_u8; 0]), [0; 64]);
         let (key, wrapped) = (self.key, wrapped.as_mut_ptr());
         call!(self.library, C_WrapKey(self.session, &mut how, key, key, wrapped, &mut room))
@@ -192,7 +192,7 @@ fn leave_results_to_the_next_user() {
 }
 
 #[test]
-fn result_cached_after_buffer_too_small_is_withheld_if_key_is_changed_or_deleted() {
+fn cached_output_is_not_returned_after_its_key_is_changed_or_deleted() {
     let directory = tempfile::tempdir().unwrap();
     assert_eq!(
         run(change_a_key_before_its_result_is_fetched, directory.path(), "standard"),
@@ -276,7 +276,8 @@ fn load_the_other_last() {
     load_beside_another(false);
 }
 
-/// Loads a second library with `RTLD_GLOBAL`, before or after kmu's.
+/// Checks that kmu's function list points to its own functions when another library is loaded with
+/// `RTLD_GLOBAL`. If `is_first` is set, the other library is loaded before kmu's library.
 fn load_beside_another(is_first: bool) {
     let other = Path::new(&std::env::var_os("HOME").unwrap()).join("other.so");
     let other = std::ffi::CString::new(other.to_str().unwrap()).unwrap();
@@ -300,7 +301,8 @@ fn load_beside_another(is_first: bool) {
     let mut count = 0;
     for (at, name) in (1..).zip(FUNCTIONS.split(' ')) {
         let name = std::ffi::CString::new(format!("C_{name}")).unwrap();
-        // SAFETY: the list has as many functions as there are names.
+        // SAFETY: `name` is a C string. `at` is in bounds, because `list` has one function pointer
+        // for each name in `FUNCTIONS`.
         let (named, listed) =
             unsafe { (libc::dlsym(library.handle, name.as_ptr()), list.add(at).read()) };
         assert!(!named.is_null() && std::ptr::eq(named, listed), "{name:?}");
@@ -358,7 +360,8 @@ fn make_a_key_on_a_small_stack() {
     let (library, session) = Library::begin();
     // This is musl's default stack size for threads.
     let thread = thread::Builder::new().stack_size(128 << 10).spawn(move || {
-        // CKA_CLOUDHSM_PARAMETER_SET and CKM_CLOUDHSM_ML_DSA_KEY_PAIR_GEN.
+        // Generate an ML-DSA-87 key pair (parameter set 3). 0x8000_061d is
+        // `CKA_CLOUDHSM_PARAMETER_SET`, and 0x8000_001c is `CKM_CLOUDHSM_ML_DSA_KEY_PAIR_GEN`.
         let set = CK_ULONG::to_ne_bytes(3);
         let template = [(0x8000_061d, &set[..]), (CKA_TOKEN, YES)];
         let library = library;
@@ -547,7 +550,7 @@ fn unload_while_a_thread_lives() {
         wait.recv().unwrap();
     });
     let library = receiver.recv().unwrap();
-    // SAFETY: nobody calls the library any more.
+    // SAFETY: no thread calls into the library after this point.
     assert_eq!(unsafe { libc::dlclose(library.handle) }, 0);
     unloaded.send(()).unwrap();
     user.join().unwrap();

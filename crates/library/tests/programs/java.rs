@@ -130,7 +130,7 @@ fn jvms() -> BTreeSet<PathBuf> {
     let folders = std::fs::read_dir("/usr/lib/jvm").into_iter().flatten();
     let folders = folders.filter_map(|entry| entry.ok()?.path().canonicalize().ok());
     let folders = folders.chain(std::env::var_os("KMU_TEST_JDK").map(PathBuf::from));
-    // Java 8 has no modules.
+    // Skip Java 8 and earlier, which have no `lib/modules` file.
     let found = folders.filter(|folder| folder.join("lib/modules").exists());
     found.map(|folder| folder.join("bin/java")).chain(["java".into()]).collect()
 }
@@ -234,7 +234,7 @@ fn cluster_id_or_address_selects_the_same_cluster_in_any_provider_order() {
 
 #[test]
 #[ignore = "needs java, and Bouncy Castle in /usr/share/java"]
-fn java_and_the_hsm_derive_and_wrap_the_same_keys() {
+fn key_derivation_and_wrapping_agree_with_other_java_providers() {
     assert_eq!(Home::new().run_with_key_extraction("Exchange"), "done\n");
 }
 
@@ -252,7 +252,7 @@ fn ecdh_returns_the_raw_secret_only_if_configured() {
 
 #[test]
 #[ignore = "needs java, and Bouncy Castle in /usr/share/java"]
-fn unwrapped_keys_get_their_attributes() {
+fn unwrapped_key_gets_the_attributes_from_its_unwrap_key_spec() {
     for hsm_type in ["hsm1.medium", "hsm2m.medium"] {
         let home = Home::new();
         std::fs::write(home.path("cluster.toml"), format!("hsm_type = '{hsm_type}'")).unwrap();
@@ -262,7 +262,7 @@ fn unwrapped_keys_get_their_attributes() {
 
 #[test]
 #[ignore = "needs java, and Bouncy Castle in /usr/share/java"]
-fn every_jvm_routes_private_keys_to_the_hsm_and_imports_foreign_keys() {
+fn generated_and_imported_private_keys_can_sign_on_every_jvm() {
     for machine in jvms() {
         let home = Home::new();
         let output = succeed(&mut home.java_of(&machine, CLIENT_5, "Pairs"));
@@ -272,7 +272,7 @@ fn every_jvm_routes_private_keys_to_the_hsm_and_imports_foreign_keys() {
 
 #[test]
 #[ignore = "needs java"]
-fn exceptions_and_version_match_published_output() {
+fn exceptions_and_version_match_user_reports_of_the_aws_provider() {
     let home = Home::new();
     let mut java = home.java("Published");
     assert_eq!(succeed(java.env_remove("HSM_USER").env_remove("HSM_PASSWORD")), "done\n");
@@ -303,7 +303,7 @@ fn each_login_failure_throws_its_own_exception() {
 
 #[test]
 #[ignore = "needs java"]
-fn long_running_jvm_does_not_retain_providers_messages_or_passwords() {
+fn long_running_jvm_does_not_leak_descriptors_or_messages_or_passwords() {
     let home = Home::new();
     assert_eq!(succeed(home.java("Lasting").env("JAVA_TOOL_OPTIONS", "-Xmx80m")), "done\n");
     let heap = std::fs::read(home.path("heap.hprof")).unwrap();
@@ -365,7 +365,7 @@ fn public_key_has_the_hash_code_of_the_equal_jdk_key() {
 
 #[test]
 #[ignore = "needs java"]
-fn class_loaders_and_pkcs11_share_one_library_and_a_second_copy_fails_to_initialize() {
+fn jvm_can_load_the_library_repeatedly_but_not_from_two_different_files() {
     let home = Home::new();
     let (library, copy) = (home.path("lib/libcloudhsm_pkcs11.so"), home.path("copy.so"));
     std::fs::copy(&library, &copy).unwrap();
@@ -390,7 +390,8 @@ fn keytool_generates_keys_for_a_tls_server_and_for_jarsigner() {
     for key in ["rsa -keyalg RSA", "ed -keyalg Ed25519"] {
         home.tool("keytool", &format!("{generate} {key}"));
     }
-    // A key in the HSM can't be relabeled, whether it is a new EC pair or already has an alias.
+    // Both commands must fail, because they would change the label of a key in the HSM. The first
+    // gives an alias to an EC key generated there, and the second renames an existing alias.
     let in_hsm = format!("{generate} ec -keyalg EC -providerName CloudHSM");
     for line in [&in_hsm, "-changealias -keypass secret1 -alias rsa -destalias renamed"] {
         let output = home.tool_command("keytool", line).output().unwrap();
@@ -418,7 +419,8 @@ fn keytool_generates_keys_for_a_tls_server_and_for_jarsigner() {
 #[ignore = "needs java"]
 fn sdk_3_programs_generate_and_use_keys() {
     let home = Home::new();
-    // With Client SDK 3, Triple DES works with the default settings.
+    // Clear the `fips_mode = false` that `Home::new` wrote, to check that Triple DES works in
+    // Client SDK 3 with the default settings.
     std::fs::write(home.path("cluster.toml"), "").unwrap();
     assert_eq!(succeed(&mut home.java_with(CLIENT_3, "Client3")), "done\n");
 }
@@ -452,7 +454,7 @@ fn the_credentials_file_may_have_a_byte_order_mark() {
 
 #[test]
 #[ignore = "needs java"]
-fn secure_random_fails_in_an_outage_and_lost_sessions_appear_as_lost_connections() {
+fn outage_fails_secure_random_and_session_loss_is_a_connection_error() {
     let home = Home::new();
     std::fs::write(home.path("faults"), "").unwrap();
     assert_eq!(succeed(home.java("Outages").env("KMU_FAULTS", home.path("faults"))), "done\n");
@@ -507,7 +509,8 @@ fn committed_jars_match_their_sources() {
         std::fs::create_dir_all(&folder).unwrap();
         let mut extract = Command::new("jar");
         succeed(extract.args(["--extract", "--file"]).arg(jar(name)).current_dir(&folder));
-        // Client SDK 3 programs must not compile against the Client SDK 5 jar.
+        // The Client SDK 5 jar omits the Client SDK 3 classes on purpose, so that compiling an SDK
+        // 3 program against it fails.
         let is_missing = |class: &Path| {
             let old = ["com/cavium/", "com/amazonaws/cloudhsm/CloudHsm"];
             name == CLIENT_5 && old.iter().any(|it| class.to_str().unwrap().starts_with(it))

@@ -45,8 +45,9 @@ fn ecdh_accepts_a_raw_point_that_looks_like_der() {
     assert_eq!(run(agree_on_keys, home.path(), ""), "done");
 }
 
-/// Runs ECDH with peer points whose second byte happens to be the DER length of the remaining
-/// bytes.
+/// Checks that ECDH derives the same key from each encoding of the peer's point: raw or DER,
+/// compressed or not. The point is chosen so that its raw form looks like a DER octet string, with
+/// a second byte that equals the number of bytes after it.
 fn agree_on_keys() {
     let (library, session) = Library::begin();
     let mut random = random::from_seed(7, 0);
@@ -121,7 +122,8 @@ fn derive_in_counter_mode() {
         numbers.iter().flat_map(|number| number.to_ne_bytes()).collect()
     };
     let (counter, length) = (&bytes(&[32])[..], &bytes(&[1, 32])[..]);
-    // With the data parameter types from older CloudHSM headers (4 to 7), order doesn't matter.
+    // Older CloudHSM headers number the KDF inputs 4 (counter), 5 (label), 6 (context) and 7
+    // (length). List them out of order, which must not affect the derived key.
     let older: library::Template<'_> = &[(4, counter), (7, length), (5, b"label"), (6, b"context")];
     let expected = count(CKM_SHA512_HMAC, key, older).unwrap();
     // The KDF depends only on the key's bytes, not on its type.

@@ -39,7 +39,8 @@ fn make_mistakes() {
     library.sign_data(session, bare(CKM_ECDSA), stored, &[7; 32]).unwrap_err();
     let private = token.ec(&[(CKA_SIGN, YES), (CKA_DERIVE, YES)]).unwrap().1;
     token.aes(&[(CKA_TRUSTED, YES)]).unwrap_err();
-    // Ignore the results, because these calls succeed with some of the libraries.
+    // These calls fail with some emulated libraries and succeed with others, so don't check their
+    // results.
     let _ = library.sign_data(session, bare(CKM_ECDSA_SHA1), private, b"message");
     let _ = ecdh(&token, CKD_NULL, private, &[]);
     let _ = (token.copy(key, &[]), token.create(&[CERTIFICATE]));

@@ -1,4 +1,4 @@
-//! Recovery after an injected fault drops a program's sessions.
+//! Tests how an application recovers from an injected `session lost` fault.
 
 use std::io::Write;
 use std::ptr::null_mut;
@@ -66,7 +66,7 @@ fn find_and_sign(library: Library, session: CK_SESSION_HANDLE) -> Result<(), CK_
 }
 
 #[test]
-fn session_loss_drops_sessions_keys_and_login_but_a_new_login_works() {
+fn session_loss_discards_login_and_session_keys_but_a_new_login_works() {
     run_with_each_library(everything_is_gone);
 }
 
@@ -84,7 +84,8 @@ fn everything_is_gone() {
     }
     let new = library.open_session();
     assert_eq!((state(library, new), log_in(library, new)), (Ok(CKS_RW_PUBLIC_SESSION), CKR_OK));
-    // Client SDK 3 and Azure expose the HSM's own key handles, which stay valid.
+    // With Client SDK 3 and Azure, the old key handle still works after the session loss, because
+    // those libraries use the HSM's own key handles.
     let lasts = behavior == "aws-3" || behavior == "azure";
     assert_eq!(sign(library, new, key), if lasts { Ok(()) } else { Err(CKR_KEY_HANDLE_INVALID) });
     assert_eq!((find_and_sign(library, new), library.count(new)), (Ok(()), 2));
@@ -217,7 +218,7 @@ fn threads_repair_together() {
 }
 
 #[test]
-fn c_generate_random_needs_the_cluster_and_triggers_only_faults_that_name_it() {
+fn c_generate_random_fails_in_an_outage_but_ignores_generic_faults() {
     run_with_each_library(random_numbers_under_faults);
 }
 
@@ -242,8 +243,9 @@ fn key_generation_that_fails_with_a_lost_session_creates_no_keys() {
 fn create_during_a_loss() {
     let (library, session) = Library::begin();
     let other = library.open_session();
-    // Delaying `C_GenerateRandom` lets `C_GenerateKeyPair` start before the session is lost. The
-    // assertions must hold in either order.
+    // Lose the sessions while `C_GenerateKeyPair` is in progress: it takes 400 ms, and
+    // `C_GenerateRandom` triggers the loss after 100 ms. This timing isn't guaranteed, so the
+    // assertions must hold whichever happens first.
     add_fault("C_GenerateKeyPair: delay 400\nC_GenerateRandom: delay 100 session lost");
     let creating = thread::spawn(move || library.make_pair(session));
     let lost = call!(library, C_GenerateRandom(other, [0].as_mut_ptr(), 1));

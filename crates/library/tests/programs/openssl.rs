@@ -48,7 +48,8 @@ fn openssl(words: &str, data: &[u8]) -> Vec<u8> {
     let mut command = Command::new("openssl");
     command.args(words.split(' ')).stdin(Stdio::piped()).stdout(Stdio::piped());
     if words.starts_with("enc ") {
-        // Newer versions of OpenSSL only wrap and unwrap the contents of a named file.
+        // Newer versions of `openssl enc` require `-in` for key wrapping, so pass standard input as
+        // a file name.
         command.args(["-in", "/dev/stdin"]);
     }
     let mut child = command.spawn().unwrap();

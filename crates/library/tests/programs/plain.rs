@@ -1,5 +1,5 @@
-//! Standard PKCS#11 mode: keys whose `CKA_PRIVATE` is false, logins, concurrent edits and per-user
-//! private objects.
+//! Tests logins, concurrent edits and access to private and non-private objects with
+//! `KMU_PKCS11=standard`.
 
 use std::thread;
 
@@ -113,7 +113,8 @@ fn lose_the_answer_to_a_login() {
     let session = library.open_session();
     // Only standard mode can create a key without logging in.
     let public = make_key(library, session, NO, NO);
-    // Outside standard mode, this makes the library open a pooled connection that isn't logged in.
+    // With the vendor libraries, this call adds a logged-out connection to the pool. `make_pair`
+    // below must still work, even though the first `C_Login` reports an error.
     assert_eq!(call!(library, C_GenerateRandom(session, [0; 8].as_mut_ptr(), 8)), CKR_OK);
     let log_in = || {
         let (pin, length) = (library::PIN.as_ptr().cast_mut(), library::PIN.len());
@@ -224,7 +225,7 @@ fn keep_notes() {
 }
 
 #[test]
-fn private_objects_that_earlier_versions_put_in_shared_storage_stay_readable() {
+fn legacy_private_object_without_an_owner_is_visible_to_another_user() {
     let home = tempfile::tempdir().unwrap();
     assert_eq!(run(store_as_before, home.path(), "standard"), "done");
     assert_eq!(run(read_as_another_user, home.path(), "standard"), "done");

@@ -22,7 +22,8 @@ crate::child::programs![
 const PIN: &str = "example_user:example_pwd";
 const PUBLIC_KEY: Template<'_> = &[(CKA_CLASS, &CKO_PUBLIC_KEY.to_ne_bytes())];
 
-/// Each `CKA_PRIVATE` value, and the label prefix of the test objects that have it.
+/// Pairs of a `CKA_PRIVATE` value and a label prefix. For example, the test object labeled "open
+/// data" has `CKA_PRIVATE` false.
 const PRIVACY: [(&[u8], &str); 2] = [(NO, "open"), (YES, "private")];
 
 fn store_objects_of_every_kind() {
@@ -70,8 +71,8 @@ fn only_public_objects_are_visible_without_a_login() {
     }
 }
 
-/// Neither a search nor a handle from an earlier login reveals a private object, even to the
-/// security officer.
+/// Logs out, then tries to reach private objects by searching, by guessing handles and by reusing
+/// old ones. Each attempt must fail, even when logged in as the security officer.
 fn guess_handles() {
     let token = Token::begin();
     let all = token.find(&[]);
@@ -137,7 +138,7 @@ fn use_public_keys() {
 }
 
 #[test]
-fn public_key_changes_require_login_and_stay_visible_after_logout() {
+fn editing_a_public_key_needs_a_login_and_the_edit_persists_after_logout() {
     assert_eq!(run(change_public_keys, home().path(), "standard"), "done");
 }
 
@@ -195,10 +196,10 @@ fn count_copies(database: &rusqlite::Connection) -> i64 {
     database.query_row(count, [], |row| row.get(0)).unwrap()
 }
 
-/// The unencrypted copy of a public key can go stale, because older versions of kmu change and
-/// delete keys without updating it.
+/// kmu keeps an unencrypted copy of a public key so that it can be read without a login. An older
+/// kmu may change or delete the key without updating the copy, which must then be ignored.
 #[test]
-fn stale_unencrypted_copy_of_a_public_key_is_hidden() {
+fn public_key_with_a_stale_unencrypted_copy_is_not_listed_before_login() {
     let (home, database) = cluster_with_a_pair();
     database.execute_batch("CREATE TEMP TABLE before AS SELECT * FROM blobs").unwrap();
     assert_eq!(run(rename_the_public_key, home.path(), "standard"), "done");
@@ -215,7 +216,7 @@ fn stale_unencrypted_copy_of_a_public_key_is_hidden() {
 }
 
 #[test]
-fn damaged_unencrypted_copy_of_a_public_key_is_hidden_until_a_login_repairs_it() {
+fn public_key_with_a_damaged_unencrypted_copy_is_not_listed_before_login() {
     let (home, database) = cluster_with_a_pair();
     let other_end = "unhex(hex(substr(value, 1, length(value) - 8)) || hex('damaged!'))";
     for value in ["x''", "substr(value, 1, 40)", other_end] {

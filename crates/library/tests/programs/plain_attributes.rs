@@ -268,7 +268,7 @@ fn read_kept_attributes() {
 }
 
 #[test]
-fn allowed_attribute_changes_apply_and_forbidden_ones_fail() {
+fn changing_an_attribute_succeeds_only_if_the_change_is_allowed() {
     assert_eq!(run(change_attributes, home().path(), "standard"), "done");
 }
 

@@ -1,4 +1,5 @@
-//! Standard PKCS#11 mode: attributes that are validated against the key or the login.
+//! Tests attribute validation with `KMU_PKCS11=standard`. For example, `CKA_VALUE_LEN` must match
+//! the key material, and only the security officer can set `CKA_TRUSTED`.
 
 use cryptoki_sys::*;
 use kmu_hsm::crypto::asymmetric::PublicKey;

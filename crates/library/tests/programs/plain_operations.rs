@@ -90,7 +90,7 @@ fn use_edwards_keys() {
 }
 
 #[test]
-fn ed25519_keys_keep_their_key_type_and_sdk_5_hides_ckk_ec_edwards() {
+fn ed25519_key_is_found_by_its_key_type_but_sdk_5_finds_only_ckk_ec() {
     let home = home();
     assert_eq!(run(make_both_forms, home.path(), "standard"), "done");
     assert_eq!(run(read_as_cloudhsm, home.path(), "aws-5"), "done");
@@ -191,8 +191,8 @@ fn encrypt_in_parts() {
         // SAFETY: `how` outlives the call.
         assert_eq!(unsafe { begin.unwrap()(session, &mut how, key) }, CKR_OK);
         let output = |part: Option<&[u8]>| {
-            // SAFETY: `part` is valid for `length` bytes, and `place` is null or valid for `*room`
-            // bytes.
+            // SAFETY: the input `part` is valid for `length` bytes. The output buffer `place` is
+            // either null or valid for its stated capacity, `*room`.
             let call = |place, room: &mut CK_ULONG| unsafe {
                 match part.map(|part| (part.as_ptr().cast_mut(), part.len() as CK_ULONG)) {
                     Some((part, length)) => update.unwrap()(session, part, length, place, room),

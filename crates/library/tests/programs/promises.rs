@@ -45,7 +45,7 @@ fn objects_stored_by_earlier_versions_are_found_and_usable() {
 }
 
 #[test]
-fn public_keys_from_earlier_versions_become_visible_after_any_login() {
+fn public_keys_stored_by_older_kmu_need_no_login_once_any_user_has_logged_in() {
     for name in CLUSTERS {
         assert_eq!(run(migrate_public_keys, restore(name).path(), "standard"), "done", "{name}");
     }
@@ -56,8 +56,8 @@ fn migrate_public_keys() {
     let public_key = (CKA_CLASS, &CKO_PUBLIC_KEY.to_ne_bytes()[..]);
     assert!(token.find(&[public_key]).is_empty());
     let others = token.find(&[]).len();
-    // Listing the mechanisms logs in from another process. That login must make the public keys
-    // visible here, even though that process isn't in standard mode.
+    // Run `list_mechanisms` in another process, just for the login that it performs. That login
+    // must make the public keys visible here, even though the other process emulates Client SDK 5.
     assert_eq!(
         run(list_mechanisms, Path::new(&std::env::var_os("HOME").unwrap()), "aws-5").get(..2),
         Some("0x")

@@ -11,7 +11,8 @@ fn c_sample_programs_compile_and_run() {
     let mut count = 0;
     for name in ["sessions", "objects", "data", "wrapping", "derivation"] {
         let home = tempfile::tempdir().unwrap();
-        // The samples use Triple DES, which FIPS mode restricts.
+        // Write a cluster file that turns FIPS mode off, because the C programs in `tests/samples`
+        // use Triple DES.
         let cluster = home.path().join("cluster.toml");
         std::fs::write(&cluster, "fips_mode = false\n").unwrap();
         let program = home.path().join(name);

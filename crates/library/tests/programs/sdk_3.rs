@@ -281,7 +281,7 @@ fn wrap_with_ivs() {
 }
 
 #[test]
-fn sdk_3_reports_a_busy_hsm_as_operation_active() {
+fn sdk_3_returns_ckr_operation_active_when_the_hsm_is_busy() {
     for behavior in ["aws-3", "aws-5"] {
         let home = tempfile::tempdir().unwrap();
         std::fs::write(home.path().join("faults"), "").unwrap();

@@ -49,7 +49,7 @@ fn open_while_unreachable() {
 }
 
 #[test]
-fn open_session_triggers_only_faults_that_target_it_explicitly() {
+fn c_open_session_ignores_faults_that_do_not_target_it_by_name() {
     run_with_each_library(open_with_faults);
 }
 

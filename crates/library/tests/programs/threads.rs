@@ -114,8 +114,8 @@ fn log_out_beside_a_new_key() {
     println!("\nhost: done");
 }
 
-/// A signal handler may call `C_Finalize`, which would deadlock if it waited for the interrupted
-/// call.
+/// A signal handler may call `C_Finalize` while its thread is inside another PKCS#11 call. Waiting
+/// for that call to return would deadlock.
 #[test]
 fn c_finalize_does_not_wait_for_calls_in_progress() {
     let home = tempfile::tempdir().unwrap();

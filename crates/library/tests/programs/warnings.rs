@@ -10,7 +10,9 @@ fn initialize() {
     assert_eq!(Library::load().initialize(), CKR_OK);
 }
 
-/// Initializes the library with `variable` set to the path of `file`, and returns standard error.
+/// Initializes the library in a child process, and returns what it printed to standard error. The
+/// child's home directory has one file, named "file", that holds `content`. The environment
+/// variable `variable` is set to the path `$HOME/{file}`.
 fn errors(variable: &str, file: &str, content: &str) -> String {
     let home = tempfile::tempdir().unwrap();
     std::fs::write(home.path().join("file"), content).unwrap();
