@@ -9,7 +9,8 @@ use crate::session::{Admitted, Session};
 use crate::types::{Answer, Attribute, Class, Handle};
 
 impl Session {
-    /// Allows duplicate key IDs, except for new keys on hsm1.medium.
+    /// Allows several keys to have the same ID. On hsm1.medium, creating a key with a duplicate ID
+    /// still fails.
     #[deprecated(note = "use `set_client`")]
     pub fn allow_same_ids(&mut self) {
         self.set_allows_same_ids(true);

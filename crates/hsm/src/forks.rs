@@ -12,19 +12,22 @@ use std::sync::{LockResult, Mutex, MutexGuard, PoisonError, TryLockError, TryLoc
 use std::thread;
 use std::time::Duration;
 
-/// The number of threads that hold a `Work` guard and aren't waiting.
+/// The number of threads that a fork must wait for: those that hold a `Work` guard and aren't
+/// blocked inside `waiting`.
 static WORKING: AtomicUsize = AtomicUsize::new(0);
 
 /// The number of threads that are about to fork.
 static FORKING: AtomicUsize = AtomicUsize::new(0);
 
-/// The cached process ID, which saves a system call, or 0 until it is first needed.
+/// The process ID, cached to save a system call. It is 0 if it hasn't been cached yet.
 static CACHED_PID: AtomicU32 = AtomicU32::new(0);
 
-/// Whether `watch` has been called, so that the process ID may be cached.
+/// Whether it is safe to cache the process ID, which changes in a forked child. `watch` sets this
+/// once the fork handler that clears the cache is registered, or if none is needed.
 static HAS_FORK_HANDLERS: AtomicBool = AtomicBool::new(false);
 
-/// Whether this process was forked by a thread that was using a cluster.
+/// Whether this process was forked in the middle of a cluster operation, by the thread that was
+/// running it. If so, it may have inherited locks that will never be released.
 static IS_TORN: AtomicBool = AtomicBool::new(false);
 
 /// How often to poll while a thread waits for a fork to finish, or a fork waits for a thread.
@@ -43,12 +46,14 @@ thread_local! {
 
 /// A guard that marks this thread as using a cluster. Forks wait until it is dropped.
 pub struct Work {
-    /// The thread's previous state, so that nested guards count once.
+    /// The thread's state before this guard was created. If that was already `Working`, this guard
+    /// is nested in another, and leaves the `WORKING` count alone.
     before: ThreadState,
 }
 
 impl Work {
-    /// Acquires the guard, after waiting for any forks in progress.
+    /// Marks this thread as using a cluster until the returned guard is dropped. If a fork is in
+    /// progress, waits for it to finish first.
     #[must_use]
     pub fn begin() -> Self {
         let before = THREAD.get();
@@ -67,9 +72,11 @@ impl Drop for Work {
     }
 }
 
-/// Counts this thread in `WORKING` once no fork is in progress. A signal handler may fork at any
-/// moment, so `THREAD` is set before the count is incremented, and [`leave`] resets it after the
-/// count is decremented.
+/// Waits until no fork is in progress, then adds this thread to the `WORKING` count.
+///
+/// `THREAD` must be `Working` whenever the count includes this thread. Otherwise, a signal handler
+/// that forks on this thread would wait in `prepare` forever. That is why `THREAD` is set first
+/// here, and last in [`leave`].
 fn enter() {
     THREAD.set(ThreadState::Working);
     loop {
@@ -105,8 +112,10 @@ pub fn waiting<T>(wait: impl FnOnce() -> T) -> T {
     wait()
 }
 
-/// Locks a mutex without delaying forks while blocked, because its holder may itself be waiting.
-/// Ignores poisoning: no code leaves the value in an inconsistent state.
+/// Locks a mutex, and lets other threads fork while this one is blocked. Otherwise, a fork could
+/// deadlock: the mutex's holder may be paused until that fork finishes.
+///
+/// Poisoning is ignored, because no code leaves the value in an inconsistent state.
 pub fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     guard(mutex.try_lock(), || mutex.lock())
 }
@@ -121,9 +130,10 @@ pub fn guard<G>(attempt: TryLockResult<G>, wait: impl FnOnce() -> LockResult<G>)
     }
 }
 
-/// The handler to run before a fork: waits until no other thread is using a cluster. If a signal
-/// handler forks while its own thread is using one, this can't wait, and [`is_torn`] is true in the
-/// child.
+/// The handler to run before a fork. It blocks until no other thread is using a cluster.
+///
+/// If the forking thread is itself using a cluster, which happens when a signal handler forks, it
+/// returns immediately, and [`is_torn`] is true in the child.
 pub fn prepare() {
     if THREAD.get() != ThreadState::Working {
         FORKING.fetch_add(1, Ordering::SeqCst);
@@ -149,8 +159,8 @@ pub fn in_child() {
     IS_TORN.fetch_or(is_torn, Ordering::SeqCst);
 }
 
-/// Whether a signal handler forked this process while its thread was using a cluster. If so, locks
-/// may be held forever, and no cluster can be opened.
+/// Returns true if this process was forked by a signal handler that interrupted a cluster
+/// operation. Inherited locks may then never be released, so no cluster can be opened.
 #[must_use]
 pub fn is_torn() -> bool {
     IS_TORN.load(Ordering::Relaxed)
@@ -184,7 +194,7 @@ mod tests {
 
     /// These scenarios share one test, because the fork state is global to the process.
     #[test]
-    fn fork_ignores_blocked_threads_and_pauses_new_work() {
+    fn fork_does_not_wait_for_blocked_threads_and_new_work_waits_for_fork() {
         let (wake, sleeper) = mpsc::channel::<()>();
         let (ready, is_waiting) = mpsc::channel();
         let waiter = thread::spawn(move || {
@@ -193,7 +203,7 @@ mod tests {
                 ready.send(()).unwrap();
                 sleeper.recv().unwrap();
             });
-            // The thread can resume only after the fork has finished, so this must be 0.
+            // `waiting` must not return during the fork, so the main thread expects a count of 0.
             FORKING.load(Ordering::SeqCst)
         });
         is_waiting.recv().unwrap();

@@ -22,9 +22,11 @@ fn stored(state: &View<'_>) -> Result<Option<HsmType>, store::Error> {
     Ok(types.into_iter().find(|hsm_type| name.as_deref() == Some(hsm_type.name())))
 }
 
-/// Whether the database explicitly records the HSM type as hsm1.medium. Returns false for older
-/// databases that record no type, which exempts them from the restrictions that use this check.
-/// Others, such as the key quota, use `read` and still apply.
+/// Returns true if the database explicitly records the HSM type as hsm1.medium.
+///
+/// An older database may record no type. This function then returns false, so restrictions such as
+/// the ban on storing certificates don't apply. `read` defaults to hsm1.medium instead, so such a
+/// cluster still has that type's key quota.
 pub fn is_hsm1(state: &View<'_>) -> Result<bool, store::Error> {
     Ok(stored(state)? == Some(HsmType::Hsm1))
 }

@@ -1,5 +1,5 @@
-//! The state that all sessions share: nodes and their history, settings, faults, users, the cluster
-//! key, handles and the audit log. This module doesn't know who is logged in.
+//! The state that all sessions share: nodes and their outage history, settings, faults, users, the
+//! cluster key, handles and the audit log. Login state belongs to the sessions.
 
 pub mod audit_log;
 pub mod fault;
@@ -38,7 +38,7 @@ pub enum StartError {
     /// The operating system's random number generator failed.
     #[error("the system gives no random bytes: {0}")]
     Randomness(#[from] getrandom::Error),
-    /// The settings list a user who isn't in the existing database.
+    /// A user named in the settings is missing from the existing database.
     #[error("the state was set up without user {0}: users are created with the state")]
     UnknownUser(String),
     /// A seed was given for a cluster that was created without one.
@@ -55,15 +55,16 @@ pub enum StartError {
 /// A callback that returns the new settings if they have changed since the last call.
 pub type Watch = Box<dyn FnMut() -> Option<Settings> + Send>;
 
-/// The first serial number for session key handles that are assigned while the database is
-/// read-only. No cluster creates enough keys for the stored handle allocator to reach it.
+/// The first serial number for session key handles when the database is read-only. Ordinary handles
+/// come from a counter in the database, which in practice never gets this high.
 const FIRST_UNPLANNED: u64 = 1 << 38;
 
 /// A cluster: opened once, and shared by its sessions, which may run on several threads.
 pub struct Cluster {
     clock: Clock,
     seeded: bool,
-    /// The random number generator reserved for the next session.
+    /// The random number generator that the next session will get. `generator` hands it out and
+    /// puts a new one in its place.
     random: Mutex<Random>,
     endpoint: Endpoint,
     /// The initial database connection. The first session takes it over, unless the database is in
@@ -149,7 +150,7 @@ impl Cluster {
         }))
     }
 
-    /// Registers a callback that every request polls for changed settings.
+    /// Registers a callback that supplies updated settings. It is called for each request.
     pub fn watch(&self, watch: Watch) {
         locked(&self.live).watch = Some(watch);
     }
@@ -208,8 +209,10 @@ impl Cluster {
         locked(&self.live).faults.targets(command)
     }
 
-    /// Keeps fault trigger counts in `counts`, so that exhausted faults stay exhausted when the
-    /// program reopens the cluster. Call this before the first request.
+    /// Records in `counts` how often each fault has been triggered. If the program reopens the
+    /// cluster and passes the same `counts`, used-up faults don't trigger again.
+    ///
+    /// Call this before the first request.
     pub fn remember(&self, counts: &LostSessions) {
         locked(&self.live).faults.share_counts(counts.clone());
     }
@@ -226,8 +229,8 @@ impl Cluster {
         first.map_or_else(|| Store::connect(self.endpoint.clone()), Ok)
     }
 
-    /// Assigns session key handles when the database is read-only, from a range that the stored
-    /// allocator never uses.
+    /// Allocates `count` session key handles without writing to the database, for use when it is
+    /// read-only. Their serial numbers start at `FIRST_UNPLANNED`, far above the ordinary ones.
     pub(crate) fn unplanned_handles(&self, node: NodeId, count: usize) -> Vec<Handle> {
         let next = || FIRST_UNPLANNED + self.unplanned.fetch_add(1, Ordering::Relaxed);
         (0..count).map(|_| Handle::new(node, next())).collect()
@@ -242,8 +245,8 @@ impl Cluster {
 }
 
 impl LiveState {
-    /// Applies the changes that open sessions can notice: each node's settings, the key limit, the
-    /// cluster's reachability and the faults. New nodes join only when the cluster is opened again.
+    /// Applies new settings to the open cluster. This updates the existing nodes, the key limit,
+    /// reachability and the faults. New nodes are ignored until the cluster is reopened.
     fn apply(&mut self, new: Settings, clock: &Clock) {
         clock.tick();
         let now = clock.now();

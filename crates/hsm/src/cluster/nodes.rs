@@ -22,20 +22,23 @@ impl From<&Key> for KeyPlacement {
     }
 }
 
-/// A request's view of the nodes, including any fault injected into the request.
+/// A snapshot of the cluster's nodes, taken for one request. It determines which nodes respond and
+/// which hold a key, taking any injected fault into account.
 #[derive(Clone)]
 pub(crate) struct Nodes {
     cluster: Arc<Cluster>,
     snapshot: Arc<Snapshot>,
     /// The node that the session used last.
     last: NodeId,
-    /// Whether the session talks only to `last`, so that all other nodes count as not responding.
+    /// Whether the session is restricted to a single node, the one in the `last` field. The other
+    /// nodes are then treated as not responding.
     is_pinned: bool,
     fault: Option<Fault>,
 }
 
 impl Nodes {
-    /// Takes a snapshot of the nodes for a session whose most recent node was `last`.
+    /// Takes a snapshot of the cluster's nodes. `last` is the node that the session used most
+    /// recently.
     pub fn new(cluster: &Arc<Cluster>, last: NodeId, is_pinned: bool) -> Self {
         let snapshot = cluster.current_snapshot();
         Self { cluster: Arc::clone(cluster), snapshot, last, is_pinned, fault: None }
@@ -84,14 +87,17 @@ impl Nodes {
         Some((code, if operation.changes_something() { stop } else { Stop::Before }))
     }
 
-    /// Reports `code` for every node, except those that don't respond or have an injected error.
+    /// Returns a status of `code` for each node. A node that doesn't respond gets
+    /// `SERVER_UNAVAILABLE` instead, and one with an injected error gets that error.
     pub fn everywhere(&self, code: ReturnCode) -> Vec<NodeStatus> {
         self.statuses(|_| code)
     }
 
-    /// Returns the node statuses to report for an error. Access denied lists no nodes, because none
-    /// was contacted. A policy violation lists the first node as unavailable. If only the session's
-    /// node rejected the request, only that node is listed. Other errors list all nodes.
+    /// Returns the per-node statuses for a request that failed with `code`.
+    ///
+    /// Most errors list all nodes. `WRITE_REFUSED`, or an error injected on the session's node,
+    /// lists just that node. Otherwise, `ACCESS_DENIED` gives an empty list, because no node was
+    /// contacted, and `POLICY_VIOLATION` lists the first node as unavailable.
     pub fn refused_on(&self, code: ReturnCode) -> Vec<NodeStatus> {
         let node = self.session_node();
         match code {
@@ -133,7 +139,8 @@ impl Nodes {
         statuses
     }
 
-    /// Checks that the session's node accepts writes. If it doesn't, nothing may be changed.
+    /// Fails with `WRITE_REFUSED` if the session's node is read-only. Call this before making a
+    /// change.
     pub fn check_writable(&self) -> Outcome<()> {
         let session_node = self.session_node();
         let node = self.settings().nodes.iter().find(|node| node.id == session_node);
@@ -186,7 +193,7 @@ impl Nodes {
     fn responds(&self, node: &Node) -> bool {
         let unresponsive =
             self.fault.as_ref().filter(|fault| fault.down).and_then(|fault| fault.node);
-        // Check for an empty timeline first, because reading the clock is comparatively slow.
+        // Reading the clock is comparatively slow, so skip it if the node has no outages.
         let is_up = |timeline: &Timeline| timeline.is_empty() || timeline.is_up(self.now());
         self.timeline(node).is_none_or(is_up)
             && unresponsive != Some(node.id)

@@ -1,4 +1,4 @@
-//! Initializes a new cluster with its users, cluster key and first handles.
+//! Initializes a new cluster's database with its users, cluster key and key handle allocator.
 
 use rand_core::Rng;
 use zeroize::Zeroizing;
@@ -38,15 +38,16 @@ pub fn set_up(
     if let Some(seed) = seed
         && !first
     {
-        // Another process initialized the database first, using the same seeded random stream.
-        // Switch to the next run's stream, so that the two don't generate the same keys.
+        // Another process won the race to initialize the database. With the same seed, both would
+        // now generate the same keys, so switch to an unused random stream.
         random = next_run(state, seed)?;
     }
     Ok((random, first))
 }
 
-/// The name of the database setting that marks a cluster as created unactivated, with a precrypto
-/// officer (PRECO). Its users are added later, so they may differ from those in the cluster file.
+/// The name of a database setting that is present if the cluster was created with a precrypto
+/// officer (PRECO), like a newly delivered HSM that awaits activation. Such a cluster gets its
+/// users later, so they needn't match the cluster file.
 pub const DELIVERED: &str = "delivered";
 
 fn from_system() -> Result<Random, StartError> {
@@ -56,9 +57,12 @@ fn from_system() -> Result<Random, StartError> {
 /// The setting that counts how many times the cluster has been opened with a seed.
 const SEEDED_RUNS: &str = "seeded_runs";
 
-/// Returns the random number generator for the next run of a seeded cluster. Each run gets its own
-/// stream, and the same run on a fresh cluster reproduces it. Rejects a cluster created without a
-/// seed, because a reproducible stream would expose its secret keys.
+/// Counts one more run (an opening of the cluster with a seed), and returns its random number
+/// generator. The output depends on `seed` and the run number, so it is reproducible but differs
+/// from run to run.
+///
+/// Fails if the cluster was created without a seed, because predictable random numbers would expose
+/// its secret keys.
 fn next_run(state: &mut Store, seed: u64) -> Result<Random, StartError> {
     let change = state.change()?;
     let runs = change.read().setting(SEEDED_RUNS)?.ok_or(StartError::NotSeeded)?;

@@ -1,4 +1,4 @@
-//! Cluster settings: nodes, policy, initial users, first handles and faults.
+//! Cluster settings: nodes, policy, initial users, preset key handles and injected faults.
 
 use zeroize::Zeroizing;
 
@@ -88,8 +88,8 @@ pub enum Firmware {
     /// default. Logging in with an unknown name fails with 0x9d (`UNKNOWN_USER_NAME`).
     #[default]
     First,
-    /// Later firmware. New RSA public keys have PRIVATE and WRAP set to true, unless the caller
-    /// chooses the attributes. Logging in with an unknown name fails with 0xce (`UNKNOWN_USER`).
+    /// Firmware newer than the first generation. New RSA public keys have PRIVATE and WRAP set to
+    /// true by default. Logging in with an unknown name fails with 0xce (`UNKNOWN_USER`).
     Later,
 }
 
@@ -109,7 +109,7 @@ pub enum Vendor {
     /// AWS CloudHSM.
     #[default]
     Aws,
-    /// Azure Cloud HSM, which adds Ed25519 to the list of curves.
+    /// Azure Cloud HSM. It supports Ed25519 in addition to the curves that AWS CloudHSM supports.
     Azure,
 }
 
@@ -148,8 +148,8 @@ pub struct Settings {
     pub users: Vec<InitialUser>,
     /// Preset handles that a new cluster assigns to its first keys, in order.
     pub first_handles: Vec<Handle>,
-    /// The maximum number of token keys per cluster, and of session keys per session.
-    /// [`MAX_KEYS_OF_TYPE`] means the key quota of the cluster's HSM type.
+    /// The maximum number of token keys per cluster, and of session keys per session. Set this to
+    /// the sentinel [`MAX_KEYS_OF_TYPE`] to use the quota of the cluster's HSM type.
     pub max_keys: u64,
     /// Whether the whole cluster is unreachable, whatever the state of its nodes.
     pub unreachable: bool,

@@ -17,7 +17,8 @@ impl Period {
     }
 }
 
-/// Periods in ascending order. The last one may be current or in the future.
+/// The periods during which a node is down, or those during which it is read-only, in chronological
+/// order. The last one may be ongoing or in the future.
 #[derive(Clone, Debug, Default)]
 struct Periods(Vec<Period>);
 
@@ -26,8 +27,10 @@ impl Periods {
         self.0.iter().any(|period| period.covers(time))
     }
 
-    /// Replaces the schedule from `now` on with `wanted`. Drops future periods, and either ends the
-    /// current period or, if `wanted` covers `now`, gives it the end time of `wanted`.
+    /// Replaces the current and future periods with `wanted`, and keeps the past ones.
+    ///
+    /// A period in progress ends at `now`. If `wanted` is also in progress, the two merge instead,
+    /// and end when `wanted` does.
     fn apply(&mut self, wanted: Option<Period>, now: Milliseconds) {
         self.0.retain(|period| period.from <= now);
         let current = self.0.last_mut().filter(|period| period.covers(now));
@@ -52,7 +55,7 @@ pub(crate) struct Timeline {
 }
 
 impl Timeline {
-    /// Starts a timeline from the node's initial settings.
+    /// Creates the outage history of a node, starting at `now` with the given settings.
     pub fn new(node: &Node, now: Milliseconds) -> Self {
         let mut timeline = Self::default();
         timeline.apply(node, now);
@@ -83,20 +86,24 @@ impl Timeline {
         self.read_only.cover(now)
     }
 
-    /// Whether the node has no past or scheduled period of being down or read-only.
+    /// Returns true if the node has never been down or read-only, and isn't scheduled to be.
     pub fn is_empty(&self) -> bool {
         self.down.0.is_empty() && self.read_only.0.is_empty()
     }
 
-    /// Whether a key from another node has arrived. Synchronization takes `delay`, counted from the
-    /// end of the outage if the node was down or read-only and missed the key.
+    /// Returns true if, by `now`, this node has a copy of a key that another node created at time
+    /// `created`.
+    ///
+    /// Synchronization takes `delay`. If this node is down or read-only during that time, the delay
+    /// starts over when it recovers.
     pub fn has_received(
         &self,
         created: Milliseconds,
         delay: Milliseconds,
         now: Milliseconds,
     ) -> bool {
-        // Processes can have different clocks, so a key with a future timestamp counts as received.
+        // A creation time in the future can come from a process with a different clock. Treat such
+        // a key as already synchronized.
         now < created || self.arrival(created, delay).is_some_and(|arrival| arrival <= now)
     }
 
@@ -148,13 +155,13 @@ mod tests {
     }
 
     #[test]
-    fn missed_key_arrives_one_sync_delay_after_node_recovers() {
+    fn key_created_during_outage_is_synced_after_recovery_plus_delay() {
         let history = timeline(&[(100, down()), (200, Node::new(1))]);
         assert!(history.is_up(99) && !history.is_up(100) && history.is_up(200));
         let arrival = |created| history.arrival(created, 10);
         assert_eq!(arrival(50), Some(60));
-        // The node is down from 100 to 200. It misses a key that is still in transit (created at
-        // 95) or created during the outage (150), and gets it at 200 plus the delay of 10.
+        // The node is down from 100 ms to 200 ms, and synchronization takes 10 ms. Keys created at
+        // 95 ms and 150 ms would be due during the outage, so they arrive at 210 ms.
         assert_eq!(arrival(95), Some(210));
         assert_eq!(arrival(150), Some(210));
         assert_eq!(arrival(200), Some(210));
@@ -174,7 +181,7 @@ mod tests {
     }
 
     #[test]
-    fn missed_key_syncs_only_after_node_is_both_up_and_writable() {
+    fn key_is_not_synced_until_node_is_both_up_and_writable() {
         let both = node(|node| (node.up, node.read_only) = (false, true));
         let refusing = node(|node| node.read_only = true);
         let mut history = timeline(&[(100, both), (200, refusing)]);

@@ -36,7 +36,8 @@ impl HashedPassword {
         Ok(Self { cost, salt, key: password::derive_key(password, &salt, cost)? })
     }
 
-    /// Whether the user's row already has this password, judging by the salt.
+    /// Returns true if `user` was built from this password hash. Each hash has a unique salt, so
+    /// comparing the salts is enough.
     pub fn is_of(&self, user: &UserRow) -> bool {
         user.salt == self.salt
     }
@@ -78,8 +79,9 @@ pub fn put_on(
     let rows = change.read().user_rows()?;
     let row_of = |node| rows.iter().find(|row| row.id == new.id && row.node == node);
     let latest = row_of(None);
-    // A different salt means that this is the first node to receive the change: every new password
-    // has a new salt, and a deleted user has none.
+    // The change is applied to each node in turn, and the first application stores it as the user's
+    // latest version. Compare salts to see whether that has happened yet: each new password has a
+    // new salt, and a deleted user has none.
     if latest.is_none_or(|latest| latest.salt != new.salt) {
         for other in others.filter(|other| *other != node && row_of(Some(*other)).is_none()) {
             let kept = latest.cloned().unwrap_or_else(|| deleted(new));
@@ -193,7 +195,8 @@ pub fn register_key(
     Ok(update_mac(change, cluster_key)?)
 }
 
-/// Binds a quorum key to its user, so that a swapped or edited key is noticed.
+/// Returns the associated data for encrypting a user's quorum key. It includes the user's ID and
+/// name, so a key that is copied to another user fails to decrypt.
 fn quorum_key_context(user: UserId, name: &str) -> Vec<u8> {
     [&b"kmu quorum key 1"[..], &user.to_be_bytes(), name.as_bytes()].concat()
 }
@@ -222,7 +225,8 @@ pub fn update_mac(change: &Change<'_>, cluster_key: &SealingKey) -> Result<(), s
 /// against that.
 pub fn intact_rows(list: &UserList, node: NodeId) -> Outcome<Vec<UserRow>> {
     let [digest, _] = &list.records;
-    // Accept a missing digest, because accidental corruption wouldn't remove the record.
+    // A missing digest is accepted. This check is for accidental corruption, which wouldn't delete
+    // the digest.
     let is_intact =
         digest.as_ref().is_none_or(|digest| **digest == *Sha256::digest(users_content(&list.rows)));
     if list.rows.is_empty() || !is_intact {
@@ -238,7 +242,8 @@ pub fn check(list: &UserList, cluster_key: &SealingKey) -> Outcome<()> {
     MacKey::new(cluster_key).verify(&users_content(&list.rows), tag.as_deref())
 }
 
-/// Verifies the users' MAC before a transaction replaces it, which would otherwise hide tampering.
+/// Verifies the MAC of the user list. Call this before changing the list, because computing a new
+/// MAC would hide any earlier tampering.
 pub fn check_before_update(change: &Change<'_>, cluster_key: &SealingKey) -> Outcome<()> {
     check(&list(&change.read())?, cluster_key)
 }

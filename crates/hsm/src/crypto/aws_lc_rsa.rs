@@ -32,7 +32,8 @@ impl RsaKey {
         }
     }
 
-    /// Signs a block with raw RSA. Returns `None` unless its value is less than the modulus.
+    /// Signs `block` with raw RSA (no padding). Returns `None` if `block`, read as a big-endian
+    /// integer, is greater than or equal to the modulus.
     pub fn sign(&self, block: &[u8]) -> Option<Vec<u8>> {
         let key = self.0.as_ptr();
         // SAFETY: the key is valid, and both the input and the output buffer are `length` bytes

@@ -34,11 +34,12 @@ pub enum Derivation {
 /// One field of the counter-mode KDF's input. Integers are big-endian.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum CounterInput {
-    /// The iteration counter, which starts at 1. The value is the field's width in bytes.
+    /// The iteration counter, encoded in the given number of bytes. It starts at 1.
     Counter(usize),
     /// Fixed data, such as a label or context.
     Bytes(Vec<u8>),
-    /// The derived key's length in bits. The value is the field's width in bytes.
+    /// The bit length of the derived key, encoded in the given number of bytes. For example,
+    /// `Length(2)` is `01 00` for a 256-bit key.
     Length(usize),
 }
 
@@ -67,7 +68,8 @@ impl Derivation {
     }
 }
 
-/// Without a hash function, PKCS#11 takes the last bytes of the shared secret.
+/// Returns the last `length` bytes of an ECDH shared secret. This is how PKCS#11 derives a key when
+/// no KDF is used.
 fn last_bytes(shared: &[u8], length: usize) -> Result<Zeroizing<Vec<u8>>, Error> {
     let start = shared.len().checked_sub(length).ok_or(Error::KeyLength)?;
     Ok(Zeroizing::new(shared[start..].to_vec()))

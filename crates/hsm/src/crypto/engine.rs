@@ -7,7 +7,7 @@
 pub enum Engine {
     /// The faster engine. It uses its own RNG, so keys and signatures aren't reproducible.
     AwsLc,
-    /// Takes all randomness from the caller's generator, so that a seed reproduces all keys and
-    /// signatures.
+    /// The engine built on portable Rust crates. It takes all randomness from the caller's
+    /// generator, so a seed makes keys and signatures reproducible.
     Portable,
 }

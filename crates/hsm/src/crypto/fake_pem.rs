@@ -10,8 +10,8 @@ use super::{Error, numbers, pem};
 /// The 32-bit pattern that fills a fake private value. It is stored little-endian.
 const FILL: u32 = 0xeefc_fcea;
 
-/// The pattern that takes the place of `FILL` next to the handle in the fake PEM file of an
-/// imported key. kmu recognizes it, but never writes it.
+/// An alternative to `FILL` that identifies a private value as fake. It appears next to the handle
+/// in the fake PEM files of imported keys. kmu accepts it, but never writes it.
 const IMPORTED_MARKER: u32 = 0xcafe_feed;
 
 /// The byte offset at which the key handle is embedded in a fake private value: the private
@@ -28,8 +28,10 @@ pub enum Examined {
     RealKey,
 }
 
-/// Writes a traditional RSA key (PKCS#1) with the real modulus and public exponent, a fake private
-/// exponent as long as the modulus, and zeros for the rest.
+/// Returns a fake RSA private key (PKCS#1 PEM) that refers to the HSM key `handle`.
+///
+/// The modulus and public exponent are real. The private exponent is filler with the handle
+/// embedded in it, and has the same length as the modulus. The other fields are zero.
 ///
 /// # Errors
 /// [`Error::Encoding`] for a modulus that is too short to hold a handle.
@@ -40,8 +42,10 @@ pub fn rsa(modulus: &[u8], exponent: &[u8], handle: u64) -> Result<String, Error
     pem::write("RSA PRIVATE KEY", &numbers::write(&key)?)
 }
 
-/// Writes a SEC 1 key with the curve's name, the real point, and a fake scalar as long as the
-/// field, rounded up to a multiple of eight bytes.
+/// Returns a fake EC private key (SEC 1 PEM) that refers to the HSM key `handle`.
+///
+/// The curve and public point are real. The private scalar is filler with the handle embedded in
+/// it. Its length is that of a coordinate, rounded up to a multiple of eight bytes.
 ///
 /// # Errors
 /// [`Error::Encoding`] if the point is too short for its scalar to hold a handle. The point isn't
@@ -57,7 +61,8 @@ pub fn ec(curve: &Curve, point: &[u8], handle: u64) -> Result<String, Error> {
     pem::write("EC PRIVATE KEY", &key.to_der().map_err(|_| Error::Encoding)?)
 }
 
-/// Detects whether an RSA private key file (PKCS#1 or PKCS#8) is fake.
+/// Determines whether an RSA private key file (PKCS#1 or PKCS#8) holds a real key, or is a fake
+/// that holds the handle of an HSM key.
 ///
 /// # Errors
 /// [`Error::InvalidKey`] or a PEM parsing error if `text` doesn't contain an RSA private key.
@@ -74,7 +79,8 @@ pub fn examine(text: &[u8]) -> Result<Examined, Error> {
     Ok(rsa_handle(&exponent).map_or(Examined::RealKey, Examined::Handle))
 }
 
-/// Builds a fake private exponent that embeds `handle`. `length` is the modulus size in bytes.
+/// Returns the number that stands in for the private exponent in a fake RSA key: filler with
+/// `handle` embedded in it. `length` is the size of the modulus in bytes.
 ///
 /// # Errors
 /// [`Error::Encoding`] for a modulus that is too short to hold a handle.
@@ -82,7 +88,8 @@ pub fn rsa_number(length: usize, handle: u64) -> Result<Vec<u8>, Error> {
     fake_value(length, RSA_OFFSET, handle)
 }
 
-/// Extracts the handle from an RSA private exponent. Returns `None` if the key isn't fake.
+/// Returns the HSM key handle embedded in the private exponent of a fake RSA key, or `None` for a
+/// real exponent.
 #[must_use]
 pub fn rsa_handle(exponent: &[u8]) -> Option<u64> {
     extract_handle(exponent, RSA_OFFSET)
@@ -94,8 +101,12 @@ pub fn ec_handle(scalar: &[u8]) -> Option<u64> {
     extract_handle(scalar, EC_OFFSET)
 }
 
-/// Extracts the handle from a fake private value. The handle has a marker on each side, and either
-/// one is enough: a damaged fake must not be mistaken for a real key that OpenSSL could sign with.
+/// Returns the key handle embedded at `offset` in a private exponent or scalar, or `None` if
+/// `number` belongs to a real key.
+///
+/// A fake key has `FILL` or `IMPORTED_MARKER` in its first four bytes and in the four after the
+/// handle. One match is enough, so that a slightly corrupted fake isn't mistaken for a real key
+/// that OpenSSL could sign with.
 fn extract_handle(number: &[u8], offset: usize) -> Option<u64> {
     let (first, behind) = (number.first_chunk()?, number.get(offset..)?);
     let (handle, behind) = behind.split_first_chunk()?;
@@ -127,7 +138,7 @@ mod tests {
     }
 
     #[test]
-    fn fake_key_with_one_damaged_marker_is_still_recognized() {
+    fn handle_is_extracted_from_fake_exponent_with_one_corrupted_filler_byte() {
         let number = fake_value(256, RSA_OFFSET, 0x40019).unwrap();
         for at in [0, 3, 16, 19] {
             let mut damaged = number.clone();
@@ -156,7 +167,7 @@ mod tests {
     }
 
     #[test]
-    fn examine_distinguishes_fake_and_real_keys() {
+    fn fake_pem_file_yields_its_handle_and_real_key_file_does_not() {
         let modulus = [0xc1; 256];
         let text = rsa(&modulus, &[1, 0, 1], 262_169).unwrap();
         assert_eq!(examine(text.as_bytes()), Ok(Examined::Handle(262_169)));

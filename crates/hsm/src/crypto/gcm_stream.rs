@@ -74,7 +74,8 @@ impl GcmStream {
         random: &mut dyn CryptoRng,
     ) -> Result<Zeroizing<Vec<u8>>, Error> {
         let before = self.data.len();
-        // A single-part message isn't buffered, so `MAX_LENGTH` doesn't apply.
+        // If nothing is buffered, `part` is the whole message. Process it directly, without the
+        // buffer's `MAX_LENGTH` limit.
         if before == 0 {
             return convert(&self.scheme, key, self.direction, part, random);
         }

@@ -93,15 +93,15 @@ pub enum Error {
     /// The mechanism doesn't accept this initialization vector or tag length.
     #[error("the parameters do not suit the mechanism")]
     WrapParameters,
-    /// The mechanism can't process a key or data of this length with this wrapping or encryption
-    /// key.
+    /// The key to wrap or the data to encrypt has an unsupported length. The supported lengths
+    /// depend on the mechanism and on the wrapping or encryption key.
     #[error("the mechanism cannot wrap a key of this length")]
     PlaintextLength,
     /// A wrapped key or ciphertext was modified, truncated, or created with a different key,
     /// mechanism or parameters. The error doesn't say which, so that it can't serve as an oracle.
     #[error("the wrapped key does not open with this wrapping key")]
     Unwrap,
-    /// A value can't be encoded, for example because it is too long for DER or an invalid name.
+    /// A value can't be encoded. For example, it is too long for DER, or a name is invalid.
     #[error("the key cannot be encoded")]
     Encoding,
 }

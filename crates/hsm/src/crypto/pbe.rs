@@ -13,7 +13,7 @@ pub const ITERATIONS: RangeInclusive<u32> = 1..=10_000;
 pub const KEY_LENGTH: usize = 24;
 
 /// Derives a DES3 key from a password: 24 bytes of PBKDF2-HMAC-SHA1, adjusted to odd parity. The
-/// function is kmu's choice, because the real HSM's isn't published.
+/// real HSM's derivation algorithm isn't published, so it may differ from this one.
 ///
 /// # Errors
 /// [`Error::Iterations`] if `iterations` is outside [`ITERATIONS`].

@@ -102,7 +102,8 @@ impl PrimeCurve {
         fast.map_or_else(|| for_curve!(self, shared_secret(secret, point)), Ok)
     }
 
-    /// Signs a hash with ECDSA. Returns r and s, big endian, as long as the order.
+    /// Signs a hash with ECDSA, and returns r and s. Each is big-endian, and padded to the byte
+    /// length of the curve's order.
     ///
     /// # Errors
     /// [`Error::InvalidSecret`] if [`PrimeCurve::public_point`] would reject the key.
@@ -115,8 +116,8 @@ impl PrimeCurve {
         for_curve!(self, sign_prehash(secret, hash, random, self.aws_lc()))
     }
 
-    /// Verifies the ECDSA signature (r, s) of `hash` against a public point. Both integers must be
-    /// as long as the order.
+    /// Verifies the ECDSA signature (r, s) of `hash` against a public point. `r` and `s` must each
+    /// be padded to the byte length of the curve's order.
     #[must_use]
     pub fn verify_prehash(self, point: &[u8], hash: &[u8], r: &[u8], s: &[u8]) -> bool {
         for_curve!(self, verify_prehash(point, hash, r, s))
@@ -151,7 +152,8 @@ fn sign_prehash<C: PrimeOrder>(
         if bool::from(r.is_zero() | s.is_zero()) {
             continue;
         }
-        // Both s and -s are valid. On secp256k1, one of them is chosen at random.
+        // Both (r, s) and (r, -s) are valid. `NORMALIZE_S` is set for secp256k1, where the `ecdsa`
+        // crate requires the lower s. Don't normalize: pick the high or low form at random.
         if C::NORMALIZE_S && bool::from(s.is_high()) != (random.next_u32() & 1 == 1) {
             s = -s;
         }

@@ -38,8 +38,8 @@ pub fn erase_past(random: &mut Random) {
 #[must_use]
 pub fn beside(random: &Random) -> Random {
     let mut other = Random::from_seed(*Zeroizing::new(random.get_seed()));
-    // The low 32 bits of the stream number distinguish runs with the same seed (`position` in
-    // `from_seed`), so increment the high 32 bits.
+    // Pick a new stream by incrementing the high 32 bits of the stream number. `from_seed` uses the
+    // low 32 bits to give each run of a seeded cluster its own stream.
     other.set_stream(random.get_stream().wrapping_add(1 << 32));
     other
 }
@@ -49,7 +49,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn erase_past_replaces_the_seed() {
+    fn rekeying_a_generator_replaces_its_seed() {
         let mut random = from_seed(7, 3);
         let before = random.get_seed();
         random.next_u64();

@@ -10,7 +10,7 @@ use super::Error;
 use super::engine::Engine;
 use super::signature::{Hash, Mechanism, Scheme, with_hash};
 
-/// A signature scheme for hashes.
+/// A signature scheme whose input is a precomputed hash instead of the message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum HashScheme {
     /// RSASSA-PKCS1-v1_5, whose input is a DigestInfo.

@@ -17,8 +17,9 @@ use super::signature::{Mechanism, Scheme, padded_length, with_hash};
 use super::signed_hash::HashScheme;
 use super::{Error, aws_lc_ec, aws_lc_rsa, bare_rsa, ed25519, fast_rsa, numbers};
 
-/// Caps the number of signatures that [`EcSigner::advance_generator`] discards. Even in the worst
-/// case, about one signature in four has the maximum length.
+/// The limit on signing attempts in [`EcSigner::advance_generator`], which signs repeatedly until a
+/// signature has the maximum length. Each attempt succeeds about one time in four or better, so in
+/// practice the limit isn't reached.
 const MAX_ATTEMPTS: usize = 256;
 
 /// A private key that has been parsed for signing.
@@ -172,9 +173,11 @@ impl EcSigner {
         Ok(numbers::write(&[&r, &s])?.to_vec())
     }
 
-    /// Advances `random` by generating and discarding signatures until one has the maximum length.
-    /// `length` is the length of the signature just made. Seeded keys must stay the same across
-    /// versions, and they depend on `sign` consuming exactly this much randomness.
+    /// Advances `random` by signing `hash` repeatedly until a signature has the maximum length. The
+    /// signatures are discarded. `length` is the length of the one that the caller just made.
+    ///
+    /// Keys generated later draw from the same generator. A seed must give the same keys in every
+    /// version of kmu, so the amount of randomness that signing consumes must not change.
     fn advance_generator(
         &self,
         mut length: usize,

@@ -185,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn generate_and_check_value_reject_invalid_key_lengths() {
+    fn invalid_key_length_is_rejected_when_generating_or_computing_check_value() {
         for (kind, length) in [
             (Kind::Aes, 0),
             (Kind::Aes, 8),
@@ -277,9 +277,10 @@ mod tests {
 
     #[test]
     fn check_values_match_published_test_vectors() {
-        // GCM's hash key for the zero AES-128 key (McGrew and Viega, test case 1).
+        // An AES check value is the first three bytes of an encrypted zero block. GCM calls that
+        // block H, so the expected value comes from its test case 1 (McGrew and Viega).
         assert_eq!(check_value(Kind::Aes, &[0; 16]), Ok([0x66, 0xe9, 0x4b]));
-        // GCM's hash keys for the zero AES-192 and AES-256 keys (test cases 7 and 13).
+        // The values for AES-192 and AES-256 come from H in test cases 7 and 13.
         assert_eq!(check_value(Kind::Aes, &[0; 24]), Ok([0xaa, 0xe0, 0x69]));
         assert_eq!(check_value(Kind::Aes, &[0; 32]), Ok([0xdc, 0x95, 0xc0]));
         // Single DES with a zero key and block. DES3 with three equal subkeys is the same as DES.

@@ -1,5 +1,7 @@
-//! Signature verification. With the AWS-LC engine, AWS-LC runs first, and if it rejects an RSA
-//! signature, the portable implementation decides whether the signature is invalid and why.
+//! Signature verification.
+//!
+//! The AWS-LC engine tries AWS-LC first. An RSA signature that AWS-LC doesn't accept is checked
+//! again by the portable implementation, which gives the final result and the reason for a failure.
 
 use rsa::traits::PublicKeyParts;
 use rsa::{BoxedUint, Pkcs1v15Sign, Pss};

@@ -15,9 +15,9 @@ impl Session {
     pub fn take_public_keys(&mut self, other: &mut Self) -> Answer<()> {
         Answer::of(|| {
             let to = self.logged_in()?;
-            // If the source session's login has ended, so have its session keys. If the login can't
-            // be verified, move the keys anyway: they exist only in memory, and a logout would
-            // destroy them.
+            // If `other` is no longer logged in, its session keys are gone and there is nothing to
+            // take. If its login can't be verified, take the keys anyway: they exist only in
+            // memory, and a logout would destroy them.
             let has_ended = other.begin_without_fault().login_status().value == Some(None);
             if has_ended || other.user().is_none() {
                 return Ok(());
@@ -88,7 +88,7 @@ mod tests {
     }
 
     #[test]
-    fn keys_stay_in_the_source_session_if_the_move_fails() {
+    fn failed_take_public_keys_leaves_keys_in_the_source_session() {
         let cluster = cluster();
         let mut guest = cluster.guest_session().unwrap();
         let key = generate(&mut guest, false);
@@ -103,12 +103,13 @@ mod tests {
     }
 
     #[test]
-    fn session_keys_are_moved_even_if_the_login_cannot_be_verified() {
+    fn take_public_keys_succeeds_even_if_source_login_cannot_be_verified() {
         let cluster = cluster();
         let (mut guest, mut user) =
             (cluster.guest_session().unwrap(), logged_in(&cluster, "alice"));
         let key = generate(&mut user, false);
-        // Bob's new key invalidates Alice's cached login check, so the move has to query `users`.
+        // Have Bob create a key, so that the cached result of verifying Alice's login is stale.
+        // `take_public_keys` must then query the `users` table, which is made to fail.
         generate(&mut logged_in(&cluster, "bob"), false);
         races::fail_query("FROM users", 0);
         guest.take_public_keys(&mut user).into_result().unwrap();
@@ -116,7 +117,7 @@ mod tests {
     }
 
     #[test]
-    fn take_public_keys_is_a_no_op_for_an_officer_or_logged_out_source() {
+    fn take_public_keys_does_nothing_if_source_is_logged_out_or_an_officer() {
         let cluster = cluster();
         let mut guest = cluster.guest_session().unwrap();
         for mut other in [cluster.session().unwrap(), logged_in(&cluster, "admin")] {

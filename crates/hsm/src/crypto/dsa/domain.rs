@@ -158,8 +158,8 @@ mod tests {
             let hashes = u64::from(prime_bits / 256);
             let double_order = NonZero::new((&order).resize(prime_bits) << 1).unwrap();
             let candidate = |counter: u64| -> BoxedUint {
-                // Returns SHA-256(seed + offset + `index`), where the offset starts at 1 and
-                // advances by `hashes` for each earlier candidate.
+                // Compute V_j of FIPS 186-4 appendix A.1.1.2, with j = `index`. Each candidate for
+                // p is built from `hashes` hashes of consecutive values, starting at seed + 1.
                 let hash = |index: u64| {
                     let mut seed = seed.as_bytes().to_vec();
                     let end = seed.last_chunk_mut().unwrap();

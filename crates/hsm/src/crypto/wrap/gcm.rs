@@ -57,8 +57,9 @@ pub(in crate::crypto) fn unwrap(
         return Ok(plaintext);
     }
     let (ciphertext, tag) = blob.split_at(ciphertext_length);
-    // Counter mode is its own inverse, so encrypting the ciphertext decrypts it. Encrypting the
-    // plaintext again gives the full tag, which begins with the one in the blob.
+    // Decrypt with two calls to `encrypt`. The first recovers the plaintext, because counter mode
+    // is its own inverse, but its tag covers the wrong data. The second computes the correct tag.
+    // The blob's tag may be truncated, so compare just `tag_length` bytes.
     let mut plaintext = Zeroizing::new(ciphertext.to_vec());
     encrypt(key, iv, parameters.additional_data, &mut plaintext)?;
     let expected =

@@ -151,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn hash_table_matches_enum_order() {
+    fn hash_algorithm_numbers_and_names_match_enum_order() {
         assert!(Hash::all().map(Hash::number).eq(2..=6));
         for (hash, number, name) in HASHES {
             assert_eq!(Hash::from_number(number), Some(hash));

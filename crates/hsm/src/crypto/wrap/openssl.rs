@@ -1,5 +1,7 @@
-//! Interoperability tests against the `openssl` command. It doesn't support GCM in `enc`, and has
-//! no complete TKW.
+//! Tests that key wrapping interoperates with the `openssl` command.
+//!
+//! GCM isn't covered, because `openssl enc` doesn't support it. OpenSSL doesn't fully implement
+//! Triple DES key wrap (TKW), so that test builds a reference on OpenSSL's Triple DES cipher.
 
 use super::test_support::{large_pair, parameters};
 use super::*;
@@ -37,7 +39,7 @@ fn opened(
 fn enc(direction: &str, suffix: &str, key: &[u8], vector: &[u8], input: &[u8]) -> Option<Vec<u8>> {
     let cipher = format!("-id-aes{}-{suffix}", key.len() * 8);
     let arguments = ["enc", direction, &cipher, "-K", &digits(key), "-iv", &digits(vector)];
-    // Newer versions of OpenSSL only wrap and unwrap the contents of a named file.
+    // Newer versions of OpenSSL require `-in` for key wrap ciphers, so pass stdin by its path.
     openssl(&[&arguments[..], &["-in", "/dev/stdin"]].concat(), input)
 }
 
@@ -137,7 +139,8 @@ fn key_file(der: &[u8]) -> NamedTempFile {
     file
 }
 
-/// Runs `openssl pkeyutl` with the large key pair and these `-pkeyopt` options.
+/// Runs `openssl pkeyutl` with the 2048-bit RSA test key from `large_pair`. Each of `options` is
+/// passed with `-pkeyopt`.
 fn pkeyutl(direction: &str, options: &[String], input: &[u8]) -> Option<Vec<u8>> {
     let pair = large_pair();
     let encrypt = direction == "-encrypt";
@@ -308,7 +311,7 @@ fn rsa_aes_wrap_interoperates_with_openssl() {
             let back = opened(Mechanism::RsaAes, &with, private, &blob).unwrap();
             assert_eq!(*back, plaintext);
         }
-        // The RSA part decrypts to 31 bytes, which isn't a valid AES key length.
+        // A blob must be rejected if its temporary AES key has an invalid length, here 31 bytes.
         let first = pkeyutl("-encrypt", &oaep(hash), &KEY[..31]).unwrap();
         let blob = [first, second.to_vec()].concat();
         assert_eq!(opened(Mechanism::RsaAes, &with, private, &blob), Err(Error::Unwrap));

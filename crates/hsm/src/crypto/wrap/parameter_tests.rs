@@ -1,4 +1,5 @@
-//! Tests the parameters that each mechanism accepts, and that unwrapping requires the same ones.
+//! Tests which parameters each key wrap mechanism accepts, and that a key can't be unwrapped with
+//! different parameters than it was wrapped with.
 
 use super::test_support::{
     SECRET, large_pair, parameters, simple_unwrap, simple_wrap, unwrapping_key, wrapping_key,
@@ -79,7 +80,7 @@ fn gcm_accepts_only_sp_800_38d_tag_lengths() {
 }
 
 #[test]
-fn additional_data_is_bound_to_the_blob() {
+fn gcm_unwrap_with_wrong_additional_data_fails() {
     for mechanism in [Mechanism::AesGcm, Mechanism::CloudHsmAesGcm] {
         let key = wrapping_key(mechanism);
         let with = |additional_data| Parameters { additional_data, ..parameters(mechanism) };
@@ -128,7 +129,7 @@ fn unwrap_with_wrong_oaep_hash_fails() {
     }
 }
 
-/// OAEP with SHA-512 needs 130 bytes itself, two more than a modulus of 1024 bits has.
+/// OAEP with SHA-512 has 130 bytes of overhead, which doesn't fit in a 1024-bit (128-byte) modulus.
 #[test]
 fn modulus_too_short_for_the_oaep_hash_is_rejected() {
     let parameters = Parameters { hash: Hash::Sha512, ..Parameters::default() };

@@ -30,7 +30,8 @@ pub(in crate::crypto) struct OaepParameters<'a> {
 }
 
 impl From<Hash> for OaepParameters<'_> {
-    /// Key wrapping uses the same hash for the label and for MGF1, and an empty label.
+    /// Returns the OAEP parameters for key wrapping. The label is empty, and `hash` serves as both
+    /// the OAEP hash and the MGF1 hash.
     fn from(hash: Hash) -> Self {
         Self { hash, mask: hash, label: &[] }
     }
@@ -63,8 +64,10 @@ macro_rules! with_oaep {
     };
 }
 
-/// Implements PKCS#11's `CKM_RSA_AES_KEY_WRAP`. The blob is a temporary AES key encrypted with
-/// RSA-OAEP (as long as the modulus), followed by `plaintext` wrapped under that key (RFC 5649).
+/// Wraps `plaintext` with PKCS#11's `CKM_RSA_AES_KEY_WRAP`.
+///
+/// The result has two parts. The first is a temporary AES key encrypted with RSA-OAEP, and has the
+/// same length as the modulus. The second is `plaintext` wrapped under that AES key (RFC 5649).
 pub(super) fn wrap_rsa_aes(
     key: &[u8],
     hash: Hash,

@@ -133,8 +133,9 @@ fn authenticated_mechanisms_detect_a_bit_flip_in_any_byte() {
     }
 }
 
-/// Changing one byte scrambles the decrypted message, whose padding is then valid only about once
-/// in 100,000 tries. That doesn't happen with this seed.
+/// Checks that unwrapping fails if any byte of a PKCS#1 v1.5 ciphertext is changed. A corrupted
+/// ciphertext decrypts to valid padding by chance about once in 100,000 tries, but none does with
+/// this test's seed.
 #[test]
 fn a_changed_byte_breaks_pkcs1_padding() {
     let blob = simple_wrap(Mechanism::RsaPkcs, SECRET).unwrap();
@@ -238,7 +239,8 @@ fn unwrap_with_wrong_mechanism_fails() {
     assert_eq!(simple_unwrap(Mechanism::AesKeyWrapPadPkcs5, &blob), Err(Error::Unwrap));
 }
 
-/// Wraps invalid PKCS#5 padding with the unpadded mechanism, and unwraps it with the padded one.
+/// To get a blob with invalid PKCS#5 padding, the test pads a key incorrectly by hand and wraps it
+/// with the mechanism that adds no padding.
 #[test]
 fn bad_padding_returns_same_error_as_failed_integrity_check() {
     for last in [0u8, 9, 16, 255] {
@@ -267,7 +269,8 @@ fn rsa_ciphertext_of_zero_or_above_the_modulus_is_rejected() {
     }
 }
 
-/// Unwraps blobs that `wrap` never produces, but that other implementations might.
+/// Checks that `unwrap` rejects a blob whose plaintext is too short or too long. `wrap` never
+/// produces such blobs, but other implementations might.
 #[test]
 fn blob_with_undersized_or_oversized_plaintext_is_rejected() {
     let key = b"0123456789abcdef0123456789ABCDEF";
@@ -278,7 +281,7 @@ fn blob_with_undersized_or_oversized_plaintext_is_rejected() {
     assert_eq!(simple_unwrap(mechanism, &blob), Err(Error::Unwrap));
     let blob = aes_key_wrap::wrap(key, None, &vec![1; MAXIMUM_LENGTH + 8]).unwrap();
     assert_eq!(simple_unwrap(Mechanism::NistAesWrapNoPad, &blob), Err(Error::Unwrap));
-    // RFC 3394 with a single semiblock, which the standard doesn't allow, but aes-kw produces.
+    // RFC 3394 requires at least 16 bytes of plaintext, but the `aes-kw` crate also wraps 8.
     let mut blob = [0; 16];
     KwAes256::new(key.into()).wrap_key(b"8 bytes.", &mut blob).unwrap();
     assert_eq!(simple_unwrap(Mechanism::NistAesWrapNoPad, &blob), Err(Error::Unwrap));
@@ -330,7 +333,7 @@ proptest! {
     }
 
     #[test]
-    fn random_bytes_fail_to_unwrap(
+    fn unwrapping_random_bytes_returns_an_error(
         number in 4u32..=11,
         blob in prop::collection::vec(any::<u8>(), 0..300),
     ) {

@@ -124,8 +124,8 @@ fn aes_gcm_matches_published_test_vectors() {
         let key = WrappingKey::Aes(&key[..key_length]);
         let blob = ciphertext.clone() + tag;
         check(Mechanism::AesGcm, &parameters, key, &plaintext, &blob);
-        // The test cases with additional data omit the last four bytes of plaintext, which leaves
-        // 120 hex digits.
+        // Check the test case with additional data, truncating its tag to various lengths. That
+        // case uses just the first 60 bytes (120 hex digits) of the plaintext.
         for tag_length in [4, 8, 12, 13, 14, 15, 16] {
             let parameters =
                 Parameters { additional_data: &additional_data, tag_length, ..parameters };
@@ -135,8 +135,8 @@ fn aes_gcm_matches_published_test_vectors() {
     }
 }
 
-/// A 16-byte IV, which is hashed with GHASH. The values were computed with AESGCM of Python's
-/// `cryptography` 48.
+/// Checks a 16-byte IV, which GCM hashes with GHASH instead of using it directly. The expected
+/// output comes from the `AESGCM` class in version 48 of the Python `cryptography` package.
 #[test]
 fn aes_gcm_with_16_byte_iv_matches_python_cryptography() {
     let parameters = Parameters {

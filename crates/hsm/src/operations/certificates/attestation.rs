@@ -11,30 +11,33 @@ use crate::operations::search::get_attribute::AttributeDump;
 use crate::session::Admitted;
 use crate::types::{Answer, Handle, KeyPair, Outcome, ReturnCode};
 
-/// The measurement of genuine firmware.
+/// The value that identifies unmodified firmware in an attestation. This fixed string stands in for
+/// a firmware measurement (a hash of the firmware).
 const MEASUREMENT: &[u8] = b"kmu firmware 1";
 
-/// The measurement of tampered firmware.
+/// The value that replaces `MEASUREMENT` if the firmware has been tampered with, so that
+/// verification fails.
 const TAMPERED: &[u8] = b"kmu firmware 1, changed";
 
 impl Admitted<'_> {
     /// Verifies the attestation of a new key pair. Returns `None` if the response has no pair.
     pub fn attest_key_pair(&mut self, answer: &Answer<KeyPair>) -> Option<bool> {
         answer.value.as_ref()?;
-        // Without an attestation, the response is unverified, so any error counts as a failed
-        // check.
+        // If an error prevents the attestation from being produced, report that verification
+        // failed.
         Some(self.attest(&answer.attested_bytes()).unwrap_or(false))
     }
 
     /// Verifies the attestation of a new key. Returns `None` if the response has no key.
     pub fn attest_key(&mut self, answer: &Answer<Handle>) -> Option<bool> {
         let handle = answer.value?;
-        // Any error counts as a failed check, as in `attest_key_pair`.
+        // If an error prevents the attestation from being produced, report that verification
+        // failed.
         Some(self.attest(&handle.0.to_be_bytes()).unwrap_or(false))
     }
 
-    /// Verifies the two attestations for `dump`: one for the size of the attribute data and one for
-    /// the data itself. Returns whether each passed, and stops at the first failure.
+    /// Verifies the attestation of the size of `dump`'s attribute data, and then that of the data
+    /// itself. Returns one result per check made: `[false]`, `[true, false]` or `[true, true]`.
     pub fn attest_attributes(&mut self, dump: &AttributeDump) -> Vec<bool> {
         let value = dump.attested_bytes();
         let mut verdicts = Vec::new();
@@ -49,7 +52,8 @@ impl Admitted<'_> {
         verdicts
     }
 
-    /// Produces an attestation for a response, and returns whether it verifies.
+    /// Simulates both sides of an attestation: the HSM signs the response bytes in `answer`, and
+    /// the client verifies the signature. Returns whether verification succeeded.
     pub(crate) fn attest(&mut self, answer: &[u8]) -> Outcome<bool> {
         let signature = self.attested_by_cluster(answer)?;
         let chain = self.manufacturer_chain()?;
@@ -68,9 +72,11 @@ impl Admitted<'_> {
     }
 }
 
-/// Verifies an attestation as the client does. The key of the last certificate in `chain` must have
-/// signed the genuine firmware's measurement and the response, and each certificate must be signed
-/// by the one before it. The first certificate is trusted.
+/// Verifies an attestation as the client does.
+///
+/// `signature` must cover `MEASUREMENT` followed by `answer`, and be made with the key of the last
+/// certificate in `chain`. Each certificate must be signed by the previous one, except the first,
+/// which is trusted.
 fn passes(chain: &[Vec<u8>], answer: &[u8], signature: &[u8]) -> bool {
     let certificates: Vec<&[u8]> = chain.iter().map(Vec::as_slice).collect();
     let key = chain.last().and_then(|last| certificate::public_key(last).ok());

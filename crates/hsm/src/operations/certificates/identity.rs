@@ -1,7 +1,8 @@
-//! The cluster's identity keys, which are generated on first use, and their certificates.
+//! The identity keys and certificates of the manufacturer, the customer, each node and the cluster.
+//! The keys are generated on first use.
 //!
-//! The manufacturer certifies each node. A node and the customer each certify the cluster's
-//! identity key, which signs attestations.
+//! The manufacturer issues each node's certificate. The cluster's identity key, which signs
+//! attestations, has two certificates: one issued by a node and one by the customer.
 
 use zeroize::Zeroizing;
 
@@ -27,7 +28,7 @@ pub(crate) enum Holder {
     Customer,
     /// One of the HSMs.
     Node(NodeId),
-    /// The cluster itself, with the same key on every node.
+    /// The cluster as a whole. All nodes share its identity key, which signs attestations.
     Cluster,
 }
 
@@ -73,8 +74,8 @@ fn stored_certificate(subject: u32) -> String {
 type Certified = (Holder, Holder);
 
 impl Admitted<'_> {
-    /// Returns the subject and issuer of the certificate that `getCert -s` selects with this
-    /// number, as seen from the session's node.
+    /// Maps a `getCert -s` number to the certificate's subject and issuer, or `None` if the number
+    /// is unknown. Where either party is a node, it is the session's node.
     fn certified(&self, subject: u32) -> Option<Certified> {
         let node = Holder::Node(self.nodes.session_node());
         Some(match subject {
@@ -96,8 +97,8 @@ impl Admitted<'_> {
     pub fn get_certificate(&mut self, subject: u32) -> Answer<Vec<u8>> {
         Answer::of(|| {
             self.check()?;
-            // Sessions pinned to one node need no login, because they are used to initialize the
-            // cluster before anyone can log in.
+            // A login is required unless the session is restricted to one node. Such sessions are
+            // used to initialize the cluster, before anyone can log in.
             if !self.session.is_pinned() {
                 self.session.login()?;
             }
@@ -185,15 +186,18 @@ impl Admitted<'_> {
         Ok(certificate::issue(&statement, &Issuer { name: &name, private_key: &private_key })?)
     }
 
-    /// Returns a holder's private key (PKCS#8), generating it on first use. It is stored
-    /// unencrypted, because certificates must be available without a login, and the key protects
-    /// nothing.
+    /// Returns the private identity key (PKCS#8) of the manufacturer, the customer, a node or the
+    /// cluster, generating it on first use.
+    ///
+    /// The key is stored unencrypted, because it protects nothing and certificates must be
+    /// available without a login.
     pub(crate) fn identity_key(&mut self, holder: Holder) -> Outcome<Zeroizing<Vec<u8>>> {
         let record = holder.record();
         let engine = self.session.engine();
         if let Some(stored) = self.session.state().read().blob(&record)? {
-            // The key may be encrypted if it dates from database format 1, or was written by an
-            // older kmu that still has the database open.
+            // `stored` may be encrypted if it dates from database format 1, or was written by an
+            // older kmu that still has the database open. Decrypting it takes the cluster key, so
+            // without a login it is usable only if it is plaintext.
             return match self.session.login() {
                 Ok(login) => Ok(open_identity(&record, stored, &login.cluster_key)),
                 Err(_) if rsa::public_key_of(&stored).is_ok() => Ok(Zeroizing::new(stored)),

@@ -17,11 +17,12 @@ const MAX_TRUST_ANCHORS: u8 = 2;
 /// The maximum length of a trust anchor with its chain as PEM, in bytes.
 const MAX_LENGTH: usize = 6980;
 
-/// The record that stores the trust anchors. They are public, so it isn't encrypted.
+/// The name of the database record that holds the mutual TLS settings. The record isn't encrypted,
+/// because trust anchors are public.
 const RECORD: &str = "mutual TLS";
 
-/// The tag of the entry in `RECORD` that says whether mutual TLS is enforced. Each other entry is a
-/// trust anchor, tagged with its reference number.
+/// The tag of the "mutual TLS is enforced" flag in the database record. The record's other entries
+/// are trust anchors, tagged with their reference numbers.
 const ENFORCED: AttributeNumber = 0;
 
 /// The tags of the fields in a serialized trust anchor.
@@ -33,14 +34,14 @@ const IS_WANTED: AttributeNumber = 2;
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct TrustAnchor {
-    /// The anchor's reference number, starting at 1.
+    /// The number that identifies this trust anchor in the cluster, starting at 1.
     pub reference: u8,
     /// The PEM certificate, followed by its issuer chain.
     pub certificate: String,
     /// The nodes on which the anchor is registered.
     pub nodes: Vec<NodeId>,
-    /// Whether the anchor should stay registered. False once it has been deregistered from one
-    /// node, even if other nodes still have it.
+    /// False if deregistration of this trust anchor has begun. It is removed one node at a time, so
+    /// `nodes` may not be empty yet.
     is_wanted: bool,
 }
 
@@ -203,7 +204,7 @@ impl Admitted<'_> {
         self.answer_everywhere(outcome)
     }
 
-    /// Fails unless the cluster's recorded HSM type is hsm2m.medium.
+    /// Checks that the cluster's HSM type is hsm2m.medium.
     pub(crate) fn check_hsm2m(&self) -> Outcome<()> {
         self.check()?;
         match self.session.hsm_type()? {
@@ -212,9 +213,11 @@ impl Admitted<'_> {
         }
     }
 
-    /// Applies `edit` to the mutual TLS settings, which requires a crypto officer. `edit` returns
-    /// its result and whether this is the first node to get the change: repeating the change on
-    /// other nodes needs no new quorum approval.
+    /// Applies `edit` to the mutual TLS settings and saves them. Requires a crypto officer.
+    ///
+    /// `edit` returns `(value, is_first)`, and `value` is passed on to the caller. `is_first` is
+    /// false if the change repeats one that was already made on another node, in which case it
+    /// needs no new quorum approval.
     fn change_mutual_tls<T>(
         &mut self,
         edit: impl FnOnce(&mut MutualTls) -> Outcome<(T, bool)>,

@@ -31,8 +31,8 @@ const MARK: u64 = 1 << 48;
 /// The additional bit that marks a private object's handle. The owner's ID is in bits 32 to 47.
 const PRIVATE: u64 = 1 << 50;
 
-/// The tag of the entry in a collection's record that stores the last assigned handle, so that
-/// handles are never reused.
+/// The tag under which a `Collection` stores the last handle that it assigned. Keeping this value
+/// prevents the handles of deleted objects from being reused.
 const LAST: AttributeNumber = AttributeNumber::MAX;
 
 /// A group of objects stored in one database record: the certificates, or one user's private
@@ -78,7 +78,8 @@ impl Collection {
         }
     }
 
-    /// Reads the record, if it exists, and decrypts it if there is a `key`.
+    /// Reads this collection's serialized objects from the database, decrypting them if `key` is
+    /// given. Returns `None` if the collection isn't in the database.
     fn read(
         self,
         state: &View<'_>,
@@ -122,7 +123,8 @@ pub struct StoredCertificate {
 }
 
 impl StoredCertificate {
-    /// Whether a handle belongs to a certificate or private object, and not to a key.
+    /// Returns true if `handle` is in the range used for certificates and users' private objects,
+    /// as opposed to the range for keys. It doesn't check that the object exists.
     #[must_use]
     pub fn has(handle: Handle) -> bool {
         handle.0 & MARK != 0
@@ -263,7 +265,8 @@ impl Admitted<'_> {
         self.answer_everywhere(stored)
     }
 
-    /// Updates the given attributes of a certificate or private object.
+    /// Sets the given attributes of a certificate. This also works on a private object, which is
+    /// stored like a certificate but can be read only by its owner.
     ///
     /// Fails with 0xa8 (invalid handle) if there is no such object or another user owns it, or 0xc6
     /// (access denied) if its MODIFIABLE attribute is false.
@@ -311,7 +314,8 @@ impl Admitted<'_> {
         self.answer_everywhere(deleted.map(drop))
     }
 
-    /// Applies `edit` to a collection in one transaction, and returns the affected object's handle.
+    /// Loads the certificates or a user's private objects, applies `edit`, and saves them, in one
+    /// transaction. Returns the handle that `edit` returns, which identifies the affected object.
     fn change_certificates(
         &mut self,
         collection: Collection,
@@ -350,8 +354,8 @@ pub fn delete_private_objects(change: &Change<'_>, owner: UserId) -> Result<(), 
     change.delete_blob(&Collection::Private(owner).name())
 }
 
-/// Serializes a collection as a record: each object tagged with its index, followed by the last
-/// assigned handle.
+/// Serializes a list of certificates or private objects for the database. Each object is tagged
+/// with its index. A final entry, tagged `LAST`, holds the last handle that was assigned.
 fn encode(certificates: &Certificates) -> Zeroizing<Vec<u8>> {
     let encode = |certificate: &StoredCertificate| {
         let handle = certificate.handle.0.to_be_bytes();

@@ -31,8 +31,8 @@ pub(crate) fn check_capacity<'a>(
     let has_capacity = if max_keys != MAX_KEYS_OF_TYPE {
         all <= max_keys
     } else if all <= MAX_KEYS {
-        // Every HSM type has room for at least `MAX_KEYS` keys, so there is no need to look up the
-        // type.
+        // Every HSM type has room for at least `MAX_KEYS` keys, so the keys fit. This saves reading
+        // the HSM type from the database to find its quota.
         true
     } else {
         let (room, asymmetric_room) = hsm_type::read(state)?.room_for_keys();
@@ -48,8 +48,8 @@ mod tests {
     use crate::store::{KeyIndex, KeyRow, Store};
     use crate::types::{HsmType, KeyTemplate, KeyType};
 
-    /// Creates a store with `secret` secret keys and `public` public keys. They are dummies that
-    /// can't be decrypted.
+    /// Creates an in-memory store with the given numbers of secret and public keys. The keys are
+    /// dummies that can't be decrypted.
     fn state(hsm_type: HsmType, secret: u64, public: u64) -> Store {
         let mut state = Store::in_memory().unwrap();
         let change = state.change().unwrap();

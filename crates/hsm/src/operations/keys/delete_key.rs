@@ -126,9 +126,9 @@ mod tests {
         let mut session = logged_in(&cluster, "alice");
         let mut request = session.begin(Operation::Delete);
         let template = KeyTemplate::initial(Class::Secret, KeyType::Aes);
-        // Inject a failure into the key lookup before the database lock is taken (skip 1 query),
-        // then into the one under the lock (skip 4). The two queries in between are the permission
-        // check, which reads the session and token key stores.
+        // Deleting a token key reads it from the database before taking the lock (query 1, counting
+        // from 0) and again while holding it (query 4). Make each of these fail in turn. Queries 2
+        // and 3 are the permission check, which reads the session and token key stores.
         for skipped in [1, 4] {
             let key = request.generate_key(KeyType::Aes, 32, &template).into_result().unwrap();
             races::fail_query("FROM keys WHERE handle", skipped);

@@ -24,8 +24,9 @@ impl Admitted<'_> {
     /// Edits a key, retrying if it is modified concurrently. `check` runs under the database lock,
     /// right before a token key is written.
     ///
-    /// If `edit` sets `token`, a session key becomes a token key. It keeps its handle, and is in at
-    /// least one of the two stores at all times.
+    /// If `edit` sets `token`, a session key becomes a token key with the same handle. It is
+    /// written to the cluster's database before it is removed from the session's key store, so it
+    /// is never missing from both.
     pub(super) fn edit(
         &mut self,
         action: Action,
@@ -36,8 +37,8 @@ impl Admitted<'_> {
     ) -> Outcome<((), Vec<NodeStatus>)> {
         loop {
             let edit = self.prepare_edit(action, handle, &open, &edit)?;
-            // Skip the write if nothing changed. That happens when the same request is sent to each
-            // node in turn, because the first one has already applied it.
+            // Skip the write if the edit changed nothing. This happens when a request is sent to
+            // each node in turn, and an earlier node has already made the change.
             if edit.key == edit.before || self.write_edit(&edit, &check)? {
                 return Ok(((), edit.nodes));
             }
@@ -109,8 +110,8 @@ impl Admitted<'_> {
                     if needs_unique_id && keys::id_is_taken(&state, key)? {
                         return Err(ReturnCode::DUPLICATE_KEY_ID.into());
                     }
-                    // Put the handle in both fields of the audit event, which tells the log's
-                    // reader that the key is being copied to other HSMs.
+                    // An audit event has two key handle fields. Putting this handle in both is how
+                    // the audit log shows that a key is being copied to other HSMs.
                     self.announced.name_keys(&[(handle, true); 2]);
                 }
                 if key.shared_with != before.shared_with && !tokens::has_approvers(&state, key)? {

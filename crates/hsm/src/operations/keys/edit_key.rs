@@ -48,10 +48,11 @@ impl Admitted<'_> {
     }
 
     /// Copies a key, applying `template` as [`Admitted::edit_key`] does. The copy has the same
-    /// users and quorum. A non-modifiable key can only be copied unchanged, except for TOKEN.
+    /// users and quorum. If the key isn't modifiable, TOKEN is the only attribute that `template`
+    /// may change.
     ///
-    /// Fails with the same codes as [`Admitted::edit_key`], or if the copy can't be stored, for
-    /// example because the store is full or its ID must be unique.
+    /// Fails with the same codes as [`Admitted::edit_key`]. Also fails if the copy can't be stored,
+    /// for example because the store is full or duplicate key IDs aren't allowed.
     pub fn copy_key(&mut self, handle: Handle, template: &KeyTemplate) -> Answer<Handle> {
         self.announce_new(Action::Create, template.token);
         let copied = self.open_own_key(handle).and_then(|mut open| {

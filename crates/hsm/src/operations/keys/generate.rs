@@ -169,8 +169,9 @@ impl Admitted<'_> {
         let pair = match kind {
             PairKind::Ec(curve) => engine.generate_ec(curve, random)?,
             PairKind::Rsa { modulus_bits, exponent } => {
-                // Move the random generator into the computation, which may run on a worker thread.
-                // The session keeps a substitute until the computation hands the original back.
+                // RSA key generation may run on a worker thread, so it has to own the session's
+                // random number generator. Swap in a temporary generator, and restore the original
+                // afterward.
                 let meanwhile = random::beside(random);
                 let mut random = std::mem::replace(random, meanwhile);
                 let generate = move || {

@@ -53,9 +53,10 @@ pub struct ImportKey {
 /// The last step that an import reached.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd)]
 pub enum ImportStep {
-    /// Wrapping the key for transport.
+    /// The first step, which wraps the plaintext key for transport to the HSM.
     Wrap,
-    /// Validating the new key's sharing and quorum settings.
+    /// The second step, which validates the options for the new key, such as its sharing and quorum
+    /// settings.
     Template,
     /// Unwrapping the key in the HSM.
     Unwrap,
@@ -64,9 +65,9 @@ pub enum ImportStep {
 /// The last step that an export reached.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd)]
 pub enum ExportStep {
-    /// Wrapping the key in the HSM.
+    /// The first step, in which the HSM wraps the key that is being exported.
     Wrap,
-    /// Unwrapping the key for the client.
+    /// The second step, which unwraps the result to give the caller the plaintext key.
     Unwrap,
 }
 
@@ -109,7 +110,10 @@ impl Admitted<'_> {
     }
 
     /// Exports a secret key as raw bytes, or a private key as PKCS#8. Only the owner may do this.
-    /// With `host_key`, the client does the unwrapping. Also returns the last step reached.
+    ///
+    /// The key is wrapped with `wrapping_key` and then unwrapped, and the returned `ExportStep`
+    /// shows how far that got. If `host_key` holds the wrapping key's bytes, the client does the
+    /// unwrapping instead of the HSM.
     ///
     /// The wrapping key needs WRAP. Without `host_key`, it also needs DECRYPT to export a private
     /// key, or UNWRAP to export a secret key.
