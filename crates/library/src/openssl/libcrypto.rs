@@ -1,5 +1,8 @@
-//! Bindings to libcrypto. Symbols are resolved at run time in the file that loads the library, so
-//! one build works with OpenSSL 1.1.1 and later, even when OpenSSL is linked into the program.
+//! Bindings to libcrypto, OpenSSL's cryptography library.
+//!
+//! The functions are looked up at run time, in whichever libcrypto loaded kmu's engine or provider.
+//! One build of kmu therefore works with OpenSSL 1.1.1 and later, even when OpenSSL is statically
+//! linked into the program.
 
 use std::ffi::{CStr, CString, c_char, c_int, c_ulong, c_void};
 use std::fmt;
@@ -72,8 +75,9 @@ macro_rules! functions {
             /// The library must be libcrypto.
             pub unsafe fn find(library: &SharedObject) -> Result<Self, LoadError> {
                 Ok(Self {
-                    // SAFETY: libcrypto has functions of these types under these names since
-                    // version 1.1.1, and doesn't change them.
+                    // SAFETY: the caller guarantees that `library` is libcrypto. Each declared type
+                    // matches the C function of that name, whose prototype is the same in every
+                    // version from 1.1.1 on that exports it.
                     $($name: unsafe {
                         let found = library.find(concat!(stringify!($name), "\0"));
                         let found = found.ok_or(LoadError::Missing(stringify!($name)))?;
@@ -139,7 +143,8 @@ pub type Lookup =
     unsafe extern "C" fn(*mut Engine, *mut *const c_void, *mut *const c_int, c_int) -> c_int;
 
 functions! {
-    /// The functions that an engine needs in order to offer OpenSSL's built-in algorithms.
+    /// The libcrypto functions for looking up OpenSSL's own digests and `EVP_PKEY` methods, and
+    /// registering them with an engine.
     BuiltinFunctions
     ENGINE_set_digests(*mut Engine, Lookup) -> c_int;
     ENGINE_set_pkey_meths(*mut Engine, Lookup) -> c_int;
@@ -227,11 +232,13 @@ pub struct Libcrypto {
     number: c_int,
 }
 
-/// The bindings to the first libcrypto that loaded this library, or the error from resolving them.
+/// The process-wide libcrypto bindings, or the error from looking up the functions. The first call
+/// to `Libcrypto::load` sets this, and later calls reuse it.
 static LIBCRYPTO: OnceLock<Result<Libcrypto, LoadError>> = OnceLock::new();
 
 impl Libcrypto {
-    /// Resolves the functions and registers kmu's error strings, once per process.
+    /// Looks up the libcrypto functions in `library` and registers kmu's error strings. This
+    /// happens once per process, and later calls return the first result.
     ///
     /// # Safety
     /// The library must be libcrypto.

@@ -19,7 +19,8 @@ use super::{KeyReference, Padding};
 pub struct Methods {
     pub rsa: *const RsaMethod,
     pub ec: *const EcMethod,
-    /// OpenSSL's built-in functions, for ordinary keys that don't come from a reference PEM.
+    /// OpenSSL's own RSA signing function. This and the next two fields are the fallbacks for
+    /// ordinary software keys, as opposed to keys whose PEM file refers to a key in the HSM.
     sign_rsa: Transform,
     decrypt_rsa: Transform,
     sign_ec: SignHash,
@@ -41,8 +42,8 @@ pub unsafe fn load(
     library: &SharedObject,
     generates_keys: bool,
 ) -> Result<&'static Methods, LoadError> {
-    // SAFETY: the caller guarantees that `library` is libcrypto, whose signatures the `libcrypto`
-    // module declares.
+    // SAFETY: the caller guarantees that `library` is libcrypto, so its functions have the types
+    // declared in the `libcrypto` module.
     let make = || unsafe {
         let functions = &Libcrypto::load(library)?.functions;
         let builtin = (functions.RSA_PKCS1_OpenSSL)();
@@ -203,6 +204,8 @@ unsafe fn transform<T: AsRef<[u8]>>(
     }
 }
 
+/// Signs with an RSA private key. This is the `priv_enc` callback of kmu's `RSA_METHOD`.
+///
 /// # Safety
 /// As for [`transform`].
 unsafe extern "C" fn sign_rsa(
@@ -218,6 +221,8 @@ unsafe extern "C" fn sign_rsa(
     }
 }
 
+/// Decrypts with an RSA private key. This is the `priv_dec` callback of kmu's `RSA_METHOD`.
+///
 /// # Safety
 /// As for [`transform`].
 unsafe extern "C" fn decrypt_rsa(

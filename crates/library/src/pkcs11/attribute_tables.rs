@@ -1,33 +1,44 @@
-//! The attributes that each library accepts and returns. Each table has a row per attribute and a
-//! symbol per kind of key.
+//! Tables of the key attributes that each emulated library accepts in templates and lets programs
+//! read.
 //!
-//! In templates, `+` means accepted, `!` required, `1` must be true, `0` must be false or empty,
-//! `r` read-only, `i` ignored, `a` rejected as a bad argument, `=` must equal `CKA_SIGN` or
-//! `CKA_VERIFY`, and `-` rejected, except for some booleans with the value that the key would have
-//! anyway. For reads, `v` means readable, `s` always sensitive, `x` readable unless the key is
-//! sensitive or can't be exported in plaintext, and `-` not present.
+//! A table has one row per attribute, and one column per kind of access (generate, create, unwrap,
+//! derive and read). Each cell is a string of nine symbols, one per kind of key, in this order: EC
+//! private, EC public, RSA private, RSA public, AES, Triple DES, generic secret, ML-DSA private and
+//! ML-DSA public. For example, `---!-----` means that RSA public keys require the attribute and
+//! other keys reject it.
+//!
+//! In the four template columns, the attribute is accepted (`+`), required (`!`), ignored (`i`),
+//! rejected (`-`), rejected as read-only (`r`), or rejected with `CKR_ARGUMENTS_BAD` (`a`). Other
+//! symbols restrict its value: it must be true (`1`), false or empty (`0`), or equal to `CKA_SIGN`
+//! or `CKA_VERIFY` (`=`). Despite a `-`, a template may set some flags to the value that applies
+//! anyway, such as `CKA_SIGN` to false on a public key.
+//!
+//! In the read column, the attribute is readable (`v`), always sensitive (`s`), or absent (`-`).
+//! `x` means readable unless the key is sensitive or can't be exported in plaintext.
 
 use cryptoki_sys::*;
 
 use super::vendor::PARAMETER_SET;
 
-/// How an attribute is accessed. Selects a column of the tables.
+/// The way that a PKCS#11 call uses a key attribute. Each variant corresponds to one column of the
+/// attribute tables in this module.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Access {
-    /// Set in the template of `C_GenerateKey` or `C_GenerateKeyPair`. Templates that modify or copy
-    /// a key use this column, too.
+    /// The attribute is in a template for `C_GenerateKey` or `C_GenerateKeyPair`. Templates that
+    /// modify or copy a key are checked against the same rules.
     Generate,
-    /// Set in the template of `C_CreateObject`.
+    /// The attribute is in a template for `C_CreateObject`.
     Create,
-    /// Set in the template of `C_UnwrapKey`.
+    /// The attribute is in a template for `C_UnwrapKey`.
     Unwrap,
-    /// Set in the template of `C_DeriveKey`.
+    /// The attribute is in a template for `C_DeriveKey`.
     Derive,
-    /// Read from an existing key.
+    /// The attribute is being read from an existing key.
     Read,
 }
 
-/// One table row: an attribute's symbols, indexed by access and then by key kind.
+/// The rules for one key attribute. Each rule is one character, such as `!` for required (see the
+/// module docs), and `symbols` is indexed by `Access` and then by `KeyKind::column`.
 pub struct KeyAttributeRow {
     pub attribute: CK_ATTRIBUTE_TYPE,
     pub symbols: [&'static [u8; 9]; 5],
@@ -42,9 +53,8 @@ macro_rules! rows {
     };
 }
 
-/// The base table, which each library's own tables override. Within a column, the symbols are for
-/// EC private and public, RSA private and public, AES, Triple DES, generic secret, and ML-DSA
-/// private and public keys.
+/// The key attribute rules that the libraries share. A library's own tables take precedence. See
+/// the module docs for how to read the rows.
 #[rustfmt::skip]
 pub const COMMON: &[KeyAttributeRow] = rows! {
     //                    generate     create       unwrap       derive       read
@@ -73,7 +83,8 @@ pub const COMMON: &[KeyAttributeRow] = rows! {
     CKA_UNWRAP_TEMPLATE   b"+-+-++---" b"+-+-++---" b"---------" b"----++---" b"v-v-vv---"
 };
 
-/// Client SDK 5's additions to the base table. Client SDK 3 and Azure's library inherit them.
+/// The key attribute rules that Client SDK 5 adds to `COMMON`. Client SDK 3 and Azure's library
+/// inherit them. See the module docs for how to read the rows.
 #[rustfmt::skip]
 pub const AWS: &[KeyAttributeRow] = rows! {
     //                    generate     create       unwrap       derive       read
@@ -97,7 +108,8 @@ pub const AWS: &[KeyAttributeRow] = rows! {
     CKA_CHECK_VALUE       b"rrrrrrr--" b"rrrrrrr--" b"---------" b"----rrr--" b"vvvvvv---"
 };
 
-/// Overrides shared by Client SDK 3 and Azure's library.
+/// The key attribute rules that replace those in `AWS` and `COMMON` for both Client SDK 3 and
+/// Azure's library. See the module docs for how to read the rows.
 #[rustfmt::skip]
 pub const SDK_3_AND_AZURE: &[KeyAttributeRow] = rows! {
     //                 generate     create       unwrap       derive       read
@@ -107,7 +119,8 @@ pub const SDK_3_AND_AZURE: &[KeyAttributeRow] = rows! {
     CKA_VERIFY_RECOVER b"---+-----" b"---+-----" b"---------" b"---------" b"---v-----"
 };
 
-/// Overrides for Client SDK 3 only.
+/// The key attribute rules specific to Client SDK 3, which take precedence over the shared tables.
+/// See the module docs for how to read the rows.
 #[rustfmt::skip]
 pub const SDK_3: &[KeyAttributeRow] = rows! {
     //                    generate     create       unwrap       derive       read
@@ -128,7 +141,9 @@ pub const ANY_MODIFIABLE: &[KeyAttributeRow] = rows! {
     CKA_MODIFIABLE     b"iiiiiii++" b"iiiiiii--" b"i-i-iii--" b"----iii--" b"vvvvvvvvv"
 };
 
-/// Overrides for Azure's library only, which doesn't store all of these attributes.
+/// The key attribute rules specific to Azure's library, which take precedence over the shared
+/// tables. That library accepts some attributes without storing them, such as `CKA_PRIME_1`. See
+/// the module docs for how to read the rows.
 #[rustfmt::skip]
 pub const AZURE_ONLY: &[KeyAttributeRow] = rows! {
     //                 generate     create       unwrap       derive       read
@@ -141,8 +156,8 @@ pub const AZURE_ONLY: &[KeyAttributeRow] = rows! {
     CKA_COEFFICIENT    b"---------" b"--+------" b"---------" b"---------" b"---------"
 };
 
-/// Overrides for the plain token (`KMU_PKCS11=standard`), which handles these attributes as PKCS#11
-/// specifies.
+/// The key attribute rules for standard mode (`KMU_PKCS11=standard`), which follow the PKCS#11
+/// specification and take precedence over `COMMON`. See the module docs for how to read the rows.
 #[rustfmt::skip]
 pub const PLAIN: &[KeyAttributeRow] = rows! {
     //                      generate     create       unwrap       derive       read

@@ -15,9 +15,11 @@ const APPLICATION_FILE: &str = "azcloudhsm_application.cfg";
 /// OpenSSL's NIDs for P-256 and P-384.
 const SIGNING_CURVES: [u32; 2] = [415, 715];
 
-/// Whether the program's configuration file, in the current directory or beside the program,
-/// specifies where to store certificates. kmu stores them in the cluster, whatever the URL is. The
-/// file is optional, so an unreadable one counts as missing.
+/// Returns whether `azcloudhsm_application.cfg` enables certificate storage by setting
+/// `CERTSTORAGE_URL`. The URL itself is unused, because kmu stores certificates in the cluster.
+///
+/// Looks for the file in the current directory and then next to the executable. The file is
+/// optional, so an unreadable one counts as missing.
 pub fn has_certificate_storage() -> bool {
     let beside_program = std::env::current_exe().map(|it| it.with_file_name(APPLICATION_FILE));
     let files = [Path::new(APPLICATION_FILE)].into_iter().chain(beside_program.as_deref());

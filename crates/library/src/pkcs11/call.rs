@@ -27,7 +27,8 @@ pub struct Call<'a> {
 }
 
 impl Call<'_> {
-    /// Sends this call's request to the cluster, on a connection that no other thread is using.
+    /// Sends a request to the cluster on behalf of the current PKCS#11 function. `run` performs the
+    /// request, on a connection that no other thread is using.
     pub fn send<T>(
         self,
         operation: Operation,
@@ -45,8 +46,11 @@ impl Call<'_> {
         self.token.with(|session| update(session, request(self.function, operation), run))
     }
 
-    /// Like [`Call::update`], but never uses the guest session (the HSM session for keys that need
-    /// no login). Used for certificates, data objects and a crypto officer's requests.
+    /// Sends a request to the cluster and syncs its changes to disk. Used for certificates, data
+    /// objects and a crypto officer's requests.
+    ///
+    /// Unlike [`Call::update`], this never uses the separate HSM session for keys that need no
+    /// login.
     pub fn on_cluster<T>(
         self,
         operation: Operation,
@@ -83,7 +87,8 @@ impl Call<'_> {
             let same = FindKey { id: Some(id), class: Some(class), ..FindKey::default() };
             Ok(is_named && request.find_key(&same).into_result()?.len() > 1)
         });
-        // Ignore a failed search: the key has already been created, so the call must succeed.
+        // If the search for duplicates failed, skip the warning. The key has already been created,
+        // so the call must succeed.
         if found.unwrap_or(false) {
             FRONTEND.log.warn(&"another key has the same CKA_ID, which hsm1.medium would reject");
         }
@@ -130,8 +135,9 @@ pub fn end<T>(operation: &mut Option<T>) -> Result<T> {
     operation.take().ok_or(Error::CKR_OPERATION_NOT_INITIALIZED)
 }
 
-/// Fails if `is_wrong`, which means that a single-part call was made during a multi-part operation.
-/// The real library returns an incorrect result instead of failing.
+/// Rejects a single-part call, such as `C_Digest`, made in the middle of a multi-part operation.
+/// The caller detects that case and passes it as `is_wrong`. The real library returns an incorrect
+/// result instead of failing.
 pub fn check_order(is_wrong: bool) -> Result<()> {
     let reason =
         "a multi-part operation is in progress: finish it with the matching Final function";

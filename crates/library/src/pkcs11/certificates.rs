@@ -1,4 +1,5 @@
-//! The attributes of certificates and data objects, and storage for those that are session objects.
+//! Validates and reads the attributes of certificates and data objects. Also holds the certificates
+//! and data objects that last only as long as their session.
 
 use cryptoki_sys::*;
 use kmu_hsm::StoredCertificate;
@@ -11,12 +12,15 @@ use super::objects::AttributeData;
 use super::rules::Rules;
 use super::template::{self, TemplateAttribute};
 
-/// An attribute type, its rule symbol (see `attribute_tables`) and its maximum length in bytes.
+/// The rule for one attribute: its type, a one-character code such as `!` for required (see
+/// `attribute_tables`), and its maximum length in bytes.
 pub type ObjectAttributeRow = (CK_ATTRIBUTE_TYPE, u8, usize);
 
-/// The attributes of a certificate. The plain token (`KMU_PKCS11=standard`) accepts any valid value
-/// for the booleans and the category, and so does Azure's library, except for `CKA_PRIVATE`. If one
-/// of those isn't stored, it reads as its rule symbol: `1` is true, and `0` is false or zero.
+/// The attributes that a certificate can have.
+///
+/// A row marked `1` must be true, and a row marked `0` must be false or zero. In standard mode
+/// (`KMU_PKCS11=standard`) and Azure's library, those are just defaults, and a template can set any
+/// valid value. The exception is `CKA_PRIVATE`, which must still be false in Azure's library.
 const CERTIFICATE: [ObjectAttributeRow; 19] = [
     (CKA_CLASS, b'!', 8),
     (CKA_CERTIFICATE_TYPE, b'!', 8),
@@ -94,7 +98,7 @@ impl SessionObjects {
         Ok(&self.all[self.index(handle)?].1)
     }
 
-    /// Sets the given attributes on an object and keeps its others.
+    /// Sets the given attributes on an object. Its other attributes are unchanged.
     pub fn edit(&mut self, handle: Handle, attributes: &[(u32, &[u8])]) -> Result<()> {
         let index = self.index(handle)?;
         self.all[index].1.edit(attributes);
@@ -119,8 +123,8 @@ pub fn is_session_object(handle: Handle) -> bool {
     handle.0 & SESSION_FLAG == SESSION_FLAG
 }
 
-/// Whether a `CKA_CLASS` entry is `CKO_CERTIFICATE` or, on the plain token (`KMU_PKCS11=standard`),
-/// `CKO_DATA`.
+/// Returns whether a template's `CKA_CLASS` is one that this module handles: `CKO_CERTIFICATE`, or
+/// also `CKO_DATA` in standard mode (`KMU_PKCS11=standard`).
 pub fn is_class(rules: &Rules, class: &TemplateAttribute<'_>) -> bool {
     match class.number() {
         Ok(CKO_DATA) => rules.is_standard,
@@ -138,7 +142,8 @@ pub fn stored(certificate: &StoredCertificate, attribute: CK_ATTRIBUTE_TYPE) -> 
     certificate.attributes.iter().find(is_match).map(|(_, value)| value.as_slice())
 }
 
-/// The object's class. Only data objects store `CKA_CLASS`.
+/// Returns `CKO_DATA` or `CKO_CERTIFICATE`. Both are stored as a `StoredCertificate`, and a data
+/// object is recognized by having a stored `CKA_CLASS`.
 pub fn class(certificate: &StoredCertificate) -> CK_OBJECT_CLASS {
     if stored(certificate, CKA_CLASS).is_some() { CKO_DATA } else { CKO_CERTIFICATE }
 }
@@ -197,7 +202,8 @@ pub fn attributes_to_store<'a>(
         let takes_any = rules.is_standard || rules.is_azure && *attribute != CKA_PRIVATE;
         let is_free =
             takes_any && matches!(symbol, b'0' | b'1') && entry.value.len() == *max_length;
-        // Azure stores certificates outside the HSM, and its sample code uses a 256-byte ID.
+        // Azure keeps certificates outside the HSM, so the HSM's limits on ID and label length
+        // don't apply. Its sample code uses a 256-byte ID, for example.
         let is_long = rules.is_azure && matches!(*attribute, CKA_ID | CKA_LABEL);
         let max_length = if is_long { &(32 << 10) } else { max_length };
         let is_boolean = *max_length == 1;
@@ -242,7 +248,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn deleting_a_session_object_twice_fails_and_keeps_the_others() {
+    fn second_delete_of_a_session_object_fails_and_leaves_other_objects_intact() {
         let mut objects = SessionObjects::default();
         let [first, second] = [1, 2].map(|session| objects.add(session, &[]));
         assert!(objects.delete(first).is_ok());

@@ -175,8 +175,8 @@ fn tag_length(bits: CK_ULONG) -> Result<usize> {
     length.map(|bits| bits / 8).ok_or_else(|| invalid("ulTagBits must be a multiple of 8"))
 }
 
-/// Returns the OAEP hash function. Rejects a label, except on the plain token
-/// (`KMU_PKCS11=standard`).
+/// Returns the hash function that the OAEP parameters select. Fails if they include a label, unless
+/// the library is in standard mode (`KMU_PKCS11=standard`).
 fn oaep_hash(rules: &Rules, oaep: &OaepParameters<'_>) -> Result<Hash> {
     if oaep.label.is_some() && !rules.is_standard {
         let reason =

@@ -1,5 +1,5 @@
-//! Context-specific login: on the plain token (`KMU_PKCS11=standard`), a key with
-//! `CKA_ALWAYS_AUTHENTICATE` requires the PIN again for every signature and decryption.
+//! Context-specific login (`CKU_CONTEXT_SPECIFIC`). In standard mode (`KMU_PKCS11=standard`), a key
+//! with `CKA_ALWAYS_AUTHENTICATE` requires the PIN again for every signature and decryption.
 
 use cryptoki_sys::*;
 use kmu_hsm::attribute::Attribute;
@@ -17,8 +17,8 @@ pub struct ContextLogin {
 }
 
 impl ContextLogin {
-    /// Creates the login state for a new operation with `key`. `ability` is the attribute that
-    /// permits the operation, such as `Attribute::Sign`.
+    /// Determines whether an operation that is starting with `key` must wait for the PIN. `ability`
+    /// identifies the operation, such as `Attribute::Sign` for signing.
     pub fn new(rules: &Rules, key: &Key, ability: Attribute) -> Self {
         let is_private = matches!(ability, Attribute::Sign | Attribute::Decrypt);
         Self { is_pending: rules.is_standard && is_private && extra_attributes::needs_pin(key) }

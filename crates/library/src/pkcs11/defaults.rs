@@ -1,9 +1,12 @@
-//! Default values for the boolean attributes that a template omits. Each table has a row per
-//! attribute and a symbol per object class.
+//! Default values for the boolean attributes that a template omits.
 //!
-//! `1` means true and `0` false. `+` means true if the key can have the attribute, `g` true if the
-//! key is generated, and `u` true if it is unwrapped. `-` means no default, which for a key is
-//! false.
+//! Each table row gives an attribute's default as five symbols, one each for public keys, private
+//! keys, secret keys, certificates and data objects. For example, `-10--` means true for private
+//! keys and false for secret keys.
+//!
+//! Besides `1` (true) and `0` (false), a default can be conditional: true if the key can have the
+//! attribute (`+`), if it is generated (`g`), or if it is unwrapped (`u`). With `-`, the table sets
+//! nothing, so on a key the attribute stays false.
 
 use cryptoki_sys::*;
 
@@ -14,7 +17,7 @@ pub struct Defaults(&'static [&'static [DefaultsRow]]);
 
 type DefaultsRow = (CK_ATTRIBUTE_TYPE, &'static [u8; 5]);
 
-/// The object classes, in the order of the symbols in a row.
+/// The object class that each of the five characters in a `DefaultsRow` applies to.
 const CLASSES: [CK_OBJECT_CLASS; 5] =
     [CKO_PUBLIC_KEY, CKO_PRIVATE_KEY, CKO_SECRET_KEY, CKO_CERTIFICATE, CKO_DATA];
 
@@ -27,8 +30,8 @@ pub const STANDARD: Defaults = Defaults(&[&[
     (CKA_COPYABLE,    b"11111"),
     (CKA_DESTROYABLE, b"11111"),
     (CKA_DERIVE,      b"000--"),
-    // PKCS#11 leaves the defaults below up to the token, except that secret keys default to
-    // non-sensitive and unwrapped keys to extractable.
+    // The remaining defaults are mostly kmu's choice, because PKCS#11 leaves them to the token. It
+    // does specify that secret keys are non-sensitive and unwrapped keys are extractable.
     (CKA_SENSITIVE,   b"-10--"),
     (CKA_EXTRACTABLE, b"1uu--"),
     (CKA_PRIVATE,     b"01100"),
@@ -40,11 +43,12 @@ pub const STANDARD: Defaults = Defaults(&[&[
     (CKA_VERIFY,      b"+-+--"),
 ]]);
 
-/// The defaults of AWS's libraries. Certificates need none, because each of their boolean
-/// attributes has a fixed value.
+/// The default attribute values in AWS's libraries. Certificates have no defaults, because each of
+/// their boolean attributes has a fixed value.
 pub const CLOUDHSM: Defaults = Defaults(&[CLOUDHSM_KEYS]);
 
-/// The defaults of Azure's library.
+/// The default attribute values in Azure's library. They are the same as AWS's, except that
+/// certificates are copyable.
 pub const AZURE: Defaults = Defaults(&[CLOUDHSM_KEYS, &[(CKA_COPYABLE, b"---1-")]]);
 
 #[rustfmt::skip]
@@ -60,8 +64,8 @@ const CLOUDHSM_KEYS: &[DefaultsRow] = &[
 ];
 
 impl Defaults {
-    /// Returns a new object's default attributes. `can_have` supplies the value of attributes
-    /// marked `+`.
+    /// Returns the default boolean attributes for a new object of this class. Some attributes
+    /// default to true if the key can have them (`+` in the tables), which `can_have` decides.
     pub fn of(
         &self,
         class: CK_OBJECT_CLASS,

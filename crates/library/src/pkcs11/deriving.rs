@@ -168,8 +168,11 @@ fn counter_input(parts: &[(CK_ULONG, &[u8])]) -> Result<Vec<CounterInput>> {
     Ok(input)
 }
 
-/// Parses a counter or length format, and returns the width in bytes. The standard's structure
-/// starts with `bLittleEndian`, one byte padded to a `CK_ULONG`.
+/// Parses the format of the KDF's counter or length field, and returns the field's width in bytes.
+///
+/// The format is either just a width in bits, or a PKCS#11 structure such as
+/// `CK_SP800_108_COUNTER_FORMAT`. There the width follows `bLittleEndian`, a one-byte flag that is
+/// padded to a `CK_ULONG` and must be false.
 fn width(format: &[u8]) -> Result<usize> {
     let bits = match (parameter::numbers(format), parameter::numbers(format)) {
         (Some([bits]), _) => bits,

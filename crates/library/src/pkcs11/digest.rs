@@ -31,7 +31,8 @@ impl DigestOperation {
         self.hasher.update(part);
     }
 
-    /// Implements `C_DigestKey`, which only the plain token (`KMU_PKCS11=standard`) supports.
+    /// Adds a secret key's value to the digest. This implements `C_DigestKey`, which is supported
+    /// only in standard mode (`KMU_PKCS11=standard`).
     pub fn add_key(&mut self, call: Call<'_>, key: CK_OBJECT_HANDLE) -> Result<()> {
         let handle = call.object(key)?;
         let value = call.send(Operation::Use, |request| {
@@ -45,7 +46,8 @@ impl DigestOperation {
         Ok(())
     }
 
-    /// The digest length in bytes. `is_all` is true for a single-part call.
+    /// Returns the digest length in bytes. Fails if a single-part call (`is_all`) is made after the
+    /// operation has become multi-part.
     pub fn length(&self, is_all: bool) -> Result<usize> {
         check_order(is_all && self.has_parts)?;
         Ok(self.hash.length())

@@ -1,9 +1,9 @@
-//! Ed25519 keys in the form that PKCS#11 3.0 defines: type `CKK_EC_EDWARDS` with the point in a DER
-//! OCTET STRING.
+//! Ed25519 keys in the standard form that PKCS#11 3.0 defines: type `CKK_EC_EDWARDS`, with the
+//! point in a DER OCTET STRING.
 //!
-//! CloudHSM exposes the same keys as `CKK_EC`, with a SubjectPublicKeyInfo as the point. Programs
-//! expect a key to keep the form it was created in, so a key has the standard form only on a plain
-//! token, and only if its `CKA_EC_PARAMS` was stored.
+//! CloudHSM exposes the same keys as `CKK_EC`, with a SubjectPublicKeyInfo as the point. A key must
+//! read back in the form that it was created in, so one created as `CKK_EC_EDWARDS` is tagged with
+//! a stored `CKA_EC_PARAMS`. The tag takes effect only in standard mode (`KMU_PKCS11=standard`).
 
 use cryptoki_sys::*;
 use kmu_client::{Client, curve_oid};
@@ -22,12 +22,14 @@ const NAME: &[u8] = b"\x13\x0cedwards25519";
 /// The length of an Ed25519 private or public key, in bytes.
 const LENGTH: usize = 32;
 
-/// Whether the key was created as `CKK_EC_EDWARDS`.
+/// Returns whether the key was created with the standard PKCS#11 type for Ed25519,
+/// `CKK_EC_EDWARDS`, rather than CloudHSM's `CKK_EC`.
 pub fn has_standard_form(key: &Key) -> bool {
     key.is_edwards() && extra_attributes::get(key, CKA_EC_PARAMS).is_some()
 }
 
-/// Marks a new key as `CKK_EC_EDWARDS` by storing the template's `CKA_EC_PARAMS`.
+/// Makes a new key an Ed25519 key of the standard type, `CKK_EC_EDWARDS`. This stores
+/// `CKA_EC_PARAMS` with the key, which is what `has_standard_form` looks for.
 pub fn set_standard_form(key: &mut KeyTemplate, template: &[TemplateAttribute<'_>]) -> Result<()> {
     let identifier = curve_oid(&ED25519);
     let name = match find(template, CKA_EC_PARAMS) {

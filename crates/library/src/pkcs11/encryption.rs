@@ -39,7 +39,7 @@ impl<'a> Chunk<'a> {
 
 /// The result of a call that writes to the program's output buffer.
 pub enum BufferOutput {
-    /// Output that fits the buffer.
+    /// The bytes to copy into the caller's output buffer, which is large enough for them.
     Data(Vec<u8>),
     /// Like `Data`, but for plaintext, which is wiped on drop.
     Secret(Zeroizing<Vec<u8>>),
@@ -137,9 +137,9 @@ pub fn run(
     check_order(running.has_parts && matches!(data, Chunk::All(_)))?;
     let max_output = running.max_output(data);
     let Some(capacity) = capacity else {
-        // For non-empty input to an `Update` call, the plain token (`KMU_PKCS11=standard`) asks for
-        // at least 1 byte. Some programs pass NULL for a 0-byte buffer, which would look like
-        // another length query, so the input would be lost.
+        // In standard mode (`KMU_PKCS11=standard`), report a size of at least 1 byte if an `Update`
+        // call has input. Given a size of 0, some programs pass a NULL buffer next. That would look
+        // like another length query, and the input would be lost.
         let needs_buffer = call.token.rules.is_standard && matches!(data, Chunk::Part([_, ..]));
         return Ok(BufferOutput::RequiredLength(max_output.max(needs_buffer.into())));
     };
@@ -147,8 +147,9 @@ pub fn run(
     if running.pending.is_none() && is_known && capacity < max_output {
         return Ok(BufferOutput::RequiredLength(max_output));
     }
-    // The final plaintext length is known only after decryption, so output that doesn't fit is kept
-    // until the caller retries with a larger buffer.
+    // The final plaintext length is known only after decryption, so the output may not fit. If so,
+    // it is saved with a hash of the input, which identifies the caller's retry with a larger
+    // buffer.
     let digest = || signature::Hash::Sha256.of(data.bytes());
     let mut pending = match running.pending.take() {
         Some((pending, of)) if !matches!(data, Chunk::Part(_)) && of == digest() => {
@@ -180,7 +181,8 @@ pub fn run(
     })
 }
 
-/// Checks the input of one call, and sends it to the HSM.
+/// Encrypts or decrypts one chunk of data in the HSM. First checks that the mechanism accepts the
+/// chunk, e.g. that it isn't too long.
 fn process_chunk(
     call: Call<'_>,
     running: &mut CipherOperation,

@@ -13,8 +13,8 @@ pub struct Error {
     pub code: CK_RV,
     /// The cause and how to fix it, for the log.
     pub reason: Cow<'static, str>,
-    /// Whether fault injection produced this PKCS#11 code, by specifying it or by ending the
-    /// session. False for a fault that only specified an HSM return code.
+    /// Whether `code` comes from an injected fault that either names a PKCS#11 code or closes the
+    /// sessions. This is false if the fault just injects an HSM return code.
     pub is_injected: bool,
     /// The HSM's own return code, if it rejected the request.
     pub hsm_code: Option<ReturnCode>,
@@ -100,8 +100,11 @@ advice! {
     CKR_USER_NOT_LOGGED_IN: "call C_Login with CKU_USER and the PIN user:password",
 }
 
-/// Maps HSM return codes to PKCS#11 codes. All others become `CKR_FUNCTION_FAILED`, unless the
-/// status has a reason with its own code. A library's rules can override the result.
+/// The PKCS#11 code for each HSM return code. An HSM code that isn't listed becomes
+/// `CKR_FUNCTION_FAILED`.
+///
+/// A few specific causes, such as `Reason::NotDestroyable`, take precedence over this table.
+/// `Rules::translate` can then override the result for a particular library.
 const CODES: [(ReturnCode, CK_RV); 18] = [
     (ReturnCode::INVALID_HANDLE, CKR_KEY_HANDLE_INVALID),
     (ReturnCode::USE_NOT_PERMITTED, CKR_KEY_FUNCTION_NOT_PERMITTED),

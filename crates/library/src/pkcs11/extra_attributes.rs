@@ -1,5 +1,5 @@
-//! Key attributes that only the plain token (`KMU_PKCS11=standard`) stores. They are kept in the
-//! key's record, and the command-line tools ignore them.
+//! Key attributes that CloudHSM doesn't store but standard mode (`KMU_PKCS11=standard`) does, such
+//! as `CKA_START_DATE`. They are kept in the key's record, and the command-line tools ignore them.
 
 use cryptoki_sys::*;
 use kmu_hsm::KeyTemplate;
@@ -9,7 +9,8 @@ use super::attribute_names;
 use super::error::{Error, Result};
 use super::template_attribute::TemplateAttribute;
 
-/// The extra attributes that a template can set.
+/// The attributes that a template can set and that are stored in `Key::others`, because `Key` has
+/// no field for them.
 pub const ALL: [CK_ATTRIBUTE_TYPE; 9] = [
     CKA_ALLOWED_MECHANISMS, CKA_ALWAYS_AUTHENTICATE, CKA_COPYABLE, CKA_SIGN_RECOVER,
     CKA_VERIFY_RECOVER, CKA_START_DATE, CKA_END_DATE, CKA_SUBJECT, CKA_PUBLIC_KEY_INFO,
@@ -35,8 +36,9 @@ pub fn set(key: &mut KeyTemplate, attribute: CK_ATTRIBUTE_TYPE, value: &[u8]) {
 pub fn apply(key: &mut KeyTemplate, entry: &TemplateAttribute<'_>) -> Result<()> {
     let TemplateAttribute { attribute, value, .. } = *entry;
     match attribute {
-        // Don't store `CKA_COPYABLE` true or `CKA_ALWAYS_AUTHENTICATE` false: they are the
-        // defaults, and a key can't be changed back to them.
+        // Keys are copyable and need no extra PIN by default, so these two values needn't be
+        // stored. There is no earlier value to overwrite, because `check_change` forbids going back
+        // to the default.
         CKA_COPYABLE if entry.boolean()? => {}
         CKA_ALWAYS_AUTHENTICATE if !entry.boolean()? => {}
         CKA_ALWAYS_AUTHENTICATE | CKA_COPYABLE | CKA_SIGN_RECOVER | CKA_VERIFY_RECOVER => {

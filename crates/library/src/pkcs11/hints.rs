@@ -1,11 +1,12 @@
-//! Troubleshooting hints for the log. They vary by library, because each ships with different
-//! tools.
+//! Troubleshooting hints for the log. Each emulated library has its own set, because the tools
+//! differ: Client SDK 5 has `cloudhsm-cli`, for example, and Client SDK 3 has `cloudhsm_mgmt_util`.
 
-/// Library-specific advice to include in the reason for an error.
+/// Advice that is added to logged error messages, worded for one library's tools.
 pub struct Hints {
     pub store_certificates: &'static str,
     pub allow_null_kdf: &'static str,
-    /// The command or function that changes a key's attributes.
+    /// The name of the command or function that error messages suggest for changing a key's
+    /// attributes.
     pub change_keys: &'static str,
     pub change_passwords: &'static str,
 }

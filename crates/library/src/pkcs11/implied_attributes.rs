@@ -1,5 +1,6 @@
-//! Attributes that are derived from the key material: `CKA_VALUE_LEN` and `CKA_PUBLIC_KEY_INFO`.
-//! The plain token (`KMU_PKCS11=standard`) accepts them in a template only if they match the key.
+//! Attributes that are derived from the key material: `CKA_VALUE_LEN` and `CKA_PUBLIC_KEY_INFO`. In
+//! standard mode (`KMU_PKCS11=standard`), a template can include them as long as they match the
+//! key.
 
 use cryptoki_sys::*;
 use kmu_hsm::KeyMaterial;

@@ -13,8 +13,8 @@ use super::template::boolean_type;
 use super::token::Token;
 use super::{attribute_names, extra_attributes};
 
-/// Checks that the caller can use keys. This requires a crypto user's login, except on the plain
-/// token (`KMU_PKCS11=standard`).
+/// Checks that a crypto user is logged in, as is required for using keys. Always succeeds in
+/// standard mode (`KMU_PKCS11=standard`), where some keys can be used without a login.
 pub fn check_login(token: &Token) -> Result<()> {
     if token.has_guests() { Ok(()) } else { check_user(token) }
 }

@@ -5,8 +5,10 @@ use kmu_hsm::key::{Class, Key, KeyType};
 
 use super::vendor;
 
-/// A supported combination of key class and type. The order matches the symbols in
-/// `attribute_tables`, where the Edwards kinds share the EC symbols.
+/// A supported combination of key class and type, such as an RSA private key.
+///
+/// The order of the variants matters, because `column` uses it to index the strings in
+/// `attribute_tables`. The two Ed25519 variants use the entries for EC keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum KeyKind {
     EcPrivate,
@@ -24,8 +26,9 @@ pub enum KeyKind {
 }
 
 impl KeyKind {
-    /// Returns `None` for keys that only the SDK 3 tools support, such as DSA and RC4. ML-DSA keys
-    /// are stored as DSA, so only `of_key` recognizes them.
+    /// Returns the kind of key with this class and type, or `None` if PKCS#11 doesn't support it.
+    /// For example, DSA and RC4 keys work only in the SDK 3 tools. ML-DSA keys are stored as DSA,
+    /// so use `of_key` to recognize them.
     pub fn of(class: Class, key_type: KeyType) -> Option<Self> {
         Some(match (class, key_type) {
             (Class::Private, KeyType::Ec) => Self::EcPrivate,
@@ -39,7 +42,8 @@ impl KeyKind {
         })
     }
 
-    /// The index of this kind's symbol in a row of `attribute_tables`.
+    /// Returns this kind's position in the nine-character rule strings of `attribute_tables`, which
+    /// have one character per kind of key.
     pub fn column(self) -> usize {
         match self {
             Self::EdPrivate => Self::EcPrivate as usize,
@@ -48,7 +52,7 @@ impl KeyKind {
         }
     }
 
-    /// Maps an EC kind to its `CKK_EC_EDWARDS` counterpart. Other kinds are unchanged.
+    /// Converts `EcPrivate` to `EdPrivate` and `EcPublic` to `EdPublic`. Other kinds are unchanged.
     pub fn edwards(self) -> Self {
         match self {
             Self::EcPrivate => Self::EdPrivate,

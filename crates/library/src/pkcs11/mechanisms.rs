@@ -66,7 +66,7 @@ pub enum Signs {
     Edwards,
 }
 
-/// How a mechanism encrypts.
+/// The cipher mode or RSA padding scheme that a mechanism uses to encrypt and decrypt data.
 #[derive(Clone, Copy)]
 pub enum Encrypts {
     Ecb,
@@ -74,7 +74,7 @@ pub enum Encrypts {
     CbcPadded,
     Counter,
     Gcm,
-    /// AES-GCM with the IV prepended to the ciphertext.
+    /// AES-GCM with the initialization vector (IV) prepended to the ciphertext.
     GcmWithVector,
     RsaPkcs1,
     RsaOaep,
@@ -90,7 +90,7 @@ pub enum Wraps {
     With(Wrapping),
     /// Uses the wrap mechanism at this index in `Token::key_wraps`.
     Mapped(usize),
-    /// Encrypts the key with the cipher that the mechanism uses for data. FIPS mode allows only
+    /// Wraps a key by encrypting it like ordinary data, e.g. with AES-CBC. FIPS mode allows only
     /// unwrapping.
     Cipher,
 }
@@ -98,7 +98,8 @@ pub enum Wraps {
 /// The C type of a mechanism's parameter.
 #[derive(Clone, Copy)]
 pub enum ParameterType {
-    /// Nothing, an IV, or a structure without pointers.
+    /// A parameter that can be read as plain bytes, such as an IV or a structure without pointers.
+    /// Also used for mechanisms that take no parameter.
     Bytes,
     /// `CK_GCM_PARAMS`.
     Gcm,
@@ -118,17 +119,17 @@ pub struct Mechanism {
     pub number: CK_MECHANISM_TYPE,
     /// The key sizes and flags that `C_GetMechanismInfo` reports.
     pub info: CK_MECHANISM_INFO,
-    /// The keys that the mechanism generates or uses.
+    /// The types and sizes of key that the mechanism generates or uses.
     pub keys: MechanismKeys,
     pub parameter: ParameterType,
     pub digests: Option<Hash>,
     pub signs: Option<Signs>,
     pub encrypts: Option<Encrypts>,
     pub wraps: Option<Wraps>,
-    /// The maximum input length per call (per message for a MAC) in the vendors' libraries, in
-    /// bytes. The plain token (`KMU_PKCS11=standard`) ignores it.
+    /// The maximum input length in bytes, per call or, for a MAC, per message. This limit comes
+    /// from the vendors' libraries, and doesn't apply in standard mode (`KMU_PKCS11=standard`).
     pub limit: usize,
-    /// Whether only the plain token (`KMU_PKCS11=standard`) supports the mechanism.
+    /// Whether the mechanism is available only in standard mode (`KMU_PKCS11=standard`).
     pub is_only_standard: bool,
 }
 
@@ -193,12 +194,13 @@ impl Mechanism {
         Self { limit, ..self }
     }
 
-    /// Restricts the mechanism to the plain token (`KMU_PKCS11=standard`).
+    /// Makes the mechanism available only in standard mode (`KMU_PKCS11=standard`).
     const fn only_standard(self) -> Self {
         Self { is_only_standard: true, ..self }
     }
 
-    /// Whether the mechanism supports the operation that `ability` permits, such as signing.
+    /// Returns whether the mechanism supports an operation. `ability` identifies the operation,
+    /// such as `Attribute::Sign` for signing.
     pub fn is_for(&self, ability: Attribute) -> bool {
         let flag = match ability {
             Attribute::Encrypt => CKF_ENCRYPT,
@@ -284,7 +286,8 @@ pub static MECHANISMS: &[Mechanism] = &[
     row(CKM_AES_CTR, AES).encrypts(Counter),
     row(CKM_AES_GCM, AES).encrypts(Gcm).wraps(With(Wrapping::AesGcm)).up_to(16_224),
     row(vendor::AES_GCM, AES).encrypts(GcmWithVector).wraps(With(Wrapping::CloudHsmAesGcm)).up_to(16_224),
-    // CMAC derives keys only as the PRF of `SP800_108_COUNTER_KDF`.
+    // CMAC is flagged for derivation because `SP800_108_COUNTER_KDF` can use it as its PRF. It
+    // can't derive a key by itself.
     row(CKM_AES_CMAC, AES).signs(Data(Mac(Cmac))).derives(ParameterType::Bytes),
     row(CKM_AES_KEY_WRAP, AES).wraps(Mapped(0)),
     row(CKM_AES_KEY_WRAP_PAD, AES).wraps(Mapped(1)),
@@ -309,16 +312,18 @@ pub static MECHANISMS: &[Mechanism] = &[
     row(CKM_SHA512_HMAC, GENERIC).signs(Data(Mac(Hmac(Sha512)))).up_to(16_224),
 ];
 
-/// The mechanisms whose key sizes differ in Client SDK 3.
+/// The rows that replace those of `MECHANISMS` in Client SDK 3, which supports different key sizes.
 pub const SDK_3_ONLY: &[Mechanism] =
     &[row(CKM_GENERIC_SECRET_KEY_GEN, secret(KeyKind::Generic, 1, 64)).generates()];
 
-/// The maximum input in bytes that Client SDK 3 digests, signs or verifies in a single-part call,
-/// by hash function. See tables 3.1 and 3.2 in AWS's list of its supported mechanisms.
+/// Client SDK 3's limit on the input to a single-part digest, sign or verify call, in bytes, for
+/// each hash function. The values are from tables 3.1 and 3.2 in AWS's documentation of the
+/// mechanisms that Client SDK 3 supports.
 pub const SDK_3_SINGLE_PART: &[(Hash, usize)] =
     &[(Sha1, 16_296), (Sha224, 16_264), (Sha256, 16_296), (Sha384, 16_232), (Sha512, 16_232)];
 
-/// The mechanisms that support more operations in Azure's library.
+/// The rows that replace those of `MECHANISMS` in Azure's library, where these mechanisms support
+/// more operations. For example, `CKM_AES_CBC` can also wrap keys.
 #[rustfmt::skip]
 pub const AZURE_ONLY: &[Mechanism] = &[
     row(CKM_AES_CBC, AES).encrypts(Cbc).wraps(Cipher).up_to(16_272),

@@ -192,8 +192,8 @@ fn pair_kind(token: &Token, public: &[TemplateAttribute<'_>]) -> Result<PairKind
     Ok(token.client.rsa_pair(modulus_bits, exponent)?)
 }
 
-/// Checks that the library supports the called function, `C_CopyObject` or `C_SetAttributeValue`,
-/// for keys.
+/// Checks that the library can copy keys if the call is `C_CopyObject`, or modify them if it is
+/// `C_SetAttributeValue`.
 pub fn check_edits(call: Call<'_>) -> Result<()> {
     let (function, rules) = (call.function, call.token.rules);
     let is_copy = function == "C_CopyObject";
@@ -206,7 +206,8 @@ pub fn check_edits(call: Call<'_>) -> Result<()> {
         "CloudHSM doesn't support {function} for keys: set all attributes in the template when \
          you create the key, or change them with {how}"
     );
-    // If certificate storage is enabled, `C_SetAttributeValue` is supported but rejects keys.
+    // With certificate storage, `C_SetAttributeValue` does work on certificates. In that case,
+    // report the key as read-only rather than the function as unsupported.
     let exists = call.token.stores_certificates && !is_copy;
     let code = if exists { CKR_ATTRIBUTE_READ_ONLY } else { CKR_FUNCTION_NOT_SUPPORTED };
     Err(Error::new(code, reason))
@@ -246,7 +247,8 @@ pub fn kind_of(rules: &Rules, template: &[TemplateAttribute<'_>]) -> Result<KeyK
 pub fn length(token: &Token, template: &[TemplateAttribute<'_>], key_type: KeyType) -> Result<u32> {
     let requested = implied_attributes::value_length(template)?;
     let length = token.client.secret_length(key_type, requested.unwrap_or(0))?;
-    // The lengths can differ, because a Triple DES key has a fixed length whatever was requested.
+    // A Triple DES key gets a fixed length whatever the template requested, so check that
+    // `CKA_VALUE_LEN` matches the actual length.
     implied_attributes::check(CKA_VALUE_LEN, requested.is_none_or(|it| it == length))?;
     Ok(length)
 }

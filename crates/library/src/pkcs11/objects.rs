@@ -18,9 +18,12 @@ use super::mechanisms;
 use super::rules::Rules;
 use super::template::{boolean_attribute, boolean_type};
 
-/// Maps PKCS#11 object handles to the cluster's keys and certificates. Logout invalidates key
-/// handles, except that the plain token (`KMU_PKCS11=standard`) keeps those of non-private keys.
-/// With `uses_hsm_handles`, the table invalidates nothing.
+/// Maps the object handles that PKCS#11 programs see to the HSM's own handles for keys and
+/// certificates.
+///
+/// Logging out invalidates key handles, although non-private keys keep theirs in standard mode
+/// (`KMU_PKCS11=standard`). If `uses_hsm_handles` is set, there is no mapping and so nothing to
+/// invalidate.
 pub struct ObjectHandles {
     handles: HashMap<CK_OBJECT_HANDLE, Handle>,
     numbers: HashMap<Handle, CK_OBJECT_HANDLE>,
@@ -36,7 +39,8 @@ impl ObjectHandles {
         Self { handles: HashMap::new(), numbers: HashMap::new(), last, uses_hsm_handles }
     }
 
-    /// Returns the object handle for an HSM handle, assigning one on first use.
+    /// Converts the HSM's own handle to the PKCS#11 object handle that the program sees. Assigns a
+    /// new object handle if the object doesn't have one yet.
     pub fn number(&mut self, handle: Handle) -> CK_OBJECT_HANDLE {
         if self.uses_hsm_handles {
             return handle.0 as CK_OBJECT_HANDLE;
@@ -62,7 +66,7 @@ impl ObjectHandles {
         }
     }
 
-    /// The HSM handles that have been assigned an object handle.
+    /// Returns the HSM's handle for each object in the table.
     pub fn handles(&self) -> Vec<Handle> {
         self.numbers.keys().copied().collect()
     }
@@ -73,7 +77,8 @@ impl ObjectHandles {
         self.keep(&[]);
     }
 
-    /// Like `clear`, but the handles of `keys` stay valid.
+    /// Invalidates the object handles of all keys except `keys`. Certificates and data objects keep
+    /// their handles.
     pub fn keep(&mut self, keys: &[Handle]) {
         let keys: HashSet<_> = keys.iter().collect();
         let is_kept = |handle: &Handle| StoredCertificate::has(*handle) || keys.contains(handle);
@@ -84,7 +89,7 @@ impl ObjectHandles {
 
 /// The result of reading an attribute.
 pub enum AttributeData {
-    /// The encoded value.
+    /// The attribute's value, as the bytes that `C_GetAttributeValue` returns.
     Known(Vec<u8>),
     /// A wrap or unwrap template, as boolean attributes and their values.
     Template(Vec<(CK_ATTRIBUTE_TYPE, bool)>),
@@ -99,7 +104,8 @@ impl AttributeData {
     }
 }
 
-/// The value of a key's attribute, as the program reads it.
+/// Reads a key's attribute as `C_GetAttributeValue` reports it. Fails if the attribute is sensitive
+/// or this kind of key doesn't have it.
 pub fn read(
     rules: &Rules,
     key: &Key,
@@ -108,8 +114,8 @@ pub fn read(
     let kind = rules.kind_of(key).ok_or(CKR_ATTRIBUTE_TYPE_INVALID)?;
     let stored = || extra_attributes::get(key, attribute).filter(|_| rules.is_standard);
     match rules.symbol(Access::Read, kind, attribute) {
-        // Always report true, because tools that don't support `CKA_PRIVATE` may have stored false
-        // for a public key.
+        // In this library, every key has `CKA_PRIVATE` true. Ignore the stored value, which can be
+        // false for a public key from a tool that doesn't support the attribute.
         b'v' if attribute == CKA_PRIVATE && rules.forces_private => {
             Ok(AttributeData::Known(vec![CK_TRUE]))
         }
@@ -129,8 +135,9 @@ fn template(key: &Key, which: Attribute) -> AttributeData {
     AttributeData::Template(key.template(which).attributes().filter_map(number).collect())
 }
 
-/// Encodes an attribute from the key's built-in fields. For an attribute in `extra_attributes`,
-/// returns its default.
+/// Encodes an attribute's value from the fields of `Key`, such as `label` for `CKA_LABEL`. For an
+/// attribute that `extra_attributes` handles, returns the default, which the caller uses if no
+/// value is stored.
 fn bytes(key: &Key, kind: KeyKind, attribute: CK_ATTRIBUTE_TYPE) -> Vec<u8> {
     let number = |number: u32| CK_ULONG::from(number).to_ne_bytes().to_vec();
     let boolean = |value: bool| vec![CK_BBOOL::from(value)];

@@ -18,10 +18,11 @@ pub struct RequestedMechanism<'a> {
 /// A mechanism parameter, with its pointers resolved to slices.
 #[derive(Clone, Debug, Hash)]
 pub enum Parameter<'a> {
-    /// An IV, a structure without pointers, or nothing.
+    /// A parameter that is plain bytes, such as an IV or a structure without pointers. Empty if the
+    /// mechanism was given no parameter.
     Bytes(&'a [u8]),
-    /// `CK_GCM_PARAMS`. The fields are copies, because the HSM's IV overwrites the caller's buffer,
-    /// which may also hold the additional data.
+    /// `CK_GCM_PARAMS`. The data is copied rather than borrowed, because kmu writes the IV that the
+    /// HSM generates into the caller's IV buffer. That buffer may overlap the additional data.
     Gcm {
         /// The IV, or `None` for a NULL pointer.
         iv: Option<Vec<u8>>,
@@ -50,7 +51,8 @@ pub enum Parameter<'a> {
 /// The parameters of RSA-OAEP.
 #[derive(Clone, Copy, Debug, Hash)]
 pub struct OaepParameters<'a> {
-    /// The `hashAlg` and `mgf` fields.
+    /// The hash function and the mask generation function: `hashAlg` and `mgf` in
+    /// `CK_RSA_PKCS_OAEP_PARAMS`.
     pub functions: (CK_MECHANISM_TYPE, CK_RSA_PKCS_MGF_TYPE),
     /// The label; `None` for a NULL pointer.
     pub label: Option<&'a [u8]>,

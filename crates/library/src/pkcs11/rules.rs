@@ -30,14 +30,15 @@ pub struct Rules {
     overrides: &'static [Mechanism],
     /// The mechanisms that `C_GetMechanismList` omits in FIPS mode.
     unlisted: &'static [CK_MECHANISM_TYPE],
-    /// Whether `C_GetMechanismInfo` reports the key sizes and flags observed with the real Client
-    /// SDK 5.
+    /// Whether `C_GetMechanismInfo` adjusts the mechanism table's key sizes and flags to match what
+    /// the real Client SDK 5 reports. For example, it omits `CKF_VERIFY` for HMAC.
     is_measured: bool,
     /// The version that the library reports.
     pub version: CK_VERSION,
     /// The `flags` that `C_GetTokenInfo` reports.
     pub flags: CK_FLAGS,
-    /// Whether a search can specify an empty `CKA_LABEL`.
+    /// Whether a program can search for keys with an empty `CKA_LABEL`. If false, such a search
+    /// fails with `CKR_TEMPLATE_INCONSISTENT`.
     pub finds_empty_labels: bool,
     /// The slot ID of the first configured cluster. Further clusters count up from it.
     pub first_slot: CK_SLOT_ID,
@@ -47,18 +48,21 @@ pub struct Rules {
     pub uses_hsm_handles: bool,
     /// The return code for a wrong password.
     pub wrong_pin: CK_RV,
-    /// The return code for a PIN without the `user:` prefix.
+    /// The code that `C_Login` returns if the PIN isn't of the form `<username>:<password>`.
     pub pin_without_name: CK_RV,
     /// The return code for a template attribute that doesn't apply to the kind of key.
     pub unknown_attribute: CK_RV,
     /// Whether read-only sessions can create, modify and destroy session objects.
     pub allows_read_only_session_keys: bool,
-    /// Attributes that can't be changed after a key is created (`template::change` rejects others
-    /// too). If empty, the library can't modify keys at all.
+    /// The attributes that `C_SetAttributeValue` refuses to change on a key. `template::change`
+    /// rejects some others as well.
+    ///
+    /// An empty list is a special case: it means that the library can't modify keys at all.
     pub immutable: &'static [CK_ATTRIBUTE_TYPE],
     /// Whether keys can be copied.
     pub copies_keys: bool,
-    /// Whether crypto officers can log in and users can change their passwords.
+    /// Whether a crypto officer can log in, as `CKU_SO`. This also enables the functions that
+    /// change passwords, `C_InitPIN` and `C_SetPIN`.
     pub has_officers: bool,
     /// Whether `CKA_PRIVATE` is always true, even for public keys.
     pub forces_private: bool,
@@ -70,7 +74,7 @@ pub struct Rules {
     single_part_limits: &'static [(Hash, usize)],
     /// The curve sizes in bits that ECDH rejects.
     pub curves_without_ecdh: &'static [u16],
-    /// Additional curve sizes that ECDH rejects in FIPS mode.
+    /// The curve sizes in bits that ECDH rejects in FIPS mode, on top of `curves_without_ecdh`.
     pub curves_without_fips_ecdh: &'static [u16],
     /// Whether `C_OpenSession` fails if the cluster is unreachable.
     pub opens_sessions_on_hsm: bool,
@@ -82,8 +86,8 @@ pub struct Rules {
     pub accepts_key_wrap_ivs: bool,
     /// Whether the caller can choose the IV for AES-GCM.
     pub accepts_ivs: bool,
-    /// The wrap algorithms that implement `CKM_AES_KEY_WRAP` and `CKM_AES_KEY_WRAP_PAD`. If `None`,
-    /// they work only with the `key_wrap_mapping` setting.
+    /// The wrap algorithms that implement `CKM_AES_KEY_WRAP` and `CKM_AES_KEY_WRAP_PAD`, in that
+    /// order. If `None`, those two mechanisms work only with the `key_wrap_mapping` setting.
     pub key_wraps: Option<[Wrapping; 2]>,
     /// Whether this is the plain token (`KMU_PKCS11=standard`), which follows PKCS#11 without
     /// CloudHSM's restrictions.
@@ -231,8 +235,9 @@ const STANDARD: Rules = Rules {
 };
 
 impl Rules {
-    /// Returns the rules for `library`. Client SDK 3's also depend on
-    /// `CLOUDHSM_IGNORE_CKA_MODIFIABLE_FALSE`.
+    /// Returns the rules for `library`. For Client SDK 3, setting the environment variable
+    /// `CLOUDHSM_IGNORE_CKA_MODIFIABLE_FALSE` to `true` selects rules that ignore `CKA_MODIFIABLE`
+    /// in templates.
     pub fn of(library: Library) -> &'static Self {
         let is_for_oracle = std::env::var("CLOUDHSM_IGNORE_CKA_MODIFIABLE_FALSE")
             .is_ok_and(|value| value.eq_ignore_ascii_case("true"));
@@ -270,8 +275,9 @@ impl Rules {
         }
     }
 
-    /// Normalizes a template's `CKA_KEY_TYPE`. The plain token (`KMU_PKCS11=standard`) treats the
-    /// HMAC key types as generic secrets.
+    /// Returns the key type to use for a template's `CKA_KEY_TYPE`. In standard mode
+    /// (`KMU_PKCS11=standard`), HMAC types such as `CKK_SHA256_HMAC` become `CKK_GENERIC_SECRET`.
+    /// Other types are unchanged.
     pub fn key_type(&self, number: CK_KEY_TYPE) -> CK_KEY_TYPE {
         match number {
             CKK_SHA_1_HMAC | CKK_SHA224_HMAC | CKK_SHA256_HMAC | CKK_SHA384_HMAC
@@ -284,7 +290,8 @@ impl Rules {
         }
     }
 
-    /// Classifies a key as this library reports it. Only the plain token uses the Edwards kinds.
+    /// Returns a key's class and type as this library reports them. An Ed25519 key counts as EC,
+    /// unless it was created as `CKK_EC_EDWARDS` and this is standard mode (`KMU_PKCS11=standard`).
     pub fn kind_of(&self, key: &Key) -> Option<KeyKind> {
         let is_edwards = self.is_standard && edwards::has_standard_form(key);
         KeyKind::of_key(key).map(|kind| if is_edwards { kind.edwards() } else { kind })

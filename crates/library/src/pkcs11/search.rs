@@ -25,8 +25,8 @@ const HIDDEN_KEY_TYPES: [KeyType; 2] = [KeyType::Dsa, KeyType::Rc4];
 /// take them from the end.
 pub fn find(call: Call<'_>, template: &[TemplateAttribute<'_>]) -> Result<Vec<CK_OBJECT_HANDLE>> {
     let token = call.token;
-    // Finding keys requires a login, except on the plain token (`KMU_PKCS11=standard`). Without a
-    // login, the search still succeeds and finds non-private certificates.
+    // A search without a login isn't an error, and still finds non-private certificates. It skips
+    // keys, except in standard mode (`KMU_PKCS11=standard`).
     let sees_keys = key_check::check_login(token).is_ok();
     let is_class = |class| certificates::is_class(token.rules, class);
     let wants_certificates =
@@ -72,8 +72,8 @@ fn find_keys(
             CKA_KEY_TYPE if number() == Some(vendor::ML_DSA_KEY as u32) => {
                 filter.key_type = Some(kmu_hsm::key::ML_DSA.into());
             }
-            // The cluster stores `CKK_EC` and `CKK_EC_EDWARDS` keys as the same type, so each
-            // result's type must be compared afterward.
+            // The cluster stores `CKK_EC` and `CKK_EC_EDWARDS` keys as the same type, so its filter
+            // returns both. Add the entry to `others` to tell them apart below.
             CKA_KEY_TYPE
                 if rules.is_standard && matches!(entry.number(), Ok(CKK_EC | CKK_EC_EDWARDS)) =>
             {

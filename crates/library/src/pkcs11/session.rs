@@ -21,7 +21,8 @@ pub struct SessionState {
     pub digest: Option<DigestOperation>,
     pub encrypting: Option<CipherOperation>,
     pub decrypting: Option<CipherOperation>,
-    /// A wrapped key that was too long for the program's buffer.
+    /// The result of a `C_WrapKey` call whose buffer was NULL or too small. It is kept for the
+    /// retry, because wrapping again would use up more quorum approvals.
     pub wrapped: Option<PendingWrap>,
     pub signing: Option<SignOperation>,
     pub verifying: Option<SignOperation>,

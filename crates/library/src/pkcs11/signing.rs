@@ -59,7 +59,8 @@ fn eddsa_scheme(mechanism: &RequestedMechanism<'_>) -> Result<(SignatureScheme, 
         mechanism.check_no_parameter()?;
         return Ok(whole);
     };
-    // `phFlag` is one byte, and the rest of its `CK_ULONG` is padding.
+    // `phFlag` is a one-byte `CK_BBOOL`, but was read above as a whole `CK_ULONG`. Use just the
+    // first byte, because the rest is struct padding.
     match (flag.to_ne_bytes()[0], context) {
         (CK_FALSE, 0) => Ok(whole),
         (_, 0) => Ok((SignatureScheme::Hash(HashScheme::Ed25519ph), Some(Hash::Sha512))),

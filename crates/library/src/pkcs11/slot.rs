@@ -92,7 +92,8 @@ impl Slot {
         read_lock(&self.login)
     }
 
-    /// Whether no call holds the login lock. Some calls, such as `C_SetPIN`, run without it.
+    /// Returns whether the login lock is free, which means that no ordinary call is in progress.
+    /// This doesn't detect calls that run without the lock, such as `C_SetPIN`.
     pub fn is_idle(&self) -> bool {
         self.login.try_write().is_ok()
     }
@@ -167,7 +168,8 @@ impl Slot {
             self.token.client.abandon_login()?;
         }
         match ended {
-            // Logout fails with this code if the user was deleted, so ignore it.
+            // Logout fails with this code if the user was deleted. Treat that as success, and
+            // return just the result of destroying the session keys that need no login.
             Err(error) if error.code == CKR_USER_NOT_LOGGED_IN => guests_ended,
             ended => ended.and(guests_ended),
         }
@@ -178,10 +180,12 @@ impl Slot {
         self.end_login(Some(call.function))
     }
 
-    /// Runs a call in a session. If an injected fault on any thread closes the sessions during the
-    /// call, the call fails: with the login gone, even a successful search could have wrong
-    /// results. However, a change that the cluster has already applied is still reported as a
-    /// success.
+    /// Looks up a session and runs a PKCS#11 call in it.
+    ///
+    /// An injected fault on any thread can close all sessions while the call is running. The call
+    /// then fails even if `run` succeeded, because losing the login midway can make a result wrong,
+    /// such as that of a search. The exception is a successful change such as `C_CreateObject`,
+    /// which the cluster has already applied.
     pub fn run(
         &self,
         function: &'static str,
@@ -208,8 +212,8 @@ impl Slot {
         result
     }
 
-    /// Closes all sessions and drops their objects if a fault has ended them, without contacting
-    /// the HSMs.
+    /// Cleans up after an injected fault has ended the sessions, by closing them and dropping their
+    /// objects. Does nothing if there was no new fault, and doesn't contact the HSMs.
     fn close_lost_sessions(&self) -> Result<()> {
         let losses = self.token.client.login().losses();
         if self.losses.load(Ordering::Relaxed) >= losses {
@@ -240,8 +244,10 @@ impl Slot {
     }
 
     /// Logs out, and clears whatever could leak to the next user: active operations, pending output
-    /// and key handles. `function` is the PKCS#11 function that is logging out. If it is `None`,
-    /// does nothing unless the user was deleted.
+    /// and key handles.
+    ///
+    /// `function` is the PKCS#11 function that caused the logout. Pass `None` to log out only if
+    /// the logged-in user has been deleted.
     fn end_login(&self, function: Option<&'static str>) -> Result<()> {
         let public = if function.is_some() { self.public_keys() } else { Vec::new() };
         self.token.log_out(function, || {
@@ -249,8 +255,8 @@ impl Slot {
             lock(&self.token.certificates).end_private();
             for (_, session) in lock(&self.sessions).values() {
                 if let Some(session) = &mut *lock(session) {
-                    // Keep the list of session keys, because public ones outlive the login and must
-                    // still be destroyed with the session.
+                    // Reset the session, but carry over its list of session keys. Non-private keys
+                    // outlive the login, and must still be destroyed when the session closes.
                     let keys = std::mem::take(&mut session.keys);
                     *session = SessionState { keys, ..SessionState::default() };
                 }
@@ -258,8 +264,9 @@ impl Slot {
         })
     }
 
-    /// Returns the keys that stay in the handle table after logout. Only the plain token
-    /// (`KMU_PKCS11=standard`) has any: those with `CKA_PRIVATE` false.
+    /// Returns the keys whose handles stay valid after logout. In standard mode
+    /// (`KMU_PKCS11=standard`), these are the keys with `CKA_PRIVATE` false. Otherwise there are
+    /// none.
     fn public_keys(&self) -> Vec<Handle> {
         if !self.token.has_guests() {
             return Vec::new();
@@ -271,8 +278,8 @@ impl Slot {
             keys.retain(|key| request.describe_key(*key).value.is_some_and(is_public));
             Ok(keys)
         });
-        // An error must not prevent the logout. An empty list just invalidates more handles than
-        // necessary.
+        // A failed lookup must not prevent the logout, so fall back to keeping no keys. At worst,
+        // the non-private keys lose their handles too.
         public.unwrap_or_default()
     }
 

@@ -15,16 +15,18 @@ pub trait Argument {
     type Raw;
     /// The C type of the accompanying length argument, or `()` if there is none.
     type Length;
-    /// The Rust value that the function body receives.
+    /// The Rust type that the argument is converted to, such as a slice for a pointer and a length.
     type Value<'a>;
 
-    /// Checks and reads the argument.
+    /// Validates the C argument and converts it to its Rust value.
     ///
     /// # Safety
-    /// Every pointer in `raw` and `length`, and in the structures that they point to, must be NULL,
-    /// or aligned and valid for as many elements as its length says (one, if it has no length).
-    /// Outputs must be valid for writes. Nothing else may change that memory, and the result must
-    /// be dropped before the C function returns.
+    /// Every pointer in `raw` and `length`, including those nested in structures, must be NULL or
+    /// aligned and valid. A pointer with a length must be valid for that many elements, and any
+    /// other for one element. Output pointers must be valid for writes.
+    ///
+    /// Nothing else may change that memory. The returned value can borrow from it, and so must not
+    /// outlive the PKCS#11 call.
     unsafe fn read<'a>(raw: Self::Raw, length: Self::Length) -> Result<Self::Value<'a>>;
 }
 
@@ -205,8 +207,9 @@ impl<T: Copy> Buffer<T> {
 }
 
 impl Buffer<u8> {
-    /// Like [`Buffer::put`], for output that was computed for the buffer's
-    /// [capacity](Self::capacity).
+    /// Writes `output` to the buffer, or reports the required length if that is what `output`
+    /// holds. Unlike with [`Buffer::put`], the caller must already have checked that the data fits
+    /// the buffer's [capacity](Self::capacity).
     pub fn put_output(&self, output: BufferOutput) -> Result<()> {
         match output {
             BufferOutput::Data(data) => self.fill(&data),
@@ -256,8 +259,8 @@ impl<T: Copy> PartialBuffer<T> {
 
     pub fn fill(&self, elements: &[T]) -> Result<()> {
         check_fit(elements, (!self.is_missing()).then_some(self.max_count))?;
-        // SAFETY: `Argument::read` requires that a non-NULL buffer is valid for the results, up to
-        // `max_count`.
+        // SAFETY: `check_fit` ensured that the buffer isn't NULL and that there are at most
+        // `max_count` elements. `Argument::read` requires that the buffer has room for them.
         unsafe { self.buffer.copy_from(elements.as_ptr(), elements.len()) };
         Ok(())
     }

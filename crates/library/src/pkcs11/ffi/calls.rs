@@ -11,7 +11,8 @@ use crate::pkcs11::session::SessionState;
 use crate::pkcs11::slot::{OpenSession, Slot};
 use crate::pkcs11::slots::Slots;
 
-/// Runs a function, catches its panics and logs the result. The program gets only the return code.
+/// Runs the body of a PKCS#11 function, catching any panic, and returns its `CK_RV`. The result is
+/// logged along with the reason for an error, which the return code can't carry.
 pub fn call(name: &str, run: impl FnOnce(()) -> Result<()>) -> CK_RV {
     let result = kmu_client::call(|| run(()));
     let error = result.err().unwrap_or_else(|| Error::new(CKR_OK, ""));
@@ -32,7 +33,8 @@ pub fn with_slot(name: &str, id: CK_SLOT_ID, run: impl FnOnce(&Slot) -> Result<(
     })
 }
 
-/// Looks up the session, runs the call, and translates its error for the emulated library.
+/// Looks up the session with handle `number` and passes it to `run`. If `run` fails, the return
+/// code is changed to the one that the emulated library would use.
 fn find_session(
     name: &'static str,
     number: CK_SESSION_HANDLE,

@@ -30,8 +30,8 @@ fn padded<const N: usize>(text: &str) -> [u8; N] {
 
 const NO_VERSION: CK_VERSION = CK_VERSION { major: 0, minor: 0 };
 
-/// Defines an exported C function. `pointer[length]` declares two C arguments that the body
-/// receives as one value.
+/// Defines an exported C function. In the macro's argument list, `data[length]` stands for two C
+/// arguments, a pointer and a length, which the body receives as the single value `data`.
 macro_rules! function {
     (
         $name:ident($($first:ident: $first_type:ty)?; $($raw:ident $([$length:ident])?: $kind:ty),*)
@@ -53,9 +53,13 @@ macro_rules! function {
     };
 }
 
-/// Declares the functions and their list. Most programs use the list; others look the functions up
-/// by name. The names before the semicolon bind the function's context: the slots, one slot, its
-/// [`Call`], or the `SessionState` field of that name. The C arguments follow.
+/// Defines the exported PKCS#11 functions and the `CK_FUNCTION_LIST` that points to them. Most
+/// programs use that list, but some look the functions up by name.
+///
+/// An entry looks like `C_DigestInit(call, digest; mechanism: MechanismArgument) { ... }`. The C
+/// arguments come after the semicolon. The names before it are variables for the body, and depend
+/// on the entry's section: the slots, one slot, the [`Call`], or the `SessionState` field of that
+/// name (here, `digest`).
 ///
 /// [`Call`]: crate::pkcs11::call::Call
 macro_rules! functions {
@@ -300,8 +304,8 @@ functions! {
         C_FindObjects(_, found; objects[max_count]: PartialBuffer<CK_OBJECT_HANDLE>, count: OutPointer<CK_ULONG>) {
             let found = running(found)?;
             if objects.is_missing() {
-                // AWS's samples pass a NULL buffer to count the results, so keep them for the next
-                // call.
+                // AWS's samples pass a NULL buffer to count the results. Return the count without
+                // consuming any results, so that the next call can fetch them.
                 return count.put(number(found.len().min(objects.max_count())));
             }
             let next = search::next(found, objects.max_count());
@@ -385,8 +389,8 @@ functions! {
             key.put(deriving::derive_key(call, keys, &mechanism, base, &template)?)
         }
         C_SeedRandom(call; seed: *mut u8, _length: CK_ULONG) {
-            // The seed is ignored, because the system RNG doesn't need one. Only AWS's libraries
-            // reject the call.
+            // AWS's libraries reject `C_SeedRandom`. The others accept it but ignore the seed,
+            // because the system RNG doesn't need one.
             let is_accepted = !call.token.rules.is_aws();
             if is_accepted { required(seed) } else { Err(Error::CKR_RANDOM_SEED_NOT_SUPPORTED) }
         }

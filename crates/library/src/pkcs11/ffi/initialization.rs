@@ -20,8 +20,8 @@ enum LibraryState {
     /// The library is initialized. The slots are in an `Arc` because calls in progress can outlive
     /// `C_Finalize`.
     Open(Arc<Slots>),
-    /// `kmu_reset` closed the slots after `sessions` session handles had been assigned. The program
-    /// may call `C_Initialize` again, or continue without doing so.
+    /// The slots were closed by `kmu_reset`. The program can continue with or without calling
+    /// `C_Initialize` again. `sessions` is the number of session handles assigned before the reset.
     Reset { sessions: CK_ULONG },
 }
 
@@ -86,7 +86,8 @@ pub fn initialize() -> Result<()> {
     }
 }
 
-/// Opens the slots, skipping the first `sessions` handles so that stale ones stay invalid.
+/// Opens a slot for each configured cluster, and marks the library as initialized. The first
+/// `sessions` session handles are skipped, so that handles from before a reset stay invalid.
 fn open(state: &mut LibraryState, sessions: CK_ULONG) -> Result<Arc<Slots>> {
     let clusters = FRONTEND.clusters(library_path().as_deref(), |options| Options {
         warn: |text| FRONTEND.log.warn(text),
@@ -111,8 +112,8 @@ fn open(state: &mut LibraryState, sessions: CK_ULONG) -> Result<Arc<Slots>> {
 }
 
 /// Returns which library to emulate, according to the environment, the cluster file or this
-/// library's file name. Errors are ignored, because the result only affects the wording of another
-/// error.
+/// library's file name. Errors are ignored, because `open` uses the result only to word its "no HSM
+/// is configured" message.
 fn configured_library() -> Option<Library> {
     let options = options_of(library_path().as_deref()).ok()?;
     let in_cluster_file = || read_description(&options).ok()?.clients.library;
@@ -121,9 +122,9 @@ fn configured_library() -> Option<Library> {
 
 pub fn finalize() -> Result<()> {
     if let Some(slots) = open_slots()? {
-        // Errors are ignored because the sessions are dropped with the slots anyway. Busy slots are
-        // skipped: a signal handler that exits may have interrupted one of their calls, and waiting
-        // for that call would deadlock.
+        // Skip slots with a call in progress. `C_Finalize` may be running from a signal handler
+        // that interrupted that call, in which case waiting would deadlock. Errors from closing the
+        // sessions don't matter, because the slots are about to be dropped.
         let idle = slots.all().iter().filter(|slot| slot.is_idle());
         idle.for_each(|slot| drop(slot.close_all_sessions()));
     }

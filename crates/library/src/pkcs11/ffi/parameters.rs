@@ -11,7 +11,8 @@ use crate::pkcs11::error::{Error, Result};
 use crate::pkcs11::mechanisms::{self, ParameterType};
 use crate::pkcs11::parameter::{OaepParameters, Parameter, RequestedMechanism, invalid};
 
-/// The limit on a parameter or one of its fields, sized for AES-GCM's additional data.
+/// The maximum length of a mechanism parameter, or of a buffer that it points to. It is this large
+/// to allow for AES-GCM's additional data.
 const FIELD: Limit = Limit::new(1 << 20, CKR_MECHANISM_PARAM_INVALID);
 
 /// The limit on the number of data parameters for the counter KDF.
@@ -119,16 +120,18 @@ unsafe fn read_mechanism(raw: &CK_MECHANISM) -> Result<MechanismArgument<'_>> {
     }
 }
 
-/// Reads a `T` from the start of a parameter.
+/// Reads a C structure of type `T` from the start of a mechanism parameter.
 ///
 /// # Safety
-/// `pointer` must be NULL or valid for reads of `length` bytes, and any bytes must be a valid `T`.
+/// `pointer` must be NULL or valid for reads of `length` bytes. Every bit pattern must be a valid
+/// `T`.
 unsafe fn structure<T>(pointer: *const c_void, length: CK_ULONG) -> Result<T> {
     let is_whole = usize::try_from(length).is_ok_and(|length| length >= size_of::<T>());
     if pointer.is_null() || !is_whole {
         return Err(invalid("the parameter is missing or too short"));
     }
-    // SAFETY: the length was checked, and the bytes may have any alignment.
+    // SAFETY: `pointer` isn't NULL and covers a whole `T`, as checked above. `read_unaligned` has
+    // no alignment requirement.
     Ok(unsafe { pointer.cast::<T>().read_unaligned() })
 }
 
