@@ -3,9 +3,10 @@
 use super::flags::Flags;
 use super::script::ScriptWriter;
 
-/// Hash functions by mechanism number, starting at 0 for RSA PKCS#1 v1.5, at 5 for RSA-PSS, and at
-/// 15 for ECDSA.
+/// The hash functions of the RSA mechanisms, in the order of their `-m` numbers. The same order
+/// applies to PKCS#1 v1.5 (0 to 4) and to PSS (5 to 9).
 const RSA_HASHES: [&str; 5] = ["sha1", "sha256", "sha384", "sha512", "sha224"];
+/// The hash functions of the ECDSA mechanisms, numbers 15 to 19.
 const ECDSA_HASHES: [&str; 5] = ["sha1", "sha224", "sha256", "sha384", "sha512"];
 
 pub fn sign(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
@@ -17,7 +18,8 @@ pub fn sign(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, Stri
         );
     }
     let file = flags.written("-out")?;
-    // If signing fails, don't create the file or overwrite an existing one.
+    // The generated command writes the file only after `read` has received a signature, so a
+    // failure doesn't create or truncate it.
     Ok(format!(
         "{command} | jq -r '.data.signature?' | {{ read -r line && printf %s \"$line\" | base64 -d > {file}; }}"
     ))
@@ -48,7 +50,8 @@ fn with_key(script: &mut ScriptWriter<'_>, flags: &Flags, verb: &str) -> Result<
     );
     if mechanism == "rsa-pkcs-pss" {
         let bits: usize = hash.trim_start_matches("sha").parse().unwrap_or_default();
-        // SHA-1 has 160 bits.
+        // The salt is as long as the digest. The 1 in `sha1` isn't a bit count: that digest is 20
+        // bytes long.
         let length = if bits == 1 { 20 } else { bits / 8 };
         command += &format!(" --mgf mgf1-{hash} --salt-length {length}");
     }

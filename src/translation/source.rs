@@ -14,16 +14,19 @@ pub struct SourceFile {
     pub data: TrailingData,
 }
 
-/// Binary data after a script, which is copied unchanged.
+/// Binary data, such as an archive, that is appended to a script. It is copied to the output
+/// unchanged.
 #[derive(Debug)]
 pub struct TrailingData {
     begin: Vec<u8>,
-    /// The open file, if it has more data than was read into `begin`.
+    /// The open source file, positioned at the data that hasn't been read yet. `None` if the whole
+    /// file was read.
     rest: Option<File>,
 }
 
 impl SourceFile {
-    /// Reads the script, without loading all of the trailing data into memory.
+    /// Reads the file at `path` and splits it into a script and any appended binary data. At most
+    /// `MAX_LENGTH` bytes are loaded into memory.
     pub fn read(path: &Path) -> io::Result<Self> {
         let file = File::open(path)?;
         let metadata = file.metadata()?;

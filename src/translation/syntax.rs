@@ -8,7 +8,8 @@ use tree_sitter::{Parser, TreeCursor};
 
 use super::heredocs::{Flattened, Heredoc};
 
-/// Nodes nested deeper than this are treated as a parse error. Real scripts never get there.
+/// The maximum depth of the syntax tree. Deeper nesting is treated as a parse error; the limit is
+/// far above what real scripts need.
 const MAX_DEPTH: usize = 200;
 
 /// Kinds of node whose children are statements, so that comments can go between them.
@@ -17,10 +18,12 @@ pub const BLOCKS: [&str; 9] = [
     "else_clause", "case_statement", "case_item",
 ];
 
-/// How many times to reparse a script after the grammar has missed a line ending.
+/// The maximum number of times to reparse a script. tree-sitter sometimes reads past the newline
+/// that ends a command, and each retry replaces one such newline with `;`.
 const MAX_TRIES: usize = 20;
 
-/// Kinds of node that a newline terminates, unless it follows an operator.
+/// The kinds of syntax node that end at a newline. They continue on the next line only after a
+/// backslash or an operator such as `|` or `&&`.
 const ONE_LINE: [&str; 8] = [
     "command", "declaration_command", "unset_command", "variable_assignments",
     "redirected_statement", "file_redirect", "pipeline", "list",
@@ -62,7 +65,8 @@ impl<'a> Tree<'a> {
         let mut tree = Self::parse(source, &flat.text);
         for _ in 0..MAX_TRIES {
             let Some((_, rest)) = tree.overlooked_line_end(&flat.text) else { break };
-            // Replace the newline with a semicolon, which the grammar parses more reliably.
+            // tree-sitter missed the end of a command. Replace the newline with a semicolon, padded
+            // to preserve offsets, and parse again.
             flat.text.replace_range(rest.clone(), &format!("{:>1$}", ";", rest.len()));
             tree = Self::parse(source, &flat.text);
         }
@@ -83,7 +87,8 @@ impl<'a> Tree<'a> {
         tree
     }
 
-    /// Parses `text`, which has strings in place of the here-documents.
+    /// Builds a tree by parsing `text`, a copy of `source` in which each here-document is replaced
+    /// with a quoted string. Node ranges refer to `text` until `return_to_source` is called.
     fn parse(source: &'a str, text: &str) -> Self {
         let mut tree = Self {
             source,
@@ -104,10 +109,12 @@ impl<'a> Tree<'a> {
         tree
     }
 
-    /// Maps the nodes' ranges from the flattened text back to the source.
+    /// Converts the nodes' ranges from offsets in `flat.text`, which has its here-documents
+    /// replaced, to offsets in the original script.
     fn return_to_source(&mut self, flat: Flattened) {
         let source = self.source;
-        // An unterminated here-document can leave an offset in the middle of a character.
+        // Round an offset in the script up to a character boundary. An unterminated here-document
+        // can leave one in the middle of a character.
         let whole = |at: usize| {
             (at..source.len()).find(|at| source.is_char_boundary(*at)).unwrap_or(source.len())
         };
@@ -154,8 +161,9 @@ impl<'a> Tree<'a> {
         self.nodes[at].end = self.nodes.len();
     }
 
-    /// Finds the first newline between two parts of a command, along with any comment before it.
-    /// The grammar sometimes parses the following lines as arguments, which the shell never does.
+    /// Finds the first place where tree-sitter wrongly continued a command onto the next line.
+    /// Returns the node before the line break, and the range from that node's end through the
+    /// newline.
     fn overlooked_line_end(&self, text: &str) -> Option<(usize, Range<usize>)> {
         let is_in_line = |at: &usize| {
             let node = &self.nodes[*at];
@@ -164,7 +172,8 @@ impl<'a> Tree<'a> {
         (1..self.nodes.len()).filter(is_in_line).find_map(|at| {
             let end = self.nodes[at].range.end;
             let between = text.get(end..self.start(self.after(at).next()?))?;
-            // A newline is allowed after an operator or a backslash.
+            // A command can continue after `|`, `&&` or a backslash. Look for an unescaped newline
+            // that comes before any operator.
             let before = between.split(['|', '&']).next().unwrap_or_default();
             let mut ends = before.match_indices('\n').map(|(position, _)| position);
             let position = ends.find(|position| !before[..*position].ends_with('\\'))?;
@@ -198,7 +207,8 @@ impl<'a> Tree<'a> {
         self.gaps = std::iter::once(first).chain(gaps).collect();
     }
 
-    /// The offset of the line above which a comment about `position` belongs.
+    /// Returns where to insert a comment for the code at byte offset `position`: the start of that
+    /// line, or of the nearest earlier line where a comment can go.
     pub fn gap_before(&self, position: usize) -> usize {
         let after = self.gaps.partition_point(|gap| *gap <= position);
         self.gaps[after.saturating_sub(1)]
@@ -225,7 +235,8 @@ impl<'a> Tree<'a> {
         self.siblings(at + 1, self.nodes[at].end)
     }
 
-    /// The words of a command, without the variables and redirections around them.
+    /// Returns the node indexes of a command's name and arguments, skipping variable assignments
+    /// and redirections.
     pub fn words(&self, command: usize) -> impl Iterator<Item = usize> + '_ {
         self.parts(command).filter(|part| ["name", "argument"].contains(&self.nodes[*part].role))
     }
@@ -252,7 +263,7 @@ impl<'a> Tree<'a> {
         !first_line.starts_with("#!") || first_line.contains("bash")
     }
 
-    /// The indentation for a comment about `position`.
+    /// Returns the indentation of the line that `gap_before` picks for byte offset `position`.
     pub fn indent(&self, position: usize) -> &'a str {
         let line = &self.source[self.gap_before(position)..];
         &line[..line.len() - line.trim_start_matches([' ', '\t']).len()]

@@ -17,9 +17,9 @@ pub enum Rule {
     Always(&'static str),
     /// A function that builds the translation from the command's flags.
     ByFlags(fn(&mut ScriptWriter<'_>, &Flags) -> Result<String, String>),
-    /// The command is dropped, with this explanation.
+    /// The command is left out of the translated script. The message is added as a comment.
     Unnecessary(&'static str),
-    /// There is no equivalent. The message says why and what to do instead.
+    /// `cloudhsm-cli` has no equivalent command. The message says why and what to do instead.
     Missing(&'static str),
 }
 
@@ -37,12 +37,13 @@ const APPROVAL: &str = "Approvals work differently. Generate a token with quorum
     that needs it.";
 const CLONE: &str = "cloudhsm-cli doesn't support masked objects. Use key replicate to copy keys \
     between clusters.";
-/// The TODO for a line that starts with `$`. Callers prepend a subject, such as "This line".
+/// The message for a line that starts with `$`, which can't be translated. Callers put words such
+/// as "This line" in front of it to complete the sentence.
 pub const INSPECTION: &str = "starts with $, so it is meant for kmu's prompt or for the shell. \
     Replace it with a shell command, or with cloudhsm-cli key list for $ keys.";
 const INFORMATION: &str = "This command is informational and has no equivalent.";
 
-/// The rule for each command, by canonical name.
+/// How to translate each `key_mgmt_util` command to `cloudhsm-cli`, by canonical command name.
 const COMMANDS: [(&[&str], Rule); 33] = [
     (&["getHSMInfo"], Always("cloudhsm-cli cluster hsm-info")),
     (&["listUsers"], Always("cloudhsm-cli user list")),
@@ -159,8 +160,11 @@ pub fn new_command(script: &mut ScriptWriter<'_>, line: &str) -> String {
     })
 }
 
-/// Splits a line of tool input into words. `in_shell` means that the shell expands it first. The
-/// error has no subject, so that the caller can prefix it with the line's location.
+/// Splits a line of tool input into words. `in_shell` is true if the shell expands the line first,
+/// as in a here-document.
+///
+/// An error is the end of a sentence, such as "can't be parsed: …", for the caller to append to the
+/// line's location.
 pub fn read_line(line: &str, in_shell: bool) -> Result<Vec<ShellWord>, String> {
     if line.starts_with("shell ") {
         return Err(String::from("runs another program. Translate it by hand."));
@@ -168,8 +172,9 @@ pub fn read_line(line: &str, in_shell: bool) -> Result<Vec<ShellWord>, String> {
     line::split(line, in_shell).map_err(|reason| format!("can't be parsed: {reason}"))
 }
 
-/// Like [`translate`], but also rejects unresolved placeholders, attaches values that may start
-/// with a hyphen to their options, and prefixes errors with the name of a known command.
+/// Translates a command that has been split into words. Unlike [`translate`], this rejects
+/// unresolved placeholders, rewrites `--option $value` as `--option=$value`, and prefixes an error
+/// with the command's name if it is a known one.
 pub fn translate_words(
     script: &mut ScriptWriter<'_>,
     words: &[ShellWord],
@@ -182,7 +187,7 @@ pub fn translate_words(
         }
         Ok(command) => Ok(with_attached_values(&command)),
         Err(reason) if is_known(&name) => Err(format!("{name}: {reason}")),
-        // Don't echo an unknown command: it may be a password typed in the wrong place.
+        // Leave an unknown name out of the error: it may be a password typed in the wrong place.
         Err(reason) => Err(reason),
     }
 }
@@ -207,8 +212,8 @@ fn with_attached_values(command: &str) -> String {
     marked
 }
 
-/// Returns the equivalent command, or an empty string if none is needed. The error says why there
-/// is no equivalent and what to do instead.
+/// Translates an SDK 3 command to its `cloudhsm-cli` equivalent, or to an empty string if none is
+/// needed. On failure, the error explains why and what to do instead.
 fn translate(
     script: &mut ScriptWriter<'_>,
     name: &str,

@@ -1,11 +1,12 @@
-//! Evaluates the words and variables of a shell script whose values are known statically.
+//! Evaluates shell words and variables, where that is possible without running the script.
 
 use std::collections::HashMap;
 
 use super::syntax::Tree;
 use super::word::ShellWord;
 
-/// Caps the length of a tracked value, because repeated concatenation grows it exponentially.
+/// The maximum length, in bytes, of a value that `constants` records. Without a limit, assignments
+/// such as `b=$a$a; c=$b$b` would grow exponentially.
 const MAX_VALUE_LENGTH: usize = 4096;
 
 impl Tree<'_> {
@@ -17,8 +18,8 @@ impl Tree<'_> {
             match self.kind(*at) {
                 "variable_name" if self.kind(holder).ends_with("expansion") => false,
                 "variable_name" => !keeps("export") && !keeps("readonly"),
-                // Count any bare word as a possible assignment, because `read` and arithmetic
-                // expressions can assign to one.
+                // A bare word may name a variable that is being set, as in `read x` or an
+                // arithmetic expression, so count it as a change to that variable.
                 kind => kind == "word",
             }
         };
@@ -80,7 +81,8 @@ impl Tree<'_> {
         let range = &self.nodes[at].range;
         let (mut text, mut begin) = (String::new(), range.start + 1);
         let between = |range| {
-            // A quote that is never closed may end in the middle of a character.
+            // If the closing quote is missing, the range can end inside a multibyte character, so
+            // don't index directly.
             let text = self.source.get(range).unwrap_or_default();
             plain(&unescaped(text, |it| "$`\"\\\n".contains(it)))
         };

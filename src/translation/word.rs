@@ -49,7 +49,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn quoted_adds_shell_quotes_only_when_needed() {
+    fn text_is_shell_quoted_only_when_needed() {
         assert_eq!([quoted("a-b"), quoted("it's"), quoted("")], ["a-b", r"'it'\''s'", "''"]);
     }
 }

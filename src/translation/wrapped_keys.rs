@@ -50,8 +50,8 @@ pub fn wrap(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, Stri
     ))
 }
 
-/// Translates `unWrapKey`. `cloudhsm-cli` needs options for what `key_mgmt_util` reads from the
-/// file's header.
+/// Translates `unWrapKey`. `key_mgmt_util` can read the key's type and label from the file's
+/// header, but `cloudhsm-cli` needs them as options.
 pub fn unwrap(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
     let (mechanism, mut options) = mechanism(flags)?;
     if mechanism == "aes-gcm" {

@@ -62,7 +62,8 @@ fn rows(heading: &str) -> Vec<(&'static str, &'static str)> {
     section(heading).lines().filter_map(row).collect()
 }
 
-/// The keys that the parser accepts, taken from its error message for an unknown key.
+/// Returns the TOML keys that the parser accepts in the table that `before` opens. They are read
+/// from the error message for an unknown key.
 fn known(before: &str) -> Vec<String> {
     let message = read(&format!("{before}no_such_key = 1\n")).err().unwrap();
     let (_, expected) = message.split_once("expected ").unwrap_or_else(|| panic!("{message}"));
@@ -73,7 +74,8 @@ fn known(before: &str) -> Vec<String> {
 fn documented_keys_match_the_parser() {
     for (heading, before) in TABLES {
         let mut documented: Vec<_> = rows(heading).into_iter().map(|row| row.0).collect();
-        // Ignore the top-level keys `node` and `user`, which the page documents in separate tables.
+        // `node` and `user` have their own sections in `cluster-file.md`, so remove them from the
+        // parser's top-level keys before comparing.
         let mut known = known(before);
         known.retain(|key| !before.is_empty() || !["node", "user"].contains(&key.as_str()));
         documented.sort_unstable();

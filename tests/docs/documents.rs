@@ -81,7 +81,8 @@ fn relative_links_and_anchors_resolve() {
     assert!(followed > 150, "{followed}");
 }
 
-/// Messages, comments and scripts refer to pages by their path from the top of the repository.
+/// Checks that each `docs/….md` path in a message, comment or script names an existing file,
+/// relative to the repository root.
 #[test]
 fn pages_referenced_in_source_files_exist() {
     let page = regex::Regex::new(r"docs/[A-Za-z0-9_/-]+\.md").unwrap();

@@ -11,20 +11,20 @@ use crate::translation::syntax::Tree;
 pub enum Consumer {
     /// No command reads the output. It is only displayed, logged or discarded.
     Nobody,
-    /// The remaining commands of a pipeline, in order.
+    /// The output is piped into other commands, such as `grep`. Holds their node indexes, in order.
     Filters(Vec<usize>),
     /// A variable, identified by its assignment node.
     Variable(usize),
     Other,
 }
 
-/// What depends on a command's exit status.
+/// The part of a script, or of its environment, that acts on a command's exit status.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum StatusConsumer {
     Nothing,
-    /// The process that runs the script, because the status becomes the script's exit status.
+    /// The status becomes the script's exit status, so the process that ran the script receives it.
     Caller,
-    /// The shell itself: under `set -e`, it exits if the command fails.
+    /// The shell checks the status because of `set -e`, and exits if the command failed.
     Shell,
     Command,
 }
@@ -39,20 +39,22 @@ pub struct Consumers {
 /// The results of analyzing a whole script.
 pub struct DataFlow<'a> {
     tree: &'a Tree<'a>,
-    /// Caches the consumers of each function, by name.
+    /// A cache of how the callers of each shell function use its output and exit status, keyed by
+    /// function name.
     functions: RefCell<HashMap<&'a str, Consumers>>,
     /// The current recursion depth through function calls.
     depth: Cell<usize>,
-    /// The files with "log" in their names that the script only writes.
+    /// The script's log files. A log file has "log" in its path, and is written but not read.
     logs: HashSet<&'a str>,
     /// Whether a failing command exits the script, as with `set -e`.
     has_errexit: bool,
     has_pipefail: bool,
-    /// The consumer of the script's own output.
+    /// Where the script's standard output goes. `Nobody` unless it is redirected with
+    /// `exec > FILE`.
     of_script: Consumer,
     /// Whether the script collects the status of background commands with `wait`.
     waits: bool,
-    /// The consumer of the script's own exit status.
+    /// What receives the script's exit status: the calling process, or a command in an `EXIT` trap.
     caller: StatusConsumer,
 }
 
@@ -96,8 +98,8 @@ impl<'a> DataFlow<'a> {
             has_pipefail: options.contains(&"pipefail"),
             of_script: Consumer::Nobody,
             waits: tree.commands("wait").any(|it| tree.words(it).count() > 1),
-            // An `EXIT` trap can read the script's exit status. It may do so in a function, so
-            // search the whole script for `$?`.
+            // If the script has an `EXIT` trap, assume that any `$?` reads the script's exit
+            // status. The `$?` needn't be in the trap itself, which may call a function.
             caller: match ends_with_trap && tree.source.contains("$?") {
                 true => StatusConsumer::Command,
                 false => StatusConsumer::Caller,
@@ -135,11 +137,12 @@ impl<'a> DataFlow<'a> {
         nodes.take_while(|at| *at != 0).map(|at| (at, self.tree.parent(at)))
     }
 
-    /// Follows a command's output up the tree to the first node that captures it.
+    /// Returns what reads a command's output. Walks up the syntax tree until a redirection, pipe,
+    /// substitution or function definition settles where the output goes.
     fn output_consumer(&self, command: usize) -> Consumer {
         let tree = self.tree;
-        // The last redirection wins, so check the enclosing statement's redirections, which follow
-        // the arguments, before the command's own.
+        // In `> a cmd > b`, `> a` belongs to the command node and `> b` to the enclosing statement.
+        // The last redirection wins, so check the statement first.
         let statement = Some(tree.parent(command));
         let statement = statement.filter(|it| tree.kind(*it) == "redirected_statement");
         if let Some(found) =
@@ -147,10 +150,11 @@ impl<'a> DataFlow<'a> {
         {
             return found;
         }
-        // Whether `command` is last in the enclosing list. A redirection after a list applies only
-        // to its last command.
+        // In a list such as `a && b > file`, only `b` is redirected, so track whether our command
+        // is the last one in its list.
         let mut is_last = true;
-        // Whether the output at this level of the tree comes from `command` alone.
+        // This becomes false once other output may be mixed in, as in
+        // `{ cmd; echo done; } | grep x`.
         let mut is_alone = true;
         for (at, parent) in self.ancestry(command) {
             let has_next = tree.after(at).next().is_some();
@@ -176,7 +180,8 @@ impl<'a> DataFlow<'a> {
         self.of_script.clone()
     }
 
-    /// Follows a command's exit status up the tree until another command's status replaces it.
+    /// Returns what acts on a command's exit status. Walks up the syntax tree for as long as the
+    /// status is also that of the enclosing statement.
     fn status_consumer(&self, command: usize) -> StatusConsumer {
         use StatusConsumer::{Command, Nothing, Shell};
         let tree = self.tree;
@@ -207,7 +212,8 @@ impl<'a> DataFlow<'a> {
                     let unread = if self.has_errexit { Shell } else { Nothing };
                     let branches = ["elif_clause", "else_clause", "case_item"];
                     let is_last = next.is_none_or(|next| branches.contains(&tree.kind(next)));
-                    // A bare `exit` or `return` passes on the previous command's status.
+                    // The status carries on to the parent if this statement ends its block or
+                    // branch, or if a bare `exit` or `return` follows it.
                     (if is_read { Command } else { unread }, is_last || is_next(["exit", "return"]))
                 }
             };
@@ -268,8 +274,8 @@ impl<'a> DataFlow<'a> {
         all
     }
 
-    /// The assignment whose whole value is this substitution, unless it exports the variable,
-    /// appends to it, or sets an array element.
+    /// Given the node of the `$(cmd)` in `x=$(cmd)` or `x="$(cmd)"`, returns the assignment's node.
+    /// Returns `None` for other uses, including `export x=…`, `x+=…` and `x[0]=…`.
     fn assignment(&self, substitution: usize) -> Option<usize> {
         let nodes = &self.tree.nodes;
         let mut value = substitution;
@@ -284,14 +290,15 @@ impl<'a> DataFlow<'a> {
         let is_plain = |parent: &usize| {
             nodes[*parent].kind == "variable_assignment"
                 && nodes[parent + 1].kind == "variable_name"
-                // Other programs may read an exported variable.
+                // Skip exported variables, because other programs may read them.
                 && !self.tree.text(nodes[*parent].parent).starts_with("export ")
                 && !self.tree.source[..nodes[value].range.start].ends_with("+=")
         };
         Some(nodes[value].parent).filter(is_plain)
     }
 
-    /// The consumer of a statement's redirected output, or `None` if the output isn't redirected.
+    /// Classifies where a statement redirects its output: `Nobody` for a target such as `/dev/null`
+    /// or a log file, and `Other` for one that may be read. Returns `None` if it isn't redirected.
     fn redirected(&self, statement: usize) -> Option<Consumer> {
         let tree = self.tree;
         let mut consumer = None;
@@ -316,7 +323,8 @@ fn written_file(redirection: &str) -> Option<&str> {
     is_output.then(|| redirection.trim_start_matches(['&', '>', '|', ' ']))
 }
 
-/// The files with "log" in their names that a script only writes.
+/// Returns the script's log files: redirection targets that have "log" in their path and that the
+/// script doesn't appear to read.
 fn logs<'a>(tree: &'a Tree<'a>) -> HashSet<&'a str> {
     let redirections = tree.all("file_redirect");
     let written: Vec<_> = redirections.filter_map(|at| written_file(tree.text(at))).collect();
@@ -329,16 +337,19 @@ fn logs<'a>(tree: &'a Tree<'a>) -> HashSet<&'a str> {
     written.iter().copied().filter(is_log).collect()
 }
 
-/// Whether the script may read `file`, given that `writes` of its mentions are writes.
+/// Returns whether the script may read `file`. `writes` is the number of places known to write to
+/// it, and any further mention of the file counts as a read.
 fn is_read(tree: &Tree<'_>, file: &str, writes: usize) -> bool {
     let mentions = |text: &str| tree.source.matches(text).count();
     let name = file.trim_matches(['"', '$', '{', '}']);
     if !file.contains(['$', '`']) {
-        // Match only the base name, because other commands may spell the directory differently.
+        // The path is a literal. Count the mentions of its base name, because the directory may be
+        // written differently elsewhere.
         return mentions(name.rsplit('/').next().unwrap_or(name)) > writes;
     }
     if !name.chars().all(|it| it.is_alphanumeric() || it == '_') {
-        // Other commands may spell the path differently, so search for its longest literal part.
+        // The path contains an expansion, so its full value is unknown. Count the mentions of its
+        // longest literal word instead, such as `output` in `$dir/output.log`.
         let Ok(expansion) = Regex::new(EXPANSION) else { return true };
         let fixed = expansion.replace_all(file, "/");
         let is_separator = |it: char| !it.is_alphanumeric() && !"_-".contains(it);
@@ -348,6 +359,7 @@ fn is_read(tree: &Tree<'_>, file: &str, writes: usize) -> bool {
     }
     let variables = tree.named("variable_name", name);
     let expansions = variables.filter(|at| tree.kind(tree.parent(*at)).ends_with("expansion"));
-    // The variable's assignment accounts for one mention of the path. Any other may be a read.
+    // The path is a single variable. It may be read if the variable is expanded more often than it
+    // is written to, or if its value appears somewhere besides the assignment.
     expansions.count() > writes || tree.known.get(name).is_some_and(|path| mentions(path) > 1)
 }

@@ -35,8 +35,8 @@ impl<'a> Edits<'a> {
         self.replaced.range(..=byte).next_back().is_some_and(|(_, (end, _))| *end > byte)
     }
 
-    /// Adds comments about `position` above its line, or above the nearest earlier line where a
-    /// comment can go. Skips duplicates.
+    /// Adds comments above the line that contains byte offset `position`, or above the nearest
+    /// earlier line where a comment can go. Skips comments that were already added there.
     pub fn explain(&mut self, position: usize, comments: impl IntoIterator<Item = String>) {
         let gap = self.tree.gap_before(position);
         for comment in comments {

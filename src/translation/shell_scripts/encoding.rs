@@ -4,7 +4,8 @@
 /// The private-use code point for byte 0. Byte `n` maps to `FIRST + n`.
 const FIRST: u32 = 0xf700;
 
-/// Stands in for the carriage return of a CRLF line ending.
+/// The character that `decode` substitutes for the `\r` of a CRLF line ending. It isn't whitespace,
+/// so it stays part of the last word, as `\r` does in the shell.
 pub const CARRIAGE_RETURN: char = '\u{f70d}';
 
 /// Decodes a script so that `encode` restores the exact bytes.
@@ -14,7 +15,8 @@ pub fn decode(bytes: &[u8]) -> String {
     for chunk in bytes.utf8_chunks() {
         for character in chunk.valid().chars() {
             match byte_of(character) {
-                // The character is in the reserved range, so escape each of its bytes.
+                // The script itself contains one of our private-use code points. Map each of its
+                // UTF-8 bytes, so that `encode` doesn't collapse it into a single byte.
                 Some(_) => text.extend(character.to_string().as_bytes().iter().filter_map(letter)),
                 None => text.push(character),
             }
@@ -24,7 +26,7 @@ pub fn decode(bytes: &[u8]) -> String {
     text.replace("\r\n", "\u{f70d}\n")
 }
 
-/// The inverse of [`decode`].
+/// Converts text from [`decode`] back to bytes, restoring invalid UTF-8 and carriage returns.
 pub fn encode(text: &str) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(text.len());
     for character in text.chars() {

@@ -1,9 +1,13 @@
-//! Translates filters such as grep and awk that parse an SDK 3 tool's output. Each filter is
-//! simulated on sample output whose marker handles identify the JSON fields to read instead.
+//! Translates filters, such as `grep` and `awk`, that parse the output of `key_mgmt_util`.
+//!
+//! The filters are simulated on sample output in which each value of interest is a unique number,
+//! such as 7000001 for a new key's handle. The number that comes out shows which JSON field the
+//! translation must read.
 
 use regex::{Captures, Regex, RegexBuilder};
 
-/// The marker numbers in the sample output, and the JSON paths that they stand for.
+/// Maps each unique number in `SAMPLES` to the `jq` path of the same value in the output of
+/// `cloudhsm-cli`.
 const JSON_PATHS: [(&str, &str); 4] = [
     ("7000001", ".data.key?[\"key-reference\"]"),
     ("7000002", ".data.public_key?[\"key-reference\"]"),
@@ -37,7 +41,7 @@ const FOUND: &str = "\tTotal number of keys present: 7000004\n\n\
 const START: &str = "\n\tCfm3Initialize() returned app id : 01000000 \n\n\tsession_handle 1000000 \n\n\
     \tCurrent FIPS mode is: 00000002\n";
 
-/// Identifies the output of a `key_mgmt_util` call.
+/// The facts about a `key_mgmt_util` call that are needed to build a sample of its output.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ToolOutput {
     pub command: &'static str,
@@ -45,9 +49,11 @@ pub struct ToolOutput {
     pub logs_in: bool,
 }
 
-/// Translates a pipeline that filters `key_mgmt_util` output into one that filters JSON. Returns
-/// `None` unless it is equivalent on the sample output. `of_status` means that the pipeline's exit
-/// status is used.
+/// Translates a pipeline that filters `key_mgmt_util` output into one that filters JSON.
+/// `of_status` is true if the script uses the pipeline's exit status.
+///
+/// Returns `None` if a filter is unsupported, or if the translation can't reproduce what the
+/// filters do with the text in `SAMPLES`.
 pub fn translate(output: &ToolOutput, filters: &[Vec<String>], of_status: bool) -> Option<String> {
     let ToolOutput { command, logs_in } = *output;
     let result = |function: &str, code: &str, end: &str, text: &str| {
@@ -90,8 +96,9 @@ pub fn translate(output: &ToolOutput, filters: &[Vec<String>], of_status: bool) 
     let (number, position) = JSON_PATHS.iter().find(|(number, _)| text.contains(number))?;
     let format = text.replace(number, "%d").replace('\n', "\\n");
     let characters = format.matches(|it: char| it.is_ascii_digit() || "%'\\".contains(it)).count();
-    // Give up if the `printf` format has more than one digit, `%`, quote or backslash besides the
-    // `%` of `%d`. The one allowed is typically the backslash of `\n`.
+    // A typical format, `%d\n`, has two of the characters counted above: `%` and `\`. Give up if
+    // there are more, because they may be another number or need escaping. Also give up if the
+    // filters print anything when the command fails.
     if characters > 2 || failures.iter().any(|(text, _)| !text.trim().is_empty()) {
         return None;
     }
@@ -213,7 +220,8 @@ fn sed(options: &[&str], program: &str, text: &str) -> Option<Vec<String>> {
         _ => return None,
     };
     let new = new.replace(r"\1", "\0");
-    // `&` in the replacement stands for the match, which isn't supported.
+    // Give up on `sed` features that aren't simulated, such as `&` (the whole match) in the
+    // replacement.
     if is_quiet != (*flag == "p") || new.contains(['&', '$', '\\']) {
         return None;
     }
@@ -222,8 +230,8 @@ fn sed(options: &[&str], program: &str, text: &str) -> Option<Vec<String>> {
     Some(lines.map(|line| pattern.replace(line, &new).into_owned()).collect())
 }
 
-/// Converts a POSIX basic regular expression to `regex` syntax, in which `+?|(){}` are special
-/// unless escaped.
+/// Converts a POSIX basic regular expression to the syntax of the `regex` crate. The two escape
+/// `+?|(){}` in opposite ways, so `\(a\)+` becomes `(a)\+`.
 fn from_basic_regex(pattern: &str) -> Option<String> {
     let characters = Regex::new(r"(\\?)([+?|(){}])").ok()?;
     let other = |found: &Captures<'_>| match &found[1] {

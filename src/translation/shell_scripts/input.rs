@@ -11,11 +11,13 @@ use crate::translation::values::unescaped;
 pub struct SessionInput {
     /// The commands, escaped as in a here-document: the shell expands each unescaped `$`.
     text: String,
-    /// The redirection that supplies the input, or `None` for a pipe.
+    /// The node index of the redirection, such as `<<END`, or `None` if the commands are piped in.
     pub redirection: Option<usize>,
-    /// The source ranges that only produce the input, and are removed from the new script.
+    /// The byte ranges to delete when the call is translated, such as the body of a here-document
+    /// or the `echo … |` in front of the tool.
     pub positions: Vec<Range<usize>>,
-    /// Whether the tool call is a standalone statement with no redirections besides this input.
+    /// Whether the tool call is a statement of its own, with no redirection except for its standard
+    /// input.
     pub is_alone: bool,
 }
 
@@ -24,7 +26,9 @@ impl SessionInput {
     pub fn of(tree: &Tree<'_>, command: usize) -> Option<Self> {
         let mut redirections: Vec<_> = tree.redirections(command).collect();
         let (mut statement, mut feeder, mut is_alone) = (command, None, true);
-        // The grammar attaches the last command's redirection to the whole pipeline or list.
+        // tree-sitter attaches the `<<END` in `a && tool <<END` to the whole list, and likewise for
+        // a pipeline. Walk up from the command to collect such redirections, and to find any
+        // command that pipes into it.
         loop {
             let parent = tree.parent(statement);
             let mut before = tree.parts(parent).take_while(|part| *part != statement);
@@ -66,8 +70,8 @@ impl SessionInput {
         Some(Self { text, redirection, positions, is_alone })
     }
 
-    /// Returns the text and whether it has shell expansions. If it has none, it is unescaped,
-    /// exactly as the tool would read it.
+    /// Returns the commands, and whether they contain shell expansions such as `$key`. Commands
+    /// without expansions are returned unescaped, exactly as the tool would read them.
     pub fn text(&self) -> (String, bool) {
         if !is_literal(&self.text) {
             return (self.text.clone(), true);
@@ -210,7 +214,8 @@ fn literal(text: &str) -> String {
     text.chars().map(character).collect()
 }
 
-/// A word in here-document syntax, with its variables unexpanded.
+/// Returns the shell word at node `at` as it would be written in a here-document. Literal text is
+/// escaped, and expansions such as `$key` are kept.
 fn word(tree: &Tree<'_>, at: usize) -> Option<String> {
     let text = tree.text(at);
     match tree.kind(at) {

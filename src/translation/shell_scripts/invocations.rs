@@ -26,28 +26,30 @@ pub fn names_tool(text: &str) -> bool {
     TOOLS.iter().any(|(name, _)| text.contains(name))
 }
 
-/// Programs that run the command that follows their options.
+/// Programs that run another command, as in `sudo key_mgmt_util`.
 const WRAPPERS: [&str; 9] =
     ["command", "env", "exec", "nice", "nohup", "stdbuf", "sudo", "time", "timeout"];
 
-/// Wrappers and options that clear the environment, or that can't follow a variable assignment in
-/// every shell.
+/// Words that stop a call from being prefixed with `VAR=value`. Options such as `env -i` clear the
+/// environment, and `exec` and `time` can't follow an assignment in every shell.
 const BARRIERS: [&str; 7] = ["-", "-i", "--ignore-environment", "--login", "-l", "exec", "time"];
 
-/// How much of a tool call a command prefix covers. The prefix may be in a variable or a function.
+/// The forms that the start of a tool call can take. A script may write those words out, or keep
+/// them in a variable or a function.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum InvocationKind {
-    /// The prefix ends with the tool's executable.
+    /// Just the tool's executable, as in `sudo key_mgmt_util`.
     Program(LegacyTool),
-    /// The prefix includes `key_mgmt_util singlecmd`. The field is true if it also includes a
-    /// login.
+    /// `key_mgmt_util singlecmd`, which runs one command. The field is true if `loginHSM` and its
+    /// options follow.
     Single(bool),
     Login,
 }
 
 /// The translation of the words that precede an SDK 3 tool's command.
 pub struct Invocation {
-    /// The credential variable assignments to put before the new command.
+    /// The shell text that passes credentials to `cloudhsm-cli` in environment variables. It goes
+    /// in front of `program`, and may be empty.
     pub login: String,
     /// Whether variable assignments in front of the call reach the program. `env -i` blocks them,
     /// for example.
@@ -98,7 +100,7 @@ pub fn read(
         length += usize::from(is_next);
         is_next
     };
-    // AWS's guide writes `key_mgmt_util Cfm3Util singlecmd`.
+    // Skip an optional `Cfm3Util`, because AWS's guide uses `key_mgmt_util Cfm3Util singlecmd`.
     follows("Cfm3Util");
     if kind == InvocationKind::Program(LegacyTool::Keys) && follows("singlecmd") {
         kind = InvocationKind::Single(false);
@@ -172,7 +174,8 @@ fn is_wrapper_prefix(words: &[ShellWord]) -> bool {
 
 /// The name of a program without its directory.
 fn base_name(word: &ShellWord) -> Option<&str> {
-    // The directory may be a variable.
+    // A path such as `"$dir/key_mgmt_util"` may have no known value, so fall back to its source
+    // text.
     let path = word.value.as_deref().unwrap_or_else(|| word.written.trim_matches('"'));
     path.rsplit('/').next()
 }

@@ -14,11 +14,12 @@ pub struct Line {
 pub enum Place {
     /// An ordinary line in a file that has no code blocks.
     Plain,
-    /// A line inside a here-document, in a file that has no code blocks.
+    /// A line in the body of a here-document. In a file with code blocks, such a line is `Code` or
+    /// `Outside` instead.
     Heredoc,
     Code,
-    /// A line outside the code blocks of a file that has some, unless it looks like a command. A
-    /// code fence becomes an empty line of this kind.
+    /// A line of prose between, before or after Markdown or HTML code blocks. A code fence also
+    /// gets this place, and its text is cleared.
     Outside,
 }
 
@@ -56,7 +57,8 @@ pub fn lines(source: &str) -> Vec<Line> {
             continue;
         }
         is_html |= !is_fenced && line.text.contains("<pre>");
-        // Treat a command as code even outside a code block, so that it isn't commented out.
+        // Lines outside code blocks are turned into comments below. Exempt those that look like
+        // commands.
         let is_command = line.trimmed().starts_with("$ ")
             || prose::is_tool_command(line.trimmed())
             || line.text.starts_with(['\t', ' ']) && prose::is_shell_command(&line.text);

@@ -7,9 +7,11 @@ use super::edits::Edits;
 use super::invocations::TOOLS;
 use crate::translation::syntax::Tree;
 
-/// Patterns that refer to the SDK 3 tools, and the TODO for each. A line gets only the first TODO
-/// that applies, so calls come before their arguments. Following the advice must not drop anything
-/// that the command does.
+/// Patterns that match references to the SDK 3 tools, each with the TODO comment to add.
+///
+/// Order matters, because a line gets only the first TODO that applies: a tool's name must come
+/// before the patterns that could match its arguments. Word each TODO so that a user who follows it
+/// loses nothing that the command did.
 const MENTIONS: [(&str, &str); 6] = [
     (r"(?-u)\b(key_mgmt_util|cloudhsm_mgmt_util|Cfm3Util|singlecmd|loginHSM)\b", OLD_TOOL),
     (
@@ -47,21 +49,22 @@ pub const FINDERS: [&str; 4] = ["command", "which", "type", "hash"];
 /// The operators of `[` that test whether a file exists.
 const FILE_TESTS: [&str; 3] = ["-e ", "-f ", "-x "];
 
-/// The node kinds to search for when finding the command that mentions an SDK 3 tool.
+/// The kinds of syntax node that count as the command around a mention of an SDK 3 tool.
 const AROUND: [&str; 3] = ["command", "test_command", "redirected_statement"];
 
 const SECRET: &str = "This comment may contain a password. Remove it.";
 
-/// Adds TODOs for the remaining references to the SDK 3 tools, except those that are only meant for
-/// people to read. A check that such a tool exists is rewritten to check for `cloudhsm-cli`
-/// instead.
+/// Adds a TODO at each remaining reference to an SDK 3 tool, except in ordinary comments and
+/// printed messages. In an existence check such as `which key_mgmt_util`, replaces the tool's name
+/// with `cloudhsm-cli` instead.
 pub fn mark(tree: &Tree<'_>, flow: &DataFlow<'_>, edits: &mut Edits<'_>) {
     for (pattern, advice) in MENTIONS {
         // The patterns are valid constants, so compiling them can't fail.
         let Ok(pattern) = Regex::new(pattern) else { continue };
         for mention in pattern.find_iter(tree.source) {
             let position = mention.start();
-            // `cloudhsm_mgmt_util.cfg` starts with a tool's name, but has its own TODO.
+            // The `.cfg` test stops `cloudhsm_mgmt_util.cfg` from being taken for a call to the
+            // tool. A separate pattern in `MENTIONS` matches that file name.
             if tree.source[mention.end()..].starts_with(".cfg")
                 || edits.has(position)
                 || edits.has_todo(position)
@@ -82,15 +85,16 @@ pub fn mark(tree: &Tree<'_>, flow: &DataFlow<'_>, edits: &mut Edits<'_>) {
     }
 }
 
-/// Whether the text at `position` is only meant for people to read. A comment that may contain a
-/// password doesn't count, so that it gets a TODO.
+/// Returns whether `position` is in a comment or in a message that is just displayed or logged.
+/// Returns false for a comment with `loginHSM` and `-p`, so that `mark` can warn of the password.
 fn is_shown(tree: &Tree<'_>, flow: &DataFlow<'_>, position: usize) -> bool {
     let at = tree.node_at(position);
     if tree.kind(at) == "comment" {
         return !(tree.text(at).contains("loginHSM") && tree.text(at).contains("-p "));
     }
     let Some(around) = tree.around(at, &AROUND) else { return false };
-    // A here-document is part of the redirected statement, whose first child is the command.
+    // Text in a here-document belongs to a `redirected_statement` node, not to a command. In that
+    // case, the command that receives the text is the node's first child.
     let is_statement = tree.kind(around) == "redirected_statement";
     let command = if is_statement { around + 1 } else { around };
     let name = tree.name(command);
@@ -98,7 +102,8 @@ fn is_shown(tree: &Tree<'_>, flow: &DataFlow<'_>, position: usize) -> bool {
         && flow.consumers(command).output == Consumer::Nobody
 }
 
-/// Whether the script prints the text at `position`, rather than searching for it.
+/// Returns whether `position` is in a printing command, such as `echo "Key Handle: $h"`. Such a
+/// command produces the text, whereas `grep "Key Handle"` parses a tool's output.
 fn is_written(tree: &Tree<'_>, position: usize) -> bool {
     tree.around(tree.node_at(position), &["command"]).is_some_and(|command| {
         let words: Vec<_> = tree.words(command).map(|word| tree.text(word)).collect();
@@ -106,7 +111,7 @@ fn is_written(tree: &Tree<'_>, position: usize) -> bool {
     })
 }
 
-/// Whether `position` is inside a check that a program exists.
+/// Returns whether `position` is in a command such as `which PROGRAM` or `[ -x PROGRAM ]`.
 fn is_existence_check(tree: &Tree<'_>, position: usize) -> bool {
     tree.around(tree.node_at(position), &AROUND).is_some_and(|around| {
         let is_test = tree.kind(around) == "test_command";

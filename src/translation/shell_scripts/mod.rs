@@ -1,6 +1,8 @@
-//! Translates shell scripts. Each call to an SDK 3 tool is replaced, along with the commands that
-//! parse its output, check that it exists or set up the client. Unless the file is a runbook, the
-//! rest is preserved byte for byte. TODO comments mark whatever needs review.
+//! Translates shell scripts that call the SDK 3 tools.
+//!
+//! The calls are replaced, and so are related commands: output parsing, existence checks and client
+//! setup. TODO comments mark whatever needs review. The rest is preserved byte for byte, unless the
+//! file is a runbook (instructions for a person to follow), which is first converted to a script.
 
 mod calls;
 mod consumers;
@@ -55,9 +57,11 @@ pub fn is_shell_script(file: &[u8]) -> bool {
     text.starts_with("#!") || !is_for_the_tool && starts_a_tool() && !is_recorded()
 }
 
-/// Splits off binary data appended to a script, such as an archive, starting at the first line with
-/// a NUL byte. Data that follows a script and mentions a tool isn't split off, because it may be
-/// more of the script.
+/// Removes and returns binary data, such as an archive, from the end of a script. The data starts
+/// at the first line with a NUL byte.
+///
+/// If that isn't the first line and the data names an SDK 3 tool, nothing is removed, because the
+/// script may continue there.
 pub fn split_data(file: &mut Vec<u8>) -> Vec<u8> {
     let Some(nul) = file.iter().position(|byte| *byte == 0) else { return Vec::new() };
     let end = file[..nul].iter().rposition(|byte| *byte == b'\n').map_or(0, |end| end + 1);
@@ -81,7 +85,8 @@ pub fn translate(script: &mut ScriptWriter<'_>, file: &[u8]) -> (Vec<u8>, bool) 
     if !first_line.is_empty()
         && !first_line.trim_end().split([' ', '/']).any(|it| it.ends_with("sh"))
     {
-        // The shebang names an interpreter that isn't a shell.
+        // The shebang names another interpreter, such as Python. Mark the whole file as unparsed,
+        // so that none of its calls are translated.
         tree.parsed_until = 0;
     }
     let flow = DataFlow::of(&tree);
@@ -97,7 +102,8 @@ pub fn translate(script: &mut ScriptWriter<'_>, file: &[u8]) -> (Vec<u8>, bool) 
     let (text, is_misparsed) = check(&text, tree.parsed_until < source.len());
     let has_todo = has_todo || script.needs_attention || is_misparsed;
     let stop = if has_todo { STOP } else { "" };
-    // Require a password variable only if the new script uses it. An untranslated session doesn't.
+    // Make the script check at startup for the password variables that it uses. A variable can be
+    // unused if its login was in a session that couldn't be translated.
     let is_needed = |name: &&String| text.contains(&format!("${{{name}:?}}"));
     let names = script.passwords.keys().filter(is_needed).chain(&script.placeholders);
     let needed: String = names.map(|name| format!(": \"${{{name}:?Set it first}}\"\n")).collect();
@@ -105,7 +111,8 @@ pub fn translate(script: &mut ScriptWriter<'_>, file: &[u8]) -> (Vec<u8>, bool) 
     (encoding::encode(&text), has_todo)
 }
 
-/// Marks sentences and placeholders in a file that could be either a shell script or notes.
+/// Adds a TODO above each top-level statement that looks like an English sentence or contains a
+/// placeholder. A file without a shebang may be written instructions rather than a script.
 fn mark_prose(tree: &Tree<'_>, edits: &mut Edits<'_>) {
     for statement in tree.parts(0).filter(|at| tree.kind(*at) != "comment") {
         let line = tree.text(statement).lines().next().unwrap_or_default();

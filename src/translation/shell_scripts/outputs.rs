@@ -19,9 +19,11 @@ const LONG: usize = 60;
 pub struct OutputTracker<'a> {
     tree: &'a Tree<'a>,
     flow: &'a DataFlow<'a>,
-    /// Maps each variable to its assignment nodes and the output that each one captures.
+    /// The assignments such as `answer=$(key_mgmt_util …)`, by variable name. Each entry has the
+    /// assignment's node index and a description of the output.
     held: HashMap<&'a str, Vec<(usize, ToolOutput)>>,
-    /// The commands that read output from a variable and have been translated.
+    /// The node indexes of the commands that `translate_command` has rewritten, such as the `echo`
+    /// in `echo "$answer" | grep …`.
     translated: HashSet<usize>,
 }
 
@@ -30,8 +32,9 @@ impl<'a> OutputTracker<'a> {
         Self { tree, flow, held: HashMap::new(), translated: HashSet::new() }
     }
 
-    /// Translates the filters that read `output`, or records the variable that captures it. Returns
-    /// false if the consumer can't be translated.
+    /// Handles whatever reads a tool call's output. Commands that it is piped into, such as `grep`,
+    /// are translated now, and a variable that stores it is remembered for `translate_command`.
+    /// Returns false if the reader can't be translated.
     pub fn translate_consumer(
         &mut self,
         edits: &mut Edits<'_>,
@@ -44,7 +47,8 @@ impl<'a> OutputTracker<'a> {
                 let Some((position, new)) = self.translate_filters(edits, &output, filters) else {
                     return false;
                 };
-                // The new command is already long, so put a long filter on its own line.
+                // `cloudhsm-cli` commands tend to be long, so move a long filter to the next line,
+                // unless it already starts one.
                 let before = self.tree.source[..position.start].trim_end_matches(' ');
                 if new.len() < LONG || before.ends_with('\n') {
                     edits.replace(position, new);
@@ -71,7 +75,7 @@ impl<'a> OutputTracker<'a> {
         let words = edits.words(at);
         let word = match (text.and_then(|text| tree.parts(text).next()), words.as_slice()) {
             (Some(text), _) => tree.word(text),
-            // Without quotes, word splitting would join the lines.
+            // Require quotes, because `echo $answer` would print the tool's output as one line.
             (None, [echo, word]) if echo.is("echo") && word.written.starts_with('"') => {
                 word.clone()
             }
@@ -94,13 +98,15 @@ impl<'a> OutputTracker<'a> {
         }
     }
 
-    /// The output that a variable holds at node `at`, if that is certain.
+    /// Returns which tool output a variable holds when the command at node `at` runs, given the
+    /// variable's assignments in `held`. Returns `None` if that is ambiguous.
     fn find<'h>(&self, at: usize, held: &'h [(usize, ToolOutput)]) -> Option<&'h ToolOutput> {
         let (_, first) = held.first()?;
         if held.iter().all(|(_, output)| output == first) {
             return Some(first);
         }
-        // Statements in the same block run in order, so the latest assignment applies.
+        // The variable is assigned different outputs. Use the last assignment before `at`, provided
+        // that both are in the same block and so run in order.
         let (assignment, output) = held.iter().rfind(|(assignment, _)| *assignment < at)?;
         (self.tree.block(*assignment) == self.tree.block(at)).then_some(output)
     }
@@ -118,8 +124,8 @@ impl<'a> OutputTracker<'a> {
             words.collect::<Option<Vec<_>>>().filter(|_| tree.kind(*at) == "command")
         };
         let texts: Vec<Vec<String>> = nodes.iter().take(MAX_FILTERS).map_while(values).collect();
-        // Translate as many leading filters as possible. The rest stay unchanged, because their
-        // input is the same as before.
+        // Translate the longest possible run of filters from the start of the pipeline. The
+        // translation prints the same text as that run did, so the later filters can stay.
         (1..=texts.len()).rev().find_map(|count| {
             let last = nodes[count - 1];
             let of_status = self.flow.consumers(last).status != StatusConsumer::Nothing;
@@ -128,8 +134,8 @@ impl<'a> OutputTracker<'a> {
         })
     }
 
-    /// Adds a TODO at each untranslated use of a variable that holds a tool's output, unless it is
-    /// only printed.
+    /// Adds a TODO with the text `request` wherever the script reads a variable that holds a tool's
+    /// output. Skips uses that have been translated or that just print the variable.
     pub fn mark(&self, edits: &mut Edits<'_>, request: &str) {
         let tree = self.tree;
         for at in tree.all("variable_name").filter(|at| self.held.contains_key(tree.text(*at))) {

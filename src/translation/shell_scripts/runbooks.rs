@@ -16,7 +16,8 @@ const MAX_COMMAND_LINES: usize = 200;
 /// `$` commands that exist at kmu's prompt but not in the shell.
 pub const KMU_ONLY: [&str; 2] = ["hex", "keys"];
 
-/// Whether `text` is a runbook: it starts a tool interactively, but shows none of its output.
+/// Returns whether `text` contains runbook instructions: a line that starts an SDK 3 tool
+/// interactively. Text that also shows the tool's output doesn't count.
 pub fn are_in(text: &str) -> bool {
     let mut lines = text.lines().map(|line| after_shell_prompt(line.trim()));
     lines.any(|line| session_tool(line).is_some()) && !has_tool_output(text)
@@ -42,7 +43,7 @@ pub struct Runbook {
 /// The classification of the previous runbook line.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Previous {
-    /// A command that follows a shell prompt, or that command's output.
+    /// The line was a command after a `$` prompt, or output from one. The next line may be output.
     Prompted,
     /// A line that got a TODO. The field is the TODO's text.
     Marked(&'static str),
@@ -73,8 +74,8 @@ impl Runbook {
         runbook
     }
 
-    /// Adds a shell script. Only interactive tool sessions are converted; other lines are already
-    /// shell code.
+    /// Appends the lines of a shell script to `self.text`. Interactive tool sessions become
+    /// here-documents, and other lines are copied unchanged.
     fn add_script(&mut self, mut lines: &[Line]) {
         while let Some(line) = lines.first() {
             let length = self.add_session(lines).unwrap_or_else(|| {
@@ -101,7 +102,8 @@ impl Runbook {
         }
     }
 
-    /// Adds the session that `lines` start with, if any, and returns its number of lines.
+    /// If an interactive tool session begins at `lines[0]`, appends it to `self.text` as a
+    /// here-document. Returns the number of lines consumed.
     fn add_session(&mut self, lines: &[Line]) -> Option<usize> {
         let session = typed_sessions::find(lines)?;
         self.text += &session.to_heredoc(&mut self.variables);
@@ -109,7 +111,9 @@ impl Runbook {
         Some(session.length())
     }
 
-    /// Adds the first line, or the shell command that starts there. Returns the number of lines.
+    /// Appends `lines[0]` to `self.text` as a shell command or a comment, along with any lines that
+    /// continue the command. Returns the number of lines consumed, and the `previous` value for the
+    /// next call.
     fn add_line(
         &mut self,
         lines: &[Line],
@@ -181,7 +185,8 @@ fn is_bare_command(text: &str) -> bool {
     prose::is_shell_command(text) || names_tool(program) && !text.starts_with('#')
 }
 
-/// The shell command that starts on the first line, without prompts, and its number of lines.
+/// Reads the shell command that starts at `lines[0]` and may continue on later lines. Returns the
+/// number of lines consumed, and the command without its shell prompts.
 fn shell_command(lines: &[Line]) -> Option<(usize, String)> {
     let has_prompt = is_prompted(&lines[0]);
     let first = if has_prompt { after_shell_prompt(lines[0].trimmed()) } else { &lines[0].text };

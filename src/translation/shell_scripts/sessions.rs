@@ -150,8 +150,8 @@ fn translate_command(
 ) -> Result<String, String> {
     let name = words[0].value.clone().unwrap_or_default();
     if tool == LegacyTool::Keys && name != "loginHSM" {
-        // Keep a variable unquoted if it was unquoted in the session, so that a value of several
-        // words is still split, and rejected, as it was by `key_mgmt_util`.
+        // Don't quote a variable that the original line left unquoted. `key_mgmt_util` rejected a
+        // value with spaces as several words, and `cloudhsm-cli` should too.
         for word in words.iter_mut().filter(|word| word.value.is_none()) {
             let is_quoted =
                 [r#"""#, "'"].iter().any(|it| line.contains(&word.written.replace('"', it)));
@@ -163,7 +163,8 @@ fn translate_command(
         script.add_todo("The file now contains JSON. Update the commands that parse it.");
         return Ok(command);
     }
-    // cloudhsm_mgmt_util fails if there is nothing to list; cloudhsm-cli succeeds.
+    // `cloudhsm_mgmt_util` fails if there is nothing to list, but `cloudhsm-cli` succeeds. Use
+    // `jq -e` to make an empty result fail.
     Ok(match (tool, name.as_str()) {
         (LegacyTool::Users, "getUserInfo") => command.replacen("| jq ", "| jq -e ", 1),
         (LegacyTool::Users, "getKeyInfo") => command + " | jq -e '.data.matched_keys[0]'",
@@ -178,7 +179,8 @@ fn subshell(
     program: &str,
     variables: &[String],
 ) -> String {
-    // A final logout is redundant, because the variables end with the subshell.
+    // A logout translates to an `unset` of the credential variables. Omit a final one, because the
+    // variables are discarded when the subshell exits.
     if let Some((comments, _)) = commands.pop_if(|(_, command)| command.starts_with("unset ")) {
         last_comments.splice(0..0, comments);
     }
@@ -204,11 +206,11 @@ fn subshell(
         text += "  ";
         text += &command_lines(&command.replacen("cloudhsm-cli", program, 1), "  ");
         let is_last = at + 1 == commands.len();
-        // Stop on failure, because `cloudhsm_mgmt_util` would treat the next lines as replies to a
-        // prompt.
+        // Join `cloudhsm_mgmt_util` commands with `&&`. After a failure, that tool would read the
+        // remaining lines as replies to a prompt instead of running them.
         text += if tool == LegacyTool::Users && !is_last { " &&\n" } else { "\n" };
-        // `export` only sets the credentials. If several commands follow, test the login first and
-        // exit on failure, so that a wrong password isn't tried once per command.
+        // A login translates to an `export`, which doesn't check the password. If several commands
+        // follow, check it once up front, so that a wrong password isn't tried by each of them.
         if tool == LegacyTool::Keys && command.starts_with("export ") && at + 2 < commands.len() {
             text += &format!("  {program} key list --max-items 1 > /dev/null || exit\n");
         }

@@ -37,7 +37,8 @@ impl ClientSetup {
     }
 }
 
-/// The configuration tools for the libraries that a script mentions outside comments.
+/// Detects which CloudHSM libraries a script uses, ignoring its comments. Returns the name of each
+/// one's configuration tool, such as `configure-pkcs11`.
 pub fn libraries(tree: &Tree<'_>) -> Vec<&'static str> {
     let is_used = |pattern: &str| {
         let pattern = Regex::new(pattern).ok()?;
@@ -85,7 +86,8 @@ pub fn translate(words: &[ShellWord], libraries: &[&str]) -> Option<ClientSetup>
     }
 }
 
-/// Translates the options of `configure` for the `configure-*` tools.
+/// Converts the options of SDK 3's `configure` to those of SDK 5's `configure-*` tools, e.g.
+/// `--cmu ADDRESS` becomes `-a ADDRESS`. Returns `None` for unsupported options.
 fn new_options(option: &str, values: &[&str], arguments: &[ShellWord]) -> Option<String> {
     let is_option = |value: &&str| value.starts_with('-');
     let after = |name: &str| arguments.get(values.iter().position(|value| *value == name)? + 1);

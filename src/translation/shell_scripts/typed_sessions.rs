@@ -1,5 +1,5 @@
-//! Finds the lines of a runbook that its reader types at an SDK 3 tool's prompt, and converts them
-//! to a here-document.
+//! Converts the interactive sessions in a runbook to here-documents. A session is a line that
+//! starts an SDK 3 tool, followed by the lines to type at the tool's prompt.
 
 use super::invocations::{LegacyTool, session_tool};
 use super::markdown::{Line, Place};
@@ -22,7 +22,8 @@ enum Entry<'a> {
     Blank,
     /// Explanatory text that isn't typed into the tool.
     Comment(&'a str),
-    /// Input for the tool, without its prompt. A line that isn't a command gets a TODO later.
+    /// A line to type into the tool, without its prompt. It isn't necessarily a valid command: that
+    /// is checked when the here-document is translated.
     Typed(&'a str),
 }
 
@@ -40,8 +41,9 @@ pub fn find(lines: &[Line]) -> Option<TypedSession<'_>> {
         let entry = Entry::of(line);
         entries.push(entry);
         let Some(name) = entry.name() else { continue };
-        // Names such as `exit` and `sign` could be shell commands, so the session's first command
-        // must contain an underscore or an uppercase letter.
+        // Treat this as a session only if its first command clearly belongs to the tool. Names such
+        // as `exit` and `sign` could be shell commands, so require an underscore or an uppercase
+        // letter, as in `loginHSM`.
         let is_distinctive = name.contains(|it: char| it == '_' || it.is_uppercase());
         if length == 0 && !(is_distinctive && command_names::is_known(name)) {
             return None;
@@ -67,7 +69,7 @@ pub fn after_shell_prompt(line: &str) -> &str {
 }
 
 impl TypedSession<'_> {
-    /// The number of lines, including the one that starts the tool.
+    /// Returns how many runbook lines the session spans, including its `launch` command.
     pub fn length(&self) -> usize {
         1 + self.entries.len()
     }
@@ -105,8 +107,8 @@ impl<'a> Entry<'a> {
     fn of(line: &'a Line) -> Self {
         let text = line.trimmed();
         let typed = prompts::after_prompt(text).map_or(text, str::trim);
-        // A mistyped command can look like a sentence, so a line with a prompt or an option isn't
-        // prose.
+        // Don't mistake a mistyped command for prose. A line counts as input if it has an option,
+        // or if it had a tool prompt (in which case `typed` differs from `text`).
         let is_prose = typed == text && prose::is_prose(text) && !prose::has_option(text);
         match typed {
             "" => Self::Blank,
@@ -128,7 +130,8 @@ impl<'a> Entry<'a> {
     }
 }
 
-/// Whether a line asks for help, or is a sentence that starts with `exit` or `quit`.
+/// Returns whether a line can be commented out because it does nothing on the HSM. That covers
+/// requests for help, and instructions such as "exit the tool".
 fn has_no_effect(text: &str) -> bool {
     let words: Vec<_> = text.split(' ').collect();
     matches!(words[..], ["help", ..] | ["exit" | "quit", _, ..]) || words.contains(&"-h")
@@ -145,8 +148,8 @@ fn take_answer<'a>(entries: &mut [Entry<'a>]) -> &'a str {
         |entry: &Entry<'_>| matches!(entry, Entry::Typed(it) if it.starts_with(QUESTION));
     let question = entries.iter().position(is_question);
     for entry in entries.iter_mut().take(question.map_or(0, |at| at + 1)) {
-        // Keep a confirmation prompt with an unexpected reply, such as "no", so that it gets a
-        // TODO.
+        // Comment out the tool's own text, up to and including its question. A question with an
+        // unexpected reply, such as "no", stays as input, so that translation flags it for review.
         if let Entry::Typed(text) = *entry
             && !prose::may_be_command(text)
             && (!is_question(entry) || text == QUESTION || entry.answer().is_some())

@@ -20,7 +20,8 @@ pub fn render(command: &Command, wording: &mut Rewording) -> String {
     }
     match command.example.needs {
         "" => text + &example(command),
-        // The example needs files from other programs, so describe those instead of running it.
+        // The example can't run without files from other programs, so show a description of those
+        // files in its place.
         needs => format!("{text}\n{}\n", wording.of(&[needs])),
     }
 }
@@ -68,7 +69,8 @@ fn row(command: &Command, flag: &Declaration, wording: &mut Rewording) -> String
     format!("| `{}`{vendor} | {} |\n", flag.name, cells.join(" | "))
 }
 
-/// The example with its preconditions and its output.
+/// Runs a command's example and renders it as Markdown: a line on any setup that it needs, followed
+/// by the transcript.
 fn example(command: &Command) -> String {
     let example = &command.example;
     let runs = |line: &&str| command.names.contains(&line.split(' ').next().unwrap_or_default());

@@ -12,8 +12,9 @@ impl Rewording {
         Self(pairs.map(|(help, reference)| (help, reference, false)).collect())
     }
 
-    /// Returns the reference's wording for these help lines. Multiline text must have an entry in
-    /// `wording.txt`, because joining lines that were laid out for a terminal can garble them.
+    /// Returns the replacement that `wording.txt` gives for these lines of built-in help. A single
+    /// line without an entry is kept. Several lines must have one, because joining text that was
+    /// laid out for a terminal can garble it.
     pub fn of(&mut self, lines: &[&str]) -> String {
         let help = lines.join(" ").split_whitespace().collect::<Vec<_>>().join(" ");
         let Some((_, reference, is_used)) = self.0.iter_mut().find(|it| it.0 == help) else {
