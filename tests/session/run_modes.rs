@@ -99,7 +99,7 @@ fn failed_login_makes_singlecmd_exit_with_status_255() {
 }
 
 #[test]
-fn invalid_singlecmd_login_exits_nonzero_unless_invoked_as_key_mgmt_util() {
+fn singlecmd_with_an_invalid_login_exits_0_only_as_key_mgmt_util_without_strict() {
     let scratch = Scratch::new();
     scratch.link("key_mgmt_util");
     let words = "singlecmd loginHSM -u cu -s example_user -p example_pwd listECCCurveIds";
@@ -108,8 +108,8 @@ fn invalid_singlecmd_login_exits_nonzero_unless_invoked_as_key_mgmt_util() {
         let finished = scratch.run(&line.split(' ').collect::<Vec<_>>(), "");
         assert_eq!(finished.status(), status, "{options}");
         assert!(finished.stdout().contains("Invalid user type"));
-        // Without `--strict`, `listECCCurveIds` runs despite the invalid login, as it does in the
-        // real client.
+        // Status 1 identifies the `--strict` case. In the other case, `listECCCurveIds` must run
+        // despite the invalid login, as it does in the real client.
         let is_strict = status == 1;
         assert_eq!(finished.stdout().contains("prime256v1"), !is_strict);
         assert_eq!(finished.stderr().contains("runs without a login"), !is_strict);
@@ -431,7 +431,7 @@ fn command_pasted_with_its_prompt_still_runs() {
 }
 
 #[test]
-fn leading_config_file_argument_is_accepted_as_key_mgmt_util_but_not_as_kmu() {
+fn key_mgmt_util_accepts_a_config_file_as_first_argument_but_kmu_rejects_it() {
     let scratch = Scratch::new();
     scratch.link("key_mgmt_util");
     scratch.write("key_mgmt_util.cfg", "");

@@ -1,4 +1,5 @@
-//! With `--seed` on a persistent cluster, random bytes never repeat and unseeded keys stay safe.
+//! Tests `--seed` with a persistent cluster. Later runs must not repeat the random bytes of earlier
+//! ones, and a cluster that was set up without a seed must reject the option.
 
 use crate::support::{LOGIN, Scratch};
 
@@ -52,6 +53,6 @@ fn masked_objects_from_separate_seeded_runs_use_different_nonces() {
     let read = |name| std::fs::read(scratch.path(name)).unwrap();
     let (one, two) = (read("one"), read("two"));
     let same = one.iter().zip(&two).take_while(|(a, b)| a == b).count();
-    // Only the format header matches. The nonce follows it.
+    // The two files must differ right after the format header, where the nonce starts.
     assert_eq!(same, b"kmu masked object 1\n".len());
 }

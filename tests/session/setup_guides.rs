@@ -11,7 +11,8 @@ const STUBS: [&str; 4] = ["service", "start", "systemctl", "yum"];
 
 const SUDO: &str = "#!/bin/sh\n[ \"$1\" = -E ] && shift\nexec \"$@\"\n";
 
-/// Creates a scratch directory with a factory-fresh cluster and the installed CloudHSM files.
+/// Creates a scratch directory in which to follow a guide. It has a cluster from
+/// `kmu cluster init --factory`, the files from `kmu install` in `root`, and the stub programs.
 fn new_machine() -> Scratch {
     let scratch = crate::new_scratch();
     for words in [&["cluster", "init", "--factory"][..], &["install", "--root", "root"]] {
@@ -31,7 +32,7 @@ fn follow(machine: &Scratch, guide: &str) -> Output {
     let text = guide.replace("/opt/cloudhsm", installed.to_str().unwrap());
     let mut shell = machine.program("sh");
     shell.args(["-eu", "-c", &format!("exec 2>&1\n{text}")]);
-    // A system-wide installation would link the engine into OpenSSL's own directory.
+    // The engine is installed in the scratch directory, where OpenSSL doesn't look by default.
     shell.env("OPENSSL_ENGINES", installed.join("lib"));
     shell.envs(machine.cluster().map(|url| ("KMU_STATE", url)));
     shell.output().unwrap()

@@ -46,8 +46,9 @@ fn single_wrapped_block_is_rejected_with_the_wrong_iv() {
 #[test]
 fn shortest_and_longest_secrets_round_trip_with_every_mechanism() {
     let bare = "-noheader -l copy -kc 4 -kt 16";
-    // Each row has the wrapping key, the unwrapping key, the mechanism, and the shortest and
-    // longest secret in bytes, first without a header and then with one.
+    // The columns are the wrapping key, the unwrapping key, the mechanism and two pairs of limits.
+    // Each pair is the shortest and longest secret in bytes. The first applies with `-noheader`,
+    // and the second without it.
     let mechanisms = [
         (6, 6, "4", [1, 3584], [1, 3584]),
         (6, 6, "5", [16, 3584], [8, 3584]),

@@ -1,4 +1,5 @@
-//! kmu under `sudo`. These tests must run as root.
+//! Tests which cluster kmu uses under `sudo`, and who owns the files that it creates. These tests
+//! must run as root.
 
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::os::unix::process::CommandExt;

@@ -1,4 +1,5 @@
-//! Input with byte order marks, UTF-16, other line endings or typographic characters.
+//! Tests how kmu reads text that isn't plain ASCII with LF line endings: byte order marks, UTF-16,
+//! carriage returns and typographic characters such as non-breaking spaces.
 
 use std::os::unix::fs::PermissionsExt;
 
@@ -210,7 +211,7 @@ fn typographic_characters_are_reported_in_every_file_type() {
 }
 
 #[test]
-fn translate_drops_no_command_that_was_pasted_from_a_web_page() {
+fn translate_reports_non_breaking_spaces_instead_of_silently_dropping_commands() {
     let generate = "genSymKey -t 31 -s 32 -l wanted";
     let session = format!("Command:  {LOGIN}\n\nCommand:  {generate}\n\nCommand:  exit\n");
     let call = format!("key_mgmt_util singlecmd {LOGIN} {generate}\n");
@@ -231,7 +232,7 @@ fn translate_drops_no_command_that_was_pasted_from_a_web_page() {
 }
 
 #[test]
-fn typographic_character_in_a_password_file_is_reported() {
+fn non_breaking_space_in_a_password_file_is_reported() {
     let scratch = Scratch::new();
     let file = scratch.write("password", "example_pwd\u{a0}\n");
     std::fs::set_permissions(file, PermissionsExt::from_mode(0o600)).unwrap();

@@ -1,4 +1,5 @@
-//! `kmu translate`: a script and its translation must leave the same keys on separate clusters.
+//! Tests `kmu translate`, which converts Client SDK 3 scripts to use `cloudhsm-cli`. Many tests run
+//! the original on one cluster and the translation on another, then compare the keys.
 
 use serde_json::Value;
 
@@ -32,7 +33,7 @@ impl Clusters {
         clusters
     }
 
-    /// Writes the same file for both scripts.
+    /// Writes a file to the scratch directories of both clusters.
     fn write(&self, name: &str, content: &str) {
         self.old.write(name, content);
         self.new.write(name, content);
@@ -51,7 +52,8 @@ impl Clusters {
 
     fn translate(&self, script: &str) -> Finished {
         self.new.write("old", script);
-        // With a cluster file, even an empty one, `translate` resolves user IDs without a TODO.
+        // Without `--cluster`, `translate` adds a `# TODO` comment where it has to turn a user ID
+        // into a name. An empty cluster file is enough, because it stands for the default users.
         self.new.write("cluster.toml", "");
         let finished = self.new.run(&["--cluster", "cluster.toml", "translate", "old"], "");
         assert!(finished.status() < 2, "{}", finished.stderr());
@@ -73,7 +75,8 @@ impl Clusters {
     }
 }
 
-/// Runs a script that finds the tools in its PATH.
+/// Runs `script` with `sh` in the cluster's scratch directory and returns its output. Panics if the
+/// script fails.
 fn shell(cluster: &Scratch, script: &str) -> String {
     let output = cluster
         .program("sh")
@@ -101,8 +104,8 @@ pub fn keys_in(cluster: &Scratch, state: &str, user: &str) -> Vec<String> {
         let attributes = &key["attributes"];
         let mut attributes = attributes.clone();
         if attributes["class"] == "public-key" && attributes["key-type"] == "rsa" {
-            // Ignore differences in `wrap`: `key_mgmt_util` wraps with RSA public keys even if it
-            // is false.
+            // `key_mgmt_util` can wrap with an RSA public key whose `wrap` attribute is false, so
+            // the two clusters may differ here. Overwrite the attribute to ignore that.
             attributes["wrap"] = true.into();
         }
         let values = COMPARED.map(|name| format!("{name}={}", attributes[name]));
@@ -219,7 +222,7 @@ verify -f message -s s17 -k 10 -m 17"
 
 #[test]
 #[ignore = "needs jq"]
-fn shell_script_with_loops_and_variables_creates_the_same_keys() {
+fn script_with_loops_and_variables_creates_the_same_keys_as_its_translation() {
     let clusters = Clusters::new();
     let script = r#"#!/bin/sh
 user=example_user
@@ -322,9 +325,10 @@ fn translated_preco_session_creates_users_without_a_second_login() {
     }
 }
 
-/// In runbook notes, one line starts the tool and the following lines are its commands.
+/// Checks that `translate` finds a session in written instructions, where one line starts
+/// `key_mgmt_util` and the following lines are the commands to type.
 #[test]
-fn notes_are_translated_in_plain_text_markdown_and_html() {
+fn instructions_in_plain_text_markdown_or_html_are_translated_to_a_shell_script() {
     let clusters = Clusters::new();
     let lines = [LOGIN, "genSymKey -t 31 -s 32 -l noted", "exit"];
     let tool = "/opt/cloudhsm/bin/key_mgmt_util";
@@ -377,7 +381,8 @@ fn prose_in_notes_is_commented_out_and_shell_commands_are_kept() {
     }
 }
 
-/// A user who removed the call would lose whatever it did.
+/// When `translate` can't convert a command, such as one run through `ssh`, it must not suggest
+/// deleting it. Following that advice would drop a step from the script.
 #[test]
 fn translation_never_advises_removing_a_tool_call() {
     let clusters = Clusters::new();
@@ -515,7 +520,7 @@ fn archive_appended_to_a_script_is_preserved() {
     let translation = scratch.run(&["translate", "old"], "").0.stdout;
     let text = String::from_utf8_lossy(&translation);
     assert!(text.contains("cloudhsm-cli user list") && translation.ends_with(archive), "{text}");
-    // The archive may exceed the size limit for scripts. A binary executable is still rejected.
+    // Appended data must be preserved even if it takes the file over the size limit for scripts.
     scratch.write("long", [script, &vec![0; 17 << 20][..], archive].concat());
     let translation = scratch.run(&["translate", "long"], "").0.stdout;
     assert!(translation.len() > 17 << 20 && translation.ends_with(archive));
@@ -524,7 +529,7 @@ fn archive_appended_to_a_script_is_preserved() {
 }
 
 #[test]
-fn configure_keeps_its_hsm_address_when_translated() {
+fn configure_is_translated_to_configure_cli_with_the_same_hsm_address() {
     let clusters = Clusters::new();
     for option in ["-a", "--cmu"] {
         let old = format!("#!/bin/sh\nsudo -E /opt/cloudhsm/bin/configure {option} 10.0.0.9\n");

@@ -1,5 +1,5 @@
-//! If `kmu translate` exits with 0, the translated runbook runs once its listed variables are set,
-//! and none of the runbook's lines is lost.
+//! Tests `kmu translate` on runbooks, which mix prose and commands. If it exits with 0, the script
+//! must keep the runbook's content, and must run once the variables that it requires are set.
 
 use crate::support::rng::{Rng, env_or, repetitions};
 use crate::support::{Finished, LOGIN, Scratch};
@@ -33,7 +33,8 @@ const UNCLEAR: [&str; 13] = [
     "Command: genSymKy -t 31 -s 32 -l @",
 ];
 
-/// Shell commands that create the file `@`, with and without a prompt.
+/// Shell commands that create a file named by the placeholder `@`. These start with a `$` prompt,
+/// and those in `BARE` don't.
 const PROMPTED: [&str; 6] = [
     "$ mkdir @",
     "$ touch \\\n    @",
@@ -225,7 +226,7 @@ fn run(scratch: &Scratch, script: &str) -> Finished {
 }
 
 #[test]
-fn a_generated_runbook_either_gets_a_todo_or_runs_completely() {
+fn translation_of_a_random_runbook_runs_to_the_end_unless_it_has_a_todo_comment() {
     let (first_seed, count) = (env_or("RUNBOOK_SEED", 1), repetitions(80));
     let mut finished = 0;
     for seed in first_seed..first_seed + count {
@@ -256,7 +257,7 @@ fn a_generated_runbook_either_gets_a_todo_or_runs_completely() {
 }
 
 #[test]
-fn prompts_output_and_prose_keep_their_order() {
+fn translation_keeps_the_order_of_commands_and_their_output_and_prose() {
     let runbook = format!(
         "Start here.\n```\n$ mkdir out\n$ ls\nout\n$ key_mgmt_util\nCommand: {LOGIN}\n```\n\
          Two custodians must witness this; it costs $5.\n```\nCommand: listUsers\nCommand: exit\n```\n"
@@ -317,7 +318,7 @@ fn ambiguous_lines_get_a_todo_in_any_position() {
 }
 
 #[test]
-fn translation_requires_login_variables_if_the_commands_have_no_login() {
+fn translation_of_a_script_without_login_requires_cloudhsm_role_and_cloudhsm_pin() {
     let scratch = Scratch::new();
     let (status, script) = translate(&scratch, "genSymKey -t 31 -s 16 -l a\nfindKey\n");
     assert_eq!((status, listed_variables(&script)), (0, vec!["CLOUDHSM_ROLE", "CLOUDHSM_PIN"]));
@@ -326,7 +327,7 @@ fn translation_requires_login_variables_if_the_commands_have_no_login() {
 }
 
 #[test]
-fn password_in_a_command_quoted_in_prose_is_left_out_of_the_translation() {
+fn translation_omits_a_password_that_is_quoted_in_prose() {
     let start = "$ cloudhsm_mgmt_util\nloginHSM CO admin admin_pwd\n";
     let sentence = "Add the user with `createUser CU carol my_secret` and confirm.\n";
     for runbook in [format!("{start}{sentence}listUsers\n"), format!("{start}quit\n{sentence}")] {
@@ -336,7 +337,7 @@ fn password_in_a_command_quoted_in_prose_is_left_out_of_the_translation() {
 }
 
 #[test]
-fn built_in_shell_commands_get_a_todo_in_the_translation() {
+fn kmu_dollar_commands_are_marked_todo_in_the_translation() {
     for line in ["$ cat f", "$ hex f", "$ cmp a b", "$ ls", "$ keys", "$ keys root"] {
         for source in [
             format!("{LOGIN}\n{line}\n"),
@@ -352,7 +353,7 @@ fn built_in_shell_commands_get_a_todo_in_the_translation() {
 }
 
 #[test]
-fn key_label_references_get_a_todo_but_other_values_with_an_at_sign_do_not() {
+fn key_given_by_label_is_marked_todo_but_a_label_containing_an_at_sign_is_not() {
     let sources = |command: &str| {
         [
             format!("{LOGIN}\n{command}\n"),

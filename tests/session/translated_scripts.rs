@@ -1,5 +1,7 @@
-//! Translates the shell scripts in tests/session/translated. Those in `same` must have the same
-//! effects afterward. Those in `todo` need manual edits, and must do nothing until they get them.
+//! Tests `kmu translate` on the shell scripts in tests/session/translated.
+//!
+//! A script in `same` must have the same effects as its translation. A script in `todo` can't be
+//! fully translated, so its translation must refuse to run until someone finishes it by hand.
 
 mod variations;
 
@@ -13,8 +15,8 @@ use std::thread;
 use crate::support::{Finished, Scratch};
 use crate::translate::{DEFAULT_STATE_DIR, keys_in};
 
-/// A wrapper script for the CloudHSM tools. It discards their output unless the calling script
-/// captures it, because the old and new tools may format it differently.
+/// A wrapper script for the CloudHSM tools that discards their output unless the calling script
+/// captures it. The SDK 3 tools and `cloudhsm-cli` print different text, which can't be compared.
 const TOOL: &str = "#!/bin/sh
 [ \"$(readlink /proc/$$/fd/1)\" = \"$SHOWN\" ] && exec > /dev/null
 exec \"$TOOLS/${0##*/}\" \"$@\"
@@ -78,7 +80,8 @@ fn translate(file: &Path) -> Finished {
 fn translate_text(script: &[u8]) -> Finished {
     let scratch = Scratch::new();
     let file = scratch.write("script", script);
-    // With a cluster file, even an empty one, `translate` resolves user IDs without a TODO.
+    // Without `--cluster`, `translate` adds a `# TODO` comment where it has to turn a user ID into
+    // a name. An empty cluster file is enough, because it stands for the default users.
     let cluster = scratch.write("cluster.toml", "");
     let cluster = cluster.to_str().unwrap();
     scratch.run(&["--cluster", cluster, "translate", file.to_str().unwrap()], "")
@@ -134,8 +137,8 @@ fn run(script: &[u8]) -> Effects {
     while let Some(directory) = directories.pop() {
         for entry in fs::read_dir(directory).unwrap() {
             let file = entry.unwrap().path();
-            // Keys are random and log formats differ, so compare only a file's first line, or
-            // whether a log is empty.
+            // Whole files can't be compared, because keys are random and log formats differ. For a
+            // log, record whether it is empty. For any other file, record its first line.
             let lines = match file.extension().is_some_and(|it| it == "log") {
                 true => text(&file).is_empty().to_string(),
                 false => text(&file).lines().take(1).collect(),
@@ -173,7 +176,7 @@ fn split<'a>(text: &'a [u8], separator: &'a [u8]) -> impl Iterator<Item = &'a [u
 
 #[test]
 #[ignore = "needs Linux and jq"]
-fn translated_scripts_have_the_same_effects() {
+fn translated_scripts_have_the_same_effects_as_the_originals() {
     check("same", |file| {
         let translation = translate(file);
         let new = &translation.0.stdout;

@@ -12,15 +12,15 @@ const OTHER: &str = "0001020304050607";
 /// The output of `openssl enc CIPHER -K 00010203..1f -iv IV`. Each comment gives the cipher, IV and
 /// input.
 const WRAPPED: [(&str, &str); 5] = [
-    // Cipher `-id-aes256-wrap`, IV `DEFAULT`, input `SECRET` plus four zero bytes.
+    // `SECRET` plus four zero bytes, wrapped with `-id-aes256-wrap` and the `DEFAULT` IV.
     ("bare", "1d0c766d47fcc2c1fc6acaddf85fc65cb8cadc96a27e44acda9b4390560f77aa"),
-    // Cipher `-id-aes256-wrap`, IV `OTHER`, input `SECRET` plus four zero bytes.
+    // `SECRET` plus four zero bytes, wrapped with `-id-aes256-wrap` and the `OTHER` IV.
     ("other", "1bbe1f858cccdfa06e4fa8931b1b0acb6d8693373efed6054bc6fa252c8ce52f"),
-    // Cipher `-id-aes256-wrap-pad`, IV A65959A6, input `SECRET`.
+    // `SECRET`, wrapped with `-id-aes256-wrap-pad` and the IV A65959A6.
     ("with-length", "cf0be4ef72e26cf8ba5c72fd843018e70a8e48dd0d2de2b4f09f36893eeb5aa4"),
-    // Cipher `-id-aes256-wrap`, IV `DEFAULT`, input `SECRET` plus four 0x04 bytes.
+    // `SECRET` plus four 0x04 bytes, wrapped with `-id-aes256-wrap` and the `DEFAULT` IV.
     ("padded", "5d74db59ca3ded00dcce48cb7abe0b3ea5a98a8f879a98c4afb11a95703fe8c8"),
-    // Cipher `-id-aes256-wrap`, IV `DEFAULT`, input 32 bytes of 0x07.
+    // 32 bytes of 0x07, wrapped with `-id-aes256-wrap` and the `DEFAULT` IV.
     ("sevens", "e41d3429e7503fde29e9ddf523ddf43be5b991a9cbd52d2be9f075779e754fcc43f4d9b6363c107f"),
 ];
 
@@ -35,7 +35,8 @@ fn prepared() -> Scratch {
     scratch
 }
 
-/// Runs lines after importing the wrapping key as key 6.
+/// Imports the AES key in the file `kek` as key 6, runs the commands in `lines`, and returns the
+/// output.
 fn run(scratch: &Scratch, lines: &str) -> String {
     scratch.session(&format!("imSymKey -l kek -t 31 -f kek -w 4\n{lines}"))
 }

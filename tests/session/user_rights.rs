@@ -1,4 +1,4 @@
-//! Only crypto users can use keys in `key_mgmt_util`, and a login needs the right user type.
+//! Tests user types in `key_mgmt_util`: which types may run key commands, and when a login fails.
 
 use crate::support::{LOGIN, Scratch, keys, user_entry};
 
@@ -74,8 +74,8 @@ fn outputs(
     let finished = scratch.run(&["--cluster", "cluster.toml"], format!("{login}\n{lines}"));
     let output = finished.stdout();
     let printed: Vec<_> = output.split("\nCommand:  ").map(str::to_owned).collect();
-    // The extra parts are the text before the first prompt, the login's output, and the text after
-    // the last prompt.
+    // Splitting at the prompts gives one piece per command, plus three: the text before the first
+    // prompt, the login's output, and the text after the last prompt.
     assert_eq!(printed.len(), commands.len() + 3, "{output}");
     commands.iter().copied().zip(printed.into_iter().skip(2)).collect()
 }

@@ -65,7 +65,7 @@ fn a_pexpect_script_signs_a_file() {
 
 #[test]
 #[ignore = "needs python3"]
-fn python_terminal_driver_finds_its_keys() {
+fn python_script_generates_and_finds_keys_through_a_pseudo_terminal() {
     let expected = "4\n7\n9\n['7,', '9']\n0\n";
     assert_eq!(run(&Scratch::new(), "drive_terminal.py"), expected);
 }

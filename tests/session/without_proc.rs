@@ -1,7 +1,7 @@
-//! kmu on a system without `/proc`, such as macOS or a bare chroot.
+//! Tests kmu on a system without `/proc`, such as macOS or a bare chroot.
 //!
-//! Each test runs as root in its own mount namespace, with a private `/dev`, so that a bug can't
-//! damage the machine's.
+//! Each test runs as root in its own mount namespace. It gets a private `/dev`, so that a bug can't
+//! damage the real one.
 #![cfg(target_os = "linux")]
 
 use crate::support::{Finished, LOGIN, Scratch, kmu, library_path};
@@ -35,7 +35,8 @@ const KEY: &str = "0123456789abcdef";
 #[test]
 #[ignore = "needs root"]
 fn export_to_a_descriptor_works_as_root() {
-    // /dev/stdout is a dangling link, and /dev/stderr is missing.
+    // These paths must work even though `SETUP` leaves `/dev/stdout` and `/dev/fd` as dangling
+    // links and doesn't create `/dev/stderr`.
     for (out, descriptor) in [("/dev/stdout", 1), ("/dev/stderr", 2), ("/dev/fd/3", 3)] {
         let scratch = Scratch::new();
         write_export(&scratch, out);
@@ -55,7 +56,7 @@ fn export_to_a_descriptor_works_as_root() {
 
 #[test]
 #[ignore = "needs root"]
-fn commands_never_create_or_replace_files_in_dev_as_root() {
+fn kmu_refuses_to_create_or_replace_dev_files_when_run_as_root() {
     let commands = [
         "\"$KMU\" --ephemeral --strict < export",
         "\"$KMU\" --ephemeral record --force \"$path\" < script",
@@ -100,7 +101,7 @@ fn commands_never_create_or_replace_files_in_dev_as_root() {
 
 #[test]
 #[ignore = "needs root"]
-fn subdirectories_of_dev_are_writable_as_root() {
+fn kmu_can_write_state_and_keys_to_dev_shm_when_run_as_root() {
     let scratch = Scratch::new();
     write_export(&scratch, "/dev/shm/key");
     let script = "\"$KMU\" --state /dev/shm/state --strict < export > /dev/null; cat /dev/shm/key";
@@ -109,7 +110,7 @@ fn subdirectories_of_dev_are_writable_as_root() {
 
 #[test]
 #[ignore = "needs root and python3"]
-fn library_rejects_a_second_copy_and_creates_no_log_in_dev_as_root() {
+fn second_library_copy_fails_to_initialize_and_no_dev_log_is_created_as_root() {
     let script = r#"cp "$LIBRARY" one.so; cp "$LIBRARY" two.so
 KMU_PKCS11_LOG=/dev/log python3 -c '
 import ctypes

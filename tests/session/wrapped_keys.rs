@@ -246,7 +246,8 @@ fn azure_key_pairs_default_to_wrap_with_trusted_unless_disabled() {
     {
         for (flag, expected) in [("", 1), ("-wrap_with_trusted 0", 0)] {
             let scratch = Scratch::new();
-            // Azure's profile generates keys on node 1, whose handles begin at 262150.
+            // Handle 262151 is the private key. Azure's profile generates keys on node 1, whose
+            // first handle, 262150, goes to the public key.
             let lines = format!("{generate} -l k {flag}\ngetAttribute -o 262151 -a 528 -out value");
             scratch.as_user(&["--ephemeral", "--strict", "--profile", "azure"], &lines);
             let value = scratch.read("value");

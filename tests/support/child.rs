@@ -10,8 +10,8 @@ use std::process::Command;
 
 const TEST: &str = "child_processes_report_output_and_failures";
 
-/// Prefix of the argument that selects the function. To the test harness, that argument is a filter
-/// that matches nothing.
+/// The prefix of the argument that names the function for the child to run, as in `program=NAME`.
+/// The test harness treats that argument as a filter that matches no test.
 const PREFIX: &str = "program=";
 
 /// A function that can run in a child process.
@@ -63,8 +63,10 @@ pub fn command_in(program: impl Fn(), home: &Path, behavior: &str) -> Command {
     command
 }
 
-/// Runs [`command_in`], which must succeed, and returns the lines of its output that start with
-/// `host: `, without that prefix.
+/// Runs the function `program` in a child process set up by [`command_in`], and panics if it fails.
+///
+/// The child reports results by printing lines that start with `host: `. Returns those lines
+/// without the prefix.
 #[track_caller]
 pub fn run(program: impl Fn(), home: &Path, behavior: &str) -> String {
     let output = command_in(program, home, behavior).output().unwrap();

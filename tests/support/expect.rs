@@ -7,7 +7,8 @@ pub fn run_expect(scratch: &Scratch, terminal: &str, command: &str, script: &str
     run_expect_with(scratch, &[("TERM", terminal), ("NO_COLOR", "1")], command, script)
 }
 
-/// Like `run_expect`, but sets `environment` instead of `TERM` and `NO_COLOR`.
+/// Spawns `command` under an expect script with the variables in `environment` set, and returns the
+/// output.
 pub fn run_expect_with(
     scratch: &Scratch,
     environment: &[(&str, &str)],

@@ -49,7 +49,8 @@ pub fn library_path() -> PathBuf {
 pub fn with_default_signals(command: &mut Command) -> &mut Command {
     use nix::sys::signal::Signal::{SIGHUP, SIGINT, SIGQUIT, SIGTSTP, SIGTTIN, SIGTTOU};
     use nix::sys::signal::{SigHandler, signal};
-    // SAFETY: between fork and exec, the closure only makes system calls, which install no handler.
+    // SAFETY: the closure runs between fork and exec, where it only calls the async-signal-safe
+    // `signal`. That call restores the default action, so no handler code of ours can run.
     unsafe {
         command.pre_exec(|| {
             for ignored in [SIGHUP, SIGINT, SIGQUIT, SIGTSTP, SIGTTIN, SIGTTOU] {
@@ -74,7 +75,8 @@ impl Scratch {
         scratch
     }
 
-    /// The URL of the cluster, if it is in a database.
+    /// Returns the cluster's database URL, or `None` if this scratch directory doesn't use
+    /// PostgreSQL.
     pub fn cluster(&self) -> Option<&str> {
         self.cluster.as_deref()
     }
@@ -88,7 +90,8 @@ impl Scratch {
             return command;
         };
         command.env("KMU_STATE", cluster);
-        // On PostgreSQL, `--state DIR` selects a cluster that is named after the directory.
+        // Replace the directory that follows `--state` with the URL of a PostgreSQL cluster named
+        // after it. `is_state` is true when the previous argument was `--state`.
         let mut is_state = false;
         for argument in arguments {
             match is_state {

@@ -36,8 +36,8 @@ pub fn attributes(template: Template<'_>) -> Vec<CK_ATTRIBUTE> {
 #[macro_export]
 macro_rules! call {
     ($library:expr, $name:ident($($argument:expr),*)) => {
-        // SAFETY: the macro checks nothing. Its user must pass pointers that are valid for the
-        // call.
+        // SAFETY: the caller must pass pointers that are valid for the call. The macro doesn't
+        // check them.
         unsafe { ($library.functions.$name.unwrap())($($argument),*) }
     };
 }
@@ -180,7 +180,8 @@ impl Library {
         checked(code).map(|()| (public_key, private_key))
     }
 
-    /// Signs a fixed digest with ECDSA. The first half of the signature depends only on the nonce.
+    /// Signs a fixed digest with ECDSA and returns `r` followed by `s`. Because `r` depends only on
+    /// the nonce, comparing the first 32 bytes of two signatures reveals a reused nonce.
     pub fn sign(self, session: CK_SESSION_HANDLE, key: CK_OBJECT_HANDLE) -> [u8; 64] {
         let mut mechanism = CK_MECHANISM { mechanism: CKM_ECDSA, ..CK_MECHANISM::default() };
         assert_eq!(call!(self, C_SignInit(session, &mut mechanism, key)), CKR_OK);

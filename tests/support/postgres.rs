@@ -145,7 +145,7 @@ impl Server {
     /// Starts, stops, reloads or promotes the server.
     pub fn control(&self, action: &str) {
         let log = self.data.join("log");
-        // An immediate stop is like a crash.
+        // Stop in immediate mode, which skips the clean shutdown, to simulate a server crash.
         let mode: &[&str] = if action == "stop" { &["-m", "immediate"] } else { &[] };
         let file: &[&str] = if action == "start" { &["-l", log.to_str().unwrap()] } else { &[] };
         self.run("pg_ctl", &[&["-D", self.data(), "-w", action], mode, file].concat());

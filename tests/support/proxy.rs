@@ -20,16 +20,17 @@ pub struct Proxy {
 /// The point at which the connection breaks during a commit.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Commit {
-    /// Before the server receives the commit.
+    /// The connection breaks before the server receives the commit.
     NeverArrives,
-    /// After the commit is forwarded, but before the client receives the response.
+    /// The server receives the commit, but the connection breaks before the client gets the
+    /// response.
     IsNotAnswered,
 }
 
 #[derive(Default)]
 struct State {
-    /// The number of round trips. One starts with a client's first message, and with each message
-    /// that follows a server response.
+    /// The number of round trips to the server. The proxy counts a client's first message, and each
+    /// client message that follows a server response.
     trips: AtomicU64,
     /// How to break the next commit, if at all.
     commit: Mutex<Option<Commit>>,

@@ -89,8 +89,8 @@ impl Pty {
         self
     }
 
-    /// Presses Tab twice to list the candidates. The first tab completes only if no input follows
-    /// it, so this waits for the bell in between.
+    /// Presses Tab twice to list the possible completions. Waits for the bell in between, because
+    /// the first Tab doesn't trigger completion if more input is already pending.
     #[track_caller]
     pub fn list_candidates(&mut self) -> &mut Self {
         self.send("\t").expect("\x07").send("\t")
@@ -197,7 +197,8 @@ impl Pty {
         rows.filter(|(row, _)| is_red(*row)).map(|(_, text)| text.trim().to_owned()).collect()
     }
 
-    /// Whether the terminal echoes and reads whole lines, as it did at the start.
+    /// Returns true if the terminal is in its initial, cooked mode: echo, line buffering and signal
+    /// keys such as Ctrl-C are all enabled.
     pub fn is_cooked(&self) -> bool {
         let cooked = LocalModes::ECHO | LocalModes::ICANON | LocalModes::ISIG;
         tcgetattr(&self.slave).unwrap().local_modes.contains(cooked)

@@ -1,5 +1,7 @@
-//! Commands whose cost must not depend on the number of stored keys, and prefilled clusters to run
-//! them on. The `scale` test counts the commands' reads, and the `scale` benchmark times them.
+//! Helpers for checking that commands don't get slower as a cluster holds more keys.
+//!
+//! This module lists the commands and fills clusters with keys. The `scale` test counts each
+//! command's reads, and the `scale` benchmark measures its time.
 
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
@@ -19,7 +21,7 @@ use kmu_hsm::{FindKey, Session};
 use crate::library::{Library, attributes, call};
 use crate::{LOGIN, Scratch};
 
-/// A command, and the client that runs it.
+/// An operation whose cost is measured. The variant selects the client that runs it.
 #[derive(Clone, Copy)]
 pub enum Case {
     /// A user name, and the `key_mgmt_util` command to run as that user.
@@ -29,16 +31,19 @@ pub enum Case {
     /// A `cloudhsm_mgmt_util` command to run as the crypto officer, and part of its expected
     /// output.
     MgmtUtil(&'static str, &'static str),
-    /// A `C_FindObjects` search for the RSA or EC key by one attribute, given as its name and type.
+    /// A `C_FindObjects` search by one attribute, for a key in `Keys`. The fields are the
+    /// attribute's name and its `CKA_` constant.
     Pkcs11(&'static str, CK_ATTRIBUTE_TYPE),
-    /// A request that a front end makes on behalf of a user.
+    /// A direct call to a `Session`, like those made for tab completion or the Java provider. The
+    /// fields are the name of the case, the user to log in as, and the function that makes the
+    /// call.
     Request(&'static str, &'static str, fn(&mut Session, &Keys)),
 }
 
 use Case::*;
 
-/// The cases to measure. `example_user` owns nearly all keys. Words in braces are placeholders for
-/// attributes of [`Keys`].
+/// The cases to measure. Most run as `example_user`, who owns nearly all the keys. A placeholder
+/// such as `{modulus}` is replaced with that value of a key in [`Keys`].
 pub const CASES: &[Case] = &[
     KeyMgmtUtil(OWNER, "logoutHSM\nloginHSM -u CU -s example_user -p example_pwd"),
     KeyMgmtUtil(OWNER, "genECCKeyPair -i 2 -l new"),
@@ -107,11 +112,11 @@ pub const CASES: &[Case] = &[
 
 const OWNER: &str = "example_user";
 
-/// The keys that the cases look for.
+/// Two keys in a `FullCluster` that the measured commands search for or use.
 pub struct Keys {
-    /// The private half of the only RSA pair.
+    /// The private key of the cluster's only RSA key pair.
     rsa: Key,
-    /// One of many public EC keys.
+    /// The public key of one of the cluster's EC key pairs, used for searches by EC point.
     ec: Key,
 }
 
@@ -138,8 +143,11 @@ impl Case {
 }
 
 impl FullCluster {
-    /// Stores about `keys` keys, a tenth of them in EC pairs, after creating and deleting `deleted`
-    /// others. The state is at `url`, or else in a temporary directory.
+    /// Creates a cluster and fills it with keys. `keys` is roughly how many, and a tenth of them
+    /// are in EC pairs. `deleted` is how many other keys to create and delete first.
+    ///
+    /// The cluster is stored in the database at `url`, or in a temporary directory if that is
+    /// `None`.
     pub fn new(
         program: &Path,
         library: &Path,

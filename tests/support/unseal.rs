@@ -10,7 +10,7 @@ use kmu_hsm::record;
 use kmu_hsm::store::{KeyFilter, Store, UserRow};
 use zeroize::Zeroizing;
 
-/// The keys that can be decrypted with a password.
+/// The decrypted secrets of a state directory, recovered with one user's password.
 pub struct Unsealed {
     pub cluster_key: SealingKey,
     /// The password-derived key that encrypts this user's key slot.

@@ -106,7 +106,8 @@ struct Placeholders {
 }
 
 impl Placeholders {
-    /// Creates the keys and files that are shared by all cells of the access table.
+    /// Creates the keys and files that last for the whole test, and are shared by the commands in
+    /// access.md.
     fn lasting(owner: &mut Session, directory: &Path) -> Self {
         for (name, content) in [
             ("private.pem", keys::file("ec.pem")),
@@ -122,7 +123,7 @@ impl Placeholders {
         Self { names: vec![("MODULUS", modulus)] }
     }
 
-    /// Creates fresh keys for one cell of the access table, and the files derived from those keys.
+    /// Creates new keys, and files derived from them, for one run of the command `line` as `user`.
     fn fresh(&self, owner: &mut Session, line: &str, user: &str) -> Self {
         let pair = run_ok(owner, "genECCKeyPair -i 2 -l pair -u 4");
         let secret = run_ok(owner, "genSymKey -t 31 -s 32 -l secret -u 4")[0];

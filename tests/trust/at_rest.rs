@@ -17,11 +17,12 @@ const WINDOW: usize = 16;
 /// An upper bound on the length of any search pattern.
 const LONGEST: usize = 64;
 
-/// The default cluster's passwords, and the others that the sessions below type.
+/// The passwords to search for: those of the default users, and others that appear in the test
+/// commands.
 const PASSWORDS: [&str; 6] =
     ["example_pwd", "admin_pwd", "app_user_pwd", "wrong_secret_1", "pbe-secret-1", "typo-secret-1"];
 
-/// The secrets that must not be found, as raw bytes, hexadecimal and Base64.
+/// The secrets that must not appear in the state directory, as raw bytes, hexadecimal and Base64.
 #[derive(Default)]
 struct Secrets {
     bytes: HashSet<[u8; WINDOW]>,
@@ -219,7 +220,8 @@ fn state_directory_has_no_plaintext_secrets_during_or_after_a_session() {
         assert_eq!(code(&reply), expected, "{line}: {reply}");
         seen.push((*line, content(&state)));
     }
-    // Confirm that the search covered the write-ahead log, which holds data while kmu is running.
+    // The snapshots in `seen` must include a nonempty write-ahead log. It holds data while kmu is
+    // running, so it has to be searched for secrets too.
     assert!(seen.iter().any(|(_, files)| {
         files.iter().any(|(name, content)| name.ends_with("-wal") && !content.is_empty())
     }));
@@ -340,8 +342,9 @@ fn stored_check_value_does_not_reveal_a_short_secret() {
     let check_value = |state: &str| -> Vec<u8> {
         let lines = format!("{LOGIN}\nimSymKey -f pin -t 16 -l pin -w 4\nfindKey -kcv 7c4a8d\n");
         let output = scratch.run(&["--state", state], lines).stdout();
-        // The key's check value is 7c4a8d, the start of the PIN's SHA-1. If it were stored as is,
-        // an attacker could find the PIN by hashing every candidate.
+        // The key is the PIN 123456, and its check value is the start of its SHA-1 hash: 7c4a8d. If
+        // the database held that value as is, an attacker could find the PIN by hashing every
+        // candidate.
         assert!(output.contains("Total number of keys present 1"), "{output}");
         let file = scratch.path(&format!("{state}/cluster.sqlite"));
         let connection = rusqlite::Connection::open(file).unwrap();

@@ -33,7 +33,7 @@ const DUPLICATE_KEY_ID: u32 = 0xb4;
 /// Returned when waiting for the database lock times out.
 pub const STORAGE_FAILURE: u32 = 0xbc;
 
-/// A key whose creation was acknowledged.
+/// A key that kmu reported as created.
 #[derive(Clone)]
 struct Key {
     handle: u64,
@@ -71,7 +71,8 @@ struct Shared {
 }
 
 impl Shared {
-    /// Records a token key, and counts a duplicate if another key has the same ID.
+    /// Adds a token key to the keys that must exist. Key IDs must be unique except within a pair,
+    /// so a clash increments `duplicates`.
     fn keep(&mut self, key: Key) {
         let same_id = |other: &&Key| other.id.is_some() && other.id == key.id;
         let others = self.keys.values().filter(same_id);
@@ -194,8 +195,8 @@ impl Worker<'_> {
         shared.lost += missed as u64;
     }
 
-    /// Deletes one of this user's keys, whichever process created it. The key is removed from the
-    /// expected state first.
+    /// Deletes a random key owned by this worker's user, possibly one that another worker created.
+    /// Removes it from `Shared::keys` first, so that other workers don't count it as lost.
     fn delete(&mut self) {
         let candidates: Vec<u64> = {
             let shared = self.shared();
@@ -216,7 +217,8 @@ impl Worker<'_> {
         }
     }
 
-    /// Checks that a random key is visible to this worker's user if and only if it should be.
+    /// Runs `getKeyInfo` on a random key. It must succeed if and only if the key is public, or is
+    /// owned by or shared with this worker's user.
     fn check_visibility(&mut self) {
         let keys: Vec<Key> = self.shared().keys.values().cloned().collect();
         if keys.is_empty() {
@@ -230,8 +232,8 @@ impl Worker<'_> {
             None => {}
             Some(0) if may_see => {}
             Some(INVALID_HANDLE) if !may_see => {}
-            // Another process may have deleted the key, but would have removed it from `keys`
-            // first.
+            // Another worker may have just deleted the key. Workers remove a key from `keys` before
+            // deleting it, so it counts as lost only if it is still there.
             Some(INVALID_HANDLE) => {
                 let mut shared = self.shared();
                 shared.lost += u64::from(shared.keys.contains_key(&key.handle));
@@ -265,8 +267,8 @@ impl Worker<'_> {
     }
 }
 
-/// Runs `action` concurrently, once for each process. A panic fails the test without leaving the
-/// other threads waiting.
+/// Calls `action` on `PROCESSES` threads at once, passing each its index, and returns the results.
+/// A panic fails the test without leaving the other threads waiting.
 fn all_at_once<T: Send>(action: impl Fn(usize) -> T + Sync) -> Vec<T> {
     std::thread::scope(|scope| {
         let action = &action;

@@ -1,7 +1,8 @@
-//! A process that is killed at a random moment loses nothing that it acknowledged, leaves no
-//! partial change, and never causes a handle to be reused.
+//! Kills kmu at random moments and checks the cluster afterward. A change that kmu acknowledged by
+//! printing its result must survive, no change may be partial, and no handle may be reused.
 //!
-//! `KMU_CRASH_KILLS` sets the number of kills, and `KMU_CRASH_SEED` sets their timing.
+//! `KMU_CRASH_KILLS` sets the number of kills. `KMU_CRASH_SEED` seeds the random delays before
+//! them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{BufRead, BufReader, ErrorKind, Read, Write};
@@ -27,7 +28,8 @@ const OPTIONS: [&str; 4] = ["--state", "s", "--cluster", "cluster.toml"];
 /// What the test expects a state directory to contain.
 #[derive(Default)]
 struct Ledger {
-    /// The label of every key that must exist, by handle.
+    /// The keys that have been created and not deleted, as a map from handle to label. They must
+    /// all survive a kill.
     kept: BTreeMap<u64, String>,
     /// Every handle that any process has assigned.
     given: BTreeSet<u64>,
@@ -79,7 +81,8 @@ impl Exchange {
         self.line.strip_prefix("deleteKey -k ").map(|handle| handle.parse().unwrap())
     }
 
-    /// True if the line that reports the result was received in full.
+    /// Returns true if kmu printed the command's whole result line before it was killed. That line
+    /// has the new handle, or the return code for `deleteKey`.
     fn is_acknowledged(&self) -> bool {
         let last = if self.deletes().is_some() { "returned: 0x00" } else { "andle: " };
         let start = if self.is_pair() {
@@ -99,7 +102,8 @@ impl Exchange {
     }
 }
 
-/// Generates a child's script, which creates key pairs and secret keys, and deletes existing keys.
+/// Generates a random script for one kmu process. The script creates key pairs and secret keys, and
+/// deletes existing keys.
 fn commands(round: u64, ledger: &Ledger, rng: &mut Rng) -> String {
     let mut old: Vec<u64> = ledger.kept.keys().copied().collect();
     let mut lines = format!("{LOGIN}\n");
@@ -157,9 +161,11 @@ fn run_and_kill(scratch: &Scratch, lines: String, rng: &mut Rng) -> Vec<Exchange
         .collect()
 }
 
-/// The commands that may have taken effect without being acknowledged: the first unacknowledged one
-/// and, if it creates keys, the creations that directly follow it. Those are committed as a group,
-/// before any of them is acknowledged.
+/// Returns the commands that may have taken effect although kmu didn't print their results.
+///
+/// The first command without a result is one of them. If it creates keys, so are the following
+/// commands up to the next `deleteKey`, because kmu commits consecutive key creations together
+/// before it prints any of their results.
 fn unacknowledged(lines: &str, exchanges: &[Exchange]) -> Vec<Exchange> {
     if exchanges.len() < 2 {
         return Vec::new();
@@ -211,7 +217,8 @@ impl Ledger {
         self.kept.insert(handle, label.to_owned());
     }
 
-    /// Compares the keys in the cluster with the ledger, and counts any discrepancies.
+    /// Compares the keys in the cluster with the expected ones in `kept`, and counts any
+    /// differences in `stats`.
     fn check(&mut self, scratch: &Scratch, unacknowledged: &[Exchange], new: &[u64]) {
         let mut lines = format!("{LOGIN}\nfindKey\n");
         for command in unacknowledged {
@@ -233,8 +240,8 @@ impl Ledger {
         for command in unacknowledged {
             let labelled = found(replies.next().unwrap());
             let done = self.resolve(command, &there, &labelled);
-            // If this command took effect but an earlier one didn't, their group was only partly
-            // committed.
+            // Consecutive key creations are committed together. If this one took effect but an
+            // earlier one didn't, part of that commit was lost.
             self.stats.lost += u64::from(done && !all_done);
             all_done &= done;
         }
@@ -337,7 +344,8 @@ fn start_with_blocked_output(scratch: &Scratch, line: &str) -> (Child, UnixStrea
     (child, reader)
 }
 
-/// Few random kills land between a commit and its reply, so this test stops the child there.
+/// Kills kmu after it commits a change but before it prints the result. A randomly timed kill
+/// rarely hits that moment, so this test holds kmu there by blocking its output.
 #[test]
 fn committed_but_unacknowledged_change_is_fully_applied() {
     let scratch = crate::new_scratch();

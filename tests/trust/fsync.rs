@@ -9,8 +9,8 @@ use crate::support::{LOGIN, Scratch};
 const STRACE: [&str; 7] =
     ["-f", "-y", "-o", "calls", "-e", "trace=read,pwrite64,fdatasync,fsync,exit_group", "--"];
 
-/// Counts the syncs of the write-ahead log. Panics if kmu waits for input or exits with unsynced
-/// writes.
+/// Returns how many times the strace output `calls` syncs the write-ahead log. Panics if any write
+/// to the log is still unsynced when kmu reads input or exits.
 fn syncs(calls: &str) -> usize {
     let (mut writes, mut syncs, mut waits) = (0, 0, 0);
     let mut unsynced = false;
@@ -32,7 +32,7 @@ fn syncs(calls: &str) -> usize {
 
 #[test]
 #[ignore = "needs strace"]
-fn keys_are_synced_before_the_prompt_waits_for_input() {
+fn new_keys_are_synced_to_disk_before_kmu_reads_the_next_command() {
     let scratch = Scratch::new();
     let mut kmu = scratch
         .traced(&STRACE, &["--state", "s"])

@@ -52,7 +52,8 @@ const TOKENS: [&[u8]; 16] = [
     b"=", b"[[",
 ];
 
-/// Applies a few random mutations to a random seed, which may include splicing in another seed.
+/// Picks a random seed and returns a copy with a few random mutations, such as flipping a bit or
+/// splicing in part of another seed.
 fn mutate(seeds: &[Vec<u8>], rng: &mut Rng) -> Vec<u8> {
     let mut input = rng.pick(seeds).clone();
     for _ in 0..=rng.below(4) {

@@ -67,8 +67,8 @@ fn secrets_are_wiped_from_memory_after_logout() {
     let mut repl = Repl::start(&scratch, &arguments);
     let wrong = format!("loginHSM -u CU -s user -p {WRONG_PASSWORD}");
     assert_eq!(code(&repl.send(&wrong)), 0xa3);
-    // The lines after the last login are shorter than the login line, so that they can't hide a
-    // leaked password by overwriting it in memory.
+    // Keep the lines after the last login shorter than the login line. A longer one could overwrite
+    // a password left in memory, and the test would miss the leak.
     for line in [
         login.as_str(),
         "importPrivateKey -f ec.pem -l x -w 4",
@@ -166,7 +166,8 @@ fn secrets(key: &Key, material: &[u8]) -> Vec<Vec<u8>> {
         (Class::Private, KeyType::Rsa) => {
             // The `RSAPrivateKey` structure starts at byte 26 of the PKCS#8 encoding.
             let numbers = numbers::read::<9>(&material[26..]).unwrap();
-            // The private exponent and the primes, in both byte orders.
+            // Search for `d`, `p` and `q` in both byte orders, because a number is big-endian in
+            // DER but may be little-endian in memory.
             let both =
                 |at: usize| [numbers[at].to_vec(), numbers[at].iter().rev().copied().collect()];
             [3, 4, 5].into_iter().flat_map(both).collect()

@@ -1,5 +1,5 @@
-//! Checks the second table in access.md by running each `cloudhsm_mgmt_util` command as each user
-//! type.
+//! Checks which user types may run each `cloudhsm_mgmt_util` command. The expected return codes
+//! come from the second table in access.md.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -31,7 +31,8 @@ const COLUMNS: [(&str, &str); 5] = [
     ("nobody", "enable_e2e"),
 ];
 
-/// A console that confirms changes, and aborts after a failure.
+/// A console that answers `y` to confirmation prompts, and `A` (abort) to the prompt after a
+/// failure.
 struct ConfirmingConsole;
 
 impl Console for ConfirmingConsole {
@@ -109,8 +110,9 @@ fn cloudhsm_mgmt_util_permissions_match_the_access_table() {
                 "token" | "signature" | "key" | "certificate" | "new" => path(word),
                 word => word.to_owned(),
             };
-            // In `createUser` and `deleteUser` lines, a word such as `new` is a user name, so it
-            // isn't replaced with a path.
+            // Skip the word substitution in `createUser CU` and `deleteUser CU` lines, where `new`
+            // is a user name rather than a file. Such a line goes entirely into `head`, and any
+            // other line into `rest`.
             let (head, rest) = line.split_at(line.find("User CU ").map_or(0, |_| line.len()));
             let line = head.to_owned() + &rest.split(' ').map(word).collect::<Vec<_>>().join(" ");
             let line = line.replace("CU NAME", &format!("CU {user}"));

@@ -1,4 +1,5 @@
-//! How kmu reacts when someone else modifies the state file.
+//! Modifies the cluster's SQLite database directly, as an attacker could, and tests which changes
+//! kmu detects.
 
 use crate::support::repl::code;
 use crate::support::{LOGIN, Scratch};
@@ -38,7 +39,8 @@ impl Clusters {
         std::fs::write(self.scratch.path(FILE), &self.untouched).unwrap();
     }
 
-    /// Runs `sql` on the state, with the foreign cluster attached as `other`.
+    /// Runs `sql` on the first cluster's database. The second cluster's database is attached as
+    /// `other`, so `sql` can copy rows from it.
     fn tamper(&self, sql: &str) {
         let connection = Connection::open(self.scratch.path(FILE)).unwrap();
         let foreign = self.scratch.path("foreign/cluster.sqlite");
@@ -134,7 +136,7 @@ fn swapped_and_foreign_key_records_are_detected() {
         "UPDATE keys SET sealed = (SELECT sealed FROM keys WHERE handle = 9) WHERE handle = 7",
         // Replace key 7's row with the row that has the same handle in another cluster.
         "DELETE FROM keys WHERE handle = 7; INSERT INTO keys SELECT * FROM other.keys WHERE handle = 7",
-        // The attacker shares a key with themselves, or takes ownership of it.
+        // Give user 4 access to key 7, first by sharing the key and then by changing its owner.
         "UPDATE keys SET shared_with = ',3,4,' WHERE handle = 7",
         "UPDATE keys SET owner = 4, shared_with = ',3,' WHERE handle = 7",
     ] {
@@ -150,7 +152,8 @@ fn swapped_and_foreign_key_records_are_detected() {
     }
 }
 
-/// The digest only detects accidental damage, because an attacker can remove it.
+/// SQL that deletes the digest of the users table. An attacker could do the same, so the digest
+/// only detects accidental damage.
 const WITHOUT_DIGEST: &str = "DELETE FROM blobs WHERE name = 'users digest'";
 
 #[test]
@@ -174,8 +177,8 @@ fn tampering_with_users_is_detected_at_any_login() {
         clusters.restore();
         clusters.tamper(sql);
         clusters.tamper(WITHOUT_DIGEST);
-        // List just the two users who log in below, because the tampering may have renamed another
-        // default user.
+        // `sql` may have renamed one of the default users, so use a cluster file that lists only
+        // the two users who log in below.
         let names = [("admin", "PCO", "admin_pwd"), ("example_user", "CU", "example_pwd")];
         let users = names.map(|(name, user_type, password)| {
             format!("[[user]]\nname = '{name}'\ntype = '{user_type}'\npassword = '{password}'\n")
@@ -230,7 +233,7 @@ fn tampering_with_cluster_records_is_detected() {
 }
 
 #[test]
-fn handle_allocation_rollback_is_detected_while_a_newer_key_exists() {
+fn rolling_back_the_handle_counter_is_detected_if_a_key_was_created_since() {
     let clusters = Clusters::new();
     let plan: Vec<u8> = {
         let connection = Connection::open(clusters.scratch.path(FILE)).unwrap();
@@ -259,8 +262,8 @@ fn damaged_key_slot_fails_login_as_a_damaged_record() {
     ] {
         assert_eq!(clusters.codes_after(sql, LOGIN), [code], "{sql}");
     }
-    // If the digest of the users table is deleted too, a damaged key slot looks like a wrong
-    // password.
+    // A key slot is the user's copy of the cluster key, encrypted with their password. Without the
+    // users table's digest, kmu can't tell a damaged slot from a wrong password (0xa3).
     let sql = format!("UPDATE users SET sealed = x'00' WHERE id = 3; {WITHOUT_DIGEST}");
     assert_eq!(clusters.codes_after(&sql, LOGIN), [0xa3]);
     // kmu doesn't start if a user's row can't be parsed.
@@ -303,15 +306,15 @@ fn database_without_users_is_rejected_instead_of_reinitialized() {
     assert_eq!(std::fs::read(clusters.scratch.path(FILE)).unwrap(), before);
 }
 
-/// docs/reference/security.md documents these limits: anyone who can write to the file can roll it
-/// back, as a whole or row by row.
+/// Checks that kmu doesn't detect deleted rows, or old rows or files that are put back.
+/// docs/reference/security.md documents this limitation.
 #[test]
 fn row_deletion_and_rollback_go_undetected_as_documented() {
     let clusters = Clusters::new();
     let look = format!("{LOGIN}\ngetKeyInfo -k 7\ngetKeyInfo -k 10");
-    // A deleted row looks like a deleted key.
+    // If key 7's row is deleted, kmu reports an invalid handle (0xa8) rather than damage.
     assert_eq!(clusters.codes_after("DELETE FROM keys WHERE handle = 7", &look), [0, 0xa8, 0]);
-    // Reinserting a deleted key's row brings the key back.
+    // Save key 7's row, delete the key, and insert the row again. The key must come back.
     clusters.restore();
     clusters.tamper("CREATE TABLE other.kept AS SELECT * FROM keys WHERE handle = 7");
     assert_eq!(clusters.codes(&format!("{LOGIN}\ndeleteKey -k 7")), [0, 0]);

@@ -1,4 +1,4 @@
-//! What `kmu record` writes, and its warnings.
+//! Tests the recordings that `kmu record` writes and the warnings that it prints.
 
 use super::{record, replayed};
 use crate::support::repl::{Repl, wait_until};
@@ -28,7 +28,7 @@ fn comments_are_kept_above_their_command_without_passwords() {
 }
 
 #[test]
-fn key_material_is_neither_recorded_nor_blessed() {
+fn key_material_is_left_out_by_record_and_by_replay_bless() {
     let scratch = Scratch::new();
     let lines = "genSymKey -t 31 -s 32 -l aes\ngenECCKeyPair -i 2 -l x\n\
                  wrapKey -k 8 -w 6 -out wrapped -m 4 -noheader\naesUnwrapPkcs8Buffer -f wrapped -w 6 -out key";
@@ -73,7 +73,7 @@ fn replay_accepts_the_faults_and_cluster_files_that_the_recording_embeds() {
 }
 
 #[test]
-fn unusual_sessions_replay() {
+fn empty_mgmt_util_and_key_mgmt_tool_sessions_can_be_recorded_and_replayed() {
     let scratch = Scratch::new();
     for (program, tool, lines) in [
         ("kmu", "key_mgmt_util", String::new()),
@@ -102,7 +102,7 @@ fn unusual_sessions_replay() {
 }
 
 #[test]
-fn passwords_that_are_typed_at_a_prompt_replay() {
+fn session_with_password_prompts_is_recorded_without_passwords_and_can_be_replayed() {
     let scratch = Scratch::new();
     let mut terminal =
         scratch.on_terminal(&["--ephemeral", "record", "s.txt", "cloudhsm_mgmt_util"]);
@@ -131,7 +131,7 @@ fn passwords_that_are_typed_at_a_prompt_replay() {
 }
 
 #[test]
-fn record_warns_when_a_session_may_not_replay() {
+fn record_warns_when_replaying_the_session_might_fail() {
     let scratch = Scratch::new();
     scratch.write("template", "Token File Path = token;\n");
     let record = ["--ephemeral", "record", "--force", "s.txt"];
@@ -228,8 +228,8 @@ fn partial_recording_of_a_killed_script_is_rejected() {
     }
     assert_eq!(scratch.read("s.txt"), fragment);
     assert_eq!(scratch.run(&["translate", "s.txt"], "").status(), 2);
-    // The partial recording has the commands that finished before the kill, and they replay once
-    // the rest is cut off.
+    // The commands that finished before kmu was killed are in the recording. Removing the
+    // unfinished `findKey` must leave a recording that replays successfully.
     let (finished, _) = fragment.split_once("\nCommand:  findKey").unwrap();
     assert!(finished.contains("private key handle: 7"), "{fragment}");
     scratch.write("s.txt", finished);
@@ -237,7 +237,7 @@ fn partial_recording_of_a_killed_script_is_rejected() {
 }
 
 #[test]
-fn a_recording_that_runs_out_of_space_does_not_pass() {
+fn recording_truncated_by_the_file_size_limit_is_rejected_by_replay() {
     let scratch = Scratch::new();
     scratch.link("kmu");
     scratch.write("script", format!("{LOGIN}\n") + &"genSymKey -t 31 -s 32 -l key\n".repeat(100));

@@ -189,7 +189,7 @@ fn documented_example_replays_with_the_expected_output() {
 }
 
 #[test]
-fn record_and_replay_help_list_session_options_from_the_main_help() {
+fn session_options_in_the_help_for_record_and_replay_are_also_in_the_main_help() {
     let scratch = Scratch::new();
     let all = scratch.run(&["--help"], "").succeeded();
     for (command, expected) in [("record", "--ephemeral"), ("replay", "--allow-shell")] {
@@ -203,7 +203,7 @@ fn record_and_replay_help_list_session_options_from_the_main_help() {
 }
 
 #[test]
-fn ineffective_recordings_and_faults_get_a_warning() {
+fn replay_warns_about_empty_recordings_failing_commands_and_fault_options() {
     let scratch = Scratch::new();
     let warnings = |line: &str| {
         let finished = scratch.run(&line.split(',').collect::<Vec<_>>(), "");
@@ -226,7 +226,8 @@ fn ineffective_recordings_and_faults_get_a_warning() {
 #[test]
 fn directory_that_cannot_be_deleted_is_reported() {
     let scratch = Scratch::new();
-    // Even root can't delete a regular file as a directory.
+    // This fake `openssl` replaces the replay's working directory with a regular file. That makes
+    // removing the directory fail, even when the test runs as root.
     let script = "#!/bin/sh\nd=$(pwd); cd ..; /bin/mv \"$d\" moved; : > \"$d\"\n";
     scratch.write_script("openssl", script);
     scratch.write("s.txt", "Command:  exit\n$ openssl version\n");

@@ -19,7 +19,7 @@ enum Content {
     Differing,
     /// A recording that can't be replayed.
     Damaged,
-    /// Not a recording: text, binary data or a dangling link.
+    /// Something other than a recording: plain notes, binary data or a dangling symlink.
     Other,
 }
 
@@ -28,7 +28,7 @@ struct GeneratedFile {
     /// The path relative to the `golden` directory.
     name: String,
     content: Content,
-    /// The index of the generated file that this file's `# copy:` line names as an input, if any.
+    /// If this file has a `# copy:` line, the index of the `GeneratedFile` that it copies.
     input: Option<usize>,
     has_unused_fault: bool,
 }
@@ -74,8 +74,8 @@ impl GeneratedFile {
         scratch.write(&path, bytes);
     }
 
-    /// Returns the documented status and warning count for this file, or `None` if it shouldn't be
-    /// reported.
+    /// Returns the status and number of warnings that `kmu replay` must report for this file, or
+    /// `None` if the report must leave it out.
     fn expected(&self, is_input: bool) -> Option<(&'static str, usize)> {
         let name = self.name.rsplit('/').next().unwrap();
         let warnings = usize::from(self.has_unused_fault);
@@ -90,7 +90,7 @@ impl GeneratedFile {
 }
 
 #[test]
-fn every_recording_and_fault_in_a_generated_directory_is_accounted_for() {
+fn replay_of_a_random_directory_reports_every_recording_and_untriggered_fault() {
     let first_seed = env_or("REPLAY_SEED", 1);
     let mut seen = BTreeMap::<_, usize>::new();
     for seed in first_seed..first_seed + repetitions(60) {
@@ -153,7 +153,8 @@ fn objects(run: &Finished) -> Vec<Value> {
     run.stdout().lines().map(|line| serde_json::from_str(line).unwrap()).collect()
 }
 
-/// Records a session that triggers [`TRIGGERED`], and returns the recording without that setting.
+/// Records a session that triggers the fault in [`TRIGGERED`]. Returns the recording with its
+/// `# fault:` line removed.
 fn session_with_fault(scratch: &Scratch) -> String {
     let arguments = ["--ephemeral", "--fault", TRIGGERED, "record", "recorded"];
     scratch.run(&arguments, "listUsers\n").succeeded();
@@ -209,7 +210,7 @@ fn an_untriggered_fault_setting_is_reported_with_its_line() {
 }
 
 #[test]
-fn bless_with_deny_warnings_skips_only_the_files_with_warnings() {
+fn deny_warnings_stops_bless_from_rewriting_only_the_files_with_warnings() {
     let scratch = Scratch::new();
     let outdated = SESSION.replace("violates", "breaks");
     let kept = [
@@ -231,7 +232,7 @@ fn bless_with_deny_warnings_skips_only_the_files_with_warnings() {
 }
 
 #[test]
-fn recording_used_as_an_input_file_is_skipped_unless_listed_explicitly() {
+fn replay_skips_a_recording_that_another_copies_unless_it_is_an_argument() {
     let scratch = Scratch::new();
     scratch.write("a.txt", format!("# copy: b.txt\n{SESSION}"));
     scratch.write("b.txt", SESSION.replace("violates", "breaks"));

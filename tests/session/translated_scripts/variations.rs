@@ -6,7 +6,8 @@ use crate::support::rng::stride;
 
 const LOGIN: &str = "loginHSM -u CU -s example_user -p example_pwd";
 
-/// Shell text to put before a tool invocation, whether it uses `singlecmd` or runs a session.
+/// Shell text to put before the tool's name, such as `sudo`. These prefixes are tested with both
+/// `singlecmd` and sessions.
 const BEFORE: [&str; 10] = [
     "KMU_STATE=$HOME/other ",
     "NOTE='a b' KMU_STATE=\"$HOME/other\" ",
@@ -20,7 +21,7 @@ const BEFORE: [&str; 10] = [
     "cd .. && ",
 ];
 
-/// Like `BEFORE`, but used only for `singlecmd` invocations.
+/// More prefixes for the tool's name, which are tested only with `singlecmd`.
 const BEFORE_ONE: [&str; 5] = [
     "time ",
     "time -p timeout 60 ",
@@ -33,13 +34,13 @@ const BEFORE_ONE: [&str; 5] = [
 const AFTER: [&str; 5] =
     [" > /dev/null 2>&1", " 2> errors", " # one key", " & wait", "; echo over"];
 
-/// Like `AFTER`, but these use the tool's exit status, which `translate` can predict for a session
-/// but not for `singlecmd`.
+/// Shell text to put after a session to use its exit status, such as `&& echo yes`. `translate` can
+/// predict the exit status of a session, but not that of `singlecmd`.
 const AFTER_SESSION: [&str; 4] =
     [" && echo yes", " || echo no", " > /dev/null && echo yes", "; echo $?"];
 
-/// Shell templates that feed commands to a tool's standard input. `TOOL` stands for the tool's name
-/// and the shell text before it.
+/// Shell templates that feed commands to a tool's standard input. `TOOL` is replaced with the
+/// tool's name and any prefix from `BEFORE`, e.g. `sudo key_mgmt_util`.
 const INPUTS: [&str; 11] = [
     "TOOL <<END{AFTER}\n{LINES}\nEND\n",
     "TOOL <<'END OF LIST'{AFTER}\n{LINES}\nEND OF LIST\n",
@@ -49,7 +50,7 @@ const INPUTS: [&str; 11] = [
     "printf '%s\\n' '{LINES}' | TOOL{AFTER}\n",
     "{ echo '{LINES}'; sleep 0; echo exit; } | TOOL{AFTER}\n",
     "(echo '{LINES}' && echo exit) |\n    TOOL{AFTER}\n",
-    // The remaining templates need bash.
+    // The last three templates use bash features.
     "TOOL <<< '{LINES}'{AFTER}\n",
     "TOOL < <(echo '{LINES}'){AFTER}\n",
     "echo -e \"${LINES_WITH_SIGNS}\" | TOOL{AFTER}\n",
@@ -79,7 +80,8 @@ fn scripts() -> Vec<String> {
         add("sh", single(before, ""));
     }
     AFTER.iter().for_each(|after| add("sh", single("", after)));
-    // Cycle through the inputs so that each prefix and suffix is tested once.
+    // Test each entry of `BEFORE`, `AFTER` and `AFTER_SESSION` in one session. The portable
+    // `INPUTS` templates take turns, instead of being tried in every combination.
     let around = BEFORE.iter().map(|before| (*before, ""));
     let around = around.chain(AFTER.iter().chain(&AFTER_SESSION).map(|after| ("", *after)));
     for ((before, after), input) in around.zip(INPUTS[..PORTABLE].iter().cycle()) {
@@ -125,7 +127,8 @@ fn unfinished_translations_are_valid_scripts() {
     {
         for before in BEFORE.iter().chain(&BEFORE_ONE) {
             if before.starts_with('>') && after.starts_with('|') {
-                // Output is already redirected, so the pipe would get nothing.
+                // Skip `> made.log ... | grep`, because the redirection leaves `grep` with no
+                // input.
                 continue;
             }
             let call = format!("{before}key_mgmt_util singlecmd {LOGIN} {command} {after}");
