@@ -37,7 +37,8 @@ fn every_help_example_runs_as_written() {
         let prompts = example.lines.len() + 1 - from_end.unwrap_or_default();
         assert_eq!(shown.matches("\nCommand:  ").count(), prompts, "{name}: {shown}");
     }
-    // These examples need extra files, so they have their own tests.
+    // The loop skips any example that needs extra files. Only `approveToken` does, and the next
+    // test covers it.
     assert_eq!(prepared, ["approveToken"]);
 }
 
@@ -64,7 +65,7 @@ fn approve_token_example_works_with_the_documented_template() {
         let (key, signature) = (format!("{user}.key"), format!("{user}.sig"));
         openssl(&directory, &["dgst", "-sha256", "-sign", &key, "-out", &signature, "token"]);
     }
-    // The template is the one that the documentation shows.
+    // Copy the `approveToken` template file from the quorum guide, so that the guide is tested too.
     let page = include_str!("../../docs/guides/quorum-tokens.md");
     let start = page.find("Token File Path").unwrap();
     let template = &page[start..start + page[start..].find("```").unwrap()];
@@ -85,7 +86,7 @@ const RANGES: [(&str, &[&str], &[&str]); 6] = [
 ];
 
 #[test]
-fn hsm_enforces_the_ranges_in_the_help() {
+fn key_sizes_exponents_and_mechanisms_outside_the_documented_range_are_rejected() {
     let scratch = Scratch::new();
     scratch.write("message", "to be signed");
     let mut session = Repl::start(&scratch, &["--ephemeral"]);

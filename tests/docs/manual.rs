@@ -103,7 +103,8 @@ fn completion_scripts_have_valid_syntax() {
 #[ignore = "needs zsh and expect"]
 fn zsh_completes_options_and_subcommands() {
     let scratch = Scratch::new();
-    // Use the packaged file, which gets the completions from kmu.
+    // Test the zsh completion file that ships in the packages. It loads the output of
+    // `kmu completions zsh`.
     let packaged = concat!(env!("CARGO_MANIFEST_DIR"), "/packaging/completions");
     let program = Path::new(env!("CARGO_BIN_EXE_kmu")).parent().unwrap().display();
     let script = format!(

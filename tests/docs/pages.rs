@@ -3,8 +3,10 @@
 use crate::documents::{documents, read};
 use crate::reader::Reader;
 
-/// Declares one test per line: its name, the pages to run in a single shell, and the programs that
-/// they need.
+/// Declares tests that run the code blocks in Markdown files.
+///
+/// Each entry has the form `name: "a.md", "b.md" => "needs jq";`. An entry's files share one
+/// simulated shell. The optional text after `=>` becomes the test's `#[ignore]` reason.
 macro_rules! pages {
     ($($name:ident: $($page:literal),+ $(=> $needs:literal)?;)*) => {
         const PAGES: &[&str] = &[$($($page),+),*];
@@ -61,7 +63,8 @@ fn every_page_with_commands_has_a_test() {
     }
 }
 
-/// Extra AWS CLI calls that aren't on the page. They run from a different working directory.
+/// A script of AWS CLI calls to test in addition to those in `docs/guides/aws.md`. It starts with
+/// `cd /` to check that the calls work from another directory.
 const MORE_AWS: &str = r#"cd /
 describe() { aws cloudhsmv2 describe-clusters --query "Clusters[0].$1" --output text; }
 id=$(describe ClusterId)
@@ -76,6 +79,7 @@ aws cloudhsmv2 create-hsm --cluster-id none --availability-zone eu-central-1b 2>
 aws cloudhsmv2 initialize-cluster --cluster-id "$id" --signed-cert a --trust-anchor b 2>&1 | grep -c InvalidRequest
 aws ec2 describe-vpcs --query 'Vpcs[0].State' --output text"#;
 
+/// Runs the examples in the AWS guide, plus `MORE_AWS`, and checks their output.
 #[test]
 #[ignore = "needs openssl, jq, awscli and moto"]
 fn aws() {

@@ -30,10 +30,12 @@ fn blocks(document: &str) -> Vec<Block<'_>> {
     blocks
 }
 
-/// Saves the exported variables and the working directory for the next block.
+/// A shell command that saves the exported variables and the working directory. Each code block
+/// runs in a new shell, which restores them first.
 const REMEMBER: &str = "{ export -p; echo \"cd '$PWD'\"; } > \"$HOME/variables\"";
 
-/// Simulates a reader's shell: runs a page's blocks in order, with kmu on the `PATH`.
+/// A shell environment for running the code blocks of a documentation page in order, as someone
+/// following the page would. kmu is on its `PATH`.
 pub struct Reader {
     pub scratch: Scratch,
 }
@@ -147,7 +149,8 @@ impl Reader {
     }
 }
 
-/// Compares output with what a page shows. A line `...` stands for any number of lines.
+/// Asserts that a command's actual output, `printed`, matches the output in the documentation,
+/// `shown`. A `...` line in `shown` matches any number of lines.
 fn assert_shows(printed: &str, shown: &str, at: &str) {
     fn matches(printed: &[&str], shown: &[&str]) -> bool {
         match shown.split_first() {

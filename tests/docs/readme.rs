@@ -1,4 +1,4 @@
-//! Checks the length and the claims of the README.
+//! Tests that the README is short and up to date, and that the commands in its table work.
 
 use crate::documents::read;
 use crate::reader::Reader;

@@ -1,12 +1,14 @@
-//! Checks the rules of Client SDK 5 in `cloudhsm-cli`, PKCS#11, OpenSSL and Java.
+//! Tests that `cloudhsm-cli`, PKCS#11, OpenSSL and Java enforce the restrictions of AWS's Client
+//! SDK 5, such as minimum key sizes.
 
 use std::path::Path;
 
 use super::web_servers::Machine;
 
-/// A Client SDK 5 restriction, with one command per front end to test. Each command must fail with
-/// `reason` in its output when the cluster file is `cluster`, and succeed when it is `free`, if
-/// set.
+/// A Client SDK 5 restriction, and commands that violate it through different clients.
+///
+/// With `cluster` as the cluster file, each command must fail and print `reason`. `free` is an
+/// optional cluster file that lifts the restriction, so that the commands succeed.
 struct Rule {
     cluster: &'static str,
     reason: &'static str,
@@ -65,8 +67,8 @@ const RULES: [Rule; 6] = [
         ],
         free: None,
     },
-    // FIPS mode requires new secrets to have at least 112 bits. `measured/answers.toml` covers
-    // PKCS#11.
+    // FIPS mode requires new secrets to have at least 112 bits. There is no PKCS#11 command here,
+    // because `measured/answers.toml` already tests that case.
     Rule {
         cluster: "",
         reason: "14 bytes or more",

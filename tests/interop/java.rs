@@ -18,7 +18,7 @@ fn run(scratch: &Scratch, command: &mut Command) -> String {
 
 #[test]
 #[ignore = "needs java"]
-fn java_encrypted_files_decrypt_despite_faults_and_key_rewrapping() {
+fn java_decrypts_its_files_after_a_lost_connection_and_after_a_key_is_rewrapped() {
     let scratch = Scratch::new();
     let package = Path::new(env!("CARGO_MANIFEST_DIR"));
     let program = Path::new(env!("CARGO_BIN_EXE_kmu"));

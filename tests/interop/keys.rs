@@ -32,14 +32,17 @@ const EC_PUBLIC: [Form; 2] = [
     ("hybrid", &["ec", "-pubout", "-conv_form", "hybrid"]),
 ];
 
-/// Generates `NAME.pem` for each curve and key size. Returns each name with the private and public
-/// formats that are specific to its algorithm.
+/// Generates an EC key for each curve and an RSA and DSA key for each size, as `NAME.pem`.
+///
+/// Returns `(name, private_formats, public_formats)` for each key. The lists hold only the
+/// algorithm-specific formats, such as SEC1 for EC.
 fn make(scratch: &Scratch) -> Vec<(String, &'static [Form], &'static [Form])> {
     let directory = scratch.path("");
     let mut keys: Vec<(String, &[Form], &[Form])> = Vec::new();
     for curve in &CURVES {
         let name = curve.openssl_name;
-        // By default, OpenSSL writes an `EC PARAMETERS` block before the key.
+        // Without `-noout`, this file starts with an `EC PARAMETERS` block, which the import must
+        // accept.
         let file = format!("{name}.pem");
         openssl(&directory, &["ecparam", "-name", name, "-genkey", "-out", &file]);
         keys.push((name.to_owned(), &EC_PRIVATE, &EC_PUBLIC));
@@ -56,7 +59,8 @@ fn make(scratch: &Scratch) -> Vec<(String, &'static [Form], &'static [Form])> {
     keys
 }
 
-/// Imports every OpenSSL key in every format, and checks that it exports as the same key.
+/// Generates keys with OpenSSL, imports them into kmu in each format, and checks that exporting
+/// them gives the same keys. Returns the number of files checked.
 pub fn imported() -> usize {
     let scratch = Scratch::new();
     let directory = scratch.path("");

@@ -24,7 +24,8 @@ fn digest(mechanism: &Mechanism) -> Vec<&'static str> {
     arguments
 }
 
-/// ECDSA on all sixteen curves.
+/// Checks ECDSA signatures against OpenSSL on all sixteen curves. Returns the number of signatures
+/// checked.
 pub fn ecdsa() -> usize {
     let scratch = Scratch::new();
     let make = |name: &str, file: &str| {
@@ -35,7 +36,8 @@ pub fn ecdsa() -> usize {
     both_ways(&scratch, &names, make, |_, mechanism| mechanism.scheme == Scheme::Ecdsa)
 }
 
-/// PKCS#1 v1.5 and PSS with four key sizes.
+/// Checks RSA PKCS#1 v1.5 and PSS signatures against OpenSSL with four key sizes. Returns the
+/// number of signatures checked.
 pub fn rsa() -> usize {
     let scratch = Scratch::new();
     let make = |bits: &str, file: &str| {
@@ -50,7 +52,10 @@ pub fn rsa() -> usize {
     })
 }
 
-/// Checks each key with each of its mechanisms in both directions. Returns the number of checks.
+/// Checks that kmu verifies OpenSSL's signatures, and that OpenSSL verifies kmu's. Returns the
+/// number of signatures checked.
+///
+/// `make` generates the key file for each of `names`, and `uses` selects that key's mechanisms.
 fn both_ways(
     scratch: &Scratch,
     names: &[String],

@@ -14,12 +14,13 @@ pub const DES3_KEY: &[u8; 24] = b"first 8 second 8third 8.";
 /// The additional authenticated data (AAD) for the GCM mechanisms.
 pub const ADDITIONAL_DATA: &[u8] = b"twenty bytes of data";
 
-/// The AES wrapping key of `length` bytes.
+/// Returns a fixed AES key of `length` bytes, which the tests use as a wrapping key.
 pub fn aes_key(length: usize) -> Vec<u8> {
     (0..length).map(|at| (at * 11 + 0x40) as u8).collect()
 }
 
-/// A key wrapping algorithm and its parameters.
+/// A key wrapping algorithm that this module performs with the `openssl` command, as a reference to
+/// compare kmu with.
 #[derive(Clone, Copy, Debug)]
 pub enum Tool {
     /// AES Key Wrap (RFC 3394) with a `key`-byte key, and optional PKCS#5 padding.
@@ -28,7 +29,8 @@ pub enum Tool {
     Rfc5649 { key: usize },
     /// RSA-OAEP.
     Oaep { bits: &'static str, hash: &'static str },
-    /// RFC 5649 under a temporary AES key of `fresh` bytes, which is wrapped with OAEP.
+    /// RSA-AES key wrap. A temporary AES key wraps the payload (RFC 5649), and RSA-OAEP wraps the
+    /// temporary key. `fresh` is the temporary key's length in bytes.
     RsaAes { bits: &'static str, hash: &'static str, fresh: usize },
     /// RSA with PKCS#1 v1.5 padding.
     Pkcs1 { bits: &'static str },
@@ -101,7 +103,8 @@ fn unpadded(mut plaintext: Vec<u8>) -> Vec<u8> {
     plaintext
 }
 
-/// TKW-AE (SP 800-38F section 7), implemented with shifting registers as in the standard.
+/// Wraps `plaintext` with Triple DES Key Wrap (TKW-AE in SP 800-38F section 7). As in the standard,
+/// each step shifts the 4-byte semiblocks by one position.
 fn tkw(scratch: &Scratch, plaintext: &[u8]) -> Vec<u8> {
     let key = digits(DES3_KEY);
     let mut registers: Vec<_> = plaintext.chunks(4).map(<[u8]>::to_vec).collect();

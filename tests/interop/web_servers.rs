@@ -139,7 +139,7 @@ fn openssl_signs_with_reference_pems() {
 
 #[test]
 #[ignore = "needs openssl"]
-fn openssl_reports_why_a_reference_pem_fails() {
+fn openssl_reports_the_reason_when_signing_with_a_reference_pem_fails() {
     let machine = Machine::new();
     machine.shell("touch faults");
     machine.make_ec("prime256v1");
@@ -184,8 +184,8 @@ fn openssl_engine_logs_in_again_after_losing_its_session() {
     assert!(machine.0.read("log").contains("C_Sign: CKR_SESSION_HANDLE_INVALID"));
 }
 
-/// Starts nginx as Debian does: root reads the configuration, and the `www-data` workers sign with
-/// a cleared environment.
+/// Starts nginx as Debian does: the master process reads the configuration as root, and the workers
+/// run as `www-data`. The workers must be able to sign even though nginx clears their environment.
 #[test]
 #[ignore = "needs nginx and libengine-pkcs11-openssl, as_root"]
 fn unprivileged_workers_sign_when_nginx_is_started_as_root() {

@@ -14,8 +14,8 @@ const DES3: usize = 9;
 const HASHES: [(&str, u32); 5] =
     [("SHA1", 2), ("SHA256", 3), ("SHA384", 4), ("SHA512", 5), ("SHA224", 6)];
 
-/// A wrapping setup to test: the mechanism, the wrapping and unwrapping key handles, and extra
-/// flags.
+/// One way to wrap and unwrap a key: the arguments for `wrapKey` and `unWrapKey`, and the matching
+/// OpenSSL algorithm (`tool`).
 struct Method {
     tool: Tool,
     mechanism: u32,
@@ -24,7 +24,8 @@ struct Method {
     options: String,
 }
 
-/// A key to wrap. `file` is the key file to import, which an export must reproduce.
+/// A key that the test wraps and unwraps. It is imported from `file`, and must still equal that
+/// file after unwrapping.
 struct Subject {
     class: u32,
     key_type: u32,
@@ -86,8 +87,8 @@ fn can_wrap(tool: Tool, length: usize) -> bool {
     }
 }
 
-/// Writes the wrapping keys and the keys to wrap. Returns the commands that import them, and the
-/// keys to wrap.
+/// Writes the files for the wrapping keys and the payload keys. Returns a `key_mgmt_util` script
+/// that imports them all, and the list of payload keys.
 fn prepare(scratch: &Scratch) -> (String, Vec<Subject>) {
     let directory = scratch.path("");
     let mut lines = String::new();
@@ -149,7 +150,8 @@ fn plaintext(scratch: &Scratch, subject: &Subject) -> Vec<u8> {
     bytes(scratch, "plain.der")
 }
 
-/// Checks every combination in both directions, and returns how many were checked.
+/// Checks that kmu unwraps what OpenSSL wraps, and vice versa, for each payload key and each method
+/// that can wrap it. Returns the number of checks.
 pub fn both_ways() -> usize {
     let scratch = Scratch::new();
     let (mut lines, subjects) = prepare(&scratch);

@@ -18,14 +18,16 @@ const PIN: &str = "example_user:example_pwd";
 struct Answers {
     /// Shell functions that every command can use.
     functions: String,
-    /// Queries that nobody has run on a real cluster yet.
+    /// PKCS#11 queries, one per line, whose response on a real cluster is not yet known.
     open: String,
-    /// Known differences between kmu and real clusters. An answer refers to one with `~ NAME`.
+    /// Descriptions of the known differences between kmu and real clusters, by name. A
+    /// `query => response` line ends with `~ NAME` if kmu is expected to respond differently.
     differences: BTreeMap<String, String>,
     measured: Vec<Group>,
 }
 
-/// Responses from one published source.
+/// A `[[measured]]` table in `answers.toml`: queries and a real cluster's responses to them, as
+/// published at `source`.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Group {
@@ -54,8 +56,8 @@ fn read() -> Answers {
     toml::from_str(include_str!("answers.toml")).unwrap_or_else(|error| panic!("{error}"))
 }
 
-/// Splits a line into the query, the published response, and the name of a known difference, if
-/// any.
+/// Splits a `query => response ~ NAME` line of `answers.toml` into its three parts. The optional
+/// `NAME` is a key of `Answers::differences`.
 fn parts(line: &str) -> (&str, &str, Option<&str>) {
     let (question, answer) = line.rsplit_once(" => ").unwrap_or_else(|| panic!("no => in {line}"));
     let (answer, difference) =
@@ -68,8 +70,10 @@ impl Group {
         self.answers.lines().filter(|line| !line.is_empty() && !line.starts_with('#'))
     }
 
-    /// Runs all queries with the cluster file `cluster`. Returns the unexpected mismatches, and the
-    /// known differences that no longer apply.
+    /// Runs this group's queries against kmu, using `cluster` as the text of the cluster file.
+    ///
+    /// Returns a message for each response that differs from the real cluster's without being
+    /// marked `~ NAME`, and for each marked response that matches after all.
     fn compare(&self, answers: &Answers, installed: &Path, cluster: &str) -> Vec<String> {
         let questions = self.lines().map(|line| parts(line).0);
         let given = if self.asked == "pkcs11" {
@@ -111,7 +115,8 @@ impl Group {
     }
 }
 
-/// Runs commands on a new cluster, and returns their output in one line.
+/// Runs the bash command line `question` on a new cluster, after the shell definitions in
+/// `functions`. Returns its stdout and stderr, with each run of whitespace collapsed to one space.
 fn run(installed: &Path, profile: &str, cluster: &str, functions: &str, question: &str) -> String {
     let home = Scratch::new();
     let cluster = home.write("cluster.toml", cluster);
@@ -130,7 +135,8 @@ fn run(installed: &Path, profile: &str, cluster: &str, functions: &str, question
     words.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
-/// Checks all published responses for one interface: `pkcs11`, `tools` or `java`.
+/// Checks that kmu gives the same responses as the real clusters in `answers.toml`. `asked` selects
+/// the kind of query: `pkcs11`, `tools` or `java`.
 fn check(asked: &str) {
     let answers = read();
     let root = Scratch::new();
@@ -169,8 +175,9 @@ fn ask_kmu() {
     }
 }
 
-/// Runs the queries that have no published response yet. Set `MEASURE` to the path of a PKCS#11
-/// library to query it instead of kmu's (see `answers.toml`).
+/// Runs the queries in the `open` list of `answers.toml` and prints the responses, since there are
+/// none to compare with yet. To collect them from a real cluster, set `MEASURE` to the path of its
+/// PKCS#11 library.
 #[test]
 fn unmeasured_queries_each_get_a_response() {
     let questions = read().open;

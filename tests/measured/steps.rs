@@ -1,4 +1,7 @@
-//! Interprets the steps in `answers.toml` as calls to a PKCS#11 library.
+//! An interpreter for the PKCS#11 queries in `answers.toml`.
+//!
+//! A query is a list of steps separated by semicolons, such as
+//! `DES3_KEY_GEN ENCRYPT; encrypt DES3_CBC`. The steps become calls to a PKCS#11 library.
 
 use std::path::Path;
 use std::ptr::null_mut;
@@ -51,7 +54,8 @@ impl From<CK_OBJECT_HANDLE> for Pair {
     }
 }
 
-/// The interpreter's state while it runs the steps of one `answers.toml` query.
+/// The state that the steps of one query share: the PKCS#11 session, the keys created so far and
+/// the latest output.
 struct Steps {
     loaded: Library,
     session: CK_SESSION_HANDLE,
@@ -65,7 +69,8 @@ impl Steps {
         let (library, session) = (self.loaded, self.session);
         let words: Vec<_> = step.split(' ').collect();
         let (verb, words) = (words[0], &words[1..]);
-        // Steps wrap and unwrap with the query's first key, and otherwise use its most recent key.
+        // The first key created is the wrapping key for `wrap` and `unwrap`. Other operations use
+        // the most recently created key.
         let first = self.keys.first().copied().unwrap_or_default();
         let last = self.keys.last().copied().unwrap_or_default();
         let mechanism = || self.mechanism(words[0]);
@@ -154,7 +159,8 @@ impl Steps {
         }
     }
 
-    /// Deletes the keys that the query created, so that none are left on a real cluster.
+    /// Deletes the keys in `self.keys` and closes the sessions, so that a run against a real
+    /// cluster leaves no keys behind.
     fn finish(self) {
         for key in self.keys.iter().flat_map(|pair| [pair.public, pair.private]) {
             call!(self.loaded, C_DestroyObject(self.session, key));
@@ -223,7 +229,8 @@ impl Steps {
         given.map(|(attribute, value)| (attribute, &*value.leak())).collect()
     }
 
-    /// Converts one word of a step, such as `!SIGN` or `P-256`, to template attributes.
+    /// Converts one word of a template to PKCS#11 attributes. For example, `!SIGN` sets `CKA_SIGN`
+    /// to false, and `P-256` sets `CKA_EC_PARAMS`.
     fn attribute(
         &self,
         verb: &str,
@@ -267,7 +274,11 @@ impl Steps {
         }
     }
 
-    /// Parses a value: `data` for the last result, bytes such as `0x00+07*31`, a number, or text.
+    /// Converts a value in a query to bytes.
+    ///
+    /// `data` stands for `self.data`. In hex values, `+` concatenates and `*` repeats, so
+    /// `0x00+07*31` is a zero byte followed by 31 bytes of `0x07`. A decimal number becomes a
+    /// `CK_ULONG`, and anything else is taken as text.
     fn value(&self, text: &str) -> Vec<u8> {
         if text == "data" {
             return self.data.clone();
@@ -284,8 +295,8 @@ impl Steps {
         text.parse().map_or(text.into(), |number: CK_ULONG| number.to_ne_bytes().to_vec())
     }
 
-    /// Parses a mechanism. It gets a default parameter unless options follow, as in
-    /// `AES_GCM(vector)`.
+    /// Converts a name such as `AES_GCM` to a `CK_MECHANISM` with default parameters. Options in
+    /// parentheses override the defaults: `RSA_PKCS_OAEP(SHA256)` uses SHA-256 instead of SHA-1.
     fn mechanism(&self, word: &str) -> CK_MECHANISM {
         let (name, options) = word.trim_end_matches(')').split_once('(').unwrap_or((word, ""));
         let options: Vec<_> = options.split(',').collect();

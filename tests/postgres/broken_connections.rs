@@ -55,7 +55,8 @@ pub fn check(url: &str, schema: &str, last: &Server, happens: impl FnOnce() + Se
             happens();
             wait_for_pairs();
         });
-        // Stop the clients even if the thread that disrupts the server has panicked.
+        // Don't unwrap the result until `is_over` is set. Otherwise, a panic in `driver` would
+        // leave the clients running forever.
         let driven = driver.join();
         is_over.store(true, Ordering::Relaxed);
         driven.unwrap();
@@ -75,7 +76,8 @@ pub fn check(url: &str, schema: &str, last: &Server, happens: impl FnOnce() + Se
     for (label, handles) in &reported {
         assert_eq!(there.get(label.as_str()).map(Vec::as_slice), Some(&handles[..]), "{label}");
     }
-    // An unacknowledged pair must be stored completely or not at all.
+    // Each stored key pair must have both halves, even if the client never got a success response
+    // for it.
     assert!(there.values().all(|handles| handles.len() == 2), "{there:?}");
 }
 
@@ -119,7 +121,7 @@ fn commit_with_an_unknown_outcome_is_applied_exactly_once() {
 }
 
 #[test]
-fn retried_commit_gets_a_new_handle_if_its_handle_was_taken() {
+fn key_gets_a_new_handle_on_retry_if_another_client_took_the_first_one() {
     let server = Server::common();
     let proxy = Proxy::start(server.port, Duration::ZERO);
     let url = format!("postgresql://kmu@127.0.0.1:{}/postgres?cluster=overtaken", proxy.port);

@@ -53,7 +53,7 @@ fn create(server: &Server, host: &str, options: &str) -> String {
 
 #[test]
 #[ignore = "needs the openssl command"]
-fn documented_certificate_passes_verify_full() {
+fn server_certificate_created_as_in_the_guide_works_with_sslmode_verify_full() {
     let server = Server::start("fsync = off\n");
     let (_, command) =
         include_str!("../../docs/guides/shared-cluster.md").split_once("```sh\nopenssl ").unwrap();
@@ -108,8 +108,10 @@ fn direct_tls_negotiation_sends_the_alpn_protocol() {
     assert!(errors.contains("are public"), "{errors}");
 }
 
-/// Checks that psql and kmu agree on a connection. `refusal` is a part of kmu's error message, or
-/// empty if both must connect. `files` are the names in `~/.postgresql`, and their sources.
+/// Checks that psql and kmu either both connect or both fail with the same settings.
+///
+/// `refusal` is text that kmu's error must contain, or empty if both must connect. Each
+/// `(name, source)` in `files` is first copied to `~/.postgresql/NAME`.
 fn compare(server: &Server, place: &str, variables: &str, files: &[(&str, &Path)], refusal: &str) {
     let (user, options) = place.split_once('?').unwrap();
     let url = format!("postgresql://{user}@localhost:{}/postgres?{options}", server.port);
@@ -241,13 +243,14 @@ fn missing_tls_files_and_empty_options_are_handled_like_psql() {
     ] {
         compare(&server, &format!("kmu?{options}"), "", &[], refusal);
     }
-    // psql only supports `sslrootcert=system` from version 16, so it isn't compared.
+    // Test this case with kmu alone, because psql supports `sslrootcert=system` only from version
+    // 16.
     let errors = create(&server, "localhost", "sslmode=disable&sslrootcert=system");
     assert!(errors.contains("sslrootcert=system needs sslmode=verify-full"), "{errors}");
 }
 
 #[test]
-fn default_certificate_revocation_list_is_reported_instead_of_ignored() {
+fn sslmode_verify_full_reports_an_error_if_a_root_crl_file_exists() {
     let url = format!("postgresql://kmu@127.0.0.1:{}/kmu?sslmode=verify-full", free_port());
     let scratch = Scratch::on_cluster(&url);
     std::fs::create_dir_all(scratch.path("user/.postgresql")).unwrap();

@@ -1,5 +1,5 @@
-//! Tests that missing search indexes are added, and that key counts stay correct whichever database
-//! role writes.
+//! Tests that kmu adds missing search indexes to a PostgreSQL cluster. The key counts must stay
+//! correct even when a role other than the schema's owner adds keys.
 
 use crate::support::postgres::Server;
 use crate::support::repl::{Repl, code, found};

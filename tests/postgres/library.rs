@@ -24,7 +24,7 @@ fn parent_keeps_working_after_a_forked_child_opens_the_cluster() {
 
 #[test]
 #[ignore = "needs opensc"]
-fn second_configured_cluster_uses_the_same_database() {
+fn two_clusters_in_the_client_config_are_stored_in_one_postgres_database() {
     let url = fresh_cluster();
     let (database, first) = url.split_once("cluster=").unwrap();
     let further = format!("{first}-b");

@@ -1,4 +1,5 @@
-//! Machines that share a cluster, with separate home directories and the same URL.
+//! Tests sharing a cluster between machines. Each simulated machine has its own home directory, and
+//! connects to the same PostgreSQL URL.
 
 use std::process::Command;
 use std::time::{Duration, Instant};

@@ -13,7 +13,8 @@ fn transaction_waits_for_a_lock_beyond_statement_timeout() {
     let url = server.url("patient", "&options=-c%20statement_timeout%3D100");
     let mut repl = Repl::logged_in(&Scratch::on_cluster(&url), &[], "example_user");
     thread::scope(|scope| {
-        // Holds the lock until kmu has waited for three times its statement timeout.
+        // Lock the cluster row, and release it 300 ms after kmu starts waiting for it. That is
+        // three times kmu's `statement_timeout` of 100 ms.
         scope.spawn(|| {
             server.sql(
                 "SET statement_timeout = '120s';

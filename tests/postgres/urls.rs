@@ -101,7 +101,7 @@ fn unix_sockets_pg_variables_and_password_files_match_psql() {
         {
             let program = program.envs([("PGHOST", host), ("PGPORT", &port.to_string())]);
             let program = program.envs([("PGUSER", "ann"), ("PGDATABASE", "postgres")]);
-            // Unix sockets never use TLS, even with `sslmode=require`.
+            // Require TLS on the Unix socket to check that both programs ignore `sslmode` there.
             let mode = if host == socket { "require" } else { "prefer" };
             let program = program.env("PGPASSFILE", &file).env("PGSSLMODE", mode);
             let output = program.stdin(Stdio::null()).output().unwrap();

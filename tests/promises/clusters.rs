@@ -1,10 +1,12 @@
-//! Clusters written by earlier versions must open without losing anything.
+//! Tests that clusters written by earlier versions of kmu open without losing anything.
 //!
-//! A typical directory in `clusters` holds a cluster database, each tool's input (`.in`) and output
-//! (`.out`), and the files that the tools write (`written`). For a new storage format, create a
-//! directory using the first kmu version that writes it; `KMU_FREEZE=1` records missing output. The
-//! `library` files list what the PKCS#11 library must find, and are checked by the library's own
-//! tests.
+//! The fixtures are the directories in `clusters`. Most hold a database, commands for each tool
+//! (`TOOL.in`), the expected output (`TOOL.out`), and the files that those commands must write
+//! (`written/`). Files named `library` are for the PKCS#11 library's own tests, and list what it
+//! must find.
+//!
+//! When the storage format changes, add a fixture made by the first version that writes the new
+//! format. Run with `KMU_FREEZE=1` to create its `.out` files.
 
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
@@ -18,8 +20,8 @@ use crate::support::{LOGIN, Scratch, keys};
 /// A checked-in cluster fixture: its directory and the name of its database file.
 pub type Cluster = (&'static str, &'static str);
 
-/// The format 1 clusters. The second was opened by a version of kmu that migrated its users, but
-/// treated its keys as already migrated.
+/// The fixtures in version 1 of the storage format. The second is half migrated: an earlier kmu
+/// migrated its users, but skipped its keys.
 pub const FORMAT_1: [Cluster; 2] =
     [("format-1", "cluster.sqlite"), ("format-1", "opened-by-20432e0.sqlite")];
 
@@ -27,7 +29,7 @@ const FORMAT_2: Cluster = ("format-2", "cluster.sqlite");
 
 const BASELINE: Cluster = ("by-1cda412", "cluster.sqlite");
 
-/// Clusters with objects that were created in standard PKCS#11 mode.
+/// The fixtures with objects that were created in the PKCS#11 library's standard mode.
 const PLAIN: [Cluster; 2] = [("by-7c10a27", "cluster.sqlite"), ("by-a7d4a53", "cluster.sqlite")];
 
 /// The tools in the order in which they run, with their arguments. The last one modifies the
@@ -162,7 +164,7 @@ fn postgres_copy_of_an_old_cluster_matches_its_output_snapshots() {
     check(&scratch, &folder(BASELINE.0), &copy);
 }
 
-/// Only checks the first format 1 cluster: the second lost its certificates when an earlier kmu
+/// Skips the half-migrated fixture, `FORMAT_1[1]`, which lost its certificates when an earlier kmu
 /// opened it.
 #[test]
 fn format_1_cluster_keeps_its_certificates() {
@@ -175,7 +177,7 @@ fn format_1_cluster_keeps_its_certificates() {
 /// In the fixture, `example_user` and `bob` have registered quorum keys, and can jointly approve
 /// the use of key 20.
 #[test]
-fn quorum_keys_of_an_old_cluster_still_approve_tokens() {
+fn users_can_approve_tokens_with_quorum_keys_registered_in_storage_format_2() {
     let scratch = restore(FORMAT_2);
     let mut session = Repl::start(&scratch, &OPTIONS);
     session.send(LOGIN);
@@ -197,7 +199,7 @@ fn quorum_keys_of_an_old_cluster_still_approve_tokens() {
 }
 
 #[test]
-fn format_1_quorum_key_stays_registered_to_its_user() {
+fn quorum_key_from_storage_format_1_cannot_be_registered_by_another_user() {
     for cluster in FORMAT_1 {
         let scratch = restore(cluster);
         let register = ["cluster", "register-key", "alice", "approver.pem"];

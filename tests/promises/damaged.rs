@@ -1,4 +1,5 @@
-//! A damaged format 1 cluster may lose the affected key, but no others.
+//! Tests opening a damaged database in version 1 of the storage format. Damage to one key must not
+//! affect the other keys.
 
 use std::os::unix::fs::FileExt;
 
@@ -7,7 +8,7 @@ use rusqlite::Connection;
 use crate::clusters::{FORMAT_1, OPTIONS, restore};
 use crate::support::{LOGIN, Scratch};
 
-/// The handle of the key to damage. `ALL` lists it along with the other keys' handles.
+/// The handle of the key whose database row the tests corrupt.
 const DAMAGED: u64 = 42;
 const ALL: &str = "262177, 262179, 36, 37, 38, 39, 40, 41, 42, 43, 44, 45, 46, 47, 48\n";
 
@@ -57,7 +58,8 @@ fn keys_missing_from_a_damaged_index_are_still_found() {
     let page: u64 = state.query_row(root, [], |row| row.get(0)).unwrap();
     let size: u64 = state.pragma_query_value(None, "page_size", |row| row.get(0)).unwrap();
     drop(state);
-    // The cell count is at offset 3 of an SQLite b-tree page header.
+    // Hide 6 of the index's 15 entries by overwriting the cell count in the database file. The
+    // count is at offset 3 of SQLite's b-tree page header.
     let file = std::fs::File::options().read(true).write(true).open(file).unwrap();
     let place = (page - 1) * size + 3;
     let mut count = [0; 2];

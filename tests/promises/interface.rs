@@ -1,8 +1,12 @@
-//! Every name that scripts and programs rely on must still exist.
+//! Tests that nothing disappears from kmu's public interface: commands, options, environment
+//! variables, JSON fields and so on.
 //!
-//! `interface/*.txt` lists the baseline, one name per line, and `new.txt` lists later additions.
-//! `UPDATE_PROMISES=1` rewrites `new.txt`, and `UPDATE_PROMISES=baseline` merges it into the
-//! baseline. Add exit statuses and undocumented environment variables by hand.
+//! The files in `interface/` list the names that must keep working, one per line. Together they are
+//! the *baseline*. The exception is `new.txt`, which lists names added since.
+//!
+//! Run with `UPDATE_PROMISES=1` to regenerate `new.txt`, or with `UPDATE_PROMISES=baseline` to move
+//! the new names into the baseline. Add exit statuses and undocumented environment variables by
+//! hand.
 
 mod declared;
 mod documented;
@@ -13,11 +17,14 @@ use std::path::Path;
 
 type Names = BTreeSet<String>;
 
-/// Returns the names that exist now. It takes the baseline names, so that it can probe each one
-/// where names can't be enumerated.
+/// A function that lists one part of kmu's current interface, such as its options.
+///
+/// The argument is the contents of that part's file in `interface/`. Where the code has no list to
+/// read, as with exit statuses, the function tests each of those entries instead.
 type Find = fn(&Names) -> Names;
 
-/// Each baseline file in `interface/`, and the function that finds its current names.
+/// The parts of the public interface. Each has a file `interface/NAME.txt` of what must exist, and
+/// a function that lists what does exist.
 const LISTS: [(&str, Find); 12] = [
     ("cloudhsm-cli", |_| declared::cloudhsm_cli()),
     ("cloudhsm_mgmt_util", |_| declared::cloudhsm_mgmt_util()),
@@ -35,7 +42,7 @@ const LISTS: [(&str, Find); 12] = [
 
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
-fn public_interface_keeps_every_baseline_name() {
+fn nothing_is_removed_from_the_public_interface() {
     let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/promises/interface");
     let read = |list: &str| -> Names {
         let text = std::fs::read_to_string(directory.join(list)).unwrap();

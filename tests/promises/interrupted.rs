@@ -3,7 +3,8 @@
 use crate::clusters::{FORMAT_1, OPTIONS, restore};
 use crate::support::{LOGIN, Scratch};
 
-/// Signs with an old key, and generates a new one.
+/// Checks that the cluster is usable, by signing with a key from the fixture and generating a new
+/// key.
 fn use_keys(scratch: &Scratch) {
     let lines = format!(
         "{LOGIN}\nsign -f message -k 262177 -m 17 -out new\ngenSymKey -t 31 -s 16 -l new\n"

@@ -1,5 +1,7 @@
-//! Recordings from earlier versions must still replay. They cover every profile and nearly every
-//! command of `key_mgmt_util` and `cloudhsm_mgmt_util`. Never bless them; add new ones instead.
+//! Tests that sessions recorded by earlier versions of kmu still replay.
+//!
+//! The recordings cover every profile, and nearly every command of `key_mgmt_util` and
+//! `cloudhsm_mgmt_util`. Never update them with `kmu replay --bless`; add new ones instead.
 
 use std::path::Path;
 

@@ -27,8 +27,8 @@ fn assert_constant_cost(clusters: &[FullCluster; 2], cost: impl Fn(&dyn Fn()) ->
         let run = |cluster: &FullCluster, case: Case| unsafe { cluster.run(case, 1) };
         let [small, large] = clusters.each_ref().map(|it| cost(&|| run(it, *case)));
         println!("{small:>6} {large:>6}  {}", case.name());
-        // Give tab completion a fixed allowance: it reads up to 200 keys per key group, and the
-        // small cluster has too few key pairs to reach that cap.
+        // Tab completion reads up to 200 keys of each kind, and the small cluster has fewer key
+        // pairs than that. Its cost there is misleadingly low, so count it as at least 500.
         let floor = if case.name().starts_with("Tab") { 500 } else { 0 };
         if large > small.max(floor) * 3 / 2 {
             report += &format!("{}: {small} and {large}\n", case.name());
@@ -37,9 +37,10 @@ fn assert_constant_cost(clusters: &[FullCluster; 2], cost: impl Fn(&dyn Fn()) ->
     assert_eq!(report, "");
 }
 
-/// Each case starts with an empty cache, so SQLite makes one call for each page that it needs.
+/// Checks that a larger SQLite database doesn't make commands read many more pages. Each case
+/// starts with an empty cache, so the number of read system calls approximates the pages read.
 #[test]
-fn commands_read_about_as_many_pages_with_ten_times_the_keys() {
+fn sqlite_page_reads_stay_nearly_constant_as_the_key_count_grows() {
     let _serial = SERIAL.lock().unwrap_or_else(PoisonError::into_inner);
     // Counts this process's read system calls, including those of child processes that have exited.
     let read_calls = || -> u64 {
@@ -56,7 +57,7 @@ fn commands_read_about_as_many_pages_with_ten_times_the_keys() {
 #[test]
 #[cfg(feature = "postgres")]
 #[ignore = "needs PostgreSQL"]
-fn commands_read_about_as_many_postgres_rows_with_ten_times_the_keys() {
+fn postgres_row_reads_stay_nearly_constant_as_the_key_count_grows() {
     use kmu_test_support::postgres::Server;
     use kmu_test_support::repl::wait_until;
 

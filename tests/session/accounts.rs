@@ -1,4 +1,5 @@
-//! Accounts that change while in use, and invalid passwords. These tests also run on PostgreSQL.
+//! Tests logging in with invalid passwords, and changing a user's account while that user is logged
+//! in. These tests also run on PostgreSQL.
 
 use crate::support::repl::{Repl, code};
 use crate::support::{Finished, LOGIN, Scratch};
@@ -24,7 +25,8 @@ fn preco_can_manage_users_only_after_changing_the_password() {
     assert!(refused.contains("createUser failed"), "{refused}");
     let changed = first.send("changePswd PRECO admin officer_pwd\ny");
     assert!(changed.contains("changePswd success on server 2"), "{changed}");
-    // The second session is logged in as the same user, so it gains officer rights too.
+    // Changing the password turned the PRECO into a crypto officer. Both sessions are logged in as
+    // that user, so each can now manage users.
     for (officer, user) in [(&mut first, "carol"), (&mut second, "dave")] {
         for line in [
             &format!("createUser CU {user} {user}_pwd\ny"),
@@ -38,7 +40,8 @@ fn preco_can_manage_users_only_after_changing_the_password() {
         let login = format!("loginHSM -u CU -s {user} -p {user}_password");
         assert_eq!(code(&repl.send(&login)), 0);
     }
-    // Each session can change the officer's password again, and both stay logged in.
+    // Each session changes the admin's password, then deletes a user to show that it is still
+    // logged in.
     for (officer, user) in [(&mut second, "carol"), (&mut first, "dave")] {
         let reply = officer.send(&format!("changePswd CO admin after_{user}\ny"));
         assert!(reply.contains("changePswd success on server 2"), "{reply}");
@@ -72,7 +75,7 @@ fn malformed_passwords_do_not_count_toward_lockout() {
 }
 
 #[test]
-fn password_with_newline_gets_a_hint_but_logs_in_if_it_matches() {
+fn login_with_a_newline_in_the_password_prints_a_hint_unless_it_is_correct() {
     let scratch = crate::new_scratch();
     let run = |role, pin, words: &[&str]| {
         let mut command = scratch.command(&[&["cloudhsm-cli"], words].concat());

@@ -84,7 +84,8 @@ fn user_guide_examples_log_the_documented_events() {
         "CN_LOGOUT (0xe) admin",
     ];
     expect(&both, &both);
-    // Generate and synchronize a key.
+    // Generate a token key (handle 6), which is copied to the other HSMs, and a session key, which
+    // logs no event.
     run(&scratch, &[], &[ALICE, "genSymKey -t 31 -s 32 -l a", "genSymKey -t 31 -s 32 -l b -sess"]);
     let here = [
         "CN_LOGIN (0xd) alice",
@@ -112,7 +113,8 @@ fn user_guide_examples_log_the_documented_events() {
     let share = "CN_SHARE_OBJECT (0x12)";
     let both = ["CN_LOGIN (0xd) alice", share, share, "CN_APP_FINALIZE alice"];
     expect(&both, &both);
-    // Create and delete a key pair. Deleting a token key has its own opcode.
+    // Generate a key pair and delete both halves. They are token keys, so each deletion is logged
+    // as `CN_TOMBSTONE_OBJECT`.
     let lines = [ALICE, "genECCKeyPair -i 2 -l d", "deleteKey -k 9", "deleteKey -k 10"];
     run(&scratch, &[], &[&lines[..], &["logoutHSM"]].concat());
     let here = [
@@ -228,8 +230,8 @@ fn control_characters_in_a_user_name_cannot_forge_log_lines() {
     assert!(text.contains("User Name : x?User?\\u{202e}Type\n"), "{text}");
 }
 
-/// Changes to token keys and users must log an audit event. Debug builds panic if a token key or a
-/// whole user row is written without one.
+/// Runs commands that change token keys and users, and checks their audit events. Debug builds also
+/// panic if a transaction stores a token key or calls `put_user` without logging an event.
 #[test]
 fn key_and_user_changes_log_an_audit_event() {
     let scratch = scratch_with_audit_log();

@@ -1,5 +1,5 @@
-//! Invalid lines, arguments and cluster files. An invalid line prints an error, changes nothing,
-//! and doesn't end the session.
+//! Tests how kmu handles invalid input lines, arguments and cluster files. An invalid input line
+//! must print an error, change nothing, and leave the session running.
 
 use crate::support::{LOGIN, Scratch};
 

@@ -7,7 +7,8 @@ use crate::support::{Finished, LOGIN, Scratch};
 /// Runs kmu with the arguments in `line`. Its stdout is a pipe whose read end is already closed.
 fn run_unread(scratch: &Scratch, line: &str, input: &str) -> Finished {
     let (reader, writer) = std::io::pipe().unwrap();
-    // Another test's child process could briefly inherit the read end, so wait until writes fail.
+    // Close the read end, then write until a write fails. A child process of another test may
+    // briefly hold an inherited copy, which keeps the pipe open.
     drop(reader);
     let mut probe = writer.try_clone().unwrap();
     while std::io::Write::write_all(&mut probe, b"x").is_ok() {}
@@ -50,7 +51,7 @@ fn closed_stdout_does_not_change_the_exit_status() {
 }
 
 #[test]
-fn script_aborts_after_100000_lines_with_stdout_closed() {
+fn script_aborts_if_over_100000_input_lines_follow_the_closing_of_stdout() {
     let scratch = Scratch::new();
     for line in ["--ephemeral", "--ephemeral scriptfile input"] {
         let lines = |count| format!("listUsers{}", "\n".repeat(count));

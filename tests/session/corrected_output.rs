@@ -1,4 +1,5 @@
-//! Regression tests for corrected output. Recordings that contain the old output must still replay.
+//! Tests `key_mgmt_util` output that earlier versions of kmu got wrong, such as the key limit in
+//! `getPartitionInfo`. Recordings made with those versions must still replay.
 
 use crate::support::Scratch;
 
@@ -18,7 +19,7 @@ fn partition_info_reports_the_clusters_key_limit() {
 }
 
 #[test]
-fn recordings_with_the_old_uncorrected_output_still_replay() {
+fn replay_accepts_the_outdated_key_limit_and_help_text_in_a_recording() {
     let scratch = Scratch::new();
     let record = ["--ephemeral", "--profile", "azure", "record", "new"];
     scratch.as_user(&record, "getPartitionInfo\nwrapKey -h\ngenECCKeyPair -h");

@@ -1,5 +1,6 @@
-//! Tests the startup banners, and which profile each program name selects. Command output is tested
-//! in tests/transcripts/v3.
+//! Tests the startup banners, and that the program name selects which vendor's tool kmu emulates
+//! (its profile). For example, `azcloudhsm_util` selects Azure's. Command output is tested in
+//! `tests/transcripts/v3`.
 
 use crate::support::{LOGIN, Scratch};
 
@@ -22,7 +23,7 @@ fn run_as(name: &str, arguments: &[&str], input: &str) -> String {
 }
 
 #[test]
-fn v3_prompt_starts_with_the_banner_and_the_help_table() {
+fn v3_dialect_prints_the_banner_and_command_list_before_the_first_prompt() {
     let scratch = Scratch::new();
     let output = scratch.run(&V3, "help\nexit\n").stdout();
     let rest = output.strip_prefix(START).unwrap_or_else(|| panic!("{output}"));
@@ -38,7 +39,7 @@ fn v3_prompt_starts_with_the_banner_and_the_help_table() {
 }
 
 #[test]
-fn v3_singlecmd_and_scriptfile_print_the_banner_without_help() {
+fn v3_dialect_prints_the_banner_but_no_command_list_for_singlecmd_and_scriptfile() {
     let scratch = Scratch::new();
     let login: Vec<_> = LOGIN.split(' ').collect();
     let nodes: String = (0..3)
@@ -96,7 +97,8 @@ fn program_name_selects_the_profile() {
     let input = format!("{LOGIN}\ngenECCKeyPair -i 1 -l x\nlistECCCurveIds\n");
     let azure = run_as("azcloudhsm_util", &arguments, &input);
     assert!(azure.contains("\tCurrent FIPS mode is: 00000000\n"), "{azure}");
-    // Azure's profile generates keys on node 1. It has FIPS mode off, so curve 1 is allowed.
+    // Azure's profile has FIPS mode off, so `genECCKeyPair -i 1` succeeds, unlike on AWS below. It
+    // generates keys on node 1, whose first handle is 262150 (`0x40006`).
     assert!(azure.contains("public key handle: 262150    private key handle: 262151"), "{azure}");
     assert!(azure.contains("Node id 3 status: 0x00000000") && !azure.contains("Node id 0"));
     for name in ["key_mgmt_util", "key_mgmt_tool", "Cfm3Util"] {
@@ -131,7 +133,7 @@ fn verifition_typo_appears_in_key_mgmt_util_but_not_in_key_mgmt_tool() {
 }
 
 #[test]
-fn v3_recording_includes_the_banner_and_replays() {
+fn recording_with_the_azure_profile_includes_the_banner_and_replay_checks_it() {
     let scratch = Scratch::new();
     let input = format!("{LOGIN}\ngenECCKeyPair -i 2 -l x\nfindKey\nexit\n");
     let options = ["--ephemeral", "--profile", "azure", "--seed", "4", "record", "session"];

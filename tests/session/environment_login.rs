@@ -91,7 +91,8 @@ fn login_option_logs_in_silently_in_every_mode() {
 fn login_option_takes_the_user_from_the_environment() {
     let scratch = Scratch::new();
     for variables in [&[USER][..], &[USER, PASSWORD], &[("KMU_USER", "Alice")]] {
-        // Sharing a key with its owner fails, which shows that the logged-in user is alice (ID 4).
+        // Check that alice (ID 4) is the one logged in. A key can't be shared with its owner, so
+        // sharing a new key must work with user 3 and fail with user 4.
         let share_with =
             |user| run(&scratch, variables, &format!("--login --strict {MAKE_KEY} -u {user}"));
         assert_eq!((share_with(3).status(), share_with(4).status()), (0, 1));
@@ -144,7 +145,7 @@ fn login_option_is_rejected_where_it_has_no_effect() {
 }
 
 #[test]
-fn hint_for_a_missing_login_ends_with_a_usable_login_command() {
+fn command_without_a_login_prints_a_hint_showing_how_to_log_in() {
     let scratch = Scratch::new();
     let hint = scratch.run(&["--ephemeral"], "findKey\n").stderr();
     assert!(hint.ends_with(&format!(": {LOGIN}\n")), "{hint}");

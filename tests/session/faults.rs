@@ -1,4 +1,5 @@
-//! Faults that are injected at startup or during a session, and the documented examples.
+//! Tests fault injection, both at startup and during a session. Also checks the fault examples in
+//! the documentation.
 
 use std::fs::OpenOptions;
 use std::io::Write;
@@ -62,7 +63,7 @@ fn each_line_of_a_faults_file_triggers_once_per_session() {
 }
 
 #[test]
-fn invalid_faults_file_is_reported_once_and_keeps_the_previous_faults() {
+fn previous_faults_stay_active_and_one_error_is_shown_if_faults_file_turns_invalid() {
     let scratch = Scratch::new();
     let faults = scratch.write("faults", "# one node is down\n\nnode 1 down\n");
     let mut session =
@@ -107,7 +108,7 @@ fn cluster_file_is_reloaded_during_a_session() {
 }
 
 #[test]
-fn legacy_fault_tables_are_reloaded_during_a_session() {
+fn edits_to_fault_tables_in_the_cluster_file_apply_to_a_running_session() {
     let scratch = Scratch::new();
     let table = "[[fault]]\non = \"genSymKey\"\ncode = 0xbc\ntimes = 2\n";
     scratch.write("cluster.toml", table);
@@ -135,7 +136,8 @@ fn min_srv_wait_in_virtual_time_ends_when_the_key_syncs_or_times_out() {
         scratch.run(&arguments, lines).stdout()
     };
     let polls = |output: &str| output.matches("Checking private key status").count();
-    // With no `-timeout`, or one of over a century, the wait lasts until the slow node has the key.
+    // Node 2 gets the key after 5000 seconds. Without `-timeout`, or with a huge one, the command
+    // polls once a second until then, and keeps the key.
     for words in ["", " -timeout 4000000000"] {
         let output = run("5000000", words);
         assert_eq!(polls(&output), 5000, "{words}");
@@ -144,7 +146,8 @@ fn min_srv_wait_in_virtual_time_ends_when_the_key_syncs_or_times_out() {
     // With a short `-timeout`, the wait gives up and both keys are deleted.
     let output = run("5000000", " -timeout 9");
     assert_eq!((polls(&output), output.matches("Cfm3DeleteKey returned: 0x00").count()), (10, 2));
-    // The wait also times out if a node never receives the key.
+    // A read-only node never gets the key, so even a huge `-timeout` expires and the key is
+    // deleted.
     let arguments = ["--ephemeral", "--clock", "virtual", "--fault", "node 2 read_only"];
     let lines = format!("{LOGIN}\ngenECCKeyPair -i 2 -l x -min_srv 3 -timeout 4000000000\n");
     let output = scratch.run(&arguments, lines).stdout();
@@ -155,7 +158,7 @@ fn min_srv_wait_in_virtual_time_ends_when_the_key_syncs_or_times_out() {
 }
 
 #[test]
-fn rsa_and_dsa_generation_query_the_partition_before_showing_help() {
+fn rsa_and_dsa_generation_report_an_unreachable_daemon_even_with_the_help_flag() {
     let scratch = Scratch::new();
     let lines = "genRSAKeyPair -h\ngenRSAKeyPair -m 2048\ngenDSAKeyPair -h\ngenECCKeyPair -h\n\
                  loginStatus\n";
@@ -170,8 +173,9 @@ fn rsa_and_dsa_generation_query_the_partition_before_showing_help() {
     let replies: Vec<_> = lines.lines().map(|line| repl.send(line)).collect();
     assert_eq!(replies[..3], [lost, &missing, lost]);
     assert!(replies[3].contains("Syntax: genECCKeyPair"));
-    // An invalid modulus size isn't reported, because the partition query fails before it is
-    // checked. The same goes for the optional flags of `genDSAKeyPair`.
+    // Both commands call `Cfm3GetPartitionInfo` before validating the modulus size, so `-m 1` isn't
+    // reported. `genRSAKeyPair` does report `-timeout` without `-min_srv` before that call, but
+    // `genDSAKeyPair` doesn't.
     let servers = "\n        Error: Minimum servers (-min_srv) option is missing\n";
     for (line, said) in [
         ("genRSAKeyPair -m 1 -e 65537 -l x", ""),
@@ -184,8 +188,8 @@ fn rsa_and_dsa_generation_query_the_partition_before_showing_help() {
     let status = "\n        Cfm3GetLoginStatus Failure: 0x40000040 : \
                   LIQUIDSECURITY: Daemon socket connection error\n";
     assert_eq!(replies[4], status);
-    // `sign` first requests the key type. A `code` fault doesn't affect that request, but `down`
-    // does.
+    // The `sign` command looks up the key's type before signing. The fault `sign: code 0xbc` fails
+    // only the signing request, whereas `sign: down` already fails the lookup.
     scratch.write("faults", "sign: code 0xbc\nsign: down\n");
     repl.send(LOGIN);
     repl.send("genECCKeyPair -i 2 -l x");
@@ -206,7 +210,7 @@ fn rsa_and_dsa_generation_query_the_partition_before_showing_help() {
 }
 
 #[test]
-fn read_only_node_keeps_earlier_keys_and_misses_later_ones_in_virtual_time() {
+fn read_only_node_keeps_its_keys_but_gets_no_new_ones_with_the_virtual_clock() {
     let scratch = Scratch::new();
     let options = ["--ephemeral", "--faults", "faults", "--clock", "virtual"];
     let mut session = Repl::logged_in(&scratch, &options, "example_user");
@@ -286,7 +290,7 @@ fn invalid_fault_fails_at_startup() {
 }
 
 #[test]
-fn untriggered_fault_fails_a_strict_run() {
+fn strict_option_exits_with_1_if_a_fault_is_never_triggered() {
     let scratch = Scratch::new();
     for (fault, tool, input, strict) in [
         ("sign: down", "key_mgmt_util", "findKey -h\n", 1),
@@ -349,7 +353,7 @@ fn lost_session_aborts_the_min_srv_wait() {
 }
 
 #[test]
-fn login_retried_after_a_lost_session_applies_to_all_servers() {
+fn retrying_a_login_after_a_lost_session_logs_in_to_all_servers() {
     let faults = ["--fault", "login: pass", "--fault", "login: session lost"];
     let options = [&faults[..], &["--ephemeral", "cloudhsm_mgmt_util"]].concat();
     let typed = "loginHSM CO admin admin_pwd\nR\ncreateUser CU carol carol_pwd\ny\n";
@@ -411,7 +415,7 @@ fn fault_examples_in_the_guide_parse() {
 }
 
 #[test]
-fn faults_fifo_without_a_writer_prints_a_notice_and_waits() {
+fn kmu_prints_a_notice_and_waits_if_the_faults_file_is_a_fifo_with_no_writer() {
     use std::io::{BufRead, BufReader};
     let scratch = Scratch::new();
     scratch.shell("mkfifo faults");

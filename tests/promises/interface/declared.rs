@@ -15,7 +15,8 @@ use kmu_cluster_setup::{Options as ClusterOptions, cluster_file};
 
 use super::Names;
 
-/// The user types. Error messages list them in prose, so they can't be extracted from there.
+/// The user types to try. Other lists of valid values are parsed from error messages, but the
+/// message for user types is prose.
 const USER_TYPES: [&str; 5] = ["AU", "CO", "CU", "PCO", "PRECO"];
 
 pub fn kmu() -> Names {
@@ -84,8 +85,8 @@ pub fn key_mgmt_util(promised: &Names) -> Names {
             let name = format!("key_mgmt_util {} {}", command.name(), flag.declaration().name);
             let values = values(*flag).into_iter().map(|value| format!("{name} {value}"));
             let values: Vec<_> = values.collect();
-            // Most flags accept any text or a wide range of numbers. For those, keep only the
-            // values that are in the baseline.
+            // If a flag accepts fewer than 20 values, list them all. Otherwise it probably takes
+            // free text or a wide range, so list just those already in `key_mgmt_util.txt`.
             let are_few = values.len() < 20;
             names.extend(values.into_iter().filter(|value| are_few || promised.contains(value)));
             names.insert(name);
@@ -94,7 +95,8 @@ pub fn key_mgmt_util(promised: &Names) -> Names {
     names
 }
 
-/// The numbers below 1000 and the user types that a flag accepts.
+/// Returns the values that `flag` accepts out of a fixed sample: the numbers 0 to 999, and the user
+/// types.
 fn values(flag: &dyn AnyFlag) -> Vec<String> {
     let numbers = (0..1000).map(|number| number.to_string());
     let types = USER_TYPES.iter().chain(&["PO"]).map(|word| (*word).to_owned());
@@ -112,8 +114,10 @@ pub fn cloudhsm_mgmt_util() -> Names {
     names
 }
 
-/// The cluster file's keys and the values of `profile` and `dialect`, taken from the parser's
-/// errors for unknown ones, plus the user types that it accepts.
+/// Lists the cluster file's keys, and the valid values of `profile`, `dialect` and `user.type`.
+///
+/// The user types are tried one by one. The rest come from the alternatives that the parser's error
+/// message lists for an invalid key or value.
 pub fn cluster_file() -> Names {
     let mut names = Names::new();
     for (table, before) in [

@@ -1,5 +1,7 @@
-//! Finds the public names that can't be enumerated from the code, by probing each candidate from
-//! the baseline files (`interface/*.txt`) or the docs.
+//! Lists the environment variables, faults and program names that kmu supports.
+//!
+//! The code has no list of these to read. Instead, this module takes names from the docs and from
+//! `interface/*.txt`, and checks each one.
 
 use std::process::Command;
 
@@ -10,8 +12,9 @@ use kmu_hsm::settings::Settings;
 use super::Names;
 use crate::support::{Finished, kmu, library_path};
 
-/// The environment variables from the baseline or the docs whose names appear in the kmu binary or
-/// the library.
+/// Lists the environment variables that are named in the kmu binary or the PKCS#11 library. It
+/// searches for those in `promised` (from `environment.txt`), `new.txt` and the command-line
+/// reference.
 pub fn environment(promised: &Names) -> Names {
     let page = include_str!("../../../docs/reference/command-line.md");
     let mut names = working("environment", page, promised, |name| {
@@ -27,7 +30,8 @@ pub fn environment(promised: &Names) -> Names {
     found.lines().map(|name| format!("environment {name}")).collect()
 }
 
-/// The fault specifications and keywords that the fault parser still accepts.
+/// Lists the faults and fault keywords that the parser accepts, out of those in `promised` (from
+/// `faults.txt`) and the faults guide.
 pub fn faults(promised: &Names) -> Names {
     let is_understood = |words: &str| {
         let words = words.replace("NAME", "alice").replace("MS", "1").replace('N', "1");
@@ -44,7 +48,8 @@ pub fn faults(promised: &Names) -> Names {
     working("fault", include_str!("../../../docs/guides/faults.md"), promised, is_understood)
 }
 
-/// The program names that make kmu emulate a specific tool.
+/// Lists the program names, such as `key_mgmt_util`, that make kmu emulate a specific tool. It
+/// tries those in `promised` (from `programs.txt`) and the docs.
 pub fn programs(promised: &Names) -> Names {
     let pages = concat!(
         include_str!("../../../docs/reference/profiles.md"),
@@ -53,8 +58,9 @@ pub fn programs(promised: &Names) -> Names {
     working("program", pages, promised, |name| Profile::of_program(name.as_ref()).is_some())
 }
 
-/// Collects candidate names from the baseline (`promised`) and the tables in `page`, and returns
-/// those that `works` accepts.
+/// Returns the names for which `works` is true, each prefixed with `kind`, as in
+/// `program Cfm3Util`. It tries the names in `promised`, and the code spans in the tables of the
+/// Markdown text `page`.
 fn working(kind: &str, page: &str, promised: &Names, works: impl Fn(&str) -> bool) -> Names {
     let rows = page.lines().filter(|line| line.starts_with('|'));
     let documented = rows.flat_map(|row| row.split('`').skip(1).step_by(2));

@@ -1,4 +1,5 @@
-//! Names that appear only at run time: exit statuses, installed files and JSON fields.
+//! Runs kmu to list the parts of its interface that show only at run time: exit statuses, installed
+//! files and JSON fields.
 
 use std::process::{Command, Stdio};
 
@@ -12,15 +13,15 @@ use crate::support::{Finished, LOGIN, Scratch, keys};
 const VARIANTS: [&str; 5] =
     [" -attest", " -min_srv 3 -timeout 1", " -min_srv 5", " -no_such_flag", " -k 99"];
 
-/// Extra commands that produce JSON fields that no help example does. If an example changes, cover
-/// its old fields here.
+/// `key_mgmt_util` commands that produce the JSON fields that the help examples miss. If you change
+/// an example so that it no longer produces a field, add a command for that field here.
 const OTHERS: &str = include_str!("sessions/others");
 
 /// Input for an interactive `cloudhsm-cli` session, with crypto user and admin commands.
 const CLOUDHSM_CLI: &str = include_str!("sessions/cloudhsm-cli");
 
-/// Runs each command line in the baseline, and returns those whose exit status still matches. All
-/// installed programs are on the `PATH`.
+/// Runs the command in each `exit status N: COMMAND` line of `promised`, and returns the lines
+/// whose command exits with `N`. The programs from `kmu install` are on the `PATH`.
 pub fn exit_statuses(promised: &Names) -> Names {
     let machine = Scratch::new();
     for vendor in ["aws", "azure"] {
@@ -53,7 +54,8 @@ pub fn installed_files() -> Names {
         |vendor| machine.run(&["install", "--root", ".", "--vendor", vendor], "").stdout();
     let report = install("aws") + &install("azure");
     let files = report.lines().filter_map(|line| line.strip_prefix("created ."));
-    // Where OpenSSL looks for its modules depends on the machine.
+    // Skip the files under `/usr`, because the path of OpenSSL's module directory varies between
+    // machines.
     let files = files.filter(|file| !file.starts_with("/usr/"));
     files.map(|file| format!("installed file {file}")).collect()
 }

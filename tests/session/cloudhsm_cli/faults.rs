@@ -14,7 +14,7 @@ fn run(cluster: &Cluster, faults: &[&str], (role, pin): User, line: &str) -> Fin
 }
 
 #[test]
-fn fault_triggers_once_whether_it_names_sign_crypto_sign_or_use() {
+fn signing_triggers_a_fault_once_under_each_name_for_the_operation() {
     let cluster = Cluster::new();
     let pair = "key generate-asymmetric-pair ec --curve secp256r1 --public-label a --private-label b \
                 --private-attributes sign=true";
@@ -90,7 +90,8 @@ fn untriggered_fault_is_reported() {
     assert_eq!(told(&finished), "");
     let finished = run(&cluster, &[faults[0], faults[2]], OWNER, "key list");
     assert_eq!(told(&finished), "kmu: --fault \"sign: down\" was never triggered\n");
-    // The SDK 3 tools report untriggered faults too.
+    // Like `cloudhsm-cli`, `key_mgmt_util` and `cloudhsm_mgmt_util` warn about a `--fault` that no
+    // command triggered.
     let options = ["--fault", "sign: down", "--fault", "findKey: delay 1"];
     let finished = cluster.scratch.run(&options, format!("{LOGIN}\nfindKey\n"));
     assert!(told(&finished).ends_with("kmu: --fault \"sign: down\" was never triggered\n"));

@@ -1,4 +1,5 @@
-//! Simulates an admin's first week with a new cluster. Each step runs in a separate process.
+//! An end-to-end test of setting up a new cluster with `cloudhsm-cli`: activation, mutual TLS,
+//! quorum approval, users and keys. Each command runs in a separate process.
 
 use super::mutual_tls::certificate;
 use super::quorum::{approve, register};
@@ -10,11 +11,11 @@ const SECOND: User = ("admin", "second:officer_pwd");
 const SIGNER: User = ("crypto-user", "signer:signer_pwd");
 
 #[test]
-fn activation_mtls_quorum_and_signing_work_in_sequence() {
+fn new_cluster_can_sign_after_activation_and_mtls_and_quorum_setup() {
     let cluster = Cluster::installed();
     let scratch = &cluster.scratch;
 
-    // Monday: activate the cluster, and require a certificate from every client.
+    // Activate the cluster, and require a certificate from every client.
     scratch.run(&["cluster", "init", "--factory"], "").succeeded();
     let activated = cluster.run(None, "cluster activate --password officer_pwd").stdout();
     assert_eq!(Response::new(activated).text_at("/data"), "Cluster activation successful");
@@ -27,7 +28,7 @@ fn activation_mtls_quorum_and_signing_work_in_sequence() {
     let stranger = scratch.run(&["cloudhsm-cli", "user", "list"], "").stdout();
     assert_eq!(Response::new(stranger).text_at("/data"), "HSM is disconnected");
 
-    // Tuesday: add a second admin, and require two approvals to manage users and the cluster.
+    // Add a second admin, and require two approvals to manage users and the cluster.
     cluster.succeed(ADMIN, "user create --username second --role admin --password officer_pwd");
     register(&cluster, ADMIN, "rsa");
     register(&cluster, SECOND, "alice");
@@ -36,7 +37,7 @@ fn activation_mtls_quorum_and_signing_work_in_sequence() {
         cluster.succeed(ADMIN, &set);
     }
 
-    // Wednesday: create a user with two approvals, while one HSM is down.
+    // Create a user with two approvals while one HSM is down, so that this HSM lacks the user.
     let create = "user create --username signer --role crypto-user --password signer_pwd";
     assert!(cluster.fail(Some(ADMIN), create).contains("approval is required"));
     let with_approval = |service: &str, line: &str, fault: &str| {
@@ -60,11 +61,12 @@ fn activation_mtls_quorum_and_signing_work_in_sequence() {
     };
     assert_eq!(coverage(), "inconsistent");
 
-    // Thursday: the HSM is back up, and rerunning the command creates the user there too.
+    // With the HSM back up, rerunning the command creates the user there too.
     with_approval("user", create, "");
     assert_eq!(coverage(), "full");
 
-    // Friday: generate the first keys, and add a second trust anchor, which also needs approval.
+    // Sign and verify as the new user. Then add a second trust anchor, which needs approval now
+    // that the cluster has a quorum.
     let pair = "key generate-asymmetric-pair ec --curve prime256v1 --public-label p \
                 --private-label q --private-attributes sign=true --public-attributes verify=true";
     cluster.succeed(SIGNER, pair);

@@ -4,7 +4,7 @@ use super::{ADMIN, ALICE, Cluster, OWNER};
 use crate::support::keys;
 
 #[test]
-fn generated_keys_match_the_published_json() {
+fn key_generation_prints_the_same_json_as_the_published_aws_examples() {
     let cluster = Cluster::new();
     let line = "key generate-symmetric aes --label example-aes --key-length-bytes 24";
     let own = ["key-reference", "username", "check-value"];
@@ -136,7 +136,7 @@ fn concurrent_key_generation_loses_no_keys() {
 }
 
 #[test]
-fn errors_identify_keys_by_reference() {
+fn error_message_names_the_key_by_its_hex_key_reference() {
     let cluster = Cluster::new();
     cluster.aes_key("wrapping", "wrap=true");
     let pair = "key generate-asymmetric-pair ec --curve prime256v1 --public-label public \

@@ -8,8 +8,10 @@ use super::quorum::sign_tokens;
 use super::{ADMIN, ALICE, Cluster};
 use crate::support::{Finished, keys};
 
-/// Pipes `lines` to interactive mode and waits for the file `token`. Then signs its tokens with the
-/// test key `key`, and sends `answers` to the waiting command.
+/// Runs an MFA command in `cloudhsm-cli interactive`, and signs its token file as a user would.
+///
+/// Sends `lines`, which must make the command write a file named `token`. Once that exists, signs
+/// it with the test key `key`, and sends `answers` as the remaining input.
 fn type_and_sign(cluster: &Cluster, lines: &str, key: &str, answers: &str) -> Finished {
     let token = cluster.scratch.path("token");
     let _ = std::fs::remove_file(&token);

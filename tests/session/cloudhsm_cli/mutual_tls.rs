@@ -1,4 +1,4 @@
-//! Trust anchors, and connections with and without a client certificate.
+//! Tests mutual TLS: managing trust anchors, and connecting with and without a client certificate.
 
 use super::{ADMIN, Cluster, OWNER, Response};
 use crate::support::{Finished, keys};
@@ -24,7 +24,8 @@ fn at_most_two_trust_anchors_can_be_registered() {
     let cluster = Cluster::new();
     let list = || Response::new(cluster.run(None, "cluster mtls list-trust-anchors").stdout());
     for (number, name) in [(1, "rsa"), (2, "alice")] {
-        // Anyone can list trust anchors, so a private key in the same file must not be stored.
+        // Append a private key to the certificate file to check that only the certificate is
+        // stored. A stored key would leak, because anyone can list trust anchors.
         let key = String::from_utf8(keys::file("rsa.pem")).unwrap();
         cluster.scratch.write("ca.crt", certificate(name, name) + &key);
         let registered = cluster.succeed(ADMIN, &format!("{REGISTER} ca.crt"));

@@ -4,9 +4,11 @@ use std::collections::BTreeSet;
 
 use super::Cluster;
 
-/// Each command with its options, apart from `--cluster-id` and `--help`. A name that starts with
-/// `+` refers to a list in `SHARED`. Most `crypto verify` commands also accept `--approval`, which
-/// isn't in the guide.
+/// The expected options of each command, omitting `--cluster-id` and `--help`. `+NAME` stands for a
+/// list of options in `SHARED`.
+///
+/// The table follows AWS's CloudHSM user guide, but adds `--approval` to most `crypto verify`
+/// commands.
 const DOCUMENTED: [(&str, &str); 64] = [
     ("cluster activate", "password"),
     ("cluster hsm-info", ""),

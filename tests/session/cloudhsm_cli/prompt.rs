@@ -20,8 +20,8 @@ fn piped_interactive_mode_prints_only_json() {
     assert!(answers[4].text_at("/data").starts_with("Login is required"));
 }
 
-/// Users and `expect` scripts type ahead. If a command failed before prompting, the password would
-/// run as the next command.
+/// Checks that a command prompts for the password even if it is going to fail. Otherwise, a
+/// password typed ahead by a user or an `expect` script would run as the next command.
 #[test]
 fn commands_prompt_for_the_password_before_failing() {
     let cluster = Cluster::new();

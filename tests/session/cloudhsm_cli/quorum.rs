@@ -78,7 +78,8 @@ fn user_management_needs_the_admin_quorum() {
     assert!(cluster.fail(Some(ADMIN), again).contains("Invalid username-signature pair"));
 }
 
-/// The name, role and test key of each user who approves operations on the quorum key.
+/// The users who approve operations on the key `q`, as `(name, role, signing key)`. The signing key
+/// names a key pair in `tests/support/keys`.
 const USERS: [(&str, &str, &str); 2] =
     [("example_user", "crypto-user", "rsa"), ("alice", "crypto-user", "alice")];
 
@@ -192,8 +193,8 @@ fn logout_or_lost_session_invalidates_the_tokens_of_that_login() {
             cluster.succeed(user, &generate("other"));
             let script = format!("{login}\n{}\n{ending}\n", generate("token"));
             cluster.scratch.run(&["--fault", fault, "cloudhsm-cli", "interactive"], &script);
-            // Spending one of an admin's tokens also consumes the other, so try `other` only when
-            // `token` is invalid.
+            // The token in the file `other` came from another session, so it must stay valid. Check
+            // that only when `token` is invalid, because using one admin token invalidates both.
             let other = (!survives).then_some(("other", true));
             for (file, is_valid) in [("token", survives)].into_iter().chain(other) {
                 approve(&cluster, file, &approvers);

@@ -1,4 +1,5 @@
-//! Ed25519 and ML-DSA, which sign the message instead of its hash.
+//! Tests signing and verifying with Ed25519 and ML-DSA. These algorithms take the message itself
+//! instead of its hash.
 
 use super::{Cluster, OWNER};
 use base64ct::{Base64, Encoding};

@@ -53,10 +53,10 @@ fn user_that_is_inconsistent_across_nodes_can_be_deleted() {
     assert!(!cluster.run(None, "user list").stdout().contains("part"));
 }
 
-/// When two admins delete each other, the deletion that reaches the first node first takes effect,
-/// even if it hasn't reached the other nodes yet.
+/// Two admins try to delete each other. Once `second` has been deleted on node 0, it must not be
+/// able to delete `admin`, even though it still exists on the other nodes.
 #[test]
-fn admin_deleted_on_the_first_node_cannot_delete_another_admin() {
+fn admin_cannot_delete_another_admin_after_being_deleted_on_the_first_node() {
     let cluster = Cluster::new();
     cluster.succeed(ADMIN, "user create --username second --role admin --password example_pwd");
     let mut second = cluster.scratch.spawn(&["cloudhsm-cli", "interactive"], Stdio::piped());

@@ -9,7 +9,7 @@ const RSA: &str = "key generate-asymmetric-pair rsa --modulus-size-bits 2048 --p
 
 #[test]
 fn wrap_and_unwrap_round_trip_with_every_mechanism() {
-    // FIPS mode forbids `rsa-pkcs`.
+    // Turn FIPS mode off, because it forbids the `rsa-pkcs` mechanism.
     let cluster = Cluster::with_cluster_file("fips_mode = false");
     cluster.succeed(OWNER, RSA);
     cluster.aes_key("aes", "wrap=true unwrap=true");
@@ -35,7 +35,8 @@ fn wrap_and_unwrap_round_trip_with_every_mechanism() {
         let keys =
             format!("--payload-filter attr.label=payload --wrapping-filter attr.label={wrapping}");
         let wrapped = cluster.succeed(OWNER, &format!("key wrap {mechanism} {keys} {options}"));
-        // For these two mechanisms, AWS's JSON member names use hyphens instead of underscores.
+        // For the two OAEP mechanisms, AWS spells the JSON fields with hyphens: `wrapped-key-data`
+        // instead of `wrapped_key_data`.
         let has_oaep = ["rsa-aes", "rsa-oaep"].contains(&mechanism);
         let name = |name: &str| if has_oaep { name.replace('_', "-") } else { name.to_owned() };
         let data = wrapped.text_at(&format!("/data/{}", name("wrapped_key_data")));
@@ -65,7 +66,7 @@ fn wrap_and_unwrap_round_trip_with_every_mechanism() {
 }
 
 #[test]
-fn pem_import_and_generate_file_round_trip() {
+fn imported_pem_public_key_is_exported_unchanged() {
     let cluster = Cluster::new();
     cluster.scratch.write("in.pem", keys::file("rsa.pub"));
     let import = "key import pem --path in.pem --label imported --key-type-class";
