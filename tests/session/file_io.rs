@@ -1,8 +1,8 @@
-//! Reading and writing files must not lose data or expose it to other users.
+//! Tests that commands read and write files without losing data or exposing it to other users.
 
 use crate::support::{LOGIN, Scratch};
 
-/// Generates the AES wrapping key 6 and the AES key 7 to be wrapped.
+/// Commands that generate an AES wrapping key (handle 6) and an AES key to wrap (handle 7).
 const KEYS: &str = "genSymKey -t 31 -s 32 -l wrapping\ngenSymKey -t 31 -s 16 -l wrapped\n";
 
 #[test]
@@ -113,7 +113,7 @@ fn reason_for_an_invalid_key_file_goes_only_to_stderr() {
 
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
-fn existing_wrapped_key_is_kept_if_the_iv_cannot_be_written() {
+fn wrap_key_keeps_the_old_output_file_if_the_iv_file_cannot_be_written() {
     let scratch = Scratch::new();
     let wrap = |vector: &str| {
         format!("wrapKey -k 7 -w 6 -m 10 -noheader -out wrapped -iv_file {vector}\n")
@@ -270,7 +270,7 @@ fn inherited_descriptors_can_be_output_files() {
 }
 
 #[test]
-fn key_exported_to_a_descriptor_stays_in_order_with_other_writes() {
+fn export_to_dev_fd_3_lands_between_earlier_and_later_writes_to_it() {
     let scratch = Scratch::new();
     let lines = export_a_known_key(&scratch, "/dev/fd/3");
     let kmu = env!("CARGO_BIN_EXE_kmu");
@@ -317,9 +317,11 @@ fn stdout_of_another_process_is_not_mistaken_for_kmus_stdout() {
     assert_eq!(std::fs::read(scratch.path("other")).unwrap(), KNOWN_KEY);
 }
 
-/// Generates key pair 6/7 and secret key 8, then runs `line`. `limit` is an optional `ulimit`
-/// command to run first. Switches to `nobody` when run as root, because root can write to any
-/// directory.
+/// Runs the command `line` in kmu as an unprivileged user, and returns its output. If the tests run
+/// as root, which can write to any directory, kmu runs as `nobody`.
+///
+/// `line` can use a key pair (handles 6 and 7) and a secret key (handle 8). `limit` is a `ulimit`
+/// command to run before kmu starts, or empty.
 fn run_as_nobody(scratch: &Scratch, limit: &str, line: &str) -> String {
     // Other users may not have access to the kmu binary, so run a copy.
     scratch.copy_program();
@@ -393,8 +395,9 @@ fn failed_in_place_write_warns_that_the_file_may_be_incomplete() {
     remove(&scratch, "closed");
 }
 
-/// Exports a secret key to an existing file that can't be replaced, in a directory with the
-/// permissions `mode`. The export must succeed only if the user owns the file (`is_own`).
+/// Exports a secret key to an existing file that can be written but not replaced. Checks that the
+/// export succeeds if the user owns the file (`is_own`), and fails otherwise. `mode` is the
+/// permissions of the file's directory.
 fn export_secret_in_place(is_own: bool, mode: u32) {
     use std::os::unix::fs::{MetadataExt, chown};
     let scratch = Scratch::new();

@@ -12,7 +12,8 @@ fn run(scratch: &Scratch, fips_mode: bool, lines: &str) -> String {
 fn weak_keys_can_verify_and_be_exported_but_cannot_sign_or_wrap() {
     let scratch = Scratch::new();
     scratch.write("message", "message");
-    // Generates the weak key pairs 6/7, 8/9 and 10/11, and the RC4 key 12.
+    // With FIPS mode off, generate three weak key pairs (handles 6 to 11) and an RC4 key (handle
+    // 12).
     run(
         &scratch,
         false,
@@ -46,8 +47,8 @@ fn weak_keys_can_verify_and_be_exported_but_cannot_sign_or_wrap() {
 fn triple_des_key_with_repeated_subkeys_is_rejected() {
     let scratch = Scratch::new();
     let import = "imSymKey -f des -t 21 -l x -w 4";
-    // Only the last key has three distinct subkeys: the bytes 2 and 3 differ only in the parity
-    // bit, which is ignored.
+    // Only the last key has three distinct subkeys. DES ignores the lowest (parity) bit of each
+    // byte, so `[2; 8]` and `[3; 8]` are the same subkey.
     for (key, strong) in [
         ([[2; 8], [2; 8], [2; 8]], false),
         ([[2; 8], [3; 8], [2; 8]], false),

@@ -91,7 +91,7 @@ fn help_for_a_command_includes_its_flags_and_an_example() {
 }
 
 #[test]
-fn help_without_a_known_command_prints_the_table() {
+fn help_without_a_known_command_prints_the_list_of_commands() {
     for line in ["help", "help help", "help exit", "help quit", "-h", "help findkey", "help -h"] {
         assert_eq!(output_of(line), output_of("help"), "{line}");
     }

@@ -32,7 +32,7 @@ fn cat_hex_cmp_and_ls_print_the_expected_output() {
 }
 
 #[test]
-fn dollar_command_can_be_given_as_command_line_arguments() {
+fn file_inspection_command_can_be_given_as_command_line_arguments() {
     let output = with_files().run(&["--ephemeral", "$", "cat", "copy", "--strict"], "").succeeded();
     assert!(output.ends_with("\none\n\ttwo\n"), "{output}");
 }
@@ -87,7 +87,7 @@ fn control_characters_are_escaped_only_on_a_terminal() {
 }
 
 #[test]
-fn unsupported_dollar_commands_are_reported_as_unknown_with_a_hint() {
+fn invalid_inspection_commands_are_reported_as_unknown_with_a_hint() {
     let scratch = Scratch::new();
     let unknown = scratch.run(&["--ephemeral"], "bogus\n").succeeded();
     for (line, hint) in [
@@ -116,7 +116,7 @@ genSymKey -t 31 -s 32 -l temporary -sess
 ";
 
 #[test]
-fn dollar_keys_lists_own_and_shared_keys() {
+fn key_table_lists_keys_owned_by_or_shared_with_the_user() {
     let lines = format!("{KEYS}$ keys\n$ keys temporary\n$ keys temp\n");
     let tables = outputs(&Scratch::new(), &["--ephemeral", "--strict"], &lines);
     let [.., all, one, none] = &tables[..] else { panic!("{tables:?}") };
@@ -132,7 +132,7 @@ handle  class    type  size or curve  label      id  owner         shared with  
 }
 
 #[test]
-fn verbose_cluster_keys_shows_only_attributes_that_the_user_can_decrypt() {
+fn verbose_key_listing_shows_only_attributes_that_the_user_can_decrypt() {
     let scratch = Scratch::new();
     scratch.run(&["--strict"], KEYS).succeeded();
     let cells = |options: &[&str], handle: &str| {

@@ -1,4 +1,4 @@
-//! `kmu install`, and a container entrypoint script that uses the installed files.
+//! Tests for `kmu install`, and for a container entrypoint script that uses the installed files.
 
 use std::path::Path;
 use std::process::Command;
@@ -32,7 +32,7 @@ fn remove_deletes_only_installed_files() {
 
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
-fn install_client_5_leaves_no_sdk_3_files_even_over_a_full_installation() {
+fn installing_only_sdk_5_omits_sdk_3_files_and_removes_existing_ones() {
     let scratch = Scratch::new();
     let expected = "bin/cli_info bin/cloudhsm-cli bin/configure-cli bin/configure-dyn bin/configure-jce \
         bin/configure-openssl-provider bin/configure-pkcs11 bin/dyn_info bin/jce-info bin/jce_info \
@@ -168,7 +168,7 @@ fn library_is_found_in_each_install_layout() {
 }
 
 #[test]
-fn configured_files_survive_reinstall_and_are_removed_unless_hand_edited() {
+fn config_files_survive_reinstall_and_uninstall_deletes_them_unless_hand_edited() {
     let scratch = Scratch::new();
     let home = "root/opt/cloudhsm";
     for is_edited in [false, true] {
@@ -195,8 +195,9 @@ fn configured_files_survive_reinstall_and_are_removed_unless_hand_edited() {
     }
 }
 
-/// Client SDK 3 has one `configure` tool for all its components, which don't include `cloudhsm-cli`
-/// or the OpenSSL provider.
+/// Checks that Client SDK 3's `configure -a` sets the HSM address for the PKCS #11 library and the
+/// OpenSSL engine. It must skip `cloudhsm-cli` and the OpenSSL provider, which aren't part of SDK
+/// 3.
 #[test]
 fn configure_sets_the_address_for_sdk_3_libraries() {
     let scratch = Scratch::new();

@@ -100,7 +100,7 @@ fn reset_asks_for_confirmation_and_register_key_hides_the_password() {
 }
 
 #[test]
-fn lines_sent_in_one_burst_all_run() {
+fn every_line_runs_when_several_are_sent_without_waiting_for_the_prompt() {
     on_both_terminals(&[], |pty| {
         let again = format!("logoutHSM\r{HIDDEN_LOGIN}\rexample_pwd\r");
         pty.enter(LOGIN).send("genECCKeyPair -i 2 -l one -sess\rsetAttribute -o 7 -a 1\r1\r");
@@ -156,7 +156,7 @@ fn ctrl_c_cancels_prompts_and_waits_without_exiting() {
 }
 
 #[test]
-fn ctrl_c_still_cancels_min_srv_waits_after_a_password_prompt_at_startup() {
+fn ctrl_c_cancels_waiting_for_key_sync_even_after_a_startup_password_prompt() {
     let scratch = Scratch::new();
     let user = "[[user]]\nname = 'carol'\ntype = 'CU'\npassword = 'carol_pwd'\n";
     scratch.write("slow.toml", format!("{SLOW}{user}"));
@@ -169,7 +169,7 @@ fn ctrl_c_still_cancels_min_srv_waits_after_a_password_prompt_at_startup() {
 }
 
 #[test]
-fn ctrl_c_during_a_wait_does_not_cancel_the_rollback() {
+fn ctrl_c_while_waiting_for_key_sync_still_rolls_back_the_new_key() {
     let arguments = ["--cluster", "slow.toml", "--fault", "delete: delay 400 always"];
     on_both_terminals(&arguments, |pty| interrupt_a_wait(pty.enter(LOGIN)));
 }

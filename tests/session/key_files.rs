@@ -1,8 +1,10 @@
-//! Importing, exporting and signing with files. `interop` checks the bytes against OpenSSL.
+//! Tests for the commands that read or write files, such as key import, key export and signing. The
+//! suite in `tests/interop` checks the files' contents against OpenSSL.
 
 use crate::support::{Scratch, keys, openssl};
 
-/// Generates the wrapping key 6 and runs `lines`, with FIPS mode off so that every curve works.
+/// Generates an AES wrapping key (handle 6), runs `lines`, and returns the output. FIPS mode is off
+/// so that every curve works.
 fn run(scratch: &Scratch, lines: &str) -> String {
     scratch.write("cluster.toml", "fips_mode = false\n");
     let lines = format!("genSymKey -t 31 -s 32 -l wrapping\n{lines}");

@@ -3,7 +3,7 @@
 use crate::support::Scratch;
 
 #[test]
-fn unmet_min_srv_stops_a_strict_script_without_changing_its_output() {
+fn key_on_too_few_hsms_stops_the_script_in_strict_mode_with_the_same_output() {
     for (line, fault, found) in [
         ("genECCKeyPair -i 2 -l x -min_srv 4 -timeout 1", "reachable", 3),
         ("genSymKey -t 31 -s 16 -l x -min_srv 4", "reachable", 3),
@@ -41,7 +41,7 @@ fn unmet_min_srv_stops_a_strict_script_but_keeps_the_key() {
 }
 
 #[test]
-fn unmet_min_srv_in_a_before_directive_does_not_fail_the_replay() {
+fn replay_passes_if_a_setup_command_creates_a_key_on_too_few_hsms() {
     let scratch = Scratch::new();
     scratch.run(&["--ephemeral", "--login", "record", "keys.txt"], "listUsers\n").succeeded();
     let before = "# before: loginHSM -u CU -s alice -p example_pwd\n\

@@ -32,14 +32,16 @@ const HANDLES: [(&str, &str); 8] = [
     ("@aes", "8"),
     ("@kek", "9"),
     ("@guarded", "12"),
-    // These names have no class prefix, so the flag determines which key of the pair is meant.
+    // `with_names` turns these into plain `@ec` and `@rsa`, which match both keys of a pair. kmu
+    // picks the one that the command needs, such as the private key for `sign -k`.
     ("{public}@ec", "6"),
     ("{private}@ec", "7"),
     ("{private}@rsa", "11"),
 ];
 
-/// A script that uses every flag that takes a key handle. `{public}` and `{private}` mark the key
-/// class that the flag must infer, and are removed before the script runs.
+/// A script that passes a key name, such as `@aes`, to every flag that takes a key handle.
+/// `{public}` and `{private}` show which key of a pair kmu should pick, and are removed before the
+/// script runs.
 const USES: &str = "\
 sign -f message -k {private}@ec -m 17 -out signature
 verify -f message -k {public}@ec -m 17 -s signature
@@ -78,7 +80,7 @@ fn json_lines(output: &str) -> Vec<Value> {
 }
 
 #[test]
-fn key_ceremony_runs_from_a_pipe_a_script_file_a_recording_and_the_prompt() {
+fn key_names_work_in_piped_scripted_recorded_and_interactive_sessions() {
     let scratch = Scratch::new();
     scratch.write("manifest", "release 1.0\n");
     scratch.write("ceremony", CEREMONY);
@@ -164,7 +166,7 @@ fn key_name_and_handle_produce_the_same_output_without_a_crypto_user_login() {
 }
 
 #[test]
-fn every_handle_flag_accepts_a_name() {
+fn every_flag_that_takes_a_key_handle_also_accepts_a_key_name() {
     let scratch = Scratch::new();
     scratch.write("message", "hello");
     scratch.as_user(&["--ephemeral", "--strict"], &with_names(&format!("{KEYS}{USES}")));
@@ -208,7 +210,8 @@ fn delete_by_name_deletes_nothing_unless_exactly_one_key_matches() {
                 |key: &(u64, &str, &str)| key.2 == *label && ["", key.1].contains(&class);
             let matches: Vec<_> =
                 keys.iter().filter(|key| is_match(key)).map(|key| key.0).collect();
-            // A name can match a shared key, but only the owner can delete the key.
+            // The one match may be a key that alice shared with `example_user`. That key stays,
+            // because only its owner can delete it.
             if let [only] = matches[..]
                 && only >= first_own
             {

@@ -1,4 +1,4 @@
-//! The line editor on a pseudo-terminal.
+//! Tests for the line editor, run on a pseudo-terminal.
 
 use std::os::unix::process::ExitStatusExt;
 
@@ -38,7 +38,8 @@ fn failures_are_printed_in_red() {
         assert!(red.contains(failure), "{failure}: {red}");
     }
     assert!(!red.contains("Cfm3LoginHSM") && !red.contains("Command:"), "{red}");
-    // No color codes come between the lines, so expect patterns that span lines still match.
+    // There must be no color codes between these lines, or they would break multi-line patterns in
+    // `expect` scripts.
     assert!(pty.output().contains("\r\n        Cfm3GenerateKeyPair returned: 0xb3"));
     assert!(pty.output().contains("FIPS policies\r\n\r\n        Cluster Error Status\r\n"));
 
@@ -51,7 +52,7 @@ fn failures_are_printed_in_red() {
 }
 
 #[test]
-fn colors_are_disabled_for_plain_terminals_record_singlecmd_and_real_tool_names() {
+fn colors_are_off_for_plain_terminals_recordings_single_commands_and_key_mgmt_util() {
     let scratch = Scratch::new();
     let mut real = scratch.program(scratch.link("key_mgmt_util"));
     real.args(["--ephemeral", "--editing", "emacs"]).env("TERM", "xterm");
@@ -129,7 +130,7 @@ fn login_recalled_from_history_prompts_for_the_password() {
 }
 
 #[test]
-fn tab_replaces_a_curve_or_user_name_with_its_id_and_shows_both() {
+fn tab_converts_a_curve_or_user_name_to_its_id_and_prints_the_match_above() {
     let scratch = Scratch::new();
     let mut pty =
         Pty::spawn(scratch.command(&["--login"]).env("TERM", "xterm").env("NO_COLOR", "1"), None);
@@ -141,7 +142,8 @@ fn tab_replaces_a_curve_or_user_name_with_its_id_and_shows_both() {
         pty.screen()
     );
 
-    // Completion also shows the typed name and its ID when the line wraps.
+    // Even when the line wraps, the text as typed (`-u ali`) and its match (`4  alice`) stay on the
+    // screen above the completed line.
     let label = "x".repeat(90);
     pty.send(format!("-l {label} -u ali\t")).expect("4  alice").expect("-u 4");
     let lines = format!("x -u ali\n4  alice\nCommand:  genECCKeyPair -i 2 -l {label} -u 4");
@@ -168,7 +170,7 @@ fn tab_keeps_an_ambiguous_word_and_lists_the_candidates() {
 }
 
 #[test]
-fn tab_lists_other_handles_instead_of_replacing_a_number() {
+fn tab_on_a_deleted_handle_leaves_it_unchanged_and_lists_existing_keys() {
     let scratch = Scratch::new();
     scratch.as_user(
         &[],

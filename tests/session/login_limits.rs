@@ -1,4 +1,4 @@
-//! Which failed logins count toward the lockout after five attempts.
+//! Tests for how failed logins are counted. A user is locked out after five of them.
 
 use std::process::{Command, Stdio};
 

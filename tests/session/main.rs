@@ -58,8 +58,8 @@ mod wrapped_keys;
 
 use kmu_test_support as support;
 
-/// Creates a scratch directory. Test modules that are shared with the `postgres` suite call this,
-/// so that each suite can supply its own.
+/// Creates a scratch directory for the test modules that this suite shares with the `postgres`
+/// suite. That suite defines its own `new_scratch`.
 fn new_scratch() -> support::Scratch {
     support::Scratch::new()
 }

@@ -65,7 +65,7 @@ fn only_the_owner_can_extract_and_insert_a_masked_object() {
 }
 
 #[test]
-fn masked_object_does_not_restore_a_revoked_trusted_attribute() {
+fn inserted_masked_object_is_untrusted_if_the_original_key_is_no_longer_trusted() {
     let scratch = Scratch::new();
     run(&scratch, "one", "genSymKey -t 31 -s 32 -l x");
     let mut officer = Repl::officer(&scratch, &["--state", "one"]);

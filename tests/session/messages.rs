@@ -1,4 +1,5 @@
-//! kmu's own hints, warnings and errors: their wording, their order, and why a run stopped.
+//! Tests for the wording and order of the hints, warnings and errors that kmu adds to the emulated
+//! tools' output.
 
 use std::fs::File;
 
@@ -17,7 +18,7 @@ fn run_into_one_file(arguments: &[&str], lines: &str) -> String {
 }
 
 #[test]
-fn kmus_diagnostic_is_printed_right_after_the_output_of_its_command() {
+fn diagnostic_is_printed_right_after_the_output_of_its_command() {
     let lines = "loginStatus\ngenEccKeypair\nfindKey -q\nloginStatus\n";
     for format in ["text", "json"] {
         let text = run_into_one_file(&["--ephemeral", "--output", format], lines);
@@ -37,7 +38,8 @@ fn kmus_diagnostic_is_printed_right_after_the_output_of_its_command() {
 
 #[test]
 fn strict_mode_reports_the_line_number_of_the_failure() {
-    // The answer to the `setAttribute` prompt also counts as a line.
+    // `deleteKey` is on line 6, because line numbers count the blank line and the `1` that answers
+    // the `setAttribute` prompt.
     let lines = format!("{LOGIN}\ngenECCKeyPair -i 2 -l x -sess\nsetAttribute -o 7 -a 1\n1\n\n");
     let advice = "kmu: line 6: there is no such key; findKey lists the handles\n";
     let message = "kmu: stopping because line 6 failed (--strict): deleteKey: 0xa8 (HSM Error: Invalid \
@@ -55,7 +57,7 @@ fn strict_mode_reports_the_line_number_of_the_failure() {
 }
 
 #[test]
-fn strict_mode_reports_the_failed_command_but_never_echoes_an_unknown_one() {
+fn strict_mode_error_names_the_failed_command_unless_it_is_unknown() {
     let cli = &["cloudhsm-cli", "interactive"][..];
     let mgmt_util = &["cloudhsm_mgmt_util"][..];
     for (tool, lines, failure) in [
@@ -111,8 +113,8 @@ fn login_as_a_single_command_warns_that_stdin_is_ignored() {
     assert!(errors(LOGIN, "script").starts_with("kmu: standard input is ignored"));
     assert_eq!(errors(LOGIN, "empty"), "");
     assert_eq!(errors(LOGIN, "/dev/null"), "");
-    // No warning if a command follows the login: in a shell loop that reads a file, every command
-    // inherits that file as standard input.
+    // A login followed by a command doesn't warn that standard input is ignored. Such a call may be
+    // inside a `while read` loop, where it inherits the loop's input file by accident.
     assert_eq!(errors(&format!("{LOGIN} findKey"), "script"), "");
     let piped = scratch.run(&LOGIN.split(' ').collect::<Vec<_>>(), "deleteKey -k 99\n");
     assert!(piped.stderr().starts_with("kmu: standard input is ignored"));
@@ -182,7 +184,7 @@ fn a_tilde_in_a_file_name_gets_a_warning() {
 }
 
 #[test]
-fn every_tool_accepts_help_question_mark_exit_and_quit() {
+fn every_tool_accepts_both_spellings_of_the_help_and_exit_commands() {
     let scratch = Scratch::new();
     let tools = [&[][..], &["cloudhsm_mgmt_util"], &["cloudhsm-cli", "interactive"]];
     for tool in tools {

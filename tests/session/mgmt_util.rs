@@ -241,7 +241,7 @@ fn store_cert_fails_until_an_officer_logs_in() {
 
 /// The expected spacing comes from the sample output in Alibaba's documentation.
 #[test]
-fn alibabas_tool_prints_spaces_before_the_port() {
+fn hsm_mgmt_tool_server_info_has_spaces_before_the_port_column() {
     let scratch = Scratch::new();
     scratch.link("hsm_mgmt_tool");
     let printed =

@@ -1,4 +1,4 @@
-//! Quorum authentication for crypto officers, which no single officer can bypass.
+//! Tests for quorum authentication of crypto officers, including that one officer can't bypass it.
 
 use crate::support::repl::{Repl, code};
 use crate::support::{Scratch, keys};
@@ -70,7 +70,8 @@ impl Quorum {
         assert!(reply.contains("approveToken success on server 2"), "{reply}");
     }
 
-    /// Signs the token file as each of `officers`, and writes the template approval.txt.
+    /// Signs the token in `file` as each of `officers`. Lists the signatures in `approval.txt`, the
+    /// file to pass to `approveToken`.
     fn sign(&self, file: &str, officers: &[(&str, &str)]) {
         let token = std::fs::read(self.scratch.path(file)).unwrap();
         let count = officers.len();
@@ -108,7 +109,7 @@ fn replacing_another_officers_quorum_key_needs_approval() {
     assert!(quorum.fail(&new_key).contains(NOT_APPROVED));
     quorum.approve(3, &OFFICERS[..2]);
     quorum.change(&new_key);
-    // Officers change their own keys without approvals.
+    // `admin`, who is logged in, needs no approval to replace their own quorum public key.
     let own = quorum.register("admin", "alice");
     quorum.change(&own);
     let errors = quorum.admin.finish();
@@ -180,7 +181,7 @@ fn no_token_is_created_if_its_file_cannot_be_written() {
 }
 
 #[test]
-fn user_needed_for_a_key_quorum_cannot_be_deleted_or_unshared() {
+fn user_needed_for_a_key_quorum_cannot_be_deleted_or_lose_access_to_the_key() {
     let scratch = Scratch::new();
     let mut owner = Repl::logged_in(&scratch, &STATE, "example_user");
     assert_eq!(code(&owner.send("genSymKey -t 31 -s 32 -l guarded -u 4,5 -m_value 2")), 0);
@@ -188,8 +189,8 @@ fn user_needed_for_a_key_quorum_cannot_be_deleted_or_unshared() {
     assert!(officer.send("deleteUser CU alice").contains("success on server 2"));
     let refused = officer.send("deleteUser CU bob\nA");
     assert!(refused.contains("M value is more than the number of users"), "{refused}");
-    // Unsharing the key from bob also fails, because alice was deleted and no longer counts toward
-    // the quorum.
+    // The key's owner can't revoke bob's access either. With alice deleted, too few users would be
+    // left to reach the quorum.
     officer.send("logoutHSM");
     officer.send("loginHSM CU example_user example_pwd");
     let refused = officer.send("shareKey 6 5 0\ny\nA");

@@ -1,5 +1,5 @@
-//! Files that are often mistaken for PEM keys. The error identifies the format, and suggests a
-//! conversion command that works.
+//! Tests for importing files that are often mistaken for PEM keys. kmu's error message must
+//! identify the format and suggest a conversion command that works.
 
 use crate::support::{LOGIN, Scratch, keys};
 use crate::text_encodings::for_each_encoding;

@@ -28,7 +28,7 @@ fn options_are_accepted_after_the_mode() {
 }
 
 #[test]
-fn options_are_accepted_after_record_and_replay() {
+fn options_may_follow_the_record_or_replay_subcommand() {
     let scratch = Scratch::new();
     let run = |line: &str, input: &str| scratch.run(&line.split(' ').collect::<Vec<_>>(), input);
     let recorded = run("record s.txt --strict --nonsense", "");
@@ -52,7 +52,7 @@ fn options_are_accepted_after_record_and_replay() {
 }
 
 #[test]
-fn options_after_the_mode_are_not_parsed_under_a_real_tool_name() {
+fn azcloudhsm_util_does_not_parse_kmu_options_that_follow_singlecmd() {
     let scratch = Scratch::new();
     let mut command = scratch.command(&["--ephemeral", "singlecmd", "findKey", "--strict"]);
     let output = command.arg0("azcloudhsm_util").output().unwrap();

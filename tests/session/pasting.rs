@@ -68,7 +68,8 @@ const CLOUDHSM_MGMT_UTIL: Tool = Tool {
 enum Delivery {
     Pasted,
     Bracketed,
-    /// Each line except a login starts with Ctrl-E, so that it goes through the line editor.
+    /// Sends Ctrl-E (move to end of line) before each line, so that kmu treats the line as edited
+    /// rather than pasted. Login commands are sent unchanged.
     Edited,
 }
 
@@ -115,7 +116,8 @@ fn check_generated_scripts(tool: &Tool) {
             let mut shell = scratch.program("sh");
             shell.args(["-c", command]).env("TERM", "xterm");
             let mut pty = Pty::spawn(&mut shell, None);
-            // A confirmation prompt may consume the first Ctrl-D.
+            // Send several Ctrl-Ds to end the session, because a confirmation prompt may consume
+            // the first one.
             pty.wait_until_raw().paste([keys(&lines, delivery), vec![0x04; 4]].concat());
             let context = format!("seed {seed}, {delivery:?} into {command}");
             assert!(pty.wait().success() && pty.is_cooked(), "{context}");
@@ -125,8 +127,11 @@ fn check_generated_scripts(tool: &Tool) {
     }
 }
 
-/// Generates a script's lines, each with its line ending. Each command appears once with a plain
-/// name, and twice with random names and, at random, stray bytes from `add_noise`.
+/// Generates the lines of a random script, each with its line ending.
+///
+/// After a login, the script runs the tool's commands three times. The first pass uses a plain
+/// name. The other two use random names, and `add_noise` adds stray bytes to about half of their
+/// lines.
 fn generate(tool: &Tool, rng: &mut Rng) -> Vec<Vec<u8>> {
     const NAMES: [&str; 9] =
         ["a", "master", "'b c'", "\"d\\\"e\"", "f\tg", "'h\t i'", "j\t", "ü鍵", "'open"];
@@ -168,7 +173,8 @@ fn keys(lines: &[Vec<u8>], delivery: Delivery) -> Vec<u8> {
         Delivery::Bracketed => {
             [PASTE_START.as_bytes(), &lines.concat(), PASTE_END.as_bytes()].concat()
         }
-        // Logins get no Ctrl-E, because an edited login without a password would prompt for one.
+        // Don't put Ctrl-E (0x05) before a login. If it has no password, the line editor would
+        // prompt for one, which doesn't happen with a pipe.
         Delivery::Edited => lines
             .iter()
             .flat_map(|line| [&b"\x05"[..usize::from(!line.starts_with(b"login"))], line].concat())
@@ -215,7 +221,7 @@ fn on_both_terminals(arguments: &[&str], session: impl Fn(&mut Pty, &Scratch)) {
 }
 
 #[test]
-fn terminal_has_the_same_line_limit_as_a_pipe() {
+fn terminal_has_the_same_maximum_line_length_as_a_pipe() {
     let padded = |length: usize| format!("{}loginStatus\r", " ".repeat(length - 11));
     on_both_terminals(&["--ephemeral"], |pty, _| {
         pty.prompt().paste(padded(65_536)).expect("No user has logged-in");
@@ -269,7 +275,7 @@ fn tab_at_the_end_of_a_bracketed_paste_is_literal() {
 }
 
 #[test]
-fn command_reads_a_file_from_the_terminal_up_to_control_d() {
+fn sign_with_dev_stdin_reads_typed_text_until_ctrl_d() {
     on_both_terminals(&["--login"], |pty, scratch| {
         pty.enter("genECCKeyPair -i 2 -l x").enter("sign -f /dev/stdin -k 7 -m 17 -out signature");
         pty.expect("-out signature").wait_until_cooked().send("text\r\x04");

@@ -1,4 +1,5 @@
-//! Scripts on standard input and in files: comments, `shell` lines, echo and warnings.
+//! Tests for scripts read from standard input or a file. They cover comments, the `shell` command,
+//! echoing of commands, and warnings about likely typos.
 
 use std::fs::File;
 use std::process::Command;
@@ -26,7 +27,7 @@ fn strict_mode_skips_comments() {
 }
 
 #[test]
-fn shell_keyword_in_a_label_or_comment_runs_no_program() {
+fn word_shell_inside_a_label_or_comment_is_not_run_as_a_shell_command() {
     let scratch = Scratch::new();
     let lines = "genSymKey -t 31 -s 32 -l \"a shell touch ran #\"\n # shell touch ran\n";
     scratch.write("script", format!("{LOGIN}\n{lines}  shell touch wanted\n"));
@@ -74,7 +75,7 @@ fn piped_commands_are_echoed_to_a_terminal_with_passwords_masked() {
 }
 
 #[test]
-fn terminal_output_equals_piped_output_with_echo_or_json_or_as_key_mgmt_util() {
+fn echo_json_and_key_mgmt_util_output_is_the_same_on_a_terminal_and_a_pipe() {
     let scratch = Scratch::new();
     let real = scratch.link("key_mgmt_util");
     for (program, option) in [

@@ -80,7 +80,7 @@ fn control_characters_are_escaped_on_a_terminal_but_not_in_a_pipe() {
 }
 
 #[test]
-fn shell_line_reports_that_sh_cannot_start() {
+fn shell_command_in_a_script_reports_an_error_if_sh_is_not_found() {
     let scratch = Scratch::new();
     scratch.write("script", "shell true\n");
     let arguments = ["--ephemeral", "--strict", "--allow-shell", "scriptfile", "script"];
@@ -101,7 +101,7 @@ fn hint_wraps_to_the_window_and_puts_the_command_on_its_own_line() {
 }
 
 #[test]
-fn help_fits_a_narrow_window_and_its_recording_replays() {
+fn help_wraps_in_a_narrow_window_without_breaking_replay() {
     let scratch = Scratch::new();
     let mut pty = scratch.on_plain_terminal("xterm", &["--ephemeral", "record", "help.txt"]);
     pty.prompt().resize(24, 40).idle().send("help\r").enter("help sign").expect("Example");

@@ -1,4 +1,5 @@
-//! kmu's own options and shortcuts, when it is invoked as `kmu` or under a real tool's name.
+//! Tests for how kmu parses its command line, both when it is run as `kmu` and when it is run under
+//! the name of a tool that it emulates, such as `key_mgmt_util`.
 
 use std::fs::File;
 

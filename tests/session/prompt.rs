@@ -1,9 +1,10 @@
-//! The prompt on a terminal: completion, hints, history, editing and colors.
+//! Tests for the interactive prompt: tab completion, hints, history, line editing and colors.
 
 use crate::support::pty::Pty;
 use crate::support::{LOGIN, Scratch};
 
-/// Logs in, and generates the key pair 6/7 so that there is a label and a handle to complete.
+/// Starts kmu on a terminal, logs in, and generates a key pair (handles 6 and 7). This gives tab
+/// completion a label and handles to offer.
 fn with_a_key(scratch: &Scratch) -> Pty {
     let mut pty = scratch.on_plain_terminal("xterm", &["--ephemeral"]);
     pty.enter(LOGIN).expect("Cfm3LoginHSM returned: 0x00");
@@ -48,8 +49,8 @@ fn inline_hint_is_gray_and_only_shown_with_colors() {
     for pty in &mut ptys {
         pty.prompt().send("genECCKeyPair ").expect("genECCKeyPair ").idle();
     }
-    // Wait for the hint on the third terminal. The other two got their input earlier, so by then
-    // they would have shown one too.
+    // Only the third terminal has colors, so only it should show the hint. Waiting for that hint
+    // also gives the other two, which got their input earlier, time to show one by mistake.
     ptys[2].expect("\x1b[90m-i <EC curve id>\x1b[0m");
     let [plain, dumb, _] = ptys.map(|mut pty| pty.send("\x03").exit());
     for text in [&plain, &dumb] {
@@ -195,7 +196,7 @@ fn completion_escapes_control_characters_in_labels() {
 }
 
 #[test]
-fn mistyped_command_is_recalled_without_its_password_and_not_saved() {
+fn history_recalls_a_mistyped_login_without_its_password_and_does_not_save_it() {
     let scratch = Scratch::new();
     let mut pty = scratch.on_plain_terminal("xterm", &["--state", "state"]);
     pty.enter("LoginHSM -u CU -s example_user -p example_pwd").expect("did you mean loginHSM?");

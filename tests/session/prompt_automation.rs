@@ -126,7 +126,7 @@ fn command_wider_than_the_terminal_is_echoed_once() {
 }
 
 #[test]
-fn real_tool_name_prints_no_hints_or_escapes_on_a_terminal() {
+fn kmu_run_as_key_mgmt_util_prints_no_hints_or_escape_codes_on_a_terminal() {
     let scratch = Scratch::new();
     let start = |name: &str, options: [&str; 2]| {
         let mut command = scratch.program(link_to_kmu(&scratch, name));
@@ -134,8 +134,8 @@ fn real_tool_name_prints_no_hints_or_escapes_on_a_terminal() {
     };
     let mut client = start("key_mgmt_util", ["--seed", "1"]);
     client.prompt().send("genECCKeyPair ").idle();
-    // With `--editing`, the same tool does show a hint. Waiting for it also gives `client` time to
-    // show one, which it must not do.
+    // A second `key_mgmt_util`, started with `--editing`, does show the inline hint. Waiting for
+    // that gives `client` enough time to show a hint by mistake.
     start("key_mgmt_util", ["--editing", "emacs"])
         .prompt()
         .send("genECCKeyPair ")

@@ -42,7 +42,8 @@ impl Quorum {
         Repl::logged_in(&self.scratch, &arguments, user)
     }
 
-    /// Logs in as `example_user` and generates the key pair 6/7, shared with alice, bob and carol.
+    /// Logs in as `example_user` and generates a key pair (handles 6 and 7) that needs `m_value`
+    /// approvals. The private key is shared with alice, bob and carol.
     fn with_key(&self, m_value: u8) -> Repl {
         let mut session = self.session("example_user");
         let output =
@@ -141,7 +142,7 @@ fn approvals_accumulate_across_processes() {
 }
 
 #[test]
-fn shared_user_can_request_and_use_a_token() {
+fn user_that_a_key_is_shared_with_can_request_and_use_a_token() {
     let quorum = Quorum::new();
     quorum.with_key(2).finish();
     let mut alice = quorum.session("alice");
@@ -156,8 +157,8 @@ fn invalid_approvals_are_rejected_and_not_counted() {
     let mut session = quorum.with_key(2);
     assert!(succeeded(&session.send(&get_token(7, 5, "token"))));
     let cases: [(&[(&str, &str)], &str); 8] = [
-        // trent's signature is valid, but he has no access to the key. A valid approval alongside
-        // his doesn't help.
+        // trent's signature is valid, but he has no access to the key. The command fails whether he
+        // approves alone or together with alice.
         (&[("trent", "trent")], "0xc6"),
         (&[("alice", "alice"), ("trent", "trent")], "0xc6"),
         // A signature is submitted under another user's name.
@@ -176,11 +177,12 @@ fn invalid_approvals_are_rejected_and_not_counted() {
         assert!(output.contains(&format!("Cfm3ApproveToken returned: {code}")), "{output}");
         assert!(session.send("listTokens").contains("Approvals       : 0 of 2\n"), "{code}");
     }
-    // The signature covers a different file than the token.
+    // alice signs the file `message` instead of the token, so her signature doesn't verify.
     let wrong = quorum.sign("alice", "message");
     let output = session.send(&quorum.template("token", &[("alice", wrong)]));
     assert!(output.contains("Cfm3ApproveToken returned: 0x1b"), "{output}");
-    // An officer can't approve, although the template allows that approver type.
+    // An approval submitted in an officer's name is rejected, although the approval file has a
+    // syntax for it (`Approver Type: 2`).
     let signature = quorum.sign("alice", "token");
     quorum.scratch.write(
         "template",

@@ -69,8 +69,8 @@ fn read_only_cluster_allows_reads_and_rejects_writes() {
     set_owner_and_mode(&state, 0o700);
 }
 
-/// The first login normally migrates keys from storage format 1, which a read-only database
-/// prevents.
+/// Checks that keys in storage format 1 can be listed and exported from a read-only database, which
+/// must stay unchanged. In a writable database, the first login would migrate them.
 #[test]
 fn read_only_format_1_cluster_opens_without_migration() {
     let scratch = Scratch::new();
@@ -108,7 +108,8 @@ fn read_only_session_sees_concurrent_writes() {
     let scratch = Scratch::new();
     let lines = format!("{LOGIN}\ngenECCKeyPair -i 2 -l x\n");
     assert_eq!(scratch.run(&["--strict", "--state", "s"], lines).status(), 0);
-    // A second kmu process adds a key. The state directory is writable only while it runs.
+    // This script line adds a key from a second kmu process. It makes the state directory writable
+    // for that process, and read-only again afterward.
     let write = format!(
         "shell chmod 700 s; ./kmu --state s singlecmd {LOGIN} genSymKey -t 31 -s 16 -l y; chmod 500 s"
     );

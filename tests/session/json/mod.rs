@@ -19,7 +19,7 @@ const CLUSTER: &str = "fips_mode = false\n";
 const SECRET_KEY: &[u8; 32] = b"wrapping key that nobody may see";
 const WRONG_PASSWORD: &str = "wr0ng_pwd";
 
-/// A script that runs every command, successfully where possible.
+/// A script that runs every command. Each one succeeds, apart from `approveToken`.
 const SUCCESSES: &str = "
 loginStatus
 listUsers
@@ -205,7 +205,7 @@ fn run(lines: &str) -> (Scratch, Vec<Value>) {
 }
 
 #[test]
-fn the_schema_describes_every_command() {
+fn json_schema_file_describes_every_command() {
     let schema = schema().0.to_string();
     for command in COMMANDS {
         let condition = format!(r#"{{"command":{{"const":"{}"}}}}"#, command.name());
@@ -217,7 +217,8 @@ fn the_schema_describes_every_command() {
 fn success_and_failure_output_of_every_command_matches_the_schema() {
     let (scratch, succeeded) = run(SUCCESSES);
     let (_, failed) = run(FAILURES);
-    // Each input line produces one object, except the answer to the `setAttribute` prompt.
+    // kmu prints one JSON object per command. One line of `SUCCESSES` isn't a command but the
+    // answer to the `setAttribute` prompt, hence the `- 1`.
     assert_eq!(succeeded.len(), SUCCESSES.lines().filter(|line| !line.is_empty()).count() - 1);
     assert_eq!(failed.len(), FAILURES.lines().filter(|line| !line.is_empty()).count());
     let mut seen: BTreeMap<&str, [bool; 2]> = BTreeMap::new();
@@ -229,8 +230,9 @@ fn success_and_failure_output_of_every_command_matches_the_schema() {
             seen[1] |= object["ok"] == false;
         }
     }
-    // The `never_fail` commands ignore their arguments and need no login. `approveToken` is exempt
-    // from succeeding, because it needs an approver.
+    // Every command must have both succeeded and failed, with two exceptions. The `never_fail`
+    // commands ignore their arguments and need no login, and `approveToken` can't succeed without
+    // an approver.
     let never_fail = ["listAttributes", "listECCCurveIds"];
     for command in COMMANDS {
         let [succeeds, fails] = seen.get(command.name()).copied().unwrap_or_default();
@@ -391,7 +393,7 @@ fn json_output_contains_no_keys_or_passwords() {
 }
 
 #[test]
-fn json_lists_min_srv_status_checks_and_rolled_back_keys_as_arrays() {
+fn json_output_of_a_min_srv_timeout_has_poll_and_rollback_arrays() {
     let scratch = Scratch::new();
     let options = ["--ephemeral", "--clock", "virtual", "--output", "json"];
     let fault = ["--fault", "node 2 synchronization_delay 5000"];
@@ -409,7 +411,7 @@ fn json_lists_min_srv_status_checks_and_rolled_back_keys_as_arrays() {
 }
 
 #[test]
-fn every_mode_prints_only_json_except_record_which_is_rejected() {
+fn json_output_works_in_every_mode_but_is_rejected_when_recording() {
     let scratch = Scratch::new();
     let json = ["--ephemeral", "--dialect", "v3", "--echo", "--output", "json"];
     let run = |more: &[&str]| scratch.run(&[&json[..], more].concat(), "");
@@ -450,7 +452,7 @@ fn every_mode_prints_only_json_except_record_which_is_rejected() {
 }
 
 #[test]
-fn json_objects_of_500_piped_commands_are_printed_in_order() {
+fn json_output_stays_in_order_for_500_piped_commands() {
     let scratch = Scratch::new();
     let lines: String =
         (0..500).map(|number| format!("genECCKeyPair -i 2 -l k{number}\n")).collect();

@@ -17,8 +17,8 @@ const COMMANDS: [&str; 8] = [
     "# a comment",
 ];
 
-/// Lines that a replay would mistake for expected output, although they come from a manual edit or
-/// a Git conflict.
+/// Stray lines that a manual edit or a Git conflict can leave in a recording. `--bless` must reject
+/// them, rather than mistake them for outdated output and overwrite them.
 const MISPLACED: [&str; 12] = [
     "deleteKey -k private@a",
     "Command  findKey",
@@ -39,7 +39,8 @@ const MISPLACED: [&str; 12] = [
 struct Style {
     encoding: &'static str,
     line_end: &'static str,
-    /// The line ending of commands, `$` lines and comments. Editors may mix line endings.
+    /// The line ending of commands (including those such as `$ cat f`) and comments. It can differ
+    /// from `line_end`, to simulate a file with mixed line endings.
     input_line_end: &'static str,
 }
 
@@ -78,7 +79,7 @@ fn line_number(text: &str, part: &str) -> usize {
 }
 
 #[test]
-fn bless_restores_the_recording_byte_for_byte_or_leaves_it_untouched() {
+fn bless_repairs_outdated_output_exactly_and_rejects_files_with_stray_lines() {
     let (scratch, mut rng) = (Scratch::new(), Rng::from_environment("REPLAY_SEED", 4));
     let saved = || std::fs::read(scratch.path("s.txt")).unwrap();
     for round in 0..repetitions(18) {
@@ -112,7 +113,7 @@ fn bless_restores_the_recording_byte_for_byte_or_leaves_it_untouched() {
 }
 
 #[test]
-fn bless_warns_exactly_when_a_handle_now_refers_to_a_different_key() {
+fn bless_warns_only_about_handles_that_an_edit_shifted_to_another_key() {
     let (scratch, mut rng) = (Scratch::new(), Rng::from_environment("REPLAY_SEED", 5));
     let mut retargeted = 0;
     for round in 0..repetitions(6) {
@@ -149,7 +150,7 @@ fn bless_warns_exactly_when_a_handle_now_refers_to_a_different_key() {
 }
 
 #[test]
-fn blessing_warns_about_a_handle_whose_key_is_no_longer_created() {
+fn bless_warns_if_removing_a_command_shifts_a_handle_to_another_key() {
     let scratch = Scratch::new();
     let script = "genSymKey -t 31 -s 32 -l a\ngenSymKey -t 31 -s 32 -l b\ndeleteKey -k 6";
     let recording = record(&scratch, &[], script);
@@ -178,7 +179,7 @@ fn blessing_warns_only_about_failures_that_are_new() {
 }
 
 #[test]
-fn masked_password_is_replayed_as_correct_unless_the_recording_rejects_it() {
+fn login_with_a_masked_password_succeeds_in_replay_unless_recorded_as_wrong() {
     let scratch = Scratch::new();
     let faulty = record(&scratch, &["--fault", "login: code 0xbc"], "findKey");
     for text in [
@@ -200,7 +201,7 @@ fn masked_password_is_replayed_as_correct_unless_the_recording_rejects_it() {
 }
 
 #[test]
-fn extra_blank_lines_fail_a_replay_except_near_a_comment_or_with_free_layout() {
+fn extra_blank_lines_fail_a_replay_unless_near_a_comment_or_layout_is_ignored() {
     let scratch = Scratch::new();
     let padded = |text: &str| {
         SESSION.replace("Command:  exit", &format!("{}{text}Command:  exit", "\n".repeat(50)))
@@ -227,7 +228,7 @@ fn output_that_would_not_replay_is_not_blessed() {
 }
 
 #[test]
-fn mistyped_dollar_line_gets_a_hint_and_conflict_markers_in_real_output_are_kept() {
+fn mistyped_cat_command_gets_a_hint_and_conflict_markers_in_cat_output_are_kept() {
     let scratch = Scratch::new();
     let (status, printed, _) = replayed(&scratch, format!("{SESSION}$cat f\n"));
     assert!(status == 1 && printed.contains("hint  line 6: this looks like a $ line"), "{printed}");
@@ -239,7 +240,7 @@ fn mistyped_dollar_line_gets_a_hint_and_conflict_markers_in_real_output_are_kept
 }
 
 #[test]
-fn a_full_temporary_directory_is_an_error_and_is_never_blessed() {
+fn full_temporary_directory_is_a_replay_error_even_with_bless() {
     let scratch = Scratch::new();
     scratch.link("kmu");
     let (pair, export) = ("genECCKeyPair -i 2 -l k", "exportPubKey -k 6 -out key.pem");

@@ -60,7 +60,7 @@ fn annotations_name_files_relative_to_the_workspace() {
 }
 
 #[test]
-fn each_failed_recording_is_annotated_before_any_is_annotated_twice() {
+fn github_annotations_list_the_first_problem_of_each_recording_first() {
     let scratch = Scratch::new();
     scratch.write("a.txt", differing());
     scratch.write("b.txt", format!("# fault: sign: down\n# fault: findKey: down\n{SESSION}"));
@@ -80,7 +80,7 @@ fn each_failed_recording_is_annotated_before_any_is_annotated_twice() {
 }
 
 #[test]
-fn user_text_never_becomes_a_workflow_command() {
+fn recordings_and_arguments_cannot_inject_github_actions_commands() {
     let scratch = Scratch::new();
     scratch.write("copy.txt", format!("# copy: ##[warning]forged\n{SESSION}"));
     scratch.write("output.txt", SESSION.replace("violates", "##[warning]forged"));
@@ -95,7 +95,8 @@ fn user_text_never_becomes_a_workflow_command() {
         for format in ["text", "json"] {
             let run = step(&scratch, "", &[&["replay", "--output", format], arguments].concat());
             assert!(run.stderr().contains("forged"), "{arguments:?}: {}", run.stderr());
-            // `::stop-commands::` on one stream could suppress annotations on the other.
+            // kmu must not guard stderr with `::stop-commands::`, because GitHub Actions could then
+            // also ignore the error annotations on stdout.
             assert!(!run.stderr().contains("::stop-commands::"));
             for stream in [run.stdout(), run.stderr()] {
                 let is_ours = |command: &&str| command.starts_with("error file=");
@@ -106,7 +107,7 @@ fn user_text_never_becomes_a_workflow_command() {
 }
 
 #[test]
-fn junit_creates_its_directory_and_points_at_the_first_problem() {
+fn junit_report_is_created_in_a_new_directory_with_each_first_problem_line() {
     let scratch = Scratch::new();
     scratch.write("different.txt", differing());
     scratch.write("error.txt", format!("\n\n# faults: x\n{SESSION}"));
@@ -120,7 +121,7 @@ fn junit_creates_its_directory_and_points_at_the_first_problem() {
 }
 
 #[test]
-fn junit_overwrites_only_empty_files_and_reports() {
+fn junit_option_refuses_to_overwrite_a_nonempty_file_that_is_not_a_report() {
     let scratch = Scratch::new();
     let outdated = SESSION.replace("violates", "breaks");
     scratch.write("s.txt", &outdated);
@@ -150,7 +151,7 @@ fn junit_overwrites_only_empty_files_and_reports() {
 }
 
 #[test]
-fn junit_report_appends_to_redirected_stdout_and_is_not_replayed_as_a_recording() {
+fn junit_report_can_be_appended_to_stdout_or_written_among_the_recordings() {
     let scratch = Scratch::new();
     scratch.write("s.txt", SESSION);
     run_after(&scratch, "echo earlier > log", "replay -q --junit /dev/stdout s.txt >> log")
@@ -187,11 +188,12 @@ fn failed_run_never_leaves_a_stale_report() {
 
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs ulimit -v")]
-fn copy_streams_a_file_that_is_larger_than_memory() {
+fn replay_copies_a_huge_input_file_without_loading_it_into_memory() {
     let scratch = Scratch::new();
     scratch.write("s.txt", format!("# copy: big\n{SESSION}"));
     std::fs::File::create(scratch.path("big")).unwrap().set_len(4 << 30).unwrap();
-    // The file size limit ends the copy early.
+    // The 4 GiB file doesn't fit in the memory limit (`-v`). The file size limit (`-f`) stops the
+    // replay from copying all of it, and is the error that must be reported.
     let run = run_after(&scratch, "ulimit -v 600000; ulimit -f 1000", "replay s.txt");
     assert_eq!(run.status(), 2);
     assert!(run.stderr().contains("(TMPDIR): File too large"), "{}", run.stderr());

@@ -33,8 +33,9 @@ enum Interruption {
 }
 
 impl Interruption {
-    /// Records `lines`, and interrupts the session partway through. A lower `count` interrupts it
-    /// sooner, except with `ClosedOutput`.
+    /// Records a session that runs `lines`, and interrupts it after sending the first `count`
+    /// lines. `FullDisk` instead uses `count` as the file size limit in blocks, and `ClosedOutput`
+    /// closes stdout at the start.
     fn record(self, scratch: &Scratch, lines: &[&str], count: usize) {
         let script = |lines: &[&str]| lines.iter().flat_map(|it| [it, "\n"]).collect::<String>();
         let (start, rest) = (script(&lines[..count]), script(&lines[count..]));
@@ -72,7 +73,7 @@ impl Interruption {
 }
 
 #[test]
-fn interrupted_session_never_leaves_a_partial_recording_that_replays() {
+fn replay_never_accepts_a_partial_recording_from_an_interrupted_session() {
     use Interruption::*;
     let mut rng = Rng::from_environment("REPLAY_SEED", 3);
     for round in 0..repetitions(20) {
@@ -187,7 +188,8 @@ fn labels_that_look_like_recording_syntax_replay_as_output() {
     });
     let recording = record(&scratch, &[], &lines.collect::<String>());
     assert_eq!(replayed(&scratch, &recording), (0, "ok    s.txt\n".into(), String::new()));
-    // `--bless` can rewrite output lines that look like recording syntax, like any other output.
+    // Reading a different attribute makes the recorded labels outdated. `--bless` must replace
+    // them, rather than reject them as stray commands or conflict markers.
     scratch.write("s.txt", recording.replace("-a 3", "-a 0"));
     scratch.run(&["replay", "--bless", "s.txt"], "").succeeded();
 }

@@ -1,14 +1,16 @@
-//! A replay uses no files outside its own directory. `REPLAY_SEED` sets the seed of the random
-//! recordings.
+//! Tests that a replay can't read or write files outside its own directory.
+//!
+//! Some of the tests generate random recordings. Set `REPLAY_SEED` to choose their seed.
 
 use crate::support::rng::{Rng, repetitions};
 use crate::support::{Finished, LOGIN, Scratch};
 
 const OUTSIDE: &str = "is outside the replay's directory";
 
-/// The variants of one tool's command syntax that a recording can contain.
+/// A tool under test, described by the ways that its commands can be written in a recording.
 struct Tool {
-    /// The prefixes that mark a line of a recording as a command: a prompt or `# before:`.
+    /// The prefixes that mark a line of a recording as a command: a prompt, or `# before:` for a
+    /// setup command that runs before the recorded session.
     beginnings: &'static [&'static str],
     /// Prompts that may be pasted along with a command, and that kmu strips before running it.
     pasted: &'static [&'static str],
@@ -33,8 +35,10 @@ const TOOLS: [Tool; 2] = [
     },
 ];
 
-/// Replays `lines` after generating a key and logging in to both tools. `TMPDIR` is set so that
-/// even a path that escapes the replay's directory stays inside the scratch directory.
+/// Replays `lines` after generating a key and logging in to both tools.
+///
+/// The replay runs in a new directory under `TMPDIR`, which is set to a subdirectory of `scratch`.
+/// If a bug lets a path such as `../x` through, the file still lands in `scratch`.
 fn replay(scratch: &Scratch, lines: &str) -> Finished {
     let setup = format!(
         "# before: {LOGIN}\n# before: genSymKey -t 31 -s 32 -l key\n\

@@ -4,7 +4,7 @@ use super::{SESSION, record, replayed};
 use crate::support::{LOGIN, Scratch};
 
 #[test]
-fn trailing_whitespace_and_blank_lines_near_comments_matter_only_with_exact_layout() {
+fn replay_ignores_trailing_spaces_and_blank_lines_near_comments_by_default() {
     let scratch = Scratch::new();
     for profile in ["aws-classic", "aws-3", "azure"] {
         let recording =
@@ -27,7 +27,7 @@ fn trailing_whitespace_and_blank_lines_near_comments_matter_only_with_exact_layo
 }
 
 #[test]
-fn misspelled_setting_is_reported_but_a_comment_is_not() {
+fn misspelled_setting_is_reported_but_an_ordinary_comment_is_ignored() {
     let scratch = Scratch::new();
     for line in ["#fault: node 1 down", "# Fault : node 1 down", "# fault node 1 down"] {
         let (status, _, told) = replayed(&scratch, format!("# A title\n{line}\n{SESSION}"));
@@ -48,7 +48,7 @@ fn misspelled_setting_is_reported_but_a_comment_is_not() {
 }
 
 #[test]
-fn non_breaking_spaces_and_curly_quotes_are_reported_as_the_cause() {
+fn failed_replay_points_out_non_breaking_spaces_and_curly_quotes() {
     let scratch = Scratch::new();
     for (text, cause) in [
         (SESSION.replace("Command:  ", "Command:\u{a0} "), "line 1 has a non-breaking space"),
@@ -86,7 +86,7 @@ fn as_pasted(recording: &str, before: &[&str], handles: &[(&str, &str)]) -> Stri
 }
 
 #[test]
-fn keys_from_before_lines_are_mapped_to_the_transcripts_handles() {
+fn keys_created_by_setup_commands_are_matched_to_handles_in_the_transcript() {
     let scratch = Scratch::new();
     let before = ["genSymKey -t 31 -s 32 -l aes", "genECCKeyPair -i 2 -l pair"];
     let uses = "getKeyInfo -k 99\nexportPrivateKey -k 8 -w 4 -out k\nexportPubKey -k 7 -out p\n\
@@ -109,13 +109,14 @@ fn keys_from_before_lines_are_mapped_to_the_transcripts_handles() {
         );
         let pasted = as_pasted(&recording, &before, &handles);
         assert_eq!(replayed(&scratch, &pasted).1, "ok    s.txt\n", "{pasted}");
-        // One key can't have two handles.
+        // The replay must fail if the transcript refers to the private key by two different
+        // handles.
         assert_eq!(replayed(&scratch, pasted.replace("p -k 262177", "p -k 262180")).0, 1);
     }
 }
 
 #[test]
-fn key_from_a_before_line_keeps_its_handle_if_the_recording_uses_it() {
+fn key_created_by_a_setup_command_keeps_its_handle_if_the_recording_uses_it() {
     let scratch = Scratch::new();
     let before = ["genSymKey -t 31 -s 32 -l first", "genSymKey -t 31 -s 32 -l second"];
     let recording =
@@ -126,7 +127,7 @@ fn key_from_a_before_line_keeps_its_handle_if_the_recording_uses_it() {
 }
 
 #[test]
-fn keys_from_before_lines_are_mapped_to_a_mgmt_util_transcripts_handles() {
+fn keys_created_by_setup_commands_are_matched_to_handles_in_mgmt_util_output() {
     let scratch = Scratch::new();
     let before = "genSymKey -t 31 -s 32 -l x";
     scratch.as_user(&[], before);
@@ -139,7 +140,8 @@ fn keys_from_before_lines_are_mapped_to_a_mgmt_util_transcripts_handles() {
     assert_eq!(replayed(&scratch, pasted.replace(" 524401 3", " 524402 3")).0, 1);
 }
 
-/// Adds the lines that the hints suggest until a transcript passes. Returns the hints.
+/// Replays `transcript` repeatedly, each time adding the `#` lines that the failed replay
+/// suggested. Returns the text of the hints once the replay passes, and panics after four failures.
 fn follow_hints(scratch: &Scratch, transcript: &str) -> String {
     let (mut added, mut hints) = (String::new(), String::new());
     for _ in 0..4 {
@@ -157,7 +159,7 @@ fn follow_hints(scratch: &Scratch, transcript: &str) -> String {
 }
 
 #[test]
-fn hints_suggest_the_lines_missing_from_a_transcript() {
+fn failed_replay_suggests_the_missing_user_login_and_cluster_settings() {
     let scratch = Scratch::new();
     let users = "[[user]]\nname = 'admin'\ntype = 'PCO'\npassword = 'admin_pwd'\n\
                  [[user]]\nname = 'billing'\ntype = 'CU'\npassword = 'billing_pwd'\n";

@@ -15,7 +15,7 @@ fn assert_replays(scratch: &Scratch, recording: &str) {
 }
 
 #[test]
-fn recording_that_refers_to_keys_by_label_replays_from_a_new_or_used_cluster() {
+fn recording_that_uses_key_labels_passes_even_if_the_cluster_had_other_keys() {
     let scratch = Scratch::new();
     scratch.write("manifest", "a manifest");
     scratch.write("used.toml", "first_handles = [6, 7, 400, 300, 200, 9]\n");
@@ -113,7 +113,7 @@ fn recorded_ls_output_omits_files_that_will_not_exist_in_a_replay() {
 }
 
 #[test]
-fn echoed_shell_commands_replay_but_cannot_read_outside_the_replay_directory() {
+fn replay_runs_cat_hex_and_cmp_only_on_files_inside_its_directory() {
     let scratch = Scratch::new();
     let script = "genECCKeyPair -i 2 -l k\nexportPubKey -k @k -out k.pem\n$ cat k.pem\n$ keys\n\
                   $ cmp k.pem missing\n$ ls";

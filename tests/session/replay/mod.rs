@@ -98,7 +98,8 @@ fn invalid_recording_is_reported_with_its_line_number() {
         assert_eq!(status, 2, "{text}: {printed}{told}");
         assert!(told.contains(reason), "{text}: {told}");
     }
-    // An argument with both kinds of quotes must survive when replay rewrites the line's handles.
+    // The replay rewrites the `exSymKey` line to replace handle 77. The file name contains both
+    // kinds of quotes, and must stay one argument rather than turn into a second `-out`.
     let lines = "# before: loginHSM -u CU -s example_user -p example_pwd\n\
                  Command: genSymKey -t 31 -s 32 -l x -sess\n\n\
                  \tSymmetric Key Created.  Key Handle: 77\n\n\
@@ -107,8 +108,9 @@ fn invalid_recording_is_reported_with_its_line_number() {
     assert_eq!(status, 1);
     assert!(printed.contains("x\" -out /tmp/kmu-xy'"), "{printed}");
     assert!(!std::path::Path::new("/tmp/kmu-xy'\"").exists());
-    // Malformed handles must not crash the replay or overwrite `kept`: a non-numeric value in a
-    // file isn't treated as a handle, and a field such as `session_handle` may have no value.
+    // This recording has two malformed handles. The one in the file `f` isn't a number, and must
+    // not be substituted into a command, where it would overwrite `kept`. The `session_handle` line
+    // has no value, which must not crash the replay.
     let lines = "# file: f Key handle : 1' -out ../kept \"\n# role: sessions\n\
                  Command: Error2String -r 0\n\nsession_handle \n$ cat f\nKey handle : 7\n\
                  Command: getKeyInfo -k 7\nCommand: exit\n";
@@ -129,7 +131,7 @@ fn invalid_recording_is_reported_with_its_line_number() {
 }
 
 #[test]
-fn dialect_option_overrides_the_environment_in_a_replay() {
+fn replay_prefers_the_dialect_flag_to_the_kmu_dialect_variable() {
     let scratch = Scratch::new();
     scratch.write("s.txt", format!("# kmu: --seed 1\n{SESSION}"));
     let program = env!("CARGO_BIN_EXE_kmu");
@@ -138,7 +140,7 @@ fn dialect_option_overrides_the_environment_in_a_replay() {
 }
 
 #[test]
-fn prompt_answered_after_an_empty_line_replays() {
+fn replay_passes_if_a_blank_line_precedes_the_answer_to_a_prompt() {
     let scratch = Scratch::new();
     let lines = format!("{LOGIN}\ngenSymKey -t 31 -s 32 -l x -sess\nsetAttribute -o 7 -a 1\n\n1\n");
     scratch.run(&["--ephemeral", "record", "s.txt"], &lines).succeeded();
@@ -169,7 +171,7 @@ fn replay_tolerates_different_handles_and_encoded_key_lengths() {
 }
 
 #[test]
-fn key_created_by_an_edited_line_is_not_mapped_to_another_keys_recorded_handle() {
+fn replay_keeps_later_handles_mapped_correctly_after_an_edit_adds_a_key() {
     let scratch = Scratch::new();
     let secret = |label: &str| format!("genSymKey -t 31 -s 32 -l {label}");
     let lines = format!(
@@ -218,7 +220,8 @@ fn invalid_answer_to_a_prompt_is_masked_in_the_recording() {
     let mut elsewhere = scratch.command(&["replay", "s.txt"]);
     let finished = elsewhere.env("KMU_PROFILE", "azure").output().unwrap();
     assert!(finished.status.success());
-    // A session whose input ends at a prompt also replays.
+    // The replay also passes if the recorded input ended while `setAttribute` was waiting for an
+    // answer.
     let lines = format!("{LOGIN}\ngenECCKeyPair -i 2 -l x -sess\nsetAttribute -o 7 -a 1\n");
     scratch.run(&["--ephemeral", "record", "--force", "s.txt"], &lines);
     let recording = scratch.read("s.txt");
@@ -244,7 +247,9 @@ fn replay_cannot_read_files_outside_its_directory() {
     assert!(printed.contains("line 1: link: links to a file outside"), "{printed}");
     let (status, printed) = inside(format!("# copy: good\n\n$ cat good\nplain\n{SESSION}"));
     assert_eq!(status, 0, "{printed}");
-    // `approveToken` doesn't read a template larger than 1 MiB.
+    // This approval file names a path outside the replay's directory. At 1 MiB, the replay rejects
+    // that path (status 2). If the file is any larger, `approveToken` fails to read it at all
+    // (status 1).
     let template = format!("Token File Path = {};\n", scratch.path("outside").display());
     for (length, expected) in [(1 << 20, 2), ((1 << 20) + 1, 1), (65 << 20, 1)] {
         let rest = "#".repeat(length - template.len());
@@ -299,7 +304,8 @@ fn recording_has_copy_lines_for_its_input_files() {
         let (status, printed, told) = replayed(&scratch, &recording);
         assert_eq!((status, &*printed), (0, "ok    s.txt\n"), "{told}");
     }
-    // Without the `# copy:` line, the replay hints at the missing file.
+    // Without the `# copy:` line, `ec.pem` is missing from the replay's directory, and the replay
+    // prints a hint about it.
     let recording = session("importPrivateKey -f ec.pem -l x -w 4");
     let (_, printed, _) = replayed(&scratch, recording.replace("# copy: ec.pem\n", ""));
     assert!(
@@ -331,7 +337,8 @@ fn record_warns_about_files_and_keys_that_a_replay_will_lack() {
     assert_eq!(scratch.run(&["replay", "--files", ".", "golden/s.txt"], "").status(), 0);
     let told = record(&["--ephemeral"], &sign(&path));
     assert!(told.contains(&format!("a replay can't use {path}")), "{told}");
-    // A replay starts with an empty cluster, so only a cluster that has keys gets a warning.
+    // `record` warns if the cluster already has keys, because a replay starts with an empty cluster
+    // and won't have them. There is no warning while the cluster is empty.
     assert_eq!(record(&["--state", "state"], "findKey").matches("replay").count(), 0);
     scratch.run(&["--state", "state"], format!("{LOGIN}\n{pair}\n"));
     let told = record(&["--state", "state"], "findKey");
@@ -339,7 +346,7 @@ fn record_warns_about_files_and_keys_that_a_replay_will_lack() {
 }
 
 #[test]
-fn copy_lines_list_only_files_that_a_replay_can_read() {
+fn record_lists_only_input_files_that_a_replay_can_copy() {
     let scratch = Scratch::new();
     let pair = "genECCKeyPair -i 2 -l x";
     let record = |lines: &str| {
@@ -357,7 +364,8 @@ fn copy_lines_list_only_files_that_a_replay_can_read() {
     let (names, told, status) = record(&format!("{pair}\nsign -f message -k 99 -m 17 -out old"));
     assert_eq!((names, told.contains("replay"), status), (vec!["message".into()], false, 0));
     assert_eq!(scratch.read("old"), "old");
-    // No command reads or writes the recording itself.
+    // The recording (`s.txt`) gets no `# copy:` line even if a command names it as its input or
+    // output, and the command doesn't overwrite it.
     let (names, _, status) = record(&format!("{pair}\nsign -f s.txt -k 7 -m 17 -out s"));
     assert_eq!((names.len(), status), (0, 0));
     let (names, _, _) = record(&format!("{pair}\nexportPubKey -k 6 -out s.txt"));
@@ -379,7 +387,7 @@ fn copy_lines_list_only_files_that_a_replay_can_read() {
 }
 
 #[test]
-fn recorded_error_for_hpswd_without_a_terminal_replays() {
+fn replay_reproduces_the_error_for_hpswd_without_a_terminal() {
     let scratch = Scratch::new();
     let recording = "Command:  loginHSM -u CU -s example_user -hpswd\n\n        Enter password: \n        \
                      Error: -hpswd needs a terminal to read the password from.\n\nCommand:  exit\n";
@@ -422,7 +430,7 @@ fn recording_omits_passwords_and_still_replays() {
 }
 
 #[test]
-fn passwords_of_invalid_length_are_masked_and_still_replay() {
+fn passwords_of_invalid_length_are_masked_and_the_replay_still_passes() {
     let scratch = Scratch::new();
     for password in ["\"\"", "tiny", &"long".repeat(9)] {
         let keys = format!("loginHSM -u CU -s example_user -p {password}\n").repeat(5);

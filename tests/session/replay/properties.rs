@@ -161,7 +161,8 @@ impl Session {
         self.options.contains(&"--seed")
     }
 
-    /// Records the session, and returns the recording.
+    /// Runs this session under `kmu record`, and returns the recording. The input is typed on a
+    /// pseudo-terminal if `is_typed` is true, and read from a file otherwise.
     fn record(&self, is_typed: bool) -> String {
         let scratch = with_inputs();
         std::fs::create_dir(scratch.path("out")).unwrap();
@@ -218,8 +219,9 @@ fn recordings_of_random_sessions_replay_successfully() {
         let scratch = with_inputs();
         scratch.write("session.txt", &recording);
         let replayed = scratch.run(&["replay", "session.txt"], "");
-        // Allow two warnings: a mistyped line was left out of the recording, or no command
-        // triggered the session's fault.
+        // Random sessions can cause two kinds of harmless warning: that a mistyped line was left
+        // out of the recording, and that an injected fault was never triggered. Anything else on
+        // stderr fails the test.
         let stderr = replayed.stderr();
         let omissions = recording.matches("\n# A line is left out").count();
         assert_eq!(stderr.matches("left out a line").count(), omissions, "{stderr}");
@@ -241,7 +243,8 @@ fn deleted_output_line_or_changed_number_fails_the_replay() {
         let lines: Vec<_> = recording.lines().collect();
         let mut all = changes_of(&lines, session.is_seeded());
         assert!(all.len() > 10, "{recording}");
-        // Each mutation needs its own replay, so drop duplicates and try a random sample.
+        // Each mutation costs a replay, so drop the duplicates here. The loop below then takes a
+        // random sample of the rest.
         all.retain(|(at, new)| seen.insert((lines[*at].to_owned(), new.clone())));
         for _ in 0..env_or("REPLAY_CHANGES", repetitions(7)).min(all.len() as u64) {
             let (at, new) = all.swap_remove(rng.below(all.len() as u64) as usize);
@@ -272,14 +275,16 @@ fn deleted_output_line_or_changed_number_fails_the_replay() {
 /// changed, except for numbers that are random, describe the hardware or answer a prompt.
 fn changes_of(lines: &[&str], is_seeded: bool) -> Vec<(usize, Option<String>)> {
     let is_input = |line: &str| {
-        // The asterisks are a masked answer to a prompt.
+        // These prefixes start comments and input lines, which aren't mutated. `********` replaces
+        // an answer to a prompt that the recording hides.
         ["#", "$ ", "Command:", "aws-cloudhsm>", "cloudmgmt>", "server1>", "********"]
             .iter()
             .any(|it| line.starts_with(it))
     };
     let mut changes = Vec::new();
     for (at, line) in lines.iter().enumerate().filter(|(_, line)| !is_input(line)) {
-        // Empty lines before a prompt or a comment only separate commands.
+        // Skip blank lines before a command, a comment or the end of the file. They are separators
+        // rather than output.
         let next = lines[at..].iter().find(|line| !line.trim().is_empty());
         if next.is_none_or(|next| is_input(next)) {
             continue;
