@@ -32,7 +32,8 @@ const BRIEF_COLUMNS: usize = 8;
 pub enum Layout {
     /// The columns from `handle` through `shared with`.
     Brief,
-    /// All columns. Empty cells show `-`, so that a row is unambiguous without its padding.
+    /// All columns. An empty cell is shown as `-`, so that splitting a row on runs of spaces
+    /// doesn't skip it.
     Full,
 }
 
@@ -48,8 +49,9 @@ impl KeyTable {
         Self { layout, users, rows: Vec::new() }
     }
 
-    /// Adds a row for a key. Without the decrypted `key`, cells that depend on it are null (`?` in
-    /// text), and the key is assumed to be a token key.
+    /// Adds a key to the table. Pass `None` for `key` if it couldn't be decrypted. Values that need
+    /// it, such as `extractable`, are then `null` in JSON and `?` in text, and its storage is shown
+    /// as `token`.
     pub fn add(&mut self, index: &KeyIndex, key: Option<&Key>) {
         let name = |id: &UserId| {
             let user = self.users.iter().find(|(user, _)| user == id);
@@ -150,8 +152,8 @@ fn type_name(number: u8) -> &'static str {
 fn size(index: &KeyIndex, key: Option<&Key>) -> Option<Value> {
     let public = &index.modulus;
     if KeyType::from_number(index.key_type) == Some(KeyType::Ec) {
-        // The curve is stored only in the encrypted record. Without it, infer the curve from the
-        // point.
+        // The index doesn't store the curve. If the decrypted key isn't available, pick the first
+        // curve that the public point is valid for.
         let curve = CURVES.iter().chain([&ED25519]).find(|curve| match key {
             Some(key) => curve.nid == key.modulus_bits,
             None => curve.check_public(public).is_ok(),

@@ -94,14 +94,15 @@ pub fn unused_faults(lines: &[String], cluster: &Cluster) -> Vec<usize> {
     let is_unused = |index: &usize| {
         let nodes = cluster.nodes().into_iter().map(Node::new).collect();
         let mut described = Settings { nodes, ..Settings::default() };
-        // Apply the line to scratch settings to see which request fault it adds. Ignore errors: the
-        // line was validated at startup, and one that fails here adds no fault.
+        // Find out which fault this line describes by applying it to temporary settings. An error
+        // can be ignored: the line was validated at startup, and a line that fails here adds no
+        // fault.
         let _ = fault_words::apply(&lines[*index], &mut described, super::find_command);
         let position = unused.iter().position(|fault| described.faults.contains(fault));
         position.map(|position| unused.remove(position)).is_some()
     };
-    // Iterate in reverse: of two identical faults, the first triggers first, so the unused one is
-    // the last.
+    // If the same fault is given twice, the earlier one is triggered first. Search from the end so
+    // that the later one is reported as unused.
     let mut indexes: Vec<_> = (0..lines.len()).rev().filter(is_unused).collect();
     indexes.reverse();
     indexes

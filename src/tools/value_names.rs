@@ -5,8 +5,8 @@ use crate::shell::completion::Choice;
 use kmu_hsm::attribute::{ALL_ATTRIBUTES, ATTRIBUTES};
 use kmu_hsm::settings::Vendor;
 
-/// Curve IDs, each with its FIPS 186 name and any aliases other than the client's and OpenSSL's
-/// names.
+/// Extra names for each curve, as (curve ID, FIPS 186 name, other aliases). `curves` adds the names
+/// that `key_mgmt_util` and OpenSSL use.
 const CURVES: [(u8, Option<&str>, &[&str]); 16] = [
     (1, Some("P-192"), &["secp192r1"]),
     (2, Some("P-256"), &["secp256r1"]),
@@ -26,8 +26,8 @@ const CURVES: [(u8, Option<&str>, &[&str]); 16] = [
     (16, None, &["k256", "P-256K"]),
 ];
 
-/// Maps the client's names for key types, classes and mechanisms to their PKCS#11, Java and JOSE
-/// equivalents.
+/// Other names that a user might type for a key type, class or mechanism. Each entry pairs the name
+/// in `key_mgmt_util` with equivalents from PKCS#11, Java, JOSE and elsewhere.
 const SYNONYMS: [(&str, &[&str]); 25] = [
     ("EC", &["ECC", "ECDSA"]),
     ("DES3", &["3DES", "TDES", "TDEA", "DESede"]),
@@ -76,8 +76,9 @@ pub fn attributes() -> Vec<Choice> {
     attributes.chain([named(ALL_ATTRIBUTES, "OBJ_ATTR_ALL")]).collect()
 }
 
-/// A choice for `value` that matches the client's `name`, its synonyms, and its PKCS#11-prefixed
-/// forms.
+/// Returns a completion choice for the number `value`, which the SDK 3 tools call `name`. The
+/// choice also matches the entries in `SYNONYMS` and PKCS#11 spellings, such as `CKK_AES` for
+/// `AES`.
 pub fn named(value: impl ToString, name: &str) -> Choice {
     let mut names = vec![name.to_owned()];
     if let Some(attribute) = name.strip_prefix("OBJ_ATTR_") {
@@ -90,8 +91,9 @@ pub fn named(value: impl ToString, name: &str) -> Choice {
     Choice::new(value, name).known_as(names)
 }
 
-/// A "did you mean" suffix for an error about `word`. Empty if `word` matches no choice or more
-/// than three, or is a partial match of fewer than three bytes.
+/// Returns a suffix such as "; did you mean 2?" for an error about `word`, or an empty string if
+/// there is no good suggestion. Up to three choices are suggested. A partial match needs `word` to
+/// be at least three bytes long.
 pub fn suggestion(choices: &[Choice], word: &str) -> String {
     let described = |it: &&Choice| format!("{} for {}", it.value, it.meaning);
     let meant = match &Choice::named(choices, word)[..] {

@@ -77,8 +77,8 @@ impl Flags {
             .ok_or_else(|| format!("cloudhsm-cli has no equivalent of {name} {number}. {advice}"))
     }
 
-    /// The literal value of a flag, or an empty string if the flag is missing. Fails if the value
-    /// is only known at run time.
+    /// Returns the literal value of a flag, or an empty string if the flag is missing. Fails if the
+    /// value isn't known until the script runs, as with `$SIZE`.
     pub fn known(&self, name: &str) -> Result<&str, String> {
         let Some(word) = self.get(name) else { return Ok("") };
         word.value.as_deref().ok_or_else(|| {

@@ -9,7 +9,7 @@ pub struct Heredoc {
     pub start: Range<usize>,
     /// The body, without the closing delimiter.
     pub text: Range<usize>,
-    /// The offset where the closing delimiter's line ends.
+    /// The offset just past the line that closes the here-document, such as `END`.
     pub end: usize,
     /// Whether the shell expands the body, which it does unless the delimiter is quoted.
     pub is_expanded: bool,
@@ -42,7 +42,8 @@ impl Flattened {
             let Some(heredoc) = heredoc else { continue };
             parts.push((text.len(), range.start, None));
             text.push('<');
-            // The string's quotes map to the newlines before and after the here-document's body.
+            // The here-document's body becomes a quoted string. Map its opening quote to the
+            // newline before the body, so that the text inside lines up with the original script.
             parts.push((text.len(), heredocs[heredoc].text.start - 1, Some(heredoc)));
             text += &heredocs[heredoc].as_string(source);
         }
@@ -51,7 +52,8 @@ impl Flattened {
         Self { text, heredocs, parts }
     }
 
-    /// Maps a range of the flattened text to the original script.
+    /// Converts a range in `self.text`, where here-documents have been replaced with strings, to
+    /// the corresponding range in the original script.
     pub fn position(&self, range: Range<usize>) -> Range<usize> {
         let part = |at: usize| {
             let after = self.parts.partition_point(|(begin, ..)| *begin <= at);
@@ -74,8 +76,8 @@ impl Flattened {
 }
 
 impl Heredoc {
-    /// The body as a quoted shell string. Characters that would close the string early become dots,
-    /// which preserves offsets.
+    /// Returns the here-document's body as a quoted shell string. A character that would break the
+    /// quoting is replaced with a dot rather than escaped, so that the text after it doesn't shift.
     fn as_string(&self, source: &str) -> String {
         let text = &source[self.text.clone()];
         let text = text.strip_suffix('\n').unwrap_or(text);
@@ -96,7 +98,8 @@ impl Heredoc {
 /// The shell construct that the scanner is inside.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum ScanContext {
-    /// A command list that ends at the byte `end`. `cases` counts the open `case` statements.
+    /// A list of commands. `end` is the character that closes it, such as `)`, or 0 at the top
+    /// level. `cases` counts the open `case` statements.
     Commands {
         cases: usize,
         end: u8,
@@ -112,8 +115,8 @@ enum ScanContext {
     Heredoc,
 }
 
-/// Finds the here-documents in `source`. If `source` is itself the body of one, also returns the
-/// offsets of its literal double quotes.
+/// Finds the here-documents in `source`. If `source` is itself a here-document's body, also returns
+/// the offsets of the `"` characters that are plain text, which `as_string` must replace.
 fn scan(source: &str, whole: ScanContext) -> (Vec<Heredoc>, Vec<usize>) {
     use ScanContext::{Arithmetic, Braces, Commands, Group, Heredoc as Text, String as Quoted};
     let bytes = source.as_bytes();
@@ -241,7 +244,8 @@ fn start(source: &str, begin: usize) -> Heredoc {
 }
 
 impl Heredoc {
-    /// Finds the end of the body, which starts at `begin`.
+    /// Searches for the closing delimiter from `begin`, where the here-document's body starts, and
+    /// sets `text` and `end`. If there is no delimiter, the body runs to the end of `source`.
     fn finish(&mut self, source: &str, begin: usize) {
         let mut end = begin;
         for line in source[begin..].split_inclusive('\n') {

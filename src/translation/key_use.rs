@@ -73,7 +73,8 @@ pub fn find(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, Stri
     Ok(format!("cloudhsm-cli key list {EVERY_KEY}{filter}"))
 }
 
-/// Translates `findSingleKey` and `getKeyInfo`.
+/// Translates `findSingleKey` or `getKeyInfo` into a `key list --verbose` command that describes
+/// the key.
 pub fn describe(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
     Ok(format!("cloudhsm-cli key list --verbose {}", filter(script, flags, "-k")))
 }

@@ -73,9 +73,9 @@ pub fn role(user_type: &str) -> Result<&'static str, String> {
     }
 }
 
-/// The shell word to use for a password in the new script. Only published passwords and shell
-/// expansions are copied. Other passwords are read from a variable that is named after the user and
-/// `purpose`, such as `BOB_PASSWORD`.
+/// Returns the shell word that stands for a password in the translated script. Shell expansions and
+/// documented default passwords are kept as written. Any other password is replaced with a variable
+/// named after the user and `purpose`, such as `BOB_PASSWORD`.
 pub fn password(
     script: &mut ScriptWriter<'_>,
     name: &ShellWord,
@@ -85,7 +85,8 @@ pub fn password(
     let is_published = |password: &str| {
         script.users.iter().any(|user| user.published_password() == Some(password))
     };
-    // Copy a shell expansion unless it has a secret `:-` default, as in `${PIN:-secret}`.
+    // An expansion such as `$PIN` reveals nothing, so it can appear in the translated script. The
+    // exception is one with a secret default value, such as `${PIN:-secret}`.
     let is_copied = |word: &&ShellWord| {
         let text = word.written.trim_matches('"');
         let default = text.strip_prefix("${").and_then(|text| text.split_once(":-"));

@@ -12,7 +12,8 @@ pub struct LoginState {
     is_preco: bool,
     /// The login to emit before the next command.
     next_login: Option<String>,
-    /// The login to emit after the current command, which changes the password.
+    /// The login with the new password, set while a password change is being translated. It becomes
+    /// `next_login` when that command is written.
     new_login: Option<String>,
 }
 
@@ -36,14 +37,16 @@ impl LoginState {
         self.is_preco && needs_login(command)
     }
 
-    /// Returns a shell guard, `[ A != B ] || `, that runs a command only if this user is logged in.
-    /// It is empty if that is already known, and `None` if another user or nobody is logged in.
+    /// Returns a shell prefix that makes a command run only if `name` is logged in with `role`. The
+    /// prefix `[ A != B ] || ` skips the command when the names differ. Returns an empty prefix if
+    /// the user is known to be logged in, and `None` if they are known not to be.
     pub fn condition(&self, role: &str, name: &ShellWord) -> Option<String> {
         let (_, own) = self.user.as_ref().filter(|(own, _)| *own == role)?;
         match (&own.value, &name.value) {
             (Some(own), Some(name)) => (own == name).then(String::new),
             _ if own.text() == name.text() => Some(String::new()),
-            // The names can only be compared at run time.
+            // At least one user name is a shell expansion, so the translated script has to compare
+            // them.
             _ => Some(format!("[ {} != {} ] || ", own.written, name.written)),
         }
     }

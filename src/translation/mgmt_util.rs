@@ -16,8 +16,8 @@ pub fn translate(
     let Lookup::Command(command) = find(name) else { return None };
     if !command.words.contains(&words.len()) {
         let usage = format!("The old tool expects {}.", command.usage());
-        // With no arguments, this might be the `key_mgmt_util` command of the same name, so return
-        // `None` instead of a usage error.
+        // Both tools have some command names in common. A command without arguments might be meant
+        // for `key_mgmt_util`, so return `None` instead of a usage error.
         return (!words.is_empty()).then_some(Err(usage));
     }
     equivalent(script, command.name, words).transpose()
@@ -161,7 +161,8 @@ fn written(words: &[ShellWord], at: usize) -> &str {
     words.get(at).map_or("", |word| &word.written)
 }
 
-/// The redirection for an optional output file.
+/// Returns ` > FILE`, where `FILE` is the argument at index `at`, or an empty string if that
+/// argument is missing.
 fn to_file(words: &[ShellWord], at: usize) -> String {
     words.get(at).map(|file| format!(" > {}", file.written)).unwrap_or_default()
 }
@@ -175,8 +176,9 @@ fn change_password(
     let is_preco = user_type == "PRECO";
     let role = if is_preco { "admin" } else { role(user_type)? };
     if new.is_none() {
-        // Prompted passwords are unknown, so a user's prompts share one shell variable. The
-        // password is changing, so retire that variable and let `password` allocate a new one.
+        // The old tool prompted for the new password. Passwords that a user types at a prompt
+        // normally map to one shell variable, but that one holds the old password. Stop it from
+        // matching, so that `password` creates another.
         let asked = (name.written.clone(), None);
         let old = script.passwords.values_mut().filter(|owner| **owner == asked);
         old.for_each(|owner| owner.1 = Some(String::new()));

@@ -36,19 +36,21 @@ use source::{SourceFile, TrailingData};
 
 #[derive(Debug)]
 pub struct Translation {
-    /// The translated script. It keeps the encoding of a shell script, and is UTF-8 otherwise.
+    /// The translated script. If the input was a shell script, this has the same encoding.
+    /// Otherwise it is UTF-8.
     pub text: Vec<u8>,
     /// The binary data after a shell script, which may be empty. `None` for other kinds of source.
     pub data: Option<TrailingData>,
     /// Whether the script contains TODO comments.
     pub needs_attention: bool,
-    /// A warning about the source's first typographic character, such as a curly quote, outside
-    /// comment lines.
+    /// A warning if the input contains a character that word processors substitute, such as a curly
+    /// quote. It reports the first affected line that isn't a comment.
     pub typography: Option<String>,
 }
 
-/// Translates a script or a recorded session. `users` maps user IDs to names. Each user ID gets a
-/// TODO unless `are_users_described` says that the users come from a cluster file.
+/// Translates the script or recorded session in `file`, looking up user IDs in `users`. Set
+/// `are_users_described` if `users` came from a cluster file. Otherwise the names are guesses, and
+/// each gets a TODO comment in the output.
 pub fn translate(
     file: &Path,
     users: &[InitialUser],

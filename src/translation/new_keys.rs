@@ -98,7 +98,8 @@ pub fn public_key(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String
     ))
 }
 
-/// The attributes that give a new key the same permitted uses as `key_mgmt_util` would.
+/// Returns the `cloudhsm-cli` attributes for a new key, such as `extractable=false`. They permit
+/// the same operations as on a key created by `key_mgmt_util`.
 pub fn attributes(flags: &Flags, class: Class, key_type: KeyType) -> Result<String, String> {
     let uses = initial_uses(class, key_type);
     let can = |attribute| match (class, key_type, attribute) {
@@ -140,7 +141,8 @@ pub fn options(script: &mut ScriptWriter<'_>, flags: &Flags, half: &str) -> Resu
     if flags.has("-id") {
         let note = "The old tool rejected a duplicate ID, but cloudhsm-cli allows it. Check first \
             that no key has this ID.";
-        // Use a TODO in a shell script: those are often rerun, which would create duplicate IDs.
+        // Shell scripts are often rerun, which would create duplicate IDs, so they get a TODO
+        // rather than a plain comment.
         if script.is_for_shell { script.add_todo(note) } else { script.note(note) }
     }
     if flags.has("-u") {

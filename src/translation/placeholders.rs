@@ -38,8 +38,8 @@ pub fn are_in(command: &str) -> bool {
     ANY.as_ref().is_some_and(|pattern| pattern.is_match(before_heredoc))
 }
 
-/// Whether a translated command has a placeholder as a literal value, such as `'<user>'` or
-/// `'$USER_NAME'`.
+/// Returns whether a placeholder is left in a translated command. This includes an uppercase
+/// variable in single quotes, such as `'$USER_NAME'`, which the shell wouldn't expand.
 pub fn remain_in(command: &str) -> bool {
     let is_variable = |text: &str| {
         let name = text.strip_prefix('$').unwrap_or_default().trim_matches(['{', '}']);
@@ -63,8 +63,8 @@ impl Variables {
         self.assigned.extend(words.filter(|word| is_variable_name(word)).map(str::to_owned));
     }
 
-    /// Escapes an SDK 3 command for a here-document, replacing each placeholder with a variable. An
-    /// existing `$` starts a variable only if that variable is a whole word.
+    /// Escapes an SDK 3 command for a here-document, replacing each placeholder with a variable. A
+    /// word that is just a variable, such as `$PIN`, is kept, but the `$` in `pa$word` is escaped.
     pub fn heredoc_line(&mut self, line: &str) -> String {
         let Some(pattern) = NAMED.as_ref() else { return escaped(line) };
         let marked = pattern.replace_all(line, |found: &Captures<'_>| {

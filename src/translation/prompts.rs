@@ -11,12 +11,14 @@ pub fn after_prompt(line: &str) -> Option<&str> {
     prompt::after_any(line).or_else(|| after_other_prompt(line))
 }
 
-/// Classifies the lines of a session, recognizing informal prompts as well as the SDK 3 tools' own.
+/// Classifies the lines of a session. Besides the SDK 3 tools' own prompts, this recognizes ones
+/// that people write by hand, such as `> ` and `cloudhsm> `.
 pub fn lines(source: &Recording) -> impl Iterator<Item = LineKind> {
     source.kinds().map(|line| match &line {
         LineKind::Output(text) => match after_prompt(text) {
             Some(typed) => LineKind::Prompt(typed.to_owned()),
-            // Don't mistake a command for output just because it has typographic characters.
+            // Word processors substitute characters such as curly quotes, which can hide a prompt
+            // or command name. Check again with their plain equivalents.
             None if after_prompt(&as_typed(text)).is_some() => LineKind::Prompt(text.clone()),
             None => line,
         },
@@ -61,7 +63,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn tool_prompts_informal_prompts_and_bullets_are_recognized() {
+    fn command_is_found_after_real_prompt_handwritten_prompt_or_bullet() {
         for line in [
             "Command:  listUsers", "aws-cloudhsm>listUsers", "server 0>listUsers", "> listUsers",
             "cloudhsm> listUsers", "* Command: listUsers", "- command:  listUsers", "3. listUsers",

@@ -4,11 +4,12 @@
 use super::{command_names, prompts};
 use crate::shell::input::secrets::MASK;
 
-/// The TODO for lines that may or may not be commands.
+/// The text of the TODO comment that the translated script gets above lines that might be commands.
 pub const UNCLEAR: &str = "kmu can't tell whether the following lines are commands for the shell, \
     for an old tool, or neither. Translate or uncomment those that must run.";
 
-/// Shell keywords and programs whose arguments can be any words, so that they may read like prose.
+/// Shell keywords and programs that can take ordinary words as arguments. A line that starts with
+/// one, such as `echo all is done.`, can look like a sentence.
 const SHELL_WORDS: &str = "aws case cat cd cp do docker echo else for git grep if kubectl logger ls mkdir \
                            mv printf read rm set ssh sudo touch unset until while";
 
@@ -29,7 +30,8 @@ const FIRST_WORDS: &str = "add after afterwards before change check create delet
 
 const FUNCTION_WORDS: &str = "and are for from into is of on our that the this to with your";
 
-/// English articles and prepositions that are also common in commands.
+/// Short words that suggest a sentence. Unlike `FUNCTION_WORDS`, they don't rule out a shell
+/// command, because commands such as `for x in a b` use them too.
 const SHORT_WORDS: &str = "a an as in";
 
 /// Whether a line is a title, its underline, or a sentence that doesn't give a command to run.
@@ -45,7 +47,8 @@ pub fn is_prose(line: &str) -> bool {
         && !quotes_tool_command(line)
 }
 
-/// Whether a line quotes an SDK 3 command with arguments in backticks.
+/// Returns whether a line has a backtick code span that holds both an SDK 3 command and its
+/// arguments, such as `deleteKey -k 7`.
 pub fn quotes_tool_command(line: &str) -> bool {
     line.split('`').skip(1).step_by(2).any(|code| code.contains(' ') && is_tool_command(code))
 }
@@ -136,7 +139,8 @@ pub fn comment(line: &str) -> String {
     if line.starts_with('#') { line } else { format!("# {line}") }
 }
 
-/// Masks the passwords in the commands that a line quotes.
+/// Replaces the passwords with asterisks wherever a line mentions a command that takes one, as in
+/// "Run createUser CU bob secret".
 pub fn masked(line: &str) -> String {
     let mut words: Vec<_> = line.split(' ').collect();
     let positions: Vec<_> = (0..words.len()).filter(|at| !words[*at].is_empty()).collect();
@@ -169,7 +173,8 @@ pub fn is_variable_name(text: &str) -> bool {
         && text.chars().all(|it| it.is_ascii_alphanumeric() || it == '_')
 }
 
-/// Whether something follows a prompt such as `Command:`. A bullet alone isn't a prompt.
+/// Returns whether a line is an SDK 3 tool's prompt, such as `Command:`, followed by input. Unlike
+/// in `prompts::after_prompt`, a list bullet or a bare `>` doesn't count as a prompt.
 fn has_tool_prompt(line: &str) -> bool {
     let line = prompts::after_bullet(line).unwrap_or(line);
     prompts::after_prompt(line).is_some_and(|typed| !typed.trim().is_empty())
@@ -209,14 +214,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn sentence_that_quotes_a_whole_command_is_not_prose() {
+    fn is_prose_is_false_for_sentence_with_command_and_arguments_in_backticks() {
         assert!(is_prose("The `createUser` command asks for confirmation."));
         assert!(!is_prose("Add the user with `createUser CU carol <password>` and confirm."));
         assert!(!is_prose("Then run `deleteKey -k 7`."));
     }
 
     #[test]
-    fn comments_mask_passwords_but_keep_placeholders_and_prose() {
+    fn commenting_out_a_line_masks_passwords_but_not_placeholders_or_other_words() {
         for (line, expected) in [
             ("# loginHSM -u CU -s bob  -p secret", "# loginHSM -u CU -s bob  -p ********"),
             ("Run createUser CU bob secret next", "# Run createUser CU bob ******** next"),

@@ -20,7 +20,8 @@ const HANDLE_PREFIXES: [(&str, &str); 3] = [
     ("private key handle: ", ".data.private_key"),
 ];
 
-/// A recording's `# NAME:` settings that perform setup, which the new script would also need.
+/// The names of the `# NAME:` settings in a recording that prepare for its replay, such as
+/// `# file:`. Each gets a TODO, because the translated script needs the same preparation.
 const PREPARATIONS: [&str; 3] = ["before", "file", "hex"];
 
 /// A recording's `# NAME:` settings that only affect how the session is replayed.
@@ -28,7 +29,8 @@ const REPLAY_SETTINGS: [&str; 4] = ["kmu", "cluster", "exact", "copy"];
 
 /// One command or comment from a transcript.
 enum Step {
-    /// A tool command, with the handle and JSON path of each key that it created.
+    /// An SDK 3 command, and the keys that it created. Each key has its recorded handle and its
+    /// JSON path in `cloudhsm-cli` output, such as `.data.key`.
     Command(String, Vec<(String, &'static str)>),
     Shell(String),
     /// A comment for the new script, including its leading `#`.
@@ -37,7 +39,8 @@ enum Step {
     Todo(String, String),
 }
 
-/// Translates the commands. Where a later command uses a new key, a variable holds its reference.
+/// Translates the commands of a recorded session into `script`. If a later command uses a newly
+/// created key, the script saves that key's `key-reference` in a shell variable.
 pub fn translate(script: &mut ScriptWriter<'_>, source: &Recording) {
     let is_recording =
         source.kinds().any(|line| matches!(line, LineKind::Comment(name, _) if name == "kmu"));
@@ -110,8 +113,8 @@ fn steps(source: &Recording, is_recording: bool) -> Vec<Step> {
     steps
 }
 
-/// Handles a declined confirmation by replacing the command at `latest` with a comment. Does
-/// nothing if that command doesn't ask for confirmation.
+/// Replaces the most recent command, `steps[latest]`, with a comment because the user answered `n`
+/// when asked to confirm it. Does nothing if that command doesn't ask for confirmation.
 fn decline(steps: &mut [Step], latest: Option<usize>) {
     if let Some(step) = latest.and_then(|at| steps.get_mut(at))
         && let Step::Command(command, _) = step
@@ -122,7 +125,8 @@ fn decline(steps: &mut [Step], latest: Option<usize>) {
     }
 }
 
-/// Classifies the text after a `$` prompt as a shell command or a TODO.
+/// Converts the text after a `$` prompt into a step. If it can't be run as a shell command, e.g.
+/// because it has a placeholder, it is commented out under a TODO.
 fn dollar_step(command: &str, is_in_shell: bool) -> Step {
     let program = command.split(' ').next().unwrap_or_default();
     let todo =
@@ -148,7 +152,8 @@ fn text_step(line: &str, is_in_shell: bool) -> Option<Step> {
     if let Some(command) = item.strip_prefix("$ ") {
         return Some(dollar_step(command.trim(), is_in_shell));
     }
-    // Treat indented text as output: the tools indent their usage messages, which quote commands.
+    // The SDK 3 tools indent their usage messages, which contain example commands. Treat indented
+    // text as output, so that those examples aren't flagged as commands.
     let is_output = !is_in_shell && line.starts_with([' ', '\t']);
     let is_command = !is_output && session_tool(text).is_none() && prose::may_be_command(text);
     let comment = prose::comment(line.trim_end());

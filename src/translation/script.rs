@@ -1,4 +1,5 @@
-//! Accumulates the translated script, along with what is known about the original.
+//! Builds the translated script, and tracks the state that carries over between commands, such as
+//! key handles, password variables and who is logged in.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::path::Path;
@@ -10,8 +11,9 @@ use kmu_hsm::settings::InitialUser;
 
 const TODO: &str = "TODO: ";
 
-/// Added to scripts that don't log in, so that they exit unless the environment has credentials.
-/// Not used if the source is a shell script.
+/// Shell lines that exit unless the `cloudhsm-cli` credentials are set in the environment. They are
+/// added if a command needs a login and none came before it, except when translating a shell
+/// script.
 const REQUIRE_LOGIN: &str =
     ": \"${CLOUDHSM_ROLE:?Set it first}\"\n: \"${CLOUDHSM_PIN:?Set it first}\"\n";
 
@@ -24,18 +26,20 @@ pub struct ScriptWriter<'a> {
     pub users: &'a [InitialUser],
     /// Maps old key handles to the shell variables that hold their key references.
     pub references: HashMap<String, String>,
-    /// Identifies the current source line in messages, such as "Line 3 of the old script".
+    /// The position in the file being translated, for use in messages, such as "Line 3 of the old
+    /// script".
     pub line: Option<String>,
-    /// Whether the source is a shell script.
+    /// Whether the commands being translated are part of a shell script.
     pub is_for_shell: bool,
-    /// Whether the source is a runbook, a list of commands or a pasted transcript. These may
-    /// contain placeholders, and their comments are kept.
+    /// Whether a person put the input together, as with a runbook, a list of commands or a pasted
+    /// transcript. Such input may contain placeholders, and its comments are kept.
     pub is_handwritten: bool,
     /// The variables that stand for a runbook's placeholders.
     pub placeholders: BTreeSet<String>,
     /// Whether the users come from a cluster file rather than kmu's default cluster.
     pub are_users_described: bool,
-    /// Maps each password variable to its user and the password in the source, if any.
+    /// Maps each password variable, such as `BOB_PASSWORD`, to the user name and the literal
+    /// password that it replaces. The password is `None` if the original script doesn't give it.
     pub passwords: BTreeMap<String, (String, Option<String>)>,
     pub login_state: LoginState,
     /// Whether the new script already sets the login variables or checks that they are set.
@@ -77,8 +81,8 @@ impl<'a> ScriptWriter<'a> {
         self.comments.push(comment.to_owned());
     }
 
-    /// Notes that an output file's format has changed. In a shell script this is a TODO, because
-    /// other commands may read the file.
+    /// Adds a comment that an output file's format has changed. When translating a shell script,
+    /// the comment is marked as a TODO, because other commands in the script may read the file.
     pub fn warn_of_file(&mut self, text: &str) {
         if self.is_for_shell { self.add_todo(text) } else { self.note(text) }
     }
@@ -94,8 +98,8 @@ impl<'a> ScriptWriter<'a> {
         std::mem::take(&mut self.comments)
     }
 
-    /// Discards the pending comments of an untranslated command, so that a later command can emit
-    /// them again.
+    /// Discards the comments queued for a command that turned out to be untranslatable. They no
+    /// longer count as written, so a later command can still get the same notes.
     pub fn forget_comments(&mut self) {
         for comment in self.take_comments() {
             self.emitted.remove(comment.strip_prefix(TODO).unwrap_or(&comment));
@@ -116,7 +120,7 @@ impl<'a> ScriptWriter<'a> {
         }
     }
 
-    /// Writes a command, or only its comments if it is empty.
+    /// Writes the queued comments, followed by `command` unless it is an empty string.
     pub fn write_command(&mut self, command: &str) {
         if command.is_empty() {
             return self.write_comments("");
@@ -176,7 +180,8 @@ impl<'a> ScriptWriter<'a> {
     }
 }
 
-/// Wraps a comment. One that was copied from the source with its `#` stays on one line.
+/// Formats `comment` as wrapped, indented `#` lines. If it already starts with `#`, it came from
+/// the original script and isn't wrapped.
 pub fn comment_lines(comment: &str, indent: &str) -> String {
     // Replace control characters, because text after a newline would run as a command.
     let comment = comment.replace(char::is_control, " ");

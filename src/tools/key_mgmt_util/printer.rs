@@ -1,4 +1,4 @@
-//! Prints a command's replies as text, or collects them into its JSON object.
+//! Prints a command's replies as text or, in JSON mode, as one JSON object per command.
 
 use super::context::Presenter;
 use super::output::varying::without_key_material;
@@ -15,8 +15,9 @@ pub struct Printer {
     record: json::JsonRecord,
     /// Hints to print on standard error after the JSON object.
     details: Vec<Hint>,
-    /// True if the caller should print the hint on how to log in. That hint may contain a password,
-    /// so JSON output gets a generic one instead.
+    /// Whether a request failed because no user is logged in, in which case the caller prints a
+    /// hint on how to log in. This isn't set in JSON mode, because that hint may contain a
+    /// password.
     pub(super) needs_login: bool,
 }
 
@@ -25,8 +26,8 @@ impl Printer {
         Self { output, ..Self::default() }
     }
 
-    /// In JSON mode, prints the command's object and the deferred hints. `name` is the first word
-    /// of the command line.
+    /// In JSON mode, prints the collected replies as one object, and then their hints on standard
+    /// error. `name` is the first word of the command line.
     pub fn finish(self, name: Option<&Word>, outcome: Outcome, console: &mut dyn Console) {
         if console.presentation().is_json() {
             console.print(&self.record.finish(name, outcome));

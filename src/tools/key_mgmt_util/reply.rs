@@ -21,23 +21,27 @@ pub enum Reply {
     HelpTable,
     /// The named command's help, plus its flags' valid values and an example.
     ExtendedHelp(&'static str),
-    /// An unknown command: prints the help table, with this hint on standard error.
+    /// The command name wasn't recognized. Holds a hint for standard error. The text output is the
+    /// list of commands, unless brief help is enabled.
     UnknownCommand(String),
-    /// Usage errors, followed by the named command's help.
+    /// A command's name and its usage errors. The text output is the errors followed by the
+    /// command's help.
     Usage(&'static str, Usage),
-    /// The usage errors of a command that first queries the partition's FIPS state, and the status
-    /// of that query, which failed.
+    /// The command failed to query the partition's FIPS state. Holds the usage errors to print
+    /// first, and the status of the failed query.
     PartitionQueryFailed(Usage, Status),
     /// Hints about the values that probably caused the command to fail.
     Hints(Vec<String>),
-    /// A hint on how to fix an error that the client itself reported.
+    /// A hint for standard error on how to fix an error that came from `key_mgmt_util` rather than
+    /// from the HSM.
     Advice(Hint),
     /// The reason why a command line was rejected. Text output prefixes it with `Error: `.
     Rejected(String),
     /// An error message template and its values: `{i}` is the indent, and each `{}` is the next
     /// value. In JSON, it appears in `messages`.
     Error(&'static str, Vec<String>),
-    /// Like `Error`, but the command continues.
+    /// A warning that doesn't stop the command. Holds a format string and its values, as `Error`
+    /// does.
     Warn(&'static str, Vec<String>),
     /// The name of an API call, and its status.
     Returned(&'static str, Status),
@@ -46,7 +50,8 @@ pub enum Reply {
     /// Ctrl-C interrupted the wait for a key to replicate.
     WaitEnded,
 
-    /// The name of a login or logout call, and its status.
+    /// The result of logging in or out. Holds the API call's name, such as `Cfm3LoginHSM`, and its
+    /// status.
     LoginReturned(&'static str, Status),
     /// The type of the user who is logged in.
     LoginStatus(Option<UserType>),
@@ -55,12 +60,12 @@ pub enum Reply {
 
     /// The result of key pair generation, and whether attestation passed, if it was requested.
     KeyPairGenerated(Answer<KeyPair>, Option<bool>, PairAlgorithm),
-    /// Repeats a key pair's handles after it has replicated to enough nodes.
+    /// The handles of a new key pair, printed a second time once the pair has reached enough nodes.
     KeyPairHandles(KeyPair),
     KeyCreated(KeyCreated),
     /// The result of an import, the last step reached, and whether the key was wrapped locally.
     KeyImported(KeyCreated, ImportStep, bool),
-    /// The result of `unWrapKey` for a key without a header, and the last step reached.
+    /// The result of `unWrapKey -noheader`, and the last step of the import that it reached.
     BareKeyUnwrapped(KeyCreated, ImportStep),
     /// The length of an imported private key in PKCS#8, in bytes.
     BerLength(usize),
@@ -79,14 +84,16 @@ pub enum Reply {
     MaskedObjectExtracted(Status, PathBuf),
     HostWrapped(HostWrapped),
     FakePemWritten(FakePem),
-    /// A file, and what `IsValidKeyHandlefile` found in it.
+    /// The result of `IsValidKeyHandlefile`: the file's path, and whether it holds a valid key
+    /// handle.
     HandleFileExamined(PathBuf, ValidHandle),
     /// The result of `sign`, and its output file.
     Signed(Status, PathBuf),
     Verified(Answer<Verdict>),
-    /// Repeats a key's handle after it has replicated to enough nodes.
+    /// The handle of a new key, printed a second time once the key has reached enough nodes.
     KeyHandle(KeyOrigin, Handle),
-    /// The cluster has fewer nodes than `-min_srv`. Holds the number of nodes that have the key.
+    /// A key was created successfully, but `-min_srv` is larger than the cluster. Holds the number
+    /// of nodes that the key was created on.
     TooFewServers(usize),
     Polled(Polled),
     /// A key didn't reach this many nodes before the timeout or Ctrl-C, and is being deleted.
@@ -104,7 +111,7 @@ pub enum Reply {
     KeyInfo(Answer<KeyInfo>),
 
     AttributesRead(AttributesRead),
-    /// The `setAttribute` prompt for a Boolean value.
+    /// The question that `setAttribute` prints to ask for a Boolean attribute's value.
     AskBoolean,
     AskPassword,
     /// The input at the `setAttribute` prompt is missing or not a number.
@@ -161,13 +168,14 @@ pub struct HostWrapped {
 pub enum FakePem {
     /// The key handle was written to this file.
     Written(PathBuf),
-    /// The file can't be written. Holds the reason.
+    /// The output file couldn't be opened or written. Holds the error message.
     NotOpened(String),
     /// A key attribute that the fake PEM file needs can't be read or has an unusable value.
     NoAttribute,
     /// The key isn't an RSA or EC private key.
     WrongKey,
-    /// The key is on a binary or Edwards curve, which fake PEM doesn't support.
+    /// The key is on a curve that fake PEM files don't support. This covers Edwards curves as well
+    /// as binary ones.
     BinaryCurve,
 }
 
@@ -175,18 +183,19 @@ pub enum FakePem {
 pub enum ValidHandle {
     /// The file cannot be opened.
     NotOpened,
-    /// The file holds no RSA private key.
+    /// No RSA private key could be parsed from the file.
     NotRead,
     /// The file holds actual key material rather than a handle.
     RealKey,
-    /// The file holds the handle of a private key that is visible to the user.
+    /// The checked file is a fake PEM file, and this key handle in it refers to a private key that
+    /// the user can see.
     Known(u32),
-    /// The file's handle doesn't refer to a private key that is visible to the user, or the key
-    /// search failed.
+    /// The checked file is a fake PEM file, but this key handle in it doesn't refer to a private
+    /// key that the user can see. Also used if the search for the key failed.
     Unknown(u32),
 }
 
-/// Identifies the command that generated a key pair.
+/// The algorithm of a generated key pair.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PairAlgorithm {
     Ecc,
@@ -194,7 +203,8 @@ pub enum PairAlgorithm {
     Dsa,
 }
 
-/// Identifies the command that created a single key.
+/// How a key was created, which determines the wording of the output. Generated key pairs use
+/// `PairAlgorithm` instead.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum KeyOrigin {
     GenerateSymmetric,
@@ -238,7 +248,8 @@ pub struct AttributesRead {
     /// The command's status, which also reflects a failure to write the output file.
     pub status: Status,
     pub dump: Option<AttributeDump>,
-    /// Whether the size and value attestations passed. Empty if they weren't requested.
+    /// Whether each attestation check passed: first for the request that reads the size, then for
+    /// the one that reads the value. Empty if attestation wasn't requested.
     pub attestations: Vec<bool>,
     pub file: PathBuf,
     pub written: bool,
@@ -323,8 +334,9 @@ impl Reply {
         }
     }
 
-    /// Returns the request status that this reply reports, if any. Returns `None` for
-    /// `PartitionQueryFailed`, `LoginStatusFailed` and `Polled`, although they hold one.
+    /// Returns the status of the request that this reply reports, if any. The statuses in
+    /// `PartitionQueryFailed`, `LoginStatusFailed` and `Polled` aren't returned, so they don't
+    /// produce hints, and a failed poll doesn't count as a failure.
     pub fn status(&self) -> Option<&Status> {
         Some(match self {
             Self::Returned(_, status)
@@ -356,7 +368,7 @@ impl Reply {
     }
 }
 
-/// Suggests a fix for return codes whose own message doesn't.
+/// Returns a hint on how to fix the error `code`, such as "log in first", if there is one.
 fn advice(code: ReturnCode) -> Option<Hint> {
     let with_command = |text, command| Some(Hint::with_command(text, command));
     let text = match code {

@@ -105,8 +105,9 @@ pub fn run(start: &Start, input: InputMode, indent: Option<Indent>) -> io::Resul
     Ok(start.end(ended, &opened.cluster))
 }
 
-/// Logs in before the first command if `--login` was given, or as `KMU_USER` if a `singlecmd` has
-/// no `loginHSM` of its own. Returns the completed login only for `--login`.
+/// Performs the automatic login, if any, before the first command. With `--login`, returns the
+/// details of that login. Otherwise returns `None`, after trying `KMU_USER` for a `singlecmd` that
+/// doesn't start with `loginHSM`.
 fn log_in(
     start: &Start,
     input: &InputMode,

@@ -6,7 +6,8 @@ use crate::shell::input::secrets::Secrecy;
 use crate::shell::input::words::Word;
 use kmu_hsm::user::PASSWORD_LENGTH;
 
-/// Classifies each word as plain, secret or suspect. Returns `None` if the line isn't a command.
+/// Classifies each word of a command line as safe to show (`Plain`), a password (`Secret`), or
+/// possibly a misplaced password (`Suspect`). Returns `None` if the line isn't a command.
 pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
     let (name, rest) = words.split_first()?;
     let mut found = vec![Secrecy::Plain];
@@ -17,8 +18,9 @@ pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
         return Some(found);
     }
     let command = commands::find(name)?;
-    // A command without a password flag is safe to show, with two exceptions: a word looks like a
-    // password flag, or the command takes no arguments, so any word could be a stray password.
+    // If the command takes no password, the line is normally safe to show. It still needs checking
+    // if a word looks like a password flag, such as `-psecret`, or if the command has no flags at
+    // all, since any argument could then be a stray password.
     if !command.takes_secret()
         && !command.flags.is_empty()
         && !rest.iter().any(|word| command.flag(word).is_none() && is_like_secret_flag(word))
@@ -44,7 +46,8 @@ pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
     Some(found)
 }
 
-/// Replaces a `-p` that has no value with `-hpswd`, in a command that has both flags.
+/// Replaces a `-p` that has no value with `-hpswd`, which prompts for the password. Returns `None`
+/// if there is no such `-p`, or if the command doesn't support `-hpswd`.
 pub fn asking_for_password(mut words: Vec<Word>) -> Option<Vec<Word>> {
     let command = commands::find(words.first()?)?;
     let hidden = command.flag("-hpswd")?.declaration().name;
@@ -80,7 +83,7 @@ mod tests {
     use crate::shell::input::secrets::{kept, masked, mistyped};
 
     #[test]
-    fn masking_hides_password_and_rejects_lines_that_might_leak_one() {
+    fn masked_hides_password_or_returns_none_if_one_might_leak() {
         for (line, expected) in [
             ("loginHSM -u CU -p my_secret -s 'a b'", "loginHSM -u CU -p ******** -s 'a b'"),
             ("loginHSM -p 'two words' -s x", "loginHSM -p ******** -s x"),

@@ -200,7 +200,7 @@ mod tests {
     }
 
     #[test]
-    fn login_length_counts_only_a_leading_login_before_a_command() {
+    fn login_length_is_zero_unless_line_starts_with_login_followed_by_command() {
         let tool = tool();
         let length = |line: &str| tool.login_length(&words::split(line).unwrap());
         assert_eq!(length("loginHSM -u CU -s a -p b findKey -l x"), 7);
@@ -209,8 +209,8 @@ mod tests {
         assert_eq!(length("findKey -l loginHSM -u CU -s a -p b c"), 0);
     }
 
-    /// Generates mostly real command names, flags and values, so that random lines get past
-    /// parsing.
+    /// Generates one word of a random command line. Four times out of five it is a command name, a
+    /// flag or a plausible value, so that some lines get past parsing.
     fn word() -> impl Strategy<Value = String> {
         let names = commands::COMMANDS.iter().flat_map(|command| command.names.to_vec());
         let flags = commands::COMMANDS
@@ -221,7 +221,7 @@ mod tests {
             .chain([
                 "0", "1", "2", "6", "7", "512", "-1", "99999999999999999999", "CU", "/dev/null",
             ])
-            // `-min_srv` could wait forever, and `-out` would write files.
+            // Leave out `-min_srv`, which could wait forever, and `-out`, which would write files.
             .filter(|word| !["-min_srv", "-out"].contains(word))
             .collect();
         prop_oneof![4 => proptest::sample::select(known).prop_map(str::to_owned), 1 => "\\PC{0,12}"]

@@ -20,7 +20,8 @@ use crate::translation::word::ShellWord;
 
 const JSON: &str = "The output is now JSON. Update the commands that parse it.";
 
-/// For some SDK 3 commands, the `jq` path to the key references in the replacement's output.
+/// SDK 3 commands that print key handles, each with the `jq` path to the key references in the
+/// output of its `cloudhsm-cli` equivalent.
 const HANDLES: [(&str, &str); 6] = [
     ("findKey", ".data.matched_keys[]?[\"key-reference\"]"),
     ("genSymKey", ".data.key[\"key-reference\"]"),
@@ -76,7 +77,7 @@ struct CallTranslator<'a, 's, 'u> {
     /// The variables and functions that expand to the start of a tool call, by name.
     aliases: HashMap<String, InvocationKind>,
     is_done: Vec<bool>,
-    /// Whether the TODO about `set -e` has been added. It is added only once.
+    /// Whether the translated script already has `ERREXIT_TODO`, which is added at most once.
     has_warned: bool,
 }
 
@@ -141,7 +142,8 @@ impl CallTranslator<'_, '_, '_> {
         let start = invocations::read(self.script, &words, &self.aliases);
         let comments = self.script.take_comments();
         let Ok(Some(start)) = start else { return };
-        // The configuration file of cloudhsm_mgmt_util has no equivalent.
+        // Allow one extra word after `cloudhsm_mgmt_util` for its configuration file. It is
+        // dropped, because `cloudhsm-cli` has no such argument.
         let has_file = start.kind == InvocationKind::Program(LegacyTool::Users);
         if !(start.length..=start.length + usize::from(has_file)).contains(&words.len()) {
             return;
@@ -161,14 +163,16 @@ impl CallTranslator<'_, '_, '_> {
         }
     }
 
-    /// Adds a TODO wherever a variable that holds a tool's command prefix is assigned something
-    /// else. Skips values that disable the calls, name a tool, or already have an edit.
+    /// Adds a TODO where a variable that is used to run an SDK 3 tool, such as `$KMU`, is assigned
+    /// a value that wasn't translated. Skips values that name one of the tools, and no-ops such as
+    /// `true`.
     fn mark_variables(&mut self) {
         for at in self.tree.all("variable_assignment") {
             let Some(value) = self.tree.after(at + 1).next() else { continue };
             let position = self.tree.start(value);
             let text = self.tree.text(value).trim_matches(['"', '\'']);
-            // These values are typically assigned to disable the tool calls, as in a dry run.
+            // A script can set the variable to one of these values to skip running the tool, as in
+            // `KMU=echo` for a dry run.
             let is_off = ["", "echo", ":", "true"].contains(&text);
             let is_used = self.aliases.contains_key(self.tree.name(at));
             if is_used && !is_off && !invocations::names_tool(text) && !self.edits.has(position) {
@@ -259,7 +263,8 @@ impl CallTranslator<'_, '_, '_> {
             Ok(new) => start.login.clone() + &new.replacen("cloudhsm-cli", &start.program, 1),
             Err(reason) => return self.leave(at, &reason),
         };
-        // A command that redirects its output to a file leaves nothing for later commands to parse.
+        // If the new command redirects its output to a file, there is no output for a pipeline or
+        // `$(…)` to read, so the code that parses it isn't translated below.
         let writes = new.contains(" > ");
         let prints = !writes && new != "true";
         let new = command_lines(&new, self.tree.indent(self.tree.start(at)));
@@ -297,7 +302,8 @@ impl CallTranslator<'_, '_, '_> {
         words: &[ShellWord],
     ) {
         let is_translated = self.try_session(at, tool, start, words);
-        // If the call names the tool directly, `mentions::mark` adds the TODO.
+        // An untranslated session needs a TODO. `mentions::mark` adds one where the tool's name
+        // appears, so add one here only if the tool is run through a variable or function.
         let is_named =
             words[..start.length].iter().any(|word| invocations::names_tool(&word.written));
         if !is_translated && !is_named {
@@ -305,7 +311,8 @@ impl CallTranslator<'_, '_, '_> {
         }
     }
 
-    /// Returns true if the session was translated or got a TODO that explains why it wasn't.
+    /// Tries to replace an SDK 3 tool and the commands on its standard input with `cloudhsm-cli`
+    /// commands. Returns true if it did, or if it added a TODO that explains why it couldn't.
     fn try_session(
         &mut self,
         at: usize,
@@ -314,7 +321,8 @@ impl CallTranslator<'_, '_, '_> {
         words: &[ShellWord],
     ) -> bool {
         let tree = self.tree;
-        // The configuration file of cloudhsm_mgmt_util has no equivalent.
+        // Give up if the tool has arguments, other than the configuration file of
+        // `cloudhsm_mgmt_util`, which `cloudhsm-cli` doesn't need.
         if words.len() - start.length > usize::from(tool == LegacyTool::Users)
             || !start.takes_variables
         {
@@ -353,8 +361,9 @@ impl CallTranslator<'_, '_, '_> {
         true
     }
 
-    /// Adds a TODO if another command reads the output, which is now JSON. If `command` printed
-    /// handles, the TODO says how to extract them.
+    /// Adds a TODO if the script reads the output of the command at `at`, because `cloudhsm-cli`
+    /// prints JSON instead of text. If the SDK 3 `command` printed handles, the TODO shows how to
+    /// extract them.
     fn explain_output(&mut self, at: usize, consumer: &Consumer, command: &str) {
         if *consumer == Consumer::Nobody {
             return;
@@ -378,13 +387,14 @@ impl CallTranslator<'_, '_, '_> {
         self.edits.add_todo(self.tree.start(at), reason);
     }
 
-    /// Inserts the comments collected while translating the command at node `at` above it.
+    /// Moves the comments queued in `script` to just above the command at node `at`.
     fn explain(&mut self, at: usize) {
         self.edits.explain(self.tree.start(at), self.script.take_comments());
     }
 
-    /// Replaces a command, keeping its variable assignments and redirections. For a session, the
-    /// assignments and `input` are removed, because `new` already includes them.
+    /// Replaces the command at node `at` with `new`, keeping its variable assignments and
+    /// redirections. If the tool read its commands from standard input, pass that as `input`. The
+    /// input and the assignments are then removed, because `new` already includes them.
     fn replace_command(&mut self, at: usize, new: &str, input: Option<&SessionInput>) {
         let tree = self.tree;
         let (mut before, mut after) = (String::new(), String::new());

@@ -67,7 +67,7 @@ pub fn brief_help(vendor: Vendor, width: usize) -> String {
     text
 }
 
-/// The width of the brief help in a wide window and in recordings.
+/// The maximum line width of the brief help, however wide the terminal is.
 const MAX_WIDTH: usize = 79;
 
 fn row(name: &str, summary: &[&str]) -> String {
@@ -106,7 +106,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn brief_help_lists_every_command_and_fits_in_80_by_24() {
+    fn brief_help_lists_every_command_and_fits_on_an_80_by_24_screen() {
         let help = brief_help(Vendor::Azure, usize::MAX);
         assert!(COMMANDS.iter().all(|command| help.contains(command.name())), "{help}");
         // Leave one line of a 24-line screen for the next prompt.

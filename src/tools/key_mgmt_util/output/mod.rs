@@ -62,10 +62,12 @@ pub struct OutputFormat {
     firmware: Firmware,
     vendor: Vendor,
     indent: Indent,
-    /// True to shorten the help: the command list fits on one screen and isn't printed for an
-    /// unknown command, and usage errors point to `-h` instead of printing it.
+    /// Whether to print less help. If set, the command list fits on one screen and isn't printed
+    /// after an unknown command, and a usage error suggests `-h` instead of showing the command's
+    /// help.
     is_brief: bool,
-    /// True for Alibaba's client, which doesn't have the "verifition" typo.
+    /// Whether to imitate Alibaba's client. Its `verify` command prints "verification" where AWS's
+    /// client has the typo "verifition".
     is_alibaba: bool,
     /// Whether kmu's extensions, `@LABEL` and `$` commands, are accepted. False when kmu runs under
     /// a real tool's name.
@@ -82,7 +84,8 @@ impl OutputFormat {
     /// The prompt, which is the same in every dialect.
     pub const PROMPT: &'static str = "\nCommand:  ";
 
-    /// Selects the output format of the cluster's client. `indent` overrides that client's default.
+    /// Creates the output format that matches the client for `firmware` and `vendor`. If `indent`
+    /// is `None`, that client's usual indentation is used.
     pub fn new(firmware: Firmware, vendor: Vendor, indent: Option<Indent>) -> Self {
         let indent = indent.unwrap_or(match firmware {
             Firmware::First => Indent::Blanks,
@@ -103,8 +106,8 @@ impl OutputFormat {
         Self { is_alibaba, is_extended: name.is_none(), ..self }
     }
 
-    /// The kmu options that a replay needs to reproduce this output format, excluding the session
-    /// options.
+    /// Returns the `--brief-help` and `--program` options, if any, that a recording needs so that
+    /// its replay uses this output format.
     pub fn recorded_options(self) -> impl Iterator<Item = String> {
         let brief = self.is_brief.then(|| String::from("--brief-help"));
         let program = if self.is_alibaba { ALIBABA_NAME } else { "key_mgmt_util" };
@@ -137,7 +140,8 @@ impl OutputFormat {
         }
     }
 
-    /// The text that the program prints before its first request.
+    /// Returns the first lines of the startup output, which are printed whether or not the cluster
+    /// is reachable.
     fn first_lines(self) -> String {
         let version = match (self.firmware, self.vendor) {
             (Firmware::Later, Vendor::Azure) => AZURE_VERSION,
@@ -224,7 +228,8 @@ impl OutputFormat {
         files::names_unreadable_file(line)
     }
 
-    /// The real tool's error for unrecognized command-line arguments.
+    /// Renders the error that `key_mgmt_util` prints for unknown command-line arguments. In text
+    /// format it follows the startup output, which can include the FIPS `state`.
     pub fn unknown_mode(&self, state: FipsState, format: Format) -> String {
         if format == Format::Json {
             return json::failure(None, "Unknown commandline arguments.");

@@ -217,7 +217,8 @@ fn usage_help(s: Style, name: &str, usage: &Usage) -> String {
     render_for_command(name, |command| help::render(s, command))
 }
 
-/// Applies `text` to the named command. Returns an empty string if there is no such command.
+/// Looks up the command called `name` and renders it with `text`. Returns an empty string if there
+/// is no such command.
 fn render_for_command(name: &str, text: impl FnOnce(&'static Command) -> String) -> String {
     find(name).map_or_else(String::new, text)
 }

@@ -1,4 +1,5 @@
-//! The templates that each dialect provides, and the functions that fill them in.
+//! Format strings for the output that differs between the classic and v3 clients, and the functions
+//! that fill them in.
 
 use std::fmt::{Display, Write};
 use std::path::Path;
@@ -17,25 +18,25 @@ use kmu_hsm::{Answer, NodeStatus, Status};
 pub struct Templates {
     /// Printed at startup.
     pub start: &'static str,
-    /// Printed after connecting to the cluster. Takes the FIPS state.
+    /// The format string printed after connecting to the cluster. `{}` is the FIPS state.
     pub started: &'static str,
     /// Whether the prompt loop begins with the table of commands.
     pub help_at_start: bool,
-    /// The result line of a successful call. Takes the label, the code in hex, and the code's
-    /// message.
+    /// The format string that reports a successful API call. Its values are a label such as
+    /// "Cfm3DeleteKey returned", the return code in hex, and the code's message.
     pub success: &'static str,
-    /// Like `success`, for a failed call.
+    /// The format string that reports a failed API call. It has the same values as `success`.
     pub failure: &'static str,
     /// The heading of the cluster status block.
     pub cluster: &'static str,
     /// One node's status line. Takes the node ID, the code in hex, and the code's message.
     pub node: &'static str,
-    /// Whether the cluster status block lists nodes in descending order. Doesn't apply to
-    /// `loginHSM` and `logoutHSM`.
+    /// Whether the per-node lines under the `cluster` heading are printed highest node first. This
+    /// doesn't apply to `loginHSM` and `logoutHSM`.
     pub highest_node_first: bool,
     /// The API call names printed in result lines.
     pub calls: Calls,
-    /// The success line of `unWrapKey`. Takes the new handle.
+    /// The format string printed when `unWrapKey` succeeds. `{}` is the new key's handle.
     pub unwrapped: &'static str,
     /// The success line of `imSymKey`. Takes the new handle.
     pub secret_imported: &'static str,
@@ -45,43 +46,47 @@ pub struct Templates {
     pub secret_exported: &'static str,
     /// The success line of `wrapKey`. Takes the file name and the length of the wrapped key.
     pub wrapped: &'static str,
-    /// Whether the result line of `wrapKey` comes before `wrapped`.
+    /// Whether `wrapKey` prints its return code before the line that names the output file.
     pub wrap_result_first: bool,
     /// Renders the result of `sign`.
     pub signed: fn(Style, &Status, &Path) -> String,
     /// Renders the result of `verify`.
     pub verified: fn(Style, &Answer<Verdict>) -> String,
     pub users: fn(&str, &[User]) -> String,
-    /// The first line of `findKey`. Takes the number of keys found.
+    /// The format string for the first line of `findKey` output. `{}` is the number of keys found.
     pub key_count: &'static str,
-    /// The heading above the handles that `findKey` lists. Takes the index of the last handle.
+    /// The format string for the heading above the handles that `findKey` lists. `{}` is the index
+    /// of the last handle.
     pub handles: &'static str,
     pub handles_indented: bool,
     pub handles_per_line: usize,
-    /// The owner line of `getKeyInfo`. Takes the user ID.
+    /// The format string for the key's owner in `getKeyInfo` output. `{}` is the owner's user ID.
     pub owner: &'static str,
     /// The `getKeyInfo` heading above the users that a key is shared with. Takes the user count.
     pub shared: &'static str,
-    /// The summary of `getAttribute -a 512`. Takes the total size and the number of attributes.
+    /// The format string for the summary that `getAttribute -a 512` (all attributes) prints. Its
+    /// values are the total size and the number of attributes.
     pub attribute_summary: &'static str,
-    /// The success line of `getAttribute`. Takes the file name.
+    /// The format string printed when `getAttribute` has written its file. `{}` is the file name.
     pub attributes_written: &'static str,
     pub attribute_file: AttributeFormat,
 }
 
-/// The labels of a dialect's result lines: an API call's name, usually followed by "returned".
+/// The labels printed before the return codes of API calls, such as "Cfm2WrapKey5 returned".
 #[derive(Debug)]
 pub struct Calls {
-    /// The steps of `imSymKey`: wrap, create the template, unwrap.
+    /// The labels for the three calls that `imSymKey` makes: wrap the key, create the unwrap
+    /// template, and unwrap the key.
     pub import_secret: [&'static str; 3],
-    /// The steps of `importPrivateKey`: wrap, create the template, unwrap.
+    /// The labels for the three calls that `importPrivateKey` makes, in the same order as
+    /// `import_secret`.
     pub import_private: [&'static str; 3],
-    /// The steps of `exSymKey` and `exportPrivateKey`: wrap, unwrap.
+    /// The labels for the wrap and unwrap calls that `exSymKey` and `exportPrivateKey` make.
     pub export: [&'static str; 2],
     pub wrap: &'static str,
     pub unwrap: &'static str,
     pub find_single_key: &'static str,
-    /// The call that fails when `deleteKey` is given an unknown handle.
+    /// The label printed when `deleteKey` fails because the handle doesn't exist.
     pub delete_unknown_key: &'static str,
 }
 
@@ -117,7 +122,8 @@ impl Style {
         text
     }
 
-    /// Renders a result line labeled with `words`.
+    /// Renders the line that reports an API call's return code. `words` is the label before the
+    /// code, such as "Cfm3DeleteKey returned".
     pub fn result(self, words: &str, code: ReturnCode) -> String {
         let Templates { success, failure, .. } = self.templates;
         let template = if code.is_success() { success } else { failure };
@@ -134,7 +140,8 @@ impl Style {
         self.block(status, self.templates.highest_node_first)
     }
 
-    /// Like `cluster`, but never reverses the nodes. Used for `loginHSM` and `logoutHSM`.
+    /// Renders the per-node status lines for `loginHSM` and `logoutHSM`. Unlike `cluster`, this
+    /// ignores `highest_node_first`.
     pub fn login_cluster(self, status: &Status) -> String {
         self.block(status, false)
     }
@@ -173,7 +180,7 @@ mod tests {
     use super::super::{classic, v3};
 
     #[test]
-    fn every_template_appears_in_a_transcript() {
+    fn every_output_format_string_appears_in_a_test_transcript() {
         let root = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/transcripts");
         let dialects = [(classic::TEMPLATES, &[""][..]), (v3::TEMPLATES, &["v3", "profiles"])];
         for (templates, directories) in dialects {
@@ -181,8 +188,8 @@ mod tests {
             let files = files.map(|entry| entry.unwrap().path());
             let files = files.filter(|file| file.extension().is_some_and(|it| it == "txt"));
             let recorded: String = files.map(|it| std::fs::read_to_string(it).unwrap()).collect();
-            // Pretty `Debug` output lists the templates one per line. The transcripts go through
-            // `Debug` too, so that both are escaped the same way.
+            // `{:#?}` prints each format string on its own line, which lets the test iterate over
+            // them. It also escapes them, so escape the transcript text with `{:?}` to match.
             let (recorded, fields) = (format!("{recorded:?}"), format!("{templates:#?}"));
             let texts = fields.lines().filter_map(|it| it.split_once('"')?.1.strip_suffix("\","));
             let lines = texts.flat_map(|text| text.split("\\n"));

@@ -26,7 +26,7 @@ pub const TEMPLATES: Templates = Templates {
             "Cfm3CreateUnwrapTemplate returned",
             "Cfm3ImportUnWrapKey returned",
         ],
-        // The last entry lacks "returned", as it does in the real client.
+        // The real client prints `Cfm3ImportUnWrapKey` without the word "returned" here.
         import_private: [
             "Cfm3ImportWrapKey returned",
             "Cfm3CreateUnwrapTemplate2 returned",
@@ -87,8 +87,8 @@ fn verified(s: Style, answer: &Answer<Verdict>) -> String {
             let word = if s.is_alibaba { "verification" } else { "verifition" };
             (line(&format!("Signature {word} successful")), status.code)
         }
-        // For a signature that the client itself rejects, it prints `INVALID_INPUT` instead of the
-        // request's return code.
+        // When the real client rejects a signature itself, e.g. for having the wrong length, it
+        // reports `INVALID_INPUT` instead of the HSM's return code.
         Some(verdict) => match signature_error(verdict) {
             Some(words) => (line(words), ReturnCode::INVALID_INPUT),
             None => (String::new(), status.code),

@@ -1,9 +1,10 @@
-//! Locates the values in the output that change between runs, such as handles, so that a replay
-//! doesn't have to compare them byte for byte.
+//! Describes where `key_mgmt_util` prints values that change from run to run, such as key handles.
+//! A replay uses this to avoid comparing those values byte for byte.
 
 use kmu_hsm::return_code::ReturnCode;
 
-/// A kind of value that differs from run to run.
+/// A part of the output that may differ between a recording and its replay. Each one has its own
+/// matching mode.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Item {
     Handles,
@@ -12,24 +13,27 @@ pub enum Item {
     Moduli,
     /// Quorum token nonces.
     Tokens,
-    /// The time left before a token expires.
+    /// Durations: the "Time left" and "Token Validity" values of a quorum token.
     Times,
-    /// Binary data, such as the output of `aesWrapUnwrap` and the bodies of PEM files, and the
-    /// lengths of encoded keys.
+    /// Key data and its length, such as the bytes that `aesWrapUnwrap` prints, the body of a PEM
+    /// file, or the length of an encoded key.
     Data,
     /// Properties of the HSM, such as its serial number, memory and firmware.
     Machine,
-    /// The client's application ID and session handle.
+    /// The numbers that identify a session in the startup output: the application ID and the
+    /// session handle.
     Sessions,
     /// The order of the nodes in a cluster status block.
     NodeOrder,
-    /// The number of nodes in a cluster status block, and their IDs.
+    /// Which nodes, and how many, appear in the per-node status lines after a command.
     NodeCount,
-    /// Leading and trailing spaces, the number of spaces between words, and empty lines.
+    /// Differences in whitespace: leading and trailing spaces, spacing between words, and empty
+    /// lines.
     Layout,
 }
 
-/// Strings that precede a handle, possibly with spaces in between.
+/// The phrases that introduce a key handle in a line of output. Spaces may separate the phrase from
+/// the handle.
 pub const BEFORE_HANDLES: [&str; 3] = ["Key Handle:", "key handle:", "imported with handle "];
 
 /// Strings that follow a handle at the start of a line.
@@ -58,20 +62,21 @@ pub const ROWS: [(&str, Item); 16] = [
 /// Precedes the session handle, which is printed without a colon.
 pub const SESSION_HANDLE: &str = "session_handle ";
 
-/// The headings of `findKey`'s handle list in the classic and v3 dialects.
+/// The headings above the handles that `findKey` lists, as printed by the classic client and by the
+/// v3 client.
 pub const LISTS: [&str; 2] =
     ["number of keys matched from start index", "Handles of matching keys:"];
 
 /// Precedes the encoded length of an imported private key, which varies from key to key.
 pub const KEY_LENGTH: &str = "BER encoded key length is ";
 
-/// Identifies the result line of a successful call.
+/// The substring that shows that a line of output reports a successful API call.
 pub const SUCCEEDED: &str = "returned: 0x00 ";
 
 /// The line before the bytes that `aesWrapUnwrap` and `aesUnwrapPkcs8Buffer` print.
 pub const RESULT_DATA: &str = "result data:";
 
-/// Replaces the bytes after `RESULT_DATA` in a recording.
+/// The placeholder that a recording contains instead of the hex dump after "result data:".
 pub const KEY_MATERIAL: &str = "(key material is not recorded)";
 
 /// Whether a line reports this return code. Some lines have only its number, or only its text.
