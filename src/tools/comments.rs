@@ -10,7 +10,8 @@ pub fn masked(text: &str, secrecy: impl Fn(&[Word]) -> Option<Vec<Secrecy>>) -> 
     let mut is_hidden: Vec<_> = (0..words.len()).map(|at| looks_secret(&words, at)).collect();
     for start in 0..words.len().saturating_sub(1) {
         let Some(found) = secrecy(&words[start..]) else { continue };
-        // Prose can mention a command too, so mask only if the next word looks like an argument.
+        // A command name can also appear in an ordinary sentence. Mask the command's possible
+        // passwords only if the word after its name looks like an argument.
         if found.get(1) == Some(&Secrecy::Plain) || words[start + 1].starts_with('-') {
             for (is_hidden, found) in is_hidden[start..].iter_mut().zip(found) {
                 *is_hidden |= found != Secrecy::Plain;
@@ -24,9 +25,9 @@ pub fn masked(text: &str, secrecy: impl Fn(&[Word]) -> Option<Vec<Secrecy>>) -> 
     words.flat_map(|(word, is_hidden)| [" ", if is_hidden { MASK } else { word }]).collect()
 }
 
-/// Whether `words[at]` looks like a password whichever tool is running: the value of `--password`,
-/// the positional password of a `cloudhsm_mgmt_util` command, or an assignment to a password or PIN
-/// variable.
+/// Returns true if `words[at]` looks like a password, regardless of which tool is running. It
+/// recognizes the value of `--password`, the password in a command such as
+/// `loginHSM CO admin PASSWORD`, and assignments such as `KMU_PASSWORD=...` or `HSM_PIN=...`.
 fn looks_secret(words: &[Word], at: usize) -> bool {
     let before = |count: usize| at.checked_sub(count).map_or("", |at| words[at].as_str());
     let is_secret_variable = |name: &str| name.ends_with("PASSWORD") || name.ends_with("_PIN");

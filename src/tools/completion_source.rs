@@ -9,7 +9,8 @@ use kmu_hsm::{CompletionData, Session};
 pub struct CompletionSource {
     /// The newest keys visible to the user, with their classes and labels.
     pub keys: Vec<(Handle, Class, String)>,
-    /// The newest keys that `@LABEL` can select. Empty unless the tool supports `@LABEL`.
+    /// The handle, class and label of the newest keys that the user owns or that are shared with
+    /// them. Used to complete `@LABEL`, and empty if the tool doesn't support that syntax.
     pub own_keys: Vec<(Handle, Class, String)>,
     pub users: Vec<(UserId, String)>,
     /// The users with whom a key can be shared.

@@ -18,7 +18,7 @@ use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::user::LoginType;
 use kmu_hsm::{Session, Status};
 
-/// The user that `--login` logs in as if `KMU_USER` isn't set.
+/// The user name for `--login` when `KMU_USER` isn't set.
 const DEFAULT_USER: &str = "example_user";
 
 /// The credentials and status of a successful login.
@@ -43,9 +43,9 @@ pub fn user_name() -> Result<Word, String> {
     Ok(variable(environment::USER)?.unwrap_or_else(|| Word::new(DEFAULT_USER.to_owned())))
 }
 
-/// Logs in for the `--login` option. Uses the password from the environment if there is one.
-/// Otherwise tries the user's documented default password, and prompts if there is none or it's
-/// rejected.
+/// Logs in for the `--login` option, using the password from the environment if one is set.
+/// Otherwise tries the user's default password from kmu's documentation. Prompts for a password if
+/// the user has no such default or the HSM rejects the default.
 pub fn log_in_by_option(
     session: &mut Session,
     documented: &DocumentedPasswords,

@@ -1,5 +1,7 @@
-//! Checks whether the keys and users in a failed command exist, so that a hint can list all the
-//! missing ones; the HSM reports only the first. These requests never trigger a fault.
+//! Checks whether key handles and user IDs exist.
+//!
+//! When a command fails, the HSM reports only the first missing key or user. These checks let a
+//! hint list the rest too. They bypass fault injection.
 
 use kmu_hsm::Session;
 use kmu_hsm::names::{Handle, KEY_ENCRYPTION_KEY, UserId};

@@ -10,11 +10,12 @@ use kmu_hsm::user::{LoginType, User, UserType};
 pub struct LoginSyntax {
     /// The type of user that this tool logs in.
     pub login_type: LoginType,
-    /// The part of the command before the user name.
+    /// The login command up to the user name, such as `loginHSM -u CU -s`.
     pub command: &'static str,
-    /// The text between the user name and the password.
+    /// The flag that introduces the password, such as `-p` and a space. Empty if the password is a
+    /// positional argument.
     pub before_password: &'static str,
-    /// The text after the user name that makes the tool prompt for the password.
+    /// What to append to the user name to get a password prompt, such as a space and `-hpswd`.
     pub without_password: &'static str,
     /// The command or instructions for activating a new cluster.
     pub activation: &'static str,
@@ -34,7 +35,8 @@ impl DocumentedPasswords {
         )
     }
 
-    /// The documented password of this user, if there is one. Names are case-insensitive.
+    /// Returns the initial password of the user `name`, if it's one of the defaults in kmu's
+    /// documentation. The name is matched case-insensitively.
     pub fn of(&self, name: &str) -> Option<&str> {
         let (_, password) = self.0.iter().find(|(user, _)| user.eq_ignore_ascii_case(name))?;
         Some(password)
@@ -60,7 +62,8 @@ impl LoginSyntax {
     pub fn first_step(&self, opened: &Opened) -> Result<Hint, StartError> {
         let mut session = opened.cluster.session()?;
         let Some(users) = session.begin_without_fault().list_users().value else {
-            // Fall back to a generic hint. The login itself will report the underlying error.
+            // The users can't be listed, so suggest a login with the placeholder `NAME`. That login
+            // will report the underlying error.
             let Self { command, without_password, .. } = self;
             return Ok(Hint::with_command(
                 "log in with",

@@ -5,7 +5,8 @@ use super::commands::{Lookup, find, login_type};
 use crate::shell::input::secrets::Secrecy;
 use crate::shell::input::words::Word;
 
-/// Classifies each word as plain, secret or suspect. Returns `None` if the line isn't a command.
+/// Classifies each word as a password (`Secret`), a possibly misplaced password (`Suspect`) or
+/// neither (`Plain`). Returns `None` if the line isn't a command.
 pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
     let found = find(words.first()?);
     let of = |at: usize| match &found {
@@ -19,7 +20,8 @@ pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
 
 fn of_argument(command: &Command, words: &[Word], at: usize) -> Secrecy {
     let doubtful = match command.password {
-        // A user name can't contain a colon, so this is probably `user:password`.
+        // Treat a word with a colon as a possible password. User names can't contain a colon, so
+        // the word is probably `user:password`.
         _ if words[at].contains(':') => true,
         Some(index) if at == index && words[at].as_str() != "-hpswd" => return Secrecy::Secret,
         // The password may have been typed in place of the user type or name.

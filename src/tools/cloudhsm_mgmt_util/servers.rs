@@ -15,8 +15,8 @@ pub struct Server {
     /// The server's entry in the configuration file, or a default entry if it has none.
     pub entry: ServerEntry,
     pub node: NodeId,
-    /// Whether the server appears in the output. In global mode, unlisted servers still get
-    /// requests, but their results aren't shown.
+    /// Whether the server appears in the output. If false, the server still gets the commands that
+    /// go to the whole cluster (global mode), but its results aren't shown.
     pub is_listed: bool,
     pub session: Session,
 }
@@ -88,7 +88,7 @@ impl Servers {
                 Some(Server { session: first, .. }) => session.join(first),
             }
             list.push(Server {
-                // A new Azure cluster shows only its first server until it has been set up.
+                // Until a new Azure cluster has been set up, only its first server is listed.
                 is_listed: (all || entry.is_some()) && !(is_new && number > 0),
                 entry: entry.unwrap_or_else(|| ServerEntry::default_for(number)),
                 node,

@@ -6,12 +6,12 @@ use super::config_file::ServerEntry;
 use crate::recording::prompt;
 use kmu_hsm::settings::{Firmware, Vendor};
 
-/// The vendor whose messages the tool prints.
+/// Which version of `cloudhsm_mgmt_util` to imitate in prompts and messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Wording {
-    /// The messages of AWS's tool until about 2019.
+    /// AWS's `cloudhsm_mgmt_util` as it was until about 2019.
     FirstAws,
-    /// The messages of later versions of AWS's tool.
+    /// AWS's `cloudhsm_mgmt_util` since about 2019.
     Aws,
     /// The messages of Azure's, Alibaba's and Oracle's tools.
     Azure,
@@ -39,8 +39,9 @@ pub const PASSWORDS_DIFFER: &str = "The passwords differ";
 pub const FAREWELL: &str = "\ndisconnecting from servers, please wait...\n";
 
 impl Wording {
-    /// Adapts the `Aws` wording to the cluster: returns `Azure` for an Azure cluster, or else
-    /// `FirstAws` for first-generation firmware. In all other cases, returns `self`.
+    /// Returns the wording to use with a cluster that has this firmware and vendor. `Aws` becomes
+    /// `Azure` on an Azure cluster, and `FirstAws` on any other cluster with first-generation
+    /// firmware. Otherwise the wording is unchanged.
     pub fn of(self, firmware: Firmware, vendor: Vendor) -> Self {
         match self {
             Self::Aws if vendor == Vendor::Azure => Self::Azure,
@@ -59,7 +60,7 @@ impl Wording {
 
     /// The CAUTION banner and confirmation prompt shown before a change.
     pub fn caution(self) -> String {
-        // The newer AWS wording has trailing spaces.
+        // These three lines of the banner vary by version. The trailing spaces are intentional.
         let [synchronizes, please, cluster] = match self {
             Self::Aws => [
                 "cluster. AWS does NOT synchronize these changes automatically with the \n",

@@ -74,7 +74,7 @@ fn inspection(words: &[Word], known: &CompletionSource) -> NextWord {
     NextWord { expected, hint: None }
 }
 
-/// Offers every command name, plus `others`.
+/// Returns the tab completions for a command name: the names in `COMMANDS`, plus `others`.
 fn names(others: &[&str]) -> NextWord {
     let names = COMMANDS.iter().flat_map(|command| command.names).chain(others);
     let names = names.map(|name| Choice::new(name, "")).collect();

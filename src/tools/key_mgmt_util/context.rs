@@ -1,4 +1,4 @@
-//! What a running command has access to: the session, the console and the reply presenter.
+//! The context that a command runs in: its HSM session, the console and the output formatter.
 
 use std::fmt::Display;
 
@@ -10,7 +10,8 @@ use kmu_hsm::fault::{Operation, RequestInfo};
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::{Admitted, AttributeDump, Session};
 
-/// Turns replies into text or JSON, so that commands needn't know the dialect.
+/// Formats a command's replies as text or JSON. This keeps the commands independent of the output
+/// format.
 pub trait Presenter {
     fn show(&mut self, reply: &Reply, console: &mut dyn Console);
 
@@ -29,7 +30,8 @@ pub struct Context<'a> {
 }
 
 impl Context<'_> {
-    /// Begins the command's main request.
+    /// Begins an HSM request of the operation type that the command declares. Use `begin_another`
+    /// for follow-up requests of a different type.
     pub fn begin(&mut self) -> Admitted<'_> {
         self.session.begin(self.request)
     }
@@ -57,8 +59,8 @@ impl Context<'_> {
 
     /// Flushes all acknowledged changes to disk. Called before waiting for user input.
     fn sync(&mut self) {
-        // Ignore errors here. The shell syncs again before it waits for the next command or exits,
-        // and reports them then.
+        // A sync error can be ignored here. The shell syncs again before it waits for the next
+        // command or exits, and reports any error at that point.
         let _ = self.session.sync();
     }
 
@@ -76,7 +78,8 @@ impl Context<'_> {
         self.show(&Reply::Warn(template, values.iter().map(ToString::to_string).collect()));
     }
 
-    /// Shows the last reply of a command, and returns its code as the command's result.
+    /// Ends a command by showing `reply`. Returns the reply's return code, or `SUCCESS` if it has
+    /// none.
     pub fn end(&mut self, reply: &Reply) -> Result<ReturnCode, Usage> {
         self.show(reply);
         Ok(reply.status().map_or(ReturnCode::SUCCESS, |status| status.code))

@@ -35,7 +35,7 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
 }
 
 fn to_pem(private_key: Zeroizing<Vec<u8>>) -> Option<Zeroizing<Vec<u8>>> {
-    // Encoding fails only for data that is too long for PEM, which no key is.
+    // Encoding can't fail in practice, because keys are smaller than the PEM size limit.
     let text = pem::write_private_key(&private_key).ok()?;
     Some(Zeroizing::new(text.as_bytes().to_vec()))
 }

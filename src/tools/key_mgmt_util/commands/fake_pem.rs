@@ -156,8 +156,9 @@ fn verdict(context: &mut Context<'_>, file: &Path) -> (ReturnCode, ValidHandle) 
             // The real client compares only the lower 32 bits of key handles.
             let handle = handle as u32;
             let request = context.begin();
-            // If a private key has exactly this handle, filter by its modulus to avoid listing
-            // every key. If this lookup fails, the search just runs unfiltered.
+            // Listing every private key is slow, so first try `handle` as a full handle. If that
+            // finds a private key, `find_key` below only has to return the keys with the same
+            // modulus.
             let exact = request.describe_key(Handle(handle.into())).value;
             let answer = request.find_key(&FindKey {
                 class: Some(Class::Private.number().into()),

@@ -27,9 +27,11 @@ pub fn pair(
     if code.is_success() && attested == Some(false) { ReturnCode::ATTESTATION_CHECK } else { code }
 }
 
-/// Prints the reply that `reply` builds for a new key, including any attestation result, then waits
-/// for the key to replicate to `-min_srv` nodes, unless the attestation decides the outcome.
-/// Returns the command's return code.
+/// Prints the reply for a new key, then waits for the key to replicate to `-min_srv` nodes. Returns
+/// the command's return code.
+///
+/// With `-attest`, the wait is skipped if the attestation fails, or if it passes for a generated
+/// key.
 pub fn key(
     context: &mut Context<'_>,
     arguments: &Arguments,
@@ -44,8 +46,8 @@ pub fn key(
     let (mut status, handle) = (answer.status.clone(), answer.value);
     context.show(&reply(KeyCreated { origin, answer, attested }));
     let Some(handle) = handle else { return status.code };
-    // The attestation result overrides the return code. A failed attestation fails the command, and
-    // a generated key that passes counts as complete without waiting for other nodes.
+    // A failed attestation fails the command. If the key was generated on the HSM, a successful
+    // attestation makes the command succeed without waiting for the other nodes.
     let generated =
         matches!(origin, KeyOrigin::GenerateSymmetric | KeyOrigin::GeneratePasswordBased);
     match attested {
@@ -59,8 +61,9 @@ pub fn key(
     wait(context, arguments, &status, &Created::Key(handle), again)
 }
 
-/// The cap on polling with a virtual clock, in seconds. It's raised if the nodes need longer to
-/// synchronize; after that, more waiting can't change the result.
+/// How many seconds to poll at most when the clock is virtual. `timeout` uses the time that the
+/// nodes need to synchronize instead, if that is longer. Polling synchronized nodes can't change
+/// the result.
 const LONGEST_VIRTUAL_WAIT: u64 = 3600;
 
 enum Created {
@@ -69,7 +72,8 @@ enum Created {
 }
 
 impl Created {
-    /// The keys to poll in each round, in order. Only the first determines whether to roll back.
+    /// Returns the keys whose replication `wait` checks each second. A pair's private key comes
+    /// first, because `wait` deletes the new keys if the first one doesn't reach enough nodes.
     fn polled(&self) -> Vec<(PolledKey, Handle)> {
         match self {
             Self::Key(handle) => vec![(PolledKey::Only, *handle)],
@@ -90,10 +94,12 @@ fn timeout(context: &Context<'_>, arguments: &Arguments) -> Option<u64> {
     Some(wanted.map_or(longest, |wanted| wanted.min(longest)))
 }
 
-/// Waits for the new keys to replicate to `-min_srv` nodes, then prints `again`, which repeats
-/// their handles. Waits only if `status`, from the create request, is `INCOMPLETE`. On timeout or
-/// Ctrl-C, deletes the keys and fails if the first (a pair's private key) is on too few nodes.
-/// Returns the command's return code.
+/// Waits for the new keys to replicate to `-min_srv` nodes, and returns the command's return code.
+/// Doesn't wait unless `status`, the result of creating the keys, is `INCOMPLETE`.
+///
+/// If the key is still on too few nodes after a timeout or Ctrl-C, deletes the new keys and fails.
+/// For a pair, only the private key counts. After a successful wait, prints the reply `again`,
+/// which repeats the handles.
 fn wait(
     context: &mut Context<'_>,
     arguments: &Arguments,
@@ -112,7 +118,8 @@ fn wait(
         return status.code;
     }
     let polled = created.polled();
-    // The number of nodes that have each key. The create request reported it for the first key.
+    // Track how many nodes have each key. `status` gives the starting count for the first key; a
+    // pair's public key starts at 0 until it's polled.
     let mut counts = vec![0; polled.len()];
     counts[0] = status.successes();
     let mut code = status.code;
@@ -128,7 +135,7 @@ fn wait(
         }
         for (count, (key, handle)) in counts.iter_mut().zip(&polled) {
             let status = context.begin_another(Operation::Find).find_single_key(*handle).status;
-            // Keep the previous count if there are no per-node results.
+            // A reply without per-node results leaves the key's node count unchanged.
             if status.nodes.is_some() {
                 *count = status.successes();
             }
@@ -136,7 +143,8 @@ fn wait(
             let lost = status.reason().filter(|reason| *reason == kmu_hsm::Reason::SessionLost);
             context.show(&Reply::Polled(Polled { key: *key, second, status }));
             if let Some(reason) = lost {
-                // With the session lost, the key can't be polled or deleted.
+                // Without a session, neither waiting nor deleting the key is possible. Stop, and
+                // tell the user that the key was left behind.
                 context.show(&Reply::Hints(vec![format!("{reason}; the key was not deleted")]));
                 return code;
             }
@@ -151,7 +159,7 @@ fn wait(
         }
         return ReturnCode::INCOMPLETE;
     }
-    // A pair is rolled back based on its private key, so the public key can remain on too few
+    // The check above covers only a pair's private key. Its public key may still be on too few
     // nodes.
     if let Some(count) = counts.iter().find(|count| **count < wanted) {
         note_too_few(context, wanted, *count);
@@ -162,8 +170,8 @@ fn wait(
     code
 }
 
-/// Records that a key is on fewer nodes than `-min_srv` asks for. The real tool accepts this, but
-/// it makes `--strict` fail.
+/// Records that a key is on fewer than `-min_srv` nodes, so that `--strict` fails. The real
+/// `key_mgmt_util` doesn't treat the shortfall as an error.
 fn note_too_few(context: &mut Context<'_>, wanted: usize, count: usize) {
     context
         .console

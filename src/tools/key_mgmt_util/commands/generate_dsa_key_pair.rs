@@ -61,8 +61,8 @@ pub static COMMAND: Command = Command {
     ..Command::new(run)
 };
 
-/// Returns an error if the modulus size isn't allowed. Unlike in `genRSAKeyPair`, this check runs
-/// before those for flag combinations, such as `-timeout` without `-min_srv`.
+/// Returns an error if the modulus size isn't allowed. `genDSAKeyPair` checks the size before it
+/// checks flag combinations such as `-timeout` without `-min_srv`; `genRSAKeyPair` does so after.
 fn modulus_is_allowed(arguments: &Arguments) -> Option<Message> {
     let bits = arguments.get(&MODULUS);
     let is_allowed = |fips_mode| bits.is_some_and(|bits| dsa_modulus_allowed(fips_mode, bits));

@@ -110,7 +110,7 @@ fn read_exponent(word: &str) -> Result<u32, Rejection> {
     match word.parse::<u64>() {
         Ok(value) if value <= MAX_EXPONENT => Ok(value as u32),
         Ok(_) => reject(format!("exponent value {word} is more than {MAX_EXPONENT}")),
-        // After the checks above, only an empty string fails to parse.
+        // Only an empty string can fail to parse here. Treat it as if `-e` had been omitted.
         Err(_) => Err(Rejection::CountsAsMissing),
     }
 }

@@ -91,7 +91,8 @@ pub static WRAP_UNWRAP: Command = Command {
     summary: &["Does NIST AES Wrap/Unwrap"],
     purpose: &["Wraps or unwraps a file with an AES key of the HSM."],
     flags: &[&KEY, &FILE, &MODE, &IV, &OUTPUT],
-    // The handler checks for `-m`, so that the error follows the IV warning.
+    // `-m` is required too, but `wrap_or_unwrap` checks for it. That way, the warning about a
+    // missing `-i` is printed before the error about a missing `-m`.
     required: &[&FILE, &KEY],
     syntax: &[
         "Syntax: aesWrapUnwrap -h -f <file to wrap/unwrap> -w <wrapping/unwrapping key handle> -m <wrap/unwrap mode> ",

@@ -67,8 +67,8 @@ pub fn host_key(
     }
 }
 
-/// Imports a key and shows the result. If `host_key` is given, the key is wrapped locally with it.
-/// Returns the command's return code.
+/// Imports a key, shows the result and returns the command's return code. `host_key` is the AES key
+/// from the `-wk` file. If it's given, the client uses it to wrap the incoming key locally.
 pub fn import(
     context: &mut Context<'_>,
     arguments: &Arguments,
@@ -102,7 +102,8 @@ pub fn export(
         Ok(host_key) => host_key,
         Err(code) => return Ok(code),
     };
-    // Ignore a failure to read the class, because the export will report the error.
+    // Check the key's class before exporting it. If the class can't be read, carry on: the export
+    // will report the error.
     let mut request = context.begin();
     let found = request.get_attribute(key, Attribute::Class.number()).value;
     if let Some(AttributeDump::One(_, AttributeValue::Byte(number))) = found

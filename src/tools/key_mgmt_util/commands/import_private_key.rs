@@ -12,7 +12,8 @@ use kmu_hsm::Incoming;
 use kmu_hsm::crypto::asymmetric::PrivateKey;
 use kmu_hsm::crypto::fake_pem::{self, Examined};
 
-/// The file is opened only after `-wk` has been checked.
+/// `-f`, the PEM file to import. It's parsed as a path because `run` must check `-wk` before it
+/// opens this file.
 static FILE: Flag<PathBuf> = Flag::required(
     "-f",
     "<private key file name>",

@@ -1,4 +1,5 @@
-//! Flags that take a key handle. Commands override the wording where the real tool's differs.
+//! Shared flags that take a key handle, such as `-k` and `-w`. A command overrides a flag's help
+//! text or error message where the real `key_mgmt_util` words it differently.
 
 use super::prelude::*;
 use kmu_hsm::key::Class;

@@ -120,7 +120,8 @@ pub const OTHER_NAMES: [&str; 3] = ["exit", "help", "quit"];
 
 /// Whether `word` is one of `OTHER_NAMES` or another way to ask for help.
 pub fn is_other_name(word: &str) -> bool {
-    // Help aliases such as `?` aren't in `OTHER_NAMES`, so that completion doesn't offer them.
+    // Help aliases such as `?` count too. They are kept out of `OTHER_NAMES` because tab completion
+    // offers the names in that list.
     OTHER_NAMES.contains(&word) || asks_for_help(word)
 }
 
@@ -182,7 +183,8 @@ fn parse_and_run(
         usage.reasons.extend_from_slice(arguments.hints());
         usage
     })?;
-    // A search with an invalid filter succeeds with no results, so it needs the hints too.
+    // Show hints about bad flag values after a failure. Show them after a search too, because a
+    // search with an invalid filter succeeds and just finds nothing.
     if !code.is_success() || command.operation == Operation::Find {
         let hints =
             [arguments.hints(), &unknown_values(context.session, &arguments, code)].concat();
@@ -193,8 +195,10 @@ fn parse_and_run(
     Ok(code)
 }
 
-/// Prints a command's usage errors or help instead of running it. If the command queries the
-/// partition's FIPS state even then, and the cluster is unreachable, that error replaces the help.
+/// Prints a command's usage errors or help instead of running it.
+///
+/// Some commands query the partition's FIPS state before they print their help. For those, an
+/// unreachable cluster produces a connection error in place of the help.
 fn reject(command: &Command, mut usage: Usage, context: &mut Context<'_>) -> Outcome {
     if command.partition_query != PartitionQuery::Never
         && let Some(status) = context.session.unreachable()
@@ -211,15 +215,15 @@ fn reject(command: &Command, mut usage: Usage, context: &mut Context<'_>) -> Out
     outcome
 }
 
-/// Returns hints about a failed command's nonexistent keys and users, and about an `-m_value` that
-/// is too large, unless `code` already makes the cause clear.
+/// Returns hints about the arguments that may have made a command fail: key handles or user IDs
+/// that don't exist, and an `-m_value` that is too large. Omits what `code` already makes clear.
 fn unknown_values(session: &mut Session, arguments: &Arguments, code: ReturnCode) -> Vec<String> {
     let mut unknown = Vec::new();
     let is_clear = code == ReturnCode::INVALID_HANDLE && arguments.all::<Handle>().count() == 1;
     if is_clear || code.is_success() {
         return unknown;
     }
-    // Only crypto users can use keys, so don't check handles for anyone else.
+    // Only crypto users can use keys, so the loop below skips the handles for any other user.
     let is_crypto_user = session.user().is_some_and(|(kind, _)| kind == UserType::CryptoUser);
     for (flag, key) in arguments.all::<Handle>().filter(|_| is_crypto_user) {
         if is_unknown_key(session, *key) {

@@ -8,8 +8,8 @@ use kmu_hsm::crypto::signature::Mechanism;
 use kmu_hsm::key::Class;
 use kmu_hsm::{Answer, Status};
 
-/// `-f` for `sign`. If the file is unreadable, the command reports that and prints the help,
-/// without the "is missing" error.
+/// `-f` for `sign`: the file that holds the message to sign. An unreadable file is reported and the
+/// help is printed, but without "Message file (-f) is missing."
 static SIGNED_MESSAGE: Flag<FileContent> = Flag::required(
     "-f",
     "<msg file>",
@@ -157,7 +157,8 @@ fn run_verify(context: &mut Context<'_>, arguments: &Arguments) -> Result<Return
     context.end(&Reply::Verified(answer))
 }
 
-/// Reads the key's type and reports any failure, because the real client starts with this request.
+/// Reads the key's type, as the real client does before it signs or verifies. Prints an error if
+/// the type can't be read.
 fn read_key_type(context: &mut Context<'_>, key: Handle) -> Result<(), Status> {
     let request = context.session.begin_without_fault();
     let status = request.get_attribute(key, Attribute::KeyType.number()).status;

@@ -106,7 +106,8 @@ pub static LIST: Command = Command {
     ..Command::new(list)
 };
 
-/// Parses a user name. If it's too long, the help is printed.
+/// Parses a user name. A name longer than `MAX_NAME_LENGTH` bytes is a usage error, which shows the
+/// command's help.
 fn user_name(word: &str) -> Result<String, Rejection> {
     if word.len() > MAX_NAME_LENGTH { Err(Rejection::ShowHelp) } else { Ok(word.to_owned()) }
 }
@@ -116,12 +117,13 @@ fn only_flag(word: &str) -> Result<(), Rejection> {
     if read::integer(word)? == ONLY_FLAG { Ok(()) } else { Err(Rejection::ShowHelp) }
 }
 
-/// Looks up a key quorum service by number, excluding the crypto officers' services.
+/// Returns the service with this number if it's one for keys: `USE_KEY` (5) or `MANAGE_KEY` (6).
 fn key_service(number: u32) -> Option<Service> {
     Service::from_number(number).filter(|service| !service.is_officers())
 }
 
-/// The real client checks the service number even after other errors. A missing `-n` is invalid.
+/// Returns "Invalid service number" if `-n` is missing or isn't a service for keys. As in the real
+/// client, this check runs even if the line has other errors.
 fn service_is_known(arguments: &Arguments) -> Option<Message> {
     let service = arguments.get(&SERVICE).and_then(key_service);
     service.is_none().then(|| Message::Remark("Invalid service number".into()))
@@ -146,8 +148,8 @@ fn get(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
     if let Some(issued) = &answer.value
         && let Err(error) = new.write(&issued.record).and_then(|()| new.commit())
     {
-        // The token can't be approved without its file. Deleting it is best effort: the write error
-        // is the one to report.
+        // Delete the token, because it can't be approved without its file. If the deletion fails
+        // too, report just the write error.
         hsm.delete_tokens(DeleteTokens::These(&issued.record));
         return Ok(file_not_opened(context, file, &error));
     }

@@ -42,8 +42,8 @@ static IV_FILE: Flag<FileContent> = Flag::optional(
 )
 .default("none");
 
-/// The GCM tag length. It can also be 4 bytes here: `wrapKey` doesn't write such tags, but existing
-/// files might have them.
+/// `-tag_size`, the GCM tag length in bytes. Unlike `wrapKey`, `unWrapKey` accepts 4, because
+/// existing files might have such tags.
 static TAG_LENGTH: Flag<u8> = wrap_key::TAG_LENGTH
     .explained(&["Bytes of the tag of the GCM mechanisms: 4, 8 or 12 to 16, the default"])
     .read_by(|word| wrap_key::read_tag_length(word, 4))
@@ -60,7 +60,8 @@ static KEY_TYPE: Flag<u32> =
         .choices(KEY_TYPES, |value, name| listed(value, name, &["18"], "\n"))
         .default("the header's");
 
-/// Required only if the wrapped key has no header to supply the label.
+/// `-l`, the new key's label. It defaults to the label in the header of the wrapped key file, so
+/// it's required with `-noheader`.
 static LABEL: Flag<kmu_hsm::names::Label> = Flag::optional(
     "-l",
     "<label>",
@@ -129,8 +130,8 @@ fn unwrap(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode
         labelled: label.is_some(),
         options: new_key_flags::options_with_label(arguments, label.unwrap_or_default()),
     };
-    // Warn about ignored flags only if the wrapped key has no header, because a header supplies the
-    // mechanism.
+    // Warn about flags that have no effect with the mechanism, but only with `-noheader`. Otherwise
+    // the file's header supplies the mechanism, which may differ from the one in `request`.
     let ignored_flags = ignored_flags(arguments, request.how.mechanism).filter(|_| bare);
     let (step, mut answer) = context.begin().unwrap_key(&request);
     if answer.status.code.is_success() {

@@ -10,13 +10,14 @@ use kmu_hsm::settings::Vendor;
 #[derive(Default)]
 pub struct Arguments {
     values: Vec<(&'static str, Box<dyn Any>)>,
-    /// Unreadable files that don't stop the command from running, each with its flag.
+    /// The files that couldn't be read but don't stop the command from running. Each is paired with
+    /// the name of its command-line flag, such as `-wk`.
     pub(super) unreadable: Vec<(&'static str, UnreadableFile)>,
-    /// The cluster's FIPS mode and vendor, for the checks and handlers that depend on them.
+    /// Whether the cluster is in FIPS mode.
     pub(super) fips_mode: bool,
     pub(super) vendor: Vendor,
-    /// True if the help will be shown whatever the command's checks find. Some checks then add no
-    /// message.
+    /// True if parsing found an error or `-h`, so that the help will be shown. A `Check` can use
+    /// this to omit its own message.
     pub(super) shows_help: bool,
     /// Hints about suspicious values, to show if the command fails.
     pub(super) hints: Vec<String>,
@@ -30,7 +31,8 @@ pub struct Usage {
     pub messages: Vec<Message>,
     /// How many of `messages` were added before the command's checks ran.
     pub messages_before_checks: usize,
-    /// True to print the unknown curve error instead of the help.
+    /// True if a flag's value is an unknown elliptic curve ID. An error and the list of curves are
+    /// then printed instead of the help.
     pub unknown_curve: bool,
     /// True if the user asked for help and the line has no errors.
     pub help_requested: bool,
@@ -75,13 +77,13 @@ impl Arguments {
         self.value(flag.declaration.name).is_some()
     }
 
-    /// Whether a flag named a file that can't be read.
+    /// Returns true if the file passed to `flag` couldn't be read.
     pub fn is_unreadable<T>(&self, flag: &Flag<T>) -> bool {
         self.unreadable.iter().any(|(name, _)| *name == flag.declaration.name)
     }
 
-    /// Hints to show if the command fails: values outside the documented range, which the client
-    /// passes on to the HSM, and why a `@LABEL` couldn't be looked up.
+    /// Returns the hints to show if the command fails. A hint explains that a value is outside its
+    /// documented range, or that looking up a `@LABEL` failed.
     pub fn hints(&self) -> &[String] {
         &self.hints
     }
@@ -99,7 +101,7 @@ impl Arguments {
         self.vendor
     }
 
-    /// Whether the help will be shown whatever the command's checks find.
+    /// Returns true if parsing found an error or `-h`, so that the help will be shown.
     pub fn shows_help(&self) -> bool {
         self.shows_help
     }

@@ -29,7 +29,7 @@ pub enum Group {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Words {
     Flags,
-    /// The declared flags. Words after `-h` are ignored.
+    /// The command accepts its flags, but ignores everything after `-h`.
     FlagsUntilHelp,
     /// No arguments. Passing any shows the help.
     None,
@@ -58,7 +58,8 @@ pub type Check = fn(&Arguments) -> Option<Message>;
 pub enum PartitionQuery {
     Never,
     AfterChecks,
-    /// The query precedes the command's checks, so their error messages are dropped if it fails.
+    /// The command queries the FIPS state before it runs its `checks`. If the query fails, the
+    /// errors from those checks aren't printed.
     BeforeChecks,
 }
 
@@ -71,7 +72,7 @@ pub struct Command {
     /// The request type, for fault matching.
     pub operation: Operation,
     pub partition_query: PartitionQuery,
-    /// The description in the table of commands, line by line.
+    /// The lines that describe this command in the table that `help` prints.
     pub summary: &'static [&'static str],
     /// The description in the command's `-h` help, line by line.
     pub purpose: &'static [&'static str],
@@ -90,8 +91,8 @@ pub struct Command {
     pub ending: Ending,
     /// Text appended to the first sentence of the short help, stating when the command can run.
     pub condition: &'static str,
-    /// Validations that run after parsing, even if the line already has errors other than an
-    /// unknown curve.
+    /// Extra checks on the parsed flags, such as that `-timeout` comes with `-min_srv`. They run
+    /// even if parsing found errors, unless it stopped at an unknown curve ID.
     pub checks: &'static [Check],
     pub example: Example,
     pub run: Handler,

@@ -5,7 +5,8 @@
 pub struct Example {
     /// A line that the example requires in the cluster file, or empty for none.
     pub cluster: &'static str,
-    /// Describes what must exist before the last line runs. May be empty.
+    /// Anything else that the example needs, such as an input file. Shown after "it needs" in the
+    /// help. May be empty.
     pub needs: &'static str,
     pub lines: &'static [&'static str],
 }
@@ -16,12 +17,13 @@ impl Example {
         Self { cluster: "", needs: "", lines }
     }
 
-    /// Sets the line that the cluster file must contain.
+    /// Makes this an example for a cluster with the given setting in its cluster file, such as
+    /// `fips_mode = false`.
     pub const fn on(self, cluster: &'static str) -> Self {
         Self { cluster, ..self }
     }
 
-    /// Sets the description of the example's prerequisites.
+    /// Adds a note that the example needs something else to run, such as an input file.
     pub const fn with(self, needs: &'static str) -> Self {
         Self { needs, ..self }
     }

@@ -26,7 +26,8 @@ pub enum Message {
     NoNewline(String),
     /// An unindented message with no prefix and no leading blank line.
     Remark(String),
-    /// A [`Message::Remark`] about a value that only FIPS mode forbids.
+    /// An error for a value that would be valid outside FIPS mode. It's printed like
+    /// [`Message::Remark`], and adds a hint about FIPS mode.
     FipsRemark(String),
 }
 
@@ -49,34 +50,38 @@ impl UnreadableFile {
 /// What happens when a flag's file can't be read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum IfUnreadable {
-    /// The flag counts as missing if it is required; otherwise the help is shown.
+    /// Treat the flag as omitted, so a required flag gets its "is missing" error. For an optional
+    /// flag, show the help.
     CountAsMissing,
     ShowHelp,
-    /// The command runs and must handle the failure itself ([`super::Arguments::is_unreadable`]).
+    /// Run the command anyway. It must check for the unreadable file itself, with
+    /// [`super::Arguments::is_unreadable`].
     Continue,
 }
 
 /// Why a flag's parser rejected a value, which determines what is printed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Rejection {
-    /// A required flag is reported as missing. An optional flag is reported as having an invalid
-    /// value.
+    /// The value is malformed, as in `-k abc`. A required flag then gets the same error as if it
+    /// were omitted; an optional flag gets an "Invalid value" error.
     CountsAsMissing,
-    /// Prints this message with an `Error: ` prefix, and treats the flag as missing.
+    /// The value is invalid for the given reason, which is printed after `Error: `. A required flag
+    /// then also gets its "is missing" error.
     ErrorAndMissing(String),
     /// The flag's file can't be read. Holds the error to report and what to do next.
     UnreadableFile(UnreadableFile, IfUnreadable),
     /// The command's help is shown without a message.
     ShowHelp,
-    /// This message is shown, then the command's help.
+    /// The value is invalid for the given reason, which is printed before the command's help.
     Message(Message),
-    /// The curve is unknown. An error and the list of curves are shown instead of the help. Errors
-    /// in later arguments are reported only on standard error.
+    /// The value isn't a known curve ID. An error and the list of curves are shown instead of the
+    /// help. The real client stops parsing here, so errors in the rest of the line go only to
+    /// standard error.
     UnknownCurve,
 }
 
 impl Rejection {
-    /// Shows this text after `Error: `, and then the help.
+    /// Creates a rejection that prints `Error: ` and `text`, followed by the command's help.
     pub fn error(text: impl Into<String>) -> Self {
         Self::Message(Message::Error(text.into()))
     }
@@ -123,9 +128,11 @@ pub struct Declaration {
     pub choices: Choices,
     /// Formats one choice for the help text, including its leading separator.
     choice_text: fn(&str, &str) -> String,
-    /// The documented values. The client passes some others through for the HSM to reject.
+    /// The values that the help lists as valid for this flag. The parser may accept more, and leave
+    /// them for the HSM to reject.
     pub valid: Valid,
-    /// The template that `Valid::describe` fills in to describe the valid values.
+    /// A description of what the flag takes, such as `name of {} bytes`. `Valid::describe` replaces
+    /// each `{}` with a range or value from `valid`.
     takes: &'static str,
     /// Describes the default value. Empty if the flag is required or takes no value.
     pub default: &'static str,
@@ -133,11 +140,13 @@ pub struct Declaration {
     pub repeats: bool,
     /// Whether the value is a password, which must not be stored or shown.
     pub secret: bool,
-    /// Lists the files referenced by this flag's file, which the command also reads.
+    /// Given the file passed to this flag, returns the other files that the command will read. For
+    /// example, an `approveToken` template names the token and approval files.
     pub files_in: fn(&Path) -> Vec<PathBuf>,
     /// What completion offers in addition to `choices`.
     pub hint: ValueHint,
-    /// The key classes that this flag is meant for. `@LABEL` and completion ignore other classes.
+    /// The classes of key that this flag takes. Tab completion and selecting a key by label
+    /// (`-k @LABEL`) skip keys of other classes.
     pub classes: &'static [Class],
     /// The only vendor whose client has the flag; `None` if all have it.
     pub only_for: Option<Vendor>,
@@ -331,7 +340,7 @@ impl<T: FlagValue> Flag<T> {
         self
     }
 
-    /// Reports a missing flag without the `Error: ` prefix.
+    /// Omits the `Error: ` prefix from the message that is printed when this flag is missing.
     pub const fn plain_if_missing(mut self) -> Self {
         self.declaration.missing_plainly = true;
         self

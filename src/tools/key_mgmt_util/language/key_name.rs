@@ -1,5 +1,7 @@
-//! `@LABEL`, which selects a key wherever a flag takes a handle. If it matches no key or several,
-//! the command doesn't run.
+//! Selects a key by label instead of by handle, as in `deleteKey -k @LABEL`.
+//!
+//! This works for any flag that takes a handle. The command doesn't run if the label matches no key
+//! or more than one.
 
 use std::fmt;
 
@@ -25,7 +27,8 @@ pub struct KeyName<'a> {
 }
 
 impl<'a> KeyName<'a> {
-    /// Splits at the first `@`, so the label itself may contain `@`.
+    /// Parses `@LABEL` or `CLASS@LABEL`, or returns `None` if `word` is neither. The label may
+    /// itself contain `@`.
     pub fn parse(word: &'a str) -> Option<Self> {
         let (class, label) = word.split_once('@')?;
         let named = ALL_CLASSES.into_iter().find(|it| it.to_string() == class);
@@ -34,8 +37,10 @@ impl<'a> KeyName<'a> {
         is_name.then_some(Self { class: named, label })
     }
 
-    /// Selects the only key in `labeled` that has this name's class or, if the name has no class,
-    /// one of the flag's `classes`. The error suggests what to write instead.
+    /// Picks one key from `labeled`, the keys that have this label. The key must be of `self.class`
+    /// if that is set, and otherwise of one of `classes`.
+    ///
+    /// Unless exactly one key qualifies, returns an error message for the user.
     pub fn select(self, classes: &[Class], labeled: &[(Handle, Class)]) -> Result<Handle, String> {
         let classes = self.class.as_ref().map_or(classes, std::slice::from_ref);
         let mut matches = labeled.to_vec();

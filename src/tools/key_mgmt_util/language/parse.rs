@@ -17,8 +17,11 @@ use kmu_hsm::settings::Vendor;
 /// A placeholder handle that never refers to a key.
 const NO_KEY: Handle = Handle(0);
 
-/// Parses a command's arguments. On failure, the [`Usage`] says what to print instead of running
-/// it. Without `keys`, `@LABEL` is an invalid value, as it is for the real tool.
+/// Parses a command's arguments. Returns a [`Usage`] with the errors or help to print if the
+/// command shouldn't run.
+///
+/// `keys` looks up the key for a `@LABEL` value. If it's `None`, such values are invalid, as in the
+/// real `key_mgmt_util`.
 pub fn parse(
     command: &'static Command,
     words: &[Word],
@@ -61,18 +64,22 @@ struct Parser<'k> {
     help_requested: bool,
     /// Whether an error occurred that causes the help to be shown.
     has_error: bool,
-    /// Whether the previous word was unknown, in which case the next may be part of the same error.
+    /// Whether an unrecognized word has appeared since the last valid flag. Used to report a run of
+    /// such words, such as an unquoted label with spaces, only once.
     follows_unknown: bool,
-    /// Whether any word was unknown. It may be a typo for a flag that appears to be missing.
+    /// Whether any word wasn't recognized. If so, kmu adds no hints about missing flags, because
+    /// the word may be a misspelling of one of them.
     saw_unknown: bool,
     /// The flags whose values were rejected.
     rejected: Vec<&'static str>,
-    /// Whether a key name matched no key or several. Repeating the flag doesn't clear this error.
+    /// Whether a `@LABEL` value failed to match exactly one key. The command then doesn't run, even
+    /// if the same flag appears again with a valid value.
     has_unresolved_name: bool,
 }
 
 impl Parser<'_> {
-    /// Parses `words`, stopping early at an unknown curve. Returns the unparsed words.
+    /// Parses `words` into `self.arguments`, and records errors in `self.usage`. Returns the words
+    /// left over if parsing stops early, as it does at an unknown curve ID.
     fn read<'w>(
         &mut self,
         command: &'static Command,
@@ -260,7 +267,8 @@ impl Parser<'_> {
         if help_requested || has_error || !usage.messages.is_empty() {
             usage.help_requested = help_requested && !has_error && usage.messages.is_empty();
             usage.reasons.append(&mut arguments.hints);
-            // The command won't run, so report the unreadable files on its behalf.
+            // A command normally reports its `IfUnreadable::Continue` files when it runs. This one
+            // won't run, so explain here why they couldn't be read.
             usage.reasons.extend(arguments.unreadable.iter().map(|(_, file)| file.detail()));
             return Err(usage);
         }
@@ -296,8 +304,9 @@ fn unknown_word(command: &Command, word: &Word, words: &[Word], vendor: Vendor) 
     format!("{} has no flag {:?}{hint}", command.name(), word.as_str())
 }
 
-/// Like `unknown_word`, for a command that takes a password. Any word could be the password, so the
-/// message gives its position instead, unless the word is one of a flag's choices.
+/// Returns the error for an unrecognized word in a command that takes a password. The word might be
+/// the password, so it's identified by position, as in "argument 3". It's quoted only if it's one
+/// of a flag's listed choices, such as `CU`.
 fn unknown_secret(command: &Command, word: &Word, words: &[Word], vendor: Vendor) -> String {
     let flags = || command.flags.iter().map(|flag| flag.declaration());
     let is_value =
@@ -315,8 +324,8 @@ fn unknown_secret(command: &Command, word: &Word, words: &[Word], vendor: Vendor
     format!("{name}: {what} is not a flag; usage: {name}{expected}")
 }
 
-/// Suggests the flag that `word` was meant to be. Placeholders also match, so `-label` suggests
-/// `-l`.
+/// Returns the flag that the user probably meant by `word`. The words in each flag's placeholder
+/// are compared too, so `-label` suggests `-l`, whose syntax is `-l <label>`.
 fn suggest_flag(command: &Command, word: &str, vendor: Vendor) -> Option<&'static str> {
     let flags = command.flags_of(vendor).map(|flag| {
         let Declaration { name, placeholder, .. } = *flag.declaration();

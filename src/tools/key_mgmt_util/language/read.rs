@@ -88,12 +88,13 @@ pub fn users(word: &str) -> Result<Vec<UserId>, Rejection> {
     }
 }
 
-/// Parses `-m_value`, from 0 to 8. For a larger number, the help is printed.
+/// Parses `-m_value`, which must be 0 to 8. A larger number is a usage error that shows the help.
 pub fn m_value(word: &str) -> Result<u8, Rejection> {
     at_most(MAX_USERS_SHARED as u8, word, "-m_value")
 }
 
-/// Parses `-min_srv`, up to the maximum cluster size. For a larger number, the help is printed.
+/// Parses `-min_srv`, which must not exceed the maximum cluster size. A larger number is a usage
+/// error that shows the help.
 pub fn minimum_servers(word: &str) -> Result<u8, Rejection> {
     at_most(MAX_CLUSTER_SIZE, word, "-min_srv")
 }
@@ -163,8 +164,10 @@ pub fn read_file(path: &Path) -> Result<FileContent, UnreadableFile> {
     Ok(FileContent { path: path.to_owned(), content })
 }
 
-/// Reads a PEM file when the command runs. Returns empty text if the file opens but can't be read,
-/// such as a directory. An oversized file is truncated to one byte over the limit.
+/// Reads a PEM key file, or returns the system's error message if it can't be opened.
+///
+/// Returns empty text if the file opens but reading fails, as it does for a directory. Reads at
+/// most one byte more than `pem::MAX_LENGTH`.
 pub fn key_text(path: &Path) -> Result<Zeroizing<Vec<u8>>, String> {
     let reason = |error: io::Error| {
         // Strip the "(os error N)" suffix that Rust appends to the system's message.

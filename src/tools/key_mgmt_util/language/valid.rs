@@ -11,7 +11,7 @@ pub enum Valid {
     Any,
     Numbers(&'static [RangeInclusive<u64>]),
     Words(&'static [&'static str]),
-    /// Pairs of a valid value and its name.
+    /// A fixed set of values, each with a descriptive name, such as `("31", "AES")`.
     Choices(&'static [(&'static str, &'static str)]),
     /// Text whose length in bytes is in this range.
     Length(&'static RangeInclusive<usize>),
@@ -34,8 +34,9 @@ impl Valid {
         }
     }
 
-    /// Describes the valid values by replacing each `{}` in `template` with the next range or word.
-    /// If `template` is empty, lists them all.
+    /// Describes the valid values for the help. Each `{}` in `template` is replaced with one range
+    /// or value, in order: `name of {} bytes` might become `name of 1 to 31 bytes`. An empty
+    /// template gives a plain list, such as `4, 5 or 10`.
     pub fn describe(self, template: &str) -> String {
         let items = match self {
             Self::Any | Self::Attribute => Vec::new(),

@@ -36,7 +36,8 @@ pub struct FileContent {
 /// A type that can be a flag's value.
 pub trait FlagValue: 'static {
     const VALID: Valid = Valid::Any;
-    /// The template that describes the valid values.
+    /// The default description of what a flag of this type takes, such as `hexadecimal digits`. If
+    /// it's empty, the help lists the valid values instead.
     const TAKES: &'static str = "";
     /// The kind of values that completion offers.
     const HINT: ValueHint = ValueHint::Nothing;

@@ -1,4 +1,5 @@
-//! The file format of `getAttribute -out`: one line for each name, followed by one for its value.
+//! The file format of `getAttribute -out`. Each attribute takes two lines: its name, then its
+//! value.
 
 use crate::hexadecimal;
 use kmu_hsm::AttributeDump;
@@ -9,7 +10,8 @@ use kmu_hsm::attribute::{Attribute, AttributeValue};
 pub struct AttributeFormat {
     /// The text that precedes a full attribute dump (`-a 512`).
     pub dump_prefix: &'static str,
-    /// Whether to include the attributes that only newer clients support.
+    /// Whether full dumps and `listAttributes` include `NEWER_ATTRIBUTES`, such as
+    /// `OBJ_ATTR_TRUSTED`.
     pub has_newer_attributes: bool,
     /// The fixed number of bytes that the HSM reports for the label and ID together, whatever their
     /// values.
@@ -140,7 +142,8 @@ fn dumped<'a>(
     })
 }
 
-/// Formats a value for a full dump, where a byte isn't padded to 32 bits.
+/// Formats a value for a dump of all attributes (`-a 512`). One-byte values are written as `0x01`
+/// here, rather than as `0x00000001`.
 fn in_dump(form: &AttributeFormat, value: &AttributeValue) -> String {
     match value {
         AttributeValue::Byte(byte) => format!("0x{byte:02x}"),
@@ -198,7 +201,7 @@ mod tests {
     }
 
     #[test]
-    fn single_attribute_pads_numbers_to_32_bits_and_has_no_blank_line() {
+    fn file_with_one_attribute_has_32_bit_numbers_and_no_leading_blank_line() {
         let file = |attribute, value| render(V3, &AttributeDump::One(attribute, value));
         assert_eq!(file(Attribute::KeyType, Byte(0x15)), "OBJ_ATTR_KEY_TYPE\n0x00000015\n");
         assert_eq!(file(Attribute::Label, Text("x y".into())), "OBJ_ATTR_LABEL\nx y\n");

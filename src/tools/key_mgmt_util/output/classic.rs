@@ -1,4 +1,5 @@
-//! The classic dialect: one-line errors, and cluster status with the highest node first.
+//! The output format of older `key_mgmt_util` versions. Errors take one line, and the cluster
+//! status lists the nodes from the highest ID to the lowest.
 
 use std::path::Path;
 
@@ -34,7 +35,8 @@ pub const TEMPLATES: Templates = Templates {
         wrap: "Cfm2WrapKey returned",
         unwrap: "Cfm3UnWrapKey returned",
         find_single_key: "Cfm3FindKey returned",
-        // The real client looks up the key first, so the lookup is the call that fails.
+        // When `deleteKey` gets an unknown handle, the error names `Cfm3FindKey`, because the real
+        // client looks the key up before deleting it.
         delete_unknown_key: "Cfm3FindKey returned",
     },
     unwrapped: "\n{i}Key Unwrapped.  Key Handle: {}\n",

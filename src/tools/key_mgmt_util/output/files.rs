@@ -11,14 +11,16 @@ use kmu_hsm::crypto::signature::Verdict;
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::{HostWrap, Status};
 
-/// The error for an unsupported key algorithm. The real client has no type number for it, hence -1.
+/// The error for a key with an unsupported algorithm. The real client prints -1 because such an
+/// algorithm has no key type number.
 pub const INVALID_KEY_TYPE: &str = "Invalid Key Type -1";
 
-/// Prefixes of the messages that report an unreadable file.
+/// The start of the warning about a file argument that can't be read.
 const UNREADABLE: &str = "WARNING: Failed to read from the file";
 const NOT_OPENED: &str = "failed to open file ";
 
-/// Whether a printed line reports a file that the command can't read.
+/// Returns true if `line`, a line of `key_mgmt_util` output, is an error about a file that couldn't
+/// be opened or read.
 pub fn names_unreadable_file(line: &str) -> bool {
     [UNREADABLE, NOT_OPENED].iter().any(|start| line.trim_start().starts_with(start))
 }
@@ -89,8 +91,8 @@ pub fn unsupported_mechanism(i: &str, status: &Status, what: &str) -> String {
     format!("\n{i}Unsupported hash type/provided key not valid for {what} mechanism\n")
 }
 
-/// The error that newer clients print when they reject a signature themselves, either before
-/// calling the HSM or after checking its response.
+/// Returns the message that newer clients print for a bad signature, such as one of the wrong
+/// length. These errors come from the client's own checks rather than from the HSM.
 pub fn signature_error(verdict: Verdict) -> Option<&'static str> {
     match verdict {
         Verdict::WrongLength => Some("Invalid signature length"),

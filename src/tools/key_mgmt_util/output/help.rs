@@ -17,7 +17,8 @@ pub fn render(s: Style, command: &Command) -> String {
     let declarations = || command.flags_of(s.vendor).map(|flag| flag.declaration());
     let (purpose, syntax) = (command.purpose.join("\n"), command.syntax.join("\n"));
     let syntax = syntax + &"\n".repeat(command.gap);
-    // The declared syntax covers only the common flags, so append the vendor-specific ones.
+    // `command.syntax` omits vendor-specific flags. Split off its trailing blank lines so that
+    // those flags can be inserted before them.
     let (syntax, end) = syntax.split_at(syntax.trim_end().len());
     let vendor_flags: String = declarations()
         .filter(|flag| flag.only_for.is_some() && flag.optional)
@@ -40,9 +41,10 @@ pub fn render(s: Style, command: &Command) -> String {
     text + &ending(s, command)
 }
 
-/// Formats a flag and its description. Lines start at `column`, except that a line starting with a
-/// tab has its tabs replaced by `i`. If the first line starts with a tab, it follows the flag after
-/// two spaces.
+/// Formats a flag and its description for the help, aligning the description at `column`.
+///
+/// A line that starts with a tab isn't aligned. On the first line, that tab becomes two spaces
+/// after the flag. On later lines, each tab becomes the indent string `i`.
 fn explained(i: &str, flag: &str, explanation: &[String], column: usize) -> String {
     let line = |line: &String| match line.chars().next() {
         None => String::new(),

@@ -5,7 +5,7 @@ use kmu_hsm::names::{MAX_PASSWORD_LENGTH, MIN_PASSWORD_LENGTH};
 
 use crate::tools::FIRMWARE_ID;
 
-/// The label, model and build number of the emulated nodes.
+/// The HSM label that `getHSMInfo` prints.
 const LABEL: &str = "kmu";
 const MODEL: &str = "EMULATED-HSM";
 const BUILD: &str = "01";

@@ -6,7 +6,8 @@ use super::templates::{Style, Templates};
 use kmu_hsm::Answer;
 use kmu_hsm::names::Handle;
 
-/// Chosen to be a multiple of the number of handles per line in the v3 dialect.
+/// The number of handles to render at a time. It's a multiple of 15, the number of handles per line
+/// in `v3::TEMPLATES`.
 const HANDLES_PER_CHUNK: usize = 1500;
 
 pub fn parts(s: Style, answer: &Answer<Vec<Handle>>) -> impl Iterator<Item = String> {
@@ -22,7 +23,7 @@ pub fn parts(s: Style, answer: &Answer<Vec<Handle>>) -> impl Iterator<Item = Str
     counted.into_iter().chain(heading).chain(lines).chain([end])
 }
 
-/// Renders the chunk that starts at `handles[first]`.
+/// Renders up to `HANDLES_PER_CHUNK` handles as a comma-separated list, starting at index `first`.
 fn lines(s: Style, handles: &[Handle], first: usize) -> String {
     let Templates { handles_per_line: per_line, handles_indented: indented, .. } = *s.templates;
     let mut text = String::new();
@@ -56,7 +57,7 @@ mod tests {
     }
 
     #[test]
-    fn handle_list_wraps_the_same_across_chunk_boundaries() {
+    fn rendering_handles_in_chunks_does_not_change_line_breaks() {
         let classic = Style {
             indent: "  ",
             templates: &classic::TEMPLATES,

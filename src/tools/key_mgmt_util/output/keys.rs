@@ -17,7 +17,8 @@ pub fn key_pair(
     let i = s.indent;
     let lost = answer.status.code == ReturnCode::DAEMON_UNREACHABLE;
     let name = match algorithm {
-        // RSA and DSA generation query the FIPS state first, so that is the call that fails.
+        // The real client queries the FIPS state before it generates an RSA or DSA key. If the
+        // cluster is unreachable, the error therefore names that query.
         PairAlgorithm::Rsa | PairAlgorithm::Dsa if lost => "Cfm3GetPartitionInfo",
         PairAlgorithm::Dsa => "Cfm3GenerateKeyPair:",
         PairAlgorithm::Rsa | PairAlgorithm::Ecc => "Cfm3GenerateKeyPair",
@@ -44,7 +45,8 @@ pub fn key_imported(s: Style, created: &KeyCreated, reached: ImportStep, on_host
     let [wrap, template, unwrap] = calls;
     let steps =
         [(ImportStep::Wrap, wrap), (ImportStep::Template, template), (ImportStep::Unwrap, unwrap)];
-    // When the key is wrapped locally, the wrap step is printed only if it fails.
+    // With `-wk`, the client wraps the key locally and prints no result line for that step, so
+    // split it off. If that step fails, `AES_wrap_key failed` is printed.
     let (silent, shown) = steps.split_at(usize::from(on_host));
     let host_failed = silent.iter().any(|(step, _)| *step == reached);
     let host = if host_failed { "AES_wrap_key failed\n" } else { "" };
@@ -78,7 +80,8 @@ fn import_steps(
 pub fn key_exported(s: Style, exported: &Exported) -> String {
     let code =
         |step| if step == exported.step { exported.status.code } else { ReturnCode::SUCCESS };
-    // The file is written last, so a write failure means that wrapping and unwrapping succeeded.
+    // An export wraps the key, unwraps it and then writes the file. If only the write failed, print
+    // the earlier steps as successful.
     let code = |step| match code(step) {
         ReturnCode::WRITE_OUTPUT_FILE => ReturnCode::SUCCESS,
         code => code,
@@ -153,8 +156,8 @@ pub fn key_created(s: Style, created: &KeyCreated) -> String {
     }
 }
 
-/// Renders the handle line only if the request fully succeeded. If the key is still replicating,
-/// the line is printed after the `-min_srv` wait instead.
+/// Renders the line that gives the new key's handle, or nothing unless the status is success. For a
+/// key that is still replicating, the handle is printed later, after the `-min_srv` wait.
 fn handle_when_complete(s: Style, created: &KeyCreated) -> String {
     if created.answer.status.code.is_success() { handle_line(s, created) } else { String::new() }
 }
@@ -163,7 +166,7 @@ fn handle_line(s: Style, created: &KeyCreated) -> String {
     created.answer.value.map_or_else(String::new, |key| s.new_handle(created.origin, key))
 }
 
-/// Renders the handle line, the attestation result and the cluster status.
+/// Renders the new key's handle, followed by the attestation result and the cluster status.
 fn handle_and_rest(s: Style, created: &KeyCreated) -> String {
     let attestation = created.attested.map(|it| attested(s.indent, it)).unwrap_or_default();
     handle_line(s, created) + &attestation + &s.cluster(&created.answer.status)

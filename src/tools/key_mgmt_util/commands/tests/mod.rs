@@ -15,7 +15,8 @@ fn declared_flags_match_the_syntax_and_have_help_text() {
         }
         let syntax = command.syntax.join(" ");
         let words: Vec<_> = syntax.split([' ', '[', ']', '\t']).collect();
-        // Skip vendor-specific flags, which are added to the syntax only when the help is rendered.
+        // Each flag that all vendors share must appear in the syntax lines. Vendor-specific flags
+        // are exempt, because they are appended when the help is rendered.
         let of_all = command.flags.iter().filter(|flag| flag.declaration().only_for.is_none());
         for flag in of_all.map(name) {
             assert!(words.contains(&flag), "{} {flag}", command.name());
@@ -42,8 +43,8 @@ fn command_names_and_aliases_are_unique() {
     }
 }
 
-/// The (command, flag) pairs whose range is enforced after parsing. Tests that run the commands in
-/// a session check those ranges.
+/// The (command, flag) pairs whose parser accepts out-of-range numbers, leaving the command or the
+/// HSM to reject them. Their limits are tested elsewhere, by running the commands.
 const LIMITED_BY_THE_HSM: [(&str, &str); 9] = [
     ("genDSAKeyPair", "-m"),
     ("genRSAKeyPair", "-m"),
@@ -73,7 +74,7 @@ fn every_value_flag_documents_its_values_and_default() {
 }
 
 #[test]
-fn declared_ranges_match_value_parsers() {
+fn flag_parsers_accept_documented_range_limits_and_reject_numbers_beyond() {
     let mut ranges = 0;
     for (command, flag) in every_flag() {
         let Valid::Numbers(valid) = flag.declaration().valid else { continue };

@@ -37,7 +37,7 @@ fn required_flag_with_invalid_value_is_reported_as_missing() {
 }
 
 #[test]
-fn missing_flag_is_reported_by_name_or_with_advice() {
+fn missing_flag_error_gives_advice_if_declared_and_otherwise_names_the_flag() {
     let reasons = |line: &str| parsed(line).err().unwrap().reasons;
     assert!(reasons("exSymKey -k 7 -out x")[0].contains("genSymKey"));
     assert_eq!(reasons("deleteKey"), ["-k is missing"]);
@@ -73,7 +73,7 @@ fn unreadable_optional_file_is_reported_and_shows_help() {
 }
 
 #[test]
-fn arguments_contain_only_the_given_flags() {
+fn parsing_records_fips_mode_and_the_last_value_of_each_flag_on_the_line() {
     let arguments = parsed("genSymKey -sess -l x -t 31 -s 32").ok().unwrap();
     assert!(arguments.has(&SESSION) && !arguments.has(&NON_EXTRACTABLE));
     assert!(arguments.fips_mode() && !arguments.shows_help());
@@ -96,7 +96,7 @@ fn repeating_a_flag_with_a_readable_file_clears_the_earlier_read_error() {
 }
 
 #[test]
-fn commands_without_flags_reject_or_ignore_arguments() {
+fn list_users_rejects_arguments_and_list_attributes_ignores_them() {
     assert!(parsed("listUsers").is_ok() && parsed("listAttributes x -h").is_ok());
     for (line, asked, reason) in [
         ("listUsers -h", true, None),
@@ -134,7 +134,7 @@ fn usage_errors_explain_their_cause() {
             "-i 99: must be 1 to 16\n-min_srv 99: must be 0 to 32",
         ),
         ("deleteKey x 1", "deleteKey has no flag \"x\"; quote values that contain spaces"),
-        // No advice about the en dash is expected here, because the shell gives it.
+        // The parser's error doesn't point out the en dash. `shell::input::typography` does that.
         ("deleteKey \u{2013}k 7", "deleteKey has no flag \"\u{2013}k\""),
         (
             "deleteKey -k\t7",

@@ -87,9 +87,11 @@ struct Object<'a> {
 }
 
 impl JsonRecord {
-    /// Serializes the command's object as a newline-terminated line. `name` is `None` if the input
-    /// line is empty or was refused, for example because it couldn't be split into words. Unknown
-    /// names are omitted because they could be passwords.
+    /// Returns the outcome of one command as a line of JSON, ending in a newline.
+    ///
+    /// `name` is the command name as typed, or `None` if the input line was empty or refused (for
+    /// example, because it couldn't be split into words). An unknown name is left out of the JSON,
+    /// because it could be a password.
     pub fn finish(self, name: Option<&Word>, outcome: Outcome) -> String {
         let name = name.map(|word| word.as_str());
         let command = name.and_then(|name| {
@@ -114,8 +116,8 @@ pub fn failure(code: Option<ReturnCode>, message: &str) -> String {
     line(&Object { schema: SCHEMA, command: None, ok: false, code, record })
 }
 
-/// Serializes a successful `kmu cluster` action: `result` if there is one, or else `text` as a
-/// message.
+/// Returns the line of JSON for a `kmu cluster` subcommand that succeeded. It holds `result` if
+/// there is one, and otherwise holds `text` as a message.
 pub fn administered(action: &str, text: &str, result: Option<Value>) -> String {
     let found = result.is_some();
     let result = match result {

@@ -1,4 +1,4 @@
-//! What each reply adds to its command's JSON object.
+//! Converts a command's replies into the fields of its JSON output.
 
 use std::path::Path;
 
@@ -28,8 +28,8 @@ const EXPORT_STEPS: [(ExportStep, &str); 2] =
     [(ExportStep::Wrap, "wrap"), (ExportStep::Unwrap, "unwrap")];
 
 impl JsonRecord {
-    /// Adds a reply to the record. A reply without structured data is rendered with `style` and
-    /// added as a message.
+    /// Adds the contents of `reply` to the command's JSON output. A reply without structured data
+    /// is rendered as text with `style` and added to `messages`.
     pub fn add(&mut self, style: Style, reply: &Reply) {
         match reply {
             Reply::ExtendedHelp(name) => {
@@ -192,8 +192,8 @@ impl JsonRecord {
             }
             Reply::CurveList => self.set("curves", values::curves(style.vendor)),
 
-            // Nothing to add: these replies are prompts, repeat earlier data, or are already
-            // covered by `code` or `details`.
+            // These replies need no JSON fields of their own. Each one is a prompt, a repeat of
+            // earlier data, or something that `code` or `details` already covers.
             Reply::KeyPairHandles(_)
             | Reply::KeyHandle(..)
             | Reply::AskBoolean
@@ -300,8 +300,8 @@ impl JsonRecord {
 
     fn add_export(&mut self, exported: &Exported) {
         let steps = &EXPORT_STEPS[..EXPORT_STEPS.len() - usize::from(exported.on_host)];
-        // The file is written last, so a write failure means that wrapping and unwrapping
-        // succeeded.
+        // An export wraps the key, unwraps it and then writes the file. If only the write failed,
+        // report the earlier steps as successful.
         let written = Status::local(ReturnCode::SUCCESS);
         let unwritten = exported.status.code == ReturnCode::WRITE_OUTPUT_FILE;
         let status = if unwritten { &written } else { &exported.status };
@@ -311,7 +311,8 @@ impl JsonRecord {
         }
     }
 
-    /// Adds each step up to and including `reached`, which gets the code from `status`.
+    /// Records the import or export steps that ran in `self.steps`. `reached` is the last one that
+    /// ran, and its return code is `status.code`. The earlier ones are recorded as successful.
     fn add_steps<S: PartialOrd>(
         &mut self,
         steps: &[(S, &'static str)],
