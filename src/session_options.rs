@@ -11,7 +11,8 @@ use crate::tools::key_mgmt_util::output::Indent;
 use kmu_cluster_setup::{DIALECTS, Options, PROFILES, Profile, Word, environment, fault_words};
 use kmu_hsm::settings::{Firmware, Node, Settings};
 
-/// The options of a session, which recordings have, too.
+/// Options that set up a session, such as `--seed`. They come from the command line or from a
+/// recording's `# kmu:` line.
 #[derive(Clone, Debug, Default, clap::Args)]
 pub struct SessionOptions {
     /// Read the cluster's nodes, users and policy from a file
@@ -84,7 +85,8 @@ pub enum ClockChoice {
 }
 
 impl SessionOptions {
-    /// Returns the cluster options, leaving the state location at its default.
+    /// Converts these options to the `Options` for opening a cluster. Where the cluster is stored
+    /// is left at its default.
     pub fn cluster(&self) -> Options {
         Options {
             cluster_file: self.cluster.clone(),

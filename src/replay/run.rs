@@ -36,7 +36,8 @@ use kmu_hsm::settings::InitialUser;
 /// The prefix of a `# before:` command that runs in `cloudhsm_mgmt_util`.
 pub const MGMT_UTIL: &str = "cloudhsm_mgmt_util ";
 
-/// The maximum number of reruns with different guesses about the keys from `# before:` lines.
+/// The maximum number of times that `run` reruns a recording to work out which key from a
+/// `# before:` line each recorded handle refers to.
 const MAX_RETRIES: usize = 50;
 
 /// The command-line settings that a replay uses.
@@ -60,7 +61,8 @@ pub struct RunResult {
 
 #[derive(Default)]
 pub struct StepResult {
-    /// The prompt and command line for display, with handles translated and passwords as recorded.
+    /// The prompt and command line to display. Key handles are the ones used in this run, while
+    /// passwords appear as they do in the recording.
     heading: String,
     pub printed: Vec<String>,
     /// The command's outcome; `None` for the step that covers the output before the first prompt.
@@ -71,8 +73,11 @@ pub struct StepResult {
     pub hunks: Vec<Hunk>,
 }
 
-/// Runs every step and compares its output with the recording. If handles had to be guessed,
-/// returns the run that got furthest before its first difference.
+/// Runs every step and compares its output with the recording.
+///
+/// If it is unclear which key from a `# before:` line a recorded handle refers to, this guesses,
+/// and reruns the recording with another guess after a mismatch. It returns the run that got
+/// furthest before its first mismatch.
 pub fn run(plan: &Plan, context: &RunContext<'_>) -> Result<RunResult, Diagnostic> {
     let mut best = run_once(plan, context, Guesses::default())?;
     let mut guesses = best.next_guesses(plan);
@@ -189,7 +194,8 @@ impl Run {
         let confinement = Rc::new(Confinement::default());
         let tool = Confined {
             tool: KeyMgmtUtil::new(session, output),
-            // `key_mgmt_util` never prompts for a file name, so the answers need no check.
+            // Only the command's arguments are checked for unsafe paths. The second parameter, the
+            // answers to prompts, is ignored because `key_mgmt_util` never prompts for a file name.
             check: |words, _| input::check_paths(words),
             confinement: Rc::clone(&confinement),
         };
@@ -228,8 +234,11 @@ impl Run {
         })
     }
 
-    /// Runs the `# before:` commands. A key whose handle the recording mentions keeps that handle;
-    /// the others can be matched to any recorded handle, unless handles are compared exactly.
+    /// Runs the `# before:` commands and registers the keys that they create.
+    ///
+    /// If a new key's handle appears in the recording, or handles are compared exactly, the handle
+    /// maps to itself. Otherwise, the key goes into `prepared`, to be matched to a recorded handle
+    /// later.
     fn prepare(&mut self, plan: &Plan) -> Result<(), Diagnostic> {
         let mut created = Vec::new();
         for (line, command) in plan.values_of("before") {

@@ -22,8 +22,8 @@ pub struct ScratchDir {
 }
 
 impl ScratchDir {
-    /// Creates the directory and changes into it. Falls back to creating it in `start_dir` if
-    /// `TMPDIR` isn't writable. Dropping it changes back to `start_dir`.
+    /// Creates a temporary directory in `TMPDIR`, or in `start_dir` if that fails, and makes it the
+    /// current directory. Dropping the returned value changes back to `start_dir`.
     pub fn enter(start_dir: &Path) -> io::Result<Self> {
         let mut cleanup = cleanup::lock();
         cleanup.watch_signals()?;
@@ -140,7 +140,8 @@ pub fn copied_names(value: &str) -> Vec<String> {
     split(value).into_iter().filter(|name| !name.is_empty()).collect()
 }
 
-/// Splits names, which may be quoted. If a quote is never closed, it is part of the name.
+/// Splits `text` into words at spaces, keeping a quoted file name such as `'my key.pem'` together.
+/// If the text can't be parsed, as with an unclosed quote, quotes are ordinary characters.
 fn split(text: &str) -> Vec<String> {
     let words = words::split(text).map(|words| words.iter().map(|it| it.to_string()).collect());
     words.unwrap_or_else(|_| split_at_spaces(text))

@@ -8,12 +8,13 @@ use crate::tools::find_command;
 /// The options that belong in a `# kmu:` line.
 const OPTIONS: [&str; 5] = ["seed", "clock", "profile", "dialect", "indent"];
 
-/// `near_miss` ignores typos in setting names shorter than this, because they may be ordinary
-/// words.
+/// The minimum length of a setting name for `near_miss` to look for typos of it. Short names are
+/// too close to ordinary words, as `file` is to `fine`.
 const MIN_TYPO_NAME_LENGTH: usize = 5;
 
-/// Returns an error if `name` is a misspelled setting or a `# kmu:` option. Any other name is
-/// treated as ordinary text, such as a URL.
+/// Returns an error message for an unknown `# name:` line that was probably meant as a setting.
+/// That is the case if `name` is one typo away from a setting, or is an option such as `seed` that
+/// belongs in a `# kmu:` line. Returns `None` for other names, such as the `https` of a URL.
 pub fn unknown(name: &str) -> Option<String> {
     if OPTIONS.contains(&name) {
         return Some(format!("unknown setting {name:?}; write \"# kmu: --{name} …\""));
@@ -69,7 +70,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn malformed_settings_are_detected_but_prose_is_not() {
+    fn malformed_settings_are_reported_and_ordinary_comments_are_ignored() {
         for comment in [
             "fault: node 1 down",
             " Fault: x",

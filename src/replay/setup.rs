@@ -24,7 +24,7 @@ use kmu_cluster_setup::{Error, Opened, Options, cluster_file, open};
 pub struct Setup {
     pub opened: Opened,
     pub output: OutputFormat,
-    /// Warnings about the command-line options that the recording overrides.
+    /// A warning for each command-line option that is ignored because a `# kmu:` line overrides it.
     pub warnings: Vec<String>,
     pub faults: InjectedFaults,
     /// The `cloudhsm_mgmt_util` servers from `# server:` lines.
@@ -38,7 +38,7 @@ struct RecordedOptions {
     #[command(flatten)]
     session: SessionOptions,
 
-    /// Whether help is as short as at the interactive prompt.
+    /// Whether `help` prints the short command list, as it does in an interactive kmu session.
     #[arg(long)]
     brief_help: bool,
 
@@ -47,8 +47,11 @@ struct RecordedOptions {
     program: Option<OsString>,
 }
 
-/// Starts the cluster, with the recording's settings overriding `session`. Input files are copied
-/// from `files` to `directory`.
+/// Starts an in-memory cluster for a replay, and creates the recording's input files in
+/// `directory`.
+///
+/// `session` holds the command-line options, which the recording's settings override. `files` is
+/// the source directory for `# copy:` lines.
 pub fn start(
     plan: &Plan,
     session: SessionOptions,
@@ -116,7 +119,7 @@ fn embedded_file(text: &str, line: usize, options: &Options) -> Result<NamedTemp
 
 /// Rejects `# cluster:` lines whose quorum key paths may lead outside the scratch directory.
 fn check_files(cluster: &str) -> Result<(), String> {
-    // Other errors are reported when the cluster file is read.
+    // Invalid TOML is accepted here, because `cluster_file::read` reports it afterward.
     let Ok(table) = cluster.parse::<toml::Table>() else { return Ok(()) };
     let users = table.get("user").and_then(toml::Value::as_array);
     let files = users.into_iter().flatten().filter_map(|user| user.get("quorum_public_key"));
@@ -139,7 +142,8 @@ fn server(value: &str) -> Result<ServerEntry, String> {
 impl RecordedOptions {
     /// Applies the options of a `# kmu:` line.
     fn add(&mut self, words: &str) -> Result<(), String> {
-        // Ignore environment variables when parsing a recording's options.
+        // Turn off clap's environment variable fallbacks, so that only the options written in the
+        // `# kmu:` line are parsed.
         let command = Self::command().mut_args(|option| option.env(Resettable::Reset));
         let matches = command.try_get_matches_from(words.split_ascii_whitespace());
         let Self { session: added, brief_help, program } = matches

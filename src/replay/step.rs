@@ -11,7 +11,7 @@ use kmu_hsm::return_code::ReturnCode;
 pub enum StepAction {
     Begin,
     Command(String),
-    /// A `$` line, without its prefix.
+    /// A command that inspects files or keys, such as `$ cat key.pem`, without the leading `$`.
     Inspect(String),
 }
 
@@ -26,9 +26,10 @@ pub struct ReplayStep {
     /// The expected output, as 0-based line indexes with their text.
     pub expected: Vec<(usize, String)>,
     pub modes: MatchModes,
-    /// The comments in `region` that aren't settings.
+    /// The comment lines that follow this step's command, apart from settings such as `# exact:`.
     pub comments: Vec<String>,
-    /// The indexes of empty lines that are adjacent to a comment, including consecutive ones.
+    /// The 0-based indexes of the lines in each run of empty lines directly above or below a
+    /// comment.
     pub around_comments: BTreeSet<usize>,
     next: Terminator,
 }
@@ -36,7 +37,8 @@ pub struct ReplayStep {
 /// The kind of line that ends a step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Terminator {
-    /// The next prompt. The empty line before it belongs to the prompt, not to this step.
+    /// A prompt line, which starts the next command. The empty line above it counts as part of the
+    /// prompt rather than as the previous command's output.
     Prompt,
     Inspect,
     End,
@@ -66,8 +68,9 @@ impl ReplayStep {
         self.expected.iter().any(|(_, line)| reports(line, ReturnCode::LOGIN_FAILURE))
     }
 
-    /// Whether to compare raw key bytes instead of masking them. True if the recording has no
-    /// placeholder for the key, and either contains raw bytes or uses `# exact: all`.
+    /// Whether the expected output may show raw key bytes, so that the actual output must not be
+    /// masked. This is true if it contains raw bytes or uses `# exact: all`, unless it contains
+    /// "(key material is not recorded)".
     pub fn shows_key_material(&self) -> bool {
         !self.expects(KEY_MATERIAL)
             && (self.modes == MatchModes::exact()
@@ -78,8 +81,9 @@ impl ReplayStep {
         self.next == Terminator::End
     }
 
-    /// Returns the expected output without the trailing empty lines that exceed `empty_at_end`, the
-    /// number that the run printed. If a prompt follows, at most one line is dropped.
+    /// Returns the expected output with surplus empty lines removed from its end. `empty_at_end` is
+    /// the number to keep: as many as the actual output ends with. If a prompt follows, at most one
+    /// line is removed.
     pub fn trimmed(&self, empty_at_end: usize) -> &[(usize, String)] {
         let empty = self.expected.iter().rev().take_while(|(_, line)| line.trim().is_empty());
         let spare = empty.count().saturating_sub(empty_at_end);
@@ -87,7 +91,8 @@ impl ReplayStep {
         &self.expected[..self.expected.len() - spare]
     }
 
-    /// Ends the step just before the line with index `end`.
+    /// Finishes parsing this step. `end` is the index of the first line after it, and `next` is the
+    /// kind of that line. Also fills in `around_comments` from the recording's `lines`.
     pub fn close(&mut self, end: usize, next: Terminator, lines: &[String]) {
         (self.region.end, self.next) = (end, next);
         let is_empty = |at: &usize| lines[*at].trim().is_empty();

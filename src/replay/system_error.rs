@@ -5,12 +5,14 @@ use std::io::Write;
 use super::Diagnostic;
 use crate::files::journal;
 
-/// Returns an error if a failure to write to the scratch directory may explain the unexpected
-/// result on `line`.
+/// Checks whether a system problem, such as a full disk, is preventing writes to the scratch
+/// directory. Call this when the recording's `line` gives an unexpected result, so that the real
+/// cause is reported.
 pub fn check(line: Option<usize>) -> Result<(), Diagnostic> {
     let noted = journal::finish().system_error;
     journal::start();
-    // `journal` doesn't track failed reads or other programs' writes, so also try a test write.
+    // The journal only lists kmu's own failed writes, not failed reads or other programs' writes.
+    // If it has no error, write a test file to see whether the directory is still usable.
     let probe = || tempfile::tempfile_in(".").and_then(|mut file| file.write_all(b"\n"));
     let Some(cause) = noted.or_else(|| probe().err().map(|error| error.to_string())) else {
         return Ok(());

@@ -16,10 +16,11 @@ use crate::tools::key_table;
 pub struct Segment {
     /// The text that must match exactly, with placeholders for the varying values.
     pub skeleton: String,
-    /// The values that the placeholders stand for. Kinds that are free, by default or through
-    /// `# free:`, are omitted, except for handles.
+    /// The values that were replaced with placeholders in `skeleton`. Values that aren't compared
+    /// at all, by default or because of `# free:`, are left out. Key handles are included even
+    /// then.
     pub values: Vec<VaryingValue>,
-    /// The 0-based indexes of the lines in this segment.
+    /// The 0-based indexes of the output lines that this was built from.
     pub lines: Vec<usize>,
 }
 
@@ -30,7 +31,8 @@ pub struct VaryingValue {
     pub text: String,
     /// The value's byte range within its line, or `None` if it spans several lines.
     pub span: Option<Range<usize>>,
-    /// Whether the value must map one-to-one to its recorded counterpart.
+    /// Whether differences must be consistent: a recorded value must always correspond to the same
+    /// value in the replay, and vice versa.
     pub strict: bool,
 }
 
@@ -111,15 +113,19 @@ fn key_rows(lines: &[String], modes: &MatchModes) -> Vec<Segment> {
     segments
 }
 
-/// If the line `before` is the heading of a value that isn't compared exactly, returns the value's
-/// kind and how many lines of `next` it spans.
+/// Recognizes a value that is printed below a heading, such as the digits after `OBJ_ATTR_MODULUS`.
+/// `before` is the possible heading, and `next` holds the lines after it.
+///
+/// Returns the value's kind and number of lines, or `None` if there is no such value or it must
+/// match exactly.
 fn rows_after(before: &str, next: &[String], modes: &MatchModes) -> Option<(Item, usize)> {
     let rows = |is_row: fn(&str) -> bool| next.iter().take_while(|row| is_row(row.trim())).count();
     let (item, length) = match before {
         RESULT_DATA => (Item::Data, rows(|row| row == KEY_MATERIAL || is_bytes(row))),
         "OBJ_ATTR_VALUE_LEN" => (Item::Data, rows(is_random_length).min(1)),
         "OBJ_ATTR_KCV" | "Key Hash:" => (Item::CheckValues, rows(is_hexadecimal).min(1)),
-        // The user guide breaks a modulus into several lines; the client prints it on one.
+        // The client prints a modulus on one line, but the examples in the user guide wrap it. With
+        // `# free: layout`, accept several lines so that both forms match.
         "OBJ_ATTR_MODULUS" if modes.frees(Item::Layout) => (Item::Moduli, rows(is_hexadecimal)),
         "OBJ_ATTR_MODULUS" => (Item::Moduli, rows(is_hexadecimal).min(1)),
         _ if before.starts_with("-----BEGIN ") => (Item::Data, rows(is_base64)),
@@ -128,8 +134,8 @@ fn rows_after(before: &str, next: &[String], modes: &MatchModes) -> Option<(Item
     (length > 0 && modes.of(item) != MatchMode::Exact).then_some((item, length))
 }
 
-/// Whether a row is a number large enough to be the length of an encoded RSA or DSA key, which
-/// varies from key to key. AES and EC keys are shorter.
+/// Whether `row`, the line after `OBJ_ATTR_VALUE_LEN`, looks like the length of an encoded RSA or
+/// DSA key. Those lengths vary from key to key. AES and EC keys are below the 300-byte threshold.
 fn is_random_length(row: &str) -> bool {
     let length = row.strip_prefix("0x").and_then(|digits| u32::from_str_radix(digits, 16).ok());
     length.is_some_and(|length| length >= 300)
@@ -151,7 +157,7 @@ fn is_list(row: &str) -> bool {
         && row.bytes().all(|byte| byte.is_ascii_digit() || b", (os)".contains(&byte))
 }
 
-/// Builds the segment for a value that occupies whole lines, such as a modulus.
+/// Builds one `Segment` from all the lines of a value, such as a modulus or the body of a PEM file.
 fn multiline_segment(
     rows: &[String],
     range: Range<usize>,
@@ -190,7 +196,8 @@ fn line_segment(
         skeleton.push_str(&line[end..span.start]);
         skeleton.push_str(&placeholder(item));
         end = span.end;
-        // Keep handles even if they aren't compared, because later commands need their mapping.
+        // Only `ByRole` values are compared. Handles are stored in `values` even if they aren't,
+        // because later commands need to translate recorded handles to this run's.
         let strict = mode == MatchMode::ByRole;
         if strict || item == Item::Handles {
             let text = line[span.clone()].to_owned();
@@ -210,7 +217,8 @@ fn placeholder(item: Item) -> String {
     format!("{PLACEHOLDER_MARK}{item:?}{PLACEHOLDER_MARK}")
 }
 
-/// Finds the varying values in a line, from left to right.
+/// Returns the kind and byte range of each value in `line` that may differ between runs, such as a
+/// key handle, from left to right.
 fn spans(line: &str, in_list: bool) -> Vec<(Item, Range<usize>)> {
     if in_list {
         return numbers(line).map(|span| (Item::Handles, span)).collect();
@@ -223,10 +231,12 @@ fn spans(line: &str, in_list: bool) -> Vec<(Item, Range<usize>)> {
     if let Some((name, value)) = line.split_once(':')
         && let Some((_, item)) = ROWS.iter().find(|(known, _)| *known == name.trim())
     {
-        // Give an empty value the same position with or without trailing whitespace.
+        // If there is nothing after the colon, start the span right there, so that trailing
+        // whitespace doesn't move it.
         let from = (line.len() - value.trim_start().len()).min(line.trim_end().len());
         if *item == Item::Handles && digits(value.trim()) != value.trim().len() {
-            // A value that came from a file might not be numeric, in which case it isn't a handle.
+            // This row can show text that was read from a file. Unless it is a number, it isn't a
+            // handle and is compared as ordinary text.
             return Vec::new();
         }
         return vec![(*item, from..from.max(line.trim_end().len()))];

@@ -60,7 +60,7 @@ pub struct ShellConsole {
     interrupts: Interrupts,
     /// The first error writing to `sink`. It ends the session.
     write_error: Option<io::Error>,
-    /// Supplies passwords when the shell runs in memory, without a terminal.
+    /// The source of answers to password prompts in a replay. If `None`, they come from the user.
     memory: Option<MemoryIo>,
     recorder: Option<Recorder>,
 }
@@ -197,7 +197,8 @@ impl ShellConsole {
         }))
     }
 
-    /// Prints a prompt or a command line without recording it. Prints nothing in JSON mode.
+    /// Prints text that surrounds a command's output, such as a prompt or an echoed command line.
+    /// The text isn't passed to the recorder, and isn't printed in JSON mode.
     pub fn print_frame(&mut self, text: &str) {
         if !self.presentation.is_json() {
             self.write(text);
@@ -233,8 +234,8 @@ impl ShellConsole {
         self.write_error.take().map_or(Ok(()), Err)
     }
 
-    /// Prints a question. On a terminal, returns its last line unprinted, for the line reader to
-    /// use as its prompt.
+    /// Prints the start of `question` and returns the rest, which the caller uses as the prompt for
+    /// the answer. On a terminal, the rest is the last line. Otherwise, it is empty.
     fn print_to_prompt<'q>(&mut self, question: &'q str) -> &'q str {
         let line_start = question.rfind('\n').map_or(0, |end| end + 1);
         let printed = if self.is_terminal() { line_start } else { question.len() };
@@ -243,8 +244,9 @@ impl ShellConsole {
         &question[printed..]
     }
 
-    /// Reads a line from a pipe. `typed` strips any pasted prompt from it, and `masked` hides its
-    /// passwords for the echo.
+    /// Reads a line of piped input and echoes it if echo is on. The `typed` callback cleans up the
+    /// line, for example by removing a pasted prompt. The `masked` callback returns the text to
+    /// echo when passwords must be hidden.
     fn read_piped(
         &mut self,
         typed: impl FnOnce(Word) -> Word,
@@ -409,7 +411,7 @@ impl Console for ShellConsole {
 /// Returns the words of a line that the tool takes as file names.
 fn named_files(line: &str, tool: &dyn Tool) -> Vec<NamedFile> {
     let words = words::split(line).unwrap_or_default();
-    // The recorder tracks files in `$` lines separately.
+    // Skip built-in commands such as `$ cmp a b`, because the recorder handles their files itself.
     if Inspection::parse(&words).is_some() {
         return Vec::new();
     }
@@ -438,13 +440,15 @@ fn remember(terminal: &mut Terminal, command: &str, tool: &dyn Tool) {
     }
 }
 
-/// Rewrites a login recalled from the history so that it prompts for the removed password.
+/// Rewrites a command whose password option has no value so that it prompts for the password.
+/// Commands recalled from the history look like that, because they are saved without passwords.
 fn asking_for_password(line: Word, tool: &dyn Tool) -> Word {
     let asking = words::split(&line).ok().and_then(|words| tool.asking_for_password(words));
     asking.map_or(line, |words| words::join(&words))
 }
 
-/// Masks an answer that is long enough to be a password, or a misplaced command that contains one.
+/// Returns the text to echo for the answer to a prompt. Any answer that is long enough to hold a
+/// password is masked, because it may be a script line that was meant for another prompt.
 fn masked_answer(answer: &str) -> String {
     if answer.len() < *PASSWORD_LENGTH.start() { answer } else { secrets::MASK }.to_owned()
 }

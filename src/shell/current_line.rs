@@ -1,5 +1,5 @@
-//! The state of the command line being run, for error messages: its line number, its command, and
-//! why it failed.
+//! Tracks the input line that the shell is running, so that error messages can report its line
+//! number, its command, and why it failed.
 
 use super::outcome::Outcome;
 
@@ -7,8 +7,8 @@ use super::outcome::Outcome;
 pub struct CurrentLine {
     /// The line number in a script; `None` at a terminal and for a single command.
     pub number: Option<usize>,
-    /// The command's name, for `--strict` messages. `None` if the tool doesn't know it, because an
-    /// unknown word may be a password.
+    /// The command's name, for `--strict` messages. It is `None` for an unrecognized command, so
+    /// that a password typed in place of a command isn't printed.
     pub command: Option<String>,
     /// The error message for a failure that has no HSM return code.
     pub error: Option<String>,

@@ -12,7 +12,7 @@ use crate::hexadecimal;
 use kmu_cluster_setup::own;
 use kmu_cluster_setup::read_whole::read_whole;
 
-/// The first word of every `$` line.
+/// The word that introduces a built-in command, as in `$ cat key.pem`.
 pub const PREFIX: &str = "$";
 
 /// Each subcommand's name and argument syntax.
@@ -30,7 +30,8 @@ pub enum Inspection<'a> {
     Keys(Option<&'a str>),
 }
 
-/// A `$` line that inspects files. Paths are relative to the current directory.
+/// A built-in command that inspects files: `$ cat`, `$ hex`, `$ cmp` or `$ ls`. Paths are relative
+/// to the current directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FileInspection<'a> {
     Cat(&'a str),

@@ -105,7 +105,7 @@ mod tests {
     }
 
     #[test]
-    fn output_over_the_limit_fails_and_interrupts_the_command() {
+    fn write_beyond_max_output_length_returns_an_error_and_simulates_ctrl_c() {
         let mut memory = MemoryIo::default();
         memory.write_all(&vec![b'x'; MAX_OUTPUT_LENGTH]).unwrap();
         assert!(!memory.overflowed() && !memory.interrupts().pressed());

@@ -76,8 +76,9 @@ pub struct ShellOptions {
 }
 
 impl ShellOptions {
-    /// Returns how the run ends when its command line is invalid. The real tools treat that as
-    /// success.
+    /// Returns the `Ended` value, and thus the exit status, for invalid arguments or a script file
+    /// that can't be opened. The real tools exit successfully then, so kmu does too when it is
+    /// invoked under one of their names without `--strict`.
     pub fn refused(self) -> Ended {
         match (self.strict, self.presentation.persona) {
             (true, _) => Ended::CommandFailed,
@@ -89,14 +90,14 @@ impl ShellOptions {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ended {
-    /// The run counts as a success, although commands may have failed.
+    /// The shell finished, and the process exits successfully. Individual commands may have failed.
     Normally,
     /// The run failed under `--strict`, or a `cloudhsm-cli` command failed.
     CommandFailed,
-    /// The login before a `singlecmd` command failed.
+    /// `singlecmd` couldn't log in, so it didn't run its command.
     LoginFailed,
-    /// The command line was invalid, or the script file couldn't be opened. For `--strict` and real
-    /// tool names, `ShellOptions::refused` returns `CommandFailed` and `Normally` instead.
+    /// The arguments were invalid, or the script file couldn't be opened. This is used only when
+    /// the program is invoked as `kmu` without `--strict`; see `ShellOptions::refused`.
     Refused,
     /// The tool couldn't start, so no command ran.
     NotStarted,
@@ -124,8 +125,8 @@ impl Shell {
         Self::for_user(tool, ShellOptions { presentation, ..options }, None)
     }
 
-    /// A shell that reads its commands from standard input. If it uses the line editor, they are
-    /// saved to the `history` file.
+    /// Creates a shell that reads commands from standard input. `history` is the file in which the
+    /// line editor, if it is used, saves the command history.
     pub fn for_user(
         mut tool: impl Tool + 'static,
         options: ShellOptions,
@@ -175,8 +176,8 @@ impl Shell {
         Ok(())
     }
 
-    /// Registers a command that ran before the shell started, so that it is included in a
-    /// recording.
+    /// Sets the command that already ran before the first prompt, such as an automatic login.
+    /// `begin` adds it to the recording without printing its output.
     pub fn after(self, silent_command: Option<SilentCommand>) -> Self {
         Self { silent_command, ..self }
     }
@@ -275,8 +276,8 @@ impl Shell {
         self.console.check().map(|()| Some(Outcome::Refused))
     }
 
-    /// Whether a line is skipped as a comment. The real tools reject comments at the prompt, so
-    /// only strict mode allows them there.
+    /// Whether `line` is a `#` comment to skip. Comments are a kmu extension that `--strict`
+    /// enables. Without it, they are rejected at the prompt, as in the real tools.
     fn is_comment(&self, line: &str) -> bool {
         self.options.strict && input::words::is_comment(line)
     }
@@ -294,7 +295,8 @@ impl Shell {
         self.console.check().map(|()| outcome)
     }
 
-    /// Syncs changes to disk and returns the overall result of the run.
+    /// Finishes the session: syncs changes to disk and returns how it ended. `failed` is whether a
+    /// command failed, which matters only with `--strict`.
     fn ended(&mut self, failed: bool) -> io::Result<Ended> {
         self.tool.sync()?;
         Ok(if self.options.strict && failed { Ended::CommandFailed } else { Ended::Normally })
@@ -311,8 +313,9 @@ impl Shell {
         self.console.print(&self.tool.notice(notice, self.options.presentation.format));
     }
 
-    /// Prints a notice that echoes a script line or a `singlecmd` command. The notice may contain a
-    /// password, so it isn't recorded.
+    /// Prints the tool's message that echoes a script line or a `singlecmd` command. Unlike
+    /// `print_notice`, this keeps it out of the session's recording, because it may contain a
+    /// password.
     fn print_frame(&mut self, notice: Notice<'_>) {
         self.console.print_frame(&self.tool.notice(notice, self.options.presentation.format));
     }
@@ -326,7 +329,8 @@ impl Shell {
         ));
     }
 
-    /// Explains why `--strict` will exit with status 1 even though the command reported success.
+    /// Under `--strict`, warns if a command succeeded without meeting a requirement such as
+    /// `-min_srv`. The warning explains why kmu will exit with status 1.
     fn warn_of_unmet(&self, outcome: Outcome) {
         let line = &self.console.line;
         if self.options.strict

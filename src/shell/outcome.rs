@@ -8,8 +8,8 @@ pub enum Outcome {
     Ran(ReturnCode),
     /// Help was requested and shown.
     Helped,
-    /// The line didn't fail and has no return code. Examples are an empty line, a comment, a `$`
-    /// line and a declined confirmation.
+    /// The line didn't fail and has no return code. Examples are an empty line, a comment, a
+    /// built-in such as `$ ls`, and a command whose confirmation prompt was answered with "n".
     Nothing,
     /// The line was rejected: it can't be parsed, its command is unknown or not allowed, or its
     /// arguments are invalid.

@@ -33,7 +33,8 @@ pub enum Format {
     Json,
 }
 
-/// Whether the program was invoked as `kmu` or under a real tool's name.
+/// The name that the program was invoked under: `kmu`, or that of an emulated tool such as
+/// `key_mgmt_util`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Persona {
     #[default]
@@ -45,8 +46,8 @@ pub enum Persona {
 /// Where command lines come from.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Input {
-    /// A script on standard input, from a pipe or a file. Also used whenever commands don't come
-    /// from standard input, as with `singlecmd`, even if it is a terminal.
+    /// Commands aren't typed at a prompt. They come from a pipe or a file on standard input, from
+    /// `singlecmd`, or from a script file. In the last two cases, standard input may be a terminal.
     #[default]
     Script,
     /// Input is typed at a terminal, but output is redirected, as in `kmu | tee log`.
@@ -63,8 +64,8 @@ pub enum Echo {
     #[default]
     Off,
     Verbatim,
-    /// Echo for a user watching a terminal: masks passwords and ends the last prompt with a
-    /// newline.
+    /// Input is echoed with its passwords masked, for a user who is watching a script run in a
+    /// terminal. At the end of the input, a newline is printed after the last prompt.
     Masked,
 }
 
@@ -72,19 +73,19 @@ pub enum Echo {
 /// never colored in a pipe or a file.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Screen {
-    /// Standard output isn't a terminal.
+    /// There is no screen: standard output goes to a pipe or a file.
     #[default]
     None,
     Monochrome,
     Color,
 }
 
-/// The verbosity level of standard error, apart from fatal errors. Each level also prints what the
-/// lower levels do.
+/// How much kmu prints on standard error. Each level includes the ones before it, and fatal errors
+/// are printed at every level.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Remarks {
-    /// No warnings or progress. A program that automates the real tool through a terminal would see
-    /// them mixed into standard output.
+    /// No warnings or progress. This protects programs that drive a real tool through a terminal,
+    /// where standard error is mixed with the output that they parse.
     Silent,
     #[default]
     Warnings,
@@ -133,7 +134,8 @@ impl Stream {
 }
 
 impl Presentation {
-    /// Detects the presentation from this process's standard streams and environment.
+    /// Chooses the input and output style from `preferences`, this process's standard streams, and
+    /// its environment.
     pub fn of_process(preferences: Preferences) -> Self {
         let streams = Streams {
             input: Stream::of(io::stdin()),
@@ -175,7 +177,8 @@ impl Presentation {
             _ if to.errors != Terminal => Remarks::Warnings,
             _ if !is_kmu => Remarks::Silent,
             _ if !to.can_redraw => Remarks::Warnings,
-            // The pipe's reader may write to the same terminal and garble a spinner.
+            // Show warnings but no spinner, because the program reading the pipe may write to the
+            // same terminal and garble it.
             Pipe => Remarks::Warnings,
             File if input == Input::Script => Remarks::LineCount,
             File | Terminal => Remarks::Spinner,
@@ -238,7 +241,8 @@ impl Presentation {
 mod tests {
     use super::*;
 
-    /// Every combination of persona and streams, with colors forced on.
+    /// Returns a `Presentation` for each combination of program name and kind of stdin, stdout and
+    /// stderr (terminal, pipe or file). Color is requested in all of them.
     fn all_presentations() -> Vec<(Streams, Presentation)> {
         const STREAMS: [Stream; 3] = [Stream::Terminal, Stream::Pipe, Stream::File];
         let resolved = |index: usize| {

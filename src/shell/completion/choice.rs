@@ -10,7 +10,8 @@ pub struct Choice {
 }
 
 impl Choice {
-    /// Creates a choice whose description is also its only alias.
+    /// Creates a completion candidate for `value`, with `meaning` as its description. `meaning` is
+    /// also its alias, so the user can type that to find the value.
     pub fn new(value: impl ToString, meaning: &str) -> Self {
         let names = vec![normalized(meaning)];
         Self { value: value.to_string(), meaning: meaning.to_owned(), names }
@@ -26,7 +27,8 @@ impl Choice {
         self.names.contains(&normalized(word))
     }
 
-    /// Returns the choices with an alias equal to `word`, falling back to substring matches.
+    /// Looks up `word` among the aliases of `choices`. Returns the exact matches or, if there are
+    /// none, the choices that have an alias containing `word`.
     pub fn named<'c>(choices: &'c [Self], word: &str) -> Vec<&'c Self> {
         let part = normalized(word);
         if part.is_empty() {

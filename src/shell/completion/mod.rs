@@ -13,7 +13,7 @@ pub use self::choice::Choice;
 use super::input::words::{self, LastWord, Word};
 use super::output::escape::escape_controls;
 
-/// Returns what a tool expects after the given words.
+/// A tool's Tab completion callback. It takes the words typed so far and returns what can follow.
 pub type Completer = Box<dyn Fn(&[Word]) -> NextWord>;
 
 /// What a tool expects as the next word.
@@ -30,9 +30,11 @@ pub enum Expected {
     #[default]
     Unknown,
     File,
-    /// One of these names, matched by prefix only.
+    /// A name from this list, such as a command or a flag. Tab offers those that start with the
+    /// typed text.
     Names(Vec<Choice>),
-    /// One of these values, matched by prefix or else by alias.
+    /// A value from this list. Tab offers those that start with the typed text or, if there are
+    /// none, those whose alias matches it.
     Values(Vec<Choice>),
     /// A comma-separated list of these values.
     List(Vec<Choice>),
@@ -52,8 +54,8 @@ pub struct Completions {
     /// The text that replaces the word: the only candidate, the candidates' common prefix, or the
     /// word as typed.
     pub inserted: String,
-    /// Lines to print below the input: the description of the value that replaced a typed alias, or
-    /// the candidates from `list_without_inserting`.
+    /// Lines to print below the input. If Tab replaced an alias with its value, this describes the
+    /// value. If `list_without_inserting` left the word unchanged, this lists the candidates.
     pub meanings: Vec<String>,
 }
 
@@ -81,7 +83,8 @@ pub fn candidates(line: &str, completer: &Completer) -> Completions {
 
 /// Returns the inline hint for the next word if the line ends with a single space.
 pub fn hint(line: &str, completer: &Completer) -> Option<String> {
-    // This runs on every keystroke, and pasted text may be padded with thousands of spaces.
+    // Skip parsing unless the line ends with exactly one space. This runs on every keystroke, and
+    // pasted text may be padded with thousands of spaces.
     let follows_word = line.ends_with(' ') && !line.ends_with("  ");
     let words = follows_word.then(|| words::split(line))?.ok()?;
     completer(&words).hint
@@ -230,7 +233,7 @@ fn is_number(word: &str) -> bool {
 fn files(word: &str) -> Vec<Candidate> {
     let (directory, begin) = word.split_at(word.rfind('/').map_or(0, |slash| slash + 1));
     let folder = if directory.is_empty() { Path::new(".") } else { Path::new(directory) };
-    // Completion is best effort: whatever can't be read offers no candidates.
+    // Completion is best effort, so unreadable directories and entries are silently skipped.
     let Ok(entries) = std::fs::read_dir(folder) else { return Vec::new() };
     let mut files: Vec<_> = entries
         .flatten()
@@ -274,7 +277,7 @@ mod tests {
     }
 
     #[test]
-    fn values_complete_by_prefix_or_alias_and_names_only_by_prefix() {
+    fn tab_matches_values_by_prefix_or_alias_but_names_only_by_prefix() {
         let choices = || vec![Choice::new(6, "mine"), Choice::new(60, "yours")];
         let values = |line: &str| replacements(line, move || Expected::Values(choices()));
         assert_eq!(values("x 6"), ["x 6 ", "x 60 "]);
@@ -337,7 +340,7 @@ mod tests {
     }
 
     #[test]
-    fn file_in_a_quoted_directory_is_completed() {
+    fn tab_continues_a_path_after_a_directory_name_with_a_space() {
         let folder = tempfile::tempdir().unwrap();
         std::fs::create_dir_all(folder.path().join("sub dir/keys")).unwrap();
         let path = folder.path().to_str().unwrap();
@@ -348,7 +351,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn typed_number_is_never_completed_to_a_different_number(
+        fn tab_never_replaces_a_number_with_a_different_number(
             keys in prop::collection::vec(("[1-3]{1,3}", "[a1-3x0-]{0,4}"), 0..5),
             number in "(-|0|0x)?[1-3]{1,2}",
             quote in "['\"]?",

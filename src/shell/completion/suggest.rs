@@ -19,7 +19,8 @@ pub fn nearest<'c>(word: &str, candidates: impl Iterator<Item = &'c str>) -> Opt
     longer.next().is_none().then_some(*only)
 }
 
-/// Groups of interchangeable name parts. A group that includes `""` can also be omitted.
+/// Groups of words that users may substitute for each other in a command or flag name, such as
+/// `gen` and `create` in `genSymKey`. A word that is grouped with `""` may be left out.
 const SYNONYMS: [&[&str]; 17] = [
     &["ex", "export"],
     &["im", "import"],

@@ -6,15 +6,16 @@ use kmu_hsm::user::PASSWORD_LENGTH;
 /// Replaces a password in recordings and echoed lines.
 pub const MASK: &str = "********";
 
-/// Replaces a password that is shorter than the minimum length.
+/// The text that a recording shows in place of a password that is too short to be valid.
 pub const SHORT_MASK: &str = "***";
 
-/// Whether a word is safe to show or save.
+/// Whether a word of a command line is a password, which must not be shown or saved.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Secrecy {
     Plain,
     Secret,
-    /// A misplaced word that may be a password.
+    /// A word that doesn't fit the command's syntax, such as an extra argument, and so may be a
+    /// password.
     Suspect,
 }
 
@@ -26,8 +27,9 @@ pub fn kept(line: &str, secrecy: impl Fn(&[Word]) -> Option<Vec<Secrecy>>) -> Op
     Some(without_secrets(line, &words, &secrecy))
 }
 
-/// Like `kept`, for a misspelled command or a missing closing quote. Returns `None` if `nearest`
-/// finds no command for the first word, because that word may be a password.
+/// Removes possible passwords from a line with a misspelled command or an unclosed quote, so that
+/// it can go into the history. Returns `None` if `nearest` finds no command similar to the first
+/// word, because that word may itself be a password.
 pub fn mistyped(
     line: &str,
     nearest: impl Fn(&str) -> Option<&'static str>,
@@ -101,8 +103,10 @@ pub fn echoed(
     shown.collect::<Vec<_>>().join(" ")
 }
 
-/// Returns the mask for a password. A password of invalid length gets a mask of invalid length, so
-/// that in a replay it neither counts as a failed login nor becomes a new password.
+/// Returns the asterisks that stand in for `password` in a recording.
+///
+/// If the password is too short or too long, so is the result. A replay then rejects it for its
+/// length too, instead of counting a failed login or setting a new password.
 fn mask(password: &str) -> String {
     match password.len() {
         0 => String::new(),

@@ -38,14 +38,16 @@ pub fn split(line: &str) -> Result<Vec<Word>, SplitError> {
 #[derive(Default)]
 pub struct LastWord {
     pub before: Vec<Word>,
-    /// The word's offset in the line, or the line's length if no word has begun.
+    /// The byte offset at which the last word starts. If the line is empty or ends with an unquoted
+    /// space, this is the line's length.
     pub start: usize,
     /// The word without its quotes.
     pub text: Word,
     pub open_quote: Option<char>,
 }
 
-/// Like [`split`], but the line may end inside quotes.
+/// Parses a partly typed line into its last word and the words before it. The rules are those of
+/// [`split`], except that an unclosed quote is allowed.
 pub fn last_word(line: &str) -> LastWord {
     let mut last = LastWord::default();
     let mut characters = line.char_indices().peekable();
@@ -74,8 +76,8 @@ pub fn quoted(word: &str) -> String {
     if !word.contains('\'') {
         return format!("'{word}'");
     }
-    // A trailing backslash would escape the closing quote, so close the quote after the last space
-    // instead. The rest of the word is then read literally.
+    // If the word ends with a backslash, quoting all of it would end in `\"`, an escaped quote. So
+    // quote it only through its last space: `it's a\` becomes `"it's "a\`.
     let end =
         if word.ends_with('\\') { word.rfind(' ').map_or(0, |last| last + 1) } else { word.len() };
     let (inside, rest) = word.split_at(end);
@@ -143,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn shell_is_a_keyword_only_as_the_first_word() {
+    fn after_shell_matches_only_lines_whose_first_word_is_shell() {
         assert_eq!(after_shell("shell  ls -l"), Some("ls -l"));
         assert_eq!(after_shell("  shell"), Some(""));
         assert_eq!(after_shell("shellfish shell ls"), None);

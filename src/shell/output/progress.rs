@@ -49,7 +49,8 @@ impl Drop for Spinner {
     }
 }
 
-/// Returns a hook that shows a spinner if `remarks` allows it, and cancels the operation on Ctrl-C.
+/// Returns a progress callback that cancels the operation on Ctrl-C. It also shows a spinner if the
+/// verbosity level, `remarks`, is at least `Remarks::Spinner`.
 pub fn hook(interrupts: Interrupts, remarks: Remarks) -> ProgressHook {
     let shown = remarks >= Remarks::Spinner;
     let spinner: RefCell<Option<Spinner>> = RefCell::default();

@@ -25,10 +25,11 @@ impl StandardOutput {
         FAILS_WHEN_CLOSED.store(true, Ordering::Relaxed);
     }
 
-    /// Counts a line of input that is about to run.
+    /// Counts the input lines that run after the reader of standard output has gone away, so that
+    /// endless input can't keep kmu running. Call this before each line.
     ///
     /// # Errors
-    /// If too many lines have run since the pipe was closed.
+    /// If the count exceeds `MAX_UNSEEN_LINES`.
     pub(crate) fn count_line() -> io::Result<()> {
         if IS_CLOSED.load(Ordering::Relaxed)
             && UNSEEN_LINES.fetch_add(1, Ordering::Relaxed) > MAX_UNSEEN_LINES

@@ -9,7 +9,8 @@ use sha2::{Digest, Sha256};
 
 use crate::hexadecimal;
 
-/// The legacy workflow command prefix, which the runner recognizes anywhere in a line.
+/// The start of GitHub Actions' older command syntax, as in `##[error]`. GitHub Actions recognizes
+/// it anywhere in a line of output.
 pub const LEGACY_PREFIX: &str = "##[";
 
 pub fn is_github_actions() -> bool {

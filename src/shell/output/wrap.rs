@@ -69,7 +69,7 @@ mod tests {
         #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
 
         #[test]
-        fn fill_keeps_every_word_and_breaks_only_full_lines(
+        fn fill_keeps_every_word_and_wraps_only_when_the_next_word_does_not_fit(
             words in prop::collection::vec("[a-z鍵]{1,7}", 1..30),
             width in 20..90usize,
         ) {

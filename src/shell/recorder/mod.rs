@@ -29,8 +29,8 @@ const MAY_BE_SECRET: &str = "it isn't a known command, or may contain a password
 pub struct Header {
     /// The first lines of the recording.
     pub text: String,
-    /// The cluster configuration and fault injection files that `text` is based on. They might not
-    /// exist yet.
+    /// The paths of the cluster file and the faults file whose settings are copied into the header.
+    /// The files might not exist yet.
     pub sources: Vec<PathBuf>,
     pub replay: Replay,
 }
@@ -56,13 +56,14 @@ pub struct Recorder {
     is_typed: bool,
     /// The empty line, if any, that the tool prints before its prompt.
     spacing: String,
-    /// Whether `spacing` has already been written for the next prompt, ahead of a comment.
+    /// Whether the empty line that precedes the next prompt has already been written. A comment
+    /// goes between that empty line and the prompt, so it writes the empty line early.
     is_spaced: bool,
     /// How the current line is recorded, if a line is in progress.
     line_state: Option<LineState>,
     has_prompt: bool,
-    /// Whether the user has run a command other than `exit` or `quit`. If not, the session counts
-    /// as empty and doesn't replace an existing recording.
+    /// Whether the user has run a command other than `exit` or `quit`. If not, the new recording is
+    /// considered empty and doesn't overwrite an existing one.
     has_commands: bool,
     /// The output that hasn't been written to the file yet.
     pending_output: Zeroizing<String>,
@@ -78,12 +79,14 @@ enum LineState {
     LeftOut,
     /// A `$ keys` command. Its output may list keys that a replay won't have.
     Keys,
-    /// A `$ ls` command. Its output is replaced with the files that a replay will see.
+    /// A `$ ls` command. Instead of its real output, `end_command` records the files that will be
+    /// in the replay's temporary directory.
     Listing,
     /// A `$ cmp` command and its two files.
     Comparison([PathBuf; 2]),
-    /// A command with a word that may be a misplaced password. It is recorded only if it prompts
-    /// for its password and succeeds, which shows that the word wasn't one.
+    /// A command with an unexpected word that might be a password. The line is held back until the
+    /// command ends. If the command prompted for its password and succeeded, the word was harmless
+    /// and the line is recorded. Otherwise, it is left out.
     Suspect {
         prompt: String,
         line: Word,
@@ -114,8 +117,8 @@ impl Recorder {
         Ok(recorder)
     }
 
-    /// Treats the commands recorded so far as automatic, such as a login at startup. The recording
-    /// counts as empty until the user runs a command.
+    /// Resets `has_commands` after a command that the user didn't type, such as a login at startup.
+    /// That command stays in the recording, but isn't enough to overwrite an existing one.
     pub fn note_automatic_commands(&mut self) {
         self.has_commands = false;
     }
@@ -126,9 +129,11 @@ impl Recorder {
         }
     }
 
-    /// Records the answer to a question. All nonzero numbers are equivalent, so they are recorded
-    /// as 1. Any other answer longer than one character is masked, because it may contain a
-    /// password typed at the wrong prompt.
+    /// Records the user's answer to a prompt, hiding anything that might be a password typed there
+    /// by mistake.
+    ///
+    /// A nonzero number is recorded as 1, since `setAttribute` reads the number as a boolean. Other
+    /// text longer than one character is masked.
     pub fn answer(&mut self, text: &str) {
         let text = text.trim();
         let kept = match text.parse::<i64>() {
@@ -174,8 +179,8 @@ impl Recorder {
         if let Some(comment) = line.trim_start().strip_prefix('#') {
             return self.write_comment(&line::comment(comment));
         }
-        // If the tool doesn't support `$` commands, `secrecy` returns `None` for them, so they are
-        // handled below as unknown commands.
+        // Record a built-in command such as `$ ls`. The filter checks that this tool supports it:
+        // `secrecy` returns `None` for an unknown command, which is handled further down.
         if let Ok(words) = words::split(line)
             && let Some(inspection) =
                 Inspection::parse(&words).filter(|_| secrecy(&words).is_some())
@@ -248,8 +253,9 @@ impl Recorder {
         self.flush_output()
     }
 
-    /// Called when all input so far has been recorded. Marks the recording as complete only if the
-    /// input is a terminal, because a pipe may still deliver more.
+    /// Notes that the shell is about to wait for input. If input comes from a terminal, this marks
+    /// the file as complete for now, so that it can be replayed even if the process is killed at
+    /// the prompt. Piped input is different, because the rest of the script may still arrive.
     pub fn note_idle(&self) -> io::Result<()> {
         if self.is_typed { self.file.mark_complete() } else { Ok(()) }
     }

@@ -19,14 +19,16 @@ pub struct RecordedFiles {
     directory: Option<PathBuf>,
     /// The files that the header embeds, with their versions at the start of the session.
     embedded: Vec<(PathBuf, Option<Version>)>,
-    /// The running command's files, with their versions before it started.
+    /// The files named in the running command's arguments, each with its metadata (`Version`) from
+    /// before the command ran.
     command_files: Vec<(NamedFile, Option<Version>)>,
-    /// The files that commands have used, with their versions after the last use.
+    /// The files that commands have read or written, each with its metadata after the last use.
     used: BTreeMap<PathBuf, (FileUse, Version)>,
-    /// The files and directories that already have a `# copy:` line or a warning that a replay
-    /// can't use them.
+    /// The paths that have already been reported, either in a `# copy:` line or in a warning, so
+    /// that they aren't reported again.
     known: BTreeSet<String>,
-    /// The non-secret files that the session wrote, with their versions after the write.
+    /// The files that the session wrote and that hold no secret, each with its metadata after the
+    /// write.
     public: BTreeMap<PathBuf, Version>,
     /// The files that exist in the replay directory before the first command.
     initial: BTreeSet<String>,
@@ -49,8 +51,8 @@ enum FileUse {
 type Version = ((u64, u64), u64, Option<SystemTime>);
 
 impl RecordedFiles {
-    /// `embedded` lists the files whose contents are in the recording's header, and `initial` lists
-    /// the files that a replay creates from that header.
+    /// Creates a file tracker for the recording at the path `recording`. `embedded` lists the files
+    /// whose contents are in its header, and `initial` those that a replay creates from the header.
     pub fn new(recording: &Path, embedded: &[PathBuf], initial: BTreeSet<String>) -> Self {
         // The directory is needed only for a warning, so failing to resolve it isn't an error.
         let directory = own::directory(recording).canonicalize().ok();
@@ -59,8 +61,8 @@ impl RecordedFiles {
         Self { directory, embedded, command_files, used, known, public, initial }
     }
 
-    /// Whether a replay can access this path the same way the session does, whether or not it
-    /// exists.
+    /// Whether a replay can use the path `name`. It must be relative, have no `..`, and not be a
+    /// special file or one that kmu itself is using. It doesn't have to exist.
     pub fn is_usable(name: &str) -> bool {
         why_unusable(Path::new(name), true).is_none()
     }
@@ -76,7 +78,8 @@ impl RecordedFiles {
         &self.initial
     }
 
-    /// Returns what `$ ls` would list at this point in a replay.
+    /// Returns the names that will be in the replay's working directory at this point in the
+    /// recording: its input files plus what the session has written so far.
     pub fn replay_listing(&self) -> BTreeSet<String> {
         let current = std::env::current_dir().unwrap_or_default();
         let written = self.used.iter().filter(|(_, (access, _))| *access == FileUse::Written);
@@ -112,14 +115,16 @@ impl RecordedFiles {
         self.command_files.push(versioned(NamedFile { name: name.clone(), is_output: true }));
     }
 
-    /// Forgets the files of a command that is left out of the recording.
+    /// Stops tracking the current command and discards the list of files that it used. Call this
+    /// instead of `end` if the command is left out of the recording.
     pub fn cancel(&mut self) {
         self.command_files.clear();
         journal::finish();
     }
 
-    /// Returns `# copy:` lines for the command's files that a replay needs and that aren't listed
-    /// yet, and warns about those that a replay won't find.
+    /// Finishes tracking the current command, and returns the `# copy:` lines to add to the
+    /// recording. They name the new files and directories that a replay will need. Also warns about
+    /// files that a replay won't find.
     pub fn end(&mut self) -> String {
         for (file, _) in self.embedded.extract_if(.., |(file, first)| version(file) != *first) {
             warn_of_replay(&format_args!("{} changed during the session", file.display()));
@@ -127,7 +132,7 @@ impl RecordedFiles {
         let command_files = std::mem::take(&mut self.command_files);
         let mut lines = String::new();
         for (file, before) in &command_files {
-            // A file that is named twice may be both the command's input and its output.
+            // If the same file appears in two arguments, the command may both read and write it.
             let is_named_twice =
                 command_files.iter().filter(|it| it.0.name == file.name).count() > 1;
             if let Some(needed) = self.needed_for(file, *before, is_named_twice)
@@ -138,8 +143,8 @@ impl RecordedFiles {
                 self.initial.extend(first_component(Path::new(&needed)));
             }
         }
-        // Take the written files from the journal, which also has those that aren't named in the
-        // arguments, such as the default `wrapped_key`.
+        // Remember which files the command wrote. The journal logs the writes themselves, so it
+        // includes files that no argument names, such as the default `wrapped_key`.
         for (path, readers) in journal::finish().written {
             // Skip a file that no longer exists, because a later command can't read it.
             let Some((path, version)) = path.canonicalize().ok().zip(version(&path)) else {
@@ -154,8 +159,10 @@ impl RecordedFiles {
         lines
     }
 
-    /// Returns the `# copy:` entry that a replay needs for `file`, if any: the file itself, or a
-    /// directory name with a trailing slash.
+    /// Returns the path that must exist before a replay can use `file`, for a `# copy:` line.
+    ///
+    /// For an input file or a directory, that is the path itself. For a file that the session
+    /// wrote, it is the parent directory, if any. Directories end with a slash.
     fn needed_for(
         &mut self,
         file: &NamedFile,
@@ -179,11 +186,12 @@ impl RecordedFiles {
         let has_changed = before != Some(after);
         let may_be_read = before.is_some() && !file.is_output && (!has_changed || is_named_twice);
         let access = match may_be_read {
-            // A replay doesn't need a file that can't be opened: the command treats it as missing.
+            // If the file can't be opened, the command treated it as missing, so it can be missing
+            // in a replay too.
             true => own::open(path).ok().map(|_| FileUse::Read)?,
             false => has_changed.then_some(FileUse::Written)?,
         };
-        // `version` has just found the file, so this is unlikely to fail.
+        // This is unlikely to fail, because the file existed when `after` was read above.
         let canonical = path.canonicalize().unwrap_or_default();
         let last = self.used.get(&canonical).copied();
         let is_own = access == FileUse::Written || matches!(last, Some((FileUse::Written, _)));
@@ -223,7 +231,8 @@ fn versioned(file: NamedFile) -> (NamedFile, Option<Version>) {
     (file, version)
 }
 
-/// Returns the reason, if any, that a replay can't use this file as the session did.
+/// Returns the reason that `path` won't work in a replay, such as being absolute or naming a
+/// device. Returns `None` if it is usable.
 fn why_unusable(path: &Path, is_output: bool) -> Option<&'static str> {
     if path.exists() && !path.is_file() && !path.is_dir() {
         Some("it isn't a regular file")
@@ -253,7 +262,8 @@ pub fn is_plain(path: &Path) -> bool {
     path.components().all(|part| matches!(part, Component::Normal(_) | Component::CurDir))
 }
 
-/// Returns `None` if the file is missing or is a directory.
+/// Returns a file's identity, size and modification time, or `None` if it is missing or is a
+/// directory.
 fn version(path: &Path) -> Option<Version> {
     let found = path.metadata().ok().filter(|found| !found.is_dir())?;
     Some((own::identity(path)?, found.len(), found.modified().ok()))

@@ -1,4 +1,4 @@
-//! Decides which `$` lines, and how much of their output, go into a recording.
+//! Decides how built-in commands such as `$ ls`, `$ cat` and `$ keys` are recorded.
 //!
 //! The session may see files and keys that a replay won't have, and files that contain secrets.
 //! Only output that a replay will reproduce is recorded.
@@ -14,7 +14,8 @@ use super::recording_file::RecordingFile;
 use crate::recording::line;
 use crate::shell::inspect::{FileInspection, Inspection};
 
-/// The information needed to predict whether a replay will reproduce some output.
+/// Describes how a later replay may differ from the session being recorded. The recorder uses this
+/// to leave out output that wouldn't match.
 #[derive(Clone, Copy, Debug)]
 pub struct Replay {
     /// Whether the session started on a new cluster, as a replay always does.
@@ -23,7 +24,8 @@ pub struct Replay {
     pub is_seeded: bool,
     /// Finds the handles of new keys in a command's output.
     pub created_handles: fn(&[String]) -> Vec<String>,
-    /// Whether text contains values that differ between runs.
+    /// Returns true if the given lines contain values that differ between runs, such as key
+    /// handles.
     pub has_varying_values: fn(&[String]) -> bool,
 }
 
@@ -35,7 +37,7 @@ pub struct RecordedInspections {
 
 /// The recorded output of a `$ ls` command.
 struct Listing {
-    /// The listing's byte offset in the recording.
+    /// The byte offset in the recording at which this output starts.
     offset: usize,
     names: BTreeSet<String>,
 }
@@ -75,14 +77,16 @@ impl RecordedInspections {
         has_controls.then_some("the file has control characters")
     }
 
-    /// Notes the keys that a command has created.
+    /// Adds the handles of any new keys in a command's output to `created_keys`, for `own_keys`.
+    /// This is skipped on a new cluster, where no keys need to be filtered out.
     pub fn note_output(&mut self, output: &str) {
         if !self.replay.is_new {
             self.created_keys.extend((self.replay.created_handles)(&lines_of(output)));
         }
     }
 
-    /// Filters the output of `$ keys` down to the keys that the session created.
+    /// Returns the table printed by the built-in `$ keys` command, without the rows for keys that
+    /// this session didn't create. A replay won't have those keys.
     pub fn own_keys(&self, table: &str) -> Zeroizing<String> {
         let is_foreign = |row: &str| {
             let handle = row.split(' ').next().filter(|it| it.parse::<u64>().is_ok());
@@ -103,8 +107,9 @@ impl RecordedInspections {
         Ok(())
     }
 
-    /// Inserts newly discovered input files into the `$ ls` output recorded earlier, because a
-    /// replay has those files from the start.
+    /// Adds any missing input files to the output of each `$ ls` that is already in the recording.
+    /// A replay copies all input files before its first command, so even an earlier `$ ls` lists
+    /// them.
     pub fn update_listings(
         &mut self,
         files: &RecordedFiles,

@@ -1,8 +1,8 @@
 //! The file that a recording is written to.
 //!
-//! No matter how the process exits, the file has the whole session up to that point, keeps its
-//! previous contents, or is rejected by `kmu replay`. Otherwise a truncated recording could pass as
-//! a test.
+//! A truncated recording must not pass as a test. So if the process exits before the file has
+//! caught up with the session, the file either keeps its previous contents or is left in a state
+//! that `kmu replay` rejects.
 
 use std::fs::{File, Permissions};
 use std::io::{self, Write};
@@ -25,7 +25,7 @@ enum Target {
     /// A new or empty file. It grows as the session runs, and ends with [`UNFINISHED`] until it is
     /// marked complete.
     New(File),
-    /// The replacement for an existing file, which is written when the session ends.
+    /// A new file that will replace an existing one. Nothing is written until the session ends.
     Replacement(NewFile),
     /// A device or a pipe, which is written when the session ends.
     Stream(File),
@@ -35,14 +35,15 @@ enum Target {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Ending {
     Complete,
-    /// The session finished without running a command, so it doesn't replace an existing recording.
+    /// No command was run. With `--force`, an existing recording is kept rather than overwritten
+    /// with an empty one.
     Empty,
     StoppedEarly,
 }
 
 impl RecordingFile {
-    /// Opens the file, which only its owner can read unless it is a device or a pipe. Replacing a
-    /// file with content requires `force`.
+    /// Opens `path` for recording. If the file exists and isn't empty, this fails unless `force` is
+    /// true. A regular file is made readable only by its owner.
     pub fn open(path: &Path, force: bool) -> io::Result<Self> {
         Ok(Self { text: String::new(), target: Target::open(path, force)? })
     }
@@ -60,9 +61,9 @@ impl RecordingFile {
         match &self.target {
             Target::New(file) if !text.is_empty() => {
                 let rest = format!("{}{UNFINISHED}\n", &self.text[offset..]);
-                // The write below overwrites the `UNFINISHED` marker and may be interrupted before
-                // it writes the new one. Extending the file first leaves NUL bytes in that case, so
-                // a replay still rejects the file.
+                // Extend the file before writing. If the process dies mid-write, the `UNFINISHED`
+                // line may be gone, but the file then ends in NUL bytes, so a replay still rejects
+                // it.
                 file.set_len((offset + rest.len()) as u64)?;
                 file.write_all_at(rest.as_bytes(), offset as u64)
             }
@@ -70,7 +71,8 @@ impl RecordingFile {
         }
     }
 
-    /// Removes [`UNFINISHED`] until the next write.
+    /// Removes the trailing [`UNFINISHED`] line, which makes `kmu replay` reject the file. The next
+    /// write adds it back.
     pub fn mark_complete(&self) -> io::Result<()> {
         match &self.target {
             Target::New(file) => file.set_len(self.text.len() as u64),
@@ -127,8 +129,9 @@ impl Target {
             }
             let mut file = NewFile::open(path, Readers::Owner)?;
             if let NewFile::Replacement(_, _, readers, _) = &mut file {
-                // The new file already has owner-only permissions. Switch to `Anybody` so that the
-                // commit is an atomic rename; with `Owner`, it might delete the old file first.
+                // With `Readers::Owner`, `commit` may delete the old recording before the new one
+                // is in place. `Readers::Anybody` makes it use an atomic rename instead. The new
+                // file keeps the owner-only permissions that it was created with.
                 *readers = Readers::Anybody;
             }
             return Ok(Self::Replacement(file));

@@ -1,7 +1,10 @@
-//! Ctrl-C handling. In an interactive session, Ctrl-C cancels the current question, wait or long
-//! operation, and exits the shell only if it is pressed again before the first press takes effect.
-//! In a non-interactive run, it exits immediately, except during a wait or a password prompt, where
-//! the command gets to clean up first.
+//! Ctrl-C handling.
+//!
+//! In an interactive session, Ctrl-C cancels whatever is in progress: a prompt, a wait, or a long
+//! operation. The shell exits only if Ctrl-C is pressed again before the first press takes effect.
+//!
+//! In a non-interactive run, Ctrl-C exits immediately. During a wait or a password prompt, the
+//! command gets to clean up first.
 
 use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -24,17 +27,19 @@ pub struct Interrupts {
     handled: Arc<AtomicBool>,
     /// Whether Ctrl-C terminates the process immediately.
     fatal: Arc<AtomicBool>,
-    /// The value that `end_wait` restores `fatal` to.
+    /// Whether Ctrl-C terminates the process outside of a wait. True in a non-interactive run.
     fatal_by_default: bool,
 }
 
 impl Interrupts {
-    /// For a shell at a terminal: Ctrl-C only sets a flag. If the command never checks
-    /// [`Interrupts::pressed`], as when it is blocked on a pipe, a second Ctrl-C terminates the
-    /// process.
+    /// Installs Ctrl-C handlers for an interactive shell, and returns their shared state.
+    ///
+    /// The first Ctrl-C only sets a flag. A second one terminates the process if the command hasn't
+    /// called [`Interrupts::pressed`] in between, for example because it is blocked on a pipe.
     pub fn caught() -> io::Result<Self> {
-        // Handlers stay registered for good, so all callers share one set of flags. Otherwise, the
-        // second Ctrl-C would terminate the process through a flag that nobody polls any more.
+        // Signal handlers are never unregistered, so register them once and share the state. With a
+        // set per call, an abandoned set's `unchecked` flag would never be cleared, and the second
+        // Ctrl-C would terminate the process.
         static CAUGHT: OnceLock<Interrupts> = OnceLock::new();
         if let Some(interrupts) = CAUGHT.get() {
             interrupts.clear();
@@ -42,7 +47,8 @@ impl Interrupts {
         }
         let interrupts = Self::default();
         if !is_ignored(SIGINT) {
-            // Order matters: the first handler must test the flag before the second one sets it.
+            // The first handler terminates the process if `unchecked` is set, and the second sets
+            // it. In the opposite order, a single Ctrl-C would terminate the process.
             register_default_action(SIGINT, Arc::clone(&interrupts.unchecked))?;
             flag::register(SIGINT, Arc::clone(&interrupts.unchecked))?;
         }
@@ -59,8 +65,8 @@ impl Interrupts {
 
     fn registered(self) -> io::Result<Self> {
         if !is_ignored(SIGINT) {
-            // Handlers run in order, so a fatal Ctrl-C terminates the process before the flag is
-            // set.
+            // Handlers run in the order they were registered. If `fatal` is set, the first one
+            // terminates the process before the second can set `pressed`.
             register_default_action(SIGINT, Arc::clone(&self.fatal))?;
             flag::register(SIGINT, Arc::clone(&self.pressed))?;
         }
