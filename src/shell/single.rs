@@ -10,7 +10,8 @@ use super::tool::{Console, Notice, Outcome};
 use super::{Ended, Hint, Shell};
 
 impl Shell {
-    /// Runs one command given on the command line. If a login precedes the command, it runs first.
+    /// Runs one command given on the command line. If `words` starts with login arguments, logs in
+    /// before running the command.
     pub fn run_single(&mut self, words: &[Word]) -> io::Result<Ended> {
         self.print_text(&self.tool.greeting());
         let (login, command) = words.split_at(self.tool.login_length(words));

@@ -42,7 +42,7 @@ pub fn is_ready() -> bool {
 pub struct WipingReader<R> {
     source: R,
     buffer: Zeroizing<Vec<u8>>,
-    /// `start..end` is the unread part of the buffer.
+    /// The index of the first unread byte in `buffer`. The unread bytes are `buffer[start..end]`.
     start: usize,
     end: usize,
 }

@@ -25,7 +25,8 @@ pub fn run_standalone(
 ) -> io::Result<()> {
     let source = LineSource::piped(standard_input::open());
     let interrupts = Interrupts::fatal()?;
-    // Print questions even in JSON mode, and never echo their answers.
+    // Use text format so that a command's prompts for input are printed even in JSON mode. Turn off
+    // echo so that the user's replies aren't printed.
     let presentation =
         Presentation { format: Format::Text, echo: Echo::Off, ..presentation.without_prompt() };
     let mut console = ShellConsole::new(source, Box::new(StandardOutput), presentation, interrupts);
@@ -38,7 +39,7 @@ pub fn is_interactive() -> bool {
     io::stdin().is_terminal() && io::stdout().is_terminal()
 }
 
-/// Asks for a password at the terminal, outside of a shell.
+/// Prompts for a password at the terminal, for callers that aren't running in a kmu shell session.
 pub fn ask_hidden(question: &str, presentation: Presentation) -> io::Result<Word> {
     // Ctrl-C must not end the process before the terminal is restored.
     let _caught = Interrupts::caught()?;

@@ -44,7 +44,8 @@ pub trait Tool {
         String::new()
     }
 
-    /// Extra header lines that let a replay configure the tool the same way.
+    /// Returns extra lines for a recording's header, such as `# server: …`. A replay uses them to
+    /// restore the settings that the tool had when it was recorded.
     fn recorded_settings(&self) -> String {
         String::new()
     }
@@ -66,20 +67,23 @@ pub trait Tool {
     /// Discards the lines of an unfinished command after Ctrl-C.
     fn cancel_command(&mut self) {}
 
-    /// Prints why a line can't be read or split into words.
+    /// Prints `reason` as the error for an input line that was unreadable or couldn't be tokenized.
     fn refuse(&mut self, reason: &str, console: &mut dyn Console);
 
-    /// The number of leading `singlecmd` arguments that form a login for the command after them.
+    /// Returns how many arguments at the start of a `singlecmd` command line belong to the login.
+    /// The remaining arguments are the command to run.
     fn login_length(&self, _words: &[Word]) -> usize {
         0
     }
 
-    /// Whether `words` is a login command. As a `singlecmd` command, a login has no lasting effect.
+    /// Whether `words` is a login command. `singlecmd` uses this to warn that a script on standard
+    /// input won't run after the login.
     fn is_login(&self, _words: &[Word]) -> bool {
         false
     }
 
-    /// The name of the line's command; `None` if it is unknown, and so may be a password.
+    /// Returns the name of the command in `words`, or `None` if it isn't a known command. An
+    /// unknown word isn't returned because it might be a password.
     fn command_name(&self, words: &[Word]) -> Option<String>;
 
     /// Rewrites a command whose password option has no value, as when it is recalled from the
@@ -100,8 +104,8 @@ pub trait Tool {
         false
     }
 
-    /// Returns the command name that matches `name` or that `name` is probably a misspelling of.
-    /// `cloudhsm-cli` always returns `None`.
+    /// Returns the name of the command that `name` refers to, allowing for typos. The
+    /// implementation for `cloudhsm-cli` always returns `None`.
     fn nearest_command(&self, name: &str) -> Option<&'static str>;
 
     fn completer(&self) -> Completer;
@@ -113,7 +117,8 @@ pub trait Tool {
     fn sync(&mut self) -> io::Result<()>;
 }
 
-/// A shell event that the tool may announce, such as a script line or a missing script file.
+/// An event in the shell for which a tool can print its own message (see `Tool::notice`), such as
+/// reaching a script line or failing to find a script file.
 #[derive(Clone, Copy)]
 pub enum Notice<'a> {
     SingleCommand(&'a [Word]),
@@ -135,8 +140,8 @@ pub trait Console {
     /// escaped.
     fn print(&mut self, text: &str);
 
-    /// Starts or ends failure output. The lines printed in between, including warnings, are red if
-    /// the console has colors.
+    /// Sets whether the output that follows reports a failure. While this is on, lines (including
+    /// warnings) are printed in red if the console has colors.
     fn set_failing(&mut self, _is_failing: bool) {}
 
     /// Prints whole lines that report a failure.
@@ -187,12 +192,14 @@ pub trait Console {
     /// Prints a kmu-specific warning on standard error, with the line number if in a script.
     fn warn(&self, text: &str);
 
-    /// Like [`Console::warn`], for advice that may end with a command to copy.
+    /// Prints a hint the way [`Console::warn`] prints a warning. The hint may suggest a command to
+    /// run.
     fn advise(&self, hint: &Hint) {
         self.warn(&hint.to_string());
     }
 
-    /// Records why the command failed without a return code, for the `--strict` error message.
+    /// Records an error message for a failure that has no return code. `--strict` includes the
+    /// message when it reports the failed command.
     fn note_error(&mut self, _error: &str) {}
 
     /// Notes that a requirement such as `-min_srv` wasn't met, although the real tool reports
@@ -208,7 +215,7 @@ pub trait Console {
     fn interrupted(&self) -> bool;
 }
 
-/// Why a question wasn't answered.
+/// The reason that prompting the user, as with `Console::ask`, produced no answer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum NoAnswer {
     Cancelled,

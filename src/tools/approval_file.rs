@@ -42,16 +42,19 @@ static APPROVAL: [TemplateField; 3] = [
 pub struct ApprovalTemplate {
     /// The header's `Token File Path`, which names a file with a single token. Empty if not set.
     pub token_file: PathBuf,
-    /// The header's `Multi Token File Path`, for one or more tokens. Empty if not set.
+    /// The template's `Multi Token File Path`, which names a file with one or more tokens. Empty if
+    /// not set.
     pub multi_token_file: PathBuf,
     /// The header's `Number of Approvals`.
     pub claimed: usize,
-    /// The approvals that were found, up to `Number of Approvals` and at most `MAX_APPROVALS`.
+    /// The approvals listed in the template. Parsing stops after `claimed` or `MAX_APPROVALS`
+    /// entries, whichever is fewer.
     pub approvals: Vec<ApproverEntry>,
-    /// The name of each field whose value is invalid, and that value's length in bytes.
+    /// The fields that were skipped because the value is too long or isn't a number, each as its
+    /// name and the value's length in bytes. Used for the `has incompatible value of size` warning.
     pub incompatible: Vec<(&'static str, usize)>,
-    /// A description of the first typographic character (such as a curly quote) outside `#` lines.
-    /// It is shown as a possible cause if the approval fails.
+    /// A description of the template's first typographic character, such as a curly quote, ignoring
+    /// `#` comment lines. If `approveToken` fails, this is shown as a possible cause.
     pub typography: Option<String>,
 }
 
@@ -63,8 +66,8 @@ pub struct ApproverEntry {
 }
 
 impl ApprovalTemplate {
-    /// Parses a template line by line. Expects three valid header fields, then three for each
-    /// approval. Ignores indentation and all other lines.
+    /// Parses the text of an `approveToken` template: the `HEADER` fields, followed by the
+    /// `APPROVAL` fields for each approver. Indentation and unrecognized lines are ignored.
     pub fn parse(content: &str) -> Self {
         let mut template = Self { typography: typography::in_text(content), ..Self::default() };
         let mut lines = content.lines().map(str::trim_start);
@@ -86,8 +89,8 @@ impl ApprovalTemplate {
     }
 }
 
-/// Consumes lines until three valid field values have been read. Returns the values, and false if
-/// the input ended first.
+/// Reads values for `fields` from `lines`, stopping after three valid ones. Invalid values are
+/// noted in `incompatible`. The returned flag is false if `lines` ran out first.
 fn read_fields<'a>(
     fields: &'static [TemplateField; 3],
     lines: &mut impl Iterator<Item = &'a str>,
@@ -136,7 +139,7 @@ mod tests {
     }
 
     #[test]
-    fn template_accepts_any_separator_field_order_and_line_ending() {
+    fn template_with_mixed_separators_line_endings_and_field_order_is_parsed() {
         let template = ApprovalTemplate::parse(
             "# two of three\r\nToken File Path = token;\nMulti Token File Path:\n\
              Number of Approvals := 0x2;  (hexadecimal)\n\n\
@@ -165,7 +168,7 @@ mod tests {
     }
 
     #[test]
-    fn huge_approval_count_is_kept_but_parsing_stops_at_max_approvals() {
+    fn template_claiming_billions_of_approvals_yields_only_max_approvals() {
         let header =
             "Token File Path:\nMulti Token File Path: m\nNumber of Approvals: 4000000000\n";
         let approval = "Approver Type: 1\nApprover Name: a\nApproval File: f\n";

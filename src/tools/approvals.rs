@@ -48,7 +48,7 @@ pub enum ApprovalError {
     /// The template lists fewer approvals than its header declares.
     #[error("Failed to read Approver Details\nCould only read {found}/{expected} approvers info")]
     TooFewApprovers {
-        /// The number of complete approvals in the template.
+        /// The number of approvals that were read in full from the `approveToken` template.
         found: usize,
         /// The header's `Number of Approvals`.
         expected: usize,
@@ -56,7 +56,7 @@ pub enum ApprovalError {
     /// The approver type is invalid. Holds the type number and the approver's name.
     #[error("Invalid User Type {0} for {1}")]
     UserType(u32, String),
-    /// The approval file is the wrong size for a signature.
+    /// An approver's signature couldn't be read because its file is the wrong size.
     #[error("failed to read approval from {}", .0.display())]
     ApprovalNotRead(PathBuf),
 }

@@ -24,8 +24,8 @@ pub fn set_raw(is_raw: bool) -> bool {
     IS_RAW.swap(is_raw, Ordering::SeqCst)
 }
 
-/// Returns and clears the flag that is set when the process resumes in the background, where it
-/// can't reenter raw mode.
+/// Returns whether raw mode is off because the process resumed in the background, and clears that
+/// flag. A background process can't reenter raw mode, so it has to be done later.
 pub fn take_backgrounded() -> bool {
     WAS_BACKGROUNDED.swap(false, Ordering::SeqCst)
 }
@@ -39,7 +39,7 @@ pub fn while_restored(action: impl FnOnce()) {
     // A background process that changes the terminal's settings is stopped by SIGTTOU.
     let is_background = || tcgetpgrp(terminal).is_ok_and(|group| group != getpgrp());
     let raw = tcgetattr(terminal);
-    // These calls fail only if the terminal is gone.
+    // Errors from `tcsetattr`, here and below, are ignored: it fails only if the terminal is gone.
     if !is_background() {
         let _ = tcsetattr(terminal, OptionalActions::Now, original);
     }

@@ -11,18 +11,19 @@ use signal_hook::flag;
 
 use super::default_action::{register_default_action, take_default_action};
 
-/// True outside transactions, when the process can be suspended immediately.
+/// Whether no transaction is in progress. If so, Ctrl-Z suspends the process immediately.
 static IS_IDLE: LazyLock<Arc<AtomicBool>> = LazyLock::new(|| Arc::new(true.into()));
 
 /// Whether Ctrl-Z was pressed.
 static IS_REQUESTED: LazyLock<Arc<AtomicBool>> = LazyLock::new(Arc::default);
 
-/// Installs handlers that defer Ctrl-Z during the transactions that `watch_changes` reports. That
-/// excludes those while a store is being opened or is the source of a copy.
+/// Installs signal handlers that defer Ctrl-Z until the current write transaction ends. Ctrl-Z
+/// isn't deferred while a store is being opened or copied from, because `watch_changes` doesn't
+/// report those transactions.
 pub fn defer_during_transactions() -> io::Result<()> {
     if !is_ignored(SIGTSTP) {
-        // A Ctrl-Z that suspends the process immediately also sets `IS_REQUESTED`. The next
-        // transaction clears it.
+        // Both handlers run on Ctrl-Z: the first suspends the process if it is idle, and the second
+        // sets `IS_REQUESTED`. `watch` clears a leftover request when the next transaction begins.
         register_default_action(SIGTSTP, Arc::clone(&IS_IDLE))?;
         flag::register(SIGTSTP, Arc::clone(&IS_REQUESTED))?;
         kmu_hsm::store::watch_changes(watch);

@@ -37,8 +37,8 @@ pub struct LineEditor {
 }
 
 impl LineEditor {
-    /// `history` is the file that persists lines between sessions; `editing` selects the key
-    /// bindings.
+    /// Creates a line editor that loads and saves its history in the file `history`, if given.
+    /// `editing` selects Emacs or vi key bindings, and `hints` enables hints after the cursor.
     pub fn new(history: Option<&Path>, editing: Option<Editing>, hints: bool) -> io::Result<Self> {
         let mut config = Config::builder()
             .max_history_size(history::MAX_ENTRIES)
@@ -49,8 +49,9 @@ impl LineEditor {
             .bracketed_paste(false)
             // rustyline calls `highlight_prompt`, which `Screen` relies on, only if colors are on.
             .color_mode(ColorMode::Forced);
-        // Like bracketed paste, synchronized output would surround the prompt with escape
-        // sequences.
+        // Synchronized output would surround the prompt with escape sequences, which interfere with
+        // programs such as `expect` that wait for the prompt. Bracketed paste is off for that
+        // reason too.
         config.enable_synchronized_output(false);
         let mut editor = Editor::with_config(config.build()).map_err(io::Error::other)?;
         let screen = Screen::new()?;

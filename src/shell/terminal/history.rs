@@ -40,7 +40,8 @@ pub fn append(path: &Path, command: &str) -> io::Result<()> {
         new += &(entry.replace('\\', r"\\") + "\n");
     }
     if !file.metadata()?.is_file() {
-        // Don't write to a special file. Linking the history file to /dev/null disables saving.
+        // The path isn't a regular file, so save nothing. This lets users turn off saving by
+        // linking the history file to `/dev/null`.
         return Ok(());
     }
     // Ignore failure: only the owner can change the mode, but others may have write access.

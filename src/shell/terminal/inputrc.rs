@@ -71,7 +71,8 @@ impl Parser {
 
     fn set(&mut self, assignment: &str) {
         let ("editing-mode", value) = first_word(assignment) else { return };
-        // readline looks only at the start of the value, so a comment may follow.
+        // Like readline, skip an opening quote and match just the start of the mode name. That
+        // accepts both `"vi"` and `vi # comment`.
         let value = value.strip_prefix('"').unwrap_or(value);
         if value.starts_with("vi") {
             self.mode = EditMode::Vi;
@@ -102,8 +103,8 @@ impl Parser {
     }
 }
 
-/// Evaluates a comparison such as `>= 7.0`. `order` compares the implicit left operand with the
-/// given right operand.
+/// Evaluates the part of a condition after the variable, such as `>= 7.0` in `version >= 7.0`.
+/// `order` is called with the operand (`7.0`) and returns how the variable compares to it.
 fn compare(comparison: &str, order: impl Fn(&str) -> Option<Ordering>) -> bool {
     let comparison = comparison.trim_start();
     let operand = comparison.trim_start_matches(['=', '!', '<', '>']);

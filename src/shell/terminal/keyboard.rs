@@ -57,17 +57,18 @@ pub enum Key {
     Text(char),
     /// An editing key, or the first byte of an escape sequence.
     Control(u8),
-    /// CR, LF or CRLF.
+    /// The Enter key, received as CR, LF or CRLF.
     Enter,
     /// The terminal was closed.
     Hangup,
 }
 
-/// Reads keys from a terminal in raw mode.
+/// Reads keystrokes from a terminal in raw mode.
 pub struct Keyboard {
     mode: RawMode,
     special_keys: SpecialKeys,
-    /// Bytes that were read to decode a key, but not consumed yet.
+    /// Bytes that have been read from the terminal while decoding a keystroke, but not consumed
+    /// yet.
     lookahead: Zeroizing<Vec<u8>>,
     is_closed: bool,
     is_in_paste: bool,
@@ -84,7 +85,7 @@ struct LineState {
     /// The number of text bytes since the start of the line or the last editing key.
     length: usize,
     may_be_truncated: bool,
-    /// Why a [`PLACEHOLDER`] was inserted into the line.
+    /// What was wrong with the input, if a [`PLACEHOLDER`] replaced part of the line being typed.
     defect: Option<Unreadable>,
 }
 
@@ -119,7 +120,8 @@ impl Keyboard {
 
     /// Hands Ctrl-C back to the kernel after `line` is read, so that it can interrupt the command.
     pub fn end_input(&mut self, line: &Line) -> io::Result<()> {
-        // Ignore an error at end of input, because the terminal may have been closed.
+        // If the input has ended, the terminal may be closed, so failing to change its mode isn't
+        // an error.
         self.enter_raw_mode(SpecialKeys::Kernel).or_else(|error| match line {
             Line::End => Ok(()),
             _ => Err(error),
@@ -149,12 +151,13 @@ impl Keyboard {
         self.settings().special_codes[function] == byte
     }
 
-    /// Whether the last key arrived in canonical mode, so that the kernel has echoed it.
+    /// Whether the kernel has already echoed the last keystroke. It has if the keystroke arrived
+    /// while the terminal was in canonical mode.
     pub fn was_echoed(&self) -> bool {
         self.was_canonical
     }
 
-    /// Waits for a key. Returns `None` as soon as `is_canceled` returns true.
+    /// Waits for a keystroke. Returns `None` as soon as `is_canceled` returns true.
     pub fn wait_for_key(&mut self, is_canceled: impl Fn() -> bool) -> io::Result<Option<Key>> {
         while !is_canceled() {
             if saved_terminal::take_backgrounded() {
@@ -182,7 +185,8 @@ impl Keyboard {
             let text = match byte {
                 b'\n' if follows_return => continue,
                 b'\n' | b'\r' => return Ok(Some(Key::Enter)),
-                // In canonical mode, Linux stores the EOF key as a NUL byte.
+                // If Ctrl-D (EOF) was typed before raw mode was entered, Linux stored it as a NUL
+                // byte. Turn it back into the EOF character.
                 0 if self.was_canonical => {
                     return Ok(Some(Key::Control(
                         self.settings().special_codes[SpecialCodeIndex::VEOF],
@@ -292,8 +296,9 @@ impl Keyboard {
 }
 
 impl LineState {
-    /// Counts a character toward the line's length and returns it, or `PLACEHOLDER` if it is
-    /// invalid or crosses the length limit. After that limit, returns `None` to bound memory use.
+    /// Adds a character to the line's length, and returns the character to insert. That is
+    /// `PLACEHOLDER` if the input is invalid or takes the line over the length limit. Once the line
+    /// is over the limit, returns `None` to bound memory use.
     fn add(&mut self, text: Result<char, Unreadable>) -> Option<char> {
         let (limit, excess) = match self.may_be_truncated {
             true => (CANONICAL_LIMIT - 1, Unreadable::Truncated),

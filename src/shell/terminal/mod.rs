@@ -67,7 +67,8 @@ impl Terminal {
         self.editor.as_ref().is_some_and(|editor| editor.had_editing_keys())
     }
 
-    /// See `Keyboard::lend_to`.
+    /// Leaves raw mode until the next line is read if `command` uses the terminal as a file, as in
+    /// `-f /dev/stdin`. See `Keyboard::lend_to`.
     pub fn lend_to(&self, command: &str) {
         self.keyboard.lend_to(command);
     }

@@ -35,8 +35,8 @@ pub fn read_line(
     let mut draft = Draft::new(prompt, echo);
     let mut previous = None;
     let line = loop {
-        // Buffer the echo until input pauses, because a program that is sending input might not
-        // read the echo until it has written its whole line.
+        // Take all pending keystrokes before flushing their echo. A program that drives kmu might
+        // not read kmu's output until it has written its whole line.
         let mut key = if is_interrupted() { None } else { keyboard.queued_key()? };
         if key.is_none() {
             draft.flush(output)?;
@@ -73,7 +73,8 @@ pub fn read_line(
             Some(Key::Control(byte)) if echo == Echo::Text || byte == b'\t' => {
                 draft.push(byte.into());
             }
-            // Ignore stray keys in a password, because the user can't see what they insert.
+            // In a password, discard escape sequences (such as arrow keys) and the remaining
+            // control characters. The user couldn't see that they had been inserted.
             Some(Key::Control(ESCAPE)) => skip_escape_sequence(keyboard)?,
             Some(Key::Control(_)) => {}
         }

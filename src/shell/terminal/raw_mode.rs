@@ -1,7 +1,8 @@
 //! Turns off the terminal's own line editing, echo and newline translation.
 //!
 //! Raw mode normally stays on between lines, because pasted text keeps arriving while commands run.
-//! In canonical mode, the kernel would truncate its long lines and turn each CRLF into two lines.
+//! In canonical mode, the kernel would truncate long pasted lines and turn each CRLF into two line
+//! endings.
 
 use std::fs::File;
 use std::io;
@@ -15,11 +16,11 @@ use crate::shell::signals;
 use crate::shell::signals::default_action;
 use crate::shell::signals::saved_terminal;
 
-/// Whether the kernel or kmu handles Ctrl-C, Ctrl-Z and the flow control keys.
+/// Selects who handles Ctrl-C, Ctrl-Z and the flow control keys: the kernel or kmu.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum SpecialKeys {
     Kernel,
-    /// kmu reads these keys as ordinary input.
+    /// Ctrl-C, Ctrl-Z, Ctrl-S and Ctrl-Q reach the code that reads the terminal as ordinary bytes.
     Reader,
 }
 

@@ -1,8 +1,8 @@
-//! Feeds keys to rustyline through a private pseudo-terminal.
+//! Feeds keystrokes to rustyline, the line editor, through a private pseudo-terminal.
 //!
-//! rustyline reads ahead into a buffer that its callers can't see, so it can't tell them whether a
-//! tab was pasted, and it would take input that belongs to the next prompt. It therefore never
-//! reads the real terminal: a thread relays the keys of one line to it.
+//! rustyline reads ahead into a buffer that kmu can't see. If it read the real terminal, it would
+//! consume input meant for the next prompt, and kmu couldn't tell whether a tab was pasted. So a
+//! relay thread reads the terminal instead, and forwards keystrokes until the line is finished.
 
 use std::fs::File;
 use std::io::{self, Read, Write};
@@ -18,15 +18,16 @@ use zeroize::Zeroizing;
 use super::keyboard::{Key, Keyboard, is_readable};
 use super::raw_mode::SpecialKeys;
 
-/// A byte sent to rustyline after each key that might end the line, to find out whether it did. If
-/// rustyline is still editing, it reads the probe and calls [`acknowledge`]. Otherwise the
-/// pseudo-terminal is closed.
+/// A byte that tests whether rustyline is still editing, sent after a keystroke such as Enter. If
+/// it is, it reads the byte and replies through [`acknowledge`]. If it has returned, `run` closes
+/// the pseudo-terminal, and the relay thread's wait for a reply fails.
 const PROBE: u8 = 0;
 
 /// Ctrl-V, which makes the editor insert the next character literally.
 const QUOTE: u8 = 0x16;
 
-/// Whether editing keys were used, or the terminal hung up, while a line was being edited.
+/// What the relay thread saw while forwarding one line: whether the user pressed an editing key,
+/// such as an arrow key, and whether the terminal hung up.
 #[derive(Default)]
 pub struct Relayed {
     pub has_editing_keys: bool,
@@ -67,11 +68,13 @@ pub fn run<T>(
     })
 }
 
-/// Replies to the relay and returns true if `key` is the probe, which the editor must then ignore.
+/// Returns whether `key` is the `PROBE` byte, which the line editor must ignore. If so, also
+/// replies to the relay thread to show that the line is still being edited.
 pub fn acknowledge(key: &KeyEvent) -> bool {
     let is_probe = *key == KeyEvent::from(char::from(PROBE));
     if is_probe {
-        // This fails only if the relay has ended, which ends the line as well.
+        // Any byte will do as the reply. The write fails only if the relay thread has exited, and
+        // then rustyline stops reading anyway.
         let _ = rustix::io::retry_on_intr(|| rustix::io::write(stdin(), b"."));
     }
     is_probe
@@ -91,11 +94,13 @@ impl Drop for RestoreStdin {
 fn relay_line(keyboard: &mut Keyboard, keys: Vec<Key>, mut editor: File) -> io::Result<Relayed> {
     let mut relayed = Relayed::default();
     let mut keys = keys.into_iter();
-    // Batch the keys, because an escape sequence must reach the editor in a single write.
+    // Collect keystrokes before sending them, because an escape sequence must reach rustyline in a
+    // single write.
     let mut batch = Zeroizing::new(Vec::new());
     loop {
         let mut key = keys.next().map_or_else(|| keyboard.queued_key(), |key| Ok(Some(key)))?;
-        // An error on the pseudo-terminal means that the editor has closed it, which ends the line.
+        // Once rustyline has finished the line, the other end of the pseudo-terminal is closed. So
+        // an I/O error on `editor` just means that there is nothing more to forward.
         if key.is_none() && editor.write_all(&std::mem::take(&mut batch)).is_ok() {
             key = keyboard.wait_for_key(|| is_readable(&editor, Duration::ZERO).unwrap_or(true))?;
         }
@@ -116,14 +121,15 @@ fn relay_line(keyboard: &mut Keyboard, keys: Vec<Key>, mut editor: File) -> io::
                 }
             }
             Some(Key::Enter) => {
-                // Re-enable SIGINT before the line ends, so that Ctrl-C can interrupt the command.
+                // Hand Ctrl-C back to the kernel before forwarding Enter, so that it can interrupt
+                // the command that is about to run.
                 keyboard.enter_raw_mode(SpecialKeys::Kernel)?;
                 batch.push(b'\r');
             }
         }
         batch.push(PROBE);
         let written = editor.write_all(&std::mem::take(&mut batch));
-        // The probe goes unanswered if the key ended the line.
+        // rustyline replies to `PROBE` if it is still editing. No reply means the line is finished.
         if written.and_then(|()| editor.read_exact(&mut [0])).is_err() {
             return Ok(relayed);
         }

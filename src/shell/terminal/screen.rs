@@ -81,7 +81,8 @@ impl Screen {
         let mut state = self.shared.state();
         state.prompt_width = prompt.chars().count();
         if state.shown == LastLine::Output {
-            // If this fails, the prompt is merely drawn twice.
+            // Send rustyline's copy of the prompt to `/dev/null`. If the redirect fails, the only
+            // harm is that the prompt is drawn twice.
             let _ = redirect(&self.shared.dev_null);
             state.shown = LastLine::Prompt;
         }
@@ -120,7 +121,7 @@ impl Screen {
     pub fn print_below(&self, line: &str, before_cursor: &str, note: &str) {
         let prompt_width = self.shared.state().prompt_width;
         let size = rustix::termios::tcgetwinsize(&self.shared.terminal);
-        // Like the editor, assume 80 columns if the terminal doesn't know its size.
+        // If the terminal's width is unavailable, assume 80 columns, as rustyline does.
         let columns = size.ok().map(|size| size.ws_col).filter(|it| *it > 0).unwrap_or(80);
         let row = |text: &str| (prompt_width + text.chars().count()) / usize::from(columns);
         let (last_row, rows_below) = (row(line), row(line) - row(before_cursor));
@@ -163,8 +164,8 @@ fn redirect(file: &File) -> io::Result<()> {
     Ok(rustix::stdio::dup2_stdout(file)?)
 }
 
-/// Points standard output back at the terminal. The editor may have queried `/dev/null` for the
-/// window size, so SIGWINCH makes it query again.
+/// Points standard output back at the terminal, and raises SIGWINCH so that rustyline rereads the
+/// window size. It may have tried to read the size while standard output was `/dev/null`.
 fn restore(terminal: &File) -> io::Result<()> {
     redirect(terminal)?;
     signal_hook::low_level::raise(SIGWINCH)

@@ -44,8 +44,9 @@ impl TypedInput {
             missing => missing.insert(Keyboard::new(io::stdin())?),
         };
         keyboard.enter_raw_mode(SpecialKeys::Kernel)?;
-        // Replace an unreadable line with bytes that the piped reader rejects with the same error.
-        // A truncated line has no such equivalent, so it's a read error.
+        // The caller parses these bytes like piped input, so pass on an invalid line as bytes that
+        // are invalid in the same way, e.g. `0x80` for bad UTF-8. No bytes can stand for a line
+        // that the terminal truncated, so that case is an I/O error.
         let mut bytes = match plain::read_line(keyboard, &mut self.echo, "", Echo::Text, || false)?
         {
             Line::End => return Ok(Vec::new()),

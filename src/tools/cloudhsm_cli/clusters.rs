@@ -54,8 +54,9 @@ impl ClusterConnections {
         }
     }
 
-    /// Calls `log_in`, then runs the command and prints its response. `log_in` receives the result
-    /// of `Command::is_public`. Returns true if both the login and the command succeeded.
+    /// Calls `log_in`, then runs the command and prints its response. Returns true if both
+    /// succeeded. The flag passed to `log_in` is true if the command needs no login
+    /// (`Command::is_public`).
     pub fn execute(
         &mut self,
         console: &mut dyn Console,

@@ -31,7 +31,8 @@ pub fn cluster(options: Options, id: Option<&str>) -> Result<ClusterConfig, Stri
         kmu_client::clusters_in(&ClientFile::read(&file)?, &options).map_err(failed)?;
     let has_id = |cluster: &ClusterConfig| match (&cluster.options.cluster_id, id) {
         (Some(known), Some(id)) => known == id,
-        // A cluster configured by address has no ID in the file, so it matches any ID.
+        // Any cluster matches if no ID was requested. A cluster that `cloudhsm-cli.cfg` lists by
+        // address has no ID to compare, so it matches too.
         _ => true,
     };
     match (clusters.iter().position(has_id), id) {
@@ -44,9 +45,11 @@ pub fn cluster(options: Options, id: Option<&str>) -> Result<ClusterConfig, Stri
     }
 }
 
-/// Like [`cluster`], but fails if the cluster is stored by ID and doesn't exist yet. Replication
-/// requires one cluster to be a clone of the other, and creating a new cluster here would get in
-/// the way of cloning it later.
+/// Returns the source or destination cluster of a replication. Unlike [`cluster`], fails if the
+/// cluster is configured by ID, isn't ephemeral, and doesn't exist yet.
+///
+/// Replication needs one cluster to be a copy of the other, so a missing cluster should be made
+/// with `kmu cluster copy` rather than created from scratch here.
 pub fn related_cluster(options: Options, id: &str) -> Result<ClusterConfig, String> {
     let found = cluster(options, Some(id))?;
     let Options { cluster_id, ephemeral, lock_timeout, .. } = &found.options;

@@ -1,4 +1,5 @@
-//! The connection to a cluster: one session for key requests, and one per node for the rest.
+//! The connection to a cluster. Key requests use one main session, and other requests, such as user
+//! management, use a separate session for each node.
 
 use super::fault_names;
 use super::response::Failure;
@@ -160,7 +161,7 @@ impl Connection {
         Ok(values)
     }
 
-    /// Wipes the secrets that earlier requests left in memory, in every session.
+    /// Wipes leftover secrets, such as cached keys, from the main session and each node's session.
     pub fn wipe_traces(&mut self) {
         self.session().wipe_traces();
         self.nodes.iter_mut().for_each(Session::wipe_traces);

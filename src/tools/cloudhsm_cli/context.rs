@@ -57,7 +57,8 @@ impl Context<'_> {
     }
 
     /// Combines the results of validating two options. If both failed, returns the first error, as
-    /// the real tool does, and prints the second as a warning if a user is logged in.
+    /// the real tool does. The second error is then printed as a warning, unless no user is logged
+    /// in.
     pub fn combine<A, B>(
         &mut self,
         first: Result<A, Failure>,

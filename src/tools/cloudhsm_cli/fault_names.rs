@@ -3,9 +3,10 @@
 use clap::ArgMatches;
 use kmu_hsm::fault::{Operation, RequestInfo};
 
-/// The request name for each command that contacts the cluster, except `login`. Commands use the
-/// name of their SDK 3 equivalent, if they have one, so that the same `--fault` works for all
-/// tools. The rest keep their own name.
+/// Maps each command that contacts the cluster, except `login`, to the name that `--fault` matches.
+///
+/// That is the name of the equivalent SDK 3 command, e.g. `deleteKey` for `key delete`, so that one
+/// `--fault` works for all tools. A command with no equivalent maps to itself.
 pub const NAMES: [(&str, &str); 32] = [
     ("cluster activate", "changePswd"),
     ("cluster hsm-info", "getHSMInfo"),
@@ -51,7 +52,8 @@ pub const LOGOUT: &str = "logoutHSM";
 pub const APPROVAL: RequestInfo<'static> =
     RequestInfo { command: "approveToken", operation: Operation::Token, user: None };
 
-/// The request name of a parsed command, or an empty string if it isn't in `NAMES`.
+/// Returns the name that `--fault` matches for a parsed command, e.g. `deleteKey` for `key delete`.
+/// Returns an empty string if the command isn't in `NAMES`.
 pub fn of(mut matches: &ArgMatches) -> &'static str {
     let mut words = Vec::new();
     while let Some((word, rest)) = matches.subcommand() {

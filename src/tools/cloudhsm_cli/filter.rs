@@ -121,8 +121,8 @@ impl Filter {
     }
 }
 
-/// A search that matches no keys. It's used to get the HSMs' status, and for filters that can't
-/// match.
+/// Returns a search that matches no keys. It is used for filters that can't match, and when just
+/// the response's status is needed, e.g. to count the HSMs that answer.
 fn no_key() -> FindKey {
     FindKey { session: Some(true), class: Some(u32::MAX), ..FindKey::default() }
 }
@@ -139,9 +139,11 @@ fn handle(text: &str) -> Result<Handle, Failure> {
 }
 
 impl Context<'_> {
-    /// Finds the keys that match the filter and are visible to the user, oldest first, and returns
-    /// those at the positions in `page`. Admins see all token keys. Faults are triggered only if
-    /// `lists` is true, as it is for `key list`.
+    /// Finds the keys that match `filter` and are visible to the user, oldest first, and returns
+    /// those at the positions in `page`. Admins see all token keys.
+    ///
+    /// `lists` is true if the search is the command's own request, as in `key list`, rather than a
+    /// lookup for another operation. Injected faults apply only in that case.
     pub fn find(
         &mut self,
         filter: &Filter,
@@ -238,9 +240,9 @@ impl Context<'_> {
         )))
     }
 
-    /// Applies the key availability check, if it is enabled: a token key must be on two HSMs.
-    /// `reason` supplies the real tool's error message, to which this adds how to disable the
-    /// check.
+    /// Checks that a token key is available on at least two HSMs, unless the key availability check
+    /// is disabled. On failure, the error is the message from `reason`, with a hint on disabling
+    /// the check.
     fn check_status(
         &self,
         is_token_key: bool,
@@ -263,7 +265,8 @@ impl Context<'_> {
     }
 }
 
-/// The real tool's error when a key can't be on enough HSMs, as in a single-HSM cluster.
+/// Returns the real tool's error message for a failed key availability check, as happens in a
+/// cluster with a single HSM.
 fn unavailable() -> String {
     format!(
         "Cannot perform the requested key operation as the key must be available on at least {MIN_HSMS} \

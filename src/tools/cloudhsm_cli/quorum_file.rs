@@ -37,8 +37,8 @@ pub struct QuorumFile {
 #[derive(Serialize, Deserialize)]
 struct ApproverSignature {
     username: String,
-    /// The approver's role. Defaults to `crypto-user` if the file has a key reference, and to
-    /// `admin` otherwise.
+    /// The approver's role. If omitted, it is `crypto-user` when the token is for a key (that is,
+    /// `QuorumFile::key_reference` is set), and `admin` otherwise.
     role: Option<String>,
     signature: String,
 }
@@ -147,8 +147,8 @@ impl Context<'_> {
 
     /// Reads the token and its approvals from a signed quorum file.
     fn approvals(&self, file: &Path) -> Result<(Vec<u8>, Vec<Approval>), Failure> {
-        // Treat a registration file as having no approvals, rather than as malformed. Other parse
-        // errors are reported below.
+        // The user may have passed a `RegistrationFile`, which has no approver signatures. Report
+        // that as "No token signatures provided", not as a parse error.
         let is_unsigned = self.read_token::<RegistrationFile>(file).is_ok();
         let (token, approvals) = match self.read_token::<QuorumFile>(file) {
             Err(_) if is_unsigned => (Vec::new(), Vec::new()),

@@ -52,7 +52,7 @@ impl Failure {
         Self { reason: reason.into(), advice: Some(advice) }
     }
 
-    /// Prints the response, followed by the advice on standard error.
+    /// Prints the JSON error response. If the failure has `advice`, prints that to standard error.
     pub fn print(&self, console: &mut dyn Console) {
         console.note_error(&self.reason);
         console.print_failure(&self.text());

@@ -18,7 +18,8 @@ impl Context<'_> {
             "Enter signed token file path (press enter if same as the unsigned token file):";
         let signed = self.ask_path(question)?.unwrap_or_else(|| file.to_owned());
         let signed = self.read_token::<RegistrationFile>(&signed)?.signed()?;
-        // Reject tokens replayed from an earlier login.
+        // The signed file must hold the challenges that were just generated, so that signatures
+        // from an earlier login can't be reused.
         let is_new = signed.iter().map(|(message, _)| message).eq(&messages);
         if !is_new || signed.iter().any(|(_, signature)| signature.is_empty()) {
             return Err(Failure::new(

@@ -12,7 +12,8 @@ const SECRET: [&str; 2] = ["password", "change-password"];
 /// The options that take user names.
 const NAMES: [&str; 2] = ["username", "share-crypto-users"];
 
-/// Classifies each word, or returns `None` if the line isn't a command.
+/// Classifies each word as safe to show, a password, or a possible password. Returns `None` if the
+/// line isn't a command.
 pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
     let mut root = prompt_commands();
     root.build();
@@ -25,13 +26,14 @@ pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
     for word in rest {
         let option = option_of(command, word);
         let is_secret = |option: &Arg| option.get_long().is_some_and(|name| SECRET.contains(&name));
-        // After an unknown option, any word may be a password.
+        // A word that starts with `-` isn't the previous option's value, unless that value is a
+        // password. It may be an unknown option, so the words after it become suspect too.
         expected = expected.filter(|option| is_secret(option) || !word.starts_with('-'));
         found.push(match (option, expected) {
             (Some(_), _) => Secrecy::Plain,
             (None, Some(option)) if is_secret(option) => Secrecy::Secret,
             (None, Some(option)) if is_value(option, word) => Secrecy::Plain,
-            // A backslash is a line continuation.
+            // A lone backslash continues the command on the next line, so it isn't a password.
             _ if word.as_str() == "\\" => Secrecy::Plain,
             _ => Secrecy::Suspect,
         });
@@ -43,8 +45,8 @@ pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
     Some(found)
 }
 
-/// Removes a `--password` that has no value, so that the command prompts for it. Returns `None` if
-/// there is no such option.
+/// Returns `words` without a `--password` that has no value, so that the command prompts for the
+/// password. Returns `None` if `--password` is absent or has a value.
 pub fn asking_for_password(mut words: Vec<Word>) -> Option<Vec<Word>> {
     let at = words.iter().position(|word| word.as_str() == "--password")?;
     words.remove(at);
@@ -67,7 +69,7 @@ mod tests {
     use crate::shell::input::secrets::{kept, masked};
 
     #[test]
-    fn passwords_are_removed_or_masked() {
+    fn passwords_are_removed_from_kept_lines_and_starred_out_in_masked_lines() {
         for (line, expected) in [
             (
                 "login --username a --password secret --role admin",

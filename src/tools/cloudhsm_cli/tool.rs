@@ -102,7 +102,8 @@ fn is_continuation(word: &Word) -> bool {
     word.as_str() == "\\"
 }
 
-/// Strips a `user@cluster > ` prompt from `line`.
+/// Returns the text after a leading `user@cluster > ` prompt, or `None` if `line` has no such
+/// prompt.
 fn after_cluster(line: &str) -> Option<&str> {
     let (prompt, rest) = line.split_once(" > ")?;
     (prompt.contains('@') && !prompt.contains(char::is_whitespace)).then_some(rest)

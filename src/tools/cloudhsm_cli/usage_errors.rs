@@ -65,8 +65,8 @@ fn accepting_any_value(command: Command, option: &str) -> Command {
     command.mut_subcommands(|command| accepting_any_value(command, option))
 }
 
-/// Adds a suggestion for an SDK 3 role name such as `CU`, or for an invalid number, where clap
-/// doesn't say that a number is expected.
+/// Adds a suggestion to a clap error for an invalid value. A malformed number gets "enter a whole
+/// number", and an SDK 3 role name gets its equivalent, e.g. `crypto-user` for `CU`.
 fn suggest(error: &mut Error) {
     let cause = std::error::Error::source(error).and_then(|it| it.downcast_ref::<ParseIntError>());
     if cause.is_some_and(|cause| *cause.kind() == IntErrorKind::InvalidDigit) {

@@ -34,7 +34,7 @@ pub struct Command {
 }
 
 impl Command {
-    /// Declares a read-only command that works in both modes and takes no password.
+    /// Declares a read-only command that takes no password and works in global and server mode.
     pub const fn new(
         name: &'static str,
         syntax: &'static str,

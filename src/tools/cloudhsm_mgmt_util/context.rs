@@ -36,7 +36,9 @@ impl Context<'_> {
         self.console.print(text);
     }
 
-    /// In global mode, prints a line such as `Creating User … on 3 nodes`.
+    /// Prints the action about to be taken and the number of servers, e.g.
+    /// `Getting HSM Info on 3 nodes`. Prints nothing if the `server` command has selected a single
+    /// server.
     pub fn announce(&mut self, what: &str) {
         if self.servers.selected.is_none() {
             let count = self.servers.count();
@@ -73,8 +75,9 @@ impl Context<'_> {
         self.console.ask(question).unwrap_or_default()
     }
 
-    /// Returns the password in `word`. If that is absent or `-hpswd`, prompts once for each of
-    /// `questions`, and the entries must match.
+    /// Returns the password argument `word`, or prompts for a password if `word` is `None` or
+    /// `-hpswd`. Each of `questions` is asked in turn. If an answer is missing or the answers
+    /// differ, prints an error and returns `None`.
     pub fn password(&mut self, word: Option<&Word>, questions: &[&str]) -> Option<Word> {
         if let Some(word) = word.filter(|word| word.as_str() != "-hpswd") {
             return Some(word.clone());
@@ -94,7 +97,8 @@ impl Context<'_> {
         typed
     }
 
-    /// Sends a request to each server in turn, and prints a line for each listed server's success.
+    /// Sends a request to each server in turn, like `each_with`, and prints a line for each
+    /// success.
     pub fn each<T>(&mut self, send: impl FnMut(&mut Admitted<'_>) -> Answer<T>) -> Outcome {
         self.each_with(send, |context, number, _| {
             let line = context.success(number);
@@ -103,8 +107,9 @@ impl Context<'_> {
     }
 
     /// Sends a request to each server in turn, and passes each successful result to `show`. After a
-    /// failure in global mode, the user chooses to retry, ignore or abort. The results of unlisted
-    /// servers are ignored.
+    /// failure in global mode, the user chooses to retry, ignore or abort. Servers that are hidden
+    /// from the output (see `Server::is_listed`) get the request too, but their results are
+    /// ignored.
     pub fn each_with<T>(
         &mut self,
         mut send: impl FnMut(&mut Admitted<'_>) -> Answer<T>,
@@ -119,7 +124,8 @@ impl Context<'_> {
                 let request = RequestInfo { command: name, operation, user: self.user.as_deref() };
                 let answer = send(&mut session.begin(request));
                 session.wipe_traces();
-                // The user doesn't see this server, so its result isn't reported.
+                // This server is hidden from the tool's output, so report neither success nor
+                // failure.
                 if !is_listed {
                     break;
                 }

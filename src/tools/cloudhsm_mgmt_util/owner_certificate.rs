@@ -8,11 +8,12 @@ use serde_json::Value;
 use super::config_file;
 use crate::tools::start::configuration_directory;
 
-/// The path of the certificate in AWS's package.
+/// The standard path of the cluster owner's certificate in an installation of AWS's client package.
 const PACKAGED_CERTIFICATE: &str = "/opt/cloudhsm/etc/customerCA.crt";
 
-/// Returns the path of the configured owner certificate if that file is missing. No certificate is
-/// required unless kmu has been installed with a configuration file.
+/// Checks that the owner certificate named in the `configuration` file exists, and returns its
+/// expected path if it doesn't. The check is skipped unless kmu's installation has its own
+/// configuration file for this tool.
 pub fn missing(configuration: &Path) -> Option<PathBuf> {
     let installed = configuration_directory()?;
     if !installed.join(config_file::NAME).exists() {
@@ -23,8 +24,9 @@ pub fn missing(configuration: &Path) -> Option<PathBuf> {
     let is_packaged = certificate == Path::new(PACKAGED_CERTIFICATE);
     let mut candidates = vec![certificate];
     if is_packaged {
-        // `kmu install --root DIR` puts the certificate under `DIR`, so also look next to the
-        // configuration file and in the installed configuration directory.
+        // `customerCA.crt` may not be in `/opt/cloudhsm/etc`, because `kmu install --root DIR`
+        // installs under `DIR` instead. Also look next to `configuration` and in the installed
+        // configuration directory.
         let beside = configuration.parent().map(Path::to_owned);
         candidates
             .extend(beside.into_iter().chain([installed]).map(|it| it.join("customerCA.crt")));

@@ -16,7 +16,8 @@ use kmu_cluster_setup::typography;
 use kmu_hsm::QuorumKey;
 use kmu_hsm::crypto::pem;
 
-/// The prompt for the signed file. The real tool has the same missing spaces.
+/// The prompt for the path of the signed file. The typos `ofauthentication` and `keyinto` are
+/// copied from the real tool.
 const SIGNED_FILE_PROMPT: &str = "Generate Base64-encoded signatures for SHA256 digests in the \
     authentication datafile. To generate the signatures, use the RSA private key, which is the \
     second factor ofauthentication for this user. Paste the signatures and the corresponding \
@@ -37,8 +38,8 @@ pub fn file(words: &[Word]) -> Option<&Word> {
     words.get(flag + 1)
 }
 
-/// Writes a challenge digest for each server to `file`, waits until the user has signed, and reads
-/// the first signature. It doesn't verify the signature.
+/// Has the user sign a challenge: writes its digest to `file`, in one entry per server, then
+/// prompts for the signed file. Returns the first entry's signature without verifying it.
 pub fn sign(context: &mut Context<'_>, file: &Word) -> Result<SignedChallenge, String> {
     if context.console.recorder().is_some() {
         warn_of_replay(&"-2fa requires an external program to sign while the command runs");

@@ -38,8 +38,8 @@ impl ClusterCommand {
 /// Activates a new cluster by setting the password of its precrypto officer (PRECO), who then
 /// becomes the admin.
 fn activate(context: &mut Context<'_>, password: Option<String>) -> CommandResult {
-    // Prompt first. If a check failed before the prompt, a password that was typed ahead would run
-    // as the next command.
+    // Read the password before checking the cluster's state. Otherwise, a failed check would leave
+    // an already typed password in the input, where it would run as the next command.
     let password = context.password(password, true)?;
     let mut users = context.users()?.into_iter();
     let first = users.find(|user| user.user_type == UserType::PrecryptoOfficer);

@@ -83,8 +83,8 @@ pub enum Command {
 }
 
 impl Command {
-    /// Whether the command skips the automatic login from environment variables in single-command
-    /// mode.
+    /// Whether the command can run without logging in first, like `user list`. In single-command
+    /// mode, such a command skips the automatic login from environment variables.
     pub fn is_public(&self) -> bool {
         match self {
             Self::User(command) => command.is_public(),
@@ -148,7 +148,7 @@ struct NamedUser {
 }
 
 impl NamedUser {
-    /// Lowercases the name, as all responses do.
+    /// Creates the user entry for a response. Responses show user names in lowercase.
     fn new(name: &str, role: Role) -> Self {
         Self { username: name.to_lowercase(), role: role.name() }
     }

@@ -152,9 +152,9 @@ impl QuorumCommand {
     }
 }
 
-/// Each row is a `--service` value, its name in responses, and the service and key handle sent to
-/// the HSM. The key services send the selected key's handle instead. `registration` is absent
-/// because the HSM has no such service.
+/// The quorum services, as (`--service` value, name in responses, HSM service, key handle). The
+/// last two go in the token request, but `key-usage` and `key-management` replace the handle with
+/// that of the selected key. `registration` has no row because the HSM has no such service.
 const SERVICES: [(TokenService, &str, Service, Handle); 5] = [
     (TokenService::User, "user", Service::ManageUsers, Handle(0)),
     (TokenService::Cluster, "cluster", Service::ManageQuorum, WHOLE_CLUSTER),

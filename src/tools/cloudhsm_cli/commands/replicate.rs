@@ -56,7 +56,7 @@ struct CopiedUser {
     message: &'static str,
 }
 
-/// Takes the connection to the destination cluster out of `context`.
+/// Returns the connection to the destination cluster, leaving `None` in `context.destination`.
 fn destination<'a>(context: &mut Context<'a>) -> Result<&'a mut Connection, Failure> {
     context.destination.take().ok_or_else(|| Failure::new("There is no destination."))
 }

@@ -1,4 +1,5 @@
-//! Code shared by all signature schemes: the input options, the key check and the request.
+//! The parts of `crypto sign` and `crypto verify` that all signature schemes share: reading the
+//! input, checking that the key suits the scheme, and sending the request to the HSM.
 
 use base64ct::{Base64, Encoding};
 

@@ -94,8 +94,8 @@ impl CredentialArgs {
         let Self { account: Account { username, role, approval }, password } = self;
         // List the users before prompting, to detect if another admin creates this user meanwhile.
         let known = context.connection.on_nodes(None, |request| request.list_users());
-        // Prompt before any check can fail, or a password typed ahead would run as the next
-        // command.
+        // Read the password before validating anything. Otherwise, an early error would leave an
+        // already typed password in the input, where it would run as the next command.
         let password = context.password(password, true)?;
         let name = username.to_lowercase();
         let roles = known_roles(known, &name, role);
@@ -124,8 +124,10 @@ impl CredentialArgs {
     }
 }
 
-/// Returns the role that user `name` has on each node, if any, given each node's users in `known`.
-/// Fails if the name is invalid, `known` is an error, the user already exists on every node, or any
+/// Checks that user `name` can be created with `role`, and returns its current role on each node
+/// (`None` where it doesn't exist). `known` is the result of listing each node's users.
+///
+/// Fails if the name is invalid, the listing failed, the user already exists on every node, or any
 /// node has the user with a different role.
 fn known_roles(
     known: Result<Vec<Vec<User>>, Failure>,
@@ -154,7 +156,8 @@ impl ChangePasswordArgs {
         let credentials = context.connection.session().new_credentials(&password, None);
         let mut credentials = credentials.into_result().inspect_err(|_| {
             let is_match = |user: &User| user.name.eq_ignore_ascii_case(&username);
-            // The command fails anyway, so skip this extra warning if the users can't be listed.
+            // The password was rejected, so also warn if the user doesn't exist. If listing the
+            // users fails, skip the warning and just report the password error.
             if context.users().is_ok_and(|users| !users.iter().any(is_match)) {
                 context.console.warn("--username is also invalid; run user list to see the users");
             }

@@ -75,7 +75,8 @@ fn store(context: &mut Context<'_>, words: &[Word]) -> Outcome {
     // Storing the partition certificate restarts the connection, which logs the user out.
     if subject == 8 && outcome.is_success() {
         let number = context.servers.selected.unwrap_or(0);
-        // The certificate is already stored, so a logout error must not fail the command.
+        // Ignore the result of logging out. The certificate is already stored, so the command has
+        // succeeded either way.
         context.servers.list[number].session.begin_without_fault().log_out();
         let server_name = context.server_name(number);
         context.print(&format!("logging out\nE2E enabled on {server_name}\n"));

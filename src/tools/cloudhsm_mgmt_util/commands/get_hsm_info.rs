@@ -49,7 +49,8 @@ fn describe(information: &HsmInformation) -> String {
             ("System vendor ID", "177D"),
             ("SubSystem ID", "10"),
         ]),
-        // An empty group adds a second blank line before the memory rows.
+        // Each entry in `groups` is followed by a blank line, so this empty one puts a second blank
+        // line before `TotalPublicMemory`.
         Vec::new(),
         memory.to_vec(),
         text(&[("Hardware Major", "3"), ("Hardware Minor", "0")]),

@@ -22,8 +22,9 @@ pub static LOG_OUT: Command = Command {
     ..Command::new("logoutHSM", "", 0..=0, |context, _| context.each(|request| request.log_out()))
 };
 
-/// `enable_e2e`, which older scripts run to turn on end-to-end encryption. The connection is
-/// already encrypted, so it just rechecks a missing owner certificate and prints the status.
+/// `enable_e2e`, which older scripts run to turn on end-to-end encryption. Encryption starts on
+/// connecting, so this command just prints each server's status. If the cluster owner's certificate
+/// was missing, the command first checks whether that file now exists.
 pub static ENABLE_E2E: Command = Command {
     needs_no_certificate: true,
     ..Command::new("enable_e2e", "", 0..=0, |context, _| {

@@ -157,7 +157,8 @@ pub fn names(wording: Wording, in_server_mode: bool) -> Vec<&'static str> {
         CommandMode::Server => in_server_mode,
     };
     let mut names: Vec<_> = COMMANDS.iter().filter(usable).map(|command| command.name).collect();
-    // Only Azure's help lists the unsupported commands.
+    // When emulating Azure's version of this tool, also list the commands that kmu doesn't support.
+    // `help` is in `UNSUPPORTED` too, but is listed for every vendor.
     names.extend(UNSUPPORTED.iter().filter(|name| wording == Wording::Azure || **name == "help"));
     names.sort_unstable_by_key(|name| name.to_lowercase());
     names

@@ -15,7 +15,8 @@ pub static GET: Command = Command {
         let Some(service) = service(&words[0]) else { return context.show_usage() };
         let request =
             GetToken { service, key: Handle(0), user_name: words[1].to_string(), recreate: true };
-        // Open the output file first, because a token that wasn't saved can't be approved.
+        // Open the output file before requesting tokens. Approvers sign this file, so tokens that
+        // can't be written to it would be useless.
         let file = words[2].as_str();
         let mut new = match NewFile::open(Path::new(file), Readers::Anybody) {
             Ok(new) => new,
@@ -37,8 +38,8 @@ pub static GET: Command = Command {
         let Err(error) = new.write(&records).and_then(|()| new.commit()) else { return outcome };
         let first = context.servers.selected.unwrap_or(0);
         let mut request = context.servers.list[first].session.begin_without_fault();
-        // The tokens can't be approved without their file. Deleting them is best effort: the write
-        // error is the one to report.
+        // Writing the token file failed, so nobody can sign the new tokens. Try to delete them from
+        // the HSM, and report the write error whether or not that works.
         request.delete_tokens(DeleteTokens::These(&records));
         not_written(context, file, &error)
     })

@@ -61,7 +61,7 @@ impl ListKeys {
         let end = self.max_items.get().saturating_add(start);
         let found = context.find(&Filter::parse(&self.filter)?, start..end, true)?;
         let page = &found.handles;
-        // Admins see references and labels only.
+        // An admin gets just each key's handle (`key-reference`) and label, even with `--verbose`.
         let matched_keys: Vec<_> = if self.verbose && !context.is_admin() {
             let whole = context.describe(page)?.into_iter();
             whole.map(|key| Matched::Whole(Box::new(key))).collect()

@@ -82,8 +82,8 @@ pub struct Selection {
     approval: Option<PathBuf>,
 }
 
-/// The new key's options in `key generate-symmetric` and `key unwrap`, which also creates private
-/// keys. They are in the order that the real tool's help lists them.
+/// The options that describe the key created by `key generate-symmetric` or `key unwrap`, in the
+/// order of the real tool's help. Despite the name, an unwrapped key may be a private key.
 #[derive(Args)]
 pub struct NewSecretKey {
     /// Label for the key
