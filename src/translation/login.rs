@@ -73,9 +73,9 @@ pub fn role(user_type: &str) -> Result<&'static str, String> {
     }
 }
 
-/// Returns the shell word that stands for a password in the translated script. Shell expansions and
-/// documented default passwords are kept as written. Any other password is replaced with a variable
-/// named after the user and `purpose`, such as `BOB_PASSWORD`.
+/// Returns the shell word that stands for a password in the translated script. Documented default
+/// passwords and most shell expansions are kept as written. Any other password is replaced with a
+/// variable named after the user and `purpose`, such as `BOB_PASSWORD`.
 pub fn password(
     script: &mut ScriptWriter<'_>,
     name: &ShellWord,
@@ -86,7 +86,8 @@ pub fn password(
         script.users.iter().any(|user| user.published_password() == Some(password))
     };
     // An expansion such as `$PIN` reveals nothing, so it can appear in the translated script. The
-    // exception is one with a secret default value, such as `${PIN:-secret}`.
+    // exception is `${PIN:-secret}`, which has a secret default value. Other forms that contain
+    // literal text, such as `${PIN:=secret}`, aren't detected.
     let is_copied = |word: &&ShellWord| {
         let text = word.written.trim_matches('"');
         let default = text.strip_prefix("${").and_then(|text| text.split_once(":-"));

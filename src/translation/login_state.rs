@@ -39,7 +39,8 @@ impl LoginState {
 
     /// Returns a shell prefix that makes a command run only if `name` is logged in with `role`. The
     /// prefix `[ A != B ] || ` skips the command when the names differ. Returns an empty prefix if
-    /// the user is known to be logged in, and `None` if they are known not to be.
+    /// the user is known to be logged in, and `None` if no login is recorded or it is clearly
+    /// someone else's.
     pub fn condition(&self, role: &str, name: &ShellWord) -> Option<String> {
         let (_, own) = self.user.as_ref().filter(|(own, _)| *own == role)?;
         match (&own.value, &name.value) {

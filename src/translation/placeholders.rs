@@ -63,8 +63,9 @@ impl Variables {
         self.assigned.extend(words.filter(|word| is_variable_name(word)).map(str::to_owned));
     }
 
-    /// Escapes an SDK 3 command for a here-document, replacing each placeholder with a variable. A
-    /// word that is just a variable, such as `$PIN`, is kept, but the `$` in `pa$word` is escaped.
+    /// Escapes an SDK 3 command for a here-document, replacing each placeholder that matches
+    /// `NAMED` with a variable. A word that is just a variable, such as `$PIN`, is kept, but the
+    /// `$` in `pa$word` is escaped.
     pub fn heredoc_line(&mut self, line: &str) -> String {
         let Some(pattern) = NAMED.as_ref() else { return escaped(line) };
         let marked = pattern.replace_all(line, |found: &Captures<'_>| {

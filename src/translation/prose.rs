@@ -139,8 +139,8 @@ pub fn comment(line: &str) -> String {
     if line.starts_with('#') { line } else { format!("# {line}") }
 }
 
-/// Replaces the passwords with asterisks wherever a line mentions a command that takes one, as in
-/// "Run createUser CU bob secret".
+/// Replaces the passwords with asterisks in the commands that a line quotes, as in "Run createUser
+/// CU bob secret". A word that starts with `<`, `$` or `-` is left as is.
 pub fn masked(line: &str) -> String {
     let mut words: Vec<_> = line.split(' ').collect();
     let positions: Vec<_> = (0..words.len()).filter(|at| !words[*at].is_empty()).collect();

@@ -120,7 +120,8 @@ impl<'a> ScriptWriter<'a> {
         }
     }
 
-    /// Writes the queued comments, followed by `command` unless it is an empty string.
+    /// Writes the queued comments, followed by `command` unless it is an empty string. A
+    /// credentials check or a new login is written first if the command needs one.
     pub fn write_command(&mut self, command: &str) {
         if command.is_empty() {
             return self.write_comments("");
@@ -180,8 +181,8 @@ impl<'a> ScriptWriter<'a> {
     }
 }
 
-/// Formats `comment` as wrapped, indented `#` lines. If it already starts with `#`, it came from
-/// the original script and isn't wrapped.
+/// Formats `comment` as wrapped, indented `#` lines. If it already starts with `#`, as one from the
+/// original script does, it isn't wrapped.
 pub fn comment_lines(comment: &str, indent: &str) -> String {
     // Replace control characters, because text after a newline would run as a command.
     let comment = comment.replace(char::is_control, " ");

@@ -19,7 +19,7 @@ pub enum Rule {
     ByFlags(fn(&mut ScriptWriter<'_>, &Flags) -> Result<String, String>),
     /// The command is left out of the translated script. The message is added as a comment.
     Unnecessary(&'static str),
-    /// `cloudhsm-cli` has no equivalent command. The message says why and what to do instead.
+    /// `cloudhsm-cli` has no equivalent command. The message says what to do instead.
     Missing(&'static str),
 }
 
@@ -173,8 +173,8 @@ pub fn read_line(line: &str, in_shell: bool) -> Result<Vec<ShellWord>, String> {
 }
 
 /// Translates a command that has been split into words. Unlike [`translate`], this rejects
-/// unresolved placeholders, rewrites `--option $value` as `--option=$value`, and prefixes an error
-/// with the command's name if it is a known one.
+/// unresolved placeholders in handwritten input, rewrites `--option $value` as `--option=$value`,
+/// and prefixes an error with the command's name if it is a known one.
 pub fn translate_words(
     script: &mut ScriptWriter<'_>,
     words: &[ShellWord],
@@ -213,7 +213,7 @@ fn with_attached_values(command: &str) -> String {
 }
 
 /// Translates an SDK 3 command to its `cloudhsm-cli` equivalent, or to an empty string if none is
-/// needed. On failure, the error explains why and what to do instead.
+/// needed. On failure, the error is a message for the user.
 fn translate(
     script: &mut ScriptWriter<'_>,
     name: &str,

@@ -81,8 +81,8 @@ fn relative_links_and_anchors_resolve() {
     assert!(followed > 150, "{followed}");
 }
 
-/// Checks that each `docs/….md` path in a message, comment or script names an existing file,
-/// relative to the repository root.
+/// Checks that each `docs/….md` path in the source code, packaging files and examples names an
+/// existing file, relative to the repository root. Files under `tests/` aren't searched.
 #[test]
 fn pages_referenced_in_source_files_exist() {
     let page = regex::Regex::new(r"docs/[A-Za-z0-9_/-]+\.md").unwrap();

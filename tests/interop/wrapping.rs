@@ -151,7 +151,8 @@ fn plaintext(scratch: &Scratch, subject: &Subject) -> Vec<u8> {
 }
 
 /// Checks that kmu unwraps what OpenSSL wraps, and vice versa, for each payload key and each method
-/// that can wrap it. Returns the number of checks.
+/// that can wrap it. With a 4-byte GCM tag, kmu must refuse to wrap instead. Returns the number of
+/// checks.
 pub fn both_ways() -> usize {
     let scratch = Scratch::new();
     let (mut lines, subjects) = prepare(&scratch);

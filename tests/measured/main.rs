@@ -135,8 +135,8 @@ fn run(installed: &Path, profile: &str, cluster: &str, functions: &str, question
     words.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
-/// Checks that kmu gives the same responses as the real clusters in `answers.toml`. `asked` selects
-/// the kind of query: `pkcs11`, `tools` or `java`.
+/// Checks that kmu gives the same responses as the real clusters in `answers.toml`, apart from the
+/// known differences. `asked` selects the kind of query: `pkcs11`, `tools` or `java`.
 fn check(asked: &str) {
     let answers = read();
     let root = Scratch::new();

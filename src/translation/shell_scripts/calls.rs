@@ -322,7 +322,8 @@ impl CallTranslator<'_, '_, '_> {
     ) -> bool {
         let tree = self.tree;
         // Give up if the tool has arguments, other than the configuration file of
-        // `cloudhsm_mgmt_util`, which `cloudhsm-cli` doesn't need.
+        // `cloudhsm_mgmt_util`, which `cloudhsm-cli` doesn't need. Also give up if a wrapper such
+        // as `env -i` is in the way of the login variables.
         if words.len() - start.length > usize::from(tool == LegacyTool::Users)
             || !start.takes_variables
         {

@@ -209,8 +209,9 @@ fn subshell(
         // Join `cloudhsm_mgmt_util` commands with `&&`. After a failure, that tool would read the
         // remaining lines as replies to a prompt instead of running them.
         text += if tool == LegacyTool::Users && !is_last { " &&\n" } else { "\n" };
-        // A login translates to an `export`, which doesn't check the password. If several commands
-        // follow, check it once up front, so that a wrong password isn't tried by each of them.
+        // A login translates to an `export`, which doesn't check the password. If several
+        // `key_mgmt_util` commands follow, check it once up front, so that a wrong password isn't
+        // tried by each of them.
         if tool == LegacyTool::Keys && command.starts_with("export ") && at + 2 < commands.len() {
             text += &format!("  {program} key list --max-items 1 > /dev/null || exit\n");
         }
