@@ -12,7 +12,7 @@ use kmu_cluster_setup::{DIALECTS, Options, PROFILES, Profile, Word, environment,
 use kmu_hsm::settings::{Firmware, Node, Settings};
 
 /// Options that set up a session, such as `--seed`. They come from the command line or from a
-/// recording's `# kmu:` line.
+/// recording's `# kmu:` line. Some can also be set by environment variables.
 #[derive(Clone, Debug, Default, clap::Args)]
 pub struct SessionOptions {
     /// Read the cluster's nodes, users and policy from a file

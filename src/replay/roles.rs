@@ -75,7 +75,7 @@ impl Roles {
 
     /// Returns the value that stands for `run` in the recording, choosing one if there is none yet.
     /// The choice is `run` itself, or an unused number if `run` means something else in the
-    /// recording.
+    /// recording. Only numeric kinds of values, such as handles, can be renumbered.
     pub fn name(&mut self, item: Item, run: &str) -> String {
         if let Some(recorded) = self.recorded(item, run) {
             return recorded.to_owned();

@@ -96,8 +96,8 @@ pub enum Ended {
     CommandFailed,
     /// `singlecmd` couldn't log in, so it didn't run its command.
     LoginFailed,
-    /// The arguments were invalid, or the script file couldn't be opened. This is used only when
-    /// the program is invoked as `kmu` without `--strict`; see `ShellOptions::refused`.
+    /// The arguments were invalid, or the script file couldn't be opened. With `--strict` or under
+    /// a real tool's name, most such errors end differently; see `ShellOptions::refused`.
     Refused,
     /// The tool couldn't start, so no command ran.
     NotStarted,

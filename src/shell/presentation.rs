@@ -84,8 +84,8 @@ pub enum Screen {
 /// are printed at every level.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Remarks {
-    /// No warnings or progress. This protects programs that drive a real tool through a terminal,
-    /// where standard error is mixed with the output that they parse.
+    /// No progress, and no warnings from `Presentation::warn`. This protects programs that drive a
+    /// real tool through a terminal, where standard error is mixed with the output that they parse.
     Silent,
     #[default]
     Warnings,

@@ -141,7 +141,8 @@ pub trait Console {
     fn print(&mut self, text: &str);
 
     /// Sets whether the output that follows reports a failure. While this is on, lines (including
-    /// warnings) are printed in red if the console has colors.
+    /// warnings) are printed in red. That applies only to an interactive `kmu` session that has the
+    /// line editor and colors, and uses neither JSON output nor recording.
     fn set_failing(&mut self, _is_failing: bool) {}
 
     /// Prints whole lines that report a failure.

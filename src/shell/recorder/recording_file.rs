@@ -71,7 +71,7 @@ impl RecordingFile {
         }
     }
 
-    /// Removes the trailing [`UNFINISHED`] line, which makes `kmu replay` reject the file. The next
+    /// Removes the trailing [`UNFINISHED`] line, so that `kmu replay` accepts the file. The next
     /// write adds it back.
     pub fn mark_complete(&self) -> io::Result<()> {
         match &self.target {

@@ -11,15 +11,16 @@ use signal_hook::flag;
 
 use super::default_action::{register_default_action, take_default_action};
 
-/// Whether no transaction is in progress. If so, Ctrl-Z suspends the process immediately.
+/// Whether no write transaction that `watch_changes` reports is in progress. If so, Ctrl-Z suspends
+/// the process immediately.
 static IS_IDLE: LazyLock<Arc<AtomicBool>> = LazyLock::new(|| Arc::new(true.into()));
 
 /// Whether Ctrl-Z was pressed.
 static IS_REQUESTED: LazyLock<Arc<AtomicBool>> = LazyLock::new(Arc::default);
 
 /// Installs signal handlers that defer Ctrl-Z until the current write transaction ends. Ctrl-Z
-/// isn't deferred while a store is being opened or copied from, because `watch_changes` doesn't
-/// report those transactions.
+/// isn't deferred for an in-memory store, or while a store is being opened or copied from, because
+/// `watch_changes` doesn't report those transactions.
 pub fn defer_during_transactions() -> io::Result<()> {
     if !is_ignored(SIGTSTP) {
         // Both handlers run on Ctrl-Z: the first suspends the process if it is idle, and the second
