@@ -1,5 +1,5 @@
 //! Tests how kmu handles invalid input lines, arguments and cluster files. An invalid input line
-//! must print an error, change nothing, and leave the session running.
+//! must be rejected, change nothing, and leave the session running.
 
 use crate::support::{LOGIN, Scratch};
 

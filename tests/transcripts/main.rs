@@ -2,10 +2,9 @@
 //! described in docs/reference/recordings.md. Outside guide/, `# copy:` reads files from
 //! tests/support/keys.
 //!
-//! The top-level files expect `key_mgmt_util`'s default output wording (`--dialect classic`). v3/
-//! has some of the same sessions with the output of `--dialect v3`. profiles/ covers other
-//! profiles, mgmt_util/ covers `cloudhsm_mgmt_util`, and guide/ holds the sessions from AWS's user
-//! guide.
+//! The top-level files expect kmu's default output wording (`--dialect classic`). v3/ has some of
+//! the same sessions with the output of `--dialect v3`. profiles/ covers other profiles, mgmt_util/
+//! covers `cloudhsm_mgmt_util`, and guide/ holds the sessions from AWS's user guide.
 //!
 //! `UPDATE_TRANSCRIPTS=1` rewrites the transcripts that differ, except for those in guide/.
 #![allow(clippy::unwrap_used)]

@@ -1,8 +1,8 @@
 //! Kills kmu at random moments and checks the cluster afterward. A change that kmu acknowledged by
 //! printing its result must survive, no change may be partial, and no handle may be reused.
 //!
-//! `KMU_CRASH_KILLS` sets the number of kills. `KMU_CRASH_SEED` seeds the random delays before
-//! them.
+//! `KMU_CRASH_KILLS` sets the number of kills. `KMU_CRASH_SEED` seeds the random scripts and the
+//! timing of the kills.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{BufRead, BufReader, ErrorKind, Read, Write};

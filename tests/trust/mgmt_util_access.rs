@@ -1,5 +1,5 @@
 //! Checks which user types may run each `cloudhsm_mgmt_util` command. The expected return codes
-//! come from the second table in access.md.
+//! come from that tool's table in access.md.
 
 use std::collections::BTreeSet;
 use std::path::Path;

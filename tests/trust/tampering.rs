@@ -306,7 +306,7 @@ fn database_without_users_is_rejected_instead_of_reinitialized() {
     assert_eq!(std::fs::read(clusters.scratch.path(FILE)).unwrap(), before);
 }
 
-/// Checks that kmu doesn't detect deleted rows, or old rows or files that are put back.
+/// Checks that kmu doesn't detect deleted key rows, or old key rows or files that are put back.
 /// docs/reference/security.md documents this limitation.
 #[test]
 fn row_deletion_and_rollback_go_undetected_as_documented() {

@@ -1,6 +1,6 @@
 //! Lists the environment variables, faults and program names that kmu supports.
 //!
-//! The code has no list of these to read. Instead, this module takes names from the docs and from
+//! The code has no public list of these. Instead, this module takes names from the docs and from
 //! `interface/*.txt`, and checks each one.
 
 use std::process::Command;
