@@ -230,9 +230,9 @@ fn control_characters_in_a_user_name_cannot_forge_log_lines() {
     assert!(text.contains("User Name : x?User?\\u{202e}Type\n"), "{text}");
 }
 
-/// Runs commands that change token keys and users, and checks their audit events. With the audit log
-/// on, debug builds also panic if a transaction stores or deletes a token key, or calls `put_user`,
-/// without logging an event.
+/// Runs commands that change token keys and users, and checks their audit events. With the audit
+/// log on, debug builds also panic if a transaction stores or deletes a token key, or calls
+/// `put_user`, without logging an event.
 #[test]
 fn key_and_user_changes_log_an_audit_event() {
     let scratch = scratch_with_audit_log();
