@@ -1,5 +1,5 @@
-//! The connection to a cluster. Key requests use one main session, and other requests, such as user
-//! management, use a separate session for each node.
+//! The connection to a cluster. Logins and key requests use one main session. Requests that must go
+//! to every node, such as user management, use a separate session for each node.
 
 use super::fault_names;
 use super::response::Failure;

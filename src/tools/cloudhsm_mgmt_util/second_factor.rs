@@ -38,7 +38,7 @@ pub fn file(words: &[Word]) -> Option<&Word> {
     words.get(flag + 1)
 }
 
-/// Has the user sign a challenge: writes its digest to `file`, in one entry per server, then
+/// Has the user sign a challenge: writes its digest to `file`, in one entry per listed server, then
 /// prompts for the signed file. Returns the first entry's signature without verifying it.
 pub fn sign(context: &mut Context<'_>, file: &Word) -> Result<SignedChallenge, String> {
     if context.console.recorder().is_some() {

@@ -24,8 +24,8 @@ pub enum Reply {
     /// The command name wasn't recognized. Holds a hint for standard error. The text output is the
     /// list of commands, unless brief help is enabled.
     UnknownCommand(String),
-    /// A command's name and its usage errors. The text output is the errors followed by the
-    /// command's help.
+    /// A command's name and its usage errors, if any. The text output is normally the errors
+    /// followed by the command's help.
     Usage(&'static str, Usage),
     /// The command failed to query the partition's FIPS state. Holds the usage errors to print
     /// first, and the status of the failed query.
@@ -60,7 +60,8 @@ pub enum Reply {
 
     /// The result of key pair generation, and whether attestation passed, if it was requested.
     KeyPairGenerated(Answer<KeyPair>, Option<bool>, PairAlgorithm),
-    /// The handles of a new key pair, printed a second time once the pair has reached enough nodes.
+    /// The handles of a new key pair, printed a second time once the private key has reached enough
+    /// nodes.
     KeyPairHandles(KeyPair),
     KeyCreated(KeyCreated),
     /// The result of an import, the last step reached, and whether the key was wrapped locally.
@@ -90,10 +91,12 @@ pub enum Reply {
     /// The result of `sign`, and its output file.
     Signed(Status, PathBuf),
     Verified(Answer<Verdict>),
-    /// The handle of a new key, printed a second time once the key has reached enough nodes.
+    /// The handle of a new key, printed once the key has reached enough nodes. Most commands have
+    /// already printed it before the wait.
     KeyHandle(KeyOrigin, Handle),
-    /// A key was created successfully, but `-min_srv` is larger than the cluster. Holds the number
-    /// of nodes that the key was created on.
+    /// A key was created successfully, but on fewer than `-min_srv` nodes, and the command won't
+    /// wait. Either the cluster is too small, or `-attest` skipped the wait. Holds the number of
+    /// nodes that the key was created on.
     TooFewServers(usize),
     Polled(Polled),
     /// A key didn't reach this many nodes before the timeout or Ctrl-C, and is being deleted.
@@ -249,7 +252,8 @@ pub struct AttributesRead {
     pub status: Status,
     pub dump: Option<AttributeDump>,
     /// Whether each attestation check passed: first for the request that reads the size, then for
-    /// the one that reads the value. Empty if attestation wasn't requested.
+    /// the one that reads the value. The second check is skipped if the first fails. Empty if
+    /// attestation wasn't requested or the attributes couldn't be read.
     pub attestations: Vec<bool>,
     pub file: PathBuf,
     pub written: bool,

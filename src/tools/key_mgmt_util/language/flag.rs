@@ -129,7 +129,7 @@ pub struct Declaration {
     /// Formats one choice for the help text, including its leading separator.
     choice_text: fn(&str, &str) -> String,
     /// The values that the help lists as valid for this flag. The parser may accept more, and leave
-    /// them for the HSM to reject.
+    /// them for the command or the HSM to reject.
     pub valid: Valid,
     /// A description of what the flag takes, such as `name of {} bytes`. `Valid::describe` replaces
     /// each `{}` with a range or value from `valid`.

@@ -1,7 +1,7 @@
 //! Selects a key by label instead of by handle, as in `deleteKey -k @LABEL`.
 //!
 //! This works for any flag that takes a handle. The command doesn't run if the label matches no key
-//! or more than one.
+//! of a suitable class, or more than one.
 
 use std::fmt;
 

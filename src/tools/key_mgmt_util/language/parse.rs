@@ -65,7 +65,8 @@ struct Parser<'k> {
     /// Whether an error occurred that causes the help to be shown.
     has_error: bool,
     /// Whether an unrecognized word has appeared since the last valid flag. Used to report a run of
-    /// such words, such as an unquoted label with spaces, only once.
+    /// such words, such as an unquoted label with spaces, only once. Words that look like flags are
+    /// always reported.
     follows_unknown: bool,
     /// Whether any word wasn't recognized. If so, kmu adds no hints about missing flags, because
     /// the word may be a misspelling of one of them.

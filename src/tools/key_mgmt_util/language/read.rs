@@ -166,7 +166,7 @@ pub fn read_file(path: &Path) -> Result<FileContent, UnreadableFile> {
 
 /// Reads a PEM key file, or returns the system's error message if it can't be opened.
 ///
-/// Returns empty text if the file opens but reading fails, as it does for a directory. Reads at
+/// Returns empty text if the file opens but reading fails, as it does for a directory. Returns at
 /// most one byte more than `pem::MAX_LENGTH`.
 pub fn key_text(path: &Path) -> Result<Zeroizing<Vec<u8>>, String> {
     let reason = |error: io::Error| {

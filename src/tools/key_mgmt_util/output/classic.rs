@@ -1,5 +1,5 @@
-//! The output format of older `key_mgmt_util` versions. Errors take one line, and the cluster
-//! status lists the nodes from the highest ID to the lowest.
+//! The output format of older `key_mgmt_util` versions. Most errors take one line. The cluster
+//! status lists the nodes from the highest ID to the lowest, except after a login or logout.
 
 use std::path::Path;
 

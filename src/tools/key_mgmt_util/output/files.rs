@@ -19,8 +19,8 @@ pub const INVALID_KEY_TYPE: &str = "Invalid Key Type -1";
 const UNREADABLE: &str = "WARNING: Failed to read from the file";
 const NOT_OPENED: &str = "failed to open file ";
 
-/// Returns true if `line`, a line of `key_mgmt_util` output, is an error about a file that couldn't
-/// be opened or read.
+/// Returns true if `line`, a line of `key_mgmt_util` output, starts with `UNREADABLE` or
+/// `NOT_OPENED`. Other file errors, such as those of `IsValidKeyHandlefile`, don't count.
 pub fn names_unreadable_file(line: &str) -> bool {
     [UNREADABLE, NOT_OPENED].iter().any(|start| line.trim_start().starts_with(start))
 }

@@ -28,8 +28,8 @@ const EXPORT_STEPS: [(ExportStep, &str); 2] =
     [(ExportStep::Wrap, "wrap"), (ExportStep::Unwrap, "unwrap")];
 
 impl JsonRecord {
-    /// Adds the contents of `reply` to the command's JSON output. A reply without structured data
-    /// is rendered as text with `style` and added to `messages`.
+    /// Adds the contents of `reply` to the command's JSON output. An error or warning without
+    /// structured data is rendered as text with `style` and added to `messages`.
     pub fn add(&mut self, style: Style, reply: &Reply) {
         match reply {
             Reply::ExtendedHelp(name) => {
