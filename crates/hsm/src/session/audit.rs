@@ -6,7 +6,8 @@
 //!   happened. If logging is enabled, debug builds panic when a token key is written, or a user's
 //!   database row is added or replaced, without an event.
 //! - If the request was rejected or changed nothing, [`Admitted::answer`] writes the event instead.
-//!   That write isn't synced to disk and never fails the request.
+//!   That write isn't synced to disk and never fails the request. Client errors, cluster errors and
+//!   storage failures aren't logged.
 //!
 //! A request is usually one row, which [`Reader`] expands into a stream per node. Once the log
 //! exceeds [`LIMIT`], the oldest rows are deleted in batches.

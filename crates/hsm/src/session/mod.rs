@@ -1,5 +1,5 @@
-//! A user's session. It holds the login, session keys and quorum approvals, and runs the checks
-//! that precede a request. The requests themselves are implemented in `operations`.
+//! A user's session. It holds the login and session keys, and runs the checks that precede a
+//! request, including quorum checks. The requests themselves are implemented in `operations`.
 
 mod admitted;
 pub(crate) mod audit;

@@ -114,8 +114,8 @@ impl Admitted<'_> {
         QuorumPermit { client, node, needed: Vec::new(), redeemed: Vec::new() }
     }
 
-    /// Checks and deletes the quorum tokens needed for `permit`, in a transaction of their own. On
-    /// error, no token is deleted.
+    /// Checks and deletes the quorum tokens needed for `permit`, in a transaction of their own. If
+    /// a check fails, no token is deleted.
     pub(crate) fn redeem(&mut self, permit: &mut QuorumPermit) -> Outcome<()> {
         if permit.needed.is_empty() {
             return Ok(());

@@ -14,7 +14,7 @@ pub(crate) struct StoredToken {
     pub token: Token,
     /// The users who have approved the token, without duplicates.
     pub approvers: Vec<UserId>,
-    /// The encoded form of `token`. The token file that the user receives has the same bytes.
+    /// The encoded form of `token`. A token file holds one or more of these records.
     pub record: Vec<u8>,
 }
 

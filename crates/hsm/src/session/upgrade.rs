@@ -36,7 +36,8 @@ impl Session {
 
 fn open_identities(change: &Change<'_>, cluster_key: &SealingKey) -> Result<(), store::Error> {
     // If an identity key's row is damaged, skip this step rather than fail the login. The identity
-    // keys then stay encrypted, which is safe because `identity_key` can decrypt them on use.
+    // keys then stay encrypted, which is safe because `identity_key` can decrypt them on use, as
+    // long as a user is logged in.
     for (name, stored) in store::unless_damaged(change.old_identities())?.unwrap_or_default() {
         change.set_blob(&name, &open_identity(&name, stored, cluster_key))?;
     }

@@ -68,7 +68,8 @@ pub trait Backend: Send {
     /// Fetches query results ahead of time, to save round trips. A local backend does nothing.
     ///
     /// A remote backend calls `queries` and records the queries that it makes, which return no
-    /// rows. It sends them with the next real query, and caches the results until the next write.
+    /// rows. It sends them with the next real query, and caches the results until the next write,
+    /// transaction or call to `forget`.
     fn prefetch(&self, _queries: &dyn Fn()) {}
 
     /// Discards the prefetched rows and the cached data version.

@@ -62,6 +62,8 @@ pub enum Error {
     #[error("the state has format {0}, which this kmu doesn't know")]
     UnknownFormat(i64),
     /// The lock timeout expired while waiting for another process to release the database.
+    /// PostgreSQL also gives this error if a transaction conflicts with another or keeps being
+    /// rolled back.
     #[error("the cluster state is locked by another process: nothing was changed, try again")]
     Locked,
     /// The database has keys or settings, but no users.

@@ -123,8 +123,8 @@ impl Store {
 
     /// Opens another connection to the same database.
     ///
-    /// The new connection inherits `is_new`. `connect` treats a database without users as new,
-    /// which would be wrong for a session key store, because that never has users.
+    /// The new connection inherits `is_new`. `connect` rejects a database that has keys but no
+    /// users, which is normal for a session key store.
     pub(crate) fn reconnect(&self) -> Result<Self, Error> {
         let backend = self.endpoint.connect()?;
         Ok(Self { backend, endpoint: self.endpoint.clone(), is_new: self.is_new, is_logged: false })

@@ -68,7 +68,7 @@ impl Admitted<'_> {
     }
 
     /// Copies `original`, a key from another cluster, into this cluster. If it has been copied
-    /// before, returns the existing copy instead.
+    /// before, returns the existing copy instead, or fails if that copy's attributes differ.
     fn create_once(&mut self, original: &OpenKey) -> Outcome<(Handle, Vec<NodeStatus>)> {
         let key = &original.key;
         let cluster_key = &self.login()?.cluster_key;

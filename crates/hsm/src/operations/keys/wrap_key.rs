@@ -183,7 +183,8 @@ impl Admitted<'_> {
 
     /// Returns the material of a wrapping or unwrapping key, after checking that `attribute` (WRAP
     /// or UNWRAP) is set on it. RSA public keys and DES3 keys may have ENCRYPT instead of WRAP, and
-    /// DES3 keys may have DECRYPT instead of UNWRAP.
+    /// DES3 keys may have DECRYPT instead of UNWRAP. The built-in key encryption key allows both
+    /// uses.
     pub(crate) fn wrapping_key(
         &self,
         handle: Handle,

@@ -260,8 +260,8 @@ impl Admitted<'_> {
     }
 
     /// Lists quorum tokens, oldest first. Crypto users get the tokens for the keys that they can
-    /// see, and officers get the tokens that they requested. Expired tokens from other sessions are
-    /// omitted.
+    /// see, and officers get the tokens that they requested on the session's node. Expired tokens
+    /// from other sessions are omitted.
     pub fn list_tokens(&mut self) -> Answer<Vec<TokenInfo>> {
         self.answering_everywhere(|hsm| {
             let is_officer = hsm.check_approver()?;
@@ -279,7 +279,7 @@ impl Admitted<'_> {
                 let is_old = time_left == 0 && Some(token.session) != login.session;
                 let is_own = token.requester == login.user && token.is_valid_on(node);
                 // Skip officer tokens for crypto users. For officers, skip everything but their own
-                // tokens. Also skip expired tokens from other sessions.
+                // tokens for this node. Also skip expired tokens from other sessions.
                 if token.service.is_officers() != is_officer || is_officer && !is_own || is_old {
                     continue;
                 }

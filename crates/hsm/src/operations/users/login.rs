@@ -27,7 +27,8 @@ impl Admitted<'_> {
 
     /// Like [`Admitted::log_in`], but `attempt` can supply a second factor. It can also mark a
     /// password that another node just rejected, so that the failure counts only once toward the
-    /// account lockout.
+    /// account lockout. Unlike `log_in`, this doesn't check the user and password on the other
+    /// nodes.
     pub fn log_in_with(
         &mut self,
         login_type: LoginType,
