@@ -1,8 +1,8 @@
 //! Parses kmu's command line.
 //!
 //! The *mode* is the positional argument that selects what to run, such as `singlecmd` or
-//! `cloudhsm-cli`. The program name can also select a tool. kmu's own options may come before or
-//! after the mode.
+//! `cloudhsm-cli`. The program name can also select a tool. kmu's own options may come before the
+//! mode, and usually after it too. With `cloudhsm-cli`, they must come first.
 
 use std::ffi::{OsStr, OsString};
 use std::path::Path;

@@ -307,8 +307,8 @@ impl Cli {
 
     fn presentation(&self) -> Presentation {
         let format = match self.mode() {
-            // `cloudhsm-cli` prints its results as JSON in either format. `Format::Text` only adds
-            // the prompts that are needed at a terminal.
+            // `cloudhsm-cli` prints its results as JSON in either format. `Format::Text` adds the
+            // prompts that are needed at a terminal.
             RunMode::CloudhsmCli(_) if shell::is_interactive() => Format::Text,
             RunMode::CloudhsmCli(_) => Format::Json,
             _ => self.output,

@@ -33,6 +33,7 @@ impl Exit {
     /// translation.
     ///
     /// Status 2 means an invalid command line, or a file that can't be replayed or translated.
+    /// Under `--strict`, an unknown mode or command gives 1 instead.
     pub fn status(self) -> u8 {
         match self {
             Self::Shell(Ended::Normally)

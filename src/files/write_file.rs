@@ -54,9 +54,9 @@ impl NewFile {
     ///
     /// # Errors
     /// If the file can't be opened, is read-only, is in use by kmu itself, or would be created
-    /// directly in `/dev`. In a directory that others can write to, it also fails for another
-    /// user's pipe, and for another user's file that would have to be overwritten in place with a
-    /// secret.
+    /// directly in `/dev`. It also fails for another user's pipe in a directory that others can
+    /// write to. Overwriting another user's file in place with a secret fails in such a directory,
+    /// or if the file can't be made private.
     pub fn open(path: &Path, readers: Readers) -> io::Result<Self> {
         own::check(path)?;
         if let Some(stream) = open_stream(path, readers)? {

@@ -5,8 +5,8 @@ use std::borrow::Cow;
 use super::lookalike::{self, Lookalike};
 use super::prompt;
 
-/// The last line of an incomplete recording. `kmu record` removes this line when the session ends,
-/// and while waiting for input from a terminal.
+/// The last line of an incomplete recording. `kmu record` removes this line while waiting for input
+/// from a terminal, and when the session ends, unless it stopped early.
 pub const UNFINISHED: &str = "# kmu record has not finished writing this file.";
 
 /// The first line of a recording written to a pipe or a device, where an [`UNFINISHED`] marker
@@ -55,7 +55,7 @@ impl LineKind {
 }
 
 /// Escapes a line of output with a leading backslash if it looks like a command, setting, comment,
-/// `$` line or merge conflict marker, or if it already starts with a backslash.
+/// `$` line or the start or end of a merge conflict, or if it already starts with a backslash.
 pub fn escaped(output: &str) -> Cow<'_, str> {
     let is_ambiguous = output.starts_with('\\')
         || Lookalike::of(output).is_some()

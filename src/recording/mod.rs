@@ -25,8 +25,8 @@ pub const MAX_LENGTH: u64 = 16 * 1024 * 1024;
 /// for a short line than the line takes in the file.
 pub const MAX_LINES: usize = 2_000_000;
 
-/// The maximum number of empty lines to parse at the end of a file. No command prints more than
-/// this, so the rest are kept as raw bytes and don't count toward [`MAX_LINES`].
+/// The maximum number of empty lines to parse at the end of a file. Commands are unlikely to print
+/// more than this, so the rest are kept as raw bytes and don't count toward [`MAX_LINES`].
 const MAX_TRAILING_LINES: usize = 1000;
 
 /// Why a file can't be read as a recording. Line numbers are 1-based.

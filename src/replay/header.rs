@@ -22,7 +22,7 @@ use kmu_hsm::crypto::pem;
 /// Builds the header for a session's recording. `is_new` is true if the session starts on a new
 /// cluster.
 ///
-/// A replay uses the virtual clock. If an in-memory cluster's nodes have timers, such as
+/// A replay uses the virtual clock by default. If an in-memory cluster's nodes have timers, such as
 /// `down_after`, and no clock was chosen, `cluster` is switched to the virtual clock too.
 pub fn header(session: &SessionOptions, cluster: &mut Options, is_new: bool) -> Header {
     let mut session = session.clone();

@@ -22,8 +22,8 @@ use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::settings::InitialUser;
 use kmu_hsm::user::UserType;
 
-/// Only this many failing commands are examined for hints, because later failures usually follow
-/// from the first few.
+/// Most hints examine only this many failing commands, because later failures usually follow from
+/// the first few.
 const MAX_EXAMINED_FAILURES: usize = 5;
 
 /// Differences to try ignoring, in case the recording comes from another cluster. `foreign_items`

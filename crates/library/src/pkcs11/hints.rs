@@ -1,4 +1,4 @@
-//! Troubleshooting hints for the log. Each emulated library has its own set, because the tools
+//! Troubleshooting hints for the log. Each vendor library has its own set, because the tools
 //! differ: Client SDK 5 has `cloudhsm-cli`, for example, and Client SDK 3 has `cloudhsm_mgmt_util`.
 
 /// Advice that is added to logged error messages, worded for one library's tools.

@@ -26,9 +26,8 @@ pub enum KeyKind {
 }
 
 impl KeyKind {
-    /// Returns the kind of key with this class and type, or `None` if PKCS#11 doesn't support it.
-    /// For example, DSA and RC4 keys work only in the SDK 3 tools. ML-DSA keys are stored as DSA,
-    /// so use `of_key` to recognize them.
+    /// Returns the kind of key with this class and type, or `None` if the library doesn't support
+    /// it, as with DSA and RC4. ML-DSA keys are stored as DSA, so use `of_key` to recognize them.
     pub fn of(class: Class, key_type: KeyType) -> Option<Self> {
         Some(match (class, key_type) {
             (Class::Private, KeyType::Ec) => Self::EcPrivate,

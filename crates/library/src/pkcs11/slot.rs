@@ -213,7 +213,7 @@ impl Slot {
     }
 
     /// Cleans up after an injected fault has ended the sessions, by closing them and dropping their
-    /// objects. Does nothing if there was no new fault, and doesn't contact the HSMs.
+    /// objects. Does nothing if there was no new fault. No logout request is sent to the HSMs.
     fn close_lost_sessions(&self) -> Result<()> {
         let losses = self.token.client.login().losses();
         if self.losses.load(Ordering::Relaxed) >= losses {
@@ -264,7 +264,7 @@ impl Slot {
         })
     }
 
-    /// Returns the keys whose handles stay valid after logout. In standard mode
+    /// Returns the keys to keep in the handle table after logout. In standard mode
     /// (`KMU_PKCS11=standard`), these are the keys with `CKA_PRIVATE` false. Otherwise there are
     /// none.
     fn public_keys(&self) -> Vec<Handle> {

@@ -35,8 +35,8 @@ pub const PARAMETER_SET: CK_ATTRIBUTE_TYPE = 0x8000_061d;
 pub const KDF: CK_EC_KDF_TYPE = 0x8000_0000;
 
 /// The counter KDF's data parameter type for the counter, as numbered in older CloudHSM headers.
-/// With these older types, the KDF input is always the counter, the label, a zero byte, the context
-/// and the length, in that order.
+/// With these older types, the KDF input has a fixed order: the counter, the label, a zero byte,
+/// the context and the optional length. `BYTE_ARRAY` can replace the middle three.
 pub const COUNTER_FORMAT: CK_ULONG = 4;
 pub const LABEL: CK_ULONG = 5;
 pub const CONTEXT: CK_ULONG = 6;

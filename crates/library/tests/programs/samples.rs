@@ -11,8 +11,8 @@ fn c_sample_programs_compile_and_run() {
     let mut count = 0;
     for name in ["sessions", "objects", "data", "wrapping", "derivation"] {
         let home = tempfile::tempdir().unwrap();
-        // Write a cluster file that turns FIPS mode off, because the C programs in `tests/samples`
-        // use Triple DES.
+        // Write a cluster file that turns FIPS mode off, because `tests/samples/data.c` uses Triple
+        // DES.
         let cluster = home.path().join("cluster.toml");
         std::fs::write(&cluster, "fips_mode = false\n").unwrap();
         let program = home.path().join(name);
