@@ -32,8 +32,8 @@ const TIME: Duration = Duration::from_millis(300);
 /// The number of keys in the token for the search benchmark.
 const KEYS: usize = 3_000;
 
-/// The labels of the reported figures, in the order in which they are measured. The last figure is
-/// the time for a whole process.
+/// The labels of the reported figures, in the order in which they are measured. All are rates per
+/// second. The last one counts whole processes.
 const FIGURES: [&str; 17] = [
     "P-256 signatures",
     "the same on 2 threads",

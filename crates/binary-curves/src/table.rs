@@ -64,8 +64,9 @@ impl<const WORDS: usize> Table<WORDS> {
     /// Multiplies the table's point by a big-endian scalar, which must fit in the number of bits
     /// passed to `new`.
     ///
-    /// Returns `None` if the result is infinity, or if a step adds two equal or opposite points.
-    /// The chance of that is negligible for a random scalar.
+    /// Returns `None` if the result is infinity, or if the last addition is of two equal points.
+    /// The chance of that is negligible for a random scalar. An earlier addition of equal points
+    /// would go undetected, but can't happen if the scalar is less than the point's order.
     pub(super) fn multiply(
         &self,
         equation: &Equation<WORDS>,

@@ -51,7 +51,7 @@ pub fn in_stored_cluster<'a>(
 }
 
 /// Checks the users and nodes that injected faults are limited to, as in `sign: user alice down`.
-/// Returns a warning for each one that doesn't exist.
+/// Returns a warning for each one that doesn't exist. A deleted user isn't reported.
 pub fn faults(store: &Store, settings: &Settings) -> Result<Vec<String>, store::Error> {
     let mut warnings = Vec::new();
     for fault in &settings.faults {

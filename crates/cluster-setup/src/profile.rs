@@ -155,6 +155,6 @@ impl Profile {
 pub(crate) struct ProfileChoice {
     pub profile: Option<Profile>,
     /// The firmware generation selected by a `dialect` setting, such as `dialect = "v3"`. It
-    /// overrides the profile's firmware.
+    /// overrides the profile's firmware, unless a source of higher precedence chose the profile.
     pub firmware: Option<Firmware>,
 }

@@ -53,7 +53,7 @@ pub struct Work {
 
 impl Work {
     /// Marks this thread as using a cluster until the returned guard is dropped. If a fork is in
-    /// progress, waits for it to finish first.
+    /// progress, waits for it to finish first, unless this thread is already marked.
     #[must_use]
     pub fn begin() -> Self {
         let before = THREAD.get();

@@ -26,7 +26,7 @@ fn stored(state: &View<'_>) -> Result<Option<HsmType>, store::Error> {
 ///
 /// An older database may record no type. This function then returns false, so restrictions such as
 /// the ban on storing certificates don't apply. `read` defaults to hsm1.medium instead, so such a
-/// cluster still has that type's key quota.
+/// cluster still has that type's key quota and can't use mutual TLS.
 pub fn is_hsm1(state: &View<'_>) -> Result<bool, store::Error> {
     Ok(stored(state)? == Some(HsmType::Hsm1))
 }

@@ -35,7 +35,7 @@ enum LoggedOn {
     Everywhere,
     /// The session's HSM logs the request, and then copies these keys to the other HSMs (0 means no
     /// key). A copy is logged as an extraction on the session's HSM and an insertion on each other
-    /// HSM. No copy is logged if the request failed or there are no other HSMs.
+    /// HSM that reported success. No copy is logged if the request failed or there is no such HSM.
     Copied([u64; 2]),
 }
 

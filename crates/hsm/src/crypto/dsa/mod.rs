@@ -1,7 +1,7 @@
 //! DSA (FIPS 186-4): domain parameters, key generation and DER encoding.
 //!
-//! This module validates all input before passing it to the `dsa` crate. That crate doesn't
-//! validate it, and panics if operands differ in precision.
+//! This module validates domain parameters and checks ranges before passing input to the `dsa`
+//! crate. That crate checks only some of it, and panics if operands differ in precision.
 
 use crypto_bigint::modular::{BoxedMontyForm, BoxedMontyParams};
 use crypto_bigint::{BoxedUint, NonZero, Odd, Resize};
