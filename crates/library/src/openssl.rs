@@ -93,8 +93,8 @@ static LOADED: OnceLock<&Product> = OnceLock::new();
 static CLUSTER: Mutex<Option<ClusterConfig>> = Mutex::new(None);
 
 /// This process's connection and login. Each process opens the cluster when it first needs a key,
-/// because web servers load the library in a parent process but sign in forked workers. Those run
-/// as another user, with an empty environment.
+/// because web servers load the library in a parent process but sign in forked workers. Those may
+/// run as another user, with most of the environment cleared.
 #[derive(Default)]
 struct ProcessLogin {
     client: Option<Arc<Client>>,

@@ -39,8 +39,8 @@ impl Query<'_> {
 
 impl Store {
     /// Queues `queries` to be sent with the next query or transaction, which saves a round trip for
-    /// each. The results are cached until the next write or call to `Store::forget`. Does nothing
-    /// for a local database.
+    /// each. The results are cached until the next write, the start or end of a transaction, or a
+    /// call to `Store::forget`. Does nothing for a local database.
     pub(crate) fn prefetch(&self, queries: &[Query<'_>]) {
         self.backend.prefetch(&|| queries.iter().for_each(|query| query.queue(&self.read())));
     }

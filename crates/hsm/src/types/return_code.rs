@@ -160,8 +160,8 @@ impl ReturnCode {
         self == Self::SUCCESS
     }
 
-    /// Returns whether this return code comes from the client rather than from an HSM. That happens
-    /// when no HSM responds or the request is canceled.
+    /// Returns whether this return code means that no HSM answered, because the cluster was
+    /// unreachable or the request was canceled.
     #[must_use]
     pub fn is_without_answer(self) -> bool {
         matches!(self.0, 0x4000_0000..=0x4000_ffff) || self == Self::CANCELLED

@@ -260,7 +260,8 @@ fn default_config() -> Result<ClusterConfig, ConfigurationError> {
 ///
 /// Otherwise, this looks in `cloudhsm-jce.cfg` for a cluster with the same ID or address. If none
 /// matches, `text` refers to a separate cluster if it has an ID, and to the default cluster if it
-/// doesn't. The result doesn't depend on which other clusters the application uses.
+/// doesn't. A separate cluster also needs a server address. The result doesn't depend on which
+/// other clusters the application uses.
 fn resolve_config(text: &str) -> Result<ClusterConfig, ConfigurationError> {
     let installed = FRONTEND.clusters(library_path().as_deref(), for_java);
     if text.is_empty() {

@@ -2,7 +2,7 @@
 //!
 //! The functions are looked up at run time, in whichever libcrypto loaded kmu's engine or provider.
 //! One build of kmu therefore works with OpenSSL 1.1.1 and later, even when OpenSSL is statically
-//! linked into the program.
+//! linked into a program that exports its functions.
 
 use std::ffi::{CStr, CString, c_char, c_int, c_ulong, c_void};
 use std::fmt;

@@ -19,8 +19,9 @@ pub type ObjectAttributeRow = (CK_ATTRIBUTE_TYPE, u8, usize);
 /// The attributes that a certificate can have.
 ///
 /// A row marked `1` must be true, and a row marked `0` must be false or zero. In standard mode
-/// (`KMU_PKCS11=standard`) and Azure's library, those are just defaults, and a template can set any
-/// valid value. The exception is `CKA_PRIVATE`, which must still be false in Azure's library.
+/// (`KMU_PKCS11=standard`) and Azure's library, those are just defaults, which the `defaults`
+/// module or a template can override. The exception is `CKA_PRIVATE`, which must still be false in
+/// Azure's library.
 const CERTIFICATE: [ObjectAttributeRow; 19] = [
     (CKA_CLASS, b'!', 8),
     (CKA_CERTIFICATE_TYPE, b'!', 8),

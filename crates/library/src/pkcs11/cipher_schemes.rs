@@ -176,7 +176,8 @@ fn tag_length(bits: CK_ULONG) -> Result<usize> {
 }
 
 /// Returns the hash function that the OAEP parameters select. Fails if they include a label, unless
-/// the library is in standard mode (`KMU_PKCS11=standard`).
+/// the library is in standard mode (`KMU_PKCS11=standard`). Also fails if the hash function is
+/// unsupported or differs from the MGF's.
 fn oaep_hash(rules: &Rules, oaep: &OaepParameters<'_>) -> Result<Hash> {
     if oaep.label.is_some() && !rules.is_standard {
         let reason =

@@ -9,8 +9,8 @@ use super::attribute_names;
 use super::error::{Error, Result};
 use super::template_attribute::TemplateAttribute;
 
-/// The attributes that a template can set and that are stored in `Key::others`, because `Key` has
-/// no field for them.
+/// The extra attributes that a template can set in standard mode. They are stored in `Key::others`,
+/// because `Key` has no field for them.
 pub const ALL: [CK_ATTRIBUTE_TYPE; 9] = [
     CKA_ALLOWED_MECHANISMS, CKA_ALWAYS_AUTHENTICATE, CKA_COPYABLE, CKA_SIGN_RECOVER,
     CKA_VERIFY_RECOVER, CKA_START_DATE, CKA_END_DATE, CKA_SUBJECT, CKA_PUBLIC_KEY_INFO,

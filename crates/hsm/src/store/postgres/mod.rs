@@ -1,7 +1,8 @@
 //! The PostgreSQL backend, for a cluster that several machines share. Each cluster is a schema.
 //!
 //! Round trips can be slow, so statements are batched. Writes are held back until the next query or
-//! the commit. Prefetched queries are sent along with the next query or transaction.
+//! the commit, or until `MAX_STEPS` of them are waiting. Prefetched queries are sent along with the
+//! next query or transaction.
 //!
 //! The connection can break at any time, so a transaction records its statements for replay.
 

@@ -100,8 +100,8 @@ impl Tls {
 }
 
 /// Returns a copy of `config` with TLS disabled, if the connection should be retried in plaintext.
-/// That is the case with `sslmode=prefer` when `error` is a failed handshake or a rejection by
-/// `pg_hba.conf`.
+/// That is the case with `sslmode=prefer` when `error` is a failed handshake or an authorization
+/// error, such as a rejection by `pg_hba.conf`.
 pub fn fallback(config: &Config, error: &Error) -> Option<Config> {
     let may_help = handshake_error(error).is_some()
         || error.code() == Some(&SqlState::INVALID_AUTHORIZATION_SPECIFICATION);

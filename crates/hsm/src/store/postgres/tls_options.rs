@@ -28,6 +28,7 @@ const VERSIONS: [(&str, Option<&SupportedProtocolVersion>); 4] =
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Roots {
     /// The default when `sslrootcert` isn't set: those in `~/.postgresql/root.crt`, if it exists.
+    /// Otherwise, `sslmode=verify-full` uses the system's.
     Default,
     System,
     File(PathBuf),

@@ -21,7 +21,8 @@ enum LibraryState {
     /// `C_Finalize`.
     Open(Arc<Slots>),
     /// The slots were closed by `kmu_reset`. The program can continue with or without calling
-    /// `C_Initialize` again. `sessions` is the number of session handles assigned before the reset.
+    /// `C_Initialize` again. `sessions` is the largest number of session handles that any slot had
+    /// assigned before the reset.
     Reset { sessions: CK_ULONG },
 }
 
@@ -122,9 +123,9 @@ fn configured_library() -> Option<Library> {
 
 pub fn finalize() -> Result<()> {
     if let Some(slots) = open_slots()? {
-        // Skip slots with a call in progress. `C_Finalize` may be running from a signal handler
-        // that interrupted that call, in which case waiting would deadlock. Errors from closing the
-        // sessions don't matter, because the slots are about to be dropped.
+        // Skip slots whose login lock is held by a call in progress. `C_Finalize` may be running
+        // from a signal handler that interrupted that call, in which case waiting would deadlock.
+        // Errors from closing the sessions don't matter, because the slots are about to be dropped.
         let idle = slots.all().iter().filter(|slot| slot.is_idle());
         idle.for_each(|slot| drop(slot.close_all_sessions()));
     }

@@ -11,8 +11,8 @@ use crate::pkcs11::error::{Error, Result};
 use crate::pkcs11::mechanisms::{self, ParameterType};
 use crate::pkcs11::parameter::{OaepParameters, Parameter, RequestedMechanism, invalid};
 
-/// The maximum length of a mechanism parameter, or of a buffer that it points to. It is this large
-/// to allow for AES-GCM's additional data.
+/// The maximum length of a mechanism parameter that is read as bytes, or of a buffer that a
+/// parameter structure points to. It is this large to allow for AES-GCM's additional data.
 const FIELD: Limit = Limit::new(1 << 20, CKR_MECHANISM_PARAM_INVALID);
 
 /// The limit on the number of data parameters for the counter KDF.
