@@ -64,7 +64,7 @@ fn rows(heading: &str) -> Vec<(&'static str, &'static str)> {
 
 /// Returns the TOML keys that the parser accepts in the table that `before` opens. They are read
 /// from the error message for an unknown key.
-fn known(before: &str) -> Vec<String> {
+fn accepted_keys(before: &str) -> Vec<String> {
     let message = read(&format!("{before}no_such_key = 1\n")).err().unwrap();
     let (_, expected) = message.split_once("expected ").unwrap_or_else(|| panic!("{message}"));
     expected.split('`').skip(1).step_by(2).map(str::to_owned).collect()
@@ -76,17 +76,17 @@ fn documented_keys_match_the_parser() {
         let mut documented: Vec<_> = rows(heading).into_iter().map(|row| row.0).collect();
         // `node` and `user` have their own sections in `cluster-file.md`, so remove them from the
         // parser's top-level keys before comparing.
-        let mut known = known(before);
+        let mut known = accepted_keys(before);
         known.retain(|key| !before.is_empty() || !["node", "user"].contains(&key.as_str()));
         documented.sort_unstable();
         known.sort_unstable();
         assert_eq!(documented, known, "{heading}");
     }
-    assert_eq!(known("").len(), 16);
+    assert_eq!(accepted_keys("").len(), 16);
 }
 
 /// Formats a file's main settings for comparison. Passwords are left out.
-fn described(text: &str) -> String {
+fn summarize_settings(text: &str) -> String {
     let settings = read(text).unwrap_or_else(|reason| panic!("{text}: {reason}"));
     let Settings { nodes, session_node, fips_mode, users, first_handles, max_keys, .. } = settings;
     let names: Vec<_> = users.iter().map(|user| (&user.name, user.user_type)).collect();
@@ -107,7 +107,7 @@ fn documented_defaults_match_the_parser() {
             };
             defaults += 1;
             let said = format!("{before}{key} = {default}\n");
-            assert_eq!(described(&said), described(before), "{heading} {key}");
+            assert_eq!(summarize_settings(&said), summarize_settings(before), "{heading} {key}");
         }
     }
     assert_eq!(defaults, 10);

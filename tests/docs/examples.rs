@@ -6,20 +6,20 @@ use kmu::tools::key_mgmt_util::commands::COMMANDS;
 use kmu::tools::key_mgmt_util::language::Command;
 
 /// Whether `line` starts with the name or an alias of `command`.
-fn runs(command: &Command, line: &str) -> bool {
+fn is_invoked_by(command: &Command, line: &str) -> bool {
     command.names.contains(&line.split(' ').next().unwrap_or_default())
 }
 
 #[test]
 fn every_help_example_runs_as_written() {
-    let mut prepared = Vec::new();
+    let mut skipped = Vec::new();
     for command in COMMANDS {
         let (name, example) = (command.name(), &command.example);
         // The example must end with the command, optionally followed by a reply to its prompt.
-        let from_end = example.lines.iter().rev().position(|line| runs(command, line));
+        let from_end = example.lines.iter().rev().position(|line| is_invoked_by(command, line));
         assert!(from_end.is_some_and(|answers| answers < 2), "{name} is not in its own example");
         if !example.needs.is_empty() {
-            prepared.push(name);
+            skipped.push(name);
             continue;
         }
         let scratch = Scratch::new();
@@ -39,7 +39,7 @@ fn every_help_example_runs_as_written() {
     }
     // The loop skips any example that needs extra files. Only `approveToken` does, and the next
     // test covers it.
-    assert_eq!(prepared, ["approveToken"]);
+    assert_eq!(skipped, ["approveToken"]);
 }
 
 #[test]

@@ -9,7 +9,7 @@ use clap::CommandFactory;
 use kmu::cli::Cli;
 use kmu::tools::key_mgmt_util::commands::COMMANDS;
 
-fn printed(arguments: &[&str]) -> String {
+fn stdout_of(arguments: &[&str]) -> String {
     let finished = Scratch::new().run(arguments, "");
     assert_eq!((finished.status(), finished.stderr()), (0, String::new()), "{arguments:?}");
     finished.stdout()
@@ -30,7 +30,7 @@ fn options() -> Vec<String> {
 
 #[test]
 fn man_page_lists_every_option_and_command() {
-    let page = printed(&["man"]);
+    let page = stdout_of(&["man"]);
     let plain = page.replace('\\', "");
     for option in options() {
         assert!(plain.contains(&format!("--{option}")), "{option}");
@@ -52,7 +52,7 @@ fn packaged_man_page_is_up_to_date() {
     let file = concat!(env!("CARGO_MANIFEST_DIR"), "/packaging/kmu.1");
     let advice = "`cargo run -- man > packaging/kmu.1` writes it again";
     // Strip the commit hash that release builds add to the version.
-    let page = printed(&["man"]).replace(env!("KMU_VERSION"), env!("CARGO_PKG_VERSION"));
+    let page = stdout_of(&["man"]).replace(env!("KMU_VERSION"), env!("CARGO_PKG_VERSION"));
     assert!(std::fs::read_to_string(file).unwrap() == page, "{file} is old: {advice}");
 }
 
@@ -69,7 +69,7 @@ fn check(scratch: &Scratch, program: &str, arguments: &[&str]) {
 #[ignore = "needs groff"]
 fn groff_renders_the_man_page_without_warnings() {
     let scratch = Scratch::new();
-    let page = scratch.write("kmu.1", printed(&["man"]));
+    let page = scratch.write("kmu.1", stdout_of(&["man"]));
     check(&scratch, "groff", &["-man", "-ww", "-z", "-Tutf8", page.to_str().unwrap()]);
 }
 
@@ -78,7 +78,7 @@ const SHELLS: [&str; 3] = ["bash", "zsh", "fish"];
 #[test]
 fn completion_scripts_include_options_and_subcommands() {
     for shell in SHELLS {
-        let script = printed(&["completions", shell]);
+        let script = stdout_of(&["completions", shell]);
         for words in
             ["--ephemeral", "--lock-timeout", "register-key", "replay", "--bless", "genSymKey"]
         {
@@ -94,7 +94,7 @@ fn completion_scripts_include_options_and_subcommands() {
 fn completion_scripts_have_valid_syntax() {
     let scratch = Scratch::new();
     for shell in SHELLS {
-        let file = scratch.write(shell, printed(&["completions", shell]));
+        let file = scratch.write(shell, stdout_of(&["completions", shell]));
         check(&scratch, shell, &["-n", file.to_str().unwrap()]);
     }
 }
@@ -124,7 +124,7 @@ expect "genECCKeyPair"
 #[test]
 fn bash_completes_options_and_subcommands() {
     let scratch = Scratch::new();
-    scratch.write("kmu.bash", printed(&["completions", "bash"]));
+    scratch.write("kmu.bash", stdout_of(&["completions", "bash"]));
     let completed = |line: &str| {
         let words: Vec<_> = line.split(' ').collect();
         let script = format!(
@@ -148,7 +148,7 @@ fn bash_completes_options_and_subcommands() {
 
 #[test]
 fn version_shows_the_package_version_and_an_optional_commit() {
-    let version = printed(&["--version"]);
+    let version = stdout_of(&["--version"]);
     let rest = version.strip_prefix(concat!("kmu ", env!("CARGO_PKG_VERSION"))).unwrap();
     let commit = rest.trim().trim_start_matches('(').trim_end_matches(')');
     assert!(matches!(commit.len(), 0 | 12), "{version}");
@@ -157,7 +157,7 @@ fn version_shows_the_package_version_and_an_optional_commit() {
 
 #[test]
 fn help_lists_every_option_within_100_columns() {
-    let help = printed(&["--help"]);
+    let help = stdout_of(&["--help"]);
     for option in Cli::command().get_arguments().filter_map(|it| it.get_long()) {
         assert!(help.contains(&format!("--{option}")), "{option}");
     }
@@ -170,7 +170,7 @@ fn help_lists_every_option_within_100_columns() {
 
 #[test]
 fn help_starts_with_working_examples() {
-    let help = printed(&["--help"]);
+    let help = stdout_of(&["--help"]);
     let screen: Vec<_> = help.lines().take(24).collect();
     assert_eq!(screen[2], "Examples:");
     for command in ["  replay ", "  man ", "  completions "] {

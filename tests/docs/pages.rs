@@ -65,7 +65,7 @@ fn every_page_with_commands_has_a_test() {
 
 /// A script of AWS CLI calls to test in addition to those in `docs/guides/aws.md`. It starts with
 /// `cd /` to check that the calls work from another directory.
-const MORE_AWS: &str = r#"cd /
+const EXTRA_AWS_CALLS: &str = r#"cd /
 describe() { aws cloudhsmv2 describe-clusters --query "Clusters[0].$1" --output text; }
 id=$(describe ClusterId)
 hsm=$(aws cloudhsmv2 create-hsm --cluster-id "$id" --availability-zone eu-central-1b | jq -r .Hsm.HsmId)
@@ -79,7 +79,7 @@ aws cloudhsmv2 create-hsm --cluster-id none --availability-zone eu-central-1b 2>
 aws cloudhsmv2 initialize-cluster --cluster-id "$id" --signed-cert a --trust-anchor b 2>&1 | grep -c InvalidRequest
 aws ec2 describe-vpcs --query 'Vpcs[0].State' --output text"#;
 
-/// Runs the examples in the AWS guide, plus `MORE_AWS`, and checks their output.
+/// Runs the examples in the AWS guide, plus `EXTRA_AWS_CALLS`, and checks their output.
 #[test]
 #[ignore = "needs openssl, jq, awscli and moto"]
 fn aws() {
@@ -89,7 +89,7 @@ fn aws() {
     let docs = concat!(env!("CARGO_MANIFEST_DIR"), "/docs");
     std::os::unix::fs::symlink(docs, reader.scratch.path("docs")).unwrap();
     reader.follow(AWS, setup);
-    let printed = reader.run(&format!("(\n{MORE_AWS}\n) 2>&1 | cat"), "more requests");
+    let printed = reader.run(&format!("(\n{EXTRA_AWS_CALLS}\n) 2>&1 | cat"), "more requests");
     reader.follow(AWS, end);
     let expected =
         "[\"10.0.0.1\",\"10.0.0.2\"]\nACTIVE\n10.0.0.1\nUNINITIALIZED\n1\n1\n1\navailable\n";

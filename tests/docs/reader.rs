@@ -32,7 +32,7 @@ fn blocks(document: &str) -> Vec<Block<'_>> {
 
 /// A shell command that saves the exported variables and the working directory. Each code block
 /// runs in a new shell, which restores them first.
-const REMEMBER: &str = "{ export -p; echo \"cd '$PWD'\"; } > \"$HOME/variables\"";
+const SAVE_SHELL_STATE: &str = "{ export -p; echo \"cd '$PWD'\"; } > \"$HOME/variables\"";
 
 /// A shell environment for running the code blocks of a documentation page in order, as someone
 /// following the page would. kmu is on its `PATH`.
@@ -58,7 +58,7 @@ impl Reader {
     pub fn run(&self, script: &str, at: &str) -> String {
         let programs = self.scratch.path("home/programs");
         let path = format!("{}:{}", programs.display(), std::env::var("PATH").unwrap());
-        let whole = format!(". \"$HOME/variables\"\n{script}\n{REMEMBER}");
+        let whole = format!(". \"$HOME/variables\"\n{script}\n{SAVE_SHELL_STATE}");
         let output = Command::new("sh")
             .args(["-e", "-c", &whole])
             .current_dir(self.scratch.path(""))

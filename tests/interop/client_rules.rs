@@ -7,13 +7,13 @@ use super::web_servers::Machine;
 
 /// A Client SDK 5 restriction, and commands that violate it through different clients.
 ///
-/// With `cluster` as the cluster file, each command must fail and print `reason`. `free` is an
-/// optional cluster file that lifts the restriction, so that the commands succeed.
+/// With `cluster` as the cluster file, each command must fail and print `reason`.
+/// `unrestricted_cluster` is a cluster file that lifts the restriction, so that they succeed.
 struct Rule {
     cluster: &'static str,
     reason: &'static str,
     commands: &'static [&'static str],
-    free: Option<&'static str>,
+    unrestricted_cluster: Option<&'static str>,
 }
 
 const RULES: [Rule; 6] = [
@@ -28,7 +28,7 @@ const RULES: [Rule; 6] = [
             "openssl dgst -provider cloudhsm -provider default -sha256 -sign p256.key data",
             "jce sign p256 SHA256withECDSA",
         ],
-        free: Some("key_availability_check = false\n[[node]]\nid = 0\n"),
+        unrestricted_cluster: Some("key_availability_check = false\n[[node]]\nid = 0\n"),
     },
     // In FIPS mode, ECDSA needs a hash as strong as the key.
     Rule {
@@ -41,7 +41,7 @@ const RULES: [Rule; 6] = [
             "openssl dgst -provider cloudhsm -provider default -sha256 -sign p384.key data",
             "jce sign p384 SHA256withECDSA",
         ],
-        free: Some("fips_mode = false\n"),
+        unrestricted_cluster: Some("fips_mode = false\n"),
     },
     // New RSA keys need at least 2048 bits, even outside FIPS mode.
     Rule {
@@ -54,7 +54,7 @@ const RULES: [Rule; 6] = [
             "openssl genrsa -engine cloudhsm 1024",
             "jce pair 1024",
         ],
-        free: None,
+        unrestricted_cluster: None,
     },
     // Imported RSA public keys also need at least 2048 bits.
     Rule {
@@ -65,7 +65,7 @@ const RULES: [Rule; 6] = [
             "p11 --write-object short.der --type pubkey --private",
             "jce import short.der",
         ],
-        free: None,
+        unrestricted_cluster: None,
     },
     // FIPS mode requires new secrets to have at least 112 bits. There is no PKCS#11 command here,
     // because `measured/answers.toml` already tests that case.
@@ -76,7 +76,7 @@ const RULES: [Rule; 6] = [
             "kmu cloudhsm-cli key generate-symmetric generic-secret --key-length-bytes 1 --label a",
             "jce secret 8",
         ],
-        free: Some("fips_mode = false\n"),
+        unrestricted_cluster: Some("fips_mode = false\n"),
     },
     // FIPS mode doesn't allow Ed25519.
     Rule {
@@ -86,7 +86,7 @@ const RULES: [Rule; 6] = [
             "kmu cloudhsm-cli key generate-asymmetric-pair ec --curve ed25519 --public-label a --private-label b",
             "jce pair Ed25519",
         ],
-        free: Some("fips_mode = false\n"),
+        unrestricted_cluster: Some("fips_mode = false\n"),
     },
 ];
 
@@ -154,12 +154,12 @@ fn every_front_end_enforces_the_sdk_5_rules() {
          openssl genrsa 1024 | openssl rsa -pubout -out short.pem
          openssl rsa -pubin -in short.pem -outform DER -out short.der",
     );
-    for Rule { cluster, reason, commands, free } in RULES {
+    for Rule { cluster, reason, commands, unrestricted_cluster } in RULES {
         for command in commands {
             machine.0.write("cluster.toml", cluster);
             machine.fails(&format!("{before}\n{command}"), reason);
-            if let Some(free) = free {
-                machine.0.write("cluster.toml", free);
+            if let Some(unrestricted_cluster) = unrestricted_cluster {
+                machine.0.write("cluster.toml", unrestricted_cluster);
                 machine.shell(&format!("{before}\n{command}"));
             }
         }

@@ -22,7 +22,7 @@ pub fn aes_key(length: usize) -> Vec<u8> {
 /// A key wrapping algorithm that this module performs with the `openssl` command, as a reference to
 /// compare kmu with.
 #[derive(Clone, Copy, Debug)]
-pub enum Tool {
+pub enum Algorithm {
     /// AES Key Wrap (RFC 3394) with a `key`-byte key, and optional PKCS#5 padding.
     Rfc3394 { key: usize, padded: bool },
     /// AES Key Wrap with Padding (RFC 5649) with a `key`-byte key.
@@ -30,8 +30,8 @@ pub enum Tool {
     /// RSA-OAEP.
     Oaep { bits: &'static str, hash: &'static str },
     /// RSA-AES key wrap. A temporary AES key wraps the payload (RFC 5649), and RSA-OAEP wraps the
-    /// temporary key. `fresh` is the temporary key's length in bytes.
-    RsaAes { bits: &'static str, hash: &'static str, fresh: usize },
+    /// temporary key. `temporary_key_length` is the temporary key's length in bytes.
+    RsaAes { bits: &'static str, hash: &'static str, temporary_key_length: usize },
     /// RSA with PKCS#1 v1.5 padding.
     Pkcs1 { bits: &'static str },
     /// Triple DES Key Wrap (TKW) from SP 800-38F.
@@ -170,7 +170,7 @@ fn gcm(
     (output, tag)
 }
 
-impl Tool {
+impl Algorithm {
     /// Wraps `plaintext`, generating a random IV if the algorithm needs one.
     pub fn seal(self, scratch: &Scratch, plaintext: &[u8]) -> Sealed {
         let blob = match self {
@@ -182,10 +182,10 @@ impl Tool {
             }
             Self::Rfc5649 { key } => key_wrap(scratch, "-e", &aes_key(key), true, plaintext),
             Self::Oaep { bits, hash } => pkeyutl(scratch, "-encrypt", bits, Some(hash), plaintext),
-            Self::RsaAes { bits, hash, fresh } => {
-                let fresh = random(scratch, fresh);
-                let first = pkeyutl(scratch, "-encrypt", bits, Some(hash), &fresh);
-                [first, key_wrap(scratch, "-e", &fresh, true, plaintext)].concat()
+            Self::RsaAes { bits, hash, temporary_key_length } => {
+                let temporary_key = random(scratch, temporary_key_length);
+                let first = pkeyutl(scratch, "-encrypt", bits, Some(hash), &temporary_key);
+                [first, key_wrap(scratch, "-e", &temporary_key, true, plaintext)].concat()
             }
             Self::Pkcs1 { bits } => pkeyutl(scratch, "-encrypt", bits, None, plaintext),
             Self::Tkw => tkw(scratch, plaintext),
@@ -222,8 +222,8 @@ impl Tool {
             Self::Oaep { bits, hash } => pkeyutl(scratch, "-decrypt", bits, Some(hash), blob),
             Self::RsaAes { bits, hash, .. } => {
                 let (first, second) = blob.split_at(bits.parse::<usize>().unwrap() / 8);
-                let fresh = pkeyutl(scratch, "-decrypt", bits, Some(hash), first);
-                key_wrap(scratch, "-d", &fresh, true, second)
+                let temporary_key = pkeyutl(scratch, "-decrypt", bits, Some(hash), first);
+                key_wrap(scratch, "-d", &temporary_key, true, second)
             }
             Self::Pkcs1 { bits } => pkeyutl(scratch, "-decrypt", bits, None, blob),
             // TKW is deterministic, so wrap the expected plaintext and compare the results.

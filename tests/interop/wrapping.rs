@@ -2,7 +2,7 @@
 //! several key and IV sizes.
 
 use crate::support::{Scratch, openssl};
-use crate::tools::{ADDITIONAL_DATA, DES3_KEY, Tool, aes_key};
+use crate::tools::{ADDITIONAL_DATA, Algorithm, DES3_KEY, aes_key};
 use crate::{bytes, session};
 
 /// The sizes of the AES wrapping keys, which get handles 6 to 8. The Triple DES key and the RSA
@@ -17,7 +17,7 @@ const HASHES: [(&str, u32); 5] =
 /// One way to wrap and unwrap a key: the arguments for `wrapKey` and `unWrapKey`, and the matching
 /// OpenSSL algorithm (`tool`).
 struct Method {
-    tool: Tool,
+    algorithm: Algorithm,
     mechanism: u32,
     wrapping: usize,
     unwrapping: usize,
@@ -35,37 +35,37 @@ struct Subject {
 
 fn methods() -> Vec<Method> {
     let mut methods = Vec::new();
-    let mut method = |tool, mechanism, wrapping, unwrapping, options: String| {
-        methods.push(Method { tool, mechanism, wrapping, unwrapping, options });
+    let mut method = |algorithm, mechanism, wrapping, unwrapping, options: String| {
+        methods.push(Method { algorithm, mechanism, wrapping, unwrapping, options });
     };
     for (index, key) in AES_LENGTHS.into_iter().enumerate() {
         let handle = 6 + index;
-        method(Tool::Rfc3394 { key, padded: true }, 4, handle, handle, String::new());
-        method(Tool::Rfc3394 { key, padded: false }, 5, handle, handle, String::new());
-        method(Tool::Rfc5649 { key }, 6, handle, handle, String::new());
+        method(Algorithm::Rfc3394 { key, padded: true }, 4, handle, handle, String::new());
+        method(Algorithm::Rfc3394 { key, padded: false }, 5, handle, handle, String::new());
+        method(Algorithm::Rfc5649 { key }, 6, handle, handle, String::new());
         // Test every tag length, but only with one key length.
         let tags: &[usize] = if key == 32 { &[4, 8, 12, 13, 14, 15, 16] } else { &[16] };
         for &tag in tags {
             let options = format!("-aad aad -tag_size {tag}");
-            method(Tool::LeadingGcm { key, tag }, 11, handle, handle, options.clone());
+            method(Algorithm::LeadingGcm { key, tag }, 11, handle, handle, options.clone());
             for vector in [12, 16] {
                 let options = format!("{options} -iv_file VECTOR");
-                method(Tool::Gcm { key, tag, vector }, 10, handle, handle, options);
+                method(Algorithm::Gcm { key, tag, vector }, 10, handle, handle, options);
             }
         }
     }
-    method(Tool::Tkw, 9, DES3, DES3, String::new());
+    method(Algorithm::Tkw, 9, DES3, DES3, String::new());
     for (index, bits) in RSA_BITS.into_iter().enumerate() {
         let (public, private) = (10 + 2 * index, 11 + 2 * index);
         for (hash, number) in HASHES {
             let options = format!("-t {number}");
-            method(Tool::Oaep { bits, hash }, 8, public, private, options.clone());
-            for fresh in AES_LENGTHS {
-                let tool = Tool::RsaAes { bits, hash, fresh };
-                method(tool, 7, public, private, options.clone());
+            method(Algorithm::Oaep { bits, hash }, 8, public, private, options.clone());
+            for temporary_key_length in AES_LENGTHS {
+                let algorithm = Algorithm::RsaAes { bits, hash, temporary_key_length };
+                method(algorithm, 7, public, private, options.clone());
             }
         }
-        method(Tool::Pkcs1 { bits }, 12, public, private, String::new());
+        method(Algorithm::Pkcs1 { bits }, 12, public, private, String::new());
     }
     methods
 }
@@ -73,16 +73,16 @@ fn methods() -> Vec<Method> {
 /// True if the mechanism can wrap `length` bytes. For RSA, they must fit in one block (RFC 8017
 /// sections 7.1.1 and 7.2.1). TKW is limited to short keys, because each of its steps runs
 /// `openssl`.
-fn can_wrap(tool: Tool, length: usize) -> bool {
+fn can_wrap(algorithm: Algorithm, length: usize) -> bool {
     let modulus = |bits: &str| bits.parse::<usize>().unwrap() / 8;
-    match tool {
-        Tool::Rfc3394 { padded: false, .. } => length.is_multiple_of(8),
-        Tool::Tkw => length.is_multiple_of(4) && length < 100,
-        Tool::Oaep { bits, hash } => {
+    match algorithm {
+        Algorithm::Rfc3394 { padded: false, .. } => length.is_multiple_of(8),
+        Algorithm::Tkw => length.is_multiple_of(4) && length < 100,
+        Algorithm::Oaep { bits, hash } => {
             let digest = if hash == "SHA1" { 160 } else { hash[3..].parse::<usize>().unwrap() };
             length + 2 * digest / 8 + 2 <= modulus(bits)
         }
-        Tool::Pkcs1 { bits } => length + 11 <= modulus(bits),
+        Algorithm::Pkcs1 { bits } => length + 11 <= modulus(bits),
         _ => true,
     }
 }
@@ -161,10 +161,10 @@ pub fn both_ways() -> usize {
     let mut handle = 14 + subjects.len();
     for subject in &subjects {
         let plaintext = plaintext(&scratch, subject);
-        for method in methods.iter().filter(|method| can_wrap(method.tool, plaintext.len())) {
+        for method in methods.iter().filter(|method| can_wrap(method.algorithm, plaintext.len())) {
             let at = done.len();
             let Method { mechanism, wrapping, unwrapping, options, .. } = method;
-            let (blob, vector) = method.tool.seal(&scratch, &plaintext);
+            let (blob, vector) = method.algorithm.seal(&scratch, &plaintext);
             scratch.write(&format!("{at}.theirs"), &blob);
             scratch.write(&format!("{at}.vector"), &vector);
             let (class, key_type) = (subject.class, subject.key_type);
@@ -183,11 +183,14 @@ pub fn both_ways() -> usize {
     }
     let output = session(&scratch, &lines);
     for (at, (method, subject, plaintext)) in done.iter().enumerate() {
-        let what = format!("{:?} {}", method.tool, subject.file);
+        let what = format!("{:?} {}", method.algorithm, subject.file);
         let opened = format!("{at}.opened");
         assert!(scratch.path(&opened).exists(), "{what}: {output}");
         assert_eq!(bytes(&scratch, &opened), bytes(&scratch, subject.file), "{what}");
-        if matches!(method.tool, Tool::Gcm { tag: 4, .. } | Tool::LeadingGcm { tag: 4, .. }) {
+        if matches!(
+            method.algorithm,
+            Algorithm::Gcm { tag: 4, .. } | Algorithm::LeadingGcm { tag: 4, .. }
+        ) {
             // kmu unwraps with a 4-byte GCM tag but refuses to wrap with one, so it writes no
             // wrapped key file.
             assert!(!scratch.path(&format!("{at}.ours")).exists(), "{what}");
@@ -198,7 +201,7 @@ pub fn both_ways() -> usize {
         let vector =
             if method.options.contains("VECTOR") { bytes(&scratch, &drawn) } else { Vec::new() };
         scratch.write("tool.expected", plaintext);
-        assert_eq!(method.tool.open(&scratch, &(blob, vector)), *plaintext, "{what}");
+        assert_eq!(method.algorithm.open(&scratch, &(blob, vector)), *plaintext, "{what}");
     }
     2 * done.len()
 }

@@ -58,11 +58,11 @@ fn read() -> Answers {
 
 /// Splits a `query => response ~ NAME` line of `answers.toml` into its three parts. The optional
 /// `NAME` is a key of `Answers::differences`.
-fn parts(line: &str) -> (&str, &str, Option<&str>) {
-    let (question, answer) = line.rsplit_once(" => ").unwrap_or_else(|| panic!("no => in {line}"));
+fn split_line(line: &str) -> (&str, &str, Option<&str>) {
+    let (query, answer) = line.rsplit_once(" => ").unwrap_or_else(|| panic!("no => in {line}"));
     let (answer, difference) =
         answer.rsplit_once(" ~ ").map_or((answer, None), |(answer, name)| (answer, Some(name)));
-    (question, answer, difference)
+    (query, answer, difference)
 }
 
 impl Group {
@@ -75,25 +75,25 @@ impl Group {
     /// Returns a message for each response that differs from the real cluster's without being
     /// marked `~ NAME`, and for each marked response that matches after all.
     fn compare(&self, answers: &Answers, installed: &Path, cluster: &str) -> Vec<String> {
-        let questions = self.lines().map(|line| parts(line).0);
+        let queries = self.lines().map(|line| split_line(line).0);
         let given = if self.asked == "pkcs11" {
             let home = Scratch::new();
             home.write("cluster.toml", cluster);
             let before = if self.before.is_empty() { "" } else { &format!("{}; ", self.before) };
             home.write(
                 "questions",
-                questions.map(|it| format!("{before}{it}\n")).collect::<String>(),
+                queries.map(|it| format!("{before}{it}\n")).collect::<String>(),
             );
             let given = child::run(ask_kmu, &home.path(""), &self.profile);
             given.lines().map(str::to_owned).collect()
         } else {
             let functions = format!("{}{}", answers.functions, self.before);
-            let run = |question| run(installed, &self.profile, cluster, &functions, question);
-            questions.map(run).collect::<Vec<_>>()
+            let run = |query| run(installed, &self.profile, cluster, &functions, query);
+            queries.map(run).collect::<Vec<_>>()
         };
         assert_eq!(given.len(), self.lines().count(), "{}: {given:?}", self.source);
         let compare = |(line, given): (&str, &String)| {
-            let (_, wanted, difference) = parts(line);
+            let (_, wanted, difference) = split_line(line);
             let is_same = match (&*self.asked, wanted) {
                 ("pkcs11", "refused") => given.contains('_') && !given.contains(' '),
                 ("pkcs11", _) => given == wanted,
@@ -115,15 +115,15 @@ impl Group {
     }
 }
 
-/// Runs the bash command line `question` on a new cluster, after the shell definitions in
+/// Runs the bash command line `query` on a new cluster, after the shell definitions in
 /// `functions`. Returns its stdout and stderr, with each run of whitespace collapsed to one space.
-fn run(installed: &Path, profile: &str, cluster: &str, functions: &str, question: &str) -> String {
+fn run(installed: &Path, profile: &str, cluster: &str, functions: &str, query: &str) -> String {
     let home = Scratch::new();
     let cluster = home.write("cluster.toml", cluster);
     let opt = installed.join("opt/cloudhsm");
     let path = format!("{}:{}", opt.join("bin").display(), std::env::var("PATH").unwrap());
     let mut bash = home.program("bash");
-    bash.args(["-c", &format!("{functions}\n{{ {question}\n}} 2>&1")]);
+    bash.args(["-c", &format!("{functions}\n{{ {query}\n}} 2>&1")]);
     bash.env("PATH", path).env("OPT", &opt);
     bash.env("KMU_CLUSTER", cluster).env("OPENSSL_ENGINES", opt.join("lib"));
     bash.env("CLOUDHSM_ROLE", "crypto-user").env("CLOUDHSM_PIN", PIN);
@@ -168,9 +168,9 @@ fn child_processes_report_output_and_failures() {
 child::programs![ask_kmu];
 
 fn ask_kmu() {
-    let questions = std::fs::read_to_string(std::env::var("HOME").unwrap() + "/questions");
+    let queries = std::fs::read_to_string(std::env::var("HOME").unwrap() + "/questions");
     let library = kmu_test_support::library_path();
-    for answer in steps::ask(&library, PIN, &questions.unwrap()) {
+    for answer in steps::ask(&library, PIN, &queries.unwrap()) {
         println!("host: {answer}");
     }
 }
@@ -180,18 +180,18 @@ fn ask_kmu() {
 /// PKCS#11 library.
 #[test]
 fn unmeasured_queries_each_get_a_response() {
-    let questions = read().open;
+    let queries = read().open;
     let ask = |library: &std::ffi::OsStr| {
         let pin = std::env::var("CLOUDHSM_PIN").expect("CLOUDHSM_PIN is user:password");
-        steps::ask(Path::new(library), &pin, &questions).join("\n")
+        steps::ask(Path::new(library), &pin, &queries).join("\n")
     };
     let home = Scratch::new();
-    home.write("questions", &questions);
+    home.write("questions", &queries);
     let given = std::env::var_os("MEASURE").map(|library| ask(&library));
     let given = given.unwrap_or_else(|| child::run(ask_kmu, &home.path(""), ""));
-    assert_eq!(given.lines().count(), questions.lines().count(), "{given}");
-    for (question, answer) in questions.lines().zip(given.lines()) {
-        println!("{question} => {answer}");
+    assert_eq!(given.lines().count(), queries.lines().count(), "{given}");
+    for (query, answer) in queries.lines().zip(given.lines()) {
+        println!("{query} => {answer}");
     }
 }
 
@@ -208,7 +208,7 @@ fn compatibility_page_lists_the_known_differences() {
         "docs/reference/compatibility.md must have the list of answers.toml"
     );
     let count = |group: &Group| {
-        group.lines().filter(|line| parts(line).2.is_none()).count() * group.clusters.len()
+        group.lines().filter(|line| split_line(line).2.is_none()).count() * group.clusters.len()
     };
     assert!(answers.measured.iter().map(count).sum::<usize>() > 400, "README.md says so");
     for name in answers.differences.keys() {

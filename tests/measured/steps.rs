@@ -20,25 +20,25 @@ type Answer<T> = Result<T, CK_RV>;
 type Template = Vec<(CK_ATTRIBUTE_TYPE, &'static [u8])>;
 
 /// Runs one query per line, and returns the responses.
-pub fn ask(library: &Path, pin: &str, questions: &str) -> Vec<String> {
+pub fn ask(library: &Path, pin: &str, queries: &str) -> Vec<String> {
     let library = Library::load_from(library);
     assert_eq!(library.initialize(), CKR_OK, "C_Initialize");
-    let answer = |question: &str| {
+    let answer = |query: &str| {
         let mut steps = Steps { loaded: library, session: 0, keys: Vec::new(), data: Vec::new() };
         steps.run("session 6").and_then(|_| steps.run(&format!("login {pin}"))).expect("the login");
         let run = |step| steps.run(step).map_err(|code| (code, step));
-        let answers: Result<Vec<_>, _> = question.split("; ").map(run).collect();
+        let answers: Result<Vec<_>, _> = query.split("; ").map(run).collect();
         steps.finish();
         answers.map_or_else(
             |(code, step)| {
                 let name = code_name(code.try_into().unwrap()).map(|name| name.replace("CKR_", ""));
                 let name = name.unwrap_or_else(|| format!("{code:#x}"));
-                if question.ends_with(step) { name } else { format!("{name} from {step}") }
+                if query.ends_with(step) { name } else { format!("{name} from {step}") }
             },
             |answers| answers.last().unwrap().clone(),
         )
     };
-    questions.lines().map(answer).collect()
+    queries.lines().map(answer).collect()
 }
 
 /// The handles of a key pair. For a single key, both fields hold the same handle.

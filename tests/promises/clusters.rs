@@ -30,7 +30,8 @@ const FORMAT_2: Cluster = ("format-2", "cluster.sqlite");
 const BASELINE: Cluster = ("by-1cda412", "cluster.sqlite");
 
 /// The fixtures with objects that were created in the PKCS#11 library's standard mode.
-const PLAIN: [Cluster; 2] = [("by-7c10a27", "cluster.sqlite"), ("by-a7d4a53", "cluster.sqlite")];
+const STANDARD_MODE: [Cluster; 2] =
+    [("by-7c10a27", "cluster.sqlite"), ("by-a7d4a53", "cluster.sqlite")];
 
 /// The tools in the order in which they run, with their arguments. The last one modifies the
 /// cluster.
@@ -113,17 +114,18 @@ fn compare_json(frozen: &str, now: &str) {
     let (frozen, now) = (answers(frozen), answers(now));
     assert_eq!(frozen.len(), now.len());
     for (frozen, now) in frozen.iter().zip(&now) {
-        assert!(has_all(now, frozen), "{now:#}\nlacks a part of\n{frozen:#}");
+        assert!(is_superset(now, frozen), "{now:#}\nlacks a part of\n{frozen:#}");
     }
 }
 
-fn has_all(now: &Value, frozen: &Value) -> bool {
+fn is_superset(now: &Value, frozen: &Value) -> bool {
     match (now, frozen) {
-        (Value::Object(now), Value::Object(frozen)) => {
-            frozen.iter().all(|(name, value)| now.get(name).is_some_and(|now| has_all(now, value)))
-        }
+        (Value::Object(now), Value::Object(frozen)) => frozen
+            .iter()
+            .all(|(name, value)| now.get(name).is_some_and(|now| is_superset(now, value))),
         (Value::Array(now), Value::Array(frozen)) => {
-            now.len() == frozen.len() && now.iter().zip(frozen).all(|(now, old)| has_all(now, old))
+            now.len() == frozen.len()
+                && now.iter().zip(frozen).all(|(now, old)| is_superset(now, old))
         }
         _ => now == frozen,
     }
@@ -131,7 +133,7 @@ fn has_all(now: &Value, frozen: &Value) -> bool {
 
 #[test]
 fn old_clusters_match_their_output_snapshots() {
-    for cluster in FORMAT_1.into_iter().chain([FORMAT_2, BASELINE]).chain(PLAIN) {
+    for cluster in FORMAT_1.into_iter().chain([FORMAT_2, BASELINE]).chain(STANDARD_MODE) {
         check(&restore(cluster), &folder(cluster.0), "s");
     }
 }
@@ -147,7 +149,7 @@ fn old_postgres_cluster_matches_its_output_snapshots() {
 
 #[test]
 fn copy_of_an_old_cluster_matches_its_output_snapshots() {
-    for cluster in FORMAT_1.into_iter().chain([BASELINE]).chain(PLAIN) {
+    for cluster in FORMAT_1.into_iter().chain([BASELINE]).chain(STANDARD_MODE) {
         let scratch = restore(cluster);
         scratch.run(&["cluster", "copy", "s", "copy"], "").succeeded();
         check(&scratch, &folder(cluster.0), "copy");

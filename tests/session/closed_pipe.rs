@@ -5,7 +5,7 @@ use std::fs::File;
 use crate::support::{Finished, LOGIN, Scratch};
 
 /// Runs kmu with the arguments in `line`. Its stdout is a pipe whose read end is already closed.
-fn run_unread(scratch: &Scratch, line: &str, input: &str) -> Finished {
+fn run_with_closed_stdout(scratch: &Scratch, line: &str, input: &str) -> Finished {
     let (reader, writer) = std::io::pipe().unwrap();
     // Close the read end, then write until a write fails. A child process of another test may
     // briefly hold an inherited copy, which keeps the pipe open.
@@ -22,7 +22,7 @@ fn script_runs_to_completion_with_stdout_closed() {
     let script = format!("{LOGIN}\nlistUsers\ngenSymKey -t 31 -s 32 -l wanted\n");
     for line in ["", "--output json", "scriptfile input", "record session.txt"] {
         let scratch = Scratch::new();
-        let finished = run_unread(&scratch, line, &script);
+        let finished = run_with_closed_stdout(&scratch, line, &script);
         assert_eq!((finished.status(), finished.stderr()), (0, String::new()), "{line}");
         assert!(scratch.run(&["cluster", "keys"], "").stdout().contains("wanted"), "{line}");
     }
@@ -46,7 +46,7 @@ fn closed_stdout_does_not_change_the_exit_status() {
         ("man", 0),
     ] {
         assert_eq!(scratch.run(&line.split(' ').collect::<Vec<_>>(), "").status(), status);
-        assert_eq!(run_unread(&scratch, line, "").status(), status, "{line}");
+        assert_eq!(run_with_closed_stdout(&scratch, line, "").status(), status, "{line}");
     }
 }
 
@@ -55,8 +55,8 @@ fn script_aborts_if_over_100000_input_lines_follow_the_closing_of_stdout() {
     let scratch = Scratch::new();
     for line in ["--ephemeral", "--ephemeral scriptfile input"] {
         let lines = |count| format!("listUsers{}", "\n".repeat(count));
-        assert_eq!(run_unread(&scratch, line, &lines(100_000)).status(), 0, "{line}");
-        let finished = run_unread(&scratch, line, &lines(100_010));
+        assert_eq!(run_with_closed_stdout(&scratch, line, &lines(100_000)).status(), 0, "{line}");
+        let finished = run_with_closed_stdout(&scratch, line, &lines(100_010));
         assert_eq!(finished.status(), 1, "{line}");
         assert!(finished.stderr().contains("100000 lines after standard output was closed"));
     }
@@ -66,7 +66,7 @@ fn script_aborts_if_over_100000_input_lines_follow_the_closing_of_stdout() {
 fn strict_run_stops_on_a_broken_pipe() {
     let scratch = Scratch::new();
     let script = format!("{LOGIN}\ngenSymKey -t 31 -s 32 -l unwanted\n");
-    let finished = run_unread(&scratch, "--strict", &script);
+    let finished = run_with_closed_stdout(&scratch, "--strict", &script);
     assert_eq!(finished.status(), 1);
     assert!(finished.stderr().contains("Broken pipe"), "{}", finished.stderr());
     assert!(!scratch.run(&["cluster", "keys"], "").stdout().contains("unwanted"));

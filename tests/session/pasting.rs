@@ -118,7 +118,7 @@ fn check_generated_scripts(tool: &Tool) {
             let mut pty = Pty::spawn(&mut shell, None);
             // Send several Ctrl-Ds to end the session, because a confirmation prompt may consume
             // the first one.
-            pty.wait_until_raw().paste([keys(&lines, delivery), vec![0x04; 4]].concat());
+            pty.wait_until_raw().paste([keystrokes(&lines, delivery), vec![0x04; 4]].concat());
             let context = format!("seed {seed}, {delivery:?} into {command}");
             assert!(pty.wait().success() && pty.is_cooked(), "{context}");
             assert_eq!(effects(&scratch), expected, "{context}");
@@ -167,7 +167,7 @@ fn add_noise(line: &mut Vec<u8>, rng: &mut Rng) {
     line.splice(at..at, noise);
 }
 
-fn keys(lines: &[Vec<u8>], delivery: Delivery) -> Vec<u8> {
+fn keystrokes(lines: &[Vec<u8>], delivery: Delivery) -> Vec<u8> {
     match delivery {
         Delivery::Pasted => lines.concat(),
         Delivery::Bracketed => {

@@ -3,7 +3,7 @@
 use crate::support::pty::Pty;
 use crate::support::{LOGIN, Scratch};
 
-const FORCED: [(&str, &str); 2] = [("TERM", "xterm"), ("CLICOLOR_FORCE", "1")];
+const FORCE_COLOR: [(&str, &str); 2] = [("TERM", "xterm"), ("CLICOLOR_FORCE", "1")];
 
 #[test]
 fn clicolor_force_colors_a_piped_diff_unless_no_color_is_set() {
@@ -14,7 +14,7 @@ fn clicolor_force_colors_a_piped_diff_unless_no_color_is_set() {
     {
         let mut replay =
             scratch.command(&["replay", "--output", format, "--fault", "node 1 down", "keys.txt"]);
-        let output = replay.envs(FORCED).env("NO_COLOR", no_color).output().unwrap();
+        let output = replay.envs(FORCE_COLOR).env("NO_COLOR", no_color).output().unwrap();
         assert_eq!(output.status.code(), Some(1));
         assert_eq!(output.stdout.contains(&0x1b), is_colored, "{no_color} {format}");
     }
@@ -26,7 +26,7 @@ fn clicolor_force_never_colors_the_piped_output_of_a_tool() {
     scratch.write("script", "help\nnonsense\nfindKey\nkey list\nkey list --help\n");
     for tool in [&[][..], &["cloudhsm_mgmt_util"], &["cloudhsm-cli", "interactive"]] {
         let script = std::fs::File::open(scratch.path("script")).unwrap();
-        let output = scratch.command(tool).envs(FORCED).stdin(script).output().unwrap();
+        let output = scratch.command(tool).envs(FORCE_COLOR).stdin(script).output().unwrap();
         assert!(!output.stdout.is_empty() && !output.stdout.contains(&0x1b), "{tool:?}");
     }
 }

@@ -9,7 +9,7 @@ use std::thread;
 use std::time::Duration;
 
 /// Part of the SQL that ends a write transaction. The proxy looks for it to recognize a commit.
-const END: &[u8] = b"INSERT INTO writers";
+const COMMIT_MARKER: &[u8] = b"INSERT INTO writers";
 
 /// A proxy that runs until the test process exits.
 pub struct Proxy {
@@ -65,7 +65,8 @@ impl Proxy {
                             if is_client {
                                 state.trips.fetch_add(before, Ordering::SeqCst);
                             }
-                            let is_commit = part.windows(END.len()).any(|text| text == END);
+                            let is_commit =
+                                part.windows(COMMIT_MARKER.len()).any(|text| text == COMMIT_MARKER);
                             if is_commit { state.commit.lock().unwrap().take() } else { None }
                         });
                     });

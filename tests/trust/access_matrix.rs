@@ -108,7 +108,7 @@ struct Placeholders {
 impl Placeholders {
     /// Creates the keys and files that last for the whole test, and are shared by the commands in
     /// access.md.
-    fn lasting(owner: &mut Session, directory: &Path) -> Self {
+    fn shared(owner: &mut Session, directory: &Path) -> Self {
         for (name, content) in [
             ("private.pem", keys::file("ec.pem")),
             ("public.pem", keys::file("ec.pub")),
@@ -209,13 +209,13 @@ fn key_mgmt_util_permissions_match_the_access_table() {
         kmu_cluster_setup::cluster_file::read_quorum_key(Path::new("alice.pem")).unwrap();
     let cluster = Fixture { state: scratch.path("s"), quorum_key };
     let mut owner = cluster.session(COLUMNS[0].1);
-    let lasting = Placeholders::lasting(&mut owner, &scratch.path(""));
+    let shared = Placeholders::shared(&mut owner, &scratch.path(""));
     let (mut cells, mut differences) = (0, Vec::new());
     for (line, codes) in &table {
         assert_eq!(codes.len(), COLUMNS.len(), "{line}");
         for ((column, login), expected) in COLUMNS.into_iter().zip(codes) {
             let user = login.map_or("example_user", |(_, name, _)| name);
-            let subjects = lasting.fresh(&mut owner, line, user);
+            let subjects = shared.fresh(&mut owner, line, user);
             let _ = std::fs::remove_file("new");
             let (code, _) = run(&mut cluster.session(login), &subjects.substitute(line));
             cells += 1;

@@ -14,8 +14,7 @@ use sha2::{Digest, Sha256};
 /// The length of the substrings to search for. Shorter ones could match by chance.
 const WINDOW: usize = 16;
 
-/// An upper bound on the length of any search pattern.
-const LONGEST: usize = 64;
+const MAX_PATTERN_LENGTH: usize = 64;
 
 /// The passwords to search for: those of the default users, and others that appear in the test
 /// commands.
@@ -107,7 +106,7 @@ impl Secrets {
     }
 }
 
-fn common_start(one: &[u8], other: &[u8]) -> usize {
+fn common_prefix_length(one: &[u8], other: &[u8]) -> usize {
     one.iter().zip(other).take_while(|(one, other)| one == other).count()
 }
 
@@ -237,8 +236,9 @@ fn state_directory_has_no_plaintext_secrets_during_or_after_a_session() {
         for (name, content) in files {
             // Skip the prefix that was already searched, with an overlap for secrets that span the
             // boundary.
-            let old = before.insert(name, content).map_or(0, |old| common_start(old, content));
-            let new = &content[old.saturating_sub(LONGEST)..];
+            let old =
+                before.insert(name, content).map_or(0, |old| common_prefix_length(old, content));
+            let new = &content[old.saturating_sub(MAX_PATTERN_LENGTH)..];
             searched += new.len();
             assert_eq!(secrets.find_in(new), [0; 0], "after {line}: {name}");
         }

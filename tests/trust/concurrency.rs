@@ -73,7 +73,7 @@ struct Shared {
 impl Shared {
     /// Adds a token key to the keys that must exist. Key IDs must be unique except within a pair,
     /// so a clash increments `duplicates`.
-    fn keep(&mut self, key: Key) {
+    fn expect_key(&mut self, key: Key) {
         let same_id = |other: &&Key| other.id.is_some() && other.id == key.id;
         let others = self.keys.values().filter(same_id);
         self.duplicates += others.filter(|other| other.label != key.label).count() as u64;
@@ -173,7 +173,7 @@ impl Worker<'_> {
             if session {
                 self.session_keys.push(key);
             } else {
-                shared.keep(key);
+                shared.expect_key(key);
             }
         }
     }
@@ -212,7 +212,7 @@ impl Worker<'_> {
         let (code, reply) = self.run("delete", &line);
         match code {
             Some(0) => self.shared().deleted.push(handle),
-            None => self.shared().keep(key),
+            None => self.shared().expect_key(key),
             _ => self.error(&line, &reply),
         }
     }
@@ -259,7 +259,7 @@ impl Worker<'_> {
         let line = format!("setAttribute -o {} -a 1\n1", key.handle);
         let (code, reply) = self.run("keep", &line);
         match code {
-            Some(0) => self.shared().keep(key),
+            Some(0) => self.shared().expect_key(key),
             // Another process may have taken the ID in the meantime.
             None | Some(DUPLICATE_KEY_ID) => self.session_keys.insert(0, key),
             _ => self.error(&line, &reply),

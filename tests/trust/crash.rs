@@ -45,7 +45,7 @@ struct Stats {
     acknowledged_keys: u64,
     acknowledged_deletions: u64,
     /// The number of commands that took effect but weren't acknowledged before the kill.
-    done_unheard: u64,
+    done_unacknowledged: u64,
     lost: u64,
     resurrected: u64,
     half_pairs: u64,
@@ -260,14 +260,14 @@ impl Ledger {
             let done = !there.contains(&deleted);
             if done {
                 self.kept.remove(&deleted);
-                self.stats.done_unheard += 1;
+                self.stats.done_unacknowledged += 1;
             }
             return done;
         }
         if !labelled.is_empty() {
             let whole = if last.is_pair() { 2 } else { 1 };
             self.stats.half_pairs += u64::from(labelled.len() != whole);
-            self.stats.done_unheard += 1;
+            self.stats.done_unacknowledged += 1;
             for handle in labelled {
                 self.record_key(*handle, last.label());
             }
@@ -360,7 +360,7 @@ fn committed_but_unacknowledged_change_is_fully_applied() {
         ledger.check(&scratch, &[Exchange { line: line.to_owned(), reply: String::new() }], &[]);
     }
     ledger.stats.assert_no_damage();
-    assert_eq!(ledger.stats.done_unheard, 3);
+    assert_eq!(ledger.stats.done_unacknowledged, 3);
     assert_eq!(ledger.kept.into_values().collect::<Vec<_>>(), ["pair", "secret"]);
 }
 

@@ -36,7 +36,7 @@ const OPERATIONS: [(&str, Handler); 27] = [
     ("generate", keys::generate),
     ("import", keys::import),
     ("label", keys::label),
-    ("keep", keys::keep),
+    ("keep", keys::persist),
     ("delete", keys::delete),
     ("sign", signatures::sign),
     ("verify", signatures::verify),
@@ -67,7 +67,7 @@ fn handle(request: &[u8]) -> Vec<u8> {
         name = operation_name;
         let mut output = Encoder::default();
         output.byte(0);
-        clusters::reporting_loss(&mut input, |input| run(input, &mut output))?;
+        clusters::run_reporting_lost_connection(&mut input, |input| run(input, &mut output))?;
         Ok(output)
     });
     match result {

@@ -85,11 +85,11 @@ fn example(command: &Command) -> String {
         [only] => format!(", after running {only}"),
         [others @ .., last] => format!(", after running {} and {last}", others.join(", ")),
     };
-    format!("\nExample{cluster}{setup}:\n\n```text\n{}\n```\n", shown(command, first))
+    format!("\nExample{cluster}{setup}:\n\n```text\n{}\n```\n", example_transcript(command, first))
 }
 
 /// Runs the command's help example, and returns the transcript from input line `first` onward.
-fn shown(command: &Command, first: usize) -> String {
+fn example_transcript(command: &Command, first: usize) -> String {
     let example = &command.example;
     let typed = format!("Command:  {}", example.lines[first]);
     let scratch = Scratch::new();

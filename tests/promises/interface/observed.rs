@@ -15,7 +15,7 @@ const VARIANTS: [&str; 5] =
 
 /// `key_mgmt_util` commands that produce the JSON fields that the help examples miss. If you change
 /// an example so that it no longer produces a field, add a command for that field here.
-const OTHERS: &str = include_str!("sessions/others");
+const EXTRA_COMMANDS: &str = include_str!("sessions/others");
 
 /// Input for an interactive `cloudhsm-cli` session, with crypto user and admin commands.
 const CLOUDHSM_CLI: &str = include_str!("sessions/cloudhsm-cli");
@@ -71,7 +71,7 @@ pub fn json_fields() -> Names {
         let session = format!("{}\n{variants}", lines.join("\n"));
         add_answers(&mut names, command.example.cluster, &session);
     }
-    add_answers(&mut names, "", &format!("{LOGIN}\n{OTHERS}"));
+    add_answers(&mut names, "", &format!("{LOGIN}\n{EXTRA_COMMANDS}"));
     add_cluster(&mut names);
     add_cloudhsm_cli(&mut names);
     names

@@ -42,13 +42,13 @@ fn keys_are_the_same_in_all_tools() {
 }
 
 /// The number of key pairs or users that each of the eight processes creates.
-const EACH: usize = 25;
+const CREATED_PER_PROCESS: usize = 25;
 
 #[test]
 fn concurrent_writes_from_all_three_tools_are_not_lost() {
     let cluster = Cluster::new();
     let lines = |begin: &str, line: &dyn Fn(usize) -> String, end: &str| {
-        begin.to_owned() + &(0..EACH).map(line).collect::<String>() + end
+        begin.to_owned() + &(0..CREATED_PER_PROCESS).map(line).collect::<String>() + end
     };
     thread::scope(|scope| {
         for process in 0..8 {
@@ -81,7 +81,7 @@ fn concurrent_writes_from_all_three_tools_are_not_lost() {
         }
     });
     let keys = cluster.succeed(OWNER, "key list --max-items 1");
-    assert_eq!(keys.json["data"]["total_key_count"], 6 * 2 * EACH);
+    assert_eq!(keys.json["data"]["total_key_count"], 6 * 2 * CREATED_PER_PROCESS);
     let users = cluster.run(None, "user list").stdout();
-    assert_eq!(users.matches("\"username\": \"u").count(), 2 * EACH);
+    assert_eq!(users.matches("\"username\": \"u").count(), 2 * CREATED_PER_PROCESS);
 }

@@ -6,7 +6,7 @@ use std::path::Path;
 
 use super::{ADMIN, Cluster, OWNER, User};
 
-const BETWEEN: &str = "--source-cluster-id cluster-1 --destination-cluster-id";
+const FROM_CLUSTER_1_TO: &str = "--source-cluster-id cluster-1 --destination-cluster-id";
 const CAROL: User = ("crypto-user", "carol:carols_new_pwd");
 
 /// Sets up `cluster-1`, its clone `cluster-2`, and the unrelated `cluster-3`.
@@ -35,9 +35,9 @@ fn users_and_keys_replicate_only_to_a_cloned_cluster() {
     let key = "key generate-symmetric aes --label shared --key-length-bytes 32 --cluster-id cluster-1 \
                --share-crypto-users carol";
     cluster.succeed(OWNER, key);
-    let key = format!("key replicate --filter attr.label=shared {BETWEEN}");
+    let key = format!("key replicate --filter attr.label=shared {FROM_CLUSTER_1_TO}");
     assert!(cluster.fail(Some(OWNER), &format!("{key} cluster-2")).contains("no user carol"));
-    let user = format!("user replicate --username carol --role crypto-user {BETWEEN}");
+    let user = format!("user replicate --username carol --role crypto-user {FROM_CLUSTER_1_TO}");
     assert!(cluster.fail(Some(OWNER), &format!("{user} cluster-2")).contains("role"));
     let copied = cluster.succeed(ADMIN, &format!("{user} cluster-2"));
     assert_eq!(copied.text_at("/data/message"), "Successfully replicated user");
@@ -81,14 +81,14 @@ fn failed_replication_does_not_create_the_missing_cluster() {
     let user = "user replicate --username alice --role crypto-user";
     for command in [user, "key replicate --filter attr.label=k"] {
         let back = "--source-cluster-id cluster-4 --destination-cluster-id cluster-1";
-        for ids in [&format!("{BETWEEN} cluster-4"), back] {
+        for ids in [&format!("{FROM_CLUSTER_1_TO} cluster-4"), back] {
             let reason = cluster.fail(Some(ADMIN), &format!("{command} {ids}"));
             assert!(reason.contains("kmu cluster copy") && reason.ends_with(copy), "{reason}");
             assert!(!cluster.scratch.path(copy).exists());
         }
     }
     assert_eq!(cluster.scratch.run(&["cluster", "copy", state, copy], "").status(), 0);
-    cluster.succeed(ADMIN, &format!("{user} {BETWEEN} cluster-4"));
+    cluster.succeed(ADMIN, &format!("{user} {FROM_CLUSTER_1_TO} cluster-4"));
 }
 
 #[test]
@@ -97,7 +97,7 @@ fn concurrent_user_replications_all_succeed() {
     let account = "--username carol --role crypto-user";
     let create = format!("user create {account} --password carols_new_pwd --cluster-id cluster-1");
     cluster.succeed(ADMIN, &create);
-    let replicate = format!("user replicate {account} {BETWEEN} cluster-2");
+    let replicate = format!("user replicate {account} {FROM_CLUSTER_1_TO} cluster-2");
     std::thread::scope(|scope| {
         for _ in 0..8 {
             scope.spawn(|| cluster.succeed(ADMIN, &replicate));
@@ -122,7 +122,7 @@ fn admin_logged_in_to_both_clusters_can_replicate_another_users_key() {
     let key = "key generate-symmetric aes --label k --key-length-bytes 32 --cluster-id cluster-1";
     cluster.succeed(OWNER, key);
     let login = "login --username admin --role admin --password admin_pwd --cluster-id";
-    let replicate = format!("key replicate --filter attr.label=k {BETWEEN} cluster-2");
+    let replicate = format!("key replicate --filter attr.label=k {FROM_CLUSTER_1_TO} cluster-2");
     let lines = format!("{replicate}\n{login} cluster-2\n{login} cluster-1\n{replicate}\nquit\n");
     cluster.scratch.write("lines", lines);
     let mut prompt = cluster.program("cloudhsm-cli");
@@ -142,13 +142,14 @@ fn replication_does_not_overwrite_a_conflicting_user_or_key() {
         let account = format!("--username carol --role {role} --password carol_pwd");
         cluster.succeed(ADMIN, &format!("user create {account} --cluster-id {id}"));
     }
-    let user = format!("user replicate --username carol --role crypto-user {BETWEEN} cluster-2");
+    let user =
+        format!("user replicate --username carol --role crypto-user {FROM_CLUSTER_1_TO} cluster-2");
     let reason = cluster.fail(Some(ADMIN), &user);
     assert_eq!(reason, "User replicate failed on 3 of 3 connections");
 
     let key = "key generate-symmetric aes --label k --key-length-bytes 32 --cluster-id cluster-1";
     cluster.succeed(OWNER, key);
-    let replicate = format!("key replicate --filter attr.label=k {BETWEEN} cluster-2");
+    let replicate = format!("key replicate --filter attr.label=k {FROM_CLUSTER_1_TO} cluster-2");
     cluster.succeed(OWNER, &replicate);
     let change = "key set-attribute --filter attr.label=k --name encrypt --value true";
     cluster.succeed(OWNER, &format!("{change} --cluster-id cluster-2"));
@@ -169,12 +170,12 @@ fn unsynchronized_users_and_keys_are_not_replicated() {
     let account = "--username half --role crypto-user";
     let create = format!("user create {account} --password half_pwd --cluster-id cluster-1");
     cluster.succeed(ADMIN, &create);
-    let reason =
-        cluster.fail(Some(ADMIN), &format!("user replicate {account} {BETWEEN} cluster-2"));
+    let reason = cluster
+        .fail(Some(ADMIN), &format!("user replicate {account} {FROM_CLUSTER_1_TO} cluster-2"));
     assert_eq!(reason, "Specified user is inconsistent across the cluster");
     let key = "key generate-symmetric aes --label new --key-length-bytes 32 --cluster-id cluster-1";
     cluster.succeed(OWNER, key);
-    let replicate = format!("key replicate --filter attr.label=new {BETWEEN} cluster-2");
+    let replicate = format!("key replicate --filter attr.label=new {FROM_CLUSTER_1_TO} cluster-2");
     let reason = cluster.fail(Some(OWNER), &replicate);
     assert_eq!(reason, "The selected key is not synchronized throughout the cluster");
 }

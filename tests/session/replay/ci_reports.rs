@@ -6,7 +6,7 @@ use super::SESSION;
 use crate::support::{Finished, Scratch, kmu};
 
 /// Returns a recording with wrong expected output for the commands on lines 2, 6 and 10.
-fn differing() -> String {
+fn mismatched_recording() -> String {
     let command = SESSION.replace("violates", "breaks").replace("Command:  exit\n", "");
     format!("## A comment\n{}Command:  exit\n", command.repeat(3))
 }
@@ -62,7 +62,7 @@ fn annotations_name_files_relative_to_the_workspace() {
 #[test]
 fn github_annotations_list_the_first_problem_of_each_recording_first() {
     let scratch = Scratch::new();
-    scratch.write("a.txt", differing());
+    scratch.write("a.txt", mismatched_recording());
     scratch.write("b.txt", format!("# fault: sign: down\n# fault: findKey: down\n{SESSION}"));
     scratch.write("c.txt", "notes");
     for (option, level) in [("--quiet", "warning"), ("--deny-warnings", "error")] {
@@ -109,7 +109,7 @@ fn recordings_and_arguments_cannot_inject_github_actions_commands() {
 #[test]
 fn junit_report_is_created_in_a_new_directory_with_each_first_problem_line() {
     let scratch = Scratch::new();
-    scratch.write("different.txt", differing());
+    scratch.write("different.txt", mismatched_recording());
     scratch.write("error.txt", format!("\n\n# faults: x\n{SESSION}"));
     scratch.write("warning.txt", format!("\n\n\n# fault: sign: down\n{SESSION}"));
     assert_eq!(scratch.run(&["replay", "--junit", "reports/new/kmu.xml", "."], "").status(), 2);

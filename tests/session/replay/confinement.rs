@@ -8,10 +8,10 @@ use crate::support::{Finished, LOGIN, Scratch};
 const OUTSIDE: &str = "is outside the replay's directory";
 
 /// A tool under test, described by the ways that its commands can be written in a recording.
-struct Tool {
+struct ToolSyntax {
     /// The prefixes that mark a line of a recording as a command: a prompt, or `# before:` for a
     /// setup command that runs before the recorded session.
-    beginnings: &'static [&'static str],
+    command_prefixes: &'static [&'static str],
     /// Prompts that may be pasted along with a command, and that kmu strips before running it.
     pasted: &'static [&'static str],
     /// Commands that write a file. `FILE` is a placeholder for its path.
@@ -20,15 +20,15 @@ struct Tool {
     end: &'static str,
 }
 
-const TOOLS: [Tool; 2] = [
-    Tool {
-        beginnings: &["# before: ", "Command:  ", "\tCommand: "],
+const TOOLS: [ToolSyntax; 2] = [
+    ToolSyntax {
+        command_prefixes: &["# before: ", "Command:  ", "\tCommand: "],
         pasted: &["", "Command: ", " Command:\t", "Command:   ", "\tCommand: "],
         commands: &["getAttribute -o 6 -a 3 -out FILE", "getCert -f FILE -s 4"],
         end: "Command:  exit",
     },
-    Tool {
-        beginnings: &["# before: cloudhsm_mgmt_util ", "aws-cloudhsm>", "server0>"],
+    ToolSyntax {
+        command_prefixes: &["# before: cloudhsm_mgmt_util ", "aws-cloudhsm>", "server0>"],
         pasted: &["", "aws-cloudhsm>", " aws-cloudhsm > ", "cloudmgmt>", "server 1>"],
         commands: &["getAttribute 6 3 FILE", "getAttr 6 3 FILE", "getKeyInfo 6 FILE"],
         end: "aws-cloudhsm>quit",
@@ -58,13 +58,13 @@ fn replay_cannot_write_outside_its_directory_however_a_command_is_written() {
     let mut cases = 0;
     for _ in 0..repetitions(1) {
         for tool in &TOOLS {
-            for beginning in tool.beginnings {
+            for prefix in tool.command_prefixes {
                 for pasted in tool.pasted {
                     let path = *rng.pick(&[&absolute, "../../outside", "./../../outside"]);
                     let quote = rng.pick(&["", "'", "\""]);
                     let file = format!("{quote}{path}{quote}");
                     let command = rng.pick(tool.commands).replace("FILE", &file);
-                    let lines = format!("{beginning}{pasted}{command}\n{}", tool.end);
+                    let lines = format!("{prefix}{pasted}{command}\n{}", tool.end);
                     let finished = replay(&scratch, &lines);
                     assert!(!scratch.path("outside").exists(), "{lines}");
                     let errors = finished.stderr();

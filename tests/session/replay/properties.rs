@@ -241,7 +241,7 @@ fn deleted_output_line_or_changed_number_fails_the_replay() {
         scratch.write("unchanged", &recording);
         scratch.run(&["replay", "unchanged"], "").succeeded();
         let lines: Vec<_> = recording.lines().collect();
-        let mut all = changes_of(&lines, session.is_seeded());
+        let mut all = mutations(&lines, session.is_seeded());
         assert!(all.len() > 10, "{recording}");
         // Each mutation costs a replay, so drop the duplicates here. The loop below then takes a
         // random sample of the rest.
@@ -273,7 +273,7 @@ fn deleted_output_line_or_changed_number_fails_the_replay() {
 /// Returns the mutations to try on a recording, each as a line index and the replacement line
 /// (`None` deletes the line). Each output line is deleted, and up to four of its numbers are
 /// changed, except for numbers that are random, describe the hardware or answer a prompt.
-fn changes_of(lines: &[&str], is_seeded: bool) -> Vec<(usize, Option<String>)> {
+fn mutations(lines: &[&str], is_seeded: bool) -> Vec<(usize, Option<String>)> {
     let is_input = |line: &str| {
         // These prefixes start comments and input lines, which aren't mutated. `********` replaces
         // an answer to a prompt that the recording hides.

@@ -22,7 +22,7 @@ const BEFORE: [&str; 10] = [
 ];
 
 /// More prefixes for the tool's name, which are tested only with `singlecmd`.
-const BEFORE_ONE: [&str; 5] = [
+const BEFORE_SINGLECMD: [&str; 5] = [
     "time ",
     "time -p timeout 60 ",
     "exec ",
@@ -76,7 +76,7 @@ fn scripts() -> Vec<String> {
     let users = "loginHSM CO admin admin_pwd\ndeleteUser CU alice\nquit";
     let mut scripts = Vec::new();
     let mut add = |shell, text: String| scripts.push(format!("#!/bin/{shell}\n{text}"));
-    for before in BEFORE.iter().chain(&BEFORE_ONE) {
+    for before in BEFORE.iter().chain(&BEFORE_SINGLECMD) {
         add("sh", single(before, ""));
     }
     AFTER.iter().for_each(|after| add("sh", single("", after)));
@@ -125,7 +125,7 @@ fn unfinished_translations_are_valid_scripts() {
     let mut scripts = Vec::new();
     for (after, command) in single_after.iter().flat_map(|it| commands.map(|command| (it, command)))
     {
-        for before in BEFORE.iter().chain(&BEFORE_ONE) {
+        for before in BEFORE.iter().chain(&BEFORE_SINGLECMD) {
             if before.starts_with('>') && after.starts_with('|') {
                 // Skip `> made.log ... | grep`, because the redirection leaves `grep` with no
                 // input.

@@ -14,7 +14,7 @@ use kmu_hsm::{BareKey, HsmType, KeyTemplate, WrapKey, WrapMechanism};
 
 use super::clusters::{client, request};
 use super::error::{Error, ErrorKind, Result};
-use super::keys::{secret_length, write_new};
+use super::keys::{secret_length, write_by_handle};
 use super::signatures::hash;
 use super::template::AttributeList;
 use super::wire::{Decoder, Encoder, malformed};
@@ -177,7 +177,7 @@ pub fn unwrap(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
             None => admitted.unwrap_bare_key(&key, &template),
         };
         let handle = unwrapped.into_result()?;
-        write_new(&client, admitted, handle, output)
+        write_by_handle(&client, admitted, handle, output)
     })
 }
 
@@ -211,7 +211,7 @@ pub fn derive(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     client.update(request(service, Operation::Create), |admitted| {
         let derived = admitted.derive_key(base, &derivation, key_type, length, &template);
         let handle = derived.into_result()?;
-        write_new(&client, admitted, handle, output)
+        write_by_handle(&client, admitted, handle, output)
     })
 }
 

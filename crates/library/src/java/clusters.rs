@@ -86,7 +86,7 @@ pub fn client(input: &mut Decoder<'_>) -> Result<Arc<OpenCluster>> {
 /// Runs a request, and replaces its error with the lost-connection error if the session ended on
 /// another thread in the meantime. The original error, such as "not logged in", would hide the real
 /// cause.
-pub fn reporting_loss(
+pub fn run_reporting_lost_connection(
     input: &mut Decoder<'_>,
     run: impl FnOnce(&mut Decoder<'_>) -> Result<()>,
 ) -> Result<()> {
@@ -119,7 +119,7 @@ pub fn open(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
         None => {
             let config =
                 if sdk == ClientSdk::Three { default_config() } else { resolve_config(text) };
-            let open = clusters.next(config?, sdk, is_default)?;
+            let open = clusters.connect(config?, sdk, is_default)?;
             let number = open.generation;
             clusters.open.insert(number, open);
             number
@@ -154,14 +154,14 @@ impl OpenClusters {
     /// the same `number`, because existing providers still send that ID in their requests.
     fn reopen(&mut self, number: u32) -> Result<()> {
         let old = self.get(number)?;
-        let new = self.next(old.config.clone(), old.sdk(), old.is_default)?;
+        let new = self.connect(old.config.clone(), old.sdk(), old.is_default)?;
         self.open.insert(number, new);
         Ok(())
     }
 
     /// Opens a new connection to a cluster. It gets a new `generation`, which distinguishes its
     /// Java key objects from those of earlier connections.
-    fn next(
+    fn connect(
         &mut self,
         config: ClusterConfig,
         sdk: ClientSdk,
@@ -265,11 +265,11 @@ fn default_config() -> Result<ClusterConfig, ConfigurationError> {
 fn resolve_config(text: &str) -> Result<ClusterConfig, ConfigurationError> {
     let installed = FRONTEND.clusters(library_path().as_deref(), for_java);
     if text.is_empty() {
-        return Ok(first(installed?)?);
+        return Ok(first_cluster(installed?)?);
     }
     let content = ClientFile::from_text(text)?;
     let options = for_java(Options::from_environment().and_then(Options::lasting)?);
-    let mut described = first(clusters_in(&content, &options)?)?;
+    let mut described = first_cluster(clusters_in(&content, &options)?)?;
     // Errors in `cloudhsm-jce.cfg` aren't fatal here, because the Java application has passed its
     // own configuration in `text`.
     let known = installed.unwrap_or_default();
@@ -310,7 +310,7 @@ fn resolve_config(text: &str) -> Result<ClusterConfig, ConfigurationError> {
     Ok(described)
 }
 
-fn first(clusters: Vec<ClusterConfig>) -> Result<ClusterConfig, String> {
+fn first_cluster(clusters: Vec<ClusterConfig>) -> Result<ClusterConfig, String> {
     clusters.into_iter().next().ok_or_else(|| String::from("the configuration contains no cluster"))
 }
 

@@ -53,7 +53,7 @@ fn write(
 
 /// Looks up a key by its handle, typically one that was just created, and writes its properties to
 /// `output`.
-pub fn write_new(
+pub fn write_by_handle(
     client: &OpenCluster,
     admitted: &Admitted<'_>,
     handle: Handle,
@@ -134,7 +134,7 @@ fn allow_absence(
 pub fn describe(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let handle = input.handle()?;
-    let described = search(&client, |admitted| write_new(&client, admitted, handle, output));
+    let described = search(&client, |admitted| write_by_handle(&client, admitted, handle, output));
     allow_absence(input, |code| code == ReturnCode::INVALID_HANDLE, described)
 }
 
@@ -189,8 +189,8 @@ pub fn generate_pair(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()
     let private = private.template(&client, Class::Private, key_type)?;
     client.update(request("KeyPairGenerator", Operation::Create), |admitted| {
         let pair = admitted.generate_key_pair(kind, &public, &private).into_result()?;
-        write_new(&client, admitted, pair.public, output)?;
-        write_new(&client, admitted, pair.private, output)
+        write_by_handle(&client, admitted, pair.public, output)?;
+        write_by_handle(&client, admitted, pair.private, output)
     })
 }
 
@@ -205,7 +205,7 @@ pub fn generate(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let template = attributes.template(&client, Class::Secret, key_type)?;
     client.update(request("KeyGenerator", Operation::Create), |admitted| {
         let handle = admitted.generate_key(key_type, length, &template).into_result()?;
-        write_new(&client, admitted, handle, output)
+        write_by_handle(&client, admitted, handle, output)
     })
 }
 
@@ -269,7 +269,7 @@ pub fn import(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let service = if class == Class::Secret { "SecretKeyFactory" } else { "KeyFactory" };
     client.update(request(service, Operation::Create), |admitted| {
         let handle = admitted.create_object(material, &template).into_result()?;
-        write_new(&client, admitted, handle, output)
+        write_by_handle(&client, admitted, handle, output)
     })
 }
 
@@ -313,7 +313,7 @@ pub fn label(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
 
 /// Converts a session key to a token key. If the request asks for a unique label, fails when the
 /// user can already see a token key with that label.
-pub fn keep(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
+pub fn persist(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let (handle, is_unique) = (input.handle()?, input.flag()?);
     client.update(request("KeyStore", Operation::Create), |admitted| {

@@ -12,7 +12,7 @@ use kmu_hsm::{MessageScheme, SignatureScheme};
 use super::clusters::{client, request};
 use super::error::{Error, Result};
 use super::wire::{Decoder, Encoder, malformed};
-use crate::pkcs11::mechanisms::{MECHANISMS, Mechanism, Signs};
+use crate::pkcs11::mechanisms::{MECHANISMS, Mechanism, SignMethod};
 
 /// The hash functions, in the same order as the Java class `Hash`.
 const HASHES: [Hash; 5] = [Hash::Sha1, Hash::Sha224, Hash::Sha256, Hash::Sha384, Hash::Sha512];
@@ -120,7 +120,7 @@ pub fn authenticate(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()>
     let scheme = SignatureScheme::Mac(hash(input)?.map_or(MacScheme::Cmac, MacScheme::Hmac));
     let message = input.bytes()?;
     let is_same =
-        |row: &&Mechanism| matches!(row.signs, Some(Signs::Data(known)) if known == scheme);
+        |row: &&Mechanism| matches!(row.signs, Some(SignMethod::Data(known)) if known == scheme);
     let limit = MECHANISMS.iter().find(is_same).map_or(0, |row| row.limit);
     if message.len() > limit {
         return Err(Error::other(format!("this MAC algorithm accepts at most {limit} bytes")));

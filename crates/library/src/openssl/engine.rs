@@ -49,7 +49,7 @@ unsafe extern "C" fn bind_engine(
         let Some((id, name)) = known else { return 0 };
         let is_azure = id == AZURE.0;
         super::load(if is_azure { &super::AZURE_ENGINE } else { &super::ENGINE });
-        let library = SharedObject::of((*host).state);
+        let library = SharedObject::containing((*host).state);
         let bind = || {
             let functions = EngineFunctions::find(&library)?;
             let methods = methods::load(&library, true)?;

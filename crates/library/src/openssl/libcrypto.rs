@@ -192,7 +192,7 @@ impl SharedObject {
     ///
     /// # Safety
     /// The address must be in a file that the program has loaded, and won't unload.
-    pub unsafe fn of(address: *const c_void) -> Self {
+    pub unsafe fn containing(address: *const c_void) -> Self {
         // SAFETY: all zeros is a valid `Dl_info`, and `dli_fname` lives as long as its library.
         // That library is already loaded, so `dlopen` runs none of its code.
         unsafe {

@@ -55,7 +55,7 @@ unsafe extern "C" fn OSSL_provider_init(
     // SAFETY: the arguments come from OpenSSL. The functions in `core_table` are in the libcrypto
     // that loaded this library. The methods are never freed.
     unsafe {
-        let library = SharedObject::of((*core_table).function);
+        let library = SharedObject::containing((*core_table).function);
         super::load(&super::PROVIDER);
         let start = || {
             let found = ProviderFunctions::find(&library)?;

@@ -159,7 +159,7 @@ pub const AZURE_ONLY: &[KeyAttributeRow] = rows! {
 /// The key attribute rules for standard mode (`KMU_PKCS11=standard`), which follow the PKCS#11
 /// specification and take precedence over `COMMON`. See the module docs for how to read the rows.
 #[rustfmt::skip]
-pub const PLAIN: &[KeyAttributeRow] = rows! {
+pub const STANDARD_MODE: &[KeyAttributeRow] = rows! {
     //                      generate     create       unwrap       derive       read
     CKA_PRIVATE             b"+++++++11" b"+++++++--" b"+-+-+++--" b"----+++--" b"vvvvvvvvv"
     CKA_ENCRYPT             b"0+0++++--" b"0+0++++--" b"0-0-+++--" b"----+++--" b"-v-vvvv--"

@@ -30,10 +30,10 @@ pub fn read(
     }
     call.send(Operation::Read, |request| {
         let key = request.describe_key(handle).into_result()?;
-        if KeyKind::of_key(&key).is_none() {
+        if KeyKind::from_key(&key).is_none() {
             return Err(Error::CKR_KEY_HANDLE_INVALID);
         }
-        let mut secrets = SecretValues::of(&key);
+        let mut secrets = SecretValues::new(&key);
         let read = |&(attribute, capacity): &_| {
             Ok(match objects::read(call.token.rules, &key, attribute) {
                 Ok(AttributeData::Secret) => {

@@ -67,7 +67,12 @@ impl Call<'_> {
 
     /// Assigns an object handle to a new key. A session key is also added to `keys`, so that it is
     /// destroyed when the session closes.
-    pub fn created(self, keys: &mut Vec<Handle>, handle: Handle, token: bool) -> CK_OBJECT_HANDLE {
+    pub fn register_new_key(
+        self,
+        keys: &mut Vec<Handle>,
+        handle: Handle,
+        token: bool,
+    ) -> CK_OBJECT_HANDLE {
         if !token {
             keys.push(handle);
         }

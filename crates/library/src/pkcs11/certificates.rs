@@ -70,7 +70,7 @@ pub struct SessionObjects {
 
 impl SessionObjects {
     /// Destroys the objects that have `CKA_PRIVATE` set. Called on logout.
-    pub fn end_private(&mut self) {
+    pub fn destroy_private(&mut self) {
         self.all.retain(|(_, object)| !is_set(object, CKA_PRIVATE));
     }
 
@@ -172,7 +172,7 @@ pub fn read(
             AttributeData::Known(Hash::Sha1.of(value)[..3].to_vec())
         }
         (.., Some(value)) => AttributeData::Known(value.to_vec()),
-        (_, b'1', _) => AttributeData::of(true),
+        (_, b'1', _) => AttributeData::from_bool(true),
         (_, b'0', _) => AttributeData::Known(vec![0; *length]),
         _ => AttributeData::Known(Vec::new()),
     })

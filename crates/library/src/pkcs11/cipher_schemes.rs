@@ -7,7 +7,7 @@ use kmu_hsm::crypto::cipher::{CipherScheme, Direction};
 use kmu_hsm::crypto::wrap::{Hash, Mechanism as Wrapping};
 
 use super::error::{Error, Result};
-use super::mechanisms::{Encrypts, Mechanism, Wraps};
+use super::mechanisms::{CipherMode, Mechanism, WrapMethod};
 use super::parameter::{self, OaepParameters, Parameter, RequestedMechanism, invalid};
 use super::rules::Rules;
 use super::token::Token;
@@ -27,32 +27,32 @@ pub fn cipher_scheme(
 ) -> Result<CipherScheme> {
     let nothing = |scheme| mechanism.check_no_parameter().map(|()| scheme);
     Ok(match row.encrypts.ok_or(Error::CKR_MECHANISM_INVALID)? {
-        Encrypts::Ecb => nothing(CipherScheme::Ecb)?,
-        Encrypts::Cbc => CipherScheme::Cbc(mechanism.bytes()?.to_vec()),
-        Encrypts::CbcPadded => CipherScheme::CbcPadded(mechanism.bytes()?.to_vec()),
-        Encrypts::Counter => {
+        CipherMode::Ecb => nothing(CipherScheme::Ecb)?,
+        CipherMode::Cbc => CipherScheme::Cbc(mechanism.bytes()?.to_vec()),
+        CipherMode::CbcPadded => CipherScheme::CbcPadded(mechanism.bytes()?.to_vec()),
+        CipherMode::Counter => {
             let (bits, block) = parameter::split_number(mechanism.bytes()?)
                 .ok_or_else(|| invalid("the parameter must be a CK_AES_CTR_PARAMS"))?;
             CipherScheme::Counter { block: block.to_vec(), bits: u32::try_from(bits).unwrap_or(0) }
         }
-        Encrypts::Gcm => {
+        CipherMode::Gcm => {
             let (iv, additional_data, tag_length) = gcm_with_iv(token, mechanism, direction)?;
             CipherScheme::Gcm { vector: iv, additional_data, tag_length }
         }
-        Encrypts::GcmWithVector => {
+        CipherMode::GcmWithVector => {
             let (additional_data, tag_length) = cloudhsm_gcm(mechanism)?;
             CipherScheme::GcmWithVector { additional_data, tag_length }
         }
-        Encrypts::RsaOaep => {
+        CipherMode::RsaOaep => {
             let Parameter::Oaep(oaep) = &mechanism.parameter else {
                 return Err(invalid("the parameter must be a CK_RSA_PKCS_OAEP_PARAMS"));
             };
             let label = oaep.label.unwrap_or_default().to_vec();
             CipherScheme::RsaOaep { hash: oaep_hash(token.rules, oaep)?, label }
         }
-        Encrypts::RsaPkcs1 => nothing(CipherScheme::RsaPkcs1)?,
-        Encrypts::RsaBlock => nothing(CipherScheme::RsaBlock)?,
-        Encrypts::KeyWrap => {
+        CipherMode::RsaPkcs1 => nothing(CipherScheme::RsaPkcs1)?,
+        CipherMode::RsaBlock => nothing(CipherScheme::RsaBlock)?,
+        CipherMode::KeyWrap => {
             CipherScheme::KeyWrap(wrap_mechanism(token, mechanism, row, direction)?.mechanism)
         }
     })
@@ -66,9 +66,11 @@ pub fn wrap_mechanism(
     direction: Direction,
 ) -> Result<WrapMechanism> {
     let mut how = without_parameters(match row.wraps {
-        Some(Wraps::With(wrapping)) => wrapping,
-        Some(Wraps::Mapped(index)) => token.key_wraps.ok_or_else(|| cannot_wrap(token))?[index],
-        Some(Wraps::Cipher) | None => return Err(cannot_wrap(token)),
+        Some(WrapMethod::With(wrapping)) => wrapping,
+        Some(WrapMethod::Mapped(index)) => {
+            token.key_wraps.ok_or_else(|| cannot_wrap(token))?[index]
+        }
+        Some(WrapMethod::Cipher) | None => return Err(cannot_wrap(token)),
     });
     match (how.mechanism, &mechanism.parameter) {
         (Wrapping::AesGcm, _) => {

@@ -66,7 +66,7 @@ const CLOUDHSM_KEYS: &[DefaultsRow] = &[
 impl Defaults {
     /// Returns the default boolean attributes for a new object of this class. Some attributes
     /// default to true if the key can have them (`+` in the tables), which `can_have` decides.
-    pub fn of(
+    pub fn for_class(
         &self,
         class: CK_OBJECT_CLASS,
         access: Access,

@@ -17,7 +17,7 @@ use super::call::Call;
 use super::error::{Error, Result};
 use super::key_check;
 use super::key_kind::KeyKind;
-use super::mechanisms::{self, Signs};
+use super::mechanisms::{self, SignMethod};
 use super::new_keys::{self, kind_of};
 use super::parameter::{self, Parameter, RequestedMechanism, invalid};
 use super::template::{self, TemplateAttribute};
@@ -81,7 +81,7 @@ pub fn derive_key(
             _ => Error::from(status).for_invalid_value(CKR_MECHANISM_PARAM_INVALID),
         })
     })?;
-    Ok(call.created(keys, handle, key.token))
+    Ok(call.register_new_key(keys, handle, key.token))
 }
 
 fn check_ecdh_curve(token: &Token, bits: u16) -> Result<()> {
@@ -118,7 +118,7 @@ fn derivation(token: &Token, mechanism: &RequestedMechanism<'_>) -> Result<Deriv
         }
         Parameter::Counter(function, input) => {
             let row = mechanisms::find(*function).filter(|row| token.rules.has(row));
-            let Some(Signs::Data(SignatureScheme::Mac(function))) =
+            let Some(SignMethod::Data(SignatureScheme::Mac(function))) =
                 row.ok_or(Error::CKR_MECHANISM_INVALID)?.signs
             else {
                 return Err(invalid("prftype must be an HMAC or CKM_AES_CMAC"));

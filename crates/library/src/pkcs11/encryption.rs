@@ -14,7 +14,7 @@ use super::cipher_schemes::cipher_scheme;
 use super::context_login::ContextLogin;
 use super::error::{Error, Result};
 use super::key_check;
-use super::mechanisms::{Encrypts, MAX_DATA, Mechanism};
+use super::mechanisms::{CipherMode, MAX_DATA, Mechanism};
 use super::parameter::RequestedMechanism;
 
 /// The data passed to one encrypt or decrypt call.
@@ -236,11 +236,11 @@ fn process_chunk(
 /// The likely causes of a failed decryption with this mechanism.
 fn decryption_hint(mechanism: &Mechanism) -> &'static str {
     match mechanism.encrypts {
-        Some(Encrypts::Gcm) => {
+        Some(CipherMode::Gcm) => {
             "the key, the IV, the tag or the additional data is wrong: AES-GCM needs the IV that \
              was in pIv after C_EncryptInit"
         }
-        Some(Encrypts::RsaOaep) => {
+        Some(CipherMode::RsaOaep) => {
             "the key is wrong, or the data was encrypted with a different hash, MGF or label"
         }
         _ => "the data can't be decrypted with this key and these parameters",

@@ -16,7 +16,7 @@ use super::{attribute_names, extra_attributes};
 /// Checks that a crypto user is logged in, as is required for using keys. Always succeeds in
 /// standard mode (`KMU_PKCS11=standard`), where some keys can be used without a login.
 pub fn check_login(token: &Token) -> Result<()> {
-    if token.has_guests() { Ok(()) } else { check_user(token) }
+    if token.allows_keys_without_login() { Ok(()) } else { check_user(token) }
 }
 
 /// Checks that a crypto user is logged in.

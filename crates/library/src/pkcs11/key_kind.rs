@@ -27,8 +27,8 @@ pub enum KeyKind {
 
 impl KeyKind {
     /// Returns the kind of key with this class and type, or `None` if the library doesn't support
-    /// it, as with DSA and RC4. ML-DSA keys are stored as DSA, so use `of_key` to recognize them.
-    pub fn of(class: Class, key_type: KeyType) -> Option<Self> {
+    /// it, as with DSA and RC4. ML-DSA keys are stored as DSA, so use `from_key` to recognize them.
+    pub fn from_class_and_type(class: Class, key_type: KeyType) -> Option<Self> {
         Some(match (class, key_type) {
             (Class::Private, KeyType::Ec) => Self::EcPrivate,
             (Class::Public, KeyType::Ec) => Self::EcPublic,
@@ -72,11 +72,11 @@ impl KeyKind {
     }
 
     /// Classifies a stored key as CloudHSM does, so Ed25519 keys count as EC.
-    pub fn of_key(key: &Key) -> Option<Self> {
+    pub fn from_key(key: &Key) -> Option<Self> {
         match (key.parameter_set(), key.class) {
             (Some(_), Class::Private) => Some(Self::MlPrivate),
             (Some(_), _) => Some(Self::MlPublic),
-            (None, class) => Self::of(class, key.key_type),
+            (None, class) => Self::from_class_and_type(class, key.key_type),
         }
     }
 

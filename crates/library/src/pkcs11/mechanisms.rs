@@ -54,7 +54,7 @@ const NONE: MechanismKeys = secret(KeyKind::Generic, 0, 0);
 
 /// How a mechanism computes a signature or MAC.
 #[derive(Clone, Copy)]
-pub enum Signs {
+pub enum SignMethod {
     /// Hashes the message and signs the hash.
     Message(HashScheme, Hash),
     /// Passes the caller's data to the scheme without hashing it first.
@@ -68,7 +68,7 @@ pub enum Signs {
 
 /// The cipher mode or RSA padding scheme that a mechanism uses to encrypt and decrypt data.
 #[derive(Clone, Copy)]
-pub enum Encrypts {
+pub enum CipherMode {
     Ecb,
     Cbc,
     CbcPadded,
@@ -86,7 +86,7 @@ pub enum Encrypts {
 
 /// How a mechanism wraps keys.
 #[derive(Clone, Copy)]
-pub enum Wraps {
+pub enum WrapMethod {
     With(Wrapping),
     /// Uses the wrap mechanism at this index in `Token::key_wraps`.
     Mapped(usize),
@@ -123,9 +123,9 @@ pub struct Mechanism {
     pub keys: MechanismKeys,
     pub parameter: ParameterType,
     pub digests: Option<Hash>,
-    pub signs: Option<Signs>,
-    pub encrypts: Option<Encrypts>,
-    pub wraps: Option<Wraps>,
+    pub signs: Option<SignMethod>,
+    pub encrypts: Option<CipherMode>,
+    pub wraps: Option<WrapMethod>,
     /// The maximum input length in bytes, per call or, for a MAC, per message. This limit comes
     /// from the vendors' libraries, and doesn't apply in standard mode (`KMU_PKCS11=standard`).
     pub limit: usize,
@@ -164,11 +164,11 @@ impl Mechanism {
         Self { digests: Some(hash), ..self }.with(CKF_DIGEST)
     }
 
-    const fn signs(self, how: Signs) -> Self {
+    const fn signs(self, how: SignMethod) -> Self {
         Self { signs: Some(how), ..self }.with(CKF_HW | CKF_SIGN | CKF_VERIFY)
     }
 
-    const fn encrypts(self, how: Encrypts) -> Self {
+    const fn encrypts(self, how: CipherMode) -> Self {
         let parameter = match how {
             Gcm | GcmWithVector => ParameterType::Gcm,
             RsaOaep => ParameterType::Oaep,
@@ -177,9 +177,9 @@ impl Mechanism {
         Self { encrypts: Some(how), parameter, ..self }.with(CKF_HW | CKF_ENCRYPT | CKF_DECRYPT)
     }
 
-    const fn wraps(self, how: Wraps) -> Self {
+    const fn wraps(self, how: WrapMethod) -> Self {
         let parameter = match how {
-            Wraps::With(Wrapping::RsaAes) => ParameterType::RsaAes,
+            WrapMethod::With(Wrapping::RsaAes) => ParameterType::RsaAes,
             _ => self.parameter,
         };
         Self { wraps: Some(how), parameter, ..self }.with(CKF_HW | CKF_WRAP | CKF_UNWRAP)
@@ -218,8 +218,8 @@ impl Mechanism {
     pub fn accepts(&self, key: &Key, ability: Attribute) -> bool {
         let is_public = matches!(ability, Attribute::Encrypt | Attribute::Verify | Attribute::Wrap);
         let kind = if is_public { self.keys.public } else { self.keys.private };
-        KeyKind::of_key(key) == Some(kind)
-            && key.is_edwards() == matches!(self.signs, Some(Signs::Edwards))
+        KeyKind::from_key(key) == Some(kind)
+            && key.is_edwards() == matches!(self.signs, Some(SignMethod::Edwards))
     }
 }
 
@@ -237,12 +237,12 @@ pub fn generator(kind: KeyKind) -> Option<CK_MECHANISM_TYPE> {
     MECHANISMS.iter().find(generates).map(|row| row.number)
 }
 
-use Encrypts::{
+use CipherMode::{
     Cbc, CbcPadded, Counter, Ecb, Gcm, GcmWithVector, KeyWrap, RsaBlock, RsaOaep, RsaPkcs1,
 };
 use MacScheme::{Cmac, Hmac};
-use Signs::{Data, Edwards, Message, Pss};
-use Wraps::{Cipher, Mapped, With};
+use SignMethod::{Data, Edwards, Message, Pss};
+use WrapMethod::{Cipher, Mapped, With};
 
 /// Every mechanism that any of the emulated libraries supports.
 #[rustfmt::skip]
@@ -313,7 +313,7 @@ pub static MECHANISMS: &[Mechanism] = &[
 ];
 
 /// The rows that replace those of `MECHANISMS` in Client SDK 3, which supports different key sizes.
-pub const SDK_3_ONLY: &[Mechanism] =
+pub const SDK_3_OVERRIDES: &[Mechanism] =
     &[row(CKM_GENERIC_SECRET_KEY_GEN, secret(KeyKind::Generic, 1, 64)).generates()];
 
 /// Client SDK 3's limit on the input to a single-part digest, sign or verify call, in bytes, for
@@ -325,7 +325,7 @@ pub const SDK_3_SINGLE_PART: &[(Hash, usize)] =
 /// The rows that replace those of `MECHANISMS` in Azure's library, where these mechanisms support
 /// more operations. For example, `CKM_AES_CBC` can also wrap keys.
 #[rustfmt::skip]
-pub const AZURE_ONLY: &[Mechanism] = &[
+pub const AZURE_OVERRIDES: &[Mechanism] = &[
     row(CKM_AES_CBC, AES).encrypts(Cbc).wraps(Cipher).up_to(16_272),
     row(CKM_AES_CBC_PAD, AES).encrypts(CbcPadded).wraps(Cipher).up_to(16_272),
     row(CKM_AES_KEY_WRAP, AES).encrypts(KeyWrap).wraps(Mapped(0)),

@@ -67,7 +67,7 @@ pub fn generate(
     let handle = call.update(Operation::Create, |request| {
         Ok(request.generate_key(key_type, length, &key).into_result()?)
     })?;
-    Ok(call.created(keys, handle, key.token))
+    Ok(call.register_new_key(keys, handle, key.token))
 }
 
 /// Implements `C_GenerateKeyPair`. Returns the public key's handle, then the private key's.
@@ -99,8 +99,8 @@ pub fn generate_pair(
     let pair = call.update(Operation::Create, |request| {
         Ok(request.generate_key_pair(kind, &public_key, &private_key).into_result()?)
     })?;
-    let public = call.created(keys, pair.public, public_key.token);
-    Ok((public, call.created(keys, pair.private, private_key.token)))
+    let public = call.register_new_key(keys, pair.public, public_key.token);
+    Ok((public, call.register_new_key(keys, pair.private, private_key.token)))
 }
 
 /// Implements `C_CreateObject`: imports a key, or stores a certificate or data object.
@@ -131,7 +131,7 @@ pub fn create(
     let handle = call.update(Operation::Create, |request| {
         Ok(request.create_object(material, &key).into_result()?)
     })?;
-    Ok(call.created(keys, handle, key.token))
+    Ok(call.register_new_key(keys, handle, key.token))
 }
 
 /// Implements `C_DestroyObject` for keys, certificates and data objects.
@@ -170,7 +170,7 @@ pub fn copy(
         call.check_new(&copy)?;
         Ok((request.copy_key(handle, &copy).into_result()?, copy.token))
     })?;
-    Ok(call.created(keys, copy, token))
+    Ok(call.register_new_key(keys, copy, token))
 }
 
 /// Reads a new key pair's algorithm and size from its public key template.
@@ -238,7 +238,9 @@ pub fn kind_of(rules: &Rules, template: &[TemplateAttribute<'_>]) -> Result<KeyK
     let key_type =
         if is_edwards { Some(KeyType::Ec) } else { number.and_then(KeyType::from_number) };
     let class = code(CKA_CLASS)?.and_then(Class::from_number);
-    let kind = class.zip(key_type).and_then(|(class, key_type)| KeyKind::of(class, key_type));
+    let kind = class
+        .zip(key_type)
+        .and_then(|(class, key_type)| KeyKind::from_class_and_type(class, key_type));
     let kind = kind.map(|kind| if is_edwards { kind.edwards() } else { kind });
     kind.ok_or_else(|| Error::new(CKR_ATTRIBUTE_VALUE_INVALID, UNSUPPORTED_KEY))
 }

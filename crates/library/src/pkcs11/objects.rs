@@ -74,12 +74,12 @@ impl ObjectHandles {
     /// Invalidates the handles of all keys, but not of certificates or data objects. Handles are
     /// never reused. Has no effect with `uses_hsm_handles`.
     pub fn clear(&mut self) {
-        self.keep(&[]);
+        self.retain_keys(&[]);
     }
 
     /// Invalidates the object handles of all keys except `keys`. Certificates and data objects keep
     /// their handles.
-    pub fn keep(&mut self, keys: &[Handle]) {
+    pub fn retain_keys(&mut self, keys: &[Handle]) {
         let keys: HashSet<_> = keys.iter().collect();
         let is_kept = |handle: &Handle| StoredCertificate::has(*handle) || keys.contains(handle);
         self.handles.retain(|_, handle| is_kept(handle));
@@ -99,7 +99,7 @@ pub enum AttributeData {
 
 impl AttributeData {
     /// Encodes a boolean as a `CK_BBOOL` value.
-    pub fn of(value: bool) -> Self {
+    pub fn from_bool(value: bool) -> Self {
         Self::Known(vec![CK_BBOOL::from(value)])
     }
 }

@@ -16,7 +16,7 @@ use super::edwards;
 use super::error::{Error, Result};
 use super::hints::{self, Hints};
 use super::key_kind::KeyKind;
-use super::mechanisms::{self, MECHANISMS, Mechanism, Signs};
+use super::mechanisms::{self, MECHANISMS, Mechanism, SignMethod};
 use super::parameter::RequestedMechanism;
 use super::vendor;
 
@@ -32,7 +32,7 @@ pub struct Rules {
     unlisted: &'static [CK_MECHANISM_TYPE],
     /// Whether `C_GetMechanismInfo` adjusts the mechanism table's key sizes and flags to match what
     /// the real Client SDK 5 reports. For example, it omits `CKF_VERIFY` for HMAC.
-    is_measured: bool,
+    reports_sdk_5_mechanism_info: bool,
     /// The version that the library reports.
     pub version: CK_VERSION,
     /// The `flags` that `C_GetTokenInfo` reports.
@@ -122,7 +122,7 @@ const AWS_5: Rules = Rules {
         CKM_DES3_CBC,
         CKM_DES3_CBC_PAD,
     ],
-    is_measured: true,
+    reports_sdk_5_mechanism_info: true,
     version: CK_VERSION { major: 5, minor: 18 },
     flags: CKF_RNG | CKF_LOGIN_REQUIRED | CKF_TOKEN_INITIALIZED,
     finds_empty_labels: true,
@@ -155,7 +155,7 @@ const AWS_5: Rules = Rules {
 /// The rules that Client SDK 3 and Azure's library have in common.
 const CAVIUM: Rules = Rules {
     unlisted: &[],
-    is_measured: false,
+    reports_sdk_5_mechanism_info: false,
     first_slot: 1,
     uses_hsm_handles: true,
     allows_read_only_session_keys: true,
@@ -167,7 +167,7 @@ const CAVIUM: Rules = Rules {
 const AWS_3: Rules = Rules {
     tables: &[SDK_3, SDK_3_AND_AZURE, AWS, COMMON],
     without: &SDK_5_ONLY,
-    overrides: mechanisms::SDK_3_ONLY,
+    overrides: mechanisms::SDK_3_OVERRIDES,
     version: CK_VERSION { major: 2, minor: 3 },
     flags: CKF_LOGIN_REQUIRED | CKF_TOKEN_INITIALIZED,
     finds_empty_labels: false,
@@ -202,7 +202,7 @@ const AZURE: Rules = Rules {
         SDK_5_ONLY[3],
         SDK_5_ONLY[4],
     ],
-    overrides: mechanisms::AZURE_ONLY,
+    overrides: mechanisms::AZURE_OVERRIDES,
     version: CK_VERSION { major: 2, minor: 9 },
     label: "cloudhsm",
     wrong_pin: CKR_PIN_EXPIRED,
@@ -216,9 +216,9 @@ const AZURE: Rules = Rules {
 };
 
 const STANDARD: Rules = Rules {
-    tables: &[PLAIN, COMMON],
+    tables: &[STANDARD_MODE, COMMON],
     unlisted: &[CKM_EC_EDWARDS_KEY_PAIR_GEN, CKM_EDDSA, vendor::EDDSA],
-    is_measured: false,
+    reports_sdk_5_mechanism_info: false,
     // NSS logs in only if `CKF_USER_PIN_INITIALIZED` is set. CloudHSM's library doesn't set it.
     flags: AWS_5.flags | CKF_USER_PIN_INITIALIZED,
     allows_read_only_session_keys: true,
@@ -238,7 +238,7 @@ impl Rules {
     /// Returns the rules for `library`. For Client SDK 3, setting the environment variable
     /// `CLOUDHSM_IGNORE_CKA_MODIFIABLE_FALSE` to `true` selects rules that ignore `CKA_MODIFIABLE`
     /// in templates.
-    pub fn of(library: Library) -> &'static Self {
+    pub fn for_library(library: Library) -> &'static Self {
         let is_for_oracle = std::env::var("CLOUDHSM_IGNORE_CKA_MODIFIABLE_FALSE")
             .is_ok_and(|value| value.eq_ignore_ascii_case("true"));
         match library {
@@ -294,7 +294,7 @@ impl Rules {
     /// unless it was created as `CKK_EC_EDWARDS` and this is standard mode (`KMU_PKCS11=standard`).
     pub fn kind_of(&self, key: &Key) -> Option<KeyKind> {
         let is_edwards = self.is_standard && edwards::has_standard_form(key);
-        KeyKind::of_key(key).map(|kind| if is_edwards { kind.edwards() } else { kind })
+        KeyKind::from_key(key).map(|kind| if is_edwards { kind.edwards() } else { kind })
     }
 
     /// Whether the library offers a mechanism.
@@ -319,9 +319,9 @@ impl Rules {
     pub fn info(&self, row: &Mechanism) -> CK_MECHANISM_INFO {
         let CK_MECHANISM_INFO { ulMinKeySize: smallest, flags, .. } = row.info;
         let (smallest, flags) = match (row.number, row.signs) {
-            _ if !self.is_measured => (smallest, flags),
+            _ if !self.reports_sdk_5_mechanism_info => (smallest, flags),
             (CKM_EC_KEY_PAIR_GEN, _) => (256, flags),
-            (_, Some(Signs::Data(SignatureScheme::Mac(MacScheme::Hmac(_))))) => {
+            (_, Some(SignMethod::Data(SignatureScheme::Mac(MacScheme::Hmac(_))))) => {
                 (smallest, flags & !CKF_VERIFY)
             }
             _ => (smallest, flags & !CKF_DIGEST),

@@ -16,7 +16,7 @@ pub struct SecretValues<'k> {
 }
 
 impl<'k> SecretValues<'k> {
-    pub fn of(key: &'k Key) -> Self {
+    pub fn new(key: &'k Key) -> Self {
         Self { key, values: None }
     }
 

@@ -15,7 +15,7 @@ use kmu_hsm::{MessageScheme, SignatureScheme};
 use super::call::{Call, check_order};
 use super::context_login::ContextLogin;
 use super::error::{Error, Result};
-use super::mechanisms::{MAX_DATA, Signs};
+use super::mechanisms::{MAX_DATA, SignMethod};
 use super::parameter::{self, RequestedMechanism, invalid};
 use super::{azure, key_check};
 
@@ -39,13 +39,13 @@ pub struct SignOperation {
 /// Returns the mechanism's signature scheme, and the hash function to apply first, if any.
 fn scheme(
     mechanism: &RequestedMechanism<'_>,
-    how: Signs,
+    how: SignMethod,
 ) -> Result<(SignatureScheme, Option<Hash>)> {
     let scheme = match how {
-        Signs::Pss(fixed_hash) => return Ok((pss_scheme(mechanism, fixed_hash)?, fixed_hash)),
-        Signs::Edwards => return eddsa_scheme(mechanism),
-        Signs::Message(scheme, hash) => (SignatureScheme::Hash(scheme), Some(hash)),
-        Signs::Data(scheme) => (scheme, None),
+        SignMethod::Pss(fixed_hash) => return Ok((pss_scheme(mechanism, fixed_hash)?, fixed_hash)),
+        SignMethod::Edwards => return eddsa_scheme(mechanism),
+        SignMethod::Message(scheme, hash) => (SignatureScheme::Hash(scheme), Some(hash)),
+        SignMethod::Data(scheme) => (scheme, None),
     };
     mechanism.check_no_parameter()?;
     Ok(scheme)

@@ -161,7 +161,7 @@ impl Slot {
         lock(&self.token.objects).clear();
         let ended =
             if self.token.role().is_some() { self.end_login(Some(function)) } else { Ok(()) };
-        let guests_ended = self.token.end_guests();
+        let guests_ended = self.token.destroy_guest_keys();
         if self.token.role().is_some() {
             // The logout failed and the program has no session left to retry with, so drop the
             // login.
@@ -229,7 +229,7 @@ impl Slot {
             lock(&self.token.certificates).end(number);
         }
         lock(&self.token.objects).clear();
-        let guests_ended = self.token.end_guests();
+        let guests_ended = self.token.destroy_guest_keys();
         self.token.client.abandon_login()?;
         guests_ended
     }
@@ -251,8 +251,8 @@ impl Slot {
     fn end_login(&self, function: Option<&'static str>) -> Result<()> {
         let public = if function.is_some() { self.public_keys() } else { Vec::new() };
         self.token.log_out(function, || {
-            lock(&self.token.objects).keep(&public);
-            lock(&self.token.certificates).end_private();
+            lock(&self.token.objects).retain_keys(&public);
+            lock(&self.token.certificates).destroy_private();
             for (_, session) in lock(&self.sessions).values() {
                 if let Some(session) = &mut *lock(session) {
                     // Reset the session, but carry over its list of session keys. Non-private keys
@@ -268,7 +268,7 @@ impl Slot {
     /// (`KMU_PKCS11=standard`), these are the keys with `CKA_PRIVATE` false. Otherwise there are
     /// none.
     fn public_keys(&self) -> Vec<Handle> {
-        if !self.token.has_guests() {
+        if !self.token.allows_keys_without_login() {
             return Vec::new();
         }
         let mut keys = lock(&self.token.objects).handles();

@@ -35,14 +35,13 @@ impl Slots {
         self.slots.iter().map(|slot| slot.last_session() % HANDLES_PER_SLOT).max().unwrap_or(0)
     }
 
-    /// Looks up a slot by ID.
-    pub fn of_slot(&self, id: CK_SLOT_ID) -> Result<&Slot> {
+    pub fn find_by_id(&self, id: CK_SLOT_ID) -> Result<&Slot> {
         let found = self.slots.iter().find(|slot| slot.id == id);
         found.ok_or(Error::CKR_SLOT_ID_INVALID)
     }
 
     /// The slot that a session belongs to.
-    pub fn of_session(&self, session: CK_SESSION_HANDLE) -> Result<&Slot> {
+    pub fn find_by_session(&self, session: CK_SESSION_HANDLE) -> Result<&Slot> {
         let index = usize::try_from(session / HANDLES_PER_SLOT).ok();
         let found = index.and_then(|index| self.slots.get(index));
         found.ok_or(Error::CKR_SESSION_HANDLE_INVALID)

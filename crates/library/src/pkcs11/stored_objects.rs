@@ -89,9 +89,10 @@ pub fn create(call: Call<'_>, template: &[TemplateAttribute<'_>]) -> Result<CK_O
     let rules = call.token.rules;
     let class = template::find(template, CKA_CLASS)
         .map_or(Ok(CKO_CERTIFICATE), TemplateAttribute::number)?;
-    let defaults = rules.defaults.of(class, Access::Create, |_| false);
+    let defaults = rules.defaults.for_class(class, Access::Create, |_| false);
     let defaults = defaults.filter(|(attribute, _)| template::find(template, *attribute).is_none());
-    let template: &Vec<_> = &defaults.map(TemplateAttribute::of).chain(template.to_vec()).collect();
+    let template: &Vec<_> =
+        &defaults.map(TemplateAttribute::from_bool).chain(template.to_vec()).collect();
     let token = template::find(template, CKA_TOKEN).map_or(Ok(true), TemplateAttribute::boolean)?;
     call.check_writable(token)?;
     if !call.token.stores_certificates {
@@ -179,7 +180,7 @@ pub fn change(call: Call<'_>, handle: Handle, template: &[TemplateAttribute<'_>]
     let is_temporary = is_session_object(handle);
     call.check_writable(!is_temporary)?;
     call.on_cluster(Operation::Set, |request| {
-        let object = changeable(call.token, request, handle, CKA_MODIFIABLE)?;
+        let object = find_if_permitted(call.token, request, handle, CKA_MODIFIABLE)?;
         let class = class(&object);
         let immutable: &[_] = match class {
             CKO_DATA => &[CKA_CLASS, CKA_TOKEN, CKA_PRIVATE],
@@ -227,7 +228,7 @@ pub fn destroy(call: Call<'_>, handle: Handle) -> Result<()> {
     let is_temporary = is_session_object(handle);
     call.check_writable(!is_temporary)?;
     call.on_cluster(Operation::Delete, |request| {
-        changeable(call.token, request, handle, CKA_DESTROYABLE)?;
+        find_if_permitted(call.token, request, handle, CKA_DESTROYABLE)?;
         if is_temporary {
             return lock(&call.token.certificates).delete(handle);
         }
@@ -238,7 +239,7 @@ pub fn destroy(call: Call<'_>, handle: Handle) -> Result<()> {
 }
 
 /// Looks up an object, and fails with `CKR_ACTION_PROHIBITED` unless its `attribute` is `CK_TRUE`.
-fn changeable(
+fn find_if_permitted(
     token: &Token,
     request: &Admitted<'_>,
     handle: Handle,

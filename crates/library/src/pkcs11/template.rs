@@ -77,8 +77,8 @@ pub fn read(
     let mut key = KeyTemplate::new(Booleans::of(&[]));
     key.inherits_history = rules.is_standard;
     let can_have = |attribute| rules.symbol(access, kind, attribute) == b'+';
-    for default in rules.defaults.of(class.number().into(), access, can_have) {
-        apply(rules, &mut key, &TemplateAttribute::of(default))?;
+    for default in rules.defaults.for_class(class.number().into(), access, can_have) {
+        apply(rules, &mut key, &TemplateAttribute::from_bool(default))?;
     }
     let counts =
         |entry: &&TemplateAttribute<'_>| rules.symbol(access, kind, entry.attribute) != b'i';

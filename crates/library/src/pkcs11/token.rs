@@ -15,7 +15,7 @@ use super::azure;
 use super::certificates::SessionObjects;
 use super::error::{Error, Result};
 use super::log::FRONTEND;
-use super::mechanisms::{self, Wraps};
+use super::mechanisms::{self, WrapMethod};
 use super::objects::ObjectHandles;
 use super::rules::{Rules, SDK_3_KEY_WRAPS};
 
@@ -55,9 +55,9 @@ impl Token {
             |cluster: Clients| config.options.library.or(cluster.library).unwrap_or_default();
         let client = Client::open_as(&config, &FRONTEND.configure(), library);
         let client = client.map_err(|error| failed(error.to_string()))?;
-        let (settings, rules) = (client.rules, Rules::of(client.emulated));
+        let (settings, rules) = (client.rules, Rules::for_library(client.emulated));
         let id = client.cluster_id.as_deref().unwrap_or("kmu");
-        let guests = rules.is_standard.then(|| open_guests(&client)).transpose()?;
+        let guests = rules.is_standard.then(|| open_guest_session(&client)).transpose()?;
         let mapped = (settings.key_wrap_mapping == Some(true)).then_some(SDK_3_KEY_WRAPS);
         let has_azure_storage = || rules.is_azure && azure::has_certificate_storage();
         Ok(Self {
@@ -79,7 +79,7 @@ impl Token {
     pub fn mechanism_info(&self, number: CK_MECHANISM_TYPE) -> Result<CK_MECHANISM_INFO> {
         let row = self.rules.row(mechanisms::find(number)).ok_or(Error::CKR_MECHANISM_INVALID)?;
         let mut info = self.rules.info(row);
-        if matches!(row.wraps, Some(Wraps::Cipher)) && self.client.fips_mode {
+        if matches!(row.wraps, Some(WrapMethod::Cipher)) && self.client.fips_mode {
             info.flags &= !CKF_WRAP;
         }
         // If short RSA keys are enabled, report a lower minimum key size. A minimum of 2048 bits
@@ -116,20 +116,19 @@ impl Token {
         self.guests.as_ref().map(lock)
     }
 
-    /// Returns whether this token lets applications use non-private keys without logging in.
-    pub fn has_guests(&self) -> bool {
+    pub fn allows_keys_without_login(&self) -> bool {
         self.guests.is_some()
     }
 
     /// Destroys the session keys that are usable without a login.
-    pub fn end_guests(&self) -> Result<()> {
+    pub fn destroy_guest_keys(&self) -> Result<()> {
         let Some(mut guests) = self.guests() else { return Ok(()) };
         let session_keys = FindKey { session: Some(true), ..FindKey::default() };
         match guests.begin_without_fault().find_key(&session_keys).value {
             Some(keys) => guests.end_session_keys(&keys),
             // `find_key` fails during an outage, so the keys can't be destroyed by handle. Dropping
             // the old session destroys them without a search.
-            None => *guests = open_guests(&self.client)?,
+            None => *guests = open_guest_session(&self.client)?,
         }
         Ok(())
     }
@@ -161,7 +160,7 @@ impl Token {
         let mut login = self.client.login();
         let answer = login.log_in(function, role, name, password);
         if let Some(guests) = &mut guests {
-            take_public_keys(&mut login, guests)?;
+            move_non_private_session_keys(&mut login, guests)?;
             if answer.is_ok()
                 && let Err(status) = login.refresh_public_keys().into_result()
             {
@@ -194,7 +193,7 @@ impl Token {
         let answer = match function {
             Some(function) => {
                 if let Some(guests) = &mut guests {
-                    take_public_keys(guests, &mut login)?;
+                    move_non_private_session_keys(guests, &mut login)?;
                 }
                 login.begin(request(function, Operation::Logout)).log_out()
             }
@@ -210,7 +209,7 @@ impl Token {
             login.invalidate_connections();
             forget();
         } else if let Some(guests) = &mut guests {
-            take_public_keys(&mut login, guests)?;
+            move_non_private_session_keys(&mut login, guests)?;
         }
         if function.is_some() { Ok(answer.into_result()?) } else { Ok(()) }
     }
@@ -279,7 +278,7 @@ impl Token {
 
 /// Opens the HSM session for keys that need no login. An injected `session lost` fault ends this
 /// session together with the client's other sessions.
-fn open_guests(client: &Client) -> Result<Session> {
+fn open_guest_session(client: &Client) -> Result<Session> {
     let guests = client.cluster.guest_session();
     let mut guests = guests.map_err(|error| Error::new(CKR_GENERAL_ERROR, error.to_string()))?;
     guests.set_client(client.sdk());
@@ -293,8 +292,8 @@ fn is_deleted(session: &mut Session) -> bool {
 }
 
 /// Moves the session keys whose `CKA_PRIVATE` is false from `from` to `to`. Does nothing unless
-/// `to` acts as a crypto user, which the session from `open_guests` also does.
-fn take_public_keys(to: &mut Session, from: &mut Session) -> Result<()> {
+/// `to` acts as a crypto user, which the session from `open_guest_session` also does.
+fn move_non_private_session_keys(to: &mut Session, from: &mut Session) -> Result<()> {
     match to.user() {
         Some((UserType::CryptoUser, _)) => Ok(to.take_public_keys(from).into_result()?),
         _ => Ok(()),

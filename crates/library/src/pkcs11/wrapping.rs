@@ -17,7 +17,7 @@ use super::call::Call;
 use super::cipher_schemes::{cannot_wrap, cipher_scheme, without_parameters, wrap_mechanism};
 use super::encryption::BufferOutput;
 use super::error::{Error, Result};
-use super::mechanisms::{Mechanism, Wraps};
+use super::mechanisms::{Mechanism, WrapMethod};
 use super::new_keys::kind_of;
 use super::parameter::{RequestedMechanism, invalid};
 use super::template::{self, TemplateAttribute};
@@ -160,7 +160,7 @@ pub fn unwrap_key(
             }
         })
     })?;
-    Ok(call.created(keys, handle, key.token))
+    Ok(call.register_new_key(keys, handle, key.token))
 }
 
 /// Returns the definition of the requested mechanism and its wrap parameters. If a cipher is
@@ -171,7 +171,7 @@ fn resolve_mechanism(
     direction: Direction,
 ) -> Result<(&'static Mechanism, WrapMechanism, Option<CipherScheme>)> {
     let row = token.rules.mechanism(mechanism, Attribute::Wrap).map_err(|_| cannot_wrap(token))?;
-    if !matches!(row.wraps, Some(Wraps::Cipher)) {
+    if !matches!(row.wraps, Some(WrapMethod::Cipher)) {
         let how = wrap_mechanism(token, mechanism, row, direction)?;
         // With `CKM_AES_KEY_WRAP`, PKCS#11 zero-pads a key whose length isn't a multiple of 8
         // bytes, whereas CloudHSM rejects it.

@@ -18,7 +18,7 @@ const OVERHEAD: usize = 12 + 16;
 
 /// Checks that files encrypted by `count` concurrent processes can all be decrypted by a later
 /// process.
-fn keep_files(home: &Path, count: usize) {
+fn encrypt_concurrently_then_decrypt(home: &Path, count: usize) {
     let sealed = std::thread::scope(|scope| {
         let processes: Vec<_> =
             (0..count).map(|_| scope.spawn(|| run(seal, home, "aws-5"))).collect();
@@ -32,7 +32,7 @@ fn keep_files(home: &Path, count: usize) {
 fn eight_processes_encrypt_files_concurrently() {
     let home = tempfile::tempdir().unwrap();
     run(prepare, home.path(), "aws-5");
-    keep_files(home.path(), 8);
+    encrypt_concurrently_then_decrypt(home.path(), 8);
 }
 
 #[test]

@@ -38,7 +38,7 @@ crate::child::programs![
 ];
 
 /// Runs a program on a new cluster, and returns the number of keys afterwards.
-fn keys_after(program: impl Fn()) -> String {
+fn count_keys_after(program: impl Fn()) -> String {
     let directory = tempfile::tempdir().unwrap();
     run(program, directory.path(), "");
     run(count_keys, directory.path(), "")
@@ -48,28 +48,28 @@ fn keys_after(program: impl Fn()) -> String {
 fn parent_and_child_can_both_use_the_library_after_fork() {
     // The parent and the child each generate two key pairs, which makes 8 keys. The child generates
     // its second pair after the parent has called `C_Finalize`.
-    assert_eq!(keys_after(fork_and_go_on), "8");
+    assert_eq!(count_keys_after(fork_and_go_on), "8");
 }
 
 #[test]
 fn fork_while_other_threads_sign_does_not_hang_the_child() {
-    assert_eq!(keys_after(fork_beside_threads), "2");
+    assert_eq!(count_keys_after(fork_beside_threads), "2");
 }
 
 #[test]
 fn a_child_whose_environment_is_empty_uses_the_same_cluster() {
-    assert_eq!(keys_after(fork_with_an_empty_environment), "4");
+    assert_eq!(count_keys_after(fork_with_an_empty_environment), "4");
 }
 
 #[test]
 fn closing_all_descriptors_loses_no_keys_and_corrupts_no_files() {
-    assert_eq!(keys_after(close_all_files), "2");
+    assert_eq!(count_keys_after(close_all_files), "2");
 }
 
 #[test]
 fn threads_share_session_keys() {
     // Four threads each generate ten token key pairs, which leaves 80 keys.
-    assert_eq!(keys_after(sign_in_threads), "80");
+    assert_eq!(count_keys_after(sign_in_threads), "80");
 }
 
 #[test]
@@ -232,7 +232,7 @@ fn delete_the_user() {
 
 #[test]
 fn thread_can_exit_after_the_library_is_unloaded() {
-    assert_eq!(keys_after(unload_while_a_thread_lives), "2");
+    assert_eq!(count_keys_after(unload_while_a_thread_lives), "2");
 }
 
 /// The functions of PKCS #11 2.40, in the order of `CK_FUNCTION_LIST`.
@@ -249,16 +249,16 @@ const FUNCTIONS: &str = "Initialize Finalize GetInfo GetFunctionList GetSlotList
 
 #[test]
 fn function_list_matches_exported_symbols_with_a_second_library_loaded() {
-    check_beside(&kmu_test_support::library_path());
+    check_coexistence_with(&kmu_test_support::library_path());
 }
 
 #[test]
 #[ignore = "needs softhsm2"]
 fn function_list_matches_exported_symbols_with_softhsm2_loaded() {
-    check_beside(Path::new("/usr/lib/softhsm/libsofthsm2.so"));
+    check_coexistence_with(Path::new("/usr/lib/softhsm/libsofthsm2.so"));
 }
 
-fn check_beside(other: &Path) {
+fn check_coexistence_with(other: &Path) {
     let home = || {
         let directory = tempfile::tempdir().unwrap();
         std::fs::copy(other, directory.path().join("other.so")).unwrap();
@@ -353,7 +353,7 @@ fn lose_the_reader_of_standard_error() {
 
 #[test]
 fn ml_dsa_key_generation_works_on_a_small_stack() {
-    assert_eq!(keys_after(make_a_key_on_a_small_stack), "2");
+    assert_eq!(count_keys_after(make_a_key_on_a_small_stack), "2");
 }
 
 fn make_a_key_on_a_small_stack() {
@@ -398,7 +398,7 @@ fn call_before_initialize() {
 
 #[test]
 fn only_one_of_two_concurrent_c_initialize_calls_succeeds() {
-    assert_eq!(keys_after(initialize_in_two_threads), "0");
+    assert_eq!(count_keys_after(initialize_in_two_threads), "0");
 }
 
 #[test]

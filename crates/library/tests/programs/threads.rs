@@ -39,7 +39,7 @@ fn make_key(
 }
 
 /// True if `key` is a valid handle whose label can be read.
-fn is_there(library: Library, session: CK_SESSION_HANDLE, key: CK_OBJECT_HANDLE) -> bool {
+fn key_exists(library: Library, session: CK_SESSION_HANDLE, key: CK_OBJECT_HANDLE) -> bool {
     let mut label = attributes(&[(CKA_LABEL, &[])]);
     call!(library, C_GetAttributeValue(session, key, label.as_mut_ptr(), 1)) == CKR_OK
 }
@@ -63,7 +63,7 @@ fn close_beside_a_new_session() {
                 log_in(library, session);
                 let (code, key) = make_key(library, session, NO, YES);
                 assert_eq!(code, CKR_OK, "round {round}");
-                assert!(is_there(library, session, key), "round {round}");
+                assert!(key_exists(library, session, key), "round {round}");
                 session
             });
             assert_eq!(call!(library, C_CloseSession(last)), CKR_OK);
@@ -95,10 +95,10 @@ fn log_out_beside_a_new_key() {
             made.join().unwrap()
         });
         if token == NO {
-            assert_eq!((code, is_there(library, session, key)), (CKR_OK, true), "round {round}");
+            assert_eq!((code, key_exists(library, session, key)), (CKR_OK, true), "round {round}");
             continue;
         }
-        assert!(!is_there(library, session, key), "round {round}");
+        assert!(!key_exists(library, session, key), "round {round}");
         log_in(library, session);
         let expected = if code == CKR_OK { CKR_OK } else { CKR_USER_NOT_LOGGED_IN };
         let mut kept = attributes(&[(CKA_TOKEN, YES)]);

@@ -53,7 +53,7 @@ unsafe fn fill(entry: &mut CK_ATTRIBUTE, value: &AttributeData) -> Result<CK_ULO
                 let inner = std::slice::from_raw_parts_mut(inner, attributes.len());
                 for (inner, (attribute, value)) in inner.iter_mut().zip(attributes) {
                     inner.type_ = *attribute;
-                    inner.ulValueLen = fill(inner, &AttributeData::of(*value))?;
+                    inner.ulValueLen = fill(inner, &AttributeData::from_bool(*value))?;
                 }
             }
             AttributeData::Known(bytes) => {

@@ -28,21 +28,21 @@ pub fn with_slots(name: &str, run: impl FnOnce(&Slots) -> Result<()>) -> CK_RV {
 /// Runs a function that takes a slot ID.
 pub fn with_slot(name: &str, id: CK_SLOT_ID, run: impl FnOnce(&Slot) -> Result<()>) -> CK_RV {
     with_slots(name, |slots| {
-        let slot = slots.of_slot(id)?;
+        let slot = slots.find_by_id(id)?;
         run(slot).map_err(|error| slot.token.rules.translate(error))
     })
 }
 
 /// Looks up the session with handle `number` and passes it to `run`. If `run` fails, the return
 /// code is changed to the one that the emulated library would use.
-fn find_session(
+fn run_in_session(
     name: &'static str,
     number: CK_SESSION_HANDLE,
     run: impl FnOnce(&Slot, Call<'_>, &OpenSession) -> Result<()>,
 ) -> CK_RV {
     call(name, |()| {
         let slots = open_slots()?.ok_or(Error::CKR_SESSION_HANDLE_INVALID)?;
-        let slot = slots.of_session(number)?;
+        let slot = slots.find_by_session(number)?;
         let result = slot.run(name, number, |call, session| run(slot, call, session));
         result.map_err(|error| slot.token.rules.translate(error))
     })
@@ -55,7 +55,7 @@ pub fn with_all_sessions(
     number: CK_SESSION_HANDLE,
     run: impl FnOnce((&Slot, Call<'_>)) -> Result<()>,
 ) -> CK_RV {
-    find_session(name, number, |slot, call, _| run((slot, call)))
+    run_in_session(name, number, |slot, call, _| run((slot, call)))
 }
 
 /// Runs a function with exclusive access to its session.
@@ -64,7 +64,7 @@ pub fn with_session(
     number: CK_SESSION_HANDLE,
     run: impl FnOnce((Call<'_>, &mut SessionState)) -> Result<()>,
 ) -> CK_RV {
-    find_session(name, number, |slot, call, session| {
+    run_in_session(name, number, |slot, call, session| {
         let _login = slot.hold_login();
         let mut session = lock(session);
         // Another thread may have closed the session while this thread waited for the lock.
