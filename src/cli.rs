@@ -150,7 +150,7 @@ pub enum TopCommand {
     ///
     /// Each recording runs on a new in-memory cluster, in a temporary directory. The exit status is
     /// 1 if any output differs, and 2 if a recording can't be replayed.
-    #[command(after_help = help::fitted(REPLAY_OPTIONS))]
+    #[command(after_help = help::wrap_to_terminal(REPLAY_OPTIONS))]
     Replay {
         /// Recordings, or directories to search for *.txt files
         #[arg(required = true, value_name = "PATH")]
@@ -163,7 +163,7 @@ pub enum TopCommand {
     ///
     /// Type the commands at the prompt, or pipe them in. Passwords and key material are never
     /// recorded. If the session reads any files, keep them next to the recording.
-    #[command(after_help = help::fitted(RECORD_OPTIONS))]
+    #[command(after_help = help::wrap_to_terminal(RECORD_OPTIONS))]
     Record {
         /// The recording to write
         file: PathBuf,
@@ -314,7 +314,7 @@ impl Cli {
             _ => self.output,
         };
         let persona = if self.session.name.is_some() { Persona::RealTool } else { Persona::Kmu };
-        Presentation::of_process(Preferences {
+        Presentation::for_process(Preferences {
             format,
             persona,
             echo: self.echo,

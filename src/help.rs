@@ -64,7 +64,7 @@ pub fn section(heading: &str, rows: &[HelpRow]) -> String {
 }
 
 /// Wraps help text to the terminal width. clap's own wrapping would break the column alignment.
-pub fn fitted(text: &str) -> String {
+pub fn wrap_to_terminal(text: &str) -> String {
     fit(text, window())
 }
 

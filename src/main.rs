@@ -172,9 +172,9 @@ fn replay_failed(cli: &Cli, error: replay::ReplayError) -> io::Result<Exit> {
 /// Translates `file` and prints the resulting `cloudhsm-cli` script.
 fn translate(cli: &Cli, file: &Path) -> io::Result<Exit> {
     let settings = read_settings(&cli.cluster());
-    let are_users_described = cli.session.cluster.is_some();
+    let has_cluster_file = cli.session.cluster.is_some();
     let translated = settings
-        .and_then(|settings| translation::translate(file, &settings.users, are_users_described));
+        .and_then(|settings| translation::translate(file, &settings.users, has_cluster_file));
     match translated {
         Ok(Translation { text, data, needs_attention, typography }) => {
             let mut output = io::BufWriter::new(StandardOutput);
@@ -209,7 +209,7 @@ fn administer(cli: &Cli, action: &ClusterAction) -> io::Result<Exit> {
         );
     }
     let text = |done: administration::ActionOutput| match cli.output {
-        Format::Json => json::administered(action.name(), &done.text, done.result),
+        Format::Json => json::cluster_action_line(action.name(), &done.text, done.result),
         Format::Text => done.text,
     };
     match administration::run(action, cli.cluster(), cli.login, cli.output) {

@@ -19,7 +19,7 @@ const PREFIX: &str = ".kmu-";
 pub enum Readers {
     /// Not restricted to the owner. The file inherits the permissions of the file that it replaces,
     /// or gets those that the umask allows.
-    Anybody,
+    Unrestricted,
     /// Readable only by its owner, because the file contains a secret.
     Owner,
 }
@@ -117,7 +117,7 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let target = directory.path().join("out");
         let contents =
-            [("new", Readers::Owner), ("secret", Readers::Owner), ("open", Readers::Anybody)];
+            [("new", Readers::Owner), ("secret", Readers::Owner), ("open", Readers::Unrestricted)];
         for (content, readers) in contents {
             let before = std::fs::read_dir(directory.path()).unwrap().count();
             let mut file = TempFile::create(directory.path(), 0o600).unwrap();

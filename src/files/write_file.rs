@@ -83,7 +83,7 @@ impl NewFile {
             }
             created => created.inspect_err(journal::note_error)?,
         };
-        if let Some(existing) = existing.filter(|_| readers == Readers::Anybody) {
+        if let Some(existing) = existing.filter(|_| readers == Readers::Unrestricted) {
             file.file().set_permissions(inherited_permissions(existing.permissions()))?;
         }
         Ok(Self::Replacement(file, target, readers, Zeroizing::default()))
@@ -278,10 +278,10 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("out");
         for content in [&b"long content"[..], b"short"] {
-            write_file(&path, content, Readers::Anybody).unwrap();
+            write_file(&path, content, Readers::Unrestricted).unwrap();
             assert_eq!(std::fs::read(&path).unwrap(), content);
         }
-        let mut given_up = NewFile::open(&path, Readers::Anybody).unwrap();
+        let mut given_up = NewFile::open(&path, Readers::Unrestricted).unwrap();
         given_up.write(b"given up").unwrap();
         drop(given_up);
         assert_eq!(std::fs::read(&path).unwrap(), b"short");
@@ -309,7 +309,7 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         std::fs::write(directory.path().join("plain"), "kept").unwrap();
         for name in ["", "no/such", "plain/", "new/"] {
-            let error = write_file(&directory.path().join(name), b"x", Readers::Anybody);
+            let error = write_file(&directory.path().join(name), b"x", Readers::Unrestricted);
             assert!(!error.unwrap_err().to_string().contains(".kmu-"), "{name}");
         }
         assert_eq!(std::fs::read(directory.path().join("plain")).unwrap(), b"kept");
@@ -324,7 +324,7 @@ mod tests {
         let mode = || path.metadata().unwrap().permissions().mode() & 0o7777;
         assert_eq!(mode(), 0o600);
         std::fs::set_permissions(&path, Permissions::from_mode(0o4755)).unwrap();
-        write_file(&path, b"public", Readers::Anybody).unwrap();
+        write_file(&path, b"public", Readers::Unrestricted).unwrap();
         assert_eq!(mode(), 0o755);
         write_file(&path, b"secret", Readers::Owner).unwrap();
         assert_eq!(mode(), 0o600);
@@ -344,10 +344,10 @@ mod tests {
         std::fs::write(path("file"), "old").unwrap();
         symlink("file", path("link")).unwrap();
         symlink("circle", path("circle")).unwrap();
-        write_file(&path("link"), b"new", Readers::Anybody).unwrap();
+        write_file(&path("link"), b"new", Readers::Unrestricted).unwrap();
         assert!(path("link").is_symlink());
         assert_eq!(std::fs::read(path("file")).unwrap(), b"new");
-        assert!(write_file(&path("circle"), b"x", Readers::Anybody).is_err());
+        assert!(write_file(&path("circle"), b"x", Readers::Unrestricted).is_err());
         assert!(is_same_file(&path("link"), &path("file")));
         assert!(is_same_file(&path("new"), &path("./new")));
         assert!(!is_same_file(&path("new"), &path("file")));
@@ -358,12 +358,12 @@ mod tests {
     #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
     fn devices_are_writable_but_stdin_and_internal_descriptors_are_not() {
         use std::os::fd::AsRawFd;
-        write_file(Path::new("/dev/null"), b"x", Readers::Anybody).unwrap();
-        assert!(write_file(Path::new("/dev/full"), b"x", Readers::Anybody).is_err());
-        assert!(write_file(Path::new("/dev/stdin"), b"x", Readers::Anybody).is_err());
+        write_file(Path::new("/dev/null"), b"x", Readers::Unrestricted).unwrap();
+        assert!(write_file(Path::new("/dev/full"), b"x", Readers::Unrestricted).is_err());
+        assert!(write_file(Path::new("/dev/stdin"), b"x", Readers::Unrestricted).is_err());
         let own = tempfile::NamedTempFile::new().unwrap();
         let name = format!("/dev/fd/{}", own.as_file().as_raw_fd());
-        assert!(write_file(Path::new(&name), b"x", Readers::Anybody).is_err());
+        assert!(write_file(Path::new(&name), b"x", Readers::Unrestricted).is_err());
         assert_eq!(std::fs::read(own.path()).unwrap(), b"");
     }
 }

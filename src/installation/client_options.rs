@@ -46,10 +46,10 @@ enum OptionValue {
     OneOf(&'static str, &'static [&'static str]),
     /// A flag without a value, such as `--enable-certificate-storage`. Holds the Boolean that the
     /// flag writes to its JSON field.
-    Is(bool),
+    Flag(bool),
 }
 
-use OptionValue::{Any, File, Id, Is, OneOf};
+use OptionValue::{Any, File, Flag, Id, OneOf};
 
 const fn option(
     name: &'static str,
@@ -76,17 +76,17 @@ pub const OPTIONS: [ClientOption; 24] = [
     option("client-key-hsm-tls-file", CLUSTER, "client_key_hsm_tls_path", File, "Private key for mutual TLS with the HSMs"),
     option("server-client-cert-file", CLUSTER, "client_cert_path", File, "Client certificate for TLS with older HSMs"),
     option("server-client-key-file", CLUSTER, "client_key_path", File, "Private key for TLS with older HSMs"),
-    option("disable-key-availability-check", BEHAVIOR, "disable_key_availability_check", Is(true), "Allow keys that exist on only one HSM"),
-    option("enable-key-availability-check", BEHAVIOR, "disable_key_availability_check", Is(false), "Require a key to exist on at least two HSMs"),
-    option("disable-validate-key-at-init", BEHAVIOR, "disable_validate_key_at_init", Is(true), "Validate a key when it is used (ignored)"),
-    option("enable-validate-key-at-init", BEHAVIOR, "disable_validate_key_at_init", Is(false), "Validate a key when an operation starts (ignored)"),
+    option("disable-key-availability-check", BEHAVIOR, "disable_key_availability_check", Flag(true), "Allow keys that exist on only one HSM"),
+    option("enable-key-availability-check", BEHAVIOR, "disable_key_availability_check", Flag(false), "Require a key to exist on at least two HSMs"),
+    option("disable-validate-key-at-init", BEHAVIOR, "disable_validate_key_at_init", Flag(true), "Validate a key when it is used (ignored)"),
+    option("enable-validate-key-at-init", BEHAVIOR, "disable_validate_key_at_init", Flag(false), "Validate a key when an operation starts (ignored)"),
     option("default-retry-mode", BEHAVIOR, "default_retry_mode", OneOf("MODE", &["off", "standard"]), "Whether to retry throttled requests, for up to 0.7 seconds"),
-    option("enable-ecdsa-with-weak-hash-function", BEHAVIOR, "enable_ecdsa_with_weak_hash", Is(true), "Allow ECDSA in FIPS mode even if the hash is weaker than the key"),
-    option("enable-clear-key-extraction-in-software", BEHAVIOR, CLEAR_EXTRACTION, Is(true), "Let applications read extractable keys in plaintext"),
-    option("disable-clear-key-extraction-in-software", BEHAVIOR, CLEAR_EXTRACTION, Is(false), "Don't let applications read keys in plaintext"),
-    for_libraries(option("enable-certificate-storage", BEHAVIOR, CERTIFICATE_STORAGE, Is(true), "Enable certificate storage")),
-    for_libraries(option("disable-certificate-storage", BEHAVIOR, CERTIFICATE_STORAGE, Is(false), "Disable certificate storage")),
-    for_libraries(option("enable-ecdh-without-kdf", BEHAVIOR, RAW_ECDH, Is(true), "Allow ECDH without a key derivation function")),
+    option("enable-ecdsa-with-weak-hash-function", BEHAVIOR, "enable_ecdsa_with_weak_hash", Flag(true), "Allow ECDSA in FIPS mode even if the hash is weaker than the key"),
+    option("enable-clear-key-extraction-in-software", BEHAVIOR, CLEAR_EXTRACTION, Flag(true), "Let applications read extractable keys in plaintext"),
+    option("disable-clear-key-extraction-in-software", BEHAVIOR, CLEAR_EXTRACTION, Flag(false), "Don't let applications read keys in plaintext"),
+    for_libraries(option("enable-certificate-storage", BEHAVIOR, CERTIFICATE_STORAGE, Flag(true), "Enable certificate storage")),
+    for_libraries(option("disable-certificate-storage", BEHAVIOR, CERTIFICATE_STORAGE, Flag(false), "Disable certificate storage")),
+    for_libraries(option("enable-ecdh-without-kdf", BEHAVIOR, RAW_ECDH, Flag(true), "Allow ECDH without a key derivation function")),
     for_libraries(option("aes-key-wrap-mapping", BEHAVIOR, "aes_key_wrap_mapping", Any("MAPPING"), "Make CKM_AES_KEY_WRAP and CKM_AES_KEY_WRAP_PAD behave as in Client SDK 3")),
     option("log-type", LOGGING, "log_type", OneOf("TYPE", &["term", "file"]), "Log destination"),
     option("log-file", LOGGING, "log_file", File, "Path of the log file"),
@@ -117,7 +117,7 @@ impl ClientOption {
             OneOf(name, words) => {
                 argument.value_name(name).value_parser(words.to_vec()).ignore_case(true)
             }
-            Is(_) => {
+            Flag(_) => {
                 let is_same = |it: &&Self| it.field == self.field && it.name != self.name;
                 let others = OPTIONS.iter().filter(is_same).map(|other| other.name);
                 argument.action(ArgAction::SetTrue).conflicts_with_all(others)
@@ -139,7 +139,7 @@ impl ClientOption {
             }),
             Any(_) | Id => text().map(Value::from),
             OneOf(..) => text().map(|word| word.to_lowercase().into()),
-            Is(value) => {
+            Flag(value) => {
                 let is_given = arguments.try_get_one::<bool>(self.name).ok()? == Some(&true);
                 is_given.then(|| value.into())
             }

@@ -104,7 +104,7 @@ pub fn create_directory(path: &Path) -> io::Result<()> {
 }
 
 /// Lets all users create files in a directory, as in `/tmp`.
-pub fn share(directory: &Path) -> io::Result<()> {
+pub fn make_world_writable(directory: &Path) -> io::Result<()> {
     fs::set_permissions(directory, PermissionsExt::from_mode(0o1777))
 }
 

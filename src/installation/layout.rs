@@ -128,7 +128,7 @@ pub struct Layout {
 }
 
 impl Layout {
-    pub fn of(package: Package) -> Self {
+    pub fn for_package(package: Package) -> Self {
         match package {
             Package::Aws => {
                 let directories =

@@ -42,7 +42,7 @@ pub fn configure(file: &Path, content: &[u8]) -> io::Result<()> {
         let is_own = matches!(state, Ok(FileState::Unchanged | FileState::Configured));
         is_own.then_some((prefix, name, manifest))
     });
-    write_file(file, content, Readers::Anybody)?;
+    write_file(file, content, Readers::Unrestricted)?;
     if let Some((prefix, name, mut manifest)) = installed {
         manifest.add(name, format!("{CONFIGURED}{}", fingerprint(file).unwrap_or_default()));
         // Ignore a failure to save the manifest. The configuration file then counts as modified by

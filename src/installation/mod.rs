@@ -106,7 +106,7 @@ pub fn install(package: Package, only: Option<Sdk>, root: &Path) -> Result<Strin
         (Some(Sdk::Five), Package::Aws) => &SDK_3_FILES,
         (Some(_), _) => return Err(Error::OtherVendor),
     };
-    let layout = Layout::of(package);
+    let layout = Layout::for_package(package);
     let prefix = root.join(layout.prefix);
     let program = std::env::current_exe().map_err(failed(Path::new("kmu")))?;
     let content = fs::read(&program).map_err(failed(&program))?;
@@ -130,7 +130,7 @@ pub fn install(package: Package, only: Option<Sdk>, root: &Path) -> Result<Strin
         let path = prefix.join(&name);
         match manifest.state(&prefix, &name).map_err(failed(&path))? {
             FileState::Foreign => return Err(Error::Exists(path)),
-            FileState::Changed | FileState::Configured => report += &kept(&path),
+            FileState::Changed | FileState::Configured => report += &kept_file_line(&path),
             FileState::Missing | FileState::Unchanged => {
                 manifest.add(&name, file.fingerprint());
                 created.push((path, file));
@@ -144,7 +144,7 @@ pub fn install(package: Package, only: Option<Sdk>, root: &Path) -> Result<Strin
         let is_new = !path.exists();
         file::create_directory(&path).map_err(failed(&path))?;
         if is_new && *directory == LOGS {
-            file::share(&path).map_err(failed(&path))?;
+            file::make_world_writable(&path).map_err(failed(&path))?;
         }
     }
     // Write the manifest first, so that a failed installation can still be removed.
@@ -193,7 +193,7 @@ pub fn library_path() -> Result<PathBuf, String> {
 /// # Errors
 /// [`Error::NotInstalled`] and [`Error::Link`] before anything is changed, and [`Error::File`].
 pub fn remove(package: Package, root: &Path) -> Result<String, Error> {
-    let layout = Layout::of(package);
+    let layout = Layout::for_package(package);
     let prefix = root.join(layout.prefix);
     refuse_links(root, &layout, [manifest::NAME].into_iter())?;
     let list = prefix.join(manifest::NAME);
@@ -244,7 +244,7 @@ fn remove_files<'a>(
                 let _ = writeln!(report, "removed {}", path.display());
             }
             FileState::Changed | FileState::Foreign => {
-                *report += &kept(&path);
+                *report += &kept_file_line(&path);
                 are_gone = false;
             }
         }
@@ -268,7 +268,7 @@ fn refuse_links<'a>(
 }
 
 /// Returns the report line for a modified file that is kept.
-fn kept(path: &Path) -> String {
+fn kept_file_line(path: &Path) -> String {
     format!("kept {}: it was changed\n", path.display())
 }
 

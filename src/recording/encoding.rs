@@ -17,7 +17,7 @@ pub enum LineEnd {
 }
 
 impl Encoding {
-    pub fn of(file: &[u8]) -> Self {
+    pub fn detect(file: &[u8]) -> Self {
         let marked = [Self::Utf8WithMark, Self::Utf16Le, Self::Utf16Be];
         marked.into_iter().find(|it| file.starts_with(it.byte_order_mark())).unwrap_or_default()
     }

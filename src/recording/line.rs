@@ -32,7 +32,7 @@ pub enum LineKind {
 }
 
 impl LineKind {
-    pub fn of(line: &str) -> Self {
+    pub fn classify(line: &str) -> Self {
         if let Some(output) = line.strip_prefix('\\') {
             return Self::Output(output.to_owned());
         }
@@ -49,7 +49,7 @@ impl LineKind {
         if let Some(words) = line.strip_prefix("$ ") {
             return Self::Inspect(words.trim_matches(' ').to_owned());
         }
-        prompt::after_any(line)
+        prompt::strip_any_prompt(line)
             .map_or_else(|| Self::Output(line.to_owned()), |typed| Self::Prompt(typed.to_owned()))
     }
 }
@@ -58,7 +58,7 @@ impl LineKind {
 /// `$` line or the start or end of a merge conflict, or if it already starts with a backslash.
 pub fn escaped(output: &str) -> Cow<'_, str> {
     let is_ambiguous = output.starts_with('\\')
-        || Lookalike::of(output).is_some()
+        || Lookalike::detect(output).is_some()
         || lookalike::opens_or_closes_conflict(output);
     if is_ambiguous { format!("\\{output}").into() } else { output.into() }
 }
@@ -101,7 +101,7 @@ mod tests {
             ("$  cat f", LineKind::Inspect("cat f".into())),
             ("\\# x", LineKind::Output("# x".into())),
         ] {
-            assert_eq!(LineKind::of(line), kind);
+            assert_eq!(LineKind::classify(line), kind);
         }
     }
 
@@ -113,8 +113,8 @@ mod tests {
             output in "[\\\\#$ \t]{0,2}(Command: |server ?[0-9]>|aws-cloudhsm>|cloudmgmt>|fault:)?\\PC*"
         ) {
             let line = escaped(&output);
-            prop_assert_eq!(Lookalike::of(&line), None);
-            prop_assert_eq!(LineKind::of(&line), LineKind::Output(output.clone()));
+            prop_assert_eq!(Lookalike::detect(&line), None);
+            prop_assert_eq!(LineKind::classify(&line), LineKind::Output(output.clone()));
         }
     }
 }

@@ -24,7 +24,7 @@ impl Lookalike {
     /// Guesses whether `line` was meant as a setting or comment, an inspection (`$ cat FILE`) or a
     /// command, whether or not it is typed correctly. Returns `None` for ordinary or escaped
     /// output.
-    pub fn of(line: &str) -> Option<Self> {
+    pub fn detect(line: &str) -> Option<Self> {
         if line.starts_with('\\') {
             return None;
         }
@@ -35,7 +35,7 @@ impl Lookalike {
         } else if typed.starts_with('$') {
             Some(Self::Inspection)
         } else {
-            (prompt::after_any(line).is_some() || is_misspelled_prompt(typed))
+            (prompt::strip_any_prompt(line).is_some() || is_misspelled_prompt(typed))
                 .then_some(Self::Command)
         }
     }
@@ -105,7 +105,7 @@ mod tests {
             (&["", "\\ # x", "=======", "Command String: x", "server 0: up", "a # b"], None),
         ] {
             for line in lines {
-                assert_eq!(Lookalike::of(line), expected, "{line}");
+                assert_eq!(Lookalike::detect(line), expected, "{line}");
             }
         }
     }

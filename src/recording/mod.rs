@@ -111,7 +111,7 @@ impl Recording {
         if count > MAX_LINES {
             return Err(Error::TooManyLines);
         }
-        let encoding = Encoding::of(bytes);
+        let encoding = Encoding::detect(bytes);
         let mut recording = Self { encoding, ..Self::default() };
         recording.lines.reserve_exact(count);
         let mut offset = encoding.byte_order_mark().len();
@@ -140,7 +140,7 @@ impl Recording {
     }
 
     pub fn kinds(&self) -> impl Iterator<Item = LineKind> + '_ {
-        self.lines.iter().map(|line| LineKind::of(line))
+        self.lines.iter().map(|line| LineKind::classify(line))
     }
 
     /// The lines as they appear in the file, without line endings.

@@ -10,7 +10,7 @@ pub const AZURE_MGMT_UTIL: &str = "cloudmgmt>";
 const WHITESPACE: [char; 2] = [' ', '\t'];
 
 /// Strips either tool's prompt from a line. Returns `None` if there is no prompt.
-pub fn after_any(line: &str) -> Option<&str> {
+pub fn strip_any_prompt(line: &str) -> Option<&str> {
     after_key_mgmt_util(line).or_else(|| after_mgmt_util(line))
 }
 
@@ -49,7 +49,7 @@ mod tests {
             ("server down > x", None),
             ("Users on server 0(10.0.0.1):", None),
         ] {
-            assert_eq!(after_any(line), typed, "{line}");
+            assert_eq!(strip_any_prompt(line), typed, "{line}");
         }
     }
 }

@@ -34,7 +34,7 @@ impl Cleanup {
         if std::mem::replace(&mut self.is_watching, true) {
             return Ok(());
         }
-        signals::before_exit(signals::fatal_and(&[SIGINT]), clean_up)
+        signals::before_exit(signals::fatal_signals_with(&[SIGINT]), clean_up)
     }
 }
 

@@ -37,7 +37,7 @@ impl Hunk {
     }
 }
 
-pub fn differ(hunks: &[Hunk]) -> bool {
+pub fn has_differences(hunks: &[Hunk]) -> bool {
     hunks.iter().any(|hunk| !matches!(hunk, Hunk::Same(_)))
 }
 
@@ -48,7 +48,7 @@ pub fn compare_step(
     modes: &MatchModes,
     roles: &mut Roles,
 ) -> Vec<Hunk> {
-    let is_trimmed = modes.of(Item::Layout) == MatchMode::Trimmed;
+    let is_trimmed = modes.mode_for(Item::Layout) == MatchMode::Trimmed;
     let empty = printed.iter().rev().take_while(|line| line.trim().is_empty()).count();
     // Consecutive empty lines beyond the length of the actual output can't match, so leave them out
     // of the diff. Their indexes go in `surplus`.
@@ -61,7 +61,7 @@ pub fn compare_step(
     }
     let is_optional = |at: &usize| is_trimmed && step.around_comments.contains(at);
     let numbered = |at: Vec<usize>| -> Vec<usize> { at.into_iter().map(|at| lines[at]).collect() };
-    surplus.retain(|at| !is_optional(at) && !modes.frees(Item::Layout));
+    surplus.retain(|at| !is_optional(at) && !modes.is_free(Item::Layout));
     let hunks = compare(&texts, printed, modes, roles).into_iter();
     hunks
         .map(|hunk| match hunk {
@@ -172,9 +172,9 @@ fn with_recorded_values(
     };
     for value in segment.values.iter().rev() {
         if let Some(span) = value.span.clone()
-            && modes.of(value.item) != MatchMode::Exact
+            && modes.mode_for(value.item) != MatchMode::Exact
         {
-            line.replace_range(span, &roles.name(value.item, &value.text));
+            line.replace_range(span, &roles.recorded_or_assign(value.item, &value.text));
         }
     }
     lines
@@ -195,10 +195,10 @@ mod tests {
     #[test]
     fn handles_match_if_they_map_consistently() {
         let mut roles = Roles::default();
-        assert!(!differ(&compared("Key Handle: 262177", "Key Handle: 6", &mut roles)));
-        assert!(!differ(&compared("Key Handle: 262177", "Key Handle: 6", &mut roles)));
-        assert!(differ(&compared("Key Handle: 262177", "Key Handle: 7", &mut roles)));
-        assert!(differ(&compared("Key Handle: 9", "Key Handle: 6", &mut roles)));
+        assert!(!has_differences(&compared("Key Handle: 262177", "Key Handle: 6", &mut roles)));
+        assert!(!has_differences(&compared("Key Handle: 262177", "Key Handle: 6", &mut roles)));
+        assert!(has_differences(&compared("Key Handle: 262177", "Key Handle: 7", &mut roles)));
+        assert!(has_differences(&compared("Key Handle: 9", "Key Handle: 6", &mut roles)));
     }
 
     #[test]
@@ -216,7 +216,9 @@ mod tests {
     #[test]
     fn recorded_handle_is_paired_with_actual_handle_even_if_their_lines_differ() {
         let mut roles = Roles::default();
-        assert!(differ(&compared("Made. Key Handle: 21", "Made!  Key Handle: 6", &mut roles)));
-        assert!(!differ(&compared("Key Handle: 21", "Key Handle: 6", &mut roles)));
+        assert!(has_differences(&compared(
+            "Made. Key Handle: 21", "Made!  Key Handle: 6", &mut roles
+        )));
+        assert!(!has_differences(&compared("Key Handle: 21", "Key Handle: 6", &mut roles)));
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::compare::{Hunk, differ};
+use super::compare::{Hunk, has_differences};
 use super::plan::Plan;
 use super::run::StepResult;
 use super::step::ReplayStep;
@@ -51,7 +51,8 @@ impl Difference {
 }
 
 pub fn differences(recording: &Recording, plan: &Plan, results: &[StepResult]) -> Vec<Difference> {
-    let differing = plan.steps.iter().zip(results).filter(|(_, result)| differ(&result.hunks));
+    let differing =
+        plan.steps.iter().zip(results).filter(|(_, result)| has_differences(&result.hunks));
     differing
         .map(|(step, result)| {
             let title = step.line.checked_sub(1).map_or("", |at| recording.lines()[at].trim());
@@ -73,7 +74,7 @@ pub fn truncated_line(recording: &Recording, plan: &Plan, results: &[StepResult]
     let number = recording.lines().len();
     let begun = |hunk: &Hunk| hunk.added().iter().any(|line| line.starts_with(last));
     let within = step.line == number || result.iter().any(begun);
-    (recording.lacks_end() && differ(result) && within).then_some(number)
+    (recording.lacks_end() && has_differences(result) && within).then_some(number)
 }
 
 /// Merges a step's recorded lines and the added lines into diff order.

@@ -57,7 +57,7 @@ pub fn recordings(path: &Path, options: &ReplayOptions) -> Vec<(PathBuf, Action)
             return reader.is_none() && !is_report && is_named_like_recording(file);
         }
         if let Some(reader) = reader {
-            *action = Action::Skip(Diagnostic::whole(format!(
+            *action = Action::Skip(Diagnostic::without_line(format!(
                 "skipped, because {} reads it as an input file; to replay it, name it on the \
                  command line",
                 without_passwords(&reader.to_string_lossy())
@@ -66,7 +66,7 @@ pub fn recordings(path: &Path, options: &ReplayOptions) -> Vec<(PathBuf, Action)
         true
     });
     if found.iter().all(|(_, action)| matches!(action, Action::Skip(_))) {
-        let error = Diagnostic::whole("no recordings (*.txt) to replay in this directory");
+        let error = Diagnostic::without_line("no recordings (*.txt) to replay in this directory");
         found.push((path.to_owned(), Action::Fail(error)));
     }
     found
@@ -79,7 +79,7 @@ fn search(directory: &Path, visited: &mut HashSet<PathBuf>, found: &mut Vec<(Pat
         return;
     }
     let entries = sorted_entries(directory).unwrap_or_else(|error| {
-        let error = Diagnostic::whole(format!("can't read the directory: {error}"));
+        let error = Diagnostic::without_line(format!("can't read the directory: {error}"));
         found.push((directory.to_owned(), Action::Fail(error)));
         Vec::new()
     });
@@ -122,7 +122,7 @@ fn may_be_recording(file: &Path) -> bool {
     if File::open(file).and_then(|file| file.take(MAX_LENGTH).read_to_end(&mut bytes)).is_err() {
         return true;
     }
-    let is_evidence = |line: &str| prompt::after_any(line).is_some() || line == UNFINISHED;
+    let is_evidence = |line: &str| prompt::strip_any_prompt(line).is_some() || line == UNFINISHED;
     String::from_utf8_lossy(&utf8(&bytes)).lines().any(is_evidence)
 }
 

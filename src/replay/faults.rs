@@ -15,7 +15,7 @@ pub struct InjectedFaults {
 
 /// The result of checking whether a replay triggered each injected fault.
 #[derive(Default)]
-pub struct FaultUse {
+pub struct UntriggeredFaults {
     /// One warning for each fault that was never triggered.
     pub warnings: Vec<Diagnostic>,
     /// The indexes of the `--fault` options that were never triggered.
@@ -30,8 +30,8 @@ impl InjectedFaults {
         self.lines.resize(all.len(), line);
     }
 
-    pub fn use_in(&self, cluster: &Cluster) -> FaultUse {
-        let mut result = FaultUse::default();
+    pub fn untriggered_in(&self, cluster: &Cluster) -> UntriggeredFaults {
+        let mut result = UntriggeredFaults::default();
         for index in unused_faults(&self.faults, cluster) {
             let fault = &self.faults[index];
             result.warnings.push(match self.lines[index] {
@@ -41,7 +41,7 @@ impl InjectedFaults {
                 ),
                 None => {
                     result.unused_options.push(index);
-                    Diagnostic::whole(unused_fault_warning(fault))
+                    Diagnostic::without_line(unused_fault_warning(fault))
                 }
             });
         }

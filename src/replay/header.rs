@@ -58,14 +58,14 @@ pub fn header(session: &SessionOptions, cluster: &mut Options, is_new: bool) -> 
     }
     match (&cluster_file, description) {
         (_, Some((file, table))) => text += &cluster_lines(table, own::directory(file)),
-        (Some(file), None) => text += &not_embedded(file, "--cluster"),
+        (Some(file), None) => text += &unembedded_file_comment(file, "--cluster"),
         (None, None) => {}
     }
     let mut faults: Vec<_> = session.fault.iter().filter_map(|line| fault(line)).collect();
     if let Some(file) = session.faults.as_deref().filter(|file| file.exists()) {
         match faults_in(file) {
             Some(more) => faults.extend(more),
-            None => text += &not_embedded(file, "--faults"),
+            None => text += &unembedded_file_comment(file, "--faults"),
         }
     }
     text.extend(faults.iter().map(|fault| setting("fault", fault)));
@@ -174,7 +174,7 @@ fn read_regular(file: &Path) -> Option<Zeroizing<String>> {
 
 /// Returns a header comment telling the user to pass `option` again at replay time, for a `file`
 /// that can't be copied into the recording. Also warns if it exists but isn't a regular file.
-fn not_embedded(file: &Path, option: &str) -> String {
+fn unembedded_file_comment(file: &Path, option: &str) -> String {
     if file.exists() && !file.is_file() {
         warn_of_replay(&format_args!("{option} isn't a regular file; replay with the same option"));
     }

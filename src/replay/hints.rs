@@ -1,7 +1,7 @@
 //! Suggests likely causes of a failed replay, such as a missing setting or a pasted character.
 
 use super::Diagnostic;
-use super::compare::{Hunk, compare_step, differ};
+use super::compare::{Hunk, compare_step, has_differences};
 use super::input::{self, RecordedLogin};
 use super::match_mode::MatchMode;
 use super::mgmt_input;
@@ -26,8 +26,9 @@ use kmu_hsm::user::UserType;
 /// the first few.
 const MAX_EXAMINED_FAILURES: usize = 5;
 
-/// Differences to try ignoring, in case the recording comes from another cluster. `foreign_items`
-/// suggests the first entry that makes the output match, as a `# free:` setting.
+/// Differences to try ignoring, in case the recording comes from another cluster.
+/// `suggest_free_setting` suggests the first entry that makes the output match, as a `# free:`
+/// setting.
 const FOREIGN_ITEMS: [&str; 5] =
     ["node-order", "node-count", "layout", "layout, node-order", "layout, node-order, node-count"];
 
@@ -38,7 +39,7 @@ type Failure<'a> = (&'a ReplayStep, &'a StepResult);
 
 /// Returns hints for a failed replay. A hint may span several lines.
 pub fn hints(recording: &Recording, plan: &Plan, ran: &RunResult) -> Vec<String> {
-    let failures = plan.steps.iter().zip(&ran.steps).filter(|(_, it)| differ(&it.hunks));
+    let failures = plan.steps.iter().zip(&ran.steps).filter(|(_, it)| has_differences(&it.hunks));
     let failures: Vec<Failure<'_>> = failures.take(MAX_EXAMINED_FAILURES).collect();
     let first =
         |hint: &dyn Fn(Failure<'_>) -> Option<String>| failures.iter().copied().find_map(hint);
@@ -48,7 +49,7 @@ pub fn hints(recording: &Recording, plan: &Plan, ran: &RunResult) -> Vec<String>
         misplaced_line(recording, ran).map(|problem| problem.to_string()),
         first(&|failure| pasted_character(failure, recording)),
         first(&missing_file),
-        first(&other_servers).or_else(|| first(&foreign_items)),
+        first(&other_servers).or_else(|| first(&suggest_free_setting)),
     ];
     login.into_iter().chain(others.into_iter().flatten()).collect()
 }
@@ -64,7 +65,7 @@ pub fn misplaced_line(recording: &Recording, ran: &RunResult) -> Option<Diagnost
         }
         let line = &recording.lines()[index];
         let bare_command = || is_command_without_prompt(line).then_some(Lookalike::Command);
-        let (kind, start) = match Lookalike::of(line).or_else(bare_command)? {
+        let (kind, start) = match Lookalike::detect(line).or_else(bare_command)? {
             Lookalike::SettingOrComment => ("a setting or comment", "\"# \""),
             Lookalike::Inspection => ("a $ line", "\"$ \""),
             Lookalike::Command => ("a command", "the tool's exact prompt"),
@@ -114,7 +115,8 @@ pub fn with_cause(mut diagnostic: Diagnostic, recording: &Recording) -> Diagnost
 
 /// Whether a line would start with a prompt if not for a pasted character such as a no-break space.
 fn has_damaged_prompt(line: &str) -> bool {
-    prompt::after_any(line).is_none() && prompt::after_any(&typography::as_typed(line)).is_some()
+    prompt::strip_any_prompt(line).is_none()
+        && prompt::strip_any_prompt(&typography::as_typed(line)).is_some()
 }
 
 fn describe_line(line: &str, number: usize) -> Option<String> {
@@ -129,7 +131,7 @@ fn pasted_character((step, result): Failure<'_>, recording: &Recording) -> Optio
 
 fn missing_file((step, result): Failure<'_>) -> Option<String> {
     let mut added = result.hunks.iter().flat_map(Hunk::added);
-    added.any(|line| OutputFormat::names_unreadable_file(line)).then(|| {
+    added.any(|line| OutputFormat::is_unreadable_file_error(line)).then(|| {
         format!(
             "line {} reads a file that doesn't exist. If an earlier command creates the file, fix \
              that command. Otherwise, put the file next to the recording and list it in a \
@@ -232,11 +234,11 @@ fn servers_in(lines: &[String]) -> Vec<String> {
 
 /// Returns a hint if the output differs only in node order, node count or whitespace, as it may on
 /// another cluster. The hint gives the `# free:` setting that ignores those differences.
-fn foreign_items((step, result): Failure<'_>) -> Option<String> {
+fn suggest_free_setting((step, result): Failure<'_>) -> Option<String> {
     let passes = |items: &&str| {
         let mut modes = step.modes.clone();
         modes.set(items, MatchMode::Free).is_ok()
-            && !differ(&compare_step(step, &result.printed, &modes, &mut Roles::default()))
+            && !has_differences(&compare_step(step, &result.printed, &modes, &mut Roles::default()))
     };
     // `passes` compares this step alone, without the handles and other values from earlier
     // commands. If it passes with nothing ignored (`""`), a `# free:` setting isn't the fix.

@@ -88,14 +88,14 @@ pub fn word(text: &str) -> Word {
 /// Converts a recorded command line to input for this run, translating its handles and replacing
 /// `********` with a password. If `step` shows that the recorded login failed, a wrong password is
 /// used to reproduce the failure.
-pub fn typed(
+pub fn command_input(
     line: &str,
     step: Option<&ReplayStep>,
     users: &[InitialUser],
     roles: &mut Roles,
 ) -> Result<CommandInput, String> {
     // Leave it to the shell to report a line that isn't a command.
-    let Some(parsed) = Parsed::of(line) else { return Ok(CommandInput::unchanged(line)) };
+    let Some(parsed) = Parsed::parse(line) else { return Ok(CommandInput::unchanged(line)) };
     let mut words = parsed.words.clone();
     let mut masked = None;
     for (at, declaration) in parsed.values() {
@@ -125,13 +125,13 @@ pub fn typed(
 
 /// Returns the key handles in a command's arguments.
 pub fn handles(line: &str) -> Vec<String> {
-    let Some(parsed) = Parsed::of(line) else { return Vec::new() };
+    let Some(parsed) = Parsed::parse(line) else { return Vec::new() };
     parsed.values().filter_map(|(at, _)| parsed.handle_at(at)).collect()
 }
 
 /// Parses a login command. Returns `None` unless the login succeeded in the recording.
 pub fn login(line: &str, step: &ReplayStep) -> Option<RecordedLogin> {
-    let parsed = Parsed::of(line).filter(|it| it.is_login() && step.expects(SUCCEEDED))?;
+    let parsed = Parsed::parse(line).filter(|it| it.is_login() && step.expects(SUCCEEDED))?;
     Some(RecordedLogin {
         user_type: parsed.value(|flag| flag.name == "-u")?.to_string(),
         name: parsed.user_name()?.to_string(),
@@ -144,7 +144,7 @@ pub fn login(line: &str, step: &ReplayStep) -> Option<RecordedLogin> {
 pub fn derives_key_from_mask(line: &str) -> bool {
     let is_derivation =
         |parsed: Parsed| !parsed.is_login() && parsed.value(|it| it.secret).is_some();
-    line.contains(SHORT_MASK) && Parsed::of(line).is_some_and(is_derivation)
+    line.contains(SHORT_MASK) && Parsed::parse(line).is_some_and(is_derivation)
 }
 
 /// Extracts what the user typed at a command's "0 or 1" prompts from its expected output. The
@@ -180,7 +180,7 @@ struct Parsed {
 }
 
 impl Parsed {
-    fn of(line: &str) -> Option<Self> {
+    fn parse(line: &str) -> Option<Self> {
         let words = words::split(line).ok()?;
         Some(Self { command: commands::find(words.first()?)?, words })
     }
@@ -285,7 +285,7 @@ mod tests {
     fn line(line: &str, expected: &str, roles: &mut Roles) -> Result<String, String> {
         let mut step = ReplayStep::new(1, StepAction::Begin, MatchModes::default());
         step.expected.push((1, expected.to_owned()));
-        typed(line, Some(&step), &Settings::default().users, roles)
+        command_input(line, Some(&step), &Settings::default().users, roles)
             .map(|typed| typed.line.to_string())
     }
 

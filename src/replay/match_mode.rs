@@ -60,7 +60,7 @@ impl MatchModes {
         Self([Exact; ITEMS.len()])
     }
 
-    pub fn of(&self, item: Item) -> MatchMode {
+    pub fn mode_for(&self, item: Item) -> MatchMode {
         ITEMS.iter().zip(self.0).find(|((known, ..), _)| *known == item).map_or(Exact, |(_, it)| it)
     }
 
@@ -75,8 +75,8 @@ impl MatchModes {
     }
 
     /// Returns true if `item` has the `Free` mode, so that a replay ignores differences in it.
-    pub fn frees(&self, item: Item) -> bool {
-        self.of(item) == Free
+    pub fn is_free(&self, item: Item) -> bool {
+        self.mode_for(item) == Free
     }
 
     /// Sets the comparison mode for each name in `list`, such as `handles, layout`. The name `all`
@@ -110,8 +110,8 @@ mod tests {
     fn setting_a_match_mode_affects_named_items_and_rejects_invalid_ones() {
         let mut modes = MatchModes::default();
         modes.set("handles, node-order layout", Free).unwrap();
-        assert!(modes.frees(Item::Handles) && modes.frees(Item::Layout));
-        assert_eq!(modes.of(Item::NodeCount), Exact);
+        assert!(modes.is_free(Item::Handles) && modes.is_free(Item::Layout));
+        assert_eq!(modes.mode_for(Item::NodeCount), Exact);
         modes.set("all", Exact).unwrap();
         assert_eq!(modes, MatchModes::exact());
         for (list, mode) in [("all", Free), ("layout", ByRole), ("handle", Exact)] {

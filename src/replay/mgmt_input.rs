@@ -42,7 +42,7 @@ impl Passwords {
     }
 
     /// Converts a recorded line to input for this run.
-    pub fn typed(
+    pub fn command_input(
         &mut self,
         line: &str,
         step: &ReplayStep,
@@ -66,7 +66,7 @@ impl Passwords {
         } else if step.shows_refused_login() && !step.expects(SUCCEEDED) {
             word(WRONG_PASSWORD)
         } else {
-            self.of(&name)
+            self.password_for(&name)
         };
         let masked = Some(index + 1).filter(|at| words.get(*at).is_some_and(|it| **it == MASK));
         let prompted = prompted(step, &password);
@@ -78,7 +78,7 @@ impl Passwords {
         self.changed.extend(self.changing.take().filter(|_| printed.contains(SUCCEEDED)));
     }
 
-    fn of(&self, name: &str) -> Word {
+    fn password_for(&self, name: &str) -> Word {
         let first = self.users.iter().find(|user| user.name.to_lowercase() == name);
         let first = first.filter(|_| !self.changed.iter().any(|changed| changed == name));
         first.map_or_else(|| word(MASK), |user| user.password.clone())

@@ -109,10 +109,10 @@ impl Diagnostic {
     }
 
     fn system(error: io::Error) -> Self {
-        Self::whole(error.to_string())
+        Self::without_line(error.to_string())
     }
 
-    fn whole(reason: impl Into<String>) -> Self {
+    fn without_line(reason: impl Into<String>) -> Self {
         Self { line: None, reason: reason.into() }
     }
 }
@@ -200,7 +200,7 @@ fn replay_one(
     if !plan.steps.iter().any(is_command) {
         report
             .warnings
-            .push(Diagnostic::whole("the recording has no commands, so it tests nothing"));
+            .push(Diagnostic::without_line("the recording has no commands, so it tests nothing"));
     }
     // Paths on the command line are relative to the directory where kmu was started.
     let mut session = session.clone();
@@ -211,12 +211,13 @@ fn replay_one(
     let context =
         run::RunContext { start_dir, files: &files, session, allow_shell: options.allow_shell };
     let ran = run::run(&plan, &context).map_err(explained)?;
-    report.warnings.extend(ran.warnings.iter().map(Diagnostic::whole));
+    report.warnings.extend(ran.warnings.iter().map(Diagnostic::without_line));
     report.add_faults(&ran.faults);
     if let Some(file) = context.session.faults.as_ref().filter(|file| !file.exists()) {
-        report
-            .warnings
-            .push(Diagnostic::whole(format!("the faults file {} does not exist", file.display())));
+        report.warnings.push(Diagnostic::without_line(format!(
+            "the faults file {} does not exist",
+            file.display()
+        )));
     }
     if options.verbose {
         report.session = ran.transcript(&plan);

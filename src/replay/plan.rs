@@ -66,7 +66,7 @@ impl Plan {
 
 pub fn read(recording: &Recording) -> Result<Plan, Diagnostic> {
     let lines = recording.lines();
-    let mgmt_util = lines.iter().find_map(|line| wording::of_prompt(line));
+    let mgmt_util = lines.iter().find_map(|line| wording::from_prompt(line));
     let (settings, steps, warnings) = Default::default();
     let mut plan = Plan { settings, steps, mgmt_util, warnings };
     let mut step = ReplayStep::new(0, StepAction::Begin, MatchModes::default());

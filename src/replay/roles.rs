@@ -10,14 +10,14 @@ use crate::tools::key_mgmt_util::output::Item;
 pub struct Roles {
     run: HashMap<(Item, String), String>,
     recorded: HashMap<(Item, String), String>,
-    /// The values that appear in the recording's expected output. `name` avoids reusing them for
-    /// something else.
+    /// The values that appear in the recording's expected output. `recorded_or_assign` avoids
+    /// reusing them for something else.
     reserved: HashSet<(Item, String)>,
 }
 
 impl Roles {
-    /// Notes that a value appears in the recording, so that [`Roles::name`] doesn't give the same
-    /// number to something else. This works only for numeric values.
+    /// Notes that a value appears in the recording, so that [`Roles::recorded_or_assign`] doesn't
+    /// give the same number to something else. This works only for numeric values.
     pub fn reserve(&mut self, item: Item, recorded: String) {
         self.reserved.insert((item, recorded));
     }
@@ -76,7 +76,7 @@ impl Roles {
     /// Returns the value that stands for `run` in the recording, choosing one if there is none yet.
     /// The choice is `run` itself, or an unused number if `run` means something else in the
     /// recording. Only numeric kinds of values, such as handles, can be renumbered.
-    pub fn name(&mut self, item: Item, run: &str) -> String {
+    pub fn recorded_or_assign(&mut self, item: Item, run: &str) -> String {
         if let Some(recorded) = self.recorded(item, run) {
             return recorded.to_owned();
         }
@@ -123,13 +123,13 @@ mod tests {
     fn new_handle_is_renumbered_only_if_the_recording_already_uses_its_number() {
         let mut roles = Roles::default();
         roles.bind(HANDLES, "7", "6");
-        assert_eq!(roles.name(HANDLES, "6"), "7");
-        assert_eq!(roles.name(HANDLES, "7"), "8");
-        assert_eq!(roles.name(HANDLES, "9"), "9");
+        assert_eq!(roles.recorded_or_assign(HANDLES, "6"), "7");
+        assert_eq!(roles.recorded_or_assign(HANDLES, "7"), "8");
+        assert_eq!(roles.recorded_or_assign(HANDLES, "9"), "9");
         assert_eq!(roles.run(HANDLES, "8"), Some("7"));
         roles.reserve(HANDLES, String::from("20"));
-        assert_eq!(roles.name(HANDLES, "20"), "21");
-        assert_eq!(roles.name(HANDLES, "30"), "30");
+        assert_eq!(roles.recorded_or_assign(HANDLES, "20"), "21");
+        assert_eq!(roles.recorded_or_assign(HANDLES, "30"), "30");
         assert!(roles.bind(HANDLES, "20", "31"));
     }
 }

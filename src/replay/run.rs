@@ -4,9 +4,9 @@ use std::path::Path;
 use std::rc::Rc;
 
 use super::Diagnostic;
-use super::compare::{Hunk, compare_step, differ};
+use super::compare::{Hunk, compare_step, has_differences};
 use super::confined::{Confined, Confinement};
-use super::faults::FaultUse;
+use super::faults::UntriggeredFaults;
 use super::input::{self, CommandInput};
 use super::match_mode::MatchMode;
 use super::mgmt_input::{self, Passwords};
@@ -14,7 +14,7 @@ use super::plan::Plan;
 use super::prepared_keys::{Guesses, PreparedKeys};
 use super::roles::Roles;
 use super::scratch_dir::ScratchDir;
-use super::setup::{self, Setup, not_started};
+use super::setup::{self, Setup, cluster_start_error};
 use super::step::{ReplayStep, StepAction};
 use super::system_error;
 use super::tokenize::{handles_in, tokenize};
@@ -55,7 +55,7 @@ pub struct RunResult {
     pub users: Vec<InitialUser>,
     /// Warnings about the command-line options that had no effect.
     pub warnings: Vec<String>,
-    pub faults: FaultUse,
+    pub faults: UntriggeredFaults,
     guesses: Guesses,
 }
 
@@ -98,7 +98,9 @@ fn run_once(
     guesses: Guesses,
 ) -> Result<RunResult, Diagnostic> {
     let directory = ScratchDir::enter(context.start_dir).map_err(|error| {
-        Diagnostic::whole(format!("can't create a temporary directory (set TMPDIR): {error}"))
+        Diagnostic::without_line(format!(
+            "can't create a temporary directory (set TMPDIR): {error}"
+        ))
     })?;
     let setup = setup::start(plan, context.session.clone(), &directory, context.files)?;
     let (cluster, warnings) = (setup.opened.cluster.clone(), setup.warnings.clone());
@@ -123,7 +125,7 @@ fn run_once(
             }
         };
         result.hunks = compare_step(step, &result.printed, &step.modes, &mut run.roles);
-        if differ(&result.hunks) {
+        if has_differences(&result.hunks) {
             system_error::check(Some(step.line.max(1)))?;
         }
         if !run.prepared.is_empty() {
@@ -131,7 +133,7 @@ fn run_once(
         }
         steps.push(result);
     }
-    let faults = faults.use_in(&cluster);
+    let faults = faults.untriggered_in(&cluster);
     Ok(RunResult { steps, users: run.users, warnings, faults, guesses: run.prepared.guesses })
 }
 
@@ -153,7 +155,7 @@ impl RunResult {
 
     /// The index of the first mismatched step, or the number of steps if all of them match.
     pub fn first_difference(&self) -> usize {
-        self.steps.iter().take_while(|step| !differ(&step.hunks)).count()
+        self.steps.iter().take_while(|step| !has_differences(&step.hunks)).count()
     }
 
     fn next_guesses(&self, plan: &Plan) -> Option<Guesses> {
@@ -187,9 +189,9 @@ struct Run {
 impl Run {
     fn new(plan: &Plan, Setup { opened, output, servers, .. }: Setup) -> Result<Self, Diagnostic> {
         let (cluster, settings) = (opened.cluster, opened.settings);
-        let session = cluster.session().map_err(|error| not_started(&error))?;
+        let session = cluster.session().map_err(|error| cluster_start_error(&error))?;
         let memory = MemoryIo::default();
-        let presentation = shell::Presentation::of_replay();
+        let presentation = shell::Presentation::for_replay();
         let options = shell::ShellOptions { presentation, ..shell::ShellOptions::default() };
         let confinement = Rc::new(Confinement::default());
         let tool = Confined {
@@ -205,10 +207,10 @@ impl Run {
             || plan.values_of("before").any(|it| it.1.starts_with(MGMT_UTIL))
         {
             let wording = plan.mgmt_util.unwrap_or(Wording::Aws);
-            let wording = wording.of(settings.firmware, settings.vendor);
+            let wording = wording.for_cluster(settings.firmware, settings.vendor);
             let servers = Servers::connect_to(&cluster, wording, servers, None);
             let tool = Confined {
-                tool: CloudhsmMgmtUtil::new(servers.map_err(|error| not_started(&error))?),
+                tool: CloudhsmMgmtUtil::new(servers.map_err(|error| cluster_start_error(&error))?),
                 check: mgmt_input::check_paths,
                 confinement: Rc::clone(&confinement),
             };
@@ -242,7 +244,7 @@ impl Run {
     fn prepare(&mut self, plan: &Plan) -> Result<(), Diagnostic> {
         let mut created = Vec::new();
         for (line, command) in plan.values_of("before") {
-            let printed = self.before(line, command)?;
+            let printed = self.run_before_command(line, command)?;
             created.extend(handles_in(&printed.lines().map(str::to_owned).collect::<Vec<_>>()));
         }
         if self.mgmt_passwords.is_some() {
@@ -258,7 +260,7 @@ impl Run {
                 mentioned.extend(self.handles_used_by(line));
             }
         }
-        let is_exact = |step: &ReplayStep| step.modes.of(Item::Handles) == MatchMode::Exact;
+        let is_exact = |step: &ReplayStep| step.modes.mode_for(Item::Handles) == MatchMode::Exact;
         let is_exact = plan.steps.iter().any(is_exact);
         // Remove duplicates, because several commands can print the same handle.
         created.sort_by_key(|handle| handle.parse::<u64>().ok());
@@ -274,14 +276,14 @@ impl Run {
     }
 
     /// Runs a `# before:` command, which must succeed, and returns its output.
-    fn before(&mut self, line: usize, command: &str) -> Result<String, Diagnostic> {
+    fn run_before_command(&mut self, line: usize, command: &str) -> Result<String, Diagnostic> {
         let (printed, outcome) = if let Some(command) = command.strip_prefix(MGMT_UTIL) {
             self.swap_shells();
             let ran = self.run(line, &CommandInput::unchanged(command), "y\n");
             self.swap_shells();
             ran?
         } else {
-            let typed = input::typed(command, None, &self.users, &mut self.roles)
+            let typed = input::command_input(command, None, &self.users, &mut self.roles)
                 .map_err(|reason| Diagnostic::at(line, reason))?;
             self.run(line, &typed, "")?
         };
@@ -347,9 +349,11 @@ impl Run {
         }
         let roles = &mut self.roles;
         let (typed, answers) = match &mut self.mgmt_passwords {
-            Some(passwords) => (passwords.typed(line, step, roles), mgmt_input::answers(step)),
+            Some(passwords) => {
+                (passwords.command_input(line, step, roles), mgmt_input::answers(step))
+            }
             None => (
-                input::typed(line, Some(step), &self.users, roles),
+                input::command_input(line, Some(step), &self.users, roles),
                 input::answers(step, self.output),
             ),
         };

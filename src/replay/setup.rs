@@ -91,8 +91,8 @@ pub fn start(
         options.cluster_file = Some(file.path().to_owned());
     }
     let opened = open(options).map_err(|error| match error {
-        Error::Invalid(reason) => Diagnostic::whole(reason),
-        error => not_started(&error),
+        Error::Invalid(reason) => Diagnostic::without_line(reason),
+        error => cluster_start_error(&error),
     })?;
     let output =
         OutputFormat::new(opened.settings.firmware, opened.settings.vendor, session.indent)
@@ -101,8 +101,8 @@ pub fn start(
     Ok(Setup { opened, output, warnings, faults, servers })
 }
 
-pub fn not_started(error: &dyn std::error::Error) -> Diagnostic {
-    Diagnostic::whole(format!("can't start the recording's cluster: {error}"))
+pub fn cluster_start_error(error: &dyn std::error::Error) -> Diagnostic {
+    Diagnostic::without_line(format!("can't start the recording's cluster: {error}"))
 }
 
 /// Writes the `# cluster:` lines, which start at `line`, to a temporary file and validates it.

@@ -51,7 +51,7 @@ pub fn tokenize(lines: &[String], modes: &MatchModes) -> Vec<Segment> {
     let mut at = 0;
     while let Some(line) = lines.get(at) {
         let trimmed = line.trim();
-        if trimmed.is_empty() && modes.frees(Item::Layout) {
+        if trimmed.is_empty() && modes.is_free(Item::Layout) {
             at += 1;
             continue;
         }
@@ -105,7 +105,7 @@ fn key_rows(lines: &[String], modes: &MatchModes) -> Vec<Segment> {
         segment
     };
     let rows = lines.iter().enumerate();
-    let rows = rows.filter(|(_, line)| !(line.trim().is_empty() && modes.frees(Item::Layout)));
+    let rows = rows.filter(|(_, line)| !(line.trim().is_empty() && modes.is_free(Item::Layout)));
     let mut segments: Vec<_> = rows.map(row).collect();
     for rows in segments.split_mut(|segment| segment.values.is_empty()) {
         rows.sort_by(|one, other| one.skeleton.cmp(&other.skeleton));
@@ -126,12 +126,12 @@ fn rows_after(before: &str, next: &[String], modes: &MatchModes) -> Option<(Item
         "OBJ_ATTR_KCV" | "Key Hash:" => (Item::CheckValues, rows(is_hexadecimal).min(1)),
         // The client prints a modulus on one line, but the examples in the user guide wrap it. With
         // `# free: layout`, accept several lines so that both forms match.
-        "OBJ_ATTR_MODULUS" if modes.frees(Item::Layout) => (Item::Moduli, rows(is_hexadecimal)),
+        "OBJ_ATTR_MODULUS" if modes.is_free(Item::Layout) => (Item::Moduli, rows(is_hexadecimal)),
         "OBJ_ATTR_MODULUS" => (Item::Moduli, rows(is_hexadecimal).min(1)),
         _ if before.starts_with("-----BEGIN ") => (Item::Data, rows(is_base64)),
         _ => return None,
     };
-    (length > 0 && modes.of(item) != MatchMode::Exact).then_some((item, length))
+    (length > 0 && modes.mode_for(item) != MatchMode::Exact).then_some((item, length))
 }
 
 /// Whether `row`, the line after `OBJ_ATTR_VALUE_LEN`, looks like the length of an encoded RSA or
@@ -164,14 +164,14 @@ fn multiline_segment(
     item: Item,
     modes: &MatchModes,
 ) -> Segment {
-    let separator = if modes.frees(Item::Layout) { "" } else { "\n" };
+    let separator = if modes.is_free(Item::Layout) { "" } else { "\n" };
     let text = rows.iter().map(|row| row.trim()).collect::<Vec<_>>().join(separator);
     // Indentation must match, except with `# free: layout`.
     let indent = rows.first().map_or(0, |row| row.len() - row.trim_start().len());
-    let indent = if modes.frees(Item::Layout) { "" } else { &" ".repeat(indent) };
+    let indent = if modes.is_free(Item::Layout) { "" } else { &" ".repeat(indent) };
     let skeleton = format!("{indent}{}", placeholder(item));
     let mut segment = Segment { skeleton, values: Vec::new(), lines: range.clone().collect() };
-    if modes.of(item) == MatchMode::ByRole {
+    if modes.mode_for(item) == MatchMode::ByRole {
         let row = rows.first().filter(|_| range.len() == 1);
         let span = row.map(|row| row.len() - row.trim_start().len()..row.trim_end().len());
         segment.values.push(VaryingValue { item, text, span, strict: true });
@@ -189,7 +189,7 @@ fn line_segment(
     let mut values = Vec::new();
     let mut end = 0;
     for (item, span) in spans {
-        let mode = modes.of(item);
+        let mode = modes.mode_for(item);
         if mode == MatchMode::Exact {
             continue;
         }
@@ -205,7 +205,7 @@ fn line_segment(
         }
     }
     skeleton.push_str(&line[end..]);
-    match modes.of(Item::Layout) {
+    match modes.mode_for(Item::Layout) {
         MatchMode::Free => skeleton = skeleton.split_whitespace().collect::<Vec<_>>().join(" "),
         MatchMode::Trimmed => skeleton.truncate(skeleton.trim_end_matches([' ', '\t']).len()),
         MatchMode::Exact | MatchMode::ByRole => {}
@@ -292,7 +292,7 @@ fn normalize_node_lines(
     nodes: &[Option<u64>],
     modes: &MatchModes,
 ) -> Vec<Segment> {
-    let (any_order, any_count) = (modes.frees(Item::NodeOrder), modes.frees(Item::NodeCount));
+    let (any_order, any_count) = (modes.is_free(Item::NodeOrder), modes.is_free(Item::NodeCount));
     if !any_order && !any_count {
         return segments;
     }

@@ -80,7 +80,7 @@ impl ShellConsole {
             lines_read: 0,
             is_prompt_line_open: false,
             line: CurrentLine::default(),
-            counter: LineCounter::begin(presentation.remarks),
+            counter: LineCounter::begin(presentation.verbosity),
             interrupts,
             write_error,
             memory,
@@ -166,8 +166,8 @@ impl ShellConsole {
         // On a terminal, the line reader prints the prompt's last line and echoes the input.
         let last_line = prompt.rfind('\n').map_or(0, |end| end + 1);
         let printed = if self.is_terminal() { last_line } else { prompt.len() };
-        self.print_frame(&prompt[..printed]);
-        self.check()?;
+        self.print_unrecorded(&prompt[..printed]);
+        self.take_write_error()?;
         let LineSource::Terminal(terminal) = &mut self.source else {
             self.is_prompt_line_open = self.presentation.echo == Echo::Off;
             let masked = |line: &str| {
@@ -182,7 +182,7 @@ impl ShellConsole {
             terminal.read_command(&prompt[last_line..], tool.completer(), &self.interrupts)?;
         let Line::Text(text) = line else {
             // Ctrl-D isn't echoed, so print a newline to keep later output off the prompt's line.
-            self.print_frame(if line == Line::End { "\n" } else { "" });
+            self.print_unrecorded(if line == Line::End { "\n" } else { "" });
             return Ok(line);
         };
         let text = without_prompt(text, tool);
@@ -199,7 +199,7 @@ impl ShellConsole {
 
     /// Prints text that surrounds a command's output, such as a prompt or an echoed command line.
     /// The text isn't passed to the recorder, and isn't printed in JSON mode.
-    pub fn print_frame(&mut self, text: &str) {
+    pub fn print_unrecorded(&mut self, text: &str) {
         if !self.presentation.is_json() {
             self.write(text);
         }
@@ -230,7 +230,7 @@ impl ShellConsole {
     }
 
     /// Returns and clears the first write error, if any.
-    pub fn check(&mut self) -> io::Result<()> {
+    pub fn take_write_error(&mut self) -> io::Result<()> {
         self.write_error.take().map_or(Ok(()), Err)
     }
 
@@ -239,7 +239,7 @@ impl ShellConsole {
     fn print_to_prompt<'q>(&mut self, question: &'q str) -> &'q str {
         let line_start = question.rfind('\n').map_or(0, |end| end + 1);
         let printed = if self.is_terminal() { line_start } else { question.len() };
-        self.print_frame(&question[..printed]);
+        self.print_unrecorded(&question[..printed]);
         self.record_output(question);
         &question[printed..]
     }
@@ -260,11 +260,13 @@ impl ShellConsole {
         self.lines_read += 1;
         match (self.presentation.echo, &line) {
             (Echo::Off, _) | (Echo::Verbatim, Line::Interrupted | Line::End) => {}
-            (Echo::Verbatim, Line::Text(text)) => self.print_frame(&format!("{}\n", text.as_str())),
-            (Echo::Masked, Line::Text(text)) => {
-                self.print_frame(&(escape_controls(&masked(text)) + "\n"))
+            (Echo::Verbatim, Line::Text(text)) => {
+                self.print_unrecorded(&format!("{}\n", text.as_str()))
             }
-            _ => self.print_frame("\n"),
+            (Echo::Masked, Line::Text(text)) => {
+                self.print_unrecorded(&(escape_controls(&masked(text)) + "\n"))
+            }
+            _ => self.print_unrecorded("\n"),
         }
         Ok(line)
     }
@@ -298,7 +300,7 @@ impl Console for ShellConsole {
         self.presentation
     }
 
-    /// Output is dropped after a write error, which [`ShellConsole::check`] reports.
+    /// Output is dropped after a write error, which [`ShellConsole::take_write_error`] reports.
     fn print(&mut self, text: &str) {
         self.record_output(text);
         self.write(text);
@@ -317,7 +319,7 @@ impl Console for ShellConsole {
 
     fn end_prompt_line(&mut self) {
         if self.is_prompt_line_open {
-            self.print_frame("\n");
+            self.print_unrecorded("\n");
         }
     }
 
@@ -431,10 +433,10 @@ fn masked_comment(line: &str, tool: &dyn Tool) -> Option<String> {
 /// but not saved to the history file.
 fn remember(terminal: &mut Terminal, command: &str, tool: &dyn Tool) {
     let secrecy = |words: &[Word]| tool.secrecy(words);
-    if let Some(kept) = secrets::kept(command, secrecy) {
+    if let Some(kept) = secrets::for_history(command, secrecy) {
         terminal.remember(&kept, true);
     } else if let Some(kept) =
-        secrets::mistyped(command, |name| tool.nearest_command(name), secrecy)
+        secrets::mistyped_for_history(command, |name| tool.nearest_command(name), secrecy)
     {
         terminal.remember(&kept, false);
     }

@@ -132,7 +132,7 @@ impl Shell {
         options: ShellOptions,
         history: Option<&Path>,
     ) -> io::Result<Self> {
-        let Presentation { input, screen, remarks, .. } = options.presentation;
+        let Presentation { input, screen, verbosity, .. } = options.presentation;
         let source = match input {
             Input::Script => LineSource::piped(standard_input::open()),
             Input::Keyboard => LineSource::piped(standard_input::open_for_prompt()?),
@@ -147,7 +147,7 @@ impl Shell {
             LineSource::Terminal(_) => (Box::new(io::stdout()), Interrupts::caught()?),
             LineSource::Piped(_) => (Box::new(StandardOutput), Interrupts::fatal()?),
         };
-        tool.report_progress(output::progress::hook(interrupts.clone(), remarks));
+        tool.report_progress(output::progress::hook(interrupts.clone(), verbosity));
         Ok(Self::with_source(tool, options, source, sink, interrupts))
     }
 
@@ -159,7 +159,7 @@ impl Shell {
     ) -> Self {
         tool.report_progress(output::progress::hook(
             memory.interrupts(),
-            options.presentation.remarks,
+            options.presentation.verbosity,
         ));
         let source = LineSource::piped(memory.clone());
         let sink = Box::new(memory.clone());
@@ -178,7 +178,7 @@ impl Shell {
 
     /// Sets the command that already ran before the first prompt, such as an automatic login.
     /// `begin` adds it to the recording without printing its output.
-    pub fn after(self, silent_command: Option<SilentCommand>) -> Self {
+    pub fn with_silent_command(self, silent_command: Option<SilentCommand>) -> Self {
         Self { silent_command, ..self }
     }
 
@@ -214,7 +214,7 @@ impl Shell {
             self.console.record_end(Outcome::Ran(ReturnCode::SUCCESS))?;
             self.console.recorder().into_iter().for_each(Recorder::note_automatic_commands);
         }
-        self.console.check()
+        self.console.take_write_error()
     }
 
     /// Reads and runs lines until `exit` or the end of the input. In strict mode, piped input stops
@@ -245,7 +245,7 @@ impl Shell {
             }
         }
         self.console.finish_recording(&*self.tool, true)?;
-        self.ended(failed)
+        self.finish(failed)
     }
 
     /// Runs a line. Returns `None` at the end of the input. An empty line succeeds without output.
@@ -273,7 +273,7 @@ impl Shell {
         self.console.note_error(&reason);
         self.tool.refuse(&reason, &mut self.console);
         self.console.record_end(Outcome::Refused)?;
-        self.console.check().map(|()| Some(Outcome::Refused))
+        self.console.take_write_error().map(|()| Some(Outcome::Refused))
     }
 
     /// Whether `line` is a `#` comment to skip. Comments are a kmu extension that `--strict`
@@ -292,12 +292,12 @@ impl Shell {
         let outcome = self.tool.run(words, &mut self.console);
         self.console.record_end(outcome)?;
         self.console.interrupts().end_wait();
-        self.console.check().map(|()| outcome)
+        self.console.take_write_error().map(|()| outcome)
     }
 
     /// Finishes the session: syncs changes to disk and returns how it ended. `failed` is whether a
     /// command failed, which matters only with `--strict`.
-    fn ended(&mut self, failed: bool) -> io::Result<Ended> {
+    fn finish(&mut self, failed: bool) -> io::Result<Ended> {
         self.tool.sync()?;
         Ok(if self.options.strict && failed { Ended::CommandFailed } else { Ended::Normally })
     }
@@ -316,8 +316,8 @@ impl Shell {
     /// Prints the tool's message that echoes a script line or a `singlecmd` command. Unlike
     /// `print_notice`, this keeps it out of the session's recording, because it may contain a
     /// password.
-    fn print_frame(&mut self, notice: Notice<'_>) {
-        self.console.print_frame(&self.tool.notice(notice, self.options.presentation.format));
+    fn print_unrecorded_notice(&mut self, notice: Notice<'_>) {
+        self.console.print_unrecorded(&self.tool.notice(notice, self.options.presentation.format));
     }
 
     fn warn_of_stop(&self, outcome: Outcome) {

@@ -5,13 +5,13 @@ use super::tool::Tool;
 
 /// Strips the tool's prompt from the start of a line, if present.
 pub fn without_prompt(line: Word, tool: &dyn Tool) -> Word {
-    match typed(&line, tool) {
+    match strip_pasted_prompt(&line, tool) {
         Some(typed) => Word::new(typed.to_owned()),
         None => line,
     }
 }
 
-fn typed<'l>(line: &'l str, tool: &dyn Tool) -> Option<&'l str> {
+fn strip_pasted_prompt<'l>(line: &'l str, tool: &dyn Tool) -> Option<&'l str> {
     let line = line.trim_start_matches([' ', '\t']);
     let after_prompt = tool.after_prompt();
     if let Some(typed) = after_prompt(line) {

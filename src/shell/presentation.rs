@@ -20,7 +20,7 @@ pub struct Presentation {
     pub input: Input,
     pub echo: Echo,
     pub screen: Screen,
-    pub remarks: Remarks,
+    pub verbosity: Verbosity,
 }
 
 /// The format of standard output.
@@ -83,7 +83,7 @@ pub enum Screen {
 /// How much kmu prints on standard error. Each level includes the ones before it, and fatal errors
 /// are printed at every level.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Remarks {
+pub enum Verbosity {
     /// No progress, and no warnings from `Presentation::warn`. This protects programs that drive a
     /// real tool through a terminal, where standard error is mixed with the output that they parse.
     Silent,
@@ -124,7 +124,7 @@ pub(super) enum Stream {
 }
 
 impl Stream {
-    pub(super) fn of(stream: impl AsFd + IsTerminal) -> Self {
+    pub(super) fn detect(stream: impl AsFd + IsTerminal) -> Self {
         match fstat(&stream).map(|stat| FileType::from_raw_mode(stat.st_mode)) {
             Ok(FileType::Fifo | FileType::Socket) => Self::Pipe,
             _ if stream.is_terminal() => Self::Terminal,
@@ -136,11 +136,11 @@ impl Stream {
 impl Presentation {
     /// Chooses the input and output style from `preferences`, this process's standard streams, and
     /// its environment.
-    pub fn of_process(preferences: Preferences) -> Self {
+    pub fn for_process(preferences: Preferences) -> Self {
         let streams = Streams {
-            input: Stream::of(io::stdin()),
-            output: Stream::of(io::stdout()),
-            errors: Stream::of(io::stderr()),
+            input: Stream::detect(io::stdin()),
+            output: Stream::detect(io::stdout()),
+            errors: Stream::detect(io::stderr()),
             can_redraw: terminal::can_redraw(),
             is_color_wanted: color::is_wanted(),
         };
@@ -149,8 +149,8 @@ impl Presentation {
 
     /// Settings for a replay: input is echoed and warnings are off, so the output matches a
     /// recording.
-    pub fn of_replay() -> Self {
-        Self { echo: Echo::Verbatim, remarks: Remarks::Silent, ..Self::default() }
+    pub fn for_replay() -> Self {
+        Self { echo: Echo::Verbatim, verbosity: Verbosity::Silent, ..Self::default() }
     }
 
     fn resolve(Preferences { format, persona, echo, editing }: Preferences, to: Streams) -> Self {
@@ -173,17 +173,17 @@ impl Presentation {
             false if is_kmu && to.output == Terminal => Echo::Masked,
             false => Echo::Off,
         };
-        let remarks = match to.output {
-            _ if to.errors != Terminal => Remarks::Warnings,
-            _ if !is_kmu => Remarks::Silent,
-            _ if !to.can_redraw => Remarks::Warnings,
+        let verbosity = match to.output {
+            _ if to.errors != Terminal => Verbosity::Warnings,
+            _ if !is_kmu => Verbosity::Silent,
+            _ if !to.can_redraw => Verbosity::Warnings,
             // Show warnings but no spinner, because the program reading the pipe may write to the
             // same terminal and garble it.
-            Pipe => Remarks::Warnings,
-            File if input == Input::Script => Remarks::LineCount,
-            File | Terminal => Remarks::Spinner,
+            Pipe => Verbosity::Warnings,
+            File if input == Input::Script => Verbosity::LineCount,
+            File | Terminal => Verbosity::Spinner,
         };
-        Self { format, persona, input, echo, screen, remarks }
+        Self { format, persona, input, echo, screen, verbosity }
     }
 
     /// Adapts the presentation for `singlecmd` or a script file, where standard input supplies
@@ -222,7 +222,7 @@ impl Presentation {
 
     /// Whether a typed password is shown as asterisks. The real tools show nothing.
     pub(super) fn shows_password_length(self) -> bool {
-        self.remarks != Remarks::Silent
+        self.verbosity != Verbosity::Silent
     }
 
     /// Prints a kmu-specific warning, unless warnings are suppressed.
@@ -233,7 +233,7 @@ impl Presentation {
     /// Returns [`Presentation::warn`] as a function pointer, for code that doesn't depend on this
     /// type.
     pub fn warn_function(self) -> fn(&dyn Display) {
-        if self.remarks == Remarks::Silent { |_| {} } else { messages::warn }
+        if self.verbosity == Verbosity::Silent { |_| {} } else { messages::warn }
     }
 }
 
@@ -271,8 +271,8 @@ mod tests {
             let is_allowed = streams.errors == Stream::Terminal
                 && streams.output != Stream::Pipe
                 && it.persona == Persona::Kmu;
-            assert_eq!(it.remarks >= Remarks::Spinner, is_allowed, "{streams:?}");
-            assert!(it.remarks != Remarks::LineCount || streams.input != Stream::Terminal);
+            assert_eq!(it.verbosity >= Verbosity::Spinner, is_allowed, "{streams:?}");
+            assert!(it.verbosity != Verbosity::LineCount || streams.input != Stream::Terminal);
         }
     }
 
@@ -280,7 +280,7 @@ mod tests {
     fn warnings_are_suppressed_only_under_a_real_tool_name_with_stderr_on_a_tty() {
         for (streams, it) in all_presentations() {
             let is_silent = streams.errors == Stream::Terminal && it.persona == Persona::RealTool;
-            assert_eq!(it.remarks == Remarks::Silent, is_silent, "{streams:?}");
+            assert_eq!(it.verbosity == Verbosity::Silent, is_silent, "{streams:?}");
         }
     }
 }

@@ -20,7 +20,7 @@ impl Shell {
             Err(error) => {
                 self.print_notice(Notice::ScriptMissing(file));
                 self.console.warn(&format!("{}: {error}", file.display()));
-                self.console.check()?;
+                self.console.take_write_error()?;
                 return Ok(self.options.refused());
             }
         };
@@ -45,7 +45,7 @@ impl Shell {
                 break;
             }
         }
-        self.ended(failed)
+        self.finish(failed)
     }
 
     /// Runs one script line, which may be a comment, a `shell` line or a tool command.
@@ -55,13 +55,13 @@ impl Shell {
             return Ok(Outcome::Nothing);
         }
         if text.starts_with('#') || self.is_comment(&text) {
-            self.print_frame(Notice::ScriptComment(&text));
-            return self.console.check().map(|()| Outcome::Nothing);
+            self.print_unrecorded_notice(Notice::ScriptComment(&text));
+            return self.console.take_write_error().map(|()| Outcome::Nothing);
         }
-        if let Some(program) = words::after_shell(&text) {
+        if let Some(program) = words::strip_shell_keyword(&text) {
             return self.run_program(program);
         }
-        self.print_frame(Notice::ScriptLine(&text));
+        self.print_unrecorded_notice(Notice::ScriptLine(&text));
         Ok(self.run_line(Line::Text(text))?.unwrap_or(Outcome::Nothing))
     }
 
@@ -72,10 +72,10 @@ impl Shell {
         if !self.options.allow_shell {
             self.console.note_error("needs --allow-shell");
             self.print_notice(Notice::ShellRefused);
-            return self.console.check().map(|()| Outcome::Refused);
+            return self.console.take_write_error().map(|()| Outcome::Refused);
         }
-        self.console.print_frame(&format!("\n{program}\n"));
-        self.console.check()?;
+        self.console.print_unrecorded(&format!("\n{program}\n"));
+        self.console.take_write_error()?;
         let error = match Command::new("sh").arg("-c").arg(program).status() {
             Ok(status) if status.success() => return Ok(Outcome::Nothing),
             Ok(status) => status.to_string(),

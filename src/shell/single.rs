@@ -35,12 +35,12 @@ impl Shell {
             if login.is_empty() {
                 self.print_notice(Notice::NoCommand);
                 self.console.warn("singlecmd needs a command");
-                self.console.check()?;
+                self.console.take_write_error()?;
                 return Ok(self.options.refused());
             }
-            return self.ended(false);
+            return self.finish(false);
         }
-        self.print_frame(Notice::SingleCommand(command));
+        self.print_unrecorded_notice(Notice::SingleCommand(command));
         let outcome = self.run_words(command)?;
         if is_login_refused || outcome == Outcome::Refused {
             self.tool.sync()?;
@@ -54,7 +54,7 @@ impl Shell {
                 "kmu --login < SCRIPT",
             ));
         }
-        self.ended(self.console.line.has_failed(outcome))
+        self.finish(self.console.line.has_failed(outcome))
     }
 
     /// Records and runs a command that is already split into arguments.
@@ -72,7 +72,7 @@ fn may_have_script() -> bool {
 
     let input = io::stdin();
     let has_bytes = || rustix::io::ioctl_fionread(&input).is_ok_and(|count| count > 0);
-    match Stream::of(io::stdin()) {
+    match Stream::detect(io::stdin()) {
         Stream::Terminal => false,
         Stream::File => has_bytes(),
         Stream::Pipe => {

@@ -31,7 +31,7 @@ pub fn run_standalone(
         Presentation { format: Format::Text, echo: Echo::Off, ..presentation.without_prompt() };
     let mut console = ShellConsole::new(source, Box::new(StandardOutput), presentation, interrupts);
     command(&mut console);
-    console.check()
+    console.take_write_error()
 }
 
 /// Whether standard input and output are both terminals.

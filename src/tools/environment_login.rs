@@ -65,7 +65,7 @@ pub fn log_in_by_option(
             answer => answer.map_err(|_| advice()),
         }
     };
-    let result = match (password(presentation)?, documented.of(&name)) {
+    let result = match (password(presentation)?, documented.password_for(&name)) {
         (Some(password), _) => attempt(session, &name, &password),
         (None, None) => attempt(session, &name, &ask("the password is unknown")?),
         (None, Some(password)) => match attempt(session, &name, password) {

@@ -37,7 +37,7 @@ impl DocumentedPasswords {
 
     /// Returns the initial password of the user `name`, if it's one of the defaults in kmu's
     /// documentation. The name is matched case-insensitively.
-    pub fn of(&self, name: &str) -> Option<&str> {
+    pub fn password_for(&self, name: &str) -> Option<&str> {
         let (_, password) = self.0.iter().find(|(user, _)| user.eq_ignore_ascii_case(name))?;
         Some(password)
     }
@@ -49,8 +49,9 @@ impl LoginSyntax {
     pub fn example(&self, users: &[User], documented: &DocumentedPasswords) -> Option<String> {
         let Self { login_type, command, before_password, without_password, .. } = self;
         let mut eligible = users.iter().filter(|user| login_type.admits(user.user_type));
-        let known =
-            eligible.clone().find_map(|user| Some((&user.name, documented.of(&user.name)?)));
+        let known = eligible
+            .clone()
+            .find_map(|user| Some((&user.name, documented.password_for(&user.name)?)));
         Some(match known {
             Some((name, password)) => format!("{command} {name} {before_password}{password}"),
             None => format!("{command} {}{without_password}", eligible.next()?.name),

@@ -70,7 +70,7 @@ impl Flags {
         choices: &[(&str, T)],
         advice: &str,
     ) -> Result<T, String> {
-        let number = if self.has(name) { self.known(name)? } else { default };
+        let number = if self.has(name) { self.literal_value(name)? } else { default };
         let chosen = choices.iter().find(|(old, _)| *old == number);
         chosen
             .map(|(_, new)| *new)
@@ -79,7 +79,7 @@ impl Flags {
 
     /// Returns the literal value of a flag, or an empty string if the flag is missing. Fails if the
     /// value isn't known until the script runs, as with `$SIZE`.
-    pub fn known(&self, name: &str) -> Result<&str, String> {
+    pub fn literal_value(&self, name: &str) -> Result<&str, String> {
         let Some(word) = self.get(name) else { return Ok("") };
         word.value.as_deref().ok_or_else(|| {
             format!(

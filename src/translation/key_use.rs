@@ -46,12 +46,12 @@ pub fn find(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, Stri
         filter += &format!(" attr.label={}", label.written);
     }
     if flags.has("-id") {
-        let id = attributes::hexadecimal(flags.known("-id")?.as_bytes());
+        let id = attributes::hexadecimal(flags.literal_value("-id")?.as_bytes());
         filter += &format!(" attr.id={id}");
     }
     for (flag, attribute) in [("-idx", "id"), ("-kcv", "check-value")] {
         if flags.has(flag) {
-            let digits = flags.known(flag)?.trim_start_matches("0x");
+            let digits = flags.literal_value(flag)?.trim_start_matches("0x");
             if !digits.bytes().all(|digit| digit.is_ascii_hexdigit()) {
                 return Err(format!("{flag} takes hexadecimal digits."));
             }
@@ -81,7 +81,7 @@ pub fn describe(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, 
 
 /// Translates `getAttribute`.
 pub fn get_attribute(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
-    let query = attribute_query(flags.known("-a")?)?;
+    let query = attribute_query(flags.literal_value("-a")?)?;
     script.warn_of_file(
         "The file now contains only the value, without a heading, and values are words such as \
          true.",
@@ -113,7 +113,7 @@ pub fn attribute_name(number: &str) -> Result<&'static str, String> {
 /// Translates `setAttribute`. Making a session key persistent needs no command, because the new
 /// script creates only persistent keys.
 pub fn set_attribute(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
-    let name = attribute_name(flags.known("-a")?)?;
+    let name = attribute_name(flags.literal_value("-a")?)?;
     if name == "token" {
         script.note("setAttribute: Not needed, because this script creates only persistent keys.");
         return Ok(String::new());

@@ -57,7 +57,7 @@ fn substitutions(line: &str) -> Vec<String> {
     let script = format!("cat <<END\n{line}\nEND\n");
     let tree = Tree::read(&script);
     let kinds = ["command_substitution", "arithmetic_expansion"];
-    let is_outer = |at: &usize| tree.around(*at, &kinds).is_none();
+    let is_outer = |at: &usize| tree.nearest_ancestor(*at, &kinds).is_none();
     let found = kinds.iter().flat_map(|kind| tree.all(kind)).filter(is_outer);
     let texts = found.map(|at| tree.text(at).trim()).filter(|text| text.starts_with("$("));
     if tree.parsed_until < script.len() { Vec::new() } else { texts.map(str::to_owned).collect() }

@@ -7,7 +7,7 @@ use crate::tools::key_mgmt_util::commands;
 
 /// Translates `loginHSM` into an `export` that applies to all later commands.
 pub fn log_in(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
-    Ok(format!("export {}", of_flags(script, flags)?))
+    Ok(format!("export {}", translate_login_flags(script, flags)?))
 }
 
 /// Translates the `loginHSM` prefix of a `singlecmd` call. Returns the variable assignments to put
@@ -30,10 +30,10 @@ pub fn before_command(
         let reason = format!("Move loginHSM into ${variable} and translate the script again.");
         return Err(reason);
     }
-    Ok((of_flags(script, &Flags::read(login, &words[1..end])?)? + " ", end))
+    Ok((translate_login_flags(script, &Flags::read(login, &words[1..end])?)? + " ", end))
 }
 
-fn of_flags(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
+fn translate_login_flags(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
     let missing = || String::from("The user name is missing.");
     let name = flags.get("-s").ok_or_else(missing)?;
     let user_type = flags.get("-u");

@@ -18,7 +18,7 @@ pub struct LoginState {
 }
 
 /// Commands that need no login, and therefore work before `cluster activate`.
-const PUBLIC: [&str; 3] =
+const NO_LOGIN_COMMANDS: [&str; 3] =
     ["cloudhsm-cli user list", "cloudhsm-cli cluster ", "token-sign list-quorum-values"];
 
 impl LoginState {
@@ -70,5 +70,6 @@ impl LoginState {
 }
 
 pub fn needs_login(command: &str) -> bool {
-    command.contains("cloudhsm-cli ") && !PUBLIC.iter().any(|public| command.contains(public))
+    command.contains("cloudhsm-cli ")
+        && !NO_LOGIN_COMMANDS.iter().any(|public| command.contains(public))
 }

@@ -49,15 +49,15 @@ pub struct Translation {
 }
 
 /// Translates the script or recorded session in `file`, looking up user IDs in `users`. Set
-/// `are_users_described` if `users` came from a cluster file. Otherwise the names are guesses, and
+/// `has_cluster_file` if `users` came from a cluster file. Otherwise the names are guesses, and
 /// each gets a TODO comment in the output.
 pub fn translate(
     file: &Path,
     users: &[InitialUser],
-    are_users_described: bool,
+    has_cluster_file: bool,
 ) -> Result<Translation, String> {
     let mut script = ScriptWriter::new(users);
-    script.are_users_described = are_users_described;
+    script.has_cluster_file = has_cluster_file;
     let SourceFile { script: bytes, data } =
         SourceFile::read(file).map_err(|error| error.to_string())?;
     let typography = typography::in_text(&String::from_utf8_lossy(&utf8(&bytes)));
@@ -70,7 +70,7 @@ pub fn translate(
         None => error.to_string(),
     })?;
     script.begin(file);
-    if prompts::are_in(&source) {
+    if prompts::contains_prompt(&source) {
         recorded::translate(&mut script, &source);
     } else {
         script.is_handwritten = true;

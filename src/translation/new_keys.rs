@@ -147,7 +147,7 @@ pub fn options(script: &mut ScriptWriter<'_>, flags: &Flags, half: &str) -> Resu
     }
     if flags.has("-u") {
         let names: Result<Vec<_>, _> =
-            flags.known("-u")?.split(',').map(|id| script.user(id)).collect();
+            flags.literal_value("-u")?.split(',').map(|id| script.user(id)).collect();
         options += &format!(" --share-crypto-users {}", names?.join(" "));
     }
     if let Some(number) = flags.get("-m_value").filter(|it| !it.is("0") && !it.is("1")) {

@@ -33,19 +33,19 @@ static NAMED: LazyLock<Option<Regex>> =
 const MARK: &str = "\0";
 
 /// Whether a command contains a placeholder. The text of a here-document doesn't count.
-pub fn are_in(command: &str) -> bool {
+pub fn contains_placeholder(command: &str) -> bool {
     let before_heredoc = command.split("<<").next().unwrap_or_default();
     ANY.as_ref().is_some_and(|pattern| pattern.is_match(before_heredoc))
 }
 
 /// Returns whether a placeholder is left in a translated command. This includes an uppercase
 /// variable in single quotes, such as `'$USER_NAME'`, which the shell wouldn't expand.
-pub fn remain_in(command: &str) -> bool {
+pub fn has_leftover_placeholder(command: &str) -> bool {
     let is_variable = |text: &str| {
         let name = text.strip_prefix('$').unwrap_or_default().trim_matches(['{', '}']);
         is_variable_name(name) && !name.contains(char::is_lowercase)
     };
-    are_in(command) || command.split('\'').skip(1).step_by(2).any(is_variable)
+    contains_placeholder(command) || command.split('\'').skip(1).step_by(2).any(is_variable)
 }
 
 /// Tracks the shell variables in a runbook, including those that replace placeholders.

@@ -8,7 +8,7 @@ use kmu_cluster_setup::typography::as_typed;
 /// The text after the prompt, or `None` if the line has no prompt. A bullet before a known command
 /// counts as a prompt.
 pub fn after_prompt(line: &str) -> Option<&str> {
-    prompt::after_any(line).or_else(|| after_other_prompt(line))
+    prompt::strip_any_prompt(line).or_else(|| after_other_prompt(line))
 }
 
 /// Classifies the lines of a session. Besides the SDK 3 tools' own prompts, this recognizes ones
@@ -26,7 +26,7 @@ pub fn lines(source: &Recording) -> impl Iterator<Item = LineKind> {
     })
 }
 
-pub fn are_in(source: &Recording) -> bool {
+pub fn contains_prompt(source: &Recording) -> bool {
     lines(source).any(|line| matches!(line, LineKind::Prompt(_)))
 }
 

@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::iter::repeat;
 
 use super::script::ScriptWriter;
-use super::shell_scripts::{self, KMU_ONLY, STOP, is_complete, is_fence, session_tool};
+use super::shell_scripts::{self, KMU_ONLY, TODO_GUARD, is_complete, is_fence, session_tool};
 use super::{command_names, placeholders, prompts, prose, table};
 use crate::recording::{LineKind, Recording};
 use crate::tools::cloudhsm_mgmt_util::wording::QUESTION;
@@ -131,8 +131,8 @@ fn dollar_step(command: &str, is_in_shell: bool) -> Step {
     let program = command.split(' ').next().unwrap_or_default();
     let todo =
         if KMU_ONLY.contains(&program) || !is_in_shell && ["cat", "cmp", "ls"].contains(&program) {
-            format!("This line {}", table::INSPECTION)
-        } else if placeholders::are_in(command) {
+            format!("This line {}", table::DOLLAR_LINE_TODO)
+        } else if placeholders::contains_placeholder(command) {
             placeholders::UNRESOLVED.to_owned()
         } else if command_names::is_known(program) || !is_complete(command) {
             prose::UNCLEAR.to_owned()
@@ -188,7 +188,9 @@ fn translate_for_shell(script: &mut ScriptWriter<'_>, command: &str) {
         let mut own = ScriptWriter::new(script.users);
         let (text, has_todo) = shell_scripts::translate(&mut own, command.as_bytes());
         let text = String::from_utf8_lossy(&text);
-        text.lines().filter(|line| line.trim() != STOP.trim()).for_each(|line| script.write(line));
+        text.lines()
+            .filter(|line| line.trim() != TODO_GUARD.trim())
+            .for_each(|line| script.write(line));
         script.needs_attention |= has_todo;
     }
 }

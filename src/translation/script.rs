@@ -37,7 +37,7 @@ pub struct ScriptWriter<'a> {
     /// The variables that stand for a runbook's placeholders.
     pub placeholders: BTreeSet<String>,
     /// Whether the users come from a cluster file rather than kmu's default cluster.
-    pub are_users_described: bool,
+    pub has_cluster_file: bool,
     /// Maps each password variable, such as `BOB_PASSWORD`, to the user name and the literal
     /// password that it replaces. The password is `None` if the original script doesn't give it.
     pub passwords: BTreeMap<String, (String, Option<String>)>,
@@ -65,7 +65,7 @@ impl<'a> ScriptWriter<'a> {
     }
 
     /// Prefixes `what` with the current location, such as "Line 3 of the old script".
-    pub fn about_line(&self, what: &str) -> String {
+    pub fn with_location(&self, what: &str) -> String {
         format!("{} {what}", self.line.as_deref().unwrap_or("This line of the old script"))
     }
 
@@ -172,7 +172,7 @@ impl<'a> ScriptWriter<'a> {
                  {id}. {advice}"
             ));
         };
-        if !self.are_users_described {
+        if !self.has_cluster_file {
             self.add_todo(&format!(
                 "In kmu's default cluster, user {id} is {name}, but yours may differ. {advice}"
             ));

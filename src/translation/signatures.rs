@@ -34,7 +34,7 @@ pub fn verify(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, St
 }
 
 fn with_key(script: &mut ScriptWriter<'_>, flags: &Flags, verb: &str) -> Result<String, String> {
-    let number = flags.known("-m")?;
+    let number = flags.literal_value("-m")?;
     let unknown = || format!("There is no mechanism {number}.");
     let index: usize = number.parse().map_err(|_| unknown())?;
     let (mechanism, hash) = match index {

@@ -115,12 +115,12 @@ impl<'a> Tree<'a> {
         let source = self.source;
         // Round an offset in the script up to a character boundary. An unterminated here-document
         // can leave one in the middle of a character.
-        let whole = |at: usize| {
+        let next_char_boundary = |at: usize| {
             (at..source.len()).find(|at| source.is_char_boundary(*at)).unwrap_or(source.len())
         };
         let position = |range: Range<usize>| {
             let range = flat.position(range);
-            whole(range.start)..whole(range.end.max(range.start))
+            next_char_boundary(range.start)..next_char_boundary(range.end.max(range.start))
         };
         if self.parsed_until != usize::MAX {
             // In a truncated script the error is past the end, so clamp it to the last byte.
@@ -171,7 +171,7 @@ impl<'a> Tree<'a> {
         };
         (1..self.nodes.len()).filter(is_in_line).find_map(|at| {
             let end = self.nodes[at].range.end;
-            let between = text.get(end..self.start(self.after(at).next()?))?;
+            let between = text.get(end..self.start(self.following_siblings(at).next()?))?;
             // A command can continue after `|`, `&&` or a backslash. Look for an unescaped newline
             // that comes before any operator.
             let before = between.split(['|', '&']).next().unwrap_or_default();
@@ -198,7 +198,9 @@ impl<'a> Tree<'a> {
             let parent = self.parent(at);
             let is_block = BLOCKS.contains(&self.kind(parent))
                 && !self.text(parent).starts_with("((")
-                && self.around(at, &["command_substitution", "process_substitution"]).is_none();
+                && self
+                    .nearest_ancestor(at, &["command_substitution", "process_substitution"])
+                    .is_none();
             let before = self.source[..self.start(at)].trim_end_matches([' ', '\t']);
             let is_new_line = before.ends_with('\n') && !before.ends_with("\\\n");
             (is_block && is_new_line && before.len() > first).then_some(before.len())
@@ -270,7 +272,7 @@ impl<'a> Tree<'a> {
     }
 
     /// The following siblings of a node, excluding comments.
-    pub fn after(&self, at: usize) -> impl Iterator<Item = usize> + '_ {
+    pub fn following_siblings(&self, at: usize) -> impl Iterator<Item = usize> + '_ {
         self.siblings(self.nodes[at].end, self.nodes[self.parent(at)].end)
     }
 
@@ -303,7 +305,7 @@ impl<'a> Tree<'a> {
     }
 
     /// The nearest ancestor whose kind is in `kinds`.
-    pub fn around(&self, at: usize, kinds: &[&str]) -> Option<usize> {
+    pub fn nearest_ancestor(&self, at: usize, kinds: &[&str]) -> Option<usize> {
         let above = |it: &usize| Some(self.parent(*it)).filter(|parent| parent != it);
         std::iter::successors(above(&at), above).find(|it| kinds.contains(&self.kind(*it)))
     }
@@ -320,6 +322,6 @@ impl<'a> Tree<'a> {
 
     /// The nearest enclosing block.
     pub fn block(&self, at: usize) -> usize {
-        self.around(at, &BLOCKS).unwrap_or_default()
+        self.nearest_ancestor(at, &BLOCKS).unwrap_or_default()
     }
 }

@@ -39,8 +39,8 @@ const CLONE: &str = "cloudhsm-cli doesn't support masked objects. Use key replic
     between clusters.";
 /// The message for a line that starts with `$`, which can't be translated. Callers put words such
 /// as "This line" in front of it to complete the sentence.
-pub const INSPECTION: &str = "starts with $, so it is meant for kmu's prompt or for the shell. \
-    Replace it with a shell command, or with cloudhsm-cli key list for $ keys.";
+pub const DOLLAR_LINE_TODO: &str = "starts with $, so it is meant for kmu's prompt or for the \
+    shell. Replace it with a shell command, or with cloudhsm-cli key list for $ keys.";
 const INFORMATION: &str = "This command is informational and has no equivalent.";
 
 /// How to translate each `key_mgmt_util` command to `cloudhsm-cli`, by canonical command name.
@@ -149,12 +149,12 @@ pub fn translate_line(script: &mut ScriptWriter<'_>, line: &str) {
 /// Translates one command. If that isn't possible, adds a TODO that says why and returns an empty
 /// string.
 pub fn new_command(script: &mut ScriptWriter<'_>, line: &str) -> String {
-    let words = read_line(line, false).map_err(|reason| script.about_line(&reason));
+    let words = read_line(line, false).map_err(|reason| script.with_location(&reason));
     let command = words.and_then(|words| translate_words(script, &words));
     command.unwrap_or_else(|reason| {
         script.add_todo(&reason);
         if let Some(cause) = typography::in_line(line) {
-            script.add_todo(&script.about_line(&format!("{cause}.")));
+            script.add_todo(&script.with_location(&format!("{cause}.")));
         }
         String::new()
     })
@@ -182,7 +182,9 @@ pub fn translate_words(
     let Some((name, words)) = words.split_first() else { return Ok(String::new()) };
     let name = name.value.clone().unwrap_or_default();
     match translate(script, &name, words) {
-        Ok(command) if script.is_handwritten && placeholders::remain_in(&command) => {
+        Ok(command)
+            if script.is_handwritten && placeholders::has_leftover_placeholder(&command) =>
+        {
             Err(format!("{name}: {}", placeholders::UNRESOLVED))
         }
         Ok(command) => Ok(with_attached_values(&command)),
@@ -222,7 +224,7 @@ fn translate(
     // Replies to prompts, requests for help and exit commands need no translation.
     if matches!(name, "exit" | "quit" | "help" | "-h" | "y" | "n" | "0" | "1") {
         if script.is_handwritten && words.len() > usize::from(name == "help") {
-            return Err(script.about_line("looks like a sentence. Check it."));
+            return Err(script.with_location("looks like a sentence. Check it."));
         }
         return Ok(String::new());
     }
@@ -230,7 +232,7 @@ fn translate(
         return Ok(String::new());
     }
     if name == "$" {
-        return Err(script.about_line(INSPECTION));
+        return Err(script.with_location(DOLLAR_LINE_TODO));
     }
     // The two tools share some command names, but only `key_mgmt_util`'s arguments start with a
     // flag.
@@ -244,7 +246,7 @@ fn translate(
         ));
     }
     let Some(command) = commands::find(name) else {
-        return Err(script.about_line("doesn't start with a known command. Check it."));
+        return Err(script.with_location("doesn't start with a known command. Check it."));
     };
     let row = COMMANDS.iter().find(|(names, _)| names.contains(&command.name()));
     match row.map(|(_, rule)| rule) {

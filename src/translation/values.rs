@@ -33,7 +33,8 @@ impl Tree<'_> {
             let is_declared = self.kind(holder) == "declaration_command";
             let is_always_run = holder == 0 || is_declared && self.parent(holder) == 0;
             let is_whole = self.text(at)[name.len()..].starts_with('=');
-            let value = self.after(at + 1).next().and_then(|value| self.value(value, &known));
+            let value =
+                self.following_siblings(at + 1).next().and_then(|value| self.value(value, &known));
             if let Some(value) = value
                 && is_always_run
                 && is_whole

@@ -92,7 +92,7 @@ fn mechanism(flags: &Flags) -> Result<(&'static str, String), String> {
         options = format!(" --hash-function {hash} --mgf mgf1-{hash}");
     }
     if name.ends_with("aes-gcm") {
-        let bytes = if flags.has("-tag_size") { flags.known("-tag_size")? } else { "16" };
+        let bytes = if flags.has("-tag_size") { flags.literal_value("-tag_size")? } else { "16" };
         let bytes: u8 = bytes.parse().map_err(|_| format!("-tag_size can't be {bytes}."))?;
         let bits = 8 * u32::from(bytes);
         options = format!(" --tag-length-bits {bits}");

@@ -61,12 +61,13 @@ impl Blessed {
     /// Overwrites `file`, unless it has changed since `original` was read.
     pub fn write(&self, file: &Path, original: &Recording) -> Result<(), Diagnostic> {
         if Recording::read(file)? != *original {
-            return Err(Diagnostic::whole(
+            return Err(Diagnostic::without_line(
                 "the file was changed during the replay, so --bless didn't write it; try again",
             ));
         }
-        write_file(file, &self.recording.to_bytes(), Readers::Anybody)
-            .map_err(|error| Diagnostic::whole(format!("can't rewrite the recording: {error}")))
+        write_file(file, &self.recording.to_bytes(), Readers::Unrestricted).map_err(|error| {
+            Diagnostic::without_line(format!("can't rewrite the recording: {error}"))
+        })
     }
 }
 
@@ -93,5 +94,5 @@ fn with_actual_output(
         }));
     }
     let edited = recording.edited(lines.into_iter());
-    edited.map_err(|error| Diagnostic::whole(format!("can't store the new output: {error}")))
+    edited.map_err(|error| Diagnostic::without_line(format!("can't store the new output: {error}")))
 }

@@ -4,7 +4,7 @@
 use std::collections::HashMap;
 
 use crate::replay::Diagnostic;
-use crate::replay::compare::differ;
+use crate::replay::compare::has_differences;
 use crate::replay::plan::Plan;
 use crate::replay::run::{RunResult, StepResult};
 use crate::replay::step::{ReplayStep, StepAction};
@@ -29,7 +29,7 @@ pub fn collect(
 ) -> Vec<Diagnostic> {
     let mut warnings = retargeted_handles(old, new, new_run);
     for ((step, first), result) in old.steps.iter().zip(&old_run.steps).zip(&new_run.steps) {
-        let has_changed = differ(&first.hunks) || first.outcome != result.outcome;
+        let has_changed = has_differences(&first.hunks) || first.outcome != result.outcome;
         if has_changed && is_new_failure(step, result, old.mgmt_util.is_some()) {
             let subject =
                 if matches!(step.action, StepAction::Inspect(_)) { "check" } else { "command" };
@@ -40,7 +40,7 @@ pub fn collect(
     }
     warnings.sort_by_key(|warning| warning.line);
     if !session.fault.is_empty() || session.faults.is_some() || session.cluster.is_some() {
-        warnings.push(Diagnostic::whole(
+        warnings.push(Diagnostic::without_line(
             "the new output depends on faults or a cluster file that the recording doesn't \
              include; pass the same options to every replay, or add them as `# fault:` and \
              `# cluster:` lines",

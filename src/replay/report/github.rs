@@ -6,7 +6,7 @@ use super::{ReplayReport, ReplayStatus, text};
 use crate::replay::Diagnostic;
 use crate::shell::output::escape::escape_controls;
 use crate::shell::output::messages::without_passwords;
-use crate::shell::output::workflow_commands::defused;
+use crate::shell::output::workflow_commands::escape_commands;
 use kmu_cluster_setup::own::directory;
 
 /// Returns one annotation per error, mismatched command and warning, in that order.
@@ -16,7 +16,7 @@ pub fn annotations(report: &ReplayReport) -> Vec<String> {
         .replace(':', "%3A")
         .replace(',', "%2C");
     let annotation = |level: &str, line: usize, message: &str| {
-        format!("::{level} file={file},line={line}::{}\n", escaped(&defused(message)))
+        format!("::{level} file={file},line={line}::{}\n", escaped(&escape_commands(message)))
     };
     let of_diagnostic = |level: &str, diagnostic: &Diagnostic| {
         annotation(level, diagnostic.line.unwrap_or(1), &without_passwords(&diagnostic.reason))
@@ -35,7 +35,7 @@ pub fn annotations(report: &ReplayReport) -> Vec<String> {
 
 /// Formats a GitHub Actions error annotation for the run as a whole, with no file or line.
 pub fn run_error(message: &str) -> String {
-    format!("::error::{}\n", escaped(&defused(&without_passwords(message))))
+    format!("::error::{}\n", escaped(&escape_commands(&without_passwords(message))))
 }
 
 /// Returns the path of `file` relative to `GITHUB_WORKSPACE`, which is what GitHub expects in

@@ -10,13 +10,13 @@ use crate::shell::output::workflow_commands::{LEGACY_PREFIX, starts_with_command
 
 /// Builds the XML document. Each entry in `run_failures` becomes a failed test case with no file.
 pub fn document(reports: &[ReplayReport], run_failures: &[String]) -> String {
-    let failures = run_failures.iter().map(|reason| TestCase::of_run(Verdict::Failure, reason));
-    test_suite(&reports.iter().map(TestCase::of_recording).chain(failures).collect::<Vec<_>>())
+    let failures = run_failures.iter().map(|reason| TestCase::for_run(Verdict::Failure, reason));
+    test_suite(&reports.iter().map(TestCase::for_recording).chain(failures).collect::<Vec<_>>())
 }
 
 /// A placeholder report, which CI sees if the run ends before writing its results.
 pub fn unfinished() -> String {
-    test_suite(&[TestCase::of_run(Verdict::Error, "kmu replay didn't finish; see the job's log")])
+    test_suite(&[TestCase::for_run(Verdict::Error, "kmu replay didn't finish; see the job's log")])
 }
 
 #[derive(Default)]
@@ -40,13 +40,13 @@ enum Verdict {
 }
 
 impl TestCase {
-    fn of_run(verdict: Verdict, reason: &str) -> Self {
+    fn for_run(verdict: Verdict, reason: &str) -> Self {
         let details = without_passwords(reason);
         let (name, message) = (String::from("kmu replay"), details.clone());
         Self { name, verdict: Some(verdict), message, details, ..Self::default() }
     }
 
-    fn of_recording(report: &ReplayReport) -> Self {
+    fn for_recording(report: &ReplayReport) -> Self {
         let shown = |diagnostic: &Diagnostic| without_passwords(&diagnostic.to_string());
         let warnings: String =
             report.warnings.iter().map(|it| format!("warning: {}\n", shown(it))).collect();

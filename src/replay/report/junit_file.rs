@@ -19,7 +19,8 @@ pub fn reserve(file: &Path) -> Result<(), ReplayError> {
 }
 
 pub fn write(file: &Path, document: &str) -> Result<(), ReplayError> {
-    write_file(file, document.as_bytes(), Readers::Anybody).map_err(|error| failed(file, &error))
+    write_file(file, document.as_bytes(), Readers::Unrestricted)
+        .map_err(|error| failed(file, &error))
 }
 
 fn write_placeholder(file: &Path) -> io::Result<()> {
@@ -34,7 +35,7 @@ fn write_placeholder(file: &Path) -> io::Result<()> {
     }
     own::check_outside_dev(file)?;
     fs::create_dir_all(directory(file))?;
-    let written = write_file(file, junit::unfinished().as_bytes(), Readers::Anybody);
+    let written = write_file(file, junit::unfinished().as_bytes(), Readers::Unrestricted);
     if written.is_err() && has_content {
         // Don't leave the previous run's results behind. Try deleting the file, which works on a
         // full disk, then truncating it, which works in a read-only directory. The error in

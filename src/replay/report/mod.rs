@@ -11,7 +11,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use super::diff::Difference;
-use super::faults::FaultUse;
+use super::faults::UntriggeredFaults;
 use super::{Diagnostic, ReplayError, ReplayOptions, ReplayResult};
 use crate::session_options::SessionOptions;
 use crate::shell::output::color;
@@ -73,7 +73,7 @@ impl ReplayReport {
         }
     }
 
-    pub fn add_faults(&mut self, faults: &FaultUse) {
+    pub fn add_faults(&mut self, faults: &UntriggeredFaults) {
         self.warnings.extend_from_slice(&faults.warnings);
         self.unused_faults = Some(faults.unused_options.clone());
     }
@@ -194,7 +194,7 @@ impl<'a> Reporter<'a> {
     fn print(&mut self, text: &str) -> io::Result<()> {
         let text = match self.options.style.is_json {
             true => workflow_commands::defused_json(text),
-            false => workflow_commands::fenced(text),
+            false => workflow_commands::fence_commands(text),
         };
         self.sink.write_all(text.as_bytes())
     }

@@ -44,7 +44,7 @@ const SYNONYMS: [&[&str]; 17] = [
 /// Returns the closest name, taking synonyms and aliases into account: `exportPrivKey` suggests
 /// `exportPrivateKey`, even though `exportPubKey` has the same edit distance. `names` yields each
 /// name with its aliases. Returns `None` if nothing is close or there is a tie.
-pub fn by_meaning<'n>(
+pub fn nearest_with_synonyms<'n>(
     word: &str,
     names: impl Iterator<Item = (&'n str, Vec<String>)>,
 ) -> Option<&'n str> {

@@ -21,7 +21,10 @@ pub enum Secrecy {
 
 /// Returns the line for the history, with its `Secret` and `Suspect` words removed. Returns `None`
 /// if the line can't be split or isn't a command, because the whole line might be a password.
-pub fn kept(line: &str, secrecy: impl Fn(&[Word]) -> Option<Vec<Secrecy>>) -> Option<String> {
+pub fn for_history(
+    line: &str,
+    secrecy: impl Fn(&[Word]) -> Option<Vec<Secrecy>>,
+) -> Option<String> {
     let words = words::split(line).ok()?;
     let secrecy = secrecy(&words)?;
     Some(without_secrets(line, &words, &secrecy))
@@ -30,7 +33,7 @@ pub fn kept(line: &str, secrecy: impl Fn(&[Word]) -> Option<Vec<Secrecy>>) -> Op
 /// Removes possible passwords from a line with a misspelled command or an unclosed quote, so that
 /// it can go into the history. Returns `None` if `nearest` finds no command similar to the first
 /// word, because that word may itself be a password.
-pub fn mistyped(
+pub fn mistyped_for_history(
     line: &str,
     nearest: impl Fn(&str) -> Option<&'static str>,
     secrecy: impl Fn(&[Word]) -> Option<Vec<Secrecy>>,

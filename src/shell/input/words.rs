@@ -90,7 +90,7 @@ pub fn join(words: &[Word]) -> Word {
 }
 
 /// Returns the rest of the line if its first word is `shell`.
-pub fn after_shell(line: &str) -> Option<&str> {
+pub fn strip_shell_keyword(line: &str) -> Option<&str> {
     let rest = line.trim_start_matches(' ').strip_prefix("shell")?;
     (rest.is_empty() || rest.starts_with(' ')).then(|| rest.trim_start_matches(' '))
 }
@@ -146,12 +146,12 @@ mod tests {
 
     #[test]
     fn after_shell_matches_only_lines_whose_first_word_is_shell() {
-        assert_eq!(after_shell("shell  ls -l"), Some("ls -l"));
-        assert_eq!(after_shell("  shell"), Some(""));
-        assert_eq!(after_shell("shellfish shell ls"), None);
-        assert_eq!(after_shell("findKey -l 'a shell ls'"), None);
-        assert_eq!(after_shell("genECCKeyPair -i 2 -l seashell"), None);
-        assert_eq!(after_shell("findKey -l shells"), None);
+        assert_eq!(strip_shell_keyword("shell  ls -l"), Some("ls -l"));
+        assert_eq!(strip_shell_keyword("  shell"), Some(""));
+        assert_eq!(strip_shell_keyword("shellfish shell ls"), None);
+        assert_eq!(strip_shell_keyword("findKey -l 'a shell ls'"), None);
+        assert_eq!(strip_shell_keyword("genECCKeyPair -i 2 -l seashell"), None);
+        assert_eq!(strip_shell_keyword("findKey -l shells"), None);
     }
 
     proptest! {

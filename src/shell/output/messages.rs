@@ -4,7 +4,7 @@ use std::fmt::Display;
 use std::io::{self, Write};
 
 use super::escape::escape_controls;
-use super::workflow_commands::defused;
+use super::workflow_commands::escape_commands;
 use super::wrap;
 
 const PREFIX: &str = "kmu: ";
@@ -17,7 +17,7 @@ pub fn report_error(reason: &dyn Display) {
     let reason = if width.is_some() { format!("{reason:#}") } else { reason.to_string() };
     let text = layout(&without_passwords(&reason), width);
     // There is nowhere left to report a failed write to standard error.
-    let _ = writeln!(io::stderr(), "{}", defused(&text));
+    let _ = writeln!(io::stderr(), "{}", escape_commands(&text));
 }
 
 /// Adds kmu's prefix to a message. Given a `width`, wraps the lines and aligns them after the
@@ -53,7 +53,7 @@ pub fn without_passwords(text: &str) -> String {
 /// Prints clap's help or usage error, and exits with its status.
 pub fn exit_with(error: &clap::Error) -> ! {
     let text = error.to_string();
-    let shown = defused(&without_passwords(&text));
+    let shown = escape_commands(&without_passwords(&text));
     let printed = match shown == text {
         true => error.print().and_then(|()| io::stdout().flush()),
         false => io::stderr().write_all(shown.as_bytes()),

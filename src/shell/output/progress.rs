@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use indicatif::{ProgressBar, ProgressStyle};
 
-use crate::shell::presentation::Remarks;
+use crate::shell::presentation::Verbosity;
 use crate::shell::signals::interrupt::Interrupts;
 
 /// Called repeatedly during a long operation with its description, and with `None` when it ends.
@@ -49,10 +49,10 @@ impl Drop for Spinner {
     }
 }
 
-/// Returns a progress callback that cancels the operation on Ctrl-C. It also shows a spinner if the
-/// verbosity level, `remarks`, is at least `Remarks::Spinner`.
-pub fn hook(interrupts: Interrupts, remarks: Remarks) -> ProgressHook {
-    let shown = remarks >= Remarks::Spinner;
+/// Returns a progress callback that cancels the operation on Ctrl-C. It also shows a spinner if
+/// `verbosity` is at least `Verbosity::Spinner`.
+pub fn hook(interrupts: Interrupts, verbosity: Verbosity) -> ProgressHook {
+    let shown = verbosity >= Verbosity::Spinner;
     let spinner: RefCell<Option<Spinner>> = RefCell::default();
     Box::new(move |what| {
         let mut spinner = spinner.borrow_mut();
@@ -76,8 +76,8 @@ pub fn hook(interrupts: Interrupts, remarks: Remarks) -> ProgressHook {
 pub struct LineCounter(Option<Spinner>);
 
 impl LineCounter {
-    pub fn begin(remarks: Remarks) -> Self {
-        let shown = remarks >= Remarks::LineCount;
+    pub fn begin(verbosity: Verbosity) -> Self {
+        let shown = verbosity >= Verbosity::LineCount;
         Self(shown.then(|| Spinner::new("{spinner} line {pos}, {elapsed}")))
     }
 

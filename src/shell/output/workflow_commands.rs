@@ -2,8 +2,8 @@
 //!
 //! The runner looks for commands on both output streams: `::name::` at the start of a line, and
 //! `##[name]` anywhere. It reads the streams in no fixed order, so only one of them can rely on
-//! `::stop-commands::`. Replay results on standard output use [`fenced`], and standard error uses
-//! [`defused`].
+//! `::stop-commands::`. Replay results on standard output use [`fence_commands`], and standard
+//! error uses [`escape_commands`].
 
 use sha2::{Digest, Sha256};
 
@@ -18,7 +18,7 @@ pub fn is_github_actions() -> bool {
 }
 
 /// Under GitHub Actions, neutralizes each workflow command in `text` by inserting a backslash.
-pub fn defused(text: &str) -> String {
+pub fn escape_commands(text: &str) -> String {
     if !is_github_actions() {
         return text.to_owned();
     }
@@ -35,7 +35,7 @@ pub fn defused_json(json: &str) -> String {
 }
 
 /// Under GitHub Actions, wraps `lines` in `::stop-commands::` if they contain a workflow command.
-pub fn fenced(lines: &str) -> String {
+pub fn fence_commands(lines: &str) -> String {
     let has_command = lines.contains(LEGACY_PREFIX) || lines.lines().any(starts_with_command);
     if !has_command || !is_github_actions() {
         return lines.to_owned();

@@ -38,7 +38,7 @@ pub struct Header {
 impl Header {
     /// Returns the names of the files that a replay creates from the header's `# hex:` lines.
     fn created_files(&self) -> impl Iterator<Item = String> {
-        self.text.lines().filter_map(|line| match LineKind::of(line) {
+        self.text.lines().filter_map(|line| match LineKind::classify(line) {
             LineKind::Comment(name, value) if name == "hex" => {
                 value.split(' ').next().map(str::to_owned)
             }

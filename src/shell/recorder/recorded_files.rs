@@ -26,7 +26,7 @@ pub struct RecordedFiles {
     used: BTreeMap<PathBuf, (FileUse, Version)>,
     /// The paths that have already been reported, either in a `# copy:` line or in a warning, so
     /// that they aren't reported again.
-    known: BTreeSet<String>,
+    reported: BTreeSet<String>,
     /// The files that the session wrote and that hold no secret, each with its metadata after the
     /// write.
     public: BTreeMap<PathBuf, Version>,
@@ -57,8 +57,8 @@ impl RecordedFiles {
         // The directory is needed only for a warning, so failing to resolve it isn't an error.
         let directory = own::directory(recording).canonicalize().ok();
         let embedded = embedded.iter().map(|file| (file.clone(), version(file))).collect();
-        let (command_files, used, known, public) = Default::default();
-        Self { directory, embedded, command_files, used, known, public, initial }
+        let (command_files, used, reported, public) = Default::default();
+        Self { directory, embedded, command_files, used, reported, public, initial }
     }
 
     /// Whether a replay can use the path `name`. It must be relative, have no `..`, and not be a
@@ -135,8 +135,8 @@ impl RecordedFiles {
             // If the same file appears in two arguments, the command may both read and write it.
             let is_named_twice =
                 command_files.iter().filter(|it| it.0.name == file.name).count() > 1;
-            if let Some(needed) = self.needed_for(file, *before, is_named_twice)
-                && self.known.insert(needed.clone())
+            if let Some(needed) = self.required_path(file, *before, is_named_twice)
+                && self.reported.insert(needed.clone())
             {
                 lines += &line::setting("copy", &words::quoted(&needed));
                 self.warn_unless_next_to_recording(Path::new(&needed));
@@ -152,7 +152,7 @@ impl RecordedFiles {
             };
             self.used.insert(path.clone(), (FileUse::Written, version));
             match readers {
-                Readers::Anybody => self.public.insert(path, version),
+                Readers::Unrestricted => self.public.insert(path, version),
                 Readers::Owner => self.public.remove(&path),
             };
         }
@@ -163,7 +163,7 @@ impl RecordedFiles {
     ///
     /// For an input file or a directory, that is the path itself. For a file that the session
     /// wrote, it is the parent directory, if any. Directories end with a slash.
-    fn needed_for(
+    fn required_path(
         &mut self,
         file: &NamedFile,
         before: Option<Version>,
@@ -171,7 +171,7 @@ impl RecordedFiles {
     ) -> Option<String> {
         let path = Path::new(file.name.as_str());
         if let Some(reason) = why_unusable(path, file.is_output) {
-            if self.known.insert(file.name.to_string()) {
+            if self.reported.insert(file.name.to_string()) {
                 warn(&format_args!("a replay can't use {}: {reason}", path.display()));
             }
             return None;

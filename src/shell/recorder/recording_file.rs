@@ -130,9 +130,9 @@ impl Target {
             let mut file = NewFile::open(path, Readers::Owner)?;
             if let NewFile::Replacement(_, _, readers, _) = &mut file {
                 // With `Readers::Owner`, `commit` may delete the old recording before the new one
-                // is in place. `Readers::Anybody` makes it use an atomic rename instead. The new
-                // file keeps the owner-only permissions that it was created with.
-                *readers = Readers::Anybody;
+                // is in place. `Readers::Unrestricted` makes it use an atomic rename instead. The
+                // new file keeps the owner-only permissions that it was created with.
+                *readers = Readers::Unrestricted;
             }
             return Ok(Self::Replacement(file));
         }

@@ -21,7 +21,7 @@ use default_action::take_default_action;
 const FATAL: [i32; 6] = [SIGTERM, SIGHUP, SIGQUIT, SIGALRM, SIGUSR1, SIGUSR2];
 
 /// Returns the signals in `FATAL` and `others`, excluding any that were ignored at startup.
-pub fn fatal_and(others: &[i32]) -> Vec<i32> {
+pub fn fatal_signals_with(others: &[i32]) -> Vec<i32> {
     let signals = FATAL.iter().chain(others).copied();
     signals.filter(|signal| !is_ignored(*signal)).collect()
 }

@@ -38,7 +38,7 @@ impl RawMode {
     pub fn new(terminal: File) -> io::Result<Self> {
         let original = tcgetattr(&terminal)?;
         if saved_terminal::save(&terminal, &original)? {
-            for signal in signals::fatal_and(&[]) {
+            for signal in signals::fatal_signals_with(&[]) {
                 default_action::register_default_action(signal, Arc::new(true.into()))?;
             }
         }

@@ -29,7 +29,7 @@ const QUOTE: u8 = 0x16;
 /// What the relay thread saw while forwarding one line: whether the user pressed an editing key,
 /// such as an arrow key, and whether the terminal hung up.
 #[derive(Default)]
-pub struct Relayed {
+pub struct RelayOutcome {
     pub has_editing_keys: bool,
     pub is_hung_up: bool,
 }
@@ -45,7 +45,7 @@ pub fn run<T>(
     keyboard: &mut Keyboard,
     keys: Vec<Key>,
     edit: impl FnOnce() -> T,
-) -> io::Result<(T, Relayed)> {
+) -> io::Result<(T, RelayOutcome)> {
     let pty = nix::pty::openpty(None, None)?;
     let mut settings = tcgetattr(&pty.slave)?;
     settings.special_codes = keyboard.settings().special_codes.clone();
@@ -91,8 +91,12 @@ impl Drop for RestoreStdin {
     }
 }
 
-fn relay_line(keyboard: &mut Keyboard, keys: Vec<Key>, mut editor: File) -> io::Result<Relayed> {
-    let mut relayed = Relayed::default();
+fn relay_line(
+    keyboard: &mut Keyboard,
+    keys: Vec<Key>,
+    mut editor: File,
+) -> io::Result<RelayOutcome> {
+    let mut relayed = RelayOutcome::default();
     let mut keys = keys.into_iter();
     // Collect keystrokes before sending them, because an escape sequence must reach rustyline in a
     // single write.
@@ -106,7 +110,7 @@ fn relay_line(keyboard: &mut Keyboard, keys: Vec<Key>, mut editor: File) -> io::
         }
         match key {
             None => return Ok(relayed),
-            Some(Key::Hangup) => return Ok(Relayed { is_hung_up: true, ..relayed }),
+            Some(Key::Hangup) => return Ok(RelayOutcome { is_hung_up: true, ..relayed }),
             Some(Key::Text(character)) => {
                 batch.extend(character.is_control().then_some(QUOTE));
                 batch.extend(character.encode_utf8(&mut [0; 4]).bytes());

@@ -59,7 +59,7 @@ impl Serialize for Attributes {
 }
 
 impl Attributes {
-    pub fn of(key: &Key) -> Self {
+    pub fn from_key(key: &Key) -> Self {
         let mut all: Vec<(&str, Value)> = vec![
             ("key-type", name_of(&KEY_TYPES, key.type_number()).into()),
             ("label", key.label.as_str().into()),

@@ -56,7 +56,7 @@ impl ClusterConnections {
 
     /// Calls `log_in`, then runs the command and prints its response. Returns true if both
     /// succeeded. The flag passed to `log_in` is true if the command needs no login
-    /// (`Command::is_public`).
+    /// (`Command::needs_no_login`).
     pub fn execute(
         &mut self,
         console: &mut dyn Console,
@@ -76,7 +76,7 @@ impl ClusterConnections {
             }
         };
         Context { connection, destination, console }.execute(name, |context| {
-            log_in(context, command.is_public())?;
+            log_in(context, command.needs_no_login())?;
             command.run(context)
         })
     }

@@ -142,7 +142,7 @@ impl Context<'_> {
 
     /// Reads the file at `path` if there is one, or else decodes `text` as Base64. `option` is the
     /// option name for the error message.
-    pub fn read_either(
+    pub fn read_file_or_base64(
         &self,
         path: Option<&Path>,
         text: Option<&str>,
@@ -156,7 +156,7 @@ impl Context<'_> {
     }
 
     pub fn write(&self, path: &Path, content: &[u8]) -> Result<(), Failure> {
-        write_file(path, content, Readers::Anybody)
+        write_file(path, content, Readers::Unrestricted)
             .map_err(|error| Failure::new(format!("{} can't be written: {error}", path.display())))
     }
 

@@ -97,7 +97,7 @@ impl DescribedKey {
                 },
                 cluster_coverage: coverage,
             },
-            attributes: Attributes::of(key),
+            attributes: Attributes::from_key(key),
         }
     }
 }

@@ -54,7 +54,7 @@ pub const APPROVAL: RequestInfo<'static> =
 
 /// Returns the name that `--fault` matches for a parsed command, e.g. `deleteKey` for `key delete`.
 /// Returns an empty string if the command isn't in `NAMES`.
-pub fn of(mut matches: &ArgMatches) -> &'static str {
+pub fn for_command(mut matches: &ArgMatches) -> &'static str {
     let mut words = Vec::new();
     while let Some((word, rest)) = matches.subcommand() {
         words.push(word);

@@ -110,7 +110,7 @@ impl Filter {
     }
 
     fn matches(&self, key: &Key) -> bool {
-        let attributes = Attributes::of(key);
+        let attributes = Attributes::from_key(key);
         let matches = |(name, value): &(String, String)| match attributes.text(name) {
             Some(actual) if name == "label" => actual == *value,
             // Hexadecimal digits may be uppercase.
@@ -142,19 +142,19 @@ impl Context<'_> {
     /// Finds the keys that match `filter` and are visible to the user, oldest first, and returns
     /// those at the positions in `page`. Admins see all token keys.
     ///
-    /// `lists` is true if the search is the command's own request, as in `key list`, rather than a
-    /// lookup for another operation. Injected faults apply only in that case.
+    /// `applies_faults` is true if the search is the command's own request, as in `key list`,
+    /// rather than a lookup for another operation.
     pub fn find(
         &mut self,
         filter: &Filter,
         page: Range<usize>,
-        lists: bool,
+        applies_faults: bool,
     ) -> Result<Matches, Failure> {
         let (search, is_exact) = match filter.reference {
             Some(_) => (no_key(), false),
             None => filter.request(),
         };
-        let request = match lists {
+        let request = match applies_faults {
             true => self.begin(Operation::Find),
             false => self.connection.session().begin_without_fault(),
         };
@@ -252,7 +252,7 @@ impl Context<'_> {
         let advice =
             "to disable this check, set key_availability_check = false in the cluster file";
         let checked = self.connection.client.check_availability(is_token_key, status);
-        checked.map_err(|_| Failure::advised(reason(), advice))
+        checked.map_err(|_| Failure::with_advice(reason(), advice))
     }
 
     /// Applies the key availability check before a key is created. Session keys are exempt.

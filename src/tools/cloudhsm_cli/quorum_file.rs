@@ -149,9 +149,9 @@ impl Context<'_> {
     fn approvals(&self, file: &Path) -> Result<(Vec<u8>, Vec<Approval>), Failure> {
         // The user may have passed a `RegistrationFile`, which has no approver signatures. Report
         // that as "No token signatures provided", not as a parse error.
-        let is_unsigned = self.read_token::<RegistrationFile>(file).is_ok();
+        let is_registration_file = self.read_token::<RegistrationFile>(file).is_ok();
         let (token, approvals) = match self.read_token::<QuorumFile>(file) {
-            Err(_) if is_unsigned => (Vec::new(), Vec::new()),
+            Err(_) if is_registration_file => (Vec::new(), Vec::new()),
             file => file?.approvals()?,
         };
         if approvals.is_empty() {

@@ -48,7 +48,7 @@ impl Failure {
     }
 
     /// Creates a failure with `advice`, a hint that is printed separately on standard error.
-    pub fn advised(reason: impl Into<String>, advice: &'static str) -> Self {
+    pub fn with_advice(reason: impl Into<String>, advice: &'static str) -> Self {
         Self { reason: reason.into(), advice: Some(advice) }
     }
 
@@ -140,14 +140,14 @@ const WRONG_CREDENTIALS: &str = "Incorrect credentials: no user has this name, r
 impl From<Status> for Failure {
     fn from(status: Status) -> Self {
         if status.reason() == Some(Reason::SessionLost) {
-            return Self::advised("HSM is disconnected", "an injected fault ended the session");
+            return Self::with_advice("HSM is disconnected", "an injected fault ended the session");
         }
         let quorum_advice = (status.code == ReturnCode::QUORUM_NOT_MET).then_some(QUORUM_ADVICE);
         if let Some(reason) = status.reason().and_then(explain) {
             return Self { reason, advice: quorum_advice };
         }
         if let Some(reason) = kmu_client::fips_mode_hint(&status) {
-            return Self::advised(sentence(&reason), FIPS_ADVICE);
+            return Self::with_advice(sentence(&reason), FIPS_ADVICE);
         }
         let Status { code, detail, .. } = status;
         let reason = REASONS.iter().find(|(known, _)| *known == code).map(|(_, reason)| *reason);

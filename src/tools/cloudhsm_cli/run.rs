@@ -91,7 +91,7 @@ pub fn run(start: &Start, arguments: RawArguments) -> io::Result<Ended> {
 }
 
 /// Runs a single command, first logging in from environment variables unless the command is exempt
-/// (`Command::is_public`).
+/// (`Command::needs_no_login`).
 fn run_command(
     mut clusters: ClusterConnections,
     command: Command,
@@ -100,8 +100,8 @@ fn run_command(
 ) -> io::Result<Ended> {
     let mut succeeded = false;
     run_standalone(presentation, |console| {
-        succeeded = clusters.execute(console, command, name, |context, is_public| {
-            if is_public { Ok(()) } else { log_in_from_environment(context) }
+        succeeded = clusters.execute(console, command, name, |context, needs_no_login| {
+            if needs_no_login { Ok(()) } else { log_in_from_environment(context) }
         });
     })?;
     clusters.sync()?;

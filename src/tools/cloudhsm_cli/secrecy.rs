@@ -66,7 +66,7 @@ fn is_value(option: &Arg, word: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::shell::input::secrets::{kept, masked};
+    use crate::shell::input::secrets::{for_history, masked};
 
     #[test]
     fn passwords_are_removed_from_kept_lines_and_starred_out_in_masked_lines() {
@@ -90,7 +90,7 @@ mod tests {
             ),
             ("secret", None),
         ] {
-            assert_eq!(kept(line, secrecy).as_deref(), expected, "{line}");
+            assert_eq!(for_history(line, secrecy).as_deref(), expected, "{line}");
         }
         let line = "login --password my_secret --username a";
         assert_eq!(

@@ -12,7 +12,7 @@ use crate::shell::input::secrets::Secrecy;
 use crate::shell::input::words::{self, Word};
 use crate::shell::output::messages::without_passwords;
 use crate::shell::output::progress::ProgressHook;
-use crate::shell::output::workflow_commands::defused;
+use crate::shell::output::workflow_commands::escape_commands;
 use crate::shell::tool::{AfterPrompt, Console, Outcome, Tool};
 use crate::tools::comments;
 use crate::tools::completion_source::CompletionSource;
@@ -93,7 +93,7 @@ fn print_help_or_error(error: &clap::Error, console: &mut dyn Console) -> Outcom
         return Outcome::Helped;
     }
     // There is nowhere left to report a failed write to standard error.
-    let _ = io::stderr().write_all(defused(&without_passwords(&text)).as_bytes());
+    let _ = io::stderr().write_all(escape_commands(&without_passwords(&text)).as_bytes());
     Outcome::Refused
 }
 
@@ -104,7 +104,7 @@ fn is_continuation(word: &Word) -> bool {
 
 /// Returns the text after a leading `user@cluster > ` prompt, or `None` if `line` has no such
 /// prompt.
-fn after_cluster(line: &str) -> Option<&str> {
+fn strip_cluster_prompt(line: &str) -> Option<&str> {
     let (prompt, rest) = line.split_once(" > ")?;
     (prompt.contains('@') && !prompt.contains(char::is_whitespace)).then_some(rest)
 }
@@ -144,7 +144,7 @@ impl Tool for CloudhsmCli {
     }
 
     fn after_prompt(&self) -> AfterPrompt {
-        |line| line.strip_prefix(PROMPT).or_else(|| after_cluster(line))
+        |line| line.strip_prefix(PROMPT).or_else(|| strip_cluster_prompt(line))
     }
 
     fn greeting(&self) -> String {

@@ -39,7 +39,7 @@ impl Context<'_> {
     /// Prints the action about to be taken and the number of servers, e.g.
     /// `Getting HSM Info on 3 nodes`. Prints nothing if the `server` command has selected a single
     /// server.
-    pub fn announce(&mut self, what: &str) {
+    pub fn print_action(&mut self, what: &str) {
         if self.servers.selected.is_none() {
             let count = self.servers.count();
             self.print(&format!("{what} on {count} nodes\n"));
@@ -97,10 +97,10 @@ impl Context<'_> {
         typed
     }
 
-    /// Sends a request to each server in turn, like `each_with`, and prints a line for each
+    /// Sends a request to each server in turn, like `send_to_each_with`, and prints a line for each
     /// success.
-    pub fn each<T>(&mut self, send: impl FnMut(&mut Admitted<'_>) -> Answer<T>) -> Outcome {
-        self.each_with(send, |context, number, _| {
+    pub fn send_to_each<T>(&mut self, send: impl FnMut(&mut Admitted<'_>) -> Answer<T>) -> Outcome {
+        self.send_to_each_with(send, |context, number, _| {
             let line = context.success(number);
             context.print(&line);
         })
@@ -110,7 +110,7 @@ impl Context<'_> {
     /// failure in global mode, the user chooses to retry, ignore or abort. Servers that are hidden
     /// from the output (see `Server::is_listed`) get the request too, but their results are
     /// ignored.
-    pub fn each_with<T>(
+    pub fn send_to_each_with<T>(
         &mut self,
         mut send: impl FnMut(&mut Admitted<'_>) -> Answer<T>,
         mut show: impl FnMut(&mut Self, usize, T),
@@ -139,7 +139,7 @@ impl Context<'_> {
                     // Losing the session also logged the user out of the earlier servers, so retry
                     // the login from the first server.
                     Recovery::Retry if is_lost && operation == Operation::Login => {
-                        return self.each_with(send, show);
+                        return self.send_to_each_with(send, show);
                     }
                     Recovery::Retry => code = ReturnCode::SUCCESS,
                     Recovery::Ignore => break,
@@ -199,7 +199,7 @@ impl Context<'_> {
             self.print(text);
             return outcome;
         };
-        match write_file(Path::new(file.as_str()), text.as_bytes(), Readers::Anybody) {
+        match write_file(Path::new(file.as_str()), text.as_bytes(), Readers::Unrestricted) {
             Ok(()) => outcome,
             Err(error) => {
                 self.reject(&format!("{} can't be written: {error}", file.as_str()));

@@ -31,14 +31,14 @@ pub fn run(start: &Start, wording: Wording, file: Option<&Path>) -> io::Result<E
     }
     let connected = start.open(Some(&LOGIN), |opened| {
         sdk3_session(&opened.cluster)?;
-        let wording = wording.of(opened.settings.firmware, opened.settings.vendor);
+        let wording = wording.for_cluster(opened.settings.firmware, opened.settings.vendor);
         Ok(Servers::connect(&opened.cluster, wording, file, start.shell.presentation)?)
     });
     let (servers, opened) = match connected {
         Ok(connected) => connected,
         Err(Error::Unreachable { firmware, vendor }) => {
             print(&Servers::unreachable(
-                wording.of(firmware, vendor),
+                wording.for_cluster(firmware, vendor),
                 file,
                 start.shell.presentation,
             ))?;

@@ -50,8 +50,12 @@ pub fn sign(context: &mut Context<'_>, file: &Word) -> Result<SignedChallenge, S
     let digest = Base64::encode_string(&digest);
     let data = servers.iter().map(|id| json!({"HsmId": id, "Digest": digest, "Signature": ""}));
     let content = json!({"Version": "1.0", "PublicKey": "", "Data": data.collect::<Value>()});
-    write_file(Path::new(file.as_str()), format!("{content:#}\n").as_bytes(), Readers::Anybody)
-        .map_err(|error| format!("{} can't be written: {error}", file.as_str()))?;
+    write_file(
+        Path::new(file.as_str()),
+        format!("{content:#}\n").as_bytes(),
+        Readers::Unrestricted,
+    )
+    .map_err(|error| format!("{} can't be written: {error}", file.as_str()))?;
     context.print(&format!("Authentication data written to: \"{}\"\n", file.as_str()));
     let answer = context.ask(SIGNED_FILE_PROMPT);
     let signed = if answer.trim().is_empty() { file } else { &answer };

@@ -10,7 +10,7 @@ use crate::shell::input::words::Word;
 pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
     let found = find(words.first()?);
     let of = |at: usize| match &found {
-        Lookup::Command(command) if at > 0 => of_argument(command, &words[1..], at - 1),
+        Lookup::Command(command) if at > 0 => argument_secrecy(command, &words[1..], at - 1),
         // `help` takes one command name. Any further words could include a password.
         Lookup::Help if at > 1 => Secrecy::Suspect,
         _ => Secrecy::Plain,
@@ -18,7 +18,7 @@ pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
     matches!(found, Lookup::Command(_) | Lookup::Help).then(|| (0..words.len()).map(of).collect())
 }
 
-fn of_argument(command: &Command, words: &[Word], at: usize) -> Secrecy {
+fn argument_secrecy(command: &Command, words: &[Word], at: usize) -> Secrecy {
     let doubtful = match command.password {
         // Treat a word with a colon as a possible password. User names can't contain a colon, so
         // the word is probably `user:password`.
@@ -38,7 +38,7 @@ fn of_argument(command: &Command, words: &[Word], at: usize) -> Secrecy {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::shell::input::secrets::{kept, masked};
+    use crate::shell::input::secrets::{for_history, masked};
 
     #[test]
     fn passwords_are_masked() {
@@ -67,7 +67,7 @@ mod tests {
             ("secret", None),
         ] {
             assert!(masked(line, secrecy).is_none(), "{line}");
-            assert_eq!(kept(line, secrecy).as_deref(), expected);
+            assert_eq!(for_history(line, secrecy).as_deref(), expected);
         }
     }
 }

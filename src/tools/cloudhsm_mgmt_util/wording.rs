@@ -42,7 +42,7 @@ impl Wording {
     /// Returns the wording to use with a cluster that has this firmware and vendor. `Aws` becomes
     /// `Azure` on an Azure cluster, and `FirstAws` on any other cluster with first-generation
     /// firmware. Otherwise the wording is unchanged.
-    pub fn of(self, firmware: Firmware, vendor: Vendor) -> Self {
+    pub fn for_cluster(self, firmware: Firmware, vendor: Vendor) -> Self {
         match self {
             Self::Aws if vendor == Vendor::Azure => Self::Azure,
             Self::Aws if firmware == Firmware::First => Self::FirstAws,
@@ -181,7 +181,7 @@ fn azure_connection(number: usize, entry: &ServerEntry, connection: ConnectionSt
 }
 
 /// Identifies the vendor from the prompt at the start of `line`.
-pub fn of_prompt(line: &str) -> Option<Wording> {
+pub fn from_prompt(line: &str) -> Option<Wording> {
     [Wording::Aws, Wording::Azure].into_iter().find(|wording| line.starts_with(wording.prompt()))
 }
 

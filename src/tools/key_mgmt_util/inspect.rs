@@ -42,7 +42,7 @@ impl Inspector<'_> {
                 Found::Names(names) => json!({ "files": names }),
                 Found::SameContents => json!({}),
             };
-            self.console.print(&json::inspected(command, Ok(result)));
+            self.console.print(&json::inspection_line(command, Ok(result)));
         } else {
             self.console.print(&inspect::output(&Ok(found)));
         }
@@ -68,7 +68,7 @@ impl Inspector<'_> {
         let mut table = KeyTable::new(Layout::Full, self.session.user_names());
         keys.iter().for_each(|own| table.add(&own.index, own.key.as_ref()));
         let printed = match self.console.presentation().is_json() {
-            true => json::inspected(command, Ok(json!({ "keys": table.to_json() }))),
+            true => json::inspection_line(command, Ok(json!({ "keys": table.to_json() }))),
             false => table.to_text(),
         };
         self.console.print(&printed);
@@ -81,7 +81,7 @@ impl Inspector<'_> {
     fn fail(&mut self, command: &str, message: &str) -> Outcome {
         self.console.note_error(message);
         if self.console.presentation().is_json() {
-            self.console.print(&json::inspected(command, Err(message)));
+            self.console.print(&json::inspection_line(command, Err(message)));
         } else {
             self.console.print_failure(&format!("{message}\n"));
         }

@@ -87,7 +87,7 @@ pub enum Reply {
     FakePemWritten(FakePem),
     /// The result of `IsValidKeyHandlefile`: the file's path, and whether it holds a valid key
     /// handle.
-    HandleFileExamined(PathBuf, ValidHandle),
+    HandleFileExamined(PathBuf, HandleFileVerdict),
     /// The result of `sign`, and its output file.
     Signed(Status, PathBuf),
     Verified(Answer<Verdict>),
@@ -179,11 +179,11 @@ pub enum FakePem {
     WrongKey,
     /// The key is on a curve that fake PEM files don't support. This covers Edwards curves as well
     /// as binary ones.
-    BinaryCurve,
+    UnsupportedCurve,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ValidHandle {
+pub enum HandleFileVerdict {
     /// The file cannot be opened.
     NotOpened,
     /// No RSA private key could be parsed from the file.
@@ -266,7 +266,7 @@ impl Reply {
             Self::Usage(_, usage) => !usage.help_requested,
             Self::FakePemWritten(result) => !matches!(result, FakePem::Written(_)),
             Self::HandleFileExamined(_, handle) => {
-                !matches!(handle, ValidHandle::Known(_) | ValidHandle::RealKey)
+                !matches!(handle, HandleFileVerdict::Known(_) | HandleFileVerdict::RealKey)
             }
             Self::UnknownCommand(_)
             | Self::PartitionQueryFailed(..)

@@ -88,7 +88,7 @@ pub fn run(start: &Start, input: InputMode, indent: Option<Indent>) -> io::Resul
         InputMode::Lines => {
             let history = opened.history(HISTORY_NAME);
             let shell = Shell::for_user(tool, start.shell, history.as_deref())?;
-            start.run_lines(shell.after(login))
+            start.run_lines(shell.with_silent_command(login))
         }
         InputMode::Script(file) => Shell::on_standard_streams(tool, start.shell)?.run_script(&file),
         InputMode::Single(RawArguments(words)) => match shell::argument_words(words) {
@@ -147,7 +147,7 @@ pub fn reject_arguments(start: &Start, indent: Option<Indent>, reason: &str) -> 
         }
     };
     let output = OutputFormat::new(settings.firmware, settings.vendor, indent);
-    print(&output.unknown_mode(settings.fips_state(), format))?;
+    print(&output.unknown_arguments(settings.fips_state(), format))?;
     report_error(&format_args!("{reason}; see kmu --help"));
     Ok(true)
 }

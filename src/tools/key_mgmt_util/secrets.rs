@@ -80,7 +80,7 @@ fn is_like_secret_flag(word: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::shell::input::secrets::{kept, masked, mistyped};
+    use crate::shell::input::secrets::{for_history, masked, mistyped_for_history};
 
     #[test]
     fn masked_hides_password_or_returns_none_if_one_might_leak() {
@@ -130,7 +130,7 @@ mod tests {
             ("exit", "exit"),
             ("help  genSymKey", "help  genSymKey"),
         ] {
-            assert_eq!(kept(line, secrecy).as_deref(), Some(expected), "{line}");
+            assert_eq!(for_history(line, secrecy).as_deref(), Some(expected), "{line}");
         }
     }
 
@@ -146,7 +146,7 @@ mod tests {
             ("'secret", None),
             ("", None),
         ] {
-            let kept = mistyped(line, commands::nearest_name, secrecy);
+            let kept = mistyped_for_history(line, commands::nearest_name, secrecy);
             assert_eq!(kept.as_deref(), expected, "{line}");
         }
     }
@@ -172,7 +172,7 @@ mod tests {
             "secret",
         ];
         for line in lines {
-            let kept = kept(line, secrecy).unwrap_or_default();
+            let kept = for_history(line, secrecy).unwrap_or_default();
             assert!(!kept.contains("secret"), "{line}: {kept}");
         }
     }

@@ -38,8 +38,8 @@ const EXIT_STATUS_NOTE: &str =
     "The script now exits with 1 if this command fails, whereas the old tool returned 0.";
 const VARIABLE_TODO: &str =
     "The commands below expect this variable to hold the start of a cloudhsm-cli command.";
-const WINDOWS: &str = "This line has a Windows line ending, which the shell treats as part of the \
-    last argument. Remove the carriage returns with sed -i 's/\\r$//' and translate the script \
+const CRLF_TODO: &str = "This line has a Windows line ending, which the shell treats as part of \
+    the last argument. Remove the carriage returns with sed -i 's/\\r$//' and translate the script \
     again.";
 
 /// Translates the tool calls and the commands that parse their output.
@@ -57,7 +57,7 @@ pub fn translate<'a>(
         libraries: setup::libraries(tree),
         aliases: HashMap::new(),
         is_done: vec![false; tree.nodes.len()],
-        has_warned: false,
+        has_errexit_todo: false,
     };
     (0..tree.nodes.len()).for_each(|at| translator.translate_node(at));
     translator.mark_variables();
@@ -78,7 +78,7 @@ struct CallTranslator<'a, 's, 'u> {
     aliases: HashMap<String, InvocationKind>,
     is_done: Vec<bool>,
     /// Whether the translated script already has `ERREXIT_TODO`, which is added at most once.
-    has_warned: bool,
+    has_errexit_todo: bool,
 }
 
 impl CallTranslator<'_, '_, '_> {
@@ -104,7 +104,7 @@ impl CallTranslator<'_, '_, '_> {
     /// Translates a variable that holds a command prefix, such as `login="loginHSM -u CU …"`.
     fn translate_variable(&mut self, at: usize) {
         let tree = self.tree;
-        let Some(value) = tree.after(at + 1).next() else { return };
+        let Some(value) = tree.following_siblings(at + 1).next() else { return };
         let range = tree.nodes[value].range.clone();
         let kind = tree.kind(value);
         if tree.source[..range.start].ends_with("+=") {
@@ -168,7 +168,7 @@ impl CallTranslator<'_, '_, '_> {
     /// `true`.
     fn mark_variables(&mut self) {
         for at in self.tree.all("variable_assignment") {
-            let Some(value) = self.tree.after(at + 1).next() else { continue };
+            let Some(value) = self.tree.following_siblings(at + 1).next() else { continue };
             let position = self.tree.start(value);
             let text = self.tree.text(value).trim_matches(['"', '\'']);
             // A script can set the variable to one of these values to skip running the tool, as in
@@ -184,7 +184,7 @@ impl CallTranslator<'_, '_, '_> {
     /// Translates a wrapper function such as `hsm() { key_mgmt_util singlecmd … "$@"; }`.
     fn translate_function(&mut self, at: usize) {
         let tree = self.tree;
-        let Some(body) = tree.after(at + 1).next() else { return };
+        let Some(body) = tree.following_siblings(at + 1).next() else { return };
         let Some(command) =
             tree.parts(body).next().filter(|it| tree.nodes[*it].end == tree.nodes[body].end)
         else {
@@ -232,7 +232,7 @@ impl CallTranslator<'_, '_, '_> {
         }
         match invocations::read(self.script, &words, &self.aliases) {
             Ok(None) => {}
-            Err(reason) => self.leave(at, &reason),
+            Err(reason) => self.leave_untranslated(at, &reason),
             Ok(Some(start)) => match start.kind {
                 InvocationKind::Program(tool) => self.translate_session(at, tool, &start, &words),
                 InvocationKind::Single(logs_in) => {
@@ -252,7 +252,7 @@ impl CallTranslator<'_, '_, '_> {
         words: &[ShellWord],
     ) {
         if words.iter().any(|word| word.written.contains(CARRIAGE_RETURN)) {
-            return self.leave(at, WINDOWS);
+            return self.leave_untranslated(at, CRLF_TODO);
         }
         let new = match words {
             [] => Ok(String::from("cloudhsm-cli key list --max-items 1")),
@@ -261,7 +261,7 @@ impl CallTranslator<'_, '_, '_> {
         let new = match new {
             Ok(new) if new.is_empty() || new.starts_with("unset ") => String::from("true"),
             Ok(new) => start.login.clone() + &new.replacen("cloudhsm-cli", &start.program, 1),
-            Err(reason) => return self.leave(at, &reason),
+            Err(reason) => return self.leave_untranslated(at, &reason),
         };
         // If the new command redirects its output to a file, there is no output for a pipeline or
         // `$(…)` to read, so the code that parses it isn't translated below.
@@ -281,7 +281,7 @@ impl CallTranslator<'_, '_, '_> {
         let position = self.tree.start(at);
         match consumers.status {
             StatusConsumer::Command => self.edits.add_todo(position, STATUS),
-            StatusConsumer::Shell if !std::mem::replace(&mut self.has_warned, true) => {
+            StatusConsumer::Shell if !std::mem::replace(&mut self.has_errexit_todo, true) => {
                 self.edits.add_todo(position, ERREXIT_TODO);
             }
             StatusConsumer::Caller => self.edits.explain(position, [EXIT_STATUS_NOTE.to_owned()]),
@@ -307,7 +307,7 @@ impl CallTranslator<'_, '_, '_> {
         let is_named =
             words[..start.length].iter().any(|word| invocations::names_tool(&word.written));
         if !is_translated && !is_named {
-            self.leave(at, mentions::OLD_TOOL);
+            self.leave_untranslated(at, mentions::OLD_TOOL);
         }
     }
 
@@ -329,7 +329,7 @@ impl CallTranslator<'_, '_, '_> {
         {
             return false;
         }
-        let Some(input) = SessionInput::of(tree, at) else { return false };
+        let Some(input) = SessionInput::from_command(tree, at) else { return false };
         let (text, in_shell) = input.text();
         let is_variable = |part: &usize| tree.kind(*part) == "variable_assignment";
         let variables: Vec<_> = tree.parts(at).filter(is_variable).collect();
@@ -344,7 +344,7 @@ impl CallTranslator<'_, '_, '_> {
         let mut new = match new {
             Ok(new) => new,
             Err(reasons) => {
-                reasons.iter().for_each(|it| self.leave(at, it));
+                reasons.iter().for_each(|it| self.leave_untranslated(at, it));
                 return true;
             }
         };
@@ -383,7 +383,7 @@ impl CallTranslator<'_, '_, '_> {
     }
 
     /// Leaves a command untranslated, with a TODO above it.
-    fn leave(&mut self, at: usize, reason: &str) {
+    fn leave_untranslated(&mut self, at: usize, reason: &str) {
         self.script.forget_comments();
         self.edits.add_todo(self.tree.start(at), reason);
     }

@@ -51,7 +51,7 @@ pub struct DataFlow<'a> {
     has_pipefail: bool,
     /// Where the script's standard output goes. `Nobody` unless it is redirected with
     /// `exec > FILE`.
-    of_script: Consumer,
+    script_output: Consumer,
     /// Whether the script collects the status of background commands with `wait`.
     waits: bool,
     /// What receives the script's exit status: the calling process, or a command in an `EXIT` trap.
@@ -76,7 +76,7 @@ const RUNNERS: [&str; 12] =
     [".", "bash", "command", "env", "eval", "exec", "sh", "source", "ssh", "su", "sudo", "xargs"];
 
 impl<'a> DataFlow<'a> {
-    pub fn of(tree: &'a Tree<'a>) -> Self {
+    pub fn analyze(tree: &'a Tree<'a>) -> Self {
         let first_line = tree.source.lines().next().unwrap_or_default();
         let setters = tree.commands("set").chain(tree.commands("trap"));
         let options: Vec<_> =
@@ -96,7 +96,7 @@ impl<'a> DataFlow<'a> {
             has_errexit: first_line.starts_with("#!") && first_line.contains(" -e")
                 || options.iter().any(is_e),
             has_pipefail: options.contains(&"pipefail"),
-            of_script: Consumer::Nobody,
+            script_output: Consumer::Nobody,
             waits: tree.commands("wait").any(|it| tree.words(it).count() > 1),
             // If the script has an `EXIT` trap, assume that any `$?` reads the script's exit
             // status. The `$?` needn't be in the trap itself, which may call a function.
@@ -108,7 +108,7 @@ impl<'a> DataFlow<'a> {
         // `exec > FILE` redirects the rest of the script.
         for command in tree.commands("exec").filter(|it| tree.words(*it).count() == 1) {
             let consumer = flow.redirected(tree.parent(command));
-            flow.of_script = consumer.unwrap_or(flow.of_script);
+            flow.script_output = consumer.unwrap_or(flow.script_output);
         }
         flow
     }
@@ -157,7 +157,7 @@ impl<'a> DataFlow<'a> {
         // `{ cmd; echo done; } | grep x`.
         let mut is_alone = true;
         for (at, parent) in self.ancestry(command) {
-            let has_next = tree.after(at).next().is_some();
+            let has_next = tree.following_siblings(at).next().is_some();
             is_alone &= self.is_sole_output(parent, at);
             match tree.kind(parent) {
                 "redirected_statement" => match self.redirected(parent).filter(|_| is_last) {
@@ -165,7 +165,7 @@ impl<'a> DataFlow<'a> {
                     None => is_last = true,
                 },
                 "pipeline" if has_next && is_alone => {
-                    return Consumer::Filters(tree.after(at).collect());
+                    return Consumer::Filters(tree.following_siblings(at).collect());
                 }
                 "pipeline" if has_next => return Consumer::Other,
                 "list" if has_next => is_last = false,
@@ -177,7 +177,7 @@ impl<'a> DataFlow<'a> {
                 _ => {}
             }
         }
-        self.of_script.clone()
+        self.script_output.clone()
     }
 
     /// Returns what acts on a command's exit status. Walks up the syntax tree for as long as the
@@ -187,7 +187,8 @@ impl<'a> DataFlow<'a> {
         let tree = self.tree;
         let mut found = Nothing;
         for (at, parent) in self.ancestry(command) {
-            let (node, kind, next) = (&tree.nodes[at], tree.kind(parent), tree.after(at).next());
+            let (node, kind, next) =
+                (&tree.nodes[at], tree.kind(parent), tree.following_siblings(at).next());
             let is_next = |texts: [&str; 2]| next.is_some_and(|it| texts.contains(&tree.text(it)));
             let (consumer, propagates) = match kind {
                 "redirected_statement" => (Nothing, true),

@@ -1,8 +1,8 @@
 //! Lossless decoding of scripts in any encoding. The shell treats invalid UTF-8 and trailing
 //! carriage returns as ordinary characters, so they are mapped to private-use code points and back.
 
-/// The private-use code point for byte 0. Byte `n` maps to `FIRST + n`.
-const FIRST: u32 = 0xf700;
+/// The private-use code point for byte 0. Byte `n` maps to `PRIVATE_USE_BASE + n`.
+const PRIVATE_USE_BASE: u32 = 0xf700;
 
 /// The character that `decode` substitutes for the `\r` of a CRLF line ending. It isn't whitespace,
 /// so it stays part of the last word, as `\r` does in the shell.
@@ -11,7 +11,7 @@ pub const CARRIAGE_RETURN: char = '\u{f70d}';
 /// Decodes a script so that `encode` restores the exact bytes.
 pub fn decode(bytes: &[u8]) -> String {
     let mut text = String::new();
-    let letter = |byte: &u8| char::from_u32(FIRST + u32::from(*byte));
+    let letter = |byte: &u8| char::from_u32(PRIVATE_USE_BASE + u32::from(*byte));
     for chunk in bytes.utf8_chunks() {
         for character in chunk.valid().chars() {
             match byte_of(character) {
@@ -39,7 +39,7 @@ pub fn encode(text: &str) -> Vec<u8> {
 }
 
 fn byte_of(character: char) -> Option<u8> {
-    u8::try_from(u32::from(character).checked_sub(FIRST)?).ok()
+    u8::try_from(u32::from(character).checked_sub(PRIVATE_USE_BASE)?).ok()
 }
 
 #[cfg(test)]

@@ -50,11 +50,15 @@ pub struct ToolOutput {
 }
 
 /// Translates a pipeline that filters `key_mgmt_util` output into one that filters JSON.
-/// `of_status` is true if the script uses the pipeline's exit status.
+/// `is_status_used` refers to the pipeline's exit status.
 ///
 /// Returns `None` if a filter is unsupported, or if the translation can't reproduce what the
 /// filters do with the text in `SAMPLES`.
-pub fn translate(output: &ToolOutput, filters: &[Vec<String>], of_status: bool) -> Option<String> {
+pub fn translate(
+    output: &ToolOutput,
+    filters: &[Vec<String>],
+    is_status_used: bool,
+) -> Option<String> {
     let ToolOutput { command, logs_in } = *output;
     let result = |function: &str, code: &str, end: &str, text: &str| {
         let nodes =
@@ -102,7 +106,7 @@ pub fn translate(output: &ToolOutput, filters: &[Vec<String>], of_status: bool) 
     if characters > 2 || failures.iter().any(|(text, _)| !text.trim().is_empty()) {
         return None;
     }
-    let fails = of_status && failures.iter().any(|(_, is_found)| !is_found);
+    let fails = is_status_used && failures.iter().any(|(_, is_found)| !is_found);
     let end = if fails { " | grep ." } else { "" };
     Some(format!("jq -r '{position}' | xargs -r printf '{format}'{end}"))
 }

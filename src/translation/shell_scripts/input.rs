@@ -23,7 +23,7 @@ pub struct SessionInput {
 
 impl SessionInput {
     /// The input of `command`, or `None` if it isn't known statically or has several sources.
-    pub fn of(tree: &Tree<'_>, command: usize) -> Option<Self> {
+    pub fn from_command(tree: &Tree<'_>, command: usize) -> Option<Self> {
         let mut redirections: Vec<_> = tree.redirections(command).collect();
         let (mut statement, mut feeder, mut is_alone) = (command, None, true);
         // tree-sitter attaches the `<<END` in `a && tool <<END` to the whole list, and likewise for
@@ -42,13 +42,13 @@ impl SessionInput {
                 "list" | "negated_command" => is_alone = false,
                 _ => break,
             }
-            if tree.after(statement).any(|it| tree.nodes[it].role != "redirect") {
+            if tree.following_siblings(statement).any(|it| tree.nodes[it].role != "redirect") {
                 break;
             }
             statement = parent;
         }
         is_alone &= BLOCKS.contains(&tree.kind(tree.parent(statement)));
-        let mut inputs = redirections.iter().copied().filter(|it| reads(tree, *it));
+        let mut inputs = redirections.iter().copied().filter(|it| redirects_stdin(tree, *it));
         let redirection = inputs.next();
         if inputs.next().is_some() || redirection.is_some() == feeder.is_some() {
             return None;
@@ -81,7 +81,7 @@ impl SessionInput {
 }
 
 /// Whether a redirection applies to standard input.
-fn reads(tree: &Tree<'_>, redirection: usize) -> bool {
+fn redirects_stdin(tree: &Tree<'_>, redirection: usize) -> bool {
     tree.text(redirection).trim_start_matches('0').starts_with('<')
 }
 
@@ -125,7 +125,7 @@ fn printed(tree: &Tree<'_>, at: usize, positions: &mut Vec<Range<usize>>) -> Opt
             let (name, arguments) = words.split_first().filter(|_| !has_others)?;
             let name = tree.text(*name);
             if name == "cat" && arguments.is_empty() {
-                let only = redirections.next().filter(|it| reads(tree, *it))?;
+                let only = redirections.next().filter(|it| redirects_stdin(tree, *it))?;
                 let is_only = redirections.all(|it| it == only);
                 return redirected(tree, only, positions).filter(|_| is_only);
             }

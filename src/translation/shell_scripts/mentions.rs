@@ -50,7 +50,7 @@ pub const FINDERS: [&str; 4] = ["command", "which", "type", "hash"];
 const FILE_TESTS: [&str; 3] = ["-e ", "-f ", "-x "];
 
 /// The kinds of syntax node that count as the command around a mention of an SDK 3 tool.
-const AROUND: [&str; 3] = ["command", "test_command", "redirected_statement"];
+const COMMAND_KINDS: [&str; 3] = ["command", "test_command", "redirected_statement"];
 
 const SECRET: &str = "This comment may contain a password. Remove it.";
 
@@ -92,7 +92,7 @@ fn is_shown(tree: &Tree<'_>, flow: &DataFlow<'_>, position: usize) -> bool {
     if tree.kind(at) == "comment" {
         return !(tree.text(at).contains("loginHSM") && tree.text(at).contains("-p "));
     }
-    let Some(around) = tree.around(at, &AROUND) else { return false };
+    let Some(around) = tree.nearest_ancestor(at, &COMMAND_KINDS) else { return false };
     // Text in a here-document belongs to a `redirected_statement` node, not to a command. In that
     // case, the command that receives the text is the node's first child.
     let is_statement = tree.kind(around) == "redirected_statement";
@@ -105,7 +105,7 @@ fn is_shown(tree: &Tree<'_>, flow: &DataFlow<'_>, position: usize) -> bool {
 /// Returns whether `position` is in a printing command, such as `echo "Key Handle: $h"`. Such a
 /// command produces the text, whereas `grep "Key Handle"` parses a tool's output.
 fn is_written(tree: &Tree<'_>, position: usize) -> bool {
-    tree.around(tree.node_at(position), &["command"]).is_some_and(|command| {
+    tree.nearest_ancestor(tree.node_at(position), &["command"]).is_some_and(|command| {
         let words: Vec<_> = tree.words(command).map(|word| tree.text(word)).collect();
         PRINTERS.contains(&words[0]) || words[0] == "xargs" && words.contains(&"printf")
     })
@@ -113,7 +113,7 @@ fn is_written(tree: &Tree<'_>, position: usize) -> bool {
 
 /// Returns whether `position` is in a command such as `which PROGRAM` or `[ -x PROGRAM ]`.
 fn is_existence_check(tree: &Tree<'_>, position: usize) -> bool {
-    tree.around(tree.node_at(position), &AROUND).is_some_and(|around| {
+    tree.nearest_ancestor(tree.node_at(position), &COMMAND_KINDS).is_some_and(|around| {
         let is_test = tree.kind(around) == "test_command";
         is_test && FILE_TESTS.iter().any(|test| tree.text(around).contains(test))
             || FINDERS.contains(&tree.name(around))

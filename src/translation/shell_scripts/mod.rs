@@ -34,7 +34,7 @@ pub use markdown::is_fence;
 pub use runbooks::{KMU_ONLY, is_complete};
 
 /// Inserted at the top of a script with TODOs, so that it can't run until they are resolved.
-pub const STOP: &str =
+pub const TODO_GUARD: &str =
     "echo 'Not finished: resolve the TODO comments, then delete this line.' >&2; exit 1\n";
 
 const UNREADABLE: &str = "kmu can't parse the script from here on. Translate the rest by hand.";
@@ -43,7 +43,7 @@ const INVALID_TRANSLATION: &str = "kmu can't parse its own translation here. Che
 
 const PROSE: &str = "This looks like a sentence. If it isn't a command, comment it out.";
 
-const REMAINS: &str = "This still calls an old tool. Translate it by hand.";
+const OLD_TOOL_TODO: &str = "This still calls an old tool. Translate it by hand.";
 
 /// Whether a file is a shell script, and not a list of commands or a recorded session.
 pub fn is_shell_script(file: &[u8]) -> bool {
@@ -52,8 +52,10 @@ pub fn is_shell_script(file: &[u8]) -> bool {
     let first_word = code.next().and_then(|line| line.split(' ').next());
     let is_for_the_tool = first_word.is_some_and(command_names::is_known);
     let starts_a_tool = || invocations::names_tool(&text) || text.contains("singlecmd ");
-    let is_recorded =
-        || !runbooks::are_in(&text) && Recording::parse(file).is_ok_and(|it| prompts::are_in(&it));
+    let is_recorded = || {
+        !runbooks::is_runbook(&text)
+            && Recording::parse(file).is_ok_and(|it| prompts::contains_prompt(&it))
+    };
     text.starts_with("#!") || !is_for_the_tool && starts_a_tool() && !is_recorded()
 }
 
@@ -89,7 +91,7 @@ pub fn translate(script: &mut ScriptWriter<'_>, file: &[u8]) -> (Vec<u8>, bool) 
         // so that none of its calls are translated.
         tree.parsed_until = 0;
     }
-    let flow = DataFlow::of(&tree);
+    let flow = DataFlow::analyze(&tree);
     let mut edits = calls::translate(script, &tree, &flow);
     mentions::mark(&tree, &flow, &mut edits);
     if !is_converted && first_line.is_empty() && invocations::names_tool(&source) {
@@ -101,7 +103,7 @@ pub fn translate(script: &mut ScriptWriter<'_>, file: &[u8]) -> (Vec<u8>, bool) 
     let (text, has_todo) = edits.finish();
     let (text, is_misparsed) = check(&text, tree.parsed_until < source.len());
     let has_todo = has_todo || script.needs_attention || is_misparsed;
-    let stop = if has_todo { STOP } else { "" };
+    let stop = if has_todo { TODO_GUARD } else { "" };
     // Make the script check at startup for the password variables that it uses. A variable can be
     // unused if its login was in a session that couldn't be translated.
     let is_needed = |name: &&String| text.contains(&format!("${{{name}:?}}"));
@@ -119,7 +121,7 @@ fn mark_prose(tree: &Tree<'_>, edits: &mut Edits<'_>) {
         let unquoted = line.split(['"', '\'']).next().unwrap_or_default();
         if prose::is_prose(line) {
             edits.add_todo(tree.start(statement), PROSE);
-        } else if placeholders::are_in(unquoted) {
+        } else if placeholders::contains_placeholder(unquoted) {
             edits.add_todo(tree.start(statement), placeholders::UNRESOLVED);
         }
     }
@@ -138,7 +140,7 @@ fn check(text: &str, had_syntax_error: bool) -> (String, bool) {
         let above = text[..tree.gap_before(tree.start(at))].lines().rev();
         let mut comments = above.take_while(|line| line.trim_start().starts_with('#'));
         if invocations::calls_tool(&words) && !comments.any(|line| line.contains("TODO")) {
-            edits.add_todo(tree.start(at), REMAINS);
+            edits.add_todo(tree.start(at), OLD_TOOL_TODO);
         }
     }
     edits.finish()

@@ -13,7 +13,7 @@ use crate::translation::syntax::Tree;
 const MAX_FILTERS: usize = 8;
 
 /// A translated filter of at least this length goes on its own line.
-const LONG: usize = 60;
+const OWN_LINE_LENGTH: usize = 60;
 
 /// Tracks which variables hold a tool's output.
 pub struct OutputTracker<'a> {
@@ -50,7 +50,7 @@ impl<'a> OutputTracker<'a> {
                 // `cloudhsm-cli` commands tend to be long, so move a long filter to the next line,
                 // unless it already starts one.
                 let before = self.tree.source[..position.start].trim_end_matches(' ');
-                if new.len() < LONG || before.ends_with('\n') {
+                if new.len() < OWN_LINE_LENGTH || before.ends_with('\n') {
                     edits.replace(position, new);
                 } else {
                     let indent = self.tree.indent(position.start);
@@ -128,8 +128,8 @@ impl<'a> OutputTracker<'a> {
         // translation prints the same text as that run did, so the later filters can stay.
         (1..=texts.len()).rev().find_map(|count| {
             let last = nodes[count - 1];
-            let of_status = self.flow.consumers(last).status != StatusConsumer::Nothing;
-            let new = filters::translate(output, &texts[..count], of_status)?;
+            let is_status_used = self.flow.consumers(last).status != StatusConsumer::Nothing;
+            let new = filters::translate(output, &texts[..count], is_status_used)?;
             Some((tree.nodes[nodes[0]].range.start..tree.nodes[last].range.end, new))
         })
     }
@@ -140,7 +140,7 @@ impl<'a> OutputTracker<'a> {
         let tree = self.tree;
         for at in tree.all("variable_name").filter(|at| self.held.contains_key(tree.text(*at))) {
             let is_read = tree.kind(tree.parent(at)).ends_with("expansion");
-            let command = tree.around(at, &["command", "test_command", "file_redirect"]);
+            let command = tree.nearest_ancestor(at, &["command", "test_command", "file_redirect"]);
             let is_known = command.is_some_and(|command| {
                 let shows = ["echo", "printf"].contains(&tree.name(command));
                 self.translated.contains(&command)

@@ -18,7 +18,7 @@ pub const KMU_ONLY: [&str; 2] = ["hex", "keys"];
 
 /// Returns whether `text` contains runbook instructions: a line that starts an SDK 3 tool
 /// interactively. Text that also shows the tool's output doesn't count.
-pub fn are_in(text: &str) -> bool {
+pub fn is_runbook(text: &str) -> bool {
     let mut lines = text.lines().map(|line| after_shell_prompt(line.trim()));
     lines.any(|line| session_tool(line).is_some()) && !has_tool_output(text)
 }
@@ -144,7 +144,7 @@ impl Runbook {
         let is_command = is_prompted(line) || !is_output && is_bare_command(text);
         let command = if is_command { shell_command(lines) } else { None };
         let (length, todo) = match command {
-            Some((length, command)) if placeholders::are_in(&command) => {
+            Some((length, command)) if placeholders::contains_placeholder(&command) => {
                 (length, placeholders::UNRESOLVED)
             }
             Some((length, command)) => {
@@ -200,7 +200,7 @@ fn shell_command(lines: &[Line]) -> Option<(usize, String)> {
         line.place != Place::Outside && (has_heredoc || !is_break)
     });
     let (mut length, mut command) = (1, first.to_owned());
-    while !is_complete(&command) && !placeholders::are_in(&command) {
+    while !is_complete(&command) && !placeholders::contains_placeholder(&command) {
         let text = rest.next()?.text.as_str();
         // Strip the shell's continuation prompt.
         let continued =

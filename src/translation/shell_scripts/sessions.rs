@@ -48,7 +48,7 @@ pub fn translate(
         let words = match parse_line(tool, line, in_shell) {
             Ok(words) => words,
             Err(reason) => {
-                reasons.push(script.about_line(&reason));
+                reasons.push(script.with_location(&reason));
                 continue;
             }
         };

@@ -19,9 +19,9 @@ const LIBRARIES: [(&str, &str); 3] = [
     ("configure-jce", r"(^|[\s;&|(/])(java|jarsigner|keytool)\s|cloudhsm/java|[-_]jce\b"),
 ];
 
-const OTHERS: &str = "configure-cli configures only cloudhsm-cli. For applications that use a \
-    CloudHSM library, also run configure-pkcs11, configure-dyn or configure-jce with the same \
-    address.";
+const OTHER_CLIENTS_NOTE: &str = "configure-cli configures only cloudhsm-cli. For applications \
+    that use a CloudHSM library, also run configure-pkcs11, configure-dyn or configure-jce with \
+    the same address.";
 
 /// The translation of a setup command.
 #[derive(Debug, PartialEq, Eq)]
@@ -71,7 +71,7 @@ pub fn translate(words: &[ShellWord], libraries: &[&str]) -> Option<ClientSetup>
             let command =
                 |tool: &&str| format!("{before}{} {options}", renamed(program, "configure", tool));
             let commands: Vec<_> = ["configure-cli"].iter().chain(libraries).map(command).collect();
-            let note = if is_for_all && commands.len() == 1 { OTHERS } else { "" };
+            let note = if is_for_all && commands.len() == 1 { OTHER_CLIENTS_NOTE } else { "" };
             Some(ClientSetup { commands, note })
         }
         ("service", [name, action]) | ("systemctl", [action, name])

@@ -38,7 +38,7 @@ pub fn find(lines: &[Line]) -> Option<TypedSession<'_>> {
         if session_tool(after_shell_prompt(line.trimmed())).is_some() {
             break;
         }
-        let entry = Entry::of(line);
+        let entry = Entry::parse(line);
         entries.push(entry);
         let Some(name) = entry.name() else { continue };
         // Treat this as a session only if its first command clearly belongs to the tool. Names such
@@ -104,7 +104,7 @@ impl TypedSession<'_> {
 }
 
 impl<'a> Entry<'a> {
-    fn of(line: &'a Line) -> Self {
+    fn parse(line: &'a Line) -> Self {
         let text = line.trimmed();
         let typed = prompts::after_prompt(text).map_or(text, str::trim);
         // Don't mistake a mistyped command for prose. A line counts as input if it has an option,

@@ -22,8 +22,8 @@ pub enum ClusterCommand {
 }
 
 impl ClusterCommand {
-    pub fn is_public(&self) -> bool {
-        if let Self::Mtls(command) = self { command.is_public() } else { true }
+    pub fn needs_no_login(&self) -> bool {
+        if let Self::Mtls(command) = self { command.needs_no_login() } else { true }
     }
 
     pub fn run(self, context: &mut Context<'_>) -> CommandResult {

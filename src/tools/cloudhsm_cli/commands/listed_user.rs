@@ -27,11 +27,11 @@ const INCONSISTENT: &str = "inconsistent";
 impl ListedUser {
     /// Describes a user whose record is identical on every HSM.
     pub fn new(user: &User) -> Self {
-        Self::of_versions(user, &[], true)
+        Self::from_versions(user, &[], true)
     }
 
     /// Merges `user` with its copies on the other HSMs, marking the fields that differ.
-    pub fn of_versions(user: &User, others: &[&User], is_everywhere: bool) -> Self {
+    pub fn from_versions(user: &User, others: &[&User], is_everywhere: bool) -> Self {
         let common = |value: fn(&User) -> &'static str| {
             let is_same = others.iter().all(|other| value(other) == value(user));
             if is_same { value(user) } else { INCONSISTENT }

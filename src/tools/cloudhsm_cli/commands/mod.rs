@@ -46,7 +46,7 @@ const VERSION: &str = concat!("5.18.1 (kmu ", env!("CARGO_PKG_VERSION"), ")");
 /// Returns the parsed command and the name that injected faults are matched against.
 pub fn command_of(matches: &ArgMatches) -> Result<(Command, &'static str), clap::Error> {
     let line = CommandLine::from_arg_matches(matches)?;
-    Ok((line.command, fault_names::of(matches)))
+    Ok((line.command, fault_names::for_command(matches)))
 }
 
 /// The parser for the interactive prompt, where lines don't start with the program name.
@@ -85,10 +85,10 @@ pub enum Command {
 impl Command {
     /// Whether the command can run without logging in first, like `user list`. In single-command
     /// mode, such a command skips the automatic login from environment variables.
-    pub fn is_public(&self) -> bool {
+    pub fn needs_no_login(&self) -> bool {
         match self {
-            Self::User(command) => command.is_public(),
-            Self::Cluster(command) => command.is_public(),
+            Self::User(command) => command.needs_no_login(),
+            Self::Cluster(command) => command.needs_no_login(),
             Self::Login(_) | Self::Interactive | Self::Quit => true,
             Self::Crypto(_) | Self::Key(_) | Self::Logout | Self::Quorum(_) => false,
         }

@@ -74,7 +74,7 @@ struct ListedAnchor {
 }
 
 impl Mtls {
-    pub fn is_public(&self) -> bool {
+    pub fn needs_no_login(&self) -> bool {
         matches!(self, Self::ListTrustAnchors)
     }
 

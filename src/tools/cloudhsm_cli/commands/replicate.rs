@@ -76,7 +76,7 @@ fn replication_failure(status: Status, what: &str, inconsistent: &str) -> Failur
     let nodes = status.nodes.as_deref().unwrap_or_default();
     let failed = nodes.iter().filter(|node| node.code == status.code).count();
     let reason = format!("{what} replicate failed on {failed} of {} connections", nodes.len());
-    Failure::advised(reason, advice)
+    Failure::with_advice(reason, advice)
 }
 
 impl ReplicateKey {

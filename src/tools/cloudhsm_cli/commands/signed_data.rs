@@ -68,7 +68,7 @@ impl SignatureRequest {
 
     pub fn verify(self, context: &mut Context<'_>, signature: &SignatureArgs) -> CommandResult {
         let (path, text) = (signature.signature_path.as_deref(), signature.signature.as_deref());
-        let signature = context.read_either(path, text, "--signature")?;
+        let signature = context.read_file_or_base64(path, text, "--signature")?;
         let key = context.select_for(&self.key_filter, Attribute::Verify)?;
         self.check_key(&key, Class::Public)?;
         let mut request = context.begin(Operation::Use);
@@ -100,6 +100,6 @@ impl SignatureRequest {
 
 impl InputData {
     pub fn read(&self, context: &Context<'_>) -> Result<Vec<u8>, Failure> {
-        context.read_either(self.data_path.as_deref(), self.data.as_deref(), "--data")
+        context.read_file_or_base64(self.data_path.as_deref(), self.data.as_deref(), "--data")
     }
 }

@@ -72,7 +72,7 @@ pub struct ChangePasswordArgs {
 }
 
 impl UserCommand {
-    pub fn is_public(&self) -> bool {
+    pub fn needs_no_login(&self) -> bool {
         matches!(self, Self::List)
     }
 
@@ -203,7 +203,7 @@ fn list(context: &mut Context<'_>) -> CommandResult {
     let listed = |user: &User| {
         let versions = nodes.iter().filter_map(|node| node.iter().find(|it| is_same(it, user)));
         let versions: Vec<_> = versions.collect();
-        ListedUser::of_versions(user, &versions, versions.len() == nodes.len())
+        ListedUser::from_versions(user, &versions, versions.len() == nodes.len())
     };
     success(Users { users: users.into_iter().map(listed).collect() })
 }

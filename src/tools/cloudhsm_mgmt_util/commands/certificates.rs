@@ -39,10 +39,11 @@ fn write(
     send: impl FnMut(&mut kmu_hsm::Admitted<'_>) -> Answer<Vec<u8>>,
 ) -> Outcome {
     let mut failure = None;
-    let outcome = context.each_with(send, |context, number, der| {
+    let outcome = context.send_to_each_with(send, |context, number, der| {
         let path = Path::new(file.as_str());
         let written = pem::write(label, &der).map_err(std::io::Error::other);
-        let written = written.and_then(|text| write_file(path, text.as_bytes(), Readers::Anybody));
+        let written =
+            written.and_then(|text| write_file(path, text.as_bytes(), Readers::Unrestricted));
         match written {
             Ok(()) => {
                 let success = context.success(number);
@@ -71,7 +72,7 @@ fn store(context: &mut Context<'_>, words: &[Word]) -> Outcome {
             return context.reject(&format!("{}: {reason}", words[0].as_str()));
         }
     };
-    let outcome = context.each(|request| request.store_certificate(subject, &certificate));
+    let outcome = context.send_to_each(|request| request.store_certificate(subject, &certificate));
     // Storing the partition certificate restarts the connection, which logs the user out.
     if subject == 8 && outcome.is_success() {
         let number = context.servers.selected.unwrap_or(0);

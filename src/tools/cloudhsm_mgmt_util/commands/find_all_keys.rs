@@ -18,7 +18,7 @@ pub static COMMAND: Command = Command {
             let with_hash = words[1].as_str() == "1";
             let to_file = words.len() > 2;
             let mut text = String::new();
-            let outcome = context.each_with(
+            let outcome = context.send_to_each_with(
                 |request| find(request, user, with_hash),
                 |context, number, (found, hash)| {
                     let (server_name, success) =

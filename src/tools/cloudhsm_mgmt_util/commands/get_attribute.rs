@@ -16,7 +16,7 @@ pub static GET: Command = Command::new(
             return context.show_usage();
         };
         let mut text = String::new();
-        let outcome = context.each_with(
+        let outcome = context.send_to_each_with(
             |request| request.get_attribute(handle, number),
             |context, number, dump| {
                 let values = match dump {

@@ -6,8 +6,8 @@ use kmu_hsm::HsmInformation;
 use kmu_hsm::information::FipsState;
 
 pub static COMMAND: Command = Command::new("getHSMInfo", "", 0..=0, |context, _| {
-    context.announce("Getting HSM Info");
-    context.each_with(
+    context.print_action("Getting HSM Info");
+    context.send_to_each_with(
         |request| request.hsm_information(),
         |context, number, information| {
             if context.servers.selected.is_none() {

@@ -11,7 +11,7 @@ pub static COMMAND: Command =
             return context.show_usage();
         };
         let mut text = String::new();
-        let outcome = context.each_with(
+        let outcome = context.send_to_each_with(
             |request| request.get_key_info(handle),
             |context, number, info| {
                 text +=

@@ -7,7 +7,7 @@ const TITLES: &str = "    User Id    \t\tUser Type      \tUser Name      \t\t\t 
                       LoginFailureCnt       \t 2FA\n";
 
 pub static COMMAND: Command = Command::new("listUsers", "", 0..=0, |context, _| {
-    context.each_with(
+    context.send_to_each_with(
         |request| request.list_users(),
         |context, number, users| {
             let (server_name, count) = (context.server_name(number), users.len());

@@ -19,7 +19,9 @@ pub static LOG_IN: Command = Command {
 
 pub static LOG_OUT: Command = Command {
     operation: Operation::Logout,
-    ..Command::new("logoutHSM", "", 0..=0, |context, _| context.each(|request| request.log_out()))
+    ..Command::new("logoutHSM", "", 0..=0, |context, _| {
+        context.send_to_each(|request| request.log_out())
+    })
 };
 
 /// `enable_e2e`, which older scripts run to turn on end-to-end encryption. Encryption starts on
@@ -67,7 +69,7 @@ fn log_in(context: &mut Context<'_>, words: &[Word]) -> Outcome {
     };
     context.user = Some(name.to_owned());
     let mut is_repeated = false;
-    context.each(|request| {
+    context.send_to_each(|request| {
         let factor = factor.as_ref().map(|factor| (&factor.message[..], &factor.signature[..]));
         let attempt = Attempt { is_repeated, factor };
         let answer = request.log_in_with(login_type, name, &password, attempt);

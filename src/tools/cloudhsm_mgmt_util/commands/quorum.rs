@@ -31,8 +31,8 @@ pub static SET_M_VALUE: Command = Command {
         if !context.confirm() {
             return Outcome::Nothing;
         }
-        context.announce(&format!("Setting M Value({m_value}) for {}", service.number()));
-        context.each(|request| request.set_m_value(service, m_value))
+        context.print_action(&format!("Setting M Value({m_value}) for {}", service.number()));
+        context.send_to_each(|request| request.set_m_value(service, m_value))
     })
 };
 
@@ -40,7 +40,7 @@ pub static GET_M_VALUE: Command =
     Command::new("getMValue", "<service>", 1..=1, |context, words| {
         let Some(service) = service(&words[0]) else { return context.show_usage() };
         let (id, name) = (service.number(), service.name());
-        context.each_with(
+        context.send_to_each_with(
             |request| request.get_m_value(service),
             |context, server, m_value| {
                 context.print(&format!(
@@ -64,7 +64,7 @@ fn register(context: &mut Context<'_>, words: &[Word]) -> Outcome {
     if !context.confirm() {
         return Outcome::Nothing;
     }
-    context.each(|request| request.register_key_of(user_type, &words[1], &key))
+    context.send_to_each(|request| request.register_key_of(user_type, &words[1], &key))
 }
 
 /// Reads the public key, and uses it to verify the registration token's signature.

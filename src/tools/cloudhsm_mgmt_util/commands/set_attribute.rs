@@ -15,7 +15,7 @@ pub static COMMAND: Command = Command {
             if !context.confirm() {
                 return Outcome::Nothing;
             }
-            context.each(|request| request.change_attribute(handle, number, &words[2]))
+            context.send_to_each(|request| request.change_attribute(handle, number, &words[2]))
         },
     )
 };

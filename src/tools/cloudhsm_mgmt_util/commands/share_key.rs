@@ -17,7 +17,8 @@ pub static COMMAND: Command = Command {
             if !context.confirm() {
                 return Outcome::Nothing;
             }
-            context.each(|request| request.share_key(handle, user, words[2].as_str() == "1"))
+            context
+                .send_to_each(|request| request.share_key(handle, user, words[2].as_str() == "1"))
         },
     )
 };

@@ -12,7 +12,7 @@ pub static KEY: Command = Command {
         else {
             return context.show_usage();
         };
-        context.each(|request| request.find_any_key(handle))
+        context.send_to_each(|request| request.find_any_key(handle))
     })
 };
 
@@ -24,7 +24,7 @@ pub static USER: Command = Command {
         else {
             return context.show_usage();
         };
-        context.each_with(
+        context.send_to_each_with(
             |request| request.copy_user(user, target),
             |context, number, ()| {
                 let success = context.success(number);

@@ -18,13 +18,13 @@ pub static GET: Command = Command {
         // Open the output file before requesting tokens. Approvers sign this file, so tokens that
         // can't be written to it would be useless.
         let file = words[2].as_str();
-        let mut new = match NewFile::open(Path::new(file), Readers::Anybody) {
+        let mut new = match NewFile::open(Path::new(file), Readers::Unrestricted) {
             Ok(new) => new,
             Err(error) => return not_written(context, file, &error),
         };
         // One file holds the tokens of all servers, so that officers sign only once.
         let mut records = Vec::new();
-        let outcome = context.each_with(
+        let outcome = context.send_to_each_with(
             |admitted| admitted.get_token(&request),
             |context, number, token| {
                 records.extend_from_slice(&token.record);
@@ -61,7 +61,7 @@ pub static APPROVE: Command = Command {
         let cause = template.as_ref().ok().and_then(|template| template.typography.clone());
         let outcome = match template.and_then(|template| Approvals::load(&template)) {
             Ok(Approvals { tokens, approvals }) => {
-                context.each(|request| request.approve_tokens(&tokens, &approvals))
+                context.send_to_each(|request| request.approve_tokens(&tokens, &approvals))
             }
             Err(error) => {
                 error.detail().inspect(|detail| context.console.warn(detail));
@@ -78,7 +78,7 @@ pub static APPROVE: Command = Command {
 pub static LIST: Command = Command {
     operation: Operation::Token,
     ..Command::new("listTokens", "", 0..=0, |context, _| {
-        let outcome = context.each_with(
+        let outcome = context.send_to_each_with(
             |request| request.list_tokens(),
             |context, number, tokens| {
                 let frame = "=".repeat(21);

@@ -33,8 +33,8 @@ pub static DELETE: Command = Command {
     ..Command::new("deleteUser", "<user-type> <user-name>", 2..=2, |context, words| {
         let (word, name) = (words[0].as_str(), words[1].as_str());
         let Some(user_type) = login_type(word) else { return context.reject("invalid user type") };
-        context.announce(&format!("Deleting user {name}({word})"));
-        context.each(|request| request.delete_user(user_type, name))
+        context.print_action(&format!("Deleting user {name}({word})"));
+        context.send_to_each(|request| request.delete_user(user_type, name))
     })
 };
 
@@ -42,17 +42,17 @@ pub static UNLOCK: Command = Command {
     operation: Operation::Set,
     ..Command::new("unlockUser", "<user-name>", 1..=1, |context, words| {
         let name = words[0].as_str();
-        context.announce(&format!("UnlockUser {name}"));
-        context.each(|request| request.unlock_user(name))
+        context.print_action(&format!("UnlockUser {name}"));
+        context.send_to_each(|request| request.unlock_user(name))
     })
 };
 
 pub static GET_INFO: Command =
     Command::new("getUserInfo", "<user-name> [<output file>]", 1..=2, |context, words| {
         let name = words[0].as_str();
-        context.announce(&format!("getUserInfo Info of user {name}"));
+        context.print_action(&format!("getUserInfo Info of user {name}"));
         let mut text = String::new();
-        let outcome = context.each_with(
+        let outcome = context.send_to_each_with(
             |request| request.find_user(name),
             |context, number, user| {
                 let (server_name, success) = (context.server_name(number), context.success(number));
@@ -80,7 +80,7 @@ fn create(context: &mut Context<'_>, words: &[Word]) -> Outcome {
     let Some(credentials) = credentials(context, words, &questions, &what) else {
         return Outcome::Refused;
     };
-    context.each(|request| request.create_user(user_type, name, &credentials))
+    context.send_to_each(|request| request.create_user(user_type, name, &credentials))
 }
 
 fn change_password(context: &mut Context<'_>, words: &[Word]) -> Outcome {
@@ -91,7 +91,7 @@ fn change_password(context: &mut Context<'_>, words: &[Word]) -> Outcome {
     let Some(credentials) = credentials(context, words, &questions, &what) else {
         return Outcome::Refused;
     };
-    context.each(|request| request.change_password(user_type, name, &credentials))
+    context.send_to_each(|request| request.change_password(user_type, name, &credentials))
 }
 
 /// Prompts for the password if it's missing, then for confirmation, then for the second factor.
@@ -111,7 +111,7 @@ fn credentials(
     if !context.confirm() {
         return None;
     }
-    context.announce(what);
+    context.print_action(what);
     let key = match second_factor {
         Some(file) => {
             match second_factor::sign(context, file).and_then(|factor| factor.verified_key()) {

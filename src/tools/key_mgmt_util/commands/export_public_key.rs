@@ -47,7 +47,7 @@ fn write(file: &Path, der: &[u8]) -> Result<(), (ReturnCode, String)> {
     let named = |error: std::io::Error| format!("{}: {error}", file.display());
     let text = pem::write_public_key(der)
         .map_err(|error| (ReturnCode::WRITE_OUTPUT_FILE, error.to_string()))?;
-    let mut new = NewFile::open(file, Readers::Anybody)
+    let mut new = NewFile::open(file, Readers::Unrestricted)
         .map_err(|error| (ReturnCode::INVALID_INPUT, named(error)))?;
     new.write(text.as_bytes())
         .and_then(|()| new.commit())

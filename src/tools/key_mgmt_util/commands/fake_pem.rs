@@ -7,7 +7,7 @@ use super::key_flags;
 use super::prelude::*;
 use crate::files::write_file::{NewFile, Readers};
 use crate::tools::key_mgmt_util::language::RSA_PAIR;
-use crate::tools::key_mgmt_util::reply::{FakePem, ValidHandle};
+use crate::tools::key_mgmt_util::reply::{FakePem, HandleFileVerdict};
 use kmu_cluster_setup::key_file::read_private_key;
 use kmu_hsm::attribute::{Attribute, AttributeValue};
 use kmu_hsm::crypto::curve;
@@ -74,7 +74,7 @@ fn get(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
         (ReturnCode::OPEN_FILE, FakePem::NotOpened(format!("{}: {error}", file.display())))
     };
     // Like the real client, open the file before requesting the key.
-    let (code, outcome) = NewFile::open(&file, Readers::Anybody)
+    let (code, outcome) = NewFile::open(&file, Readers::Unrestricted)
         .map_err(unwritten)
         .and_then(|new| Ok((new, fake(context, key)?)))
         .and_then(|(mut new, text)| {
@@ -112,7 +112,7 @@ fn fake(context: &mut Context<'_>, key: Handle) -> Result<String, (ReturnCode, F
         match curve::by_nid(nid) {
             // The real client also fails for binary curves, because it assumes a prime field.
             Some(curve) if curve.is_binary() || curve.is_edwards() => {
-                return Err((ReturnCode::INVALID_INPUT, FakePem::BinaryCurve));
+                return Err((ReturnCode::INVALID_INPUT, FakePem::UnsupportedCurve));
             }
             Some(curve) => fake_pem::ec(curve, &modulus, key.0),
             None => return Err((ReturnCode::INVALID_INPUT, FakePem::NoAttribute)),
@@ -135,13 +135,13 @@ fn is_valid(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCo
     Ok(code)
 }
 
-fn verdict(context: &mut Context<'_>, file: &Path) -> (ReturnCode, ValidHandle) {
+fn verdict(context: &mut Context<'_>, file: &Path) -> (ReturnCode, HandleFileVerdict) {
     // A file that opens but can't be read yields empty text, so no key is found in it.
     let text = match read::key_text(file) {
         Ok(text) => text,
         Err(reason) => {
             context.show(&Reply::Hints(vec![format!("{}: {reason}", file.display())]));
-            return (ReturnCode::OPEN_FILE, ValidHandle::NotOpened);
+            return (ReturnCode::OPEN_FILE, HandleFileVerdict::NotOpened);
         }
     };
     match fake_pem::examine(&text) {
@@ -149,9 +149,9 @@ fn verdict(context: &mut Context<'_>, file: &Path) -> (ReturnCode, ValidHandle) 
             if let Err(reason) = read_private_key(file, &text) {
                 context.show(&Reply::Hints(vec![format!("{}: {reason}", file.display())]));
             }
-            (ReturnCode::INVALID_INPUT, ValidHandle::NotRead)
+            (ReturnCode::INVALID_INPUT, HandleFileVerdict::NotRead)
         }
-        Ok(Examined::RealKey) => (ReturnCode::SUCCESS, ValidHandle::RealKey),
+        Ok(Examined::RealKey) => (ReturnCode::SUCCESS, HandleFileVerdict::RealKey),
         Ok(Examined::Handle(handle)) => {
             // The real client compares only the lower 32 bits of key handles.
             let handle = handle as u32;
@@ -168,11 +168,11 @@ fn verdict(context: &mut Context<'_>, file: &Path) -> (ReturnCode, ValidHandle) 
             let found = answer.value.unwrap_or_default();
             if !answer.status.code.is_success() {
                 // The real client reports a failed search as an invalid handle.
-                (answer.status.code, ValidHandle::Unknown(handle))
+                (answer.status.code, HandleFileVerdict::Unknown(handle))
             } else if found.iter().any(|key| key.0 as u32 == handle) {
-                (ReturnCode::SUCCESS, ValidHandle::Known(handle))
+                (ReturnCode::SUCCESS, HandleFileVerdict::Known(handle))
             } else {
-                (ReturnCode::INVALID_HANDLE, ValidHandle::Unknown(handle))
+                (ReturnCode::INVALID_HANDLE, HandleFileVerdict::Unknown(handle))
             }
         }
     }

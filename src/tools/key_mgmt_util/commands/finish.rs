@@ -74,7 +74,7 @@ enum Created {
 impl Created {
     /// Returns the keys whose replication `wait` checks each second. A pair's private key comes
     /// first, because `wait` deletes the new keys if the first one doesn't reach enough nodes.
-    fn polled(&self) -> Vec<(PolledKey, Handle)> {
+    fn keys_to_poll(&self) -> Vec<(PolledKey, Handle)> {
         match self {
             Self::Key(handle) => vec![(PolledKey::Only, *handle)],
             Self::Pair(pair) => {
@@ -117,7 +117,7 @@ fn wait(
     if status.code != ReturnCode::INCOMPLETE {
         return status.code;
     }
-    let polled = created.polled();
+    let polled = created.keys_to_poll();
     // Track how many nodes have each key. `status` gives the starting count for the first key; a
     // pair's public key starts at 0 until it's polled.
     let mut counts = vec![0; polled.len()];

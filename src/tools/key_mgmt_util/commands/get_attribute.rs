@@ -64,7 +64,7 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
     // Don't write the attributes if attestation failed.
     let dump = answer.value.filter(|_| status.code.is_success());
     if let Some(dump) = &dump {
-        match write_file(&file, &context.presenter.attribute_file(dump), Readers::Anybody) {
+        match write_file(&file, &context.presenter.attribute_file(dump), Readers::Unrestricted) {
             Ok(()) => written = true,
             Err(error) => {
                 status.code = ReturnCode::OPEN_FILE;

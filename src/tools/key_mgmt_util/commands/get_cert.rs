@@ -59,7 +59,7 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
     let answer = context.begin().get_certificate(arguments.required(&SUBJECT)?);
     let mut status = answer.status;
     match answer.value.map(|certificate| pem::write("CERTIFICATE", &certificate)).transpose() {
-        Ok(text) => output_file::write(&mut status, &file, text, Readers::Anybody),
+        Ok(text) => output_file::write(&mut status, &file, text, Readers::Unrestricted),
         Err(error) => output_file::fail(&mut status, &file, &std::io::Error::other(error)),
     }
     context.end(&Reply::CertificateRead(status, file))

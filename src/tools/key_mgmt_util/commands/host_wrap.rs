@@ -188,7 +188,7 @@ fn run(
     let iv = arguments.get(&IV);
     let answer = context.begin().wrap_on_host(direction, key, iv.as_deref(), &input.content);
     let mut status = answer.status;
-    let readers = if direction == HostWrap::Wrap { Readers::Anybody } else { Readers::Owner };
+    let readers = if direction == HostWrap::Wrap { Readers::Unrestricted } else { Readers::Owner };
     output_file::write(&mut status, &file, answer.value.as_deref(), readers);
     let code = status.code;
     let result = answer.value;

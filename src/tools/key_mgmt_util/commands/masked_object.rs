@@ -71,6 +71,6 @@ fn extract(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCod
     let file = arguments.required(&OUTPUT)?;
     let answer = context.begin().extract_masked_object(arguments.required(&OBJECT)?);
     let mut status = answer.status;
-    output_file::write(&mut status, &file, answer.value, Readers::Anybody);
+    output_file::write(&mut status, &file, answer.value, Readers::Unrestricted);
     context.end(&Reply::MaskedObjectExtracted(status, file))
 }

@@ -45,7 +45,7 @@ mod unwrap_key;
 mod unwrap_key_with_size;
 mod wrap_key;
 
-use crate::shell::completion::suggest::by_meaning;
+use crate::shell::completion::suggest::nearest_with_synonyms;
 use crate::shell::input::words::{Word, is_comment};
 use crate::shell::inspect;
 use crate::shell::tool::{COMMENT_HINT, Console, Outcome, asks_for_help};
@@ -186,8 +186,7 @@ fn parse_and_run(
     // Show hints about bad flag values after a failure. Show them after a search too, because a
     // search with an invalid filter succeeds and just finds nothing.
     if !code.is_success() || command.operation == Operation::Find {
-        let hints =
-            [arguments.hints(), &unknown_values(context.session, &arguments, code)].concat();
+        let hints = [arguments.hints(), &failure_hints(context.session, &arguments, code)].concat();
         if !hints.is_empty() {
             context.show(&Reply::Hints(hints));
         }
@@ -217,7 +216,7 @@ fn reject(command: &Command, mut usage: Usage, context: &mut Context<'_>) -> Out
 
 /// Returns hints about the arguments that may have made a command fail: key handles or user IDs
 /// that don't exist, and an `-m_value` that is too large. Omits what `code` already makes clear.
-fn unknown_values(session: &mut Session, arguments: &Arguments, code: ReturnCode) -> Vec<String> {
+fn failure_hints(session: &mut Session, arguments: &Arguments, code: ReturnCode) -> Vec<String> {
     let mut unknown = Vec::new();
     let is_clear = code == ReturnCode::INVALID_HANDLE && arguments.all::<Handle>().count() == 1;
     if is_clear || code.is_success() {
@@ -325,7 +324,7 @@ const COMMON_GUESSES: [(&[&str], &str); 7] = [
 /// Suggests the command that the user probably meant by `name`.
 pub fn nearest_name(name: &str) -> Option<&'static str> {
     let names = COMMANDS.iter().flat_map(|command| command.names).copied();
-    by_meaning(name, names.chain(["exit", "help"]).map(|name| (name, Vec::new())))
+    nearest_with_synonyms(name, names.chain(["exit", "help"]).map(|name| (name, Vec::new())))
 }
 
 #[cfg(test)]

@@ -136,7 +136,7 @@ fn run_sign(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCo
     let answer = context.begin().sign(key, mechanism, &message.content);
     let mut status = answer.status;
     report_if_unreachable(context, status.code);
-    output_file::write(&mut status, &file, answer.value, Readers::Anybody);
+    output_file::write(&mut status, &file, answer.value, Readers::Unrestricted);
     context.end(&Reply::Signed(status, file))
 }
 

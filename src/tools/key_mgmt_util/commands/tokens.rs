@@ -139,7 +139,7 @@ fn get(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
     };
     let file = arguments.required(&FILE)?;
     // Like the real client, open the file before requesting the token.
-    let mut new = match NewFile::open(&file, Readers::Anybody) {
+    let mut new = match NewFile::open(&file, Readers::Unrestricted) {
         Ok(new) => new,
         Err(error) => return Ok(file_not_opened(context, file, &error)),
     };

@@ -244,7 +244,7 @@ fn write_wrapped<'path>(
 ) -> Result<(), (&'path Path, io::Error)> {
     let mut files = Vec::new();
     for (content, path) in [Some((wrapped, file)), iv].into_iter().flatten() {
-        let new = NewFile::open(path, Readers::Anybody).map_err(|error| (path, error))?;
+        let new = NewFile::open(path, Readers::Unrestricted).map_err(|error| (path, error))?;
         files.push((new, content, path));
     }
     // Write to streams last: unlike an uncommitted file, a stream can't be rolled back.

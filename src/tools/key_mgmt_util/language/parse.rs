@@ -333,5 +333,5 @@ fn suggest_flag(command: &Command, word: &str, vendor: Vendor) -> Option<&'stati
         let parts: Vec<_> = placeholder.split(|it: char| !it.is_alphabetic()).collect();
         (name, parts.iter().map(|part| (*part).to_owned()).chain([parts.concat()]).collect())
     });
-    suggest::by_meaning(word, flags)
+    suggest::nearest_with_synonyms(word, flags)
 }

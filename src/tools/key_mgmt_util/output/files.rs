@@ -5,7 +5,7 @@ use std::path::Path;
 use super::templates::Style;
 use super::varying::RESULT_DATA;
 use crate::tools::key_mgmt_util::language::UnreadableFile;
-use crate::tools::key_mgmt_util::reply::{FakePem, HostWrapped, UnreadableKey, ValidHandle};
+use crate::tools::key_mgmt_util::reply::{FakePem, HandleFileVerdict, HostWrapped, UnreadableKey};
 use kmu_hsm::crypto;
 use kmu_hsm::crypto::signature::Verdict;
 use kmu_hsm::return_code::ReturnCode;
@@ -21,7 +21,7 @@ const NOT_OPENED: &str = "failed to open file ";
 
 /// Returns true if `line`, a line of `key_mgmt_util` output, starts with `UNREADABLE` or
 /// `NOT_OPENED`. Other file errors, such as those of `IsValidKeyHandlefile`, don't count.
-pub fn names_unreadable_file(line: &str) -> bool {
+pub fn is_unreadable_file_error(line: &str) -> bool {
     [UNREADABLE, NOT_OPENED].iter().any(|start| line.trim_start().starts_with(start))
 }
 
@@ -62,22 +62,24 @@ pub fn fake_pem(s: Style, outcome: &FakePem) -> String {
         FakePem::NotOpened(_) => "Failed to open file for writing",
         FakePem::NoAttribute => "Failed to get key attribute",
         FakePem::WrongKey => "Input key handle should be RSA/ECDSA private key handle",
-        FakePem::BinaryCurve => "EC_GROUP_get_curve_GFp failed",
+        FakePem::UnsupportedCurve => "EC_GROUP_get_curve_GFp failed",
     };
     format!("\n{i}{reason}\n\n{i}Error in writing private key file\n")
 }
 
 /// Renders the result of `IsValidKeyHandlefile`.
-pub fn handle_file(i: &str, file: &Path, verdict: ValidHandle) -> String {
+pub fn handle_file(i: &str, file: &Path, verdict: HandleFileVerdict) -> String {
     let file = file.display();
     match verdict {
-        ValidHandle::NotOpened => format!("\n\n {i} error in opening file {file} \n\n"),
-        ValidHandle::NotRead => format!("\n\n: {i}error in Reading private key file {file} \n\n"),
-        ValidHandle::RealKey => format!("\n\n {i}Input key file has real private key \n\n"),
-        ValidHandle::Known(handle) => {
+        HandleFileVerdict::NotOpened => format!("\n\n {i} error in opening file {file} \n\n"),
+        HandleFileVerdict::NotRead => {
+            format!("\n\n: {i}error in Reading private key file {file} \n\n")
+        }
+        HandleFileVerdict::RealKey => format!("\n\n {i}Input key file has real private key \n\n"),
+        HandleFileVerdict::Known(handle) => {
             format!("\n\n {i}Input file has key handle: {handle} \n\n")
         }
-        ValidHandle::Unknown(handle) => {
+        HandleFileVerdict::Unknown(handle) => {
             format!("\n\n {i}Input file has invalid key handle: {handle} \n")
         }
     }

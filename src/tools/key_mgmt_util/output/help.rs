@@ -29,14 +29,14 @@ pub fn render(s: Style, command: &Command) -> String {
     // The real client prints trailing spaces here.
     let spaces = if command.group == Group::Quorum { "   " } else { "" };
     let help_flag = format!("Shows this text{spaces}");
-    text += &explained(i, "Where: -h", &[help_flag], command.column);
+    text += &format_flag(i, "Where: -h", &[help_flag], command.column);
     for declaration in declarations() {
         let explanation = declaration.explanation();
         if explanation.is_empty() {
             continue;
         }
         let name = format!("\n       {}", declaration.name);
-        text += &explained(i, &name, &explanation, command.column);
+        text += &format_flag(i, &name, &explanation, command.column);
     }
     text + &ending(s, command)
 }
@@ -45,7 +45,7 @@ pub fn render(s: Style, command: &Command) -> String {
 ///
 /// A line that starts with a tab isn't aligned. On the first line, that tab becomes two spaces
 /// after the flag. On later lines, each tab becomes the indent string `i`.
-fn explained(i: &str, flag: &str, explanation: &[String], column: usize) -> String {
+fn format_flag(i: &str, flag: &str, explanation: &[String], column: usize) -> String {
     let line = |line: &String| match line.chars().next() {
         None => String::new(),
         Some('\t') => line.replace('\t', i),

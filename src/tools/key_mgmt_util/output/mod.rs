@@ -224,13 +224,13 @@ impl OutputFormat {
     }
 
     /// Whether a printed line reports a file that the command can't read.
-    pub fn names_unreadable_file(line: &str) -> bool {
-        files::names_unreadable_file(line)
+    pub fn is_unreadable_file_error(line: &str) -> bool {
+        files::is_unreadable_file_error(line)
     }
 
     /// Renders the error that `key_mgmt_util` prints for unknown command-line arguments. In text
     /// format it follows the startup output, which can include the FIPS `state`.
-    pub fn unknown_mode(&self, state: FipsState, format: Format) -> String {
+    pub fn unknown_arguments(&self, state: FipsState, format: Format) -> String {
         if format == Format::Json {
             return json::failure(None, "Unknown commandline arguments.");
         }

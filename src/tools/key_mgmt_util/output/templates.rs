@@ -35,7 +35,7 @@ pub struct Templates {
     /// doesn't apply to `loginHSM` and `logoutHSM`.
     pub highest_node_first: bool,
     /// The API call names printed in result lines.
-    pub calls: Calls,
+    pub calls: CallLabels,
     /// The format string printed when `unWrapKey` succeeds. `{}` is the new key's handle.
     pub unwrapped: &'static str,
     /// The success line of `imSymKey`. Takes the new handle.
@@ -74,7 +74,7 @@ pub struct Templates {
 
 /// The labels printed before the return codes of API calls, such as "Cfm2WrapKey5 returned".
 #[derive(Debug)]
-pub struct Calls {
+pub struct CallLabels {
     /// The labels for the three calls that `imSymKey` makes: wrap the key, create the unwrap
     /// template, and unwrap the key.
     pub import_secret: [&'static str; 3],

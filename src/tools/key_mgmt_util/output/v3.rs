@@ -5,7 +5,7 @@ use std::path::Path;
 
 use super::attribute_file::AttributeFormat;
 use super::files::{signature_error, unsupported_mechanism};
-use super::templates::{Calls, Style, Templates};
+use super::templates::{CallLabels, Style, Templates};
 use kmu_hsm::crypto::signature::Verdict;
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::user::User;
@@ -20,7 +20,7 @@ pub const TEMPLATES: Templates = Templates {
     cluster: "\n{i}Cluster Status:\n",
     node: "{i}Node id {} status: 0x{} : {}\n",
     highest_node_first: false,
-    calls: Calls {
+    calls: CallLabels {
         import_secret: [
             "Cfm3ImportWrapKey returned",
             "Cfm3CreateUnwrapTemplate returned",

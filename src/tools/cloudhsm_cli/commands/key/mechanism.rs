@@ -43,7 +43,7 @@ pub fn plain(mechanism: Mechanism) -> WrapMechanism {
 }
 
 impl GcmArgs {
-    pub fn of(&self, mechanism: Mechanism) -> Result<WrapMechanism, Failure> {
+    pub fn to_wrap_mechanism(&self, mechanism: Mechanism) -> Result<WrapMechanism, Failure> {
         let bits = self.tag_length_bits;
         let tag_length = u8::try_from(bits / 8).ok().filter(|_| bits.is_multiple_of(8));
         let tag_length = tag_length.ok_or_else(|| {
@@ -55,7 +55,7 @@ impl GcmArgs {
 }
 
 impl OaepArgs {
-    pub fn of(&self, mechanism: Mechanism) -> Result<WrapMechanism, Failure> {
+    pub fn to_wrap_mechanism(&self, mechanism: Mechanism) -> Result<WrapMechanism, Failure> {
         self.mgf.check(self.hash_function)?;
         Ok(WrapMechanism { hash: self.hash_function.hash().into(), ..plain(mechanism) })
     }

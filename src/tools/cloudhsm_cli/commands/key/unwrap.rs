@@ -95,14 +95,22 @@ impl Unwrap {
         let (key, how) = match self {
             Self::AesGcm { key, gcm, iv } => {
                 let initialization_vector = Some(hexadecimal(&iv)?);
-                (key, WrapMechanism { initialization_vector, ..gcm.of(Mechanism::AesGcm)? })
+                (
+                    key,
+                    WrapMechanism {
+                        initialization_vector,
+                        ..gcm.to_wrap_mechanism(Mechanism::AesGcm)?
+                    },
+                )
             }
             Self::AesNoPad(key) => (key, plain(Mechanism::NistAesWrapNoPad)),
             Self::AesPkcs5Pad(key) => (key, plain(Mechanism::AesKeyWrapPadPkcs5)),
             Self::AesZeroPad(key) => (key, plain(Mechanism::NistAesWrapPad)),
-            Self::CloudhsmAesGcm { key, gcm } => (key, gcm.of(Mechanism::CloudHsmAesGcm)?),
-            Self::RsaAes { key, oaep } => (key, oaep.of(Mechanism::RsaAes)?),
-            Self::RsaOaep { key, oaep } => (key, oaep.of(Mechanism::RsaOaep)?),
+            Self::CloudhsmAesGcm { key, gcm } => {
+                (key, gcm.to_wrap_mechanism(Mechanism::CloudHsmAesGcm)?)
+            }
+            Self::RsaAes { key, oaep } => (key, oaep.to_wrap_mechanism(Mechanism::RsaAes)?),
+            Self::RsaOaep { key, oaep } => (key, oaep.to_wrap_mechanism(Mechanism::RsaOaep)?),
             Self::RsaPkcs(key) => (key, plain(Mechanism::RsaPkcs)),
         };
         key.unwrap(context, how)
@@ -112,7 +120,7 @@ impl Unwrap {
 impl UnwrapArgs {
     fn unwrap(self, context: &mut Context<'_>, how: WrapMechanism) -> CommandResult {
         let (path, text) = (self.data.data_path.as_deref(), self.data.data.as_deref());
-        let wrapped = context.read_either(path, text, "--data")?;
+        let wrapped = context.read_file_or_base64(path, text, "--data")?;
         let (class, key_type) = self.key_type_class.class_and_type();
         let template = self.key.template(context, class)?;
         let unwrapping = context.select_for(&self.unwrapping.filter, Attribute::Unwrap)?;

@@ -98,13 +98,15 @@ struct OaepWrapResponse {
 impl Wrap {
     pub fn run(self, context: &mut Context<'_>) -> CommandResult {
         let (keys, how) = match self {
-            Self::AesGcm { keys, gcm } => (keys, gcm.of(Mechanism::AesGcm)?),
+            Self::AesGcm { keys, gcm } => (keys, gcm.to_wrap_mechanism(Mechanism::AesGcm)?),
             Self::AesNoPad(keys) => (keys, plain(Mechanism::NistAesWrapNoPad)),
             Self::AesPkcs5Pad(keys) => (keys, plain(Mechanism::AesKeyWrapPadPkcs5)),
             Self::AesZeroPad(keys) => (keys, plain(Mechanism::NistAesWrapPad)),
-            Self::CloudhsmAesGcm { keys, gcm } => (keys, gcm.of(Mechanism::CloudHsmAesGcm)?),
-            Self::RsaAes { keys, oaep } => (keys, oaep.of(Mechanism::RsaAes)?),
-            Self::RsaOaep { keys, oaep } => (keys, oaep.of(Mechanism::RsaOaep)?),
+            Self::CloudhsmAesGcm { keys, gcm } => {
+                (keys, gcm.to_wrap_mechanism(Mechanism::CloudHsmAesGcm)?)
+            }
+            Self::RsaAes { keys, oaep } => (keys, oaep.to_wrap_mechanism(Mechanism::RsaAes)?),
+            Self::RsaOaep { keys, oaep } => (keys, oaep.to_wrap_mechanism(Mechanism::RsaOaep)?),
             Self::RsaPkcs(keys) => (keys, plain(Mechanism::RsaPkcs)),
         };
         keys.wrap(context, how)

@@ -17,8 +17,9 @@ fn declared_flags_match_the_syntax_and_have_help_text() {
         let words: Vec<_> = syntax.split([' ', '[', ']', '\t']).collect();
         // Each flag that all vendors share must appear in the syntax lines. Vendor-specific flags
         // are exempt, because they are appended when the help is rendered.
-        let of_all = command.flags.iter().filter(|flag| flag.declaration().only_for.is_none());
-        for flag in of_all.map(name) {
+        let common_flags =
+            command.flags.iter().filter(|flag| flag.declaration().only_for.is_none());
+        for flag in common_flags.map(name) {
             assert!(words.contains(&flag), "{} {flag}", command.name());
         }
         for word in words.iter().filter(|word| word.starts_with('-') && **word != "-h") {

@@ -118,7 +118,7 @@ pub fn failure(code: Option<ReturnCode>, message: &str) -> String {
 
 /// Returns the line of JSON for a `kmu cluster` subcommand that succeeded. It holds `result` if
 /// there is one, and otherwise holds `text` as a message.
-pub fn administered(action: &str, text: &str, result: Option<Value>) -> String {
+pub fn cluster_action_line(action: &str, text: &str, result: Option<Value>) -> String {
     let found = result.is_some();
     let result = match result {
         Some(Value::Object(result)) => result,
@@ -131,7 +131,7 @@ pub fn administered(action: &str, text: &str, result: Option<Value>) -> String {
 }
 
 /// Serializes the result or error of a `$` line.
-pub fn inspected(command: &str, result: Result<Value, &str>) -> String {
+pub fn inspection_line(command: &str, result: Result<Value, &str>) -> String {
     let mut record = JsonRecord::default();
     let ok = result.is_ok();
     match result {

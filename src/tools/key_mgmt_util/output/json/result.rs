@@ -4,14 +4,16 @@ use std::path::Path;
 
 use serde_json::Value;
 
-use super::values::{self, ended, file, nodes};
+use super::values::{self, file, nodes, request_result};
 use super::{JsonRecord, JsonStep, Poll};
 use crate::tools::key_mgmt_util::commands::find;
 use crate::tools::key_mgmt_util::language::{Message, Usage};
 use crate::tools::key_mgmt_util::output::templates::Style;
 use crate::tools::key_mgmt_util::output::{files, replies};
 use crate::tools::key_mgmt_util::reply::Reply;
-use crate::tools::key_mgmt_util::reply::{Exported, FakePem, KeyCreated, PolledKey, ValidHandle};
+use crate::tools::key_mgmt_util::reply::{
+    Exported, FakePem, HandleFileVerdict, KeyCreated, PolledKey,
+};
 use kmu_hsm::crypto::{Error::UnknownAlgorithm, signature::Verdict};
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::{Answer, ExportStep, ImportStep, KeyPair, Status};
@@ -98,11 +100,11 @@ impl JsonRecord {
             Reply::HandleFileExamined(path, verdict) => {
                 self.set("file", file(path));
                 let (words, handle) = match verdict {
-                    ValidHandle::NotOpened => ("not opened", None),
-                    ValidHandle::NotRead => ("not read", None),
-                    ValidHandle::RealKey => ("real key", None),
-                    ValidHandle::Known(handle) => ("known handle", Some(*handle)),
-                    ValidHandle::Unknown(handle) => ("unknown handle", Some(*handle)),
+                    HandleFileVerdict::NotOpened => ("not opened", None),
+                    HandleFileVerdict::NotRead => ("not read", None),
+                    HandleFileVerdict::RealKey => ("real key", None),
+                    HandleFileVerdict::Known(handle) => ("known handle", Some(*handle)),
+                    HandleFileVerdict::Unknown(handle) => ("unknown handle", Some(*handle)),
                 };
                 self.set("verdict", words);
                 if let Some(handle) = handle {
@@ -136,12 +138,12 @@ impl JsonRecord {
                     PolledKey::Private => "private",
                     PolledKey::Public => "public",
                 };
-                let ended = ended(&polled.status);
+                let ended = request_result(&polled.status);
                 self.polls.push(Poll { key, second: polled.second, ended });
             }
             Reply::RollingBack(_) => self.rollback = Some(Vec::new()),
             Reply::KeyDeleted(status) => match &mut self.rollback {
-                Some(deleted) => deleted.push(ended(status)),
+                Some(deleted) => deleted.push(request_result(status)),
                 None => self.nodes = nodes(status),
             },
 
@@ -302,9 +304,9 @@ impl JsonRecord {
         let steps = &EXPORT_STEPS[..EXPORT_STEPS.len() - usize::from(exported.on_host)];
         // An export wraps the key, unwraps it and then writes the file. If only the write failed,
         // report the earlier steps as successful.
-        let written = Status::local(ReturnCode::SUCCESS);
+        let success = Status::local(ReturnCode::SUCCESS);
         let unwritten = exported.status.code == ReturnCode::WRITE_OUTPUT_FILE;
-        let status = if unwritten { &written } else { &exported.status };
+        let status = if unwritten { &success } else { &exported.status };
         self.add_steps(steps, exported.step, status);
         if exported.written {
             self.set("file", file(&exported.file));

@@ -31,7 +31,7 @@ pub(super) fn nodes(status: &Status) -> Option<Vec<NodeResult>> {
     Some(status.nodes.as_ref()?.iter().map(node).collect())
 }
 
-pub(super) fn ended(status: &Status) -> RequestResult {
+pub(super) fn request_result(status: &Status) -> RequestResult {
     RequestResult { code: status.code.into(), nodes: nodes(status) }
 }
 
