@@ -37,9 +37,9 @@ const BULK: [(&str, usize); 2] =
 const PEER_BULK: usize = 200;
 
 /// The argument that makes a child process of this benchmark generate EC key pairs in SoftHSM2.
-/// `PEER_KEYS` does the same for AES keys.
-const PEER_PAIRS: &str = "softhsm2-key-pairs";
-const PEER_KEYS: &str = "softhsm2-keys";
+/// `SOFTHSM_AES_KEYS_ARG` does the same for AES keys.
+const SOFTHSM_KEY_PAIRS_ARG: &str = "softhsm2-key-pairs";
+const SOFTHSM_AES_KEYS_ARG: &str = "softhsm2-keys";
 
 fn main() {
     if let Some(kind) = std::env::args().nth(1).filter(|kind| kind.starts_with("softhsm2-")) {
@@ -70,7 +70,7 @@ fn curves(runs: usize, random: &mut Random) {
         for at in 0..3 {
             let (ours, theirs) = (column(&ours, at), column(&theirs, at));
             let text = match theirs {
-                Some(theirs) => compared(ours.unwrap(), theirs),
+                Some(theirs) => format_rate_comparison(ours.unwrap(), theirs),
                 None => format!("{:.0} / not in openssl speed", ours.unwrap()),
             };
             print!("{text:<34}");
@@ -79,7 +79,7 @@ fn curves(runs: usize, random: &mut Random) {
     }
 }
 
-fn compared(ours: f64, theirs: f64) -> String {
+fn format_rate_comparison(ours: f64, theirs: f64) -> String {
     format!("{ours:.0} / {theirs:.0} = {:.1}", ours / theirs)
 }
 
@@ -150,7 +150,7 @@ fn rsa(runs: usize, random: &mut Random) {
             median(figures.iter().map(|figures| figures[at]).collect())
         };
         let ratio = |at| match (column(&ours, at), column(&theirs, at)) {
-            (Some(ours), Some(theirs)) => compared(ours, theirs),
+            (Some(ours), Some(theirs)) => format_rate_comparison(ours, theirs),
             (ours, _) => format!("{:.0}", ours.unwrap_or_default()),
         };
         println!("{bits:<12}{:<34}{}", ratio(0), ratio(1));
@@ -163,7 +163,7 @@ fn rsa(runs: usize, random: &mut Random) {
             let bits = bits.to_string();
             theirs.extend(run("openssl", &["genrsa", "-out", "/dev/null", &bits], &[]));
         }
-        println!("{bits:<12}{}", against(ours, theirs));
+        println!("{bits:<12}{}", format_time_comparison(ours, theirs));
     }
 }
 
@@ -192,7 +192,7 @@ fn single_command(runs: usize) {
                 theirs.extend(run("pkcs11-tool", &tool, &[("SOFTHSM2_CONF", configuration)]));
             }
         }
-        println!("{name:<12}{}", against(ours, theirs));
+        println!("{name:<12}{}", format_time_comparison(ours, theirs));
     }
 }
 
@@ -206,7 +206,11 @@ fn bulk(runs: usize) {
     for (line, count) in BULK {
         let theirs = softhsm.as_ref().and_then(|configuration| {
             let program = std::env::current_exe().ok()?;
-            let kind = if line.starts_with("genECC") { PEER_PAIRS } else { PEER_KEYS };
+            let kind = if line.starts_with("genECC") {
+                SOFTHSM_KEY_PAIRS_ARG
+            } else {
+                SOFTHSM_AES_KEYS_ARG
+            };
             let rates = (0..runs).filter_map(|_| {
                 let seconds = run(program.to_str()?, &[kind], &[("SOFTHSM2_CONF", configuration)])?;
                 Some(PEER_BULK as f64 / seconds.as_secs_f64())
@@ -230,7 +234,7 @@ fn bulk(runs: usize) {
         println!("{line:<30}{:.0} in memory", rate(&["--ephemeral"]));
         let ours = rate(&["--state", state.to_str().unwrap()]);
         match theirs {
-            Some(theirs) => println!("{line:<30}{}", compared(ours, theirs)),
+            Some(theirs) => println!("{line:<30}{}", format_rate_comparison(ours, theirs)),
             None => println!("{line:<30}{ours:.0}, and the peer is not here"),
         }
     }
@@ -250,7 +254,7 @@ fn peer_bulk(kind: &str) {
     let private = [Attribute::Token(true), label()];
     let secret = [Attribute::Token(true), label(), Attribute::ValueLen(32.into())];
     for _ in 0..PEER_BULK {
-        if kind == PEER_PAIRS {
+        if kind == SOFTHSM_KEY_PAIRS_ARG {
             session.generate_key_pair(&Mechanism::EccKeyPairGen, &public, &private).unwrap();
         } else {
             session.generate_key(&Mechanism::AesKeyGen, &secret).unwrap();
@@ -278,7 +282,7 @@ fn rate(operation: impl FnMut()) -> f64 {
     kmu_benches::rate(TIME, operation)
 }
 
-fn against(ours: Vec<Duration>, theirs: Vec<Duration>) -> String {
+fn format_time_comparison(ours: Vec<Duration>, theirs: Vec<Duration>) -> String {
     let milliseconds = |times: Vec<Duration>| {
         median(times.into_iter().map(|time| time.as_secs_f64() * 1000.0).collect())
     };

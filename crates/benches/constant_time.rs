@@ -37,11 +37,11 @@ fn main() {
             std::hint::black_box(curve.public_point(&scalar).unwrap());
             times[class].push(start.elapsed().as_nanos() as f64);
         }
-        println!("{:<12}{:6.1}", curve.openssl_name, welch(times));
+        println!("{:<12}{:6.1}", curve.openssl_name, welch_t_statistic(times));
     }
 }
 
-fn welch(times: [Vec<f64>; 2]) -> f64 {
+fn welch_t_statistic(times: [Vec<f64>; 2]) -> f64 {
     let mut all = times.concat();
     all.sort_by(f64::total_cmp);
     let longest = all[all.len() * 9 / 10];

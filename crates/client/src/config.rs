@@ -25,7 +25,7 @@ pub struct Frontend {
     pub log: Logger,
     /// The last result of `clusters`, and the ID of the process that computed it. This is kept so
     /// that a forked child can reuse its parent's result. The ID is how the fork is detected.
-    last: Mutex<Option<(u32, Vec<ClusterConfig>)>>,
+    cached_clusters: Mutex<Option<(u32, Vec<ClusterConfig>)>>,
 }
 
 impl Frontend {
@@ -33,7 +33,7 @@ impl Frontend {
     /// `pkcs11` selects `cloudhsm-pkcs11.cfg`.
     #[must_use]
     pub const fn new(name: &'static str, log: Logger) -> Self {
-        Self { name, log, last: Mutex::new(None) }
+        Self { name, log, cached_clusters: Mutex::new(None) }
     }
 
     /// Returns the name of the configuration tool, such as `configure-pkcs11`.
@@ -52,13 +52,13 @@ impl Frontend {
         library: Option<&Path>,
         options: impl FnOnce(Options) -> Options,
     ) -> Result<Vec<ClusterConfig>, ConfigurationError> {
-        let mut last = self.last();
+        let mut cached = self.cached_clusters();
         let process = forks::process();
-        let clusters = match last.take() {
+        let clusters = match cached.take() {
             Some((owner, clusters)) if owner != process => clusters,
             _ => self.read_clusters(library, options(options_of(library)?))?,
         };
-        *last = Some((process, clusters.clone()));
+        *cached = Some((process, clusters.clone()));
         Ok(clusters)
     }
 
@@ -87,22 +87,22 @@ impl Frontend {
     /// Clears the cached cluster configurations and log destination, as if the library had just
     /// been loaded.
     pub fn reset(&self) {
-        *self.last() = None;
+        *self.cached_clusters() = None;
         self.log.reset();
     }
 
     /// Returns true if this process was forked and still has its parent's cached cluster
     /// configurations, because it hasn't called `clusters` yet.
     pub fn is_inherited(&self) -> bool {
-        self.last().as_ref().is_some_and(|(owner, _)| *owner != forks::process())
+        self.cached_clusters().as_ref().is_some_and(|(owner, _)| *owner != forks::process())
     }
 
-    /// Locks `self.last`.
+    /// Locks `self.cached_clusters`.
     ///
     /// This avoids `process::lock`, which allows forks while it waits. A fork at that moment could
     /// leave the mutex locked in the child.
-    fn last(&self) -> MutexGuard<'_, Option<(u32, Vec<ClusterConfig>)>> {
-        self.last.lock().unwrap_or_else(PoisonError::into_inner)
+    fn cached_clusters(&self) -> MutexGuard<'_, Option<(u32, Vec<ClusterConfig>)>> {
+        self.cached_clusters.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Reads the clusters from the configuration file, or returns the user's default cluster if

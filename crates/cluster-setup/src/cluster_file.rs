@@ -207,7 +207,7 @@ fn parse_all(
     let mut settings =
         options.resolve(ProfileChoice { profile: file.profile, firmware: file.dialect });
     if let Some(nodes) = file.node {
-        settings.nodes = nodes_of(nodes)?;
+        settings.nodes = parse_nodes(nodes)?;
         settings.session_node = settings.nodes[0].id;
     }
     if let Some(node) = file.session_node {
@@ -217,10 +217,10 @@ fn parse_all(
         settings.session_node = node;
     }
     if let Some(users) = file.user {
-        settings.users = users_of(users, directory)?;
+        settings.users = parse_users(users, directory)?;
     }
     if let Some(handles) = file.first_handles {
-        settings.first_handles = handles_of(&handles)?;
+        settings.first_handles = parse_handles(&handles)?;
     }
     settings.max_keys = file.max_keys.unwrap_or(settings.max_keys);
     settings.unreachable = file.unreachable;
@@ -256,7 +256,7 @@ fn read_toml(text: &str) -> Result<(ClusterFile, Vec<toml::Table>), toml::de::Er
 }
 
 /// Checks the nodes, and sorts them by ID. There must be at least one.
-fn nodes_of(entries: Vec<NodeEntry>) -> Result<Vec<Node>, Error> {
+fn parse_nodes(entries: Vec<NodeEntry>) -> Result<Vec<Node>, Error> {
     let mut nodes: Vec<Node> = Vec::new();
     for entry in entries {
         let NodeEntry { id, up, down_after, up_after, read_only, .. } = entry;
@@ -281,7 +281,7 @@ fn nodes_of(entries: Vec<NodeEntry>) -> Result<Vec<Node>, Error> {
     Ok(nodes)
 }
 
-fn users_of(entries: Vec<UserEntry>, directory: &Path) -> Result<Vec<InitialUser>, Error> {
+fn parse_users(entries: Vec<UserEntry>, directory: &Path) -> Result<Vec<InitialUser>, Error> {
     let mut users: Vec<InitialUser> = Vec::new();
     for UserEntry { name, user_type, password, quorum_public_key } in entries {
         if name.is_empty() || name.len() > MAX_NAME_LENGTH || name.contains(char::is_control) {
@@ -321,7 +321,7 @@ fn users_of(entries: Vec<UserEntry>, directory: &Path) -> Result<Vec<InitialUser
     Ok(users)
 }
 
-fn handles_of(numbers: &[u64]) -> Result<Vec<Handle>, Error> {
+fn parse_handles(numbers: &[u64]) -> Result<Vec<Handle>, Error> {
     for (index, number) in numbers.iter().enumerate() {
         if Handle(*number).serial() < FIRST_SERIAL || *number > u64::from(u32::MAX) {
             return invalid(format!("first_handles: no key can have the handle {number}"));

@@ -84,7 +84,7 @@ impl SettingsSource {
             (Some(_), Some(cached)) => cached.clone(),
             (Some(file), None) => {
                 let once = !is_readable_again(file);
-                self.announce_wait(file);
+                self.warn_if_named_pipe(file);
                 let (read, extras) = cluster_file::read_all(file, &self.options)
                     .map_err(|error| format!("cluster file {}: {error}", file.display()))?;
                 self.extras = extras;
@@ -109,7 +109,7 @@ impl SettingsSource {
                 Some(cached) => cached.clone(),
                 None => {
                     let once = !is_readable_again(file);
-                    self.announce_wait(file);
+                    self.warn_if_named_pipe(file);
                     let text = read_faults_file(file).map_err(in_file)?;
                     self.cached_faults = once.then(|| text.clone());
                     text
@@ -140,7 +140,7 @@ impl SettingsSource {
     }
 
     /// Warns that opening a named pipe blocks until another program writes to it.
-    fn announce_wait(&self, file: &Path) {
+    fn warn_if_named_pipe(&self, file: &Path) {
         // Anonymous pipes, such as `/dev/fd/3`, can't be canonicalized, so they get no warning.
         let named = file.canonicalize().and_then(|named| named.metadata());
         if named.is_ok_and(|found| found.file_type().is_fifo()) {

@@ -14,7 +14,7 @@ use std::time::Duration;
 
 /// The number of threads that a fork must wait for: those that hold a `Work` guard and aren't
 /// blocked inside `waiting`.
-static WORKING: AtomicUsize = AtomicUsize::new(0);
+static WORKING_THREADS: AtomicUsize = AtomicUsize::new(0);
 
 /// The number of threads that are about to fork.
 static FORKING: AtomicUsize = AtomicUsize::new(0);
@@ -28,7 +28,7 @@ static HAS_FORK_HANDLERS: AtomicBool = AtomicBool::new(false);
 
 /// Whether this process was forked in the middle of a cluster operation, by the thread that was
 /// running it. If so, it may have inherited locks that will never be released.
-static IS_TORN: AtomicBool = AtomicBool::new(false);
+static WAS_FORKED_MID_OPERATION: AtomicBool = AtomicBool::new(false);
 
 /// How often to poll while a thread waits for a fork to finish, or a fork waits for a thread.
 const POLL_INTERVAL: Duration = Duration::from_micros(100);
@@ -47,7 +47,7 @@ thread_local! {
 /// A guard that marks this thread as using a cluster. Forks wait until it is dropped.
 pub struct Work {
     /// The thread's state before this guard was created. If that was already `Working`, this guard
-    /// is nested in another, and leaves the `WORKING` count alone.
+    /// is nested in another, and leaves the `WORKING_THREADS` count alone.
     before: ThreadState,
 }
 
@@ -72,7 +72,7 @@ impl Drop for Work {
     }
 }
 
-/// Waits until no fork is in progress, then adds this thread to the `WORKING` count.
+/// Waits until no fork is in progress, then adds this thread to the `WORKING_THREADS` count.
 ///
 /// `THREAD` must be `Working` whenever the count includes this thread. Otherwise, a signal handler
 /// that forks on this thread would wait in `prepare` forever. That is why `THREAD` is set first
@@ -80,17 +80,17 @@ impl Drop for Work {
 fn enter() {
     THREAD.set(ThreadState::Working);
     loop {
-        WORKING.fetch_add(1, Ordering::SeqCst);
+        WORKING_THREADS.fetch_add(1, Ordering::SeqCst);
         if FORKING.load(Ordering::SeqCst) == 0 {
             return;
         }
-        WORKING.fetch_sub(1, Ordering::SeqCst);
+        WORKING_THREADS.fetch_sub(1, Ordering::SeqCst);
         thread::sleep(POLL_INTERVAL);
     }
 }
 
 fn leave(state: ThreadState) {
-    WORKING.fetch_sub(1, Ordering::SeqCst);
+    WORKING_THREADS.fetch_sub(1, Ordering::SeqCst);
     THREAD.set(state);
 }
 
@@ -137,7 +137,7 @@ pub fn guard<G>(attempt: TryLockResult<G>, wait: impl FnOnce() -> LockResult<G>)
 pub fn prepare() {
     if THREAD.get() != ThreadState::Working {
         FORKING.fetch_add(1, Ordering::SeqCst);
-        while WORKING.load(Ordering::SeqCst) > 0 {
+        while WORKING_THREADS.load(Ordering::SeqCst) > 0 {
             thread::sleep(POLL_INTERVAL);
         }
     }
@@ -154,16 +154,16 @@ pub fn in_parent() {
 pub fn in_child() {
     let is_torn = THREAD.get() == ThreadState::Working;
     FORKING.store(0, Ordering::SeqCst);
-    WORKING.store(usize::from(is_torn), Ordering::SeqCst);
+    WORKING_THREADS.store(usize::from(is_torn), Ordering::SeqCst);
     CACHED_PID.store(0, Ordering::SeqCst);
-    IS_TORN.fetch_or(is_torn, Ordering::SeqCst);
+    WAS_FORKED_MID_OPERATION.fetch_or(is_torn, Ordering::SeqCst);
 }
 
 /// Returns true if this process was forked by a signal handler that interrupted a cluster
 /// operation. Inherited locks may then never be released, so no cluster can be opened.
 #[must_use]
 pub fn is_torn() -> bool {
-    IS_TORN.load(Ordering::Relaxed)
+    WAS_FORKED_MID_OPERATION.load(Ordering::Relaxed)
 }
 
 /// Enables caching of the process ID. Call this only if this module's fork handlers are registered
@@ -220,8 +220,8 @@ mod tests {
         let work = Work::begin();
         prepare();
         in_parent();
-        assert_eq!(WORKING.load(Ordering::SeqCst), 1);
+        assert_eq!(WORKING_THREADS.load(Ordering::SeqCst), 1);
         drop(work);
-        assert_eq!(WORKING.load(Ordering::SeqCst), 0);
+        assert_eq!(WORKING_THREADS.load(Ordering::SeqCst), 0);
     }
 }

@@ -123,7 +123,7 @@ impl Reader {
 
     /// Counts the events in the database rows up to and including row `end`, without returning
     /// them. The next read continues after that row, with the correct sequence numbers.
-    pub(crate) fn count(&mut self, view: &View<'_>, end: i64) -> Result<(), store::Error> {
+    pub(crate) fn skip_through(&mut self, view: &View<'_>, end: i64) -> Result<(), store::Error> {
         loop {
             let rows = view.events(self.last, ROWS_PER_QUERY)?;
             if rows.is_empty() {

@@ -203,12 +203,12 @@ pub(crate) enum Recipients {
 }
 
 /// A fault, and the number of requests that have triggered it.
-type Counted = (Fault, Arc<AtomicU32>);
+type CountedFault = (Fault, Arc<AtomicU32>);
 
 /// The faults in the order in which they are matched, with their trigger counts.
 #[derive(Debug, Default)]
 pub(crate) struct FaultQueue {
-    entries: Vec<Counted>,
+    entries: Vec<CountedFault>,
     shared: LostSessions,
 }
 
@@ -218,7 +218,7 @@ pub(crate) struct FaultQueue {
 /// A program may recover from a fault by reopening the cluster. Keeping this record stops the fault
 /// from starting over when it does.
 #[derive(Clone, Debug, Default)]
-pub struct LostSessions(Arc<Mutex<Vec<Counted>>>);
+pub struct LostSessions(Arc<Mutex<Vec<CountedFault>>>);
 
 impl FaultQueue {
     /// Replaces the list. Faults that were in the old list keep their counts, so that adding a
@@ -255,7 +255,7 @@ impl FaultQueue {
     /// Returns the first fault that matches `request` and hasn't reached its `times` limit, and
     /// increments that fault's trigger count.
     pub fn take(&self, request: RequestInfo<'_>, recipients: Recipients) -> Option<Fault> {
-        let triggers = |(fault, count): &&Counted| {
+        let triggers = |(fault, count): &&CountedFault| {
             let next = |count: u32| {
                 fault.times.is_none_or(|times| count < times).then(|| count.saturating_add(1))
             };

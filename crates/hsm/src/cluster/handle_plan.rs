@@ -73,7 +73,7 @@ impl HandlePlan {
     ///
     /// `keys` are the handles of existing keys. Leave out those with a higher serial number than
     /// any in `first`, because they were assigned after `first` ran out.
-    fn can_follow(&self, first: &[Handle], keys: &[Handle]) -> bool {
+    fn is_consistent_with(&self, first: &[Handle], keys: &[Handle]) -> bool {
         let start = Self::new(first).next_serial;
         let Some(assigned) = first.strip_suffix(self.planned.as_slice()) else { return false };
         let has_serial =
@@ -112,7 +112,7 @@ pub fn contradicts_first_handles(state: &View<'_>, first: &[Handle]) -> bool {
     let keys: Vec<_> = keys.into_iter().map(Handle).collect();
     let blob = state.blob(RECORD_NAME).ok().flatten().unwrap_or_default();
     let text = blob.get(MAC_LENGTH..).and_then(|text| std::str::from_utf8(text).ok());
-    text.and_then(HandlePlan::parse).is_some_and(|plan| !plan.can_follow(first, &keys))
+    text.and_then(HandlePlan::parse).is_some_and(|plan| !plan.is_consistent_with(first, &keys))
 }
 
 /// Migrates the allocator from database format 1, which stored it as a setting and kept its MAC in

@@ -57,7 +57,7 @@ pub type Watch = Box<dyn FnMut() -> Option<Settings> + Send>;
 
 /// The first serial number for session key handles when the database is read-only. Ordinary handles
 /// come from a counter in the database, which in practice never gets this high.
-const FIRST_UNPLANNED: u64 = 1 << 38;
+const FIRST_READ_ONLY_SERIAL: u64 = 1 << 38;
 
 /// A cluster: opened once, and shared by its sessions, which may run on several threads.
 pub struct Cluster {
@@ -73,7 +73,7 @@ pub struct Cluster {
     live: Mutex<LiveState>,
     pub(crate) log: AuditStatus,
     /// The number of session key handles assigned while the database was read-only.
-    unplanned: AtomicU64,
+    read_only_handle_count: AtomicU64,
 }
 
 /// The cluster state that can change while the cluster is open.
@@ -146,7 +146,7 @@ impl Cluster {
             initial_store: Mutex::new(Some(state)),
             live: Mutex::new(LiveState { snapshot, faults, watch: None }),
             log: AuditStatus::default(),
-            unplanned: AtomicU64::new(0),
+            read_only_handle_count: AtomicU64::new(0),
         }))
     }
 
@@ -230,9 +230,11 @@ impl Cluster {
     }
 
     /// Allocates `count` session key handles without writing to the database, for use when it is
-    /// read-only. Their serial numbers start at `FIRST_UNPLANNED`, far above the ordinary ones.
-    pub(crate) fn unplanned_handles(&self, node: NodeId, count: usize) -> Vec<Handle> {
-        let next = || FIRST_UNPLANNED + self.unplanned.fetch_add(1, Ordering::Relaxed);
+    /// read-only. Their serial numbers start at `FIRST_READ_ONLY_SERIAL`, far above the ordinary
+    /// ones.
+    pub(crate) fn read_only_handles(&self, node: NodeId, count: usize) -> Vec<Handle> {
+        let next =
+            || FIRST_READ_ONLY_SERIAL + self.read_only_handle_count.fetch_add(1, Ordering::Relaxed);
         (0..count).map(|_| Handle::new(node, next())).collect()
     }
 

@@ -38,7 +38,7 @@ impl HashedPassword {
 
     /// Returns true if `user` was built from this password hash. Each hash has a unique salt, so
     /// comparing the salts is enough.
-    pub fn is_of(&self, user: &UserRow) -> bool {
+    pub fn matches_row(&self, user: &UserRow) -> bool {
         user.salt == self.salt
     }
 

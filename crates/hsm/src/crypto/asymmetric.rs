@@ -98,8 +98,10 @@ impl PublicKey {
     /// [`Error::InvalidKey`] if the result isn't an RSA key of 1024 to 4096 bits.
     pub fn from_rsa(modulus: &[u8], exponent: &[u8]) -> Result<Self, Error> {
         let der = rsa::public_key_from(modulus, exponent)?;
-        let (modulus, public_exponent) =
-            (rsa::without_zeros(modulus).to_vec(), rsa::without_zeros(exponent).to_vec());
+        let (modulus, public_exponent) = (
+            rsa::strip_leading_zeros(modulus).to_vec(),
+            rsa::strip_leading_zeros(exponent).to_vec(),
+        );
         let modulus_bits = numbers::bits(&modulus);
         Ok(Self { algorithm: Algorithm::Rsa, modulus, modulus_bits, public_exponent, der })
     }
@@ -288,12 +290,12 @@ impl PrivateKey {
         let der = rsa::generate_weak(bits, exponent, random)?;
         let public_der = rsa::public_key_of(&der)?;
         let modulus =
-            rsa::without_zeros(&rsa::verifying_key(&public_der)?.n().to_be_bytes()).to_vec();
+            rsa::strip_leading_zeros(&rsa::verifying_key(&public_der)?.n().to_be_bytes()).to_vec();
         let public = PublicKey {
             algorithm: Algorithm::Rsa,
             modulus_bits: numbers::bits(&modulus),
             modulus,
-            public_exponent: rsa::without_zeros(&exponent.to_be_bytes()).to_vec(),
+            public_exponent: rsa::strip_leading_zeros(&exponent.to_be_bytes()).to_vec(),
             der: public_der,
         };
         Ok(Self { public, der })

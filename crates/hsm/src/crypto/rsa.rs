@@ -99,7 +99,7 @@ pub fn private_key_from(
     primes: &[&[u8]],
     others: [Option<&[u8]>; 3],
 ) -> Result<Zeroizing<Vec<u8>>, Error> {
-    check_modulus(without_zeros(modulus))?;
+    check_modulus(strip_leading_zeros(modulus))?;
     let number = BoxedUint::from_be_slice_vartime;
     let primes = primes.iter().map(|prime| number(prime)).collect();
     let key = PrivateKey::from_components(
@@ -111,7 +111,7 @@ pub fn private_key_from(
     let key = key.map_err(|_| Error::InvalidKey)?.to_pkcs1_der().map_err(|_| Error::Encoding)?;
     let computed = numbers::read::<9>(key.as_bytes()).map_err(|_| Error::Encoding)?;
     let is_right = |(given, computed): (Option<&[u8]>, &numbers::Number)| {
-        given.is_none_or(|given| *without_zeros(given) == ***computed)
+        given.is_none_or(|given| *strip_leading_zeros(given) == ***computed)
     };
     if !others.into_iter().zip(&computed[6..]).all(is_right) {
         return Err(Error::Mismatch);
@@ -151,7 +151,7 @@ fn version(private_key: &[u8]) -> der::Result<u8> {
 }
 
 /// Strips leading zero bytes from a big-endian integer.
-pub(super) fn without_zeros(number: &[u8]) -> &[u8] {
+pub(super) fn strip_leading_zeros(number: &[u8]) -> &[u8] {
     let zeros = number.iter().take_while(|byte| **byte == 0).count();
     &number[zeros..]
 }
@@ -176,7 +176,7 @@ pub fn public_key_of(private_key: &[u8]) -> Result<Vec<u8>, Error> {
 /// # Errors
 /// [`Error::InvalidKey`] if the result isn't an RSA key of 1024 to 4096 bits.
 pub fn public_key_from(modulus: &[u8], exponent: &[u8]) -> Result<Vec<u8>, Error> {
-    check_modulus(without_zeros(modulus))?;
+    check_modulus(strip_leading_zeros(modulus))?;
     let number = BoxedUint::from_be_slice_vartime;
     let public =
         PublicKey::new_with_size_limits(number(modulus), number(exponent), 1024..=MAX_MODULUS_BITS)

@@ -134,7 +134,7 @@ pub fn check_value(kind: Kind, key: &[u8]) -> Result<CheckValue, Error> {
         return Err(Error::KeyLength);
     }
     match (kind, key.len()) {
-        (Kind::GenericSecret | Kind::Rc4, _) => Ok(first_three(&Sha1::digest(key))),
+        (Kind::GenericSecret | Kind::Rc4, _) => Ok(truncate_to_check_value(&Sha1::digest(key))),
         (Kind::Des3, _) => encrypt_zeros::<TdesEde3>(key),
         (Kind::Aes, 16) => encrypt_zeros::<Aes128>(key),
         (Kind::Aes, 24) => encrypt_zeros::<Aes192>(key),
@@ -146,11 +146,11 @@ fn encrypt_zeros<C: BlockCipherEncrypt + KeyInit>(key: &[u8]) -> Result<CheckVal
     let cipher = C::new_from_slice(key).map_err(|_| Error::KeyLength)?;
     let mut block = Block::<C>::default();
     cipher.encrypt_block(&mut block);
-    Ok(first_three(&block))
+    Ok(truncate_to_check_value(&block))
 }
 
 /// Takes the first three bytes. All digests and blocks here are longer.
-fn first_three(bytes: &[u8]) -> CheckValue {
+fn truncate_to_check_value(bytes: &[u8]) -> CheckValue {
     [bytes[0], bytes[1], bytes[2]]
 }
 

@@ -28,7 +28,7 @@ pub struct Admitted<'s> {
     fault_after: Option<ReturnCode>,
     /// True once the node has confirmed that the user still exists.
     is_known: Cell<bool>,
-    pub(crate) announced: PendingEvent,
+    pub(crate) pending_event: PendingEvent,
 }
 
 impl Session {
@@ -108,7 +108,7 @@ impl Session {
         if let Some((code, _)) = refusal
             && fault.as_ref().is_some_and(Fault::loses_session)
         {
-            self.lose();
+            self.end_client_sessions();
             waited = Err(Refusal { code, ..Reason::SessionLost.into() });
         }
         self.admit(nodes.with_fault(fault), request.operation, waited)
@@ -136,7 +136,7 @@ impl Session {
             refusal,
             fault_after,
             is_known: Cell::new(false),
-            announced: PendingEvent::default(),
+            pending_event: PendingEvent::default(),
         }
     }
 

@@ -1,7 +1,7 @@
 //! Writes the audit log.
 //!
-//! - An operation prepares its log event when it starts, by calling [`Admitted::announce`]. It
-//!   makes this call whether or not logging is enabled.
+//! - An operation prepares its log event when it starts, by calling
+//!   [`Admitted::prepare_audit_event`]. It makes this call whether or not logging is enabled.
 //! - The event is committed in the same transaction as the change, so the log matches what
 //!   happened. If logging is enabled, debug builds panic when a token key is written, or a user's
 //!   database row is added or replaced, without an event.
@@ -69,7 +69,7 @@ fn trim(state: &mut Store, limit: u32) -> Result<(), store::Error> {
     if is_long((first, end)) {
         let last = end - i64::from(limit);
         let mut reader = Reader::default();
-        reader.count(&change.read(), last)?;
+        reader.skip_through(&change.read(), last)?;
         let (at, removed) = reader.summary();
         change.replace_events(last, at, &removed.encode())?;
         change.commit_for_session()?;
@@ -100,35 +100,35 @@ impl AuditSession {
 impl Admitted<'_> {
     /// Prepares the audit log entry for a request that operates on existing keys or certificates.
     /// The entry is written when the request commits its change or ends.
-    pub(crate) fn announce(&self, action: Action, keys: [Handle; 2]) {
-        self.announce_with(action, keys.map(|key| key.0), "");
+    pub(crate) fn prepare_audit_event(&self, action: Action, keys: [Handle; 2]) {
+        self.prepare_event_with(action, keys.map(|key| key.0), "");
     }
 
     /// Prepares the audit log entry for a request that creates keys. Does nothing unless `token` is
     /// true, because session keys aren't logged.
-    pub(crate) fn announce_new(&self, action: Action, token: bool) {
+    pub(crate) fn prepare_new_key_event(&self, action: Action, token: bool) {
         if token {
-            self.announce_with(action, [0; 2], "");
+            self.prepare_event_with(action, [0; 2], "");
         }
     }
 
     /// Prepares the audit log entry for a request that concerns the user `name`, such as a login or
     /// a password change.
-    pub(crate) fn announce_user(&self, action: Action, login_type: LoginType, name: &str) {
-        self.announce_with(action, [type_number(login_type), 0], name);
+    pub(crate) fn prepare_user_event(&self, action: Action, login_type: LoginType, name: &str) {
+        self.prepare_event_with(action, [type_number(login_type), 0], name);
     }
 
     /// Prepares an audit log entry that names the logged-in user. Does nothing without a login.
-    pub(crate) fn announce_current_user(&self, action: Action) {
+    pub(crate) fn prepare_current_user_event(&self, action: Action) {
         if let Some(login) = &self.session.login {
-            self.announce_user(action, LoginType::of(login.user_type()), login.name());
+            self.prepare_user_event(action, LoginType::of(login.user_type()), login.name());
         }
     }
 
-    pub(crate) fn announce_with(&self, action: Action, numbers: [u64; 2], name: &str) {
+    pub(crate) fn prepare_event_with(&self, action: Action, numbers: [u64; 2], name: &str) {
         let Some(session) = self.session.audit.number else { return };
-        self.announced.is_written.set(false);
-        self.announced.event.replace(Some(Event {
+        self.pending_event.is_written.set(false);
+        self.pending_event.event.replace(Some(Event {
             action,
             code: ReturnCode::SUCCESS,
             session,
@@ -162,9 +162,9 @@ impl Admitted<'_> {
 
     /// Writes the pending event, unless it was already written in the request's transaction.
     pub(super) fn end_event(&self, nodes: impl FnOnce() -> Vec<NodeStatus>) {
-        let Some(event) = self.announced.event.take() else { return };
+        let Some(event) = self.pending_event.event.take() else { return };
         self.session.cluster.log.written.fetch_add(1, Ordering::Relaxed);
-        if self.announced.is_written.take() {
+        if self.pending_event.is_written.take() {
             return;
         }
         let nodes = nodes();

@@ -19,8 +19,8 @@ const CONTEXT: &[u8] = b"kmu key 1";
 /// The context for deriving the check value MAC key from the cluster key.
 const CHECK_VALUE_CONTEXT: &[u8] = b"kmu check values 1";
 
-/// The length in bytes of the truncated MAC that `hidden_check_value` returns.
-const HIDDEN_LENGTH: usize = 8;
+/// The length in bytes of the truncated MAC that `check_value_mac` returns.
+const CHECK_VALUE_MAC_LENGTH: usize = 8;
 
 /// Builds a key's database row, with its record encrypted under the cluster key.
 pub(crate) fn to_row(
@@ -29,23 +29,23 @@ pub(crate) fn to_row(
     cluster_key: &SealingKey,
     random: &mut Random,
 ) -> Outcome<KeyRow> {
-    let hidden = hidden_check_value(&key.check_value, cluster_key);
-    to_row_with(hidden, key, material, cluster_key, random)
+    let kcv_mac = check_value_mac(&key.check_value, cluster_key);
+    to_row_with(kcv_mac, key, material, cluster_key, random)
 }
 
-/// Like [`to_row`], for a caller that already has the key's [`hidden_check_value`].
+/// Like [`to_row`], for a caller that already has the key's [`check_value_mac`].
 pub(crate) fn to_row_with(
-    hidden: Vec<u8>,
+    kcv_mac: Vec<u8>,
     key: &Key,
     material: &[u8],
     cluster_key: &SealingKey,
     random: &mut Random,
 ) -> Outcome<KeyRow> {
     let sealed = seal::seal(cluster_key, &record::encode(key, material), CONTEXT, random)?;
-    Ok(KeyRow { index: index(key, hidden), sealed })
+    Ok(KeyRow { index: index(key, kcv_mac), sealed })
 }
 
-/// Builds a key's searchable columns. `check_value` must come from `hidden_check_value`.
+/// Builds a key's searchable columns. `check_value` must come from `check_value_mac`.
 pub(super) fn index(key: &Key, check_value: Vec<u8>) -> KeyIndex {
     KeyIndex {
         handle: key.handle.0,
@@ -64,9 +64,9 @@ pub(super) fn index(key: &Key, check_value: Vec<u8>) -> KeyIndex {
 
 /// Returns a MAC of a key check value (KCV), for use in the database's searchable columns. Storing
 /// the KCV itself there would help an attacker guess a short secret.
-pub(crate) fn hidden_check_value(value: &[u8], cluster_key: &SealingKey) -> Vec<u8> {
+pub(crate) fn check_value_mac(value: &[u8], cluster_key: &SealingKey) -> Vec<u8> {
     let key = seal::derived_key(CHECK_VALUE_CONTEXT, cluster_key);
-    mac::authenticate(&key, value)[..HIDDEN_LENGTH].to_vec()
+    mac::authenticate(&key, value)[..CHECK_VALUE_MAC_LENGTH].to_vec()
 }
 
 /// Returns a filter for keys with the same ID as `key`, or `None` if `key` has no ID.
@@ -133,7 +133,7 @@ impl Session {
 pub(crate) fn open_row(row: &KeyRow, token: bool, cluster_key: &SealingKey) -> Outcome<OpenKey> {
     let opened = record::decode(&seal::unseal(cluster_key, &row.sealed, CONTEXT)?);
     let is_intact = |OpenKey { key, .. }: &OpenKey| {
-        let check_value = hidden_check_value(&key.check_value, cluster_key);
+        let check_value = check_value_mac(&key.check_value, cluster_key);
         key.token == token && index(key, check_value) == row.index
     };
     Ok(opened.filter(is_intact).ok_or(ReturnCode::RECORD_DAMAGED)?)

@@ -35,7 +35,7 @@ impl Session {
     }
 
     /// Logs out all of this client's sessions: this one now, and the rest at their next request.
-    pub(super) fn lose(&mut self) {
+    pub(super) fn end_client_sessions(&mut self) {
         self.losses.all.fetch_add(1, Ordering::Relaxed);
         self.notice_loss();
     }

@@ -100,7 +100,7 @@ impl Cluster {
     ) -> Result<Session, StartError> {
         let audit = AuditSession::new(self)?;
         let mut state = self.connect()?;
-        state.is_logged = audit.number.is_some();
+        state.is_audited = audit.number.is_some();
         Ok(Session {
             cluster: Arc::clone(self),
             stores: Stores::new(state, Store::in_memory()?),

@@ -38,7 +38,7 @@ impl Session {
 
     /// Returns `count` session key handles if the database is read-only, and `None` otherwise. A
     /// read-only database can't record allocations, so the handles come from a separate range.
-    pub(crate) fn unplanned_handles(&self, node: NodeId, count: usize) -> Option<Vec<Handle>> {
-        (!self.state().is_writable()).then(|| self.cluster.unplanned_handles(node, count))
+    pub(crate) fn read_only_handles(&self, node: NodeId, count: usize) -> Option<Vec<Handle>> {
+        (!self.state().is_writable()).then(|| self.cluster.read_only_handles(node, count))
     }
 }

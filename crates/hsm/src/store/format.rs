@@ -25,7 +25,7 @@ pub const HAS_OLD_KEYS: &str =
 /// Creates the tables in an empty database, migrates format 1 users, and rejects unknown formats. A
 /// database from another program or a later version of kmu is left untouched.
 pub fn prepare(connection: &mut Connection) -> Result<(), Error> {
-    if !connection.is_readonly("main")? && is_behind(connection)? {
+    if !connection.is_readonly("main")? && may_need_migration(connection)? {
         let change = connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
         // Check again: another process may have created or migrated the tables while we waited for
         // the lock.
@@ -46,12 +46,12 @@ pub fn prepare(connection: &mut Connection) -> Result<(), Error> {
 /// Returns whether the users or keys have yet to be migrated from version 1 of the storage format.
 pub fn is_old(connection: &Connection) -> Result<bool, Error> {
     let format = number(connection)?;
-    Ok(format == UPGRADING || format != 0 && is_behind(connection)?)
+    Ok(format == UPGRADING || format != 0 && may_need_migration(connection)?)
 }
 
 /// Returns whether the tables may need to be created or migrated. Outside a transaction this is
 /// only a hint, because another process may be doing that work at the same time.
-fn is_behind(connection: &Connection) -> Result<bool, Error> {
+fn may_need_migration(connection: &Connection) -> Result<bool, Error> {
     Ok(match number(connection)? {
         UPGRADING => false,
         FORMAT => has_old_keys(connection)?,

@@ -5,7 +5,7 @@
 //! class, type, owner and sharing), and then reads only the keys in them.
 
 use super::indexes::modulus_prefix;
-use super::keys::{COLUMNS, key_of, users_of_list};
+use super::keys::{COLUMNS, decode_user_ids, key_from_columns};
 use super::value::{Row, Value};
 use super::{Error, KeyRow, View};
 
@@ -214,7 +214,7 @@ impl View<'_> {
     /// The rows of the matching keys, in any order.
     pub(crate) fn rows_of_keys(&self, search: &KeySearch) -> Result<Vec<KeyRow>, Error> {
         let rows = self.select(COLUMNS, search, Take::Unordered)?.into_iter();
-        rows.map(|Row(columns)| key_of(&mut columns.into_iter())).collect()
+        rows.map(|Row(columns)| key_from_columns(&mut columns.into_iter())).collect()
     }
 
     /// Returns `(handle, owner, shared_with)` for each matching key, in serial number order.
@@ -225,7 +225,7 @@ impl View<'_> {
         let key = |Row(columns)| {
             let columns = &mut columns.into_iter();
             let (handle, owner) = (Row::next(columns)?, Row::next(columns)?);
-            Ok((handle, owner, users_of_list(&Row::next::<String>(columns)?)))
+            Ok((handle, owner, decode_user_ids(&Row::next::<String>(columns)?)))
         };
         self.select("handle, owner, shared_with", search, Take::All)?.into_iter().map(key).collect()
     }

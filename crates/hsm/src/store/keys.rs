@@ -44,21 +44,21 @@ pub(super) const COLUMNS: &str = "handle, serial, class, key_type, label, id, ow
      check_value, modulus, created, sealed";
 
 /// Encodes user IDs as `,4,5,`, so that a substring search for `,4,` finds user 4.
-fn list_of_users(users: &[u16]) -> String {
+fn encode_user_ids(users: &[u16]) -> String {
     users.iter().fold(String::from(","), |list, user| format!("{list}{user},"))
 }
 
 /// Decodes a list of user IDs. If the list is malformed, appends the nonexistent user 0, so that
 /// the tampering is detected when the record is decrypted.
-pub(super) fn users_of_list(list: &str) -> Vec<u16> {
+pub(super) fn decode_user_ids(list: &str) -> Vec<u16> {
     let mut users = list.split(',').filter_map(|user| user.parse().ok()).collect::<Vec<_>>();
-    if list_of_users(&users) != list {
+    if encode_user_ids(&users) != list {
         users.push(0);
     }
     users
 }
 
-pub(super) fn key_of(columns: &mut impl Iterator<Item = Value>) -> Result<KeyRow, Error> {
+pub(super) fn key_from_columns(columns: &mut impl Iterator<Item = Value>) -> Result<KeyRow, Error> {
     let index = KeyIndex {
         handle: Row::next(columns)?,
         serial: Row::next(columns)?,
@@ -67,7 +67,7 @@ pub(super) fn key_of(columns: &mut impl Iterator<Item = Value>) -> Result<KeyRow
         label: Row::next(columns)?,
         id: Row::next(columns)?,
         owner: Row::next(columns)?,
-        shared_with: users_of_list(&Row::next::<String>(columns)?),
+        shared_with: decode_user_ids(&Row::next::<String>(columns)?),
         check_value: Row::next(columns)?,
         modulus: Row::next(columns)?,
         created: Row::next(columns)?,
@@ -75,7 +75,7 @@ pub(super) fn key_of(columns: &mut impl Iterator<Item = Value>) -> Result<KeyRow
     Ok(KeyRow { index, sealed: Row::next(columns)? })
 }
 
-fn values_of(KeyRow { index, sealed }: &KeyRow) -> [Value; 12] {
+fn key_to_columns(KeyRow { index, sealed }: &KeyRow) -> [Value; 12] {
     [
         index.handle.into(),
         index.serial.into(),
@@ -84,7 +84,7 @@ fn values_of(KeyRow { index, sealed }: &KeyRow) -> [Value; 12] {
         index.label.as_str().into(),
         index.id.as_slice().into(),
         index.owner.into(),
-        Value::Text(list_of_users(&index.shared_with)),
+        Value::Text(encode_user_ids(&index.shared_with)),
         index.check_value.as_slice().into(),
         index.modulus.as_slice().into(),
         index.created.into(),
@@ -100,7 +100,7 @@ impl View<'_> {
     pub fn key(&self, handle: u64) -> Result<Option<KeyRow>, Error> {
         let sql = format!("SELECT {COLUMNS} FROM keys WHERE handle = ?1");
         let row = self.backend.query(&sql, &[handle.into()])?.into_iter().next();
-        row.map(|Row(columns)| key_of(&mut columns.into_iter())).transpose()
+        row.map(|Row(columns)| key_from_columns(&mut columns.into_iter())).transpose()
     }
 
     /// Reads only a key's owner, which works even if its other columns are damaged.
@@ -144,7 +144,8 @@ impl Change<'_> {
             self.owes_event.set(true);
             let second = if keys.len() == 2 { SECOND } else { "" };
             let sql = ["INSERT INTO keys (", COLUMNS, ") VALUES ", FIRST, second].concat();
-            self.backend.execute(&sql, &keys.iter().flat_map(values_of).collect::<Vec<_>>())?;
+            self.backend
+                .execute(&sql, &keys.iter().flat_map(key_to_columns).collect::<Vec<_>>())?;
         }
         Ok(())
     }

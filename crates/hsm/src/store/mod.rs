@@ -95,7 +95,7 @@ pub struct Store {
     is_new: bool,
     /// Whether audit logging is on. If so, debug builds assert that a transaction that modifies
     /// keys or calls `put_user` also adds an audit event.
-    pub(crate) is_logged: bool,
+    pub(crate) is_audited: bool,
 }
 
 impl Store {
@@ -114,11 +114,13 @@ impl Store {
         let backend = endpoint.connect()?;
         #[cfg(feature = "postgres")]
         let endpoint = match endpoint {
-            Endpoint::Postgres(endpoint) => Endpoint::Postgres(endpoint.of(backend.identity())),
+            Endpoint::Postgres(endpoint) => {
+                Endpoint::Postgres(endpoint.pinned_to(backend.identity()))
+            }
             endpoint => endpoint,
         };
         let is_new = !View { backend: &*backend }.has_users()?;
-        Ok(Self { backend, endpoint, is_new, is_logged: false })
+        Ok(Self { backend, endpoint, is_new, is_audited: false })
     }
 
     /// Opens another connection to the same database.
@@ -127,7 +129,12 @@ impl Store {
     /// users, which is normal for a session key store.
     pub(crate) fn reconnect(&self) -> Result<Self, Error> {
         let backend = self.endpoint.connect()?;
-        Ok(Self { backend, endpoint: self.endpoint.clone(), is_new: self.is_new, is_logged: false })
+        Ok(Self {
+            backend,
+            endpoint: self.endpoint.clone(),
+            is_new: self.is_new,
+            is_audited: false,
+        })
     }
 
     pub(crate) fn endpoint(&self) -> Endpoint {
@@ -172,7 +179,7 @@ impl Store {
         let watched = self.watch();
         self.backend.begin()?;
         let mut change = Change::new(&*self.backend, watched);
-        change.is_logged = self.is_logged;
+        change.is_audited = self.is_audited;
         Ok(change)
     }
 
@@ -261,7 +268,7 @@ pub struct View<'a> {
 pub struct Change<'a> {
     backend: &'a dyn Backend,
     is_open: bool,
-    is_logged: bool,
+    is_audited: bool,
     /// Whether keys or users were modified and the audit event has yet to be added.
     owes_event: Cell<bool>,
     /// Must be the last field, so that it is dropped after the transaction has ended.
@@ -288,7 +295,7 @@ impl Drop for Watched {
 impl<'a> Change<'a> {
     fn new(backend: &'a dyn Backend, watched: Option<Watched>) -> Self {
         let owes_event = Cell::new(false);
-        Self { backend, is_open: true, is_logged: false, owes_event, _watched: watched }
+        Self { backend, is_open: true, is_audited: false, owes_event, _watched: watched }
     }
 
     /// Returns a view that includes this transaction's uncommitted writes.
@@ -314,7 +321,7 @@ impl<'a> Change<'a> {
 
     fn end(mut self, is_durable: bool) -> Result<(), Error> {
         debug_assert!(
-            !(self.is_logged && self.owes_event.get()),
+            !(self.is_audited && self.owes_event.get()),
             "an operation announces no event"
         );
         self.backend.commit(is_durable)?;

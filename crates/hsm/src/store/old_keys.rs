@@ -113,7 +113,7 @@ impl Change<'_> {
 }
 
 fn old_key(columns: &mut impl Iterator<Item = Value>) -> Option<(Key, Vec<u8>)> {
-    let KeyRow { index, sealed } = keys::key_of(columns).ok()?;
+    let KeyRow { index, sealed } = keys::key_from_columns(columns).ok()?;
     let key = Key {
         handle: Handle(index.handle),
         class: Class::from_number(index.class)?,

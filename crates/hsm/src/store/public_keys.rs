@@ -1,7 +1,7 @@
 //! Unencrypted copies of public keys, stored as blobs that are named after the key's handle.
 
 use super::key_search::Take;
-use super::keys::{COLUMNS, key_of};
+use super::keys::{COLUMNS, key_from_columns};
 use super::value::Row;
 use super::{Change, Error, KeyFilter, KeyRow, KeySearch, View};
 
@@ -44,7 +44,9 @@ impl View<'_> {
     pub(crate) fn readable_keys(&self, class: u8) -> Result<Vec<KeyRow>, Error> {
         let filter = KeyFilter { class: Some(class.into()), ..KeyFilter::default() };
         let rows = self.select(COLUMNS, &KeySearch::from(&filter), Take::Unordered)?.into_iter();
-        Ok(rows.filter_map(|Row(columns)| key_of(&mut columns.into_iter()).ok()).collect())
+        Ok(rows
+            .filter_map(|Row(columns)| key_from_columns(&mut columns.into_iter()).ok())
+            .collect())
     }
 
     /// Returns `(handle, blob)` for each public key that is stored unencrypted for sessions without
@@ -87,5 +89,5 @@ fn name(handle: u64) -> String {
 fn row_with_copy(Row(columns): Row) -> Option<(KeyRow, Vec<u8>)> {
     let mut columns = columns.into_iter();
     let copy = Row::next(&mut columns).ok()?;
-    Some((key_of(&mut columns).ok()?, copy))
+    Some((key_from_columns(&mut columns).ok()?, copy))
 }

@@ -114,7 +114,7 @@ impl Endpoint {
         let lock_timeout = self.lock_timeout;
         let changes = Arc::clone(&self.changes);
         let commits = Arc::clone(&self.commits);
-        let (last_header, others, committed_version) = Default::default();
+        let (last_header, cached_header_number, committed_version) = Default::default();
         let file = permissions::identity(self.database.metadata()).filter(|_| self.is_on_disk());
         let opened = Sqlite {
             connection: Registered::new(connection, file),
@@ -125,7 +125,7 @@ impl Endpoint {
             commits,
             changes,
             last_header,
-            others,
+            cached_header_number,
             committed_version,
         };
         // A program that was killed may have left a large WAL behind.
@@ -149,7 +149,7 @@ pub struct Sqlite {
     last_header: Cell<(Option<wal_index::Header>, u32)>,
     /// Tracks commits by other processes: the sequence number from `last_header` when `version`
     /// last checked. `forget` clears it, so that `version` reads the WAL index header again.
-    others: Cell<Option<u32>>,
+    cached_header_number: Cell<Option<u32>>,
     /// The data version after this connection's last commit. See [`Backend::committed_version`].
     committed_version: Cell<Option<u64>>,
 }
@@ -172,7 +172,7 @@ impl Sqlite {
 
     /// Records `header` as the last one that this connection has seen, and returns its sequence
     /// number. The number goes up by one whenever a header differs from the previous one.
-    fn number_of(&self, header: wal_index::Header) -> u32 {
+    fn record_header(&self, header: wal_index::Header) -> u32 {
         let (last, number) = self.last_header.get();
         let number = if last == Some(header) { number } else { number.wrapping_add(1) };
         self.last_header.set((Some(header), number));
@@ -228,7 +228,7 @@ impl Backend for Sqlite {
         let mut found = statement.query(rusqlite::params_from_iter(values))?;
         let mut rows = Vec::new();
         while let Some(row) = found.next()? {
-            let values = (0..columns).map(|column| value_of(row.get_ref(column)?));
+            let values = (0..columns).map(|column| convert_value(row.get_ref(column)?));
             rows.push(Row(values.collect::<Result<_, Error>>()?));
         }
         Ok(rows)
@@ -260,15 +260,18 @@ impl Backend for Sqlite {
         // Other processes' commits change the WAL index header, so read it again if `forget` has
         // cleared the cached value. An in-memory database has no WAL and needs no such check,
         // because other processes can't modify it.
-        if let (None, Some(wal)) = (self.others.get(), &self.wal) {
+        if let (None, Some(wal)) = (self.cached_header_number.get(), &self.wal) {
             let connection = self.connection.get()?;
             if !wal.was_open() {
                 return Err(Error::Closed);
             }
             let Some(header) = wal_index::header(connection) else { return Ok(None) };
-            self.others.set(Some(self.number_of(header)));
+            self.cached_header_number.set(Some(self.record_header(header)));
         }
-        Ok(Some(version(self.others.get().unwrap_or(0), self.changes.load(Ordering::Acquire))))
+        Ok(Some(version(
+            self.cached_header_number.get().unwrap_or(0),
+            self.changes.load(Ordering::Acquire),
+        )))
     }
 
     fn committed_version(&self) -> Option<u64> {
@@ -276,12 +279,12 @@ impl Backend for Sqlite {
     }
 
     fn forget(&self) {
-        self.others.set(None);
+        self.cached_header_number.set(None);
     }
 
     fn begin(&self) -> Result<(), Error> {
         if !self.is_writable {
-            return Err(refused());
+            return Err(read_only_error());
         }
         self.lock()
     }
@@ -320,7 +323,7 @@ impl Backend for Sqlite {
         let is_last = committed.is_ok() && changes == changes_before.wrapping_add(1);
         let others = match header_before.zip(self.header()) {
             Some((before, after)) => {
-                wal_index::is_next(&before, &after).then(|| self.number_of(after))
+                wal_index::is_next(&before, &after).then(|| self.record_header(after))
             }
             None => self.wal.is_none().then_some(0),
         };
@@ -391,7 +394,7 @@ fn version(header: u32, changes: u32) -> u64 {
     u64::from(header) << 32 | u64::from(changes)
 }
 
-fn value_of(value: ValueRef<'_>) -> Result<Value, Error> {
+fn convert_value(value: ValueRef<'_>) -> Result<Value, Error> {
     Ok(match value {
         ValueRef::Null => Value::Null,
         ValueRef::Integer(number) => Value::Integer(number),
@@ -405,7 +408,7 @@ fn value_of(value: ValueRef<'_>) -> Result<Value, Error> {
 }
 
 /// The error for writing to a read-only database, in SQLite's own wording.
-fn refused() -> Error {
+fn read_only_error() -> Error {
     Error::Database(String::from("attempt to write a readonly database"))
 }
 

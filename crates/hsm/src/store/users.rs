@@ -69,7 +69,7 @@ pub(super) const CONTENTS: &str = "SELECT CASE WHEN EXISTS (SELECT 1 FROM users)
 /// The `node` value for a row that applies to all nodes.
 const ALL_NODES: i64 = -1;
 
-fn user_of(columns: &mut impl Iterator<Item = Value>) -> Result<UserRow, Error> {
+fn user_from_columns(columns: &mut impl Iterator<Item = Value>) -> Result<UserRow, Error> {
     Ok(UserRow {
         id: Row::next(columns)?,
         node: u8::try_from(Row::next::<i64>(columns)?).ok(),
@@ -119,7 +119,7 @@ impl View<'_> {
     pub fn user_rows(&self) -> Result<Vec<UserRow>, Error> {
         let sql = format!("SELECT {COLUMNS} FROM users ORDER BY id, node");
         let rows = self.backend.query(&sql, &[])?.into_iter();
-        rows.map(|Row(columns)| user_of(&mut columns.into_iter())).collect()
+        rows.map(|Row(columns)| user_from_columns(&mut columns.into_iter())).collect()
     }
 
     /// Reads every row of the `users` table, and the two entries of the `blobs` table that
@@ -135,7 +135,7 @@ impl View<'_> {
         for Row(columns) in self.backend.query(&sql, &records.map(Value::from))? {
             let columns = &mut columns.into_iter();
             list.records = [Row::next(columns)?, Row::next(columns)?];
-            list.rows.push(user_of(columns)?);
+            list.rows.push(user_from_columns(columns)?);
         }
         Ok(list)
     }

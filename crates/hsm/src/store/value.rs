@@ -37,7 +37,7 @@ macro_rules! integers {
         }
 
         impl Column for $number {
-            fn of(value: Value) -> Option<Self> {
+            fn from_value(value: Value) -> Option<Self> {
                 match value {
                     Value::Integer(number) => number.try_into().ok(),
                     _ => None,
@@ -70,17 +70,17 @@ impl From<&[u8]> for Value {
 /// A Rust type that can be read from a column.
 pub trait Column: Sized {
     /// Converts `value`, or returns `None` if it has the wrong type or is out of range.
-    fn of(value: Value) -> Option<Self>;
+    fn from_value(value: Value) -> Option<Self>;
 }
 
 impl Column for bool {
-    fn of(value: Value) -> Option<Self> {
-        i64::of(value).map(|number| number != 0)
+    fn from_value(value: Value) -> Option<Self> {
+        i64::from_value(value).map(|number| number != 0)
     }
 }
 
 impl Column for String {
-    fn of(value: Value) -> Option<Self> {
+    fn from_value(value: Value) -> Option<Self> {
         match value {
             Value::Text(text) => Some(text),
             _ => None,
@@ -89,7 +89,7 @@ impl Column for String {
 }
 
 impl Column for Vec<u8> {
-    fn of(value: Value) -> Option<Self> {
+    fn from_value(value: Value) -> Option<Self> {
         match value {
             Value::Blob(bytes) => Some(bytes),
             // Format 1 stored IDs as text.
@@ -100,10 +100,10 @@ impl Column for Vec<u8> {
 }
 
 impl<T: Column> Column for Option<T> {
-    fn of(value: Value) -> Option<Self> {
+    fn from_value(value: Value) -> Option<Self> {
         match value {
             Value::Null => Some(None),
-            value => T::of(value).map(Some),
+            value => T::from_value(value).map(Some),
         }
     }
 }
@@ -115,7 +115,7 @@ pub struct Row(pub Vec<Value>);
 impl Row {
     /// Takes the next column as a `T`. Fails if it is missing or can't be converted.
     pub fn next<T: Column>(columns: &mut impl Iterator<Item = Value>) -> Result<T, Error> {
-        columns.next().and_then(T::of).ok_or(Error::Record)
+        columns.next().and_then(T::from_value).ok_or(Error::Record)
     }
 
     /// Returns the value of a single-column row as a `T`.

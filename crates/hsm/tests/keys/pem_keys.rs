@@ -86,7 +86,7 @@ fn rsa_keys_are_read_in_every_format() {
 }
 
 /// Rewraps a PEM block to lines of `width` characters that end in `line_end`.
-fn laid_out(pem: &str, width: usize, line_end: &str) -> String {
+fn rewrap_lines(pem: &str, width: usize, line_end: &str) -> String {
     let lines: Vec<_> = pem.lines().collect();
     let (first, last) = (lines[0], lines[lines.len() - 1]);
     let digits = lines[1..lines.len() - 1].concat();
@@ -115,7 +115,7 @@ fn pem_layouts_that_openssl_accepts_are_accepted() {
         let mut layouts: Vec<Vec<u8>> = Vec::new();
         for width in [4, 16, 48, 60, 63, 64, 65, 72, 76, 80, 128, 200] {
             for line_end in ["\n", "\r\n", " \n", "\t\n", "  \t \r\n"] {
-                layouts.push(laid_out(&plain, width, line_end).into_bytes());
+                layouts.push(rewrap_lines(&plain, width, line_end).into_bytes());
             }
         }
         for (before, after) in [

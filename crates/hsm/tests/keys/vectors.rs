@@ -174,7 +174,7 @@ fn rsa_signatures_pass_published_vectors() {
 
 /// Returns whether `blob` unwraps to `plaintext`, and panics if it unwraps to other bytes. Empty
 /// keys must be rejected, so if `plaintext` is empty, an unwrap error counts as success.
-fn opens(
+fn unwraps_to(
     mechanism: u32,
     parameters: &Parameters<'_>,
     key: WrappingKey<'_>,
@@ -198,7 +198,7 @@ fn opens(
 
 /// Checks that unwrapping `blob` gives the test case's expected result. If `plaintext` is empty,
 /// unwrapping must fail even for a case that is marked valid, because kmu rejects empty keys.
-fn check_opening(
+fn check_unwrap(
     case: &Case<'_>,
     mechanism: u32,
     parameters: &Parameters<'_>,
@@ -211,7 +211,7 @@ fn check_opening(
         let opened = wrap::unwrap(mechanism, parameters, key, blob, &mut random);
         assert_eq!(opened, Err(Error::Unwrap), "{}", case.name);
     } else {
-        case.check(opens(mechanism, parameters, key, blob, plaintext));
+        case.check(unwraps_to(mechanism, parameters, key, blob, plaintext));
     }
 }
 
@@ -224,7 +224,7 @@ fn rsa_decryption_passes_published_vectors() {
         let parameters = Parameters { hash, ..Parameters::default() };
         let key = hexadecimal(case.group[2]);
         let key = WrappingKey::RsaPrivate(&key);
-        check_opening(case, case.number(0), &parameters, key, (blob, plaintext));
+        check_unwrap(case, case.number(0), &parameters, key, (blob, plaintext));
     });
 }
 
@@ -236,7 +236,7 @@ fn key_wrap_passes_published_vectors() {
         let mechanism = case.number(0);
         let parameters = Parameters::default();
         let key = if mechanism == 9 { WrappingKey::Des3(key) } else { WrappingKey::Aes(key) };
-        check_opening(case, mechanism, &parameters, key, (blob, plaintext));
+        check_unwrap(case, mechanism, &parameters, key, (blob, plaintext));
         if case.verdict == Verdict::Valid {
             let mut random = random::from_seed(72, 0);
             let mechanism = Mechanism::from_number(mechanism).unwrap();
@@ -259,11 +259,11 @@ fn aes_gcm_passes_published_vectors() {
             ..Parameters::default()
         };
         let key = WrappingKey::Aes(key);
-        check_opening(case, 10, &parameters, key, (blob, plaintext));
+        check_unwrap(case, 10, &parameters, key, (blob, plaintext));
         // Mechanism 11 (`CLOUDHSM_AES_GCM`) is AES-GCM with the IV prepended to the ciphertext.
         if vector.len() == 12 {
             let whole = [&vector[..], blob].concat();
-            check_opening(case, 11, &parameters, key, (&whole, plaintext));
+            check_unwrap(case, 11, &parameters, key, (&whole, plaintext));
         }
         if case.verdict == Verdict::Valid && !plaintext.is_empty() {
             let mut random = random::from_seed(73, 0);

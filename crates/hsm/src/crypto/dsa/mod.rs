@@ -59,7 +59,7 @@ pub fn generate(prime_bits: u32, random: &mut dyn CryptoRng) -> Result<Private, 
 pub fn read_private(info: &PrivateKeyInfoRef<'_>) -> Result<Private, Error> {
     let components = parameters_of(info.algorithm.parameters)?;
     let x = numbers::read_one(info.private_key.as_bytes()).map_err(|_| Error::InvalidKey)?;
-    let x = Zeroizing::new(as_wide_as(components.p(), &x).ok_or(Error::InvalidSecret)?);
+    let x = Zeroizing::new(parse_with_width_of(components.p(), &x).ok_or(Error::InvalidSecret)?);
     if bool::from(x.is_zero()) || *x >= **components.q() {
         return Err(Error::InvalidSecret);
     }
@@ -79,7 +79,7 @@ pub fn read_public(info: &SubjectPublicKeyInfoRef<'_>) -> Result<Public, Error> 
     let components = parameters_of(info.algorithm.parameters)?;
     let y = info.subject_public_key.as_bytes().ok_or(Error::InvalidKey)?;
     let y = numbers::read_one(y).map_err(|_| Error::InvalidKey)?;
-    let y = as_wide_as(components.p(), &y).ok_or(Error::InvalidKey)?;
+    let y = parse_with_width_of(components.p(), &y).ok_or(Error::InvalidKey)?;
     if y >= **components.p() {
         return Err(Error::InvalidKey);
     }
@@ -102,7 +102,7 @@ fn components(parameters: &[u8]) -> Result<Components, Error> {
     }
     let p = BoxedUint::from_be_slice_vartime(&p);
     let q = BoxedUint::from_be_slice_vartime(&q);
-    let g = as_wide_as(&p, &g).ok_or(Error::InvalidKey)?;
+    let g = parse_with_width_of(&p, &g).ok_or(Error::InvalidKey)?;
     let odd = Odd::new(p.clone()).into_option().ok_or(Error::InvalidKey)?;
     let wide_q = (&q).resize(p.bits_precision());
     let divisor = NonZero::new(wide_q.clone()).into_option().ok_or(Error::InvalidKey)?;
@@ -123,7 +123,7 @@ fn components(parameters: &[u8]) -> Result<Components, Error> {
 
 /// Parses the big-endian `number` into an integer with the same bit width as `wide`. Returns `None`
 /// if it doesn't fit.
-fn as_wide_as(wide: &BoxedUint, number: &[u8]) -> Option<BoxedUint> {
+fn parse_with_width_of(wide: &BoxedUint, number: &[u8]) -> Option<BoxedUint> {
     BoxedUint::from_be_slice(number, wide.bits_precision()).ok()
 }
 

@@ -30,7 +30,7 @@ pub(in crate::crypto) fn wrap(
     let iv = parameters.initialization_vector.ok_or(Error::WrapParameters)?;
     let mut blob = Vec::with_capacity(plaintext.len() + FULL_TAG_LENGTH);
     blob.extend_from_slice(plaintext);
-    if let Some((key, iv)) = fast(key, iv, tag_length) {
+    if let Some((key, iv)) = aws_lc_key_and_nonce(key, iv, tag_length) {
         let data = Aad::from(parameters.additional_data);
         key.seal_in_place_append_tag(iv, data, &mut blob).map_err(|_| Error::PlaintextLength)?;
         return Ok(blob);
@@ -49,7 +49,7 @@ pub(in crate::crypto) fn unwrap(
     let tag_length = tag_length(parameters)?;
     let iv = parameters.initialization_vector.ok_or(Error::WrapParameters)?;
     let ciphertext_length = blob.len().checked_sub(tag_length).ok_or(Error::Unwrap)?;
-    if let Some((key, iv)) = fast(key, iv, tag_length) {
+    if let Some((key, iv)) = aws_lc_key_and_nonce(key, iv, tag_length) {
         let mut plaintext = Zeroizing::new(blob.to_vec());
         let data = Aad::from(parameters.additional_data);
         key.open_in_place(iv, data, &mut plaintext).map_err(|_| Error::Unwrap)?;
@@ -101,7 +101,11 @@ fn tag_length(parameters: &Parameters<'_>) -> Result<usize, Error> {
 }
 
 /// The key and nonce for AWS-LC, or `None` unless the IV is 12 bytes and the tag is full-length.
-fn fast(key: &[u8], iv: &[u8], tag_length: usize) -> Option<(LessSafeKey, Nonce12)> {
+fn aws_lc_key_and_nonce(
+    key: &[u8],
+    iv: &[u8],
+    tag_length: usize,
+) -> Option<(LessSafeKey, Nonce12)> {
     let algorithm = match (key.len(), tag_length) {
         (16, FULL_TAG_LENGTH) => &AES_128_GCM,
         (24, FULL_TAG_LENGTH) => &AES_192_GCM,

@@ -57,7 +57,7 @@ impl Admitted<'_> {
     pub(crate) fn attest(&mut self, answer: &[u8]) -> Outcome<bool> {
         let signature = self.attested_by_cluster(answer)?;
         let chain = self.manufacturer_chain()?;
-        Ok(passes(&chain, answer, &signature))
+        Ok(is_valid_attestation(&chain, answer, &signature))
     }
 
     /// Produces an attestation: signs a firmware measurement and the response with the cluster's
@@ -77,7 +77,7 @@ impl Admitted<'_> {
 /// `signature` must cover `MEASUREMENT` followed by `answer`, and be made with the key of the last
 /// certificate in `chain`. Each certificate must be signed by the previous one, except the first,
 /// which is trusted.
-fn passes(chain: &[Vec<u8>], answer: &[u8], signature: &[u8]) -> bool {
+fn is_valid_attestation(chain: &[Vec<u8>], answer: &[u8], signature: &[u8]) -> bool {
     let certificates: Vec<&[u8]> = chain.iter().map(Vec::as_slice).collect();
     let key = chain.last().and_then(|last| certificate::public_key(last).ok());
     certificate::is_chain(&certificates)

@@ -3,7 +3,7 @@
 
 use crate::crypto::asymmetric::{Algorithm, PublicKey};
 use crate::crypto::{Error, certificate, pem};
-use crate::operations::quorum::officers::{CLUSTER, Quorum, officers_quorum};
+use crate::operations::quorum::officers::{MUTUAL_TLS, Quorum, officers_quorum};
 use crate::session::logged_in::UserChange;
 use crate::session::{Admitted, Session};
 use crate::store::{Change, View};
@@ -68,7 +68,7 @@ impl ClientCertificate {
     }
 
     /// Whether the certificate chains to `anchor`. Returns false if the anchor can't be parsed.
-    fn leads_to(&self, anchor: &TrustAnchor) -> bool {
+    fn chains_to(&self, anchor: &TrustAnchor) -> bool {
         let Ok(anchors) = pem::read_certificates(anchor.certificate.as_bytes()) else {
             return false;
         };
@@ -92,7 +92,7 @@ impl Session {
 }
 
 fn is_mutual(anchors: &[TrustAnchor], client: Option<&ClientCertificate>) -> bool {
-    client.is_some_and(|client| anchors.iter().any(|anchor| client.leads_to(anchor)))
+    client.is_some_and(|client| anchors.iter().any(|anchor| client.chains_to(anchor)))
 }
 
 impl Admitted<'_> {
@@ -232,8 +232,8 @@ impl Admitted<'_> {
         let (value, is_first) = edit(&mut mutual)?;
         if is_first {
             let Quorum { m_value, users, .. } =
-                officers_quorum(&change.read(), &login.cluster_key, CLUSTER)?;
-            permit.require_officers(CLUSTER, m_value, users);
+                officers_quorum(&change.read(), &login.cluster_key, MUTUAL_TLS)?;
+            permit.require_officers(MUTUAL_TLS, m_value, users);
             permit.redeem(&change, login, now)?;
         }
         save(&change, &mutual)?;

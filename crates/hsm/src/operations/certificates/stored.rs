@@ -26,14 +26,14 @@ pub const MAX_CERTIFICATES: usize = 60;
 const HANDLE: AttributeNumber = 1 << 31;
 
 /// The bit that marks the handle of a certificate or private object. Key handles never set it.
-const MARK: u64 = 1 << 48;
+const OBJECT_HANDLE_BIT: u64 = 1 << 48;
 
 /// The additional bit that marks a private object's handle. The owner's ID is in bits 32 to 47.
 const PRIVATE: u64 = 1 << 50;
 
 /// The tag under which a `Collection` stores the last handle that it assigned. Keeping this value
 /// prevents the handles of deleted objects from being reused.
-const LAST: AttributeNumber = AttributeNumber::MAX;
+const LAST_HANDLE_TAG: AttributeNumber = AttributeNumber::MAX;
 
 /// A group of objects stored in one database record: the certificates, or one user's private
 /// objects.
@@ -50,8 +50,8 @@ impl Collection {
     fn of(handle: Handle) -> Self {
         match handle.0 & PRIVATE {
             0 => Self::Public,
-            // Extract the owner's ID from bits 32 to 47. The cast to 16 bits drops `MARK` and
-            // `PRIVATE`.
+            // Extract the owner's ID from bits 32 to 47. The cast to 16 bits drops
+            // `OBJECT_HANDLE_BIT` and `PRIVATE`.
             _ => Self::Private((handle.0 >> 32) as UserId),
         }
     }
@@ -59,8 +59,8 @@ impl Collection {
     /// The base value for this collection's handles. The first object gets the base plus 1.
     fn start(self) -> u64 {
         match self {
-            Self::Public => MARK,
-            Self::Private(owner) => MARK | PRIVATE | u64::from(owner) << 32,
+            Self::Public => OBJECT_HANDLE_BIT,
+            Self::Private(owner) => OBJECT_HANDLE_BIT | PRIVATE | u64::from(owner) << 32,
         }
     }
 
@@ -127,7 +127,7 @@ impl StoredCertificate {
     /// as opposed to the range for keys. It doesn't check that the object exists.
     #[must_use]
     pub fn has(handle: Handle) -> bool {
-        handle.0 & MARK != 0
+        handle.0 & OBJECT_HANDLE_BIT != 0
     }
 
     /// Whether anyone can read the object, as opposed to only its owner.
@@ -210,7 +210,7 @@ impl Admitted<'_> {
                 }
             };
             let mut all = record::attributes(&record).ok_or(ReturnCode::RECORD_DAMAGED)?;
-            all.remove(&LAST);
+            all.remove(&LAST_HANDLE_TAG);
             let mut all = all.into_values();
             let found = all.find(|one| handle_of(one) == Some(handle));
             let found = decode_one(found.ok_or(ReturnCode::INVALID_HANDLE)?);
@@ -259,7 +259,7 @@ impl Admitted<'_> {
             Ok(handle)
         };
         if let Ok(Collection::Public) = collection {
-            self.announce_with(Action::AddCertificate, [0; 2], "");
+            self.prepare_event_with(Action::AddCertificate, [0; 2], "");
         }
         let stored = collection.and_then(|collection| self.change_certificates(collection, add));
         self.answer_everywhere(stored)
@@ -277,7 +277,7 @@ impl Admitted<'_> {
     ) -> Answer<()> {
         if let Collection::Public = Collection::of(handle) {
             let numbers: Vec<_> = attributes.iter().map(|(number, _)| number.to_string()).collect();
-            self.announce_with(Action::ChangeCertificate, [handle.0, 0], &numbers.join(" "));
+            self.prepare_event_with(Action::ChangeCertificate, [handle.0, 0], &numbers.join(" "));
         }
         let changed = self.change_certificates(Collection::of(handle), |certificates| {
             let found =
@@ -299,7 +299,7 @@ impl Admitted<'_> {
     /// (use not permitted) if its DESTROYABLE attribute is false.
     pub fn delete_certificate(&mut self, handle: Handle) -> Answer<()> {
         if let Collection::Public = Collection::of(handle) {
-            self.announce(Action::DeleteCertificate, [handle, Handle(0)]);
+            self.prepare_audit_event(Action::DeleteCertificate, [handle, Handle(0)]);
         }
         let deleted = self.change_certificates(Collection::of(handle), |certificates| {
             let has_handle = |certificate: &StoredCertificate| certificate.handle == handle;
@@ -341,8 +341,8 @@ impl Admitted<'_> {
             let mut certificates = collection.load(&change.read(), key)?;
             let handle = edit(&mut certificates)?;
             change.set_blob(&collection.name(), &collection.encode(&certificates, key, random)?)?;
-            self.announced.name_keys(&[(handle, true)]);
-            self.announced.write(&change, now, &nodes)?;
+            self.pending_event.name_keys(&[(handle, true)]);
+            self.pending_event.write(&change, now, &nodes)?;
             change.commit()?;
             Ok(handle)
         })
@@ -355,7 +355,8 @@ pub fn delete_private_objects(change: &Change<'_>, owner: UserId) -> Result<(), 
 }
 
 /// Serializes a list of certificates or private objects for the database. Each object is tagged
-/// with its index. A final entry, tagged `LAST`, holds the last handle that was assigned.
+/// with its index. A final entry, tagged `LAST_HANDLE_TAG`, holds the last handle that was
+/// assigned.
 fn encode(certificates: &Certificates) -> Zeroizing<Vec<u8>> {
     let encode = |certificate: &StoredCertificate| {
         let handle = certificate.handle.0.to_be_bytes();
@@ -365,7 +366,8 @@ fn encode(certificates: &Certificates) -> Zeroizing<Vec<u8>> {
     };
     let all: Vec<_> = certificates.all.iter().map(encode).collect();
     let last = certificates.last.to_be_bytes();
-    let numbered = (0..).zip(all.iter().map(|one| one.as_slice())).chain([(LAST, &last[..])]);
+    let numbered =
+        (0..).zip(all.iter().map(|one| one.as_slice())).chain([(LAST_HANDLE_TAG, &last[..])]);
     record::write(&numbered.collect::<Vec<_>>())
 }
 
@@ -383,7 +385,7 @@ fn decode_one(one: &[u8]) -> Option<StoredCertificate> {
 
 fn decode(stored: &[u8]) -> Option<Certificates> {
     let mut certificates = record::attributes(stored)?;
-    let last = u64::from_be_bytes(certificates.remove(&LAST)?.try_into().ok()?);
+    let last = u64::from_be_bytes(certificates.remove(&LAST_HANDLE_TAG)?.try_into().ok()?);
     let all = certificates.into_values().map(decode_one).collect::<Option<_>>()?;
     Some(Certificates { last, all })
 }

@@ -23,7 +23,7 @@ impl Admitted<'_> {
     /// the owner. Fails with 0x84 (invalid parameters) for a public key, if the key would be shared
     /// with too many users, or if too few would remain for its quorum.
     pub fn share_key(&mut self, handle: Handle, user: UserId, shared: bool) -> Answer<()> {
-        self.announce(Action::Share, [handle, Handle(0)]);
+        self.prepare_audit_event(Action::Share, [handle, Handle(0)]);
         self.answering(|hsm| {
             let owner = hsm.user()?.id;
             let users = hsm.session.state().read().users()?;
@@ -60,7 +60,7 @@ impl Admitted<'_> {
         attribute: AttributeNumber,
         value: &str,
     ) -> Answer<()> {
-        self.announce(Action::Modify, [handle, Handle(0)]);
+        self.prepare_audit_event(Action::Modify, [handle, Handle(0)]);
         self.answering(|hsm| {
             let attribute =
                 Attribute::from_number(attribute).ok_or(ReturnCode::ATTRIBUTE_NOT_FOUND)?;
@@ -113,7 +113,7 @@ impl Admitted<'_> {
     /// Fails with 0x82 (invalid state) on hsm1.medium, or 0xaa (attribute read-only) if the key
     /// isn't modifiable.
     pub fn change_id(&mut self, handle: Handle, id: &KeyId) -> Answer<()> {
-        self.announce(Action::Modify, [handle, Handle(0)]);
+        self.prepare_audit_event(Action::Modify, [handle, Handle(0)]);
         let outcome = self.check_not_hsm1().and_then(|()| {
             self.change_key(Action::Modify, handle, Self::open_own_key, |key| {
                 check_modifiable(key)?;

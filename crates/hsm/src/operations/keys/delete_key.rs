@@ -24,7 +24,7 @@ impl Admitted<'_> {
 
     /// Deletes a key, or returns `None` if it changed between the check and the deletion.
     fn try_delete_key(&mut self, handle: Handle) -> Outcome<Option<Vec<NodeStatus>>> {
-        self.announce(Action::Delete, [handle, Handle(0)]);
+        self.prepare_audit_event(Action::Delete, [handle, Handle(0)]);
         // Discard cached query results, which may be stale.
         self.session.state().forget();
         self.session.state().prefetch(&[Query::Key(handle.0)]);
@@ -36,7 +36,7 @@ impl Admitted<'_> {
         let token = self.check_deletion(handle)?;
         let seen = if token { token_row? } else { session_row? };
         if !token {
-            self.announced.withdraw();
+            self.pending_event.withdraw();
         }
         self.nodes.check_writable()?;
         let now = self.nodes.now();
@@ -55,7 +55,7 @@ impl Admitted<'_> {
                 if token {
                     change.delete_key(handle.0)?;
                     change.delete_copy(handle.0)?;
-                    self.announced.write(&change, now, &nodes)?;
+                    self.pending_event.write(&change, now, &nodes)?;
                 }
                 change.commit()?;
             }

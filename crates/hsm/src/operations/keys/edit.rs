@@ -53,7 +53,7 @@ impl Admitted<'_> {
         open: impl Fn(&Self, Handle) -> Outcome<OpenKey>,
         edit: impl Fn(&mut Key) -> Outcome<()>,
     ) -> Outcome<Edit> {
-        self.announce(action, [handle, Handle(0)]);
+        self.prepare_audit_event(action, [handle, Handle(0)]);
         // Discard cached query results, which may be stale.
         self.session.state().forget();
         let seen = self.session.key_row(handle)?.map(|(row, _)| row);
@@ -61,7 +61,7 @@ impl Admitted<'_> {
         let mut key = before.clone();
         let edited = edit(&mut key);
         if !key.token {
-            self.announced.withdraw();
+            self.pending_event.withdraw();
         }
         edited?;
         if key.token {
@@ -112,7 +112,7 @@ impl Admitted<'_> {
                     }
                     // An audit event has two key handle fields. Putting this handle in both is how
                     // the audit log shows that a key is being copied to other HSMs.
-                    self.announced.name_keys(&[(handle, true); 2]);
+                    self.pending_event.name_keys(&[(handle, true); 2]);
                 }
                 if key.shared_with != before.shared_with && !tokens::has_approvers(&state, key)? {
                     return Err(ReturnCode::INVALID_PARAMETERS.into());
@@ -122,7 +122,7 @@ impl Admitted<'_> {
                 change.delete_key(handle.0)?;
                 change.insert_key(&row)?;
                 public_keys::update(&change, key, material, &row)?;
-                self.announced.write(&change, now, nodes)?;
+                self.pending_event.write(&change, now, nodes)?;
                 change.commit()?;
             }
             if let Some(change) = in_session {

@@ -54,7 +54,7 @@ impl Admitted<'_> {
     /// Fails with the same codes as [`Admitted::edit_key`]. Also fails if the copy can't be stored,
     /// for example because the store is full or duplicate key IDs aren't allowed.
     pub fn copy_key(&mut self, handle: Handle, template: &KeyTemplate) -> Answer<Handle> {
-        self.announce_new(Action::Create, template.token);
+        self.prepare_new_key_event(Action::Create, template.token);
         let copied = self.open_own_key(handle).and_then(|mut open| {
             let before = open.key.clone();
             apply(&mut open.key, template)?;

@@ -114,7 +114,7 @@ impl Admitted<'_> {
         request: &GeneratePasswordBasedKey,
     ) -> Answer<Handle> {
         self.creating(request.options.minimum_servers, |hsm| {
-            hsm.announce_new(Action::Generate, !request.options.session);
+            hsm.prepare_new_key_event(Action::Generate, !request.options.session);
             hsm.check_crypto_user()?;
             if hsm.fips_mode() {
                 return Err(Reason::fips_mode("keys from passwords").into());
@@ -135,7 +135,7 @@ impl Admitted<'_> {
         public: &KeyTemplate,
         private: &KeyTemplate,
     ) -> Outcome<(KeyPair, Vec<NodeStatus>)> {
-        self.announce_new(Action::GeneratePair, public.token || private.token);
+        self.prepare_new_key_event(Action::GeneratePair, public.token || private.token);
         self.check_crypto_user()?;
         let fips_mode = self.fips_mode();
         let check = |is_allowed: fn(bool, u32) -> bool, bits| match is_allowed(fips_mode, bits) {
@@ -200,7 +200,7 @@ impl Admitted<'_> {
         length: u32,
         template: &KeyTemplate,
     ) -> Outcome<(Handle, Vec<NodeStatus>)> {
-        self.announce_new(Action::Generate, template.token);
+        self.prepare_new_key_event(Action::Generate, template.token);
         self.check_crypto_user()?;
         let kind = self.symmetric_kind(key_type)?;
         let owner = self.check_template(template)?;

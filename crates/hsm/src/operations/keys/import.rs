@@ -103,7 +103,7 @@ impl Admitted<'_> {
             Err(refusal) => return (ImportStep::Template, Answer::local(Err(refusal))),
         };
         if !request.options.session {
-            self.announce(Action::Import, [Handle(0), request.wrapping_key]);
+            self.prepare_audit_event(Action::Import, [Handle(0), request.wrapping_key]);
         }
         let outcome = self.unwrap_incoming(request, owner, &wrapped, &mut permit);
         (ImportStep::Unwrap, self.answer_created(outcome, request.options.minimum_servers))
@@ -123,7 +123,7 @@ impl Admitted<'_> {
         wrapping_key: Handle,
         host_key: Option<&[u8]>,
     ) -> (ExportStep, Answer<Zeroizing<Vec<u8>>>) {
-        self.announce(Action::Export, [handle, wrapping_key]);
+        self.prepare_audit_event(Action::Export, [handle, wrapping_key]);
         let mut permit = self.permit();
         let wrapped = self.wrap_outgoing(handle, wrapping_key, &mut permit);
         let (class, wrapped) = match self.answer_locally(wrapped) {
@@ -168,7 +168,7 @@ impl Admitted<'_> {
             KeyMaterial::Public(_) => Action::Create,
             _ => Action::Unwrap,
         };
-        self.announce_new(action, template.token);
+        self.prepare_new_key_event(action, template.token);
         let owner = self.check_template(template)?;
         let new = match material {
             KeyMaterial::Public(key) => {

@@ -21,11 +21,11 @@ impl Admitted<'_> {
     /// Fails with 0xa8 (invalid handle) if the user can't see the key, or 0xc6 (access denied) if
     /// another user owns it.
     pub fn extract_masked_object(&mut self, handle: Handle) -> Answer<Vec<u8>> {
-        self.announce(Action::Extract, [handle, Handle(0)]);
+        self.prepare_audit_event(Action::Extract, [handle, Handle(0)]);
         self.answering_locally(|hsm| {
             let open = hsm.open_own_key(handle)?;
             if !open.key.token {
-                hsm.announced.withdraw();
+                hsm.pending_event.withdraw();
             }
             let masking_key = masking_key(hsm.user()?.cluster_key);
             let mut permit = hsm.permit();
@@ -44,7 +44,7 @@ impl Admitted<'_> {
     /// (access denied) if another user owns the key, or 0xb4 (duplicate key ID) if the key's ID is
     /// taken and duplicates aren't allowed.
     pub fn insert_masked_object(&mut self, masked: &[u8], minimum_servers: u8) -> Answer<Handle> {
-        self.announce_new(Action::Insert, true);
+        self.prepare_new_key_event(Action::Insert, true);
         self.creating(minimum_servers, |hsm| {
             let user = hsm.user()?;
             let sealed = masked.strip_prefix(FORMAT).ok_or(ReturnCode::UNWRAP_FAILED)?;
@@ -55,7 +55,7 @@ impl Admitted<'_> {
                 return Err(ReturnCode::ACCESS_DENIED.into());
             }
             if !new.key.token {
-                hsm.announced.withdraw();
+                hsm.pending_event.withdraw();
             }
             if new.key.class != Class::Public {
                 hsm.check_strength(&new.key, &new.material)?;

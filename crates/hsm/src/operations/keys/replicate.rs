@@ -25,8 +25,8 @@ impl Admitted<'_> {
     /// state) if the clusters aren't clones, a source HSM lacks the key, or the destination has the
     /// key with different attributes.
     pub fn replicate_key(&mut self, key: Handle, destination: &mut Admitted<'_>) -> Answer<Handle> {
-        destination.announce_new(Action::Insert, true);
-        self.announce(Action::Extract, [key, Handle(0)]);
+        destination.prepare_new_key_event(Action::Insert, true);
+        self.prepare_audit_event(Action::Extract, [key, Handle(0)]);
         let original = self.key_for_copy(key, destination);
         self.end_event_locally(&original);
         let copied = original.and_then(|key| destination.create_once(&key));
@@ -77,20 +77,20 @@ impl Admitted<'_> {
             label: Some(key.label.as_str().to_owned()),
             id: Some(key.id.as_bytes().to_vec()),
             modulus: Some(key.modulus.clone()).filter(|modulus| !modulus.is_empty()),
-            check_value: Some(keys::hidden_check_value(&key.check_value, cluster_key)),
+            check_value: Some(keys::check_value_mac(&key.check_value, cluster_key)),
             ..KeyFilter::default()
         };
         loop {
             // Discard cached query results, which may be stale.
             self.session.state().forget();
-            let alike = self.session.state().read().find_keys(&filter)?;
-            if let Some(copy) = self.find_replica(original, &alike)? {
+            let candidates = self.session.state().read().find_keys(&filter)?;
+            if let Some(copy) = self.find_replica(original, &candidates)? {
                 return Ok((copy.handle, self.nodes.stored_on(&copy)));
             }
             let is_outdated = Cell::new(false);
             self.session.state().prefetch(&[Query::FindKeys(&filter)]);
             let created = self.create_key_if(original.duplicate(), &|view| {
-                is_outdated.set(view.find_keys(&filter)? != alike);
+                is_outdated.set(view.find_keys(&filter)? != candidates);
                 if is_outdated.get() { Err(ReturnCode::IN_PROGRESS.into()) } else { Ok(()) }
             });
             // If the keys that match `filter` changed since the search above, another process may
@@ -102,11 +102,11 @@ impl Admitted<'_> {
     }
 
     /// Looks for an existing copy of `original`: a key with the same class and material. Tries the
-    /// original's own handle first, then the candidate handles in `alike`. Fails if the copy's
+    /// original's own handle first, then the handles in `candidates`. Fails if the copy's
     /// attributes differ.
-    fn find_replica(&self, original: &OpenKey, alike: &[u64]) -> Outcome<Option<Key>> {
+    fn find_replica(&self, original: &OpenKey, candidates: &[u64]) -> Outcome<Option<Key>> {
         let key = &original.key;
-        for handle in std::iter::once(key.handle).chain(alike.iter().copied().map(Handle)) {
+        for handle in std::iter::once(key.handle).chain(candidates.iter().copied().map(Handle)) {
             let open = match self.open_as_owner_or_officer(handle) {
                 Err(refusal) if NO_REPLICA.contains(&refusal.code) => continue,
                 open => open?,

@@ -64,19 +64,19 @@ impl NewKeys {
         check_capacity(
             &session.session_keys().read(),
             &session.state().read(),
-            new.of(false),
+            new.keys_by_persistence(false),
             max_keys,
         )?;
         Ok(new)
     }
 
     /// Iterates over the token keys if `token` is true, and over the session keys otherwise.
-    fn of(&self, token: bool) -> impl Iterator<Item = &Key> {
+    fn keys_by_persistence(&self, token: bool) -> impl Iterator<Item = &Key> {
         self.keys.iter().map(|new| &new.key).filter(move |key| key.token == token)
     }
 
     fn are_session_keys(&self) -> bool {
-        self.of(true).next().is_none()
+        self.keys_by_persistence(true).next().is_none()
     }
 
     /// Returns true if the keys can take handles that the session reserved in advance, which avoids
@@ -122,7 +122,7 @@ impl NewKeys {
         mac_key: &MacKey,
         check: StateCheck<'_>,
     ) -> Outcome<HandlePlan> {
-        check_capacity(state, state, self.of(true), self.max_keys)?;
+        check_capacity(state, state, self.keys_by_persistence(true), self.max_keys)?;
         self.check_ids(state)?;
         self.check_ids(session_keys)?;
         // An officer may have deleted users while the keys were being generated, so check again
@@ -140,7 +140,7 @@ impl NewKeys {
     /// Assigns handles to the keys, and encrypts them under the cluster key.
     fn seal(&self, handles: Vec<Handle>, login: &Login, random: &mut Random) -> Outcome<Sealed> {
         let mut sealed = Sealed::default();
-        let mut hidden = Vec::new();
+        let mut kcv_mac = Vec::new();
         for (OpenKey { key, material }, handle) in self.keys.iter().zip(handles) {
             let mut key = Key { handle, created: self.now, ..key.clone() };
             if self.separates_management && key.highest_m_value() > 1 {
@@ -150,10 +150,10 @@ impl NewKeys {
             key.booleans = key.booleans.with(Attribute::Trusted, false);
             // Both halves of a key pair have the same check value, so compute its MAC once.
             if sealed.keys.last().is_none_or(|last| last.check_value != key.check_value) {
-                hidden = keys::hidden_check_value(&key.check_value, &login.cluster_key);
+                kcv_mac = keys::check_value_mac(&key.check_value, &login.cluster_key);
             }
             let row =
-                keys::to_row_with(hidden.clone(), &key, material, &login.cluster_key, random)?;
+                keys::to_row_with(kcv_mac.clone(), &key, material, &login.cluster_key, random)?;
             sealed.copies.extend(public_keys::copy(&key, material, &row).map(|it| (handle, it)));
             if key.token { &mut sealed.token_rows } else { &mut sealed.session_rows }.push(row);
             sealed.keys.push(key);
@@ -164,7 +164,7 @@ impl NewKeys {
 
 /// Converts a commit error to a `Refusal`. If the commit may have succeeded after all, the message
 /// lists the new token keys' handles, so that the user can see whether they exist.
-fn mention_handles(error: store::Error, keys: &[Key]) -> Refusal {
+fn commit_error_to_refusal(error: store::Error, keys: &[Key]) -> Refusal {
     let tokens = keys.iter().filter(|key| key.token);
     let handles: Vec<_> = tokens.map(|key| key.handle.to_string()).collect();
     let is_uncertain = matches!(error, store::Error::Uncertain(_)) && !handles.is_empty();
@@ -258,7 +258,7 @@ impl Admitted<'_> {
         }
         let (node, count) = (new.node, new.keys.len());
         let reserved = new.can_use_reserve().then(|| self.session.take_reserved(node, count));
-        reserved.flatten().or_else(|| self.session.unplanned_handles(node, count))
+        reserved.flatten().or_else(|| self.session.read_only_handles(node, count))
     }
 
     /// Stores session keys that already have handles.
@@ -273,7 +273,12 @@ impl Admitted<'_> {
         // configured limit is checked again: the default depends on the HSM type, which is in the
         // cluster's database and can't be read here.
         if new.max_keys != MAX_KEYS_OF_TYPE {
-            check_capacity(&change.read(), &change.read(), new.of(false), new.max_keys)?;
+            check_capacity(
+                &change.read(),
+                &change.read(),
+                new.keys_by_persistence(false),
+                new.max_keys,
+            )?;
         }
         change.insert_keys(&sealed.session_rows)?;
         change.commit()?;
@@ -300,21 +305,26 @@ impl Admitted<'_> {
             change.insert_keys(&token_rows)?;
             copies.iter().try_for_each(|(handle, copy)| change.set_copy(handle.0, copy))?;
             if let Some(last) = keys.iter().rfind(|key| key.token) {
-                self.announced
+                self.pending_event
                     .name_keys(&keys.iter().map(|it| (it.handle, it.token)).collect::<Vec<_>>());
-                self.announced.write(&change, new.now, &self.nodes.stored_on(last))?;
+                self.pending_event.write(&change, new.now, &self.nodes.stored_on(last))?;
             }
             let in_session =
                 (!session_rows.is_empty()).then(|| session_keys.change()).transpose()?;
             if let Some(in_session) = &in_session {
-                check_capacity(&in_session.read(), &change.read(), new.of(false), new.max_keys)?;
+                check_capacity(
+                    &in_session.read(),
+                    &change.read(),
+                    new.keys_by_persistence(false),
+                    new.max_keys,
+                )?;
                 new.check_ids(&in_session.read())?;
                 in_session.insert_keys(&session_rows)?;
             }
 
             let committed =
                 if token_rows.is_empty() { change.commit_for_session() } else { change.commit() };
-            committed.map_err(|error| mention_handles(error, &keys))?;
+            committed.map_err(|error| commit_error_to_refusal(error, &keys))?;
             in_session.map_or(Ok(()), Change::commit)?;
             Ok((keys, reserved))
         })?;

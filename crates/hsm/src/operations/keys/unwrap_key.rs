@@ -25,10 +25,10 @@ use crate::types::{
 const DIGEST_LENGTH: usize = 32;
 
 /// The error message for a request to unwrap anything but a secret or private key.
-const NOT_WRAPPED: &str = "only secret and private keys are wrapped";
+const UNSUPPORTED_CLASS: &str = "only secret and private keys are wrapped";
 
 /// The error message for an unwrapped key whose type doesn't match the request.
-const OTHER_TYPE: &str = "the key is of another type";
+const KEY_TYPE_MISMATCH: &str = "the key is of another type";
 
 /// A wrapped key without kmu's header, such as one produced by other software.
 #[derive(Clone, Debug)]
@@ -86,7 +86,7 @@ impl Admitted<'_> {
     /// unwrapping key, mechanism and parameters are incompatible or the key isn't of the expected
     /// type. Also fails if the [`KeyTemplate`] is invalid.
     pub fn unwrap_bare_key(&mut self, request: &BareKey, template: &KeyTemplate) -> Answer<Handle> {
-        self.announce_new(Action::Unwrap, template.token);
+        self.prepare_new_key_event(Action::Unwrap, template.token);
         let outcome = self.store_unwrapped(request, None, template);
         self.answer(outcome)
     }
@@ -99,7 +99,7 @@ impl Admitted<'_> {
         scheme: &CipherScheme,
         template: &KeyTemplate,
     ) -> Answer<Handle> {
-        self.announce_new(Action::Unwrap, template.token);
+        self.prepare_new_key_event(Action::Unwrap, template.token);
         let outcome = self.store_unwrapped(request, Some(scheme), template);
         self.answer(outcome)
     }
@@ -119,13 +119,13 @@ impl Admitted<'_> {
             }
             Err(refusal) => return (ImportStep::Template, self.answer(Err(refusal))),
         };
-        self.announce_new(Action::Unwrap, !request.options.session);
+        self.prepare_new_key_event(Action::Unwrap, !request.options.session);
         let answer = self.creating(request.options.minimum_servers, |hsm| {
             let unwrapping = hsm.unwrapping_key(request.unwrapping_key)?;
             let new = match &request.described {
                 Some(described) => {
                     let bytes = hsm.unwrap(&request.how, &unwrapping, &request.wrapped)?;
-                    let (class, key_type) = described.types()?;
+                    let (class, key_type) = described.class_and_key_type()?;
                     let template = hsm.template(&request.options, class, key_type);
                     hsm.new_unwrapped(class, key_type, bytes, &template, owner)?
                 }
@@ -263,11 +263,11 @@ impl Admitted<'_> {
                 let new = self.new_private(key, template, owner)?;
                 let has_curve = template.curve.is_none_or(|it| it.nid == new.key.modulus_bits);
                 if new.key.key_type != key_type || !has_curve {
-                    return Err(Refusal::arguments(OTHER_TYPE));
+                    return Err(Refusal::arguments(KEY_TYPE_MISMATCH));
                 }
                 Ok(new)
             }
-            Class::Public => Err(Refusal::arguments(NOT_WRAPPED)),
+            Class::Public => Err(Refusal::arguments(UNSUPPORTED_CLASS)),
         }
     }
 }
@@ -275,15 +275,15 @@ impl Admitted<'_> {
 impl Described {
     /// Converts the numeric `class` and `key_type` fields to enums. Fails unless they describe a
     /// secret or private key.
-    fn types(&self) -> Outcome<(Class, KeyType)> {
+    fn class_and_key_type(&self) -> Outcome<(Class, KeyType)> {
         let class = u8::try_from(self.class).ok().and_then(Class::from_number);
         match class {
             Some(Class::Secret) => Ok((Class::Secret, secret_type(self.key_type)?)),
             Some(Class::Private) => {
                 let key_type = secret_type(self.key_type);
-                Ok((Class::Private, key_type.map_err(|_| Refusal::arguments(OTHER_TYPE))?))
+                Ok((Class::Private, key_type.map_err(|_| Refusal::arguments(KEY_TYPE_MISMATCH))?))
             }
-            _ => Err(Refusal::arguments(NOT_WRAPPED)),
+            _ => Err(Refusal::arguments(UNSUPPORTED_CLASS)),
         }
     }
 }

@@ -40,7 +40,7 @@ impl Admitted<'_> {
     /// its type or length doesn't match the request.
     pub fn unwrap_with_size(&mut self, request: &UnwrapWithSize) -> Answer<Handle> {
         let mut answer = self.answering(|hsm| {
-            hsm.announce_new(Action::Unwrap, !request.options.session);
+            hsm.prepare_new_key_event(Action::Unwrap, !request.options.session);
             let owner: UserId = hsm.user()?.id;
             let key_type = u8::try_from(request.key_type).ok().and_then(KeyType::from_number);
             let key_type = key_type.ok_or_else(|| {

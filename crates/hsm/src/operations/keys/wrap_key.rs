@@ -70,7 +70,7 @@ impl Admitted<'_> {
     /// the wrapping key doesn't allow wrapping, or 0x33 (bad arguments) if the key, mechanism and
     /// parameters are incompatible.
     pub fn wrap_key(&mut self, request: &WrapKey) -> Answer<WrappedKey> {
-        self.announce(Action::Wrap, [request.key, Handle(0)]);
+        self.prepare_audit_event(Action::Wrap, [request.key, Handle(0)]);
         self.answering_locally(|hsm| {
             hsm.check_mechanism(request.how.mechanism)?;
             let (open, wrapping) = hsm.keys_to_wrap(request.key, request.wrapping_key)?;
@@ -127,7 +127,7 @@ impl Admitted<'_> {
         wrapping_key: Handle,
         scheme: &CipherScheme,
     ) -> Answer<Vec<u8>> {
-        self.announce(Action::Wrap, [key, Handle(0)]);
+        self.prepare_audit_event(Action::Wrap, [key, Handle(0)]);
         let wrapped = self.keys_to_wrap(key, wrapping_key).and_then(|(open, wrapping)| {
             let random = self.session.random();
             let key = wrapping.as_key();
@@ -149,7 +149,7 @@ impl Admitted<'_> {
             CipherScheme::KeyWrap(Mechanism::NistAesWrapNoPad) => BLOCK_LENGTH,
             _ => 1,
         };
-        self.announce(Action::Wrap, [key, Handle(0)]);
+        self.prepare_audit_event(Action::Wrap, [key, Handle(0)]);
         let wrapped = self.keys_to_wrap(key, wrapping_key).and_then(|(open, wrapping)| {
             let mut padded = Zeroizing::new(vec![0; open.material.len().next_multiple_of(block)]);
             padded[..open.material.len()].copy_from_slice(&open.material);

@@ -27,18 +27,18 @@ const QUORUM: QuorumSubject = (Service::ManageQuorum, Handle(0));
 
 /// Changes to the cluster's mutual TLS configuration. These use the same service as `QUORUM`, and
 /// differ in the placeholder handle.
-pub(crate) const CLUSTER: QuorumSubject = (Service::ManageQuorum, WHOLE_CLUSTER);
+pub(crate) const MUTUAL_TLS: QuorumSubject = (Service::ManageQuorum, WHOLE_CLUSTER);
 
 /// The kinds of change that officers approve, in the order in which their quorum sizes are stored.
 /// A record written by an older kmu version lacks the last one.
-const SUBJECTS: [QuorumSubject; 3] = [USERS, QUORUM, CLUSTER];
+const SUBJECTS: [QuorumSubject; 3] = [USERS, QUORUM, MUTUAL_TLS];
 
 /// The name of the encrypted database record that holds the quorum sizes (the M in "M of N"). The
 /// name is also the record's encryption context.
 const M_VALUES_RECORD: &str = "m values";
 
 /// The setting that holds a plaintext copy of the M values, for clients without a login.
-const PUBLISHED: &str = "m_values";
+const PUBLISHED_M_VALUES_SETTING: &str = "m_values";
 
 /// The users who can approve an operation, and how many of them must do so.
 pub(crate) struct Quorum {
@@ -57,7 +57,7 @@ impl Admitted<'_> {
     /// or a service other than user or quorum management. Fails with 0xbf (too few officers) if
     /// `m_value` is above 1 and fewer than that many officers have a registered key.
     pub fn set_m_value(&mut self, service: Service, m_value: u8) -> Answer<()> {
-        self.announce_current_user(Action::SetQuorum);
+        self.prepare_current_user_event(Action::SetQuorum);
         let outcome = self.change_m_value((service, Handle(0)), m_value);
         self.answer_everywhere(outcome)
     }
@@ -69,7 +69,7 @@ impl Admitted<'_> {
     /// [`Admitted::set_m_value`].
     pub fn set_cluster_m_value(&mut self, m_value: u8) -> Answer<()> {
         let outcome = self.check_hsm2m();
-        let outcome = outcome.and_then(|()| self.change_m_value(CLUSTER, m_value));
+        let outcome = outcome.and_then(|()| self.change_m_value(MUTUAL_TLS, m_value));
         self.answer_everywhere(outcome)
     }
 
@@ -170,9 +170,10 @@ impl Admitted<'_> {
         let context = M_VALUES_RECORD.as_bytes();
         let sealed = seal::seal(&login.cluster_key, &record, context, random)?;
         change.set_blob(M_VALUES_RECORD, &sealed)?;
-        change.set_setting(PUBLISHED, &published(&sealed, record))?;
+        change
+            .set_setting(PUBLISHED_M_VALUES_SETTING, &format_published_m_values(&sealed, record))?;
         Self::check_quorums(&change, &login.cluster_key)?;
-        self.announced.write(&change, now, &self.nodes.everywhere(ReturnCode::SUCCESS))?;
+        self.pending_event.write(&change, now, &self.nodes.everywhere(ReturnCode::SUCCESS))?;
         Ok(change.commit()?)
     }
 
@@ -182,7 +183,7 @@ impl Admitted<'_> {
     pub(crate) fn check_quorums(change: &Change<'_>, cluster_key: &SealingKey) -> Outcome<()> {
         let values = m_values(&change.read(), cluster_key)?;
         let highest =
-            values.iter().filter(|(subject, _)| *subject != CLUSTER).map(|(_, value)| *value);
+            values.iter().filter(|(subject, _)| *subject != MUTUAL_TLS).map(|(_, value)| *value);
         let highest = highest.max().filter(|highest| *highest > 1).map_or(0, usize::from);
         if officers_with_keys(&change.read())?.len() < highest {
             return Err(ReturnCode::TOO_FEW_OFFICERS.into());
@@ -231,17 +232,17 @@ fn m_values(view: &View<'_>, cluster_key: &SealingKey) -> Outcome<[(QuorumSubjec
 /// Formats the unencrypted copy of the quorum sizes: a hash of `sealed`, their encrypted record,
 /// followed by the three numbers. The hash reveals a stale copy, since older kmu versions update
 /// only the encrypted record.
-fn published(sealed: &[u8], values: [u8; 3]) -> String {
+fn format_published_m_values(sealed: &[u8], values: [u8; 3]) -> String {
     let record = Base64::encode_string(&Sha256::digest(sealed));
     values.iter().fold(record, |text, value| format!("{text} {value}"))
 }
 
 fn published_m_values(view: &View<'_>) -> Outcome<[u8; 3]> {
     let Some(sealed) = view.blob(M_VALUES_RECORD)? else { return Ok([1; 3]) };
-    let text = view.setting(PUBLISHED)?.unwrap_or_default();
+    let text = view.setting(PUBLISHED_M_VALUES_SETTING)?.unwrap_or_default();
     let read = |number: &str| number.parse().ok();
     let values: Vec<u8> = text.split(' ').skip(1).filter_map(read).collect();
     let values = <[u8; 3]>::try_from(values).ok();
-    let values = values.filter(|values| published(&sealed, *values) == text);
+    let values = values.filter(|values| format_published_m_values(&sealed, *values) == text);
     values.ok_or_else(|| ReturnCode::NOT_LOGGED_IN.into())
 }

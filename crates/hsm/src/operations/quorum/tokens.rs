@@ -91,7 +91,7 @@ impl Admitted<'_> {
     /// and `recreate` is false. Also fails if the key needs no approvals, or needs more approvals
     /// than it has users.
     pub fn get_token(&mut self, request: &GetToken) -> Answer<IssuedToken> {
-        self.announce_current_user(Action::GetToken);
+        self.prepare_current_user_event(Action::GetToken);
         self.answering_everywhere(|hsm| {
             let requester = hsm.check_requester(request.service)?;
             let rows = hsm.session.state().read().users()?;
@@ -138,7 +138,7 @@ impl Admitted<'_> {
             }
             let approvals = seal_approvers(&[], &record, &login.cluster_key, random)?;
             change.insert_token(&record, &approvals)?;
-            hsm.announced.write(&change, now, &hsm.nodes.everywhere(ReturnCode::SUCCESS))?;
+            hsm.pending_event.write(&change, now, &hsm.nodes.everywhere(ReturnCode::SUCCESS))?;
             change.commit()?;
             let info = TokenInfo {
                 time_left: token.time_left(now),
@@ -160,7 +160,7 @@ impl Admitted<'_> {
     /// (invalid user type) if an approver has the wrong type. Also fails if a token is invalid or
     /// expired, or if an approver has already approved or has no public key.
     pub fn approve_tokens(&mut self, records: &[u8], approvals: &[Approval]) -> Answer<()> {
-        self.announce_current_user(Action::ApproveToken);
+        self.prepare_current_user_event(Action::ApproveToken);
         self.answering_everywhere(|hsm| {
             hsm.check_approver()?;
             let cluster_key = &hsm.session.login()?.cluster_key;
@@ -213,7 +213,7 @@ impl Admitted<'_> {
                 let sealed = seal_approvers(&stored.approvers, &record, cluster_key, random)?;
                 change.set_approvals(stored.row, &sealed)?;
             }
-            hsm.announced.write(&change, now, &hsm.nodes.everywhere(ReturnCode::SUCCESS))?;
+            hsm.pending_event.write(&change, now, &hsm.nodes.everywhere(ReturnCode::SUCCESS))?;
             Ok(change.commit()?)
         })
     }
@@ -223,7 +223,7 @@ impl Admitted<'_> {
     /// Fails with 0xc6 (access denied) for another user's token, 0xc1 (invalid token) for a record
     /// that can't be decoded, or 0xc2 (unknown token) for a token that no longer exists.
     pub fn delete_tokens(&mut self, which: DeleteTokens<'_>) -> Answer<()> {
-        self.announce_current_user(Action::DeleteToken);
+        self.prepare_current_user_event(Action::DeleteToken);
         self.answering_everywhere(|hsm| {
             hsm.check_approver()?;
             let (node, now) = (hsm.nodes.session_node(), hsm.nodes.now());
@@ -254,7 +254,7 @@ impl Admitted<'_> {
                     }
                 }
             }
-            hsm.announced.write(&change, now, &hsm.nodes.everywhere(ReturnCode::SUCCESS))?;
+            hsm.pending_event.write(&change, now, &hsm.nodes.everywhere(ReturnCode::SUCCESS))?;
             Ok(change.commit()?)
         })
     }

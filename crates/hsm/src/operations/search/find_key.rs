@@ -2,7 +2,7 @@
 
 use crate::cluster::users;
 use crate::session::Admitted;
-use crate::session::keys::{self, hidden_check_value};
+use crate::session::keys::{self, check_value_mac};
 use crate::session::login::Login;
 use crate::store::{KeyFilter, KeySearch, Query};
 use crate::types::key::ML_DSA;
@@ -286,7 +286,7 @@ impl Admitted<'_> {
                 id: request.id.clone(),
                 shared_with: Vec::new(),
                 modulus: request.modulus.clone(),
-                check_value: check_value.map(|value| hidden_check_value(value, &login.cluster_key)),
+                check_value: check_value.map(|value| check_value_mac(value, &login.cluster_key)),
             },
             also_visible_to: others.map(visible_to).collect(),
             hidden_types: hidden.iter().map(|it| it.number()).chain(ml_dsa).collect(),

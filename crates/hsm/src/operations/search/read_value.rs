@@ -33,11 +33,11 @@ impl Admitted<'_> {
         handle: Handle,
         is_readable: impl Fn(&Key) -> bool,
     ) -> Answer<Zeroizing<Vec<u8>>> {
-        self.announce(Action::Wrap, [handle, Handle(0)]);
+        self.prepare_audit_event(Action::Wrap, [handle, Handle(0)]);
         self.answering_locally(|hsm| {
             let open = hsm.open_own_key(handle)?;
             if !open.key.token {
-                hsm.announced.withdraw();
+                hsm.pending_event.withdraw();
             }
             if !(is_readable(&open.key) && open.key.can_leave_in_clear()) {
                 return Err(ReturnCode::USE_NOT_PERMITTED.into());

@@ -22,7 +22,7 @@ impl Admitted<'_> {
         template: &KeyTemplate,
     ) -> Answer<Handle> {
         self.answering(|hsm| {
-            hsm.announce_new(Action::Derive, template.token);
+            hsm.prepare_new_key_event(Action::Derive, template.token);
             let kind = hsm.symmetric_kind(key_type)?;
             let owner = hsm.check_template(template)?;
             let mut permit = hsm.permit();

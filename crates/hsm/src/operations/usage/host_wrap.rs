@@ -26,7 +26,7 @@ impl Admitted<'_> {
         vector: Option<&[u8]>,
         bytes: &[u8],
     ) -> Answer<Zeroizing<Vec<u8>>> {
-        self.announce(Action::WrapBytes, [handle, Handle(0)]);
+        self.prepare_audit_event(Action::WrapBytes, [handle, Handle(0)]);
         self.answering_locally(|hsm| {
             if handle == KEY_ENCRYPTION_KEY {
                 hsm.user()?;
@@ -44,7 +44,7 @@ impl Admitted<'_> {
                 return Err(Refusal::arguments(format!("{handle} is not an AES key")));
             }
             if !open.key.token {
-                hsm.announced.withdraw();
+                hsm.pending_event.withdraw();
             }
             hsm.redeem(&mut permit)?;
             let parameters = Parameters { initialization_vector: vector, ..Parameters::default() };

@@ -78,7 +78,7 @@ impl Admitted<'_> {
     ) -> Outcome<OpenKey> {
         let open = self.open_own_key(handle)?;
         if !open.key.token {
-            self.announced.withdraw();
+            self.pending_event.withdraw();
         }
         if !open.key.booleans.has(Attribute::Extractable) {
             return Err(ReturnCode::NOT_EXTRACTABLE.into());

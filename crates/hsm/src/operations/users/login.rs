@@ -18,7 +18,7 @@ impl Admitted<'_> {
     /// password is wrong. Five wrong passwords in a row, counted across all processes, lock the
     /// account until it is unlocked.
     pub fn log_in(&mut self, login_type: LoginType, name: &str, password: &str) -> Answer<()> {
-        self.announce_user(Action::LogIn, login_type, name);
+        self.prepare_user_event(Action::LogIn, login_type, name);
         let outcome = self.begin_login(login_type, name, password, Attempt::default());
         self.answer(
             outcome.map(|users| ((), self.login_on_each(&users, login_type, name, password))),
@@ -36,7 +36,7 @@ impl Admitted<'_> {
         password: &str,
         attempt: Attempt<'_>,
     ) -> Answer<()> {
-        self.announce_user(Action::LogIn, login_type, name);
+        self.prepare_user_event(Action::LogIn, login_type, name);
         let outcome = self.begin_login(login_type, name, password, attempt);
         self.answer_everywhere(outcome.map(drop))
     }
@@ -46,7 +46,7 @@ impl Admitted<'_> {
     ///
     /// Fails with 0xa0 (not logged in) if the session has no login.
     pub fn log_out(&mut self) -> Answer<()> {
-        self.announce_current_user(Action::LogOut);
+        self.prepare_current_user_event(Action::LogOut);
         self.answering_everywhere(|hsm| {
             hsm.check()?;
             let was_known = hsm.login().map(|_| ());

@@ -95,7 +95,7 @@ impl Admitted<'_> {
         name: &str,
         credentials: &Credentials,
     ) -> Answer<()> {
-        self.announce_new_user(LoginType::of(user_type), name);
+        self.prepare_new_user_event(LoginType::of(user_type), name);
         self.answering_everywhere(|hsm| {
             hsm.officer()?;
             if !matches!(user_type, UserType::CryptoUser | UserType::CryptoOfficer) {
@@ -125,7 +125,7 @@ impl Admitted<'_> {
                     None => (next_id(change)?, name.to_ascii_lowercase()),
                 };
                 let row = credentials.password.row(id, &name, user_type, cluster_key, random)?;
-                credentials.with_factor(row, change, cluster_key, random)
+                credentials.with_second_factor(row, change, cluster_key, random)
             })
         })
     }
@@ -141,7 +141,7 @@ impl Admitted<'_> {
         name: &str,
         credentials: &Credentials,
     ) -> Answer<()> {
-        self.announce_user(Action::ChangePassword, login_type, name);
+        self.prepare_user_event(Action::ChangePassword, login_type, name);
         self.answering_everywhere(|hsm| {
             hsm.check()?;
             let node = hsm.nodes.session_node();
@@ -152,12 +152,12 @@ impl Admitted<'_> {
             // The precrypto officer's password change applies to all nodes at once, so this node
             // may already have the new password.
             let is_done = |row: &UserRow| {
-                row.name.eq_ignore_ascii_case(name) && credentials.password.is_of(row)
+                row.name.eq_ignore_ascii_case(name) && credentials.password.matches_row(row)
             };
             if rows.iter().any(is_done) {
                 return Ok(());
             }
-            let UserRow { id, user_type, .. } = named(&rows, login_type, name)?;
+            let UserRow { id, user_type, .. } = find_user_by_name(&rows, login_type, name)?;
             let is_own = id == current;
             if !is_own {
                 hsm.officer()?;
@@ -170,7 +170,7 @@ impl Admitted<'_> {
             let approval = if is_own { ApprovalRule::Never } else { ApprovalRule::Once };
             let target = Some(node).filter(|_| !activates);
             hsm.change_users(approval, target, |change, cluster_key, random| {
-                let user = user_on(change, node, id)?;
+                let user = reread_user(change, node, id)?;
                 let mut row = credentials
                     .password
                     .row(user.id, &user.name, user_type, cluster_key, random)?;
@@ -185,7 +185,7 @@ impl Admitted<'_> {
                 let is_kept =
                     row.second_factor || !user.second_factor && !credentials.drops_quorum_key;
                 row.quorum_key = user.quorum_key.filter(|_| is_kept);
-                credentials.with_factor(row, change, cluster_key, random)
+                credentials.with_second_factor(row, change, cluster_key, random)
             })?;
             if is_own {
                 hsm.session.login()?.set_user_type(user_type);
@@ -200,11 +200,13 @@ impl Admitted<'_> {
     /// owns keys) if the user still owns keys, 0xb5 (M value too large) if a shared key could no
     /// longer reach its quorum, or 0x82 (invalid state) if officers try to delete themselves.
     pub fn delete_user(&mut self, login_type: LoginType, name: &str) -> Answer<()> {
-        self.announce_user(Action::DeleteUser, login_type, name);
+        self.prepare_user_event(Action::DeleteUser, login_type, name);
         self.answering_everywhere(|hsm| {
             let officer = hsm.officer()?.id;
             let node = hsm.nodes.session_node();
-            let id = named(&hsm.session.state().read().users_on(node)?, login_type, name)?.id;
+            let id =
+                find_user_by_name(&hsm.session.state().read().users_on(node)?, login_type, name)?
+                    .id;
             if id == officer {
                 let reason = "users can't delete their own accounts";
                 return Err(Refusal::explained(ReturnCode::INVALID_STATE, reason.into()));
@@ -212,7 +214,7 @@ impl Admitted<'_> {
             let nodes = hsm.nodes.settings().nodes.iter().map(|node| node.id);
             let others: Vec<_> = nodes.filter(|other| *other != node).collect();
             hsm.change_users(ApprovalRule::Once, Some(node), |change, cluster_key, _| {
-                let user = user_on(change, node, id)?;
+                let user = reread_user(change, node, id)?;
                 check_keys(&change.read(), id, cluster_key)?;
                 let rows = change.read().user_rows()?;
                 let knows_user =
@@ -253,7 +255,7 @@ impl Admitted<'_> {
             if let Some(row) = rows.iter().find(|row| row.id == user)
                 && let Some(user_type) = users::user_type(row)
             {
-                hsm.announce_new_user(LoginType::of(user_type), &row.name);
+                hsm.prepare_new_user_event(LoginType::of(user_type), &row.name);
             }
             hsm.change_users(ApprovalRule::Always, Some(target), |change, _, _| {
                 let known = change.read().users_on(source)?.into_iter().find(|row| row.id == user);
@@ -271,12 +273,12 @@ impl Admitted<'_> {
     }
 
     /// Prepares the audit log entry for a request that creates a user.
-    pub(crate) fn announce_new_user(&self, login_type: LoginType, name: &str) {
+    pub(crate) fn prepare_new_user_event(&self, login_type: LoginType, name: &str) {
         let action = match login_type {
             LoginType::CryptoUser => Action::CreateUser,
             _ => Action::CreateOfficer,
         };
-        self.announce_user(action, login_type, name);
+        self.prepare_user_event(action, login_type, name);
     }
 
     /// Writes a new version of a user on one node, or on all of them. Fails without changing
@@ -316,14 +318,14 @@ impl Admitted<'_> {
         }
         Self::check_quorums(&change, cluster_key)?;
         users::update_mac(&change, cluster_key)?;
-        self.announced.write(&change, now, &statuses)?;
+        self.pending_event.write(&change, now, &statuses)?;
         Ok(change.commit()?)
     }
 }
 
 impl Credentials {
     /// Returns `row` with these credentials' second factor added, if they include one.
-    fn with_factor(
+    fn with_second_factor(
         &self,
         row: UserRow,
         change: &Change<'_>,
@@ -337,13 +339,13 @@ impl Credentials {
     }
 }
 
-fn named(rows: &[UserRow], login_type: LoginType, name: &str) -> Outcome<UserRow> {
+fn find_user_by_name(rows: &[UserRow], login_type: LoginType, name: &str) -> Outcome<UserRow> {
     let user = rows.iter().find(|row| users::is_named(row, login_type, name));
     Ok(user.ok_or(ReturnCode::UNKNOWN_USER)?.clone())
 }
 
 /// Rereads a user's row under the lock, because another process may have changed or deleted it.
-fn user_on(change: &Change<'_>, node: NodeId, user: UserId) -> Outcome<UserRow> {
+fn reread_user(change: &Change<'_>, node: NodeId, user: UserId) -> Outcome<UserRow> {
     let row = change.read().users_on(node)?.into_iter().find(|row| row.id == user);
     row.ok_or_else(|| ReturnCode::UNKNOWN_USER.into())
 }

@@ -28,7 +28,7 @@ impl Admitted<'_> {
         name: &str,
         destination: &mut Admitted<'_>,
     ) -> Answer<()> {
-        destination.announce_new_user(login_type, name);
+        destination.prepare_new_user_event(login_type, name);
         let user = self.user_for_copy(login_type, name, destination);
         let copied = user.and_then(|user| destination.store_replica(login_type, &user));
         destination.answer_everywhere(copied)
@@ -43,11 +43,11 @@ impl Admitted<'_> {
             self.session.state().forget();
             let rows = self.session.state().read().user_rows()?;
             if self.has_copy(&rows, &copy)? {
-                self.announced.withdraw();
+                self.pending_event.withdraw();
                 return Ok(());
             }
             if known_to(&rows, None).iter().any(|row| row.id == copy.id) {
-                self.announce_user(Action::ChangePassword, login_type, &copy.name);
+                self.prepare_user_event(Action::ChangePassword, login_type, &copy.name);
             }
             let is_outdated = Cell::new(false);
             let copied = self.change_users(ApprovalRule::Once, None, |change, cluster_key, _| {

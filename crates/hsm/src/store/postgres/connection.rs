@@ -288,11 +288,11 @@ async fn run_statement(client: &Client, statement: &Statement) -> QueryResult {
     if statement.sql.contains(';') {
         return client.batch_execute(&statement.sql).await.map(|()| Vec::new());
     }
-    let values: Vec<_> = statement.values.iter().map(typed).collect();
-    client.query_typed(&statement.sql, &values).await?.iter().map(row_of).collect()
+    let values: Vec<_> = statement.values.iter().map(to_typed_parameter).collect();
+    client.query_typed(&statement.sql, &values).await?.iter().map(convert_row).collect()
 }
 
-fn typed(value: &Value) -> (&(dyn ToSql + Sync), Type) {
+fn to_typed_parameter(value: &Value) -> (&(dyn ToSql + Sync), Type) {
     match value {
         Value::Integer(number) => (number, Type::INT8),
         Value::Text(text) => (text, Type::TEXT),
@@ -302,7 +302,7 @@ fn typed(value: &Value) -> (&(dyn ToSql + Sync), Type) {
     }
 }
 
-fn row_of(row: &tokio_postgres::Row) -> Result<Row, tokio_postgres::Error> {
+fn convert_row(row: &tokio_postgres::Row) -> Result<Row, tokio_postgres::Error> {
     let value = |(at, column): (usize, &tokio_postgres::Column)| {
         let value = match *column.type_() {
             Type::INT4 => row.try_get::<_, Option<i32>>(at)?.map(|it| Value::Integer(it.into())),

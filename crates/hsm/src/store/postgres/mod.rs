@@ -51,7 +51,7 @@ impl Endpoint {
     /// Returns an endpoint that connects only to the cluster whose random ID is `cluster`.
     /// Connecting then fails if the cluster has been deleted, even if it was recreated under the
     /// same name.
-    pub fn of(self, cluster: &str) -> Self {
+    pub fn pinned_to(self, cluster: &str) -> Self {
         Self { identity: Some(cluster.to_owned()), ..self }
     }
 
@@ -78,7 +78,7 @@ impl Endpoint {
             connection: RefCell::new(connection),
             identity,
             name,
-            changes: Cell::new(0),
+            transaction_number: Cell::new(0),
             has_conflict: Cell::new(false),
             transaction: RefCell::default(),
             prefetched: RefCell::default(),
@@ -128,7 +128,7 @@ pub struct Postgres {
     name: String,
     /// The sequence number of this connection's latest transaction. `begin` increments it, and a
     /// commit stores it in the `changes` column of the `writers` table.
-    changes: Cell<u64>,
+    transaction_number: Cell<u64>,
     /// Whether the last error was a conflict with another transaction.
     has_conflict: Cell<bool>,
     transaction: RefCell<Option<Transaction>>,
@@ -254,7 +254,7 @@ impl Backend for Postgres {
     }
 
     fn begin(&self) -> Result<(), Error> {
-        self.changes.set(self.changes.get() + 1);
+        self.transaction_number.set(self.transaction_number.get() + 1);
         self.transaction.replace(Some(Transaction::default()));
         let pending = self.prefetched.take().pending;
         let begun = self.run_queries(pending);

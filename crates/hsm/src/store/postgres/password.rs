@@ -23,8 +23,8 @@ pub fn find(config: &Config, url: &Url) -> Result<Option<Zeroizing<String>>, Str
     // Lines may end with LF, CRLF or CR.
     let lines = text.split(|byte| b"\r\n".contains(byte));
     let mut lines = lines.filter_map(|line| str::from_utf8(line).ok());
-    let wanted = wanted(config);
-    let found = lines.find_map(|line| password_of(line, &wanted));
+    let wanted = accepted_field_values(config);
+    let found = lines.find_map(|line| password_if_matching(line, &wanted));
     if found.is_some() && is_open_to_others(&file) {
         return Err(format!("others may read {}: run chmod 600 on it first", file.display()));
     }
@@ -32,7 +32,7 @@ pub fn find(config: &Config, url: &Url) -> Result<Option<Zeroizing<String>>, Str
 }
 
 /// The values that match this connection in each `.pgpass` field: host, port, database and user.
-fn wanted(config: &Config) -> [Vec<String>; 4] {
+fn accepted_field_values(config: &Config) -> [Vec<String>; 4] {
     let hosts = match config.get_hosts().first() {
         Some(Host::Tcp(host)) => vec![host.clone()],
         Some(Host::Unix(path)) => {
@@ -49,7 +49,7 @@ fn wanted(config: &Config) -> [Vec<String>; 4] {
 }
 
 /// Returns the line's password if its host, port, database and user all match.
-fn password_of(line: &str, wanted: &[Vec<String>; 4]) -> Option<Zeroizing<String>> {
+fn password_if_matching(line: &str, wanted: &[Vec<String>; 4]) -> Option<Zeroizing<String>> {
     if line.starts_with('#') {
         return None;
     }
@@ -81,7 +81,8 @@ mod tests {
 
     fn password(line: &str, url: &str) -> Option<String> {
         let url = Url::parse(url).unwrap();
-        password_of(line, &wanted(&url.hosts[0])).map(|found| found.to_string())
+        password_if_matching(line, &accepted_field_values(&url.hosts[0]))
+            .map(|found| found.to_string())
     }
 
     #[test]

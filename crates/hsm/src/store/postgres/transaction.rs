@@ -75,7 +75,8 @@ impl Postgres {
             next()?;
             self.check_identity(next()?.pop())?;
             let last = next()?.pop().map(Row::only::<u64>);
-            transaction.is_committed = matches!(last, Some(Ok(last)) if last == self.changes.get());
+            transaction.is_committed =
+                matches!(last, Some(Ok(last)) if last == self.transaction_number.get());
         }
         if is_in_doubt {
             transaction.is_in_doubt = false;
@@ -123,9 +124,9 @@ impl Postgres {
     pub(super) fn end(&self) -> Vec<Statement> {
         let number = "INSERT INTO writers (id, changes) VALUES (?1, ?2)
                       ON CONFLICT (id) DO UPDATE SET changes = excluded.changes, at = now()";
-        let values = [self.name.as_str().into(), self.changes.get().into()];
+        let values = [self.name.as_str().into(), self.transaction_number.get().into()];
         let mut end = vec![Statement::new(number, &values)];
-        if self.changes.get() == 1 {
+        if self.transaction_number.get() == 1 {
             let old = "DELETE FROM writers WHERE at < now() - INTERVAL '1 day'";
             end.push(Statement::new(old, &[]));
         }

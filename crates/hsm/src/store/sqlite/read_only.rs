@@ -7,7 +7,7 @@ use std::path::Path;
 use std::time::SystemTime;
 
 use super::wal::wal_path;
-use super::{Endpoint, Sqlite, refused};
+use super::{Endpoint, Sqlite, read_only_error};
 use crate::store::Error;
 use crate::store::backend::Backend;
 use crate::store::value::{Row, Value};
@@ -81,15 +81,15 @@ impl Backend for ReadOnly {
     }
 
     fn execute(&self, _sql: &str, _values: &[Value]) -> Result<(), Error> {
-        Err(refused())
+        Err(read_only_error())
     }
 
     fn begin(&self) -> Result<(), Error> {
-        Err(refused())
+        Err(read_only_error())
     }
 
     fn commit(&self, _is_durable: bool) -> Result<(), Error> {
-        Err(refused())
+        Err(read_only_error())
     }
 
     fn roll_back(&self) {}

@@ -22,7 +22,7 @@ pub struct Wal {
     /// When the descriptor was last confirmed to be open.
     checked: Cell<Option<Instant>>,
     pub directory: PathBuf,
-    name: Cell<DirectoryEntry>,
+    directory_entry: Cell<DirectoryEntry>,
 }
 
 /// Whether the WAL file's directory entry has been synced to disk.
@@ -49,7 +49,7 @@ impl Wal {
             identity,
             checked: Cell::default(),
             directory,
-            name: Cell::new(DirectoryEntry::New),
+            directory_entry: Cell::new(DirectoryEntry::New),
         })
     }
 
@@ -87,24 +87,24 @@ impl Wal {
     /// Opens the directory that contains the WAL, so that [`Wal::sync`] can flush it to disk. Does
     /// nothing if the directory is already open or synced.
     pub fn prepare_sync(&self) -> Result<(), Error> {
-        self.name.set(match self.name.take() {
+        self.directory_entry.set(match self.directory_entry.take() {
             DirectoryEntry::New => match File::open(&self.directory) {
                 Ok(directory) => DirectoryEntry::Opened(directory),
                 Err(cause) => {
-                    self.name.set(DirectoryEntry::New);
+                    self.directory_entry.set(DirectoryEntry::New);
                     return Err(Error::Directory { path: self.directory.clone(), cause });
                 }
             },
-            name => name,
+            entry => entry,
         });
         Ok(())
     }
 
     pub fn sync(&self) -> io::Result<()> {
         self.file.sync_data()?;
-        if let DirectoryEntry::Opened(directory) = self.name.take() {
+        if let DirectoryEntry::Opened(directory) = self.directory_entry.take() {
             permissions::sync_directory(&directory)
-                .inspect_err(|_| self.name.set(DirectoryEntry::New))?;
+                .inspect_err(|_| self.directory_entry.set(DirectoryEntry::New))?;
         }
         Ok(())
     }

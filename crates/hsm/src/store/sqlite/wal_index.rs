@@ -14,8 +14,8 @@ pub type Header = [u32; 12];
 /// Whether exactly one commit separates two headers.
 pub fn is_next(before: &Header, after: &Header) -> bool {
     // The index of the word in `Header` that counts commits (`iChange` in SQLite).
-    const COMMITS: usize = 2;
-    after[COMMITS] == before[COMMITS].wrapping_add(1)
+    const COMMIT_COUNTER_INDEX: usize = 2;
+    after[COMMIT_COUNTER_INDEX] == before[COMMIT_COUNTER_INDEX].wrapping_add(1)
 }
 
 /// The size of a WAL index region in bytes (`WALINDEX_PGSZ` in SQLite).
