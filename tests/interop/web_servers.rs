@@ -165,6 +165,28 @@ fn openssl_reports_the_reason_when_signing_with_a_reference_pem_fails() {
 
 #[test]
 #[ignore = "needs openssl"]
+fn ecdh_fails_with_a_reference_pem_and_works_with_a_software_key() {
+    let machine = Machine::new();
+    machine.shell("touch faults");
+    machine.make_ec("prime256v1");
+    let with_software = "openssl pkeyutl -derive -inkey own.key -peerkey hsm.pub";
+    machine.shell(&format!(
+        "openssl ecparam -name prime256v1 -genkey -noout -out own.key
+         openssl pkey -in own.key -pubout -out own.pub
+         openssl pkey -in prime256v1.key -pubout -out hsm.pub
+         {with_software} -out expected"
+    ));
+    for how in [ENGINE, PROVIDER] {
+        machine.fails(
+            &format!("openssl pkeyutl {how} -derive -inkey prime256v1.key -peerkey own.pub"),
+            "ECDH doesn't work with a key in the HSM",
+        );
+        machine.shell(&format!("{with_software} {how} | cmp - expected"));
+    }
+}
+
+#[test]
+#[ignore = "needs openssl"]
 fn openssl_engine_logs_in_again_after_losing_its_session() {
     let machine = Machine::new();
     machine.shell("touch faults");

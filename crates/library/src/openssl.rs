@@ -189,19 +189,17 @@ fn run<T>(name: &'static str, run: impl FnOnce(&Client) -> Result<T>) -> Result<
             }
         })
     });
-    let log = &loaded().frontend.log;
-    match result {
-        Ok(result) => {
-            log.write(Level::Debug, &format_args!("{name}: CKR_OK"));
-            Ok(result)
-        }
-        Err(error) => {
-            let code = u32::try_from(error.code).ok().and_then(cryptoki::code_name);
-            let text = format!("{name}: {}: {}", code.unwrap_or_default(), error.reason);
-            log.write(Level::Error, &text);
-            Err(text)
-        }
-    }
+    let result = result.map_err(|error| log_failure(name, &error))?;
+    loaded().frontend.log.write(Level::Debug, &format_args!("{name}: CKR_OK"));
+    Ok(result)
+}
+
+/// Logs a failed operation, and returns the message for OpenSSL's error queue.
+fn log_failure(name: &str, error: &Error) -> String {
+    let code = u32::try_from(error.code).ok().and_then(cryptoki::code_name);
+    let text = format!("{name}: {}: {}", code.unwrap_or_default(), error.reason);
+    loaded().frontend.log.write(Level::Error, &text);
+    text
 }
 
 /// Returns this process's client, logging in if necessary.
@@ -362,6 +360,13 @@ fn sign_ec(key: &KeyReference, hash: &[u8]) -> Result<Vec<u8>, String> {
             Ok(signed.into_result()?)
         })
     })
+}
+
+/// Logs an attempt at ECDH with a key in the cluster, and returns the error message.
+fn reject_ecdh() -> String {
+    let reason = "with OpenSSL, ECDH doesn't work with a key in the HSM: use a software key, or \
+                  derive the secret with the PKCS#11 library";
+    log_failure("C_DeriveKey", &Error::new(CKR_FUNCTION_NOT_SUPPORTED, reason))
 }
 
 /// Generates an RSA key pair in the cluster.

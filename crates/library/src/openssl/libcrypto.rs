@@ -29,6 +29,9 @@ pub type SignHash = unsafe extern "C" fn(
     *const BigNum,
     *mut EcKey,
 ) -> *mut EcdsaSig;
+/// An ECDH callback. Takes the outputs for the secret and its length, the peer's point and the key.
+pub type Derive =
+    unsafe extern "C" fn(*mut *mut u8, *mut usize, *const EcPoint, *const EcKey) -> c_int;
 
 /// An error that prevents the engine or provider from loading.
 #[derive(Clone, Copy)]
@@ -116,6 +119,8 @@ functions! {
         *const EcMethod, *mut *mut c_void, *mut *mut c_void, *mut Option<SignHash>
     );
     EC_KEY_METHOD_set_sign(*mut EcMethod, *mut c_void, *mut c_void, SignHash);
+    EC_KEY_METHOD_get_compute_key(*const EcMethod, *mut Option<Derive>);
+    EC_KEY_METHOD_set_compute_key(*mut EcMethod, Derive);
     EC_KEY_set_default_method(*const EcMethod);
     EC_KEY_get0_private_key(*const EcKey) -> *const BigNum;
     EC_KEY_get0_public_key(*const EcKey) -> *const EcPoint;

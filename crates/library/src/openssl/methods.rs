@@ -1,5 +1,5 @@
-//! The RSA and EC key methods. They override only signing, decryption and, in the engine, RSA key
-//! generation.
+//! The RSA and EC key methods. They override only signing, decryption, ECDH and, in the engine, RSA
+//! key generation.
 
 use std::ffi::c_int;
 use std::ptr::{null, null_mut};
@@ -10,8 +10,8 @@ use kmu_hsm::names::Handle;
 use zeroize::Zeroizing;
 
 use super::libcrypto::{
-    BigNum, Callback, EcKey, EcMethod, EcdsaSig, Functions, Generate, Libcrypto, LoadError, Rsa,
-    RsaMethod, SharedObject, SignHash, Transform,
+    BigNum, Callback, Derive, EcKey, EcMethod, EcPoint, EcdsaSig, Functions, Generate, Libcrypto,
+    LoadError, Rsa, RsaMethod, SharedObject, SignHash, Transform,
 };
 use super::{KeyReference, Padding};
 
@@ -19,11 +19,12 @@ use super::{KeyReference, Padding};
 pub struct Methods {
     pub rsa: *const RsaMethod,
     pub ec: *const EcMethod,
-    /// OpenSSL's own RSA signing function. This and the next two fields are the fallbacks for
+    /// OpenSSL's own RSA signing function. This and the next three fields are the fallbacks for
     /// ordinary software keys, as opposed to keys whose PEM file refers to a key in the HSM.
     sign_rsa: Transform,
     decrypt_rsa: Transform,
     sign_ec: SignHash,
+    derive_ec: Derive,
 }
 
 // SAFETY: the methods are never modified after they are created.
@@ -33,8 +34,8 @@ unsafe impl Sync for Methods {}
 
 static METHODS: OnceLock<Result<Methods, LoadError>> = OnceLock::new();
 
-/// Copies OpenSSL's built-in methods and overrides signing and decryption. Later calls return the
-/// same methods, whatever `generates_keys` is.
+/// Copies OpenSSL's built-in methods and overrides the private key operations. Later calls return
+/// the same methods, whatever `generates_keys` is.
 ///
 /// # Safety
 /// The library must be libcrypto.
@@ -61,12 +62,16 @@ pub unsafe fn load(
         let (mut sign, mut prepare, mut sign_hash) = (null_mut(), null_mut(), None);
         (functions.EC_KEY_METHOD_get_sign)(builtin_ec, &mut sign, &mut prepare, &mut sign_hash);
         (functions.EC_KEY_METHOD_set_sign)(ec, sign, prepare, sign_ec);
+        let mut derive = None;
+        (functions.EC_KEY_METHOD_get_compute_key)(builtin_ec, &mut derive);
+        (functions.EC_KEY_METHOD_set_compute_key)(ec, derive_ec);
         Ok(Methods {
             rsa,
             ec,
             sign_rsa: (functions.RSA_meth_get_priv_enc)(builtin).ok_or(LoadError::Failed)?,
             decrypt_rsa: (functions.RSA_meth_get_priv_dec)(builtin).ok_or(LoadError::Failed)?,
             sign_ec: sign_hash.ok_or(LoadError::Failed)?,
+            derive_ec: derive.ok_or(LoadError::Failed)?,
         })
     };
     METHODS.get_or_init(make).as_ref().map_err(|error| *error)
@@ -313,4 +318,27 @@ unsafe extern "C" fn sign_ec(
             }
         }
     }
+}
+
+/// Performs ECDH with a software key, and fails if `key` is a reference. CloudHSM's engine and
+/// provider only sign with EC keys, and OpenSSL would compute a wrong secret from the fake scalar.
+///
+/// # Safety
+/// `key` and `peer` must be a live `EC_KEY` and `EC_POINT` of the loaded libcrypto, and `secret`
+/// and `length` must be valid for writes.
+unsafe extern "C" fn derive_ec(
+    secret: *mut *mut u8,
+    length: *mut usize,
+    peer: *const EcPoint,
+    key: *const EcKey,
+) -> c_int {
+    let Some((libcrypto, methods)) = loaded() else { return 0 };
+    // SAFETY: guaranteed by the caller.
+    unsafe {
+        if ec_reference(&libcrypto.functions, key).is_none() {
+            return (methods.derive_ec)(secret, length, peer, key);
+        }
+    }
+    libcrypto.report(&super::reject_ecdh());
+    0
 }
