@@ -4,7 +4,7 @@
 use cryptoki_sys::*;
 use kmu_client::lock;
 use kmu_hsm::fault::Operation;
-use kmu_hsm::key::KeyType;
+use kmu_hsm::key::{Key, KeyType};
 use kmu_hsm::names::Handle;
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::{Admitted, FindKey};
@@ -15,6 +15,7 @@ use super::key_kind::KeyKind;
 use super::log::FRONTEND;
 use super::objects::{self, AttributeData};
 use super::rules::Rules;
+use super::secret_values::SecretValues;
 use super::template::{self, TemplateAttribute};
 use super::{certificates, key_check, stored_objects, vendor};
 
@@ -25,6 +26,7 @@ const HIDDEN_KEY_TYPES: [KeyType; 2] = [KeyType::Dsa, KeyType::Rc4];
 /// take them from the end.
 pub fn find(call: Call<'_>, template: &[TemplateAttribute<'_>]) -> Result<Vec<CK_OBJECT_HANDLE>> {
     let token = call.token;
+    let template: &Vec<_> = &template.iter().map(normalize).collect();
     // A search without a login isn't an error, and still finds non-private certificates. It skips
     // keys, except in standard mode (`KMU_PKCS11=standard`).
     let sees_keys = key_check::check_login(token).is_ok();
@@ -48,6 +50,15 @@ pub fn find(call: Call<'_>, template: &[TemplateAttribute<'_>]) -> Result<Vec<CK
 pub fn next(found: &mut Vec<CK_OBJECT_HANDLE>, max_count: usize) -> Vec<CK_OBJECT_HANDLE> {
     let rest = found.len().saturating_sub(max_count);
     found.split_off(rest).into_iter().rev().collect()
+}
+
+/// Converts a `CKA_TOKEN` of any integer size to a `CK_BBOOL`, because some programs pass an `int`
+/// or a `CK_ULONG`.
+fn normalize<'a>(entry: &TemplateAttribute<'a>) -> TemplateAttribute<'a> {
+    if entry.attribute != CKA_TOKEN || entry.value.is_empty() {
+        return entry.clone();
+    }
+    TemplateAttribute::from_bool((CKA_TOKEN, entry.value.iter().any(|byte| *byte != 0)))
 }
 
 /// Returns the keys that match every attribute in `template`.
@@ -84,8 +95,9 @@ fn find_keys(
                 let is_known = entry.number().is_ok_and(KeyKind::has_type);
                 filter.key_type = Some(number().filter(|_| is_known).unwrap_or(u32::MAX));
             }
-            // Accept any size, because some programs pass an `int` for a `CK_BBOOL`.
-            CKA_TOKEN => filter.session = Some(entry.value.iter().all(|byte| *byte == 0)),
+            // An empty value is neither true nor false, so it matches no key.
+            CKA_TOKEN if entry.value.is_empty() => return Ok(Vec::new()),
+            CKA_TOKEN => filter.session = Some(!entry.boolean()?),
             CKA_ID => filter.id = Some(entry.value.to_vec()),
             CKA_LABEL if entry.value.is_empty() && !rules.finds_empty_labels => {
                 let reason =
@@ -134,14 +146,46 @@ fn find_keys(
             }
             key => key?,
         };
-        let is_match =
-            others.iter().all(|entry| match objects::read(rules, &key, entry.attribute) {
-                Ok(AttributeData::Known(value)) => value == entry.value,
-                // No match if the key lacks the attribute, or if its value is key material or a
-                // nested template.
-                _ => false,
-            });
-        found.extend(is_match.then_some(handle));
+        match has_all(rules, request, &key, &others) {
+            // The key was deleted before its value could be compared.
+            Err(error) if error.code == CKR_KEY_HANDLE_INVALID => {}
+            is_match => found.extend(is_match?.then_some(handle)),
+        }
     }
     Ok(found)
+}
+
+/// Whether `C_GetAttributeValue` would return the value in each of `entries` for `key`.
+fn has_all(
+    rules: &Rules,
+    request: &mut Admitted<'_>,
+    key: &Key,
+    entries: &[&TemplateAttribute<'_>],
+) -> Result<bool> {
+    let mut secret_entries = Vec::new();
+    for entry in entries {
+        match objects::read(rules, key, entry.attribute) {
+            Ok(AttributeData::Known(value)) if value == entry.value => {}
+            Ok(AttributeData::Template(stored)) if is_same_template(&stored, &entry.inner) => {}
+            Ok(AttributeData::Secret) => secret_entries.push(entry),
+            // The value differs or is sensitive, or the key lacks the attribute.
+            _ => return Ok(false),
+        }
+    }
+    // Compare key material last, because that exports the key.
+    let mut secrets = SecretValues::new(key);
+    for entry in secret_entries {
+        if !secrets.matches(request, entry.attribute, entry.value)? {
+            return Ok(false);
+        }
+    }
+    Ok(true)
+}
+
+/// Whether two wrap or unwrap templates have the same entries, in any order.
+fn is_same_template(stored: &[(CK_ATTRIBUTE_TYPE, bool)], given: &[TemplateAttribute<'_>]) -> bool {
+    let is_given = |&(attribute, value): &_| {
+        template::find(given, attribute).is_some_and(|it| it.value == template::boolean(value))
+    };
+    stored.len() == given.len() && stored.iter().all(is_given)
 }

@@ -3,6 +3,7 @@
 use cryptoki_sys::*;
 use kmu_client::is_withheld;
 use kmu_hsm::key::{Class, Key};
+use kmu_hsm::token::Service;
 use kmu_hsm::{Admitted, Answer};
 use zeroize::Zeroizing;
 
@@ -28,17 +29,51 @@ impl<'k> SecretValues<'k> {
         attribute: CK_ATTRIBUTE_TYPE,
         capacity: CK_ULONG,
     ) -> Result<Option<Vec<u8>>> {
-        let is_match = |number: u32| CK_ATTRIBUTE_TYPE::from(number) == attribute;
-        let Key { handle, class, value_length, .. } = *self.key;
-        let length = match class {
-            Class::Secret => Some(value_length as usize),
-            _ => revealed(request.number_lengths(handle))?
-                .and_then(|lengths| Some(lengths.into_iter().find(|it| is_match(it.0))?.1)),
-        };
-        let Some(length) = length else { return Ok(None) };
+        let Some(length) = self.length(request, attribute)? else { return Ok(None) };
         if self.key.can_leave_in_clear() && capacity < length as CK_ULONG {
             return Ok(Some(vec![0; length]));
         }
+        Ok(self.export(request, attribute)?.map(Vec::from))
+    }
+
+    /// Whether an attribute can be read and equals `value`. A key with a quorum never matches,
+    /// because exporting it would use up an approval that was given for something else.
+    pub fn matches(
+        &mut self,
+        request: &mut Admitted<'_>,
+        attribute: CK_ATTRIBUTE_TYPE,
+        value: &[u8],
+    ) -> Result<bool> {
+        let has_quorum = self.key.m_value.max(self.key.m_value_for(Service::ManageKey)) > 1;
+        // Exports are audited, so rule out as many keys as possible without one.
+        Ok(!has_quorum
+            && self.key.can_leave_in_clear()
+            && self.length(request, attribute)? == Some(value.len())
+            && self.export(request, attribute)? == Some(value))
+    }
+
+    /// Returns the length of an attribute's value in bytes, without exporting the key.
+    fn length(
+        &self,
+        request: &Admitted<'_>,
+        attribute: CK_ATTRIBUTE_TYPE,
+    ) -> Result<Option<usize>> {
+        let is_match = |number: u32| CK_ATTRIBUTE_TYPE::from(number) == attribute;
+        Ok(match self.key.class {
+            Class::Secret => Some(self.key.value_length as usize),
+            _ => revealed(request.number_lengths(self.key.handle))?
+                .and_then(|lengths| Some(lengths.into_iter().find(|it| is_match(it.0))?.1)),
+        })
+    }
+
+    /// Returns an attribute's value, exporting the key if it hasn't been exported yet.
+    fn export(
+        &mut self,
+        request: &mut Admitted<'_>,
+        attribute: CK_ATTRIBUTE_TYPE,
+    ) -> Result<Option<&[u8]>> {
+        let is_match = |number: u32| CK_ATTRIBUTE_TYPE::from(number) == attribute;
+        let Key { handle, class, .. } = *self.key;
         if self.values.is_none() {
             self.values = match class {
                 Class::Secret => revealed(request.read_value(handle))?
@@ -47,7 +82,7 @@ impl<'k> SecretValues<'k> {
             };
         }
         let found = self.values.iter().flatten().find(|it| is_match(it.0));
-        Ok(found.map(|(_, value)| value.to_vec()))
+        Ok(found.map(|(_, value)| value.as_slice()))
     }
 }
 

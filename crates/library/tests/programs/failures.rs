@@ -14,7 +14,7 @@ use kmu_hsm::{KeyTemplate, PairKind};
 use crate::child::{command_in, run};
 use crate::library::{Library, call, mechanism};
 use crate::lost_sessions::add_fault;
-use crate::plain_attributes::{NO, READABLE, Token, YES, home};
+use crate::plain_attributes::{CERTIFICATE, NO, READABLE, Token, YES, home};
 
 crate::child::programs![
     store_a_key,
@@ -57,16 +57,21 @@ fn search_a_damaged_key() {
 }
 
 #[test]
-fn search_accepts_an_int_for_cka_token() {
+fn search_accepts_any_integer_for_cka_token_and_finds_nothing_for_an_empty_value() {
     run_with_faults(search_with_a_long_boolean);
 }
 
 fn search_with_a_long_boolean() {
     let token = Token::begin();
-    let keys = [YES, NO].map(|value| token.aes(&[(CKA_TOKEN, value)]).unwrap());
-    assert_eq!([YES, NO].map(|value| token.find(&[(CKA_TOKEN, value)])), keys.map(|key| [key]));
-    let found = [1_i32, 0].map(|value| token.find(&[(CKA_TOKEN, &value.to_ne_bytes())]));
-    assert_eq!(found, keys.map(|key| [key]));
+    let objects = [YES, NO].map(|value| {
+        let with = &[(CKA_TOKEN, value)];
+        [token.aes(with).unwrap(), token.create(&[CERTIFICATE, with]).unwrap()]
+    });
+    let find = |value: &[u8]| token.find(&[(CKA_TOKEN, value)]);
+    assert_eq!([YES, NO].map(find), objects);
+    assert_eq!([1_u32, 0].map(|value| find(&value.to_ne_bytes())), objects);
+    assert_eq!([1_u64, 0].map(|value| find(&value.to_ne_bytes())), objects);
+    assert_eq!(find(&[]), [0; 0]);
 }
 
 #[test]

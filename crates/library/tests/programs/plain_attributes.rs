@@ -14,7 +14,7 @@ use crate::library::{self, CURVE, Library, Template, attributes, call};
 crate::child::programs![
     leave_attributes_out, give_attributes_twice, keep_attributes, read_kept_attributes,
     change_attributes, copy_certificates, read_numbers, read_hidden_numbers,
-    read_with_an_audit_log
+    read_with_an_audit_log, search_by_each_attribute, search_by_hidden_values, search_by_templates
 ];
 
 pub const YES: &[u8] = &[CK_TRUE];
@@ -403,4 +403,74 @@ fn read_with_an_audit_log() {
         place.pValue = buffer.as_mut_ptr().cast();
     }
     assert_eq!(exports(&mut places), 1);
+}
+
+#[test]
+fn search_matches_every_readable_attribute() {
+    for library in ["standard", "aws-5"] {
+        assert_eq!(run(search_by_each_attribute, home().path(), library), "done");
+    }
+}
+
+fn search_by_each_attribute() {
+    let token = Token::begin();
+    let is_plain = std::env::var("KMU_PKCS11").unwrap() == "standard";
+    let with = if is_plain { READABLE } else { &[] };
+    let ml_dsa_44: Template<'_> = &[(0x8000_061d, &CK_ULONG::to_ne_bytes(1))];
+    let ed25519: Template<'_> = &[(CKA_EC_PARAMS, &[0x06, 0x03, 0x2b, 0x65, 0x70])];
+    let rsa: Template<'_> =
+        &[(CKA_MODULUS_BITS, &CK_ULONG::to_ne_bytes(2048)), (CKA_PUBLIC_EXPONENT, &[1, 0, 1])];
+    let edwards = if is_plain { CKM_EC_EDWARDS_KEY_PAIR_GEN } else { CKM_EC_KEY_PAIR_GEN };
+    let pairs = [
+        token.ec(with),
+        token.pair(edwards, ed25519, with),
+        token.pair(CKM_RSA_PKCS_KEY_PAIR_GEN, rsa, with),
+        token.pair(0x8000_001c, ml_dsa_44, &[ml_dsa_44, with].concat()),
+    ];
+    let keys = pairs.into_iter().flat_map(|pair| <[_; 2]>::from(pair.unwrap()));
+    for key in keys.chain([token.aes(with).unwrap()]) {
+        let attributes = (0..=CKA_SEED).chain([CKA_ALLOWED_MECHANISMS, CKA_WRAP_TEMPLATE]);
+        let readable: Vec<_> =
+            attributes.filter_map(|it| Some((it, token.get(key, it).ok()?))).collect();
+        assert!(readable.len() > 5);
+        for (attribute, value) in readable {
+            assert!(token.find(&[(attribute, &value)]).contains(&key), "{key}: {attribute:#x}");
+        }
+    }
+}
+
+#[test]
+fn search_never_matches_a_value_that_cannot_be_read() {
+    assert_eq!(run(search_by_hidden_values, home().path(), "standard"), "done");
+}
+
+fn search_by_hidden_values() {
+    let token = Token::begin();
+    let readable = token.aes(READABLE).unwrap();
+    token.aes(&[(CKA_SENSITIVE, YES), (CKA_EXTRACTABLE, YES)]).unwrap();
+    token.aes(&[(CKA_SENSITIVE, NO), (CKA_EXTRACTABLE, NO)]).unwrap();
+    token.aes(&[READABLE, &[(CKA_WRAP_WITH_TRUSTED, YES)]].concat()).unwrap();
+    assert_eq!(token.find(&[(CKA_VALUE, &[7; 16])]), [readable]);
+    for other in [&[0; 16][..], &[7; 15], &[7; 17], &[]] {
+        assert_eq!(token.find(&[(CKA_VALUE, other)]), [0; 0]);
+    }
+}
+
+#[test]
+fn search_matches_a_wrap_template_with_the_same_entries_in_any_order() {
+    assert_eq!(run(search_by_templates, home().path(), "standard"), "done");
+}
+
+fn search_by_templates() {
+    let token = Token::begin();
+    let nested = |entries: Template<'static>| -> Vec<u8> {
+        let words = |it: CK_ATTRIBUTE| [it.type_, it.pValue as CK_ULONG, it.ulValueLen];
+        attributes(entries).into_iter().flat_map(words).flat_map(CK_ULONG::to_ne_bytes).collect()
+    };
+    let find = |entries| token.find(&[(CKA_WRAP_TEMPLATE, &nested(entries))]);
+    let key = token.aes(&[(CKA_WRAP_TEMPLATE, &nested(READABLE))]).unwrap();
+    assert_eq!(find(READABLE), [key]);
+    assert_eq!(find(&[(CKA_EXTRACTABLE, YES), (CKA_SENSITIVE, NO)]), [key]);
+    assert_eq!(find(&[(CKA_EXTRACTABLE, YES), (CKA_SENSITIVE, YES)]), [0; 0]);
+    assert_eq!(find(&READABLE[..1]), [0; 0]);
 }
