@@ -8,7 +8,7 @@ use kmu_hsm::crypto::mac::MacScheme;
 use kmu_hsm::crypto::signature::Hash;
 use kmu_hsm::crypto::wrap;
 use kmu_hsm::fault::Operation;
-use kmu_hsm::key::{Class, KeyType};
+use kmu_hsm::key::{Class, KeyType, ML_DSA};
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::{BareKey, HsmType, KeyTemplate, WrapKey, WrapMechanism};
 
@@ -159,7 +159,13 @@ pub fn unwrap(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let unwrapping_key = input.handle()?;
     let (how, cipher) = wrapping(input)?;
     let class = Class::from_number(input.byte()?).ok_or_else(malformed)?;
-    let key_type = KeyType::from_number(input.byte()?).ok_or_else(malformed)?;
+    let key_type = match input.byte()? {
+        ML_DSA => {
+            let reason = "CloudHSM can't unwrap ML-DSA keys: generate the key pair in the HSM";
+            return Err(Error::other(reason));
+        }
+        number => KeyType::from_number(number).ok_or_else(malformed)?,
+    };
     let wrapped = input.bytes()?.to_vec();
     let template = AttributeList::read(input)?.template(&client, class, key_type)?;
     if let Some(CipherScheme::Cbc(iv)) = &cipher

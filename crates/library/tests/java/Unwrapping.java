@@ -66,6 +66,9 @@ public class Unwrapping extends Checks {
         } else {
             assertThrows(InvalidKeyException.class, "all-zero IV", withZeros);
         }
+        cipher.init(Cipher.UNWRAP_MODE, inside, vector);
+        assertThrows(InvalidKeyException.class, "can't unwrap ML-DSA keys",
+                () -> cipher.unwrap(BYTES, "ML-DSA", Cipher.PRIVATE_KEY));
         useDefaultIv(inside, own);
         System.out.println("done");
     }
