@@ -36,8 +36,9 @@ pub use open_clusters::reset_faults;
 pub use process::{PerProcess, call, lock, read_lock, write_lock};
 pub use rules::MIN_HSMS;
 
-/// The maximum input length in bytes that Client SDK 5 accepts for AES-GCM, Ed25519 and ML-DSA.
-/// The PKCS#11 library uses it only for Ed25519, and has its own limits for the others.
+/// The maximum input length in bytes that Client SDK 5 accepts for AES-GCM and Ed25519.
+/// `cloudhsm-cli` and the Java provider assume the same for ML-DSA, whose limit is unknown. The
+/// PKCS#11 library uses it only for Ed25519.
 pub const MAX_SINGLE_PART: usize = 16_000;
 
 /// Splits `user:password` at the first colon, so a password can contain colons.

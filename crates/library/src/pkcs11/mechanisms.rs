@@ -276,6 +276,7 @@ pub static MECHANISMS: &[Mechanism] = &[
     row(CKM_EC_EDWARDS_KEY_PAIR_GEN, EDWARDS).generates().only_standard(),
     row(CKM_EDDSA, ED25519).signs(Edwards).only_standard(),
     row(vendor::ML_DSA_KEY_PAIR_GEN, ML_DSA).generates(),
+    // No message limit is known for this mechanism. `MAX_SINGLE_PART` is known only for Ed25519.
     row(vendor::ML_DSA, ML_DSA).signs(Data(Plain(MessageScheme::MlDsa))),
     row(vendor::EXT_MU_ML_DSA, ML_DSA).signs(Data(Plain(MessageScheme::MlDsaMu))),
     row(CKM_GENERIC_SECRET_KEY_GEN, GENERIC).generates(),
