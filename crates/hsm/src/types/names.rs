@@ -5,8 +5,9 @@ use std::fmt;
 /// The maximum number of nodes in a cluster.
 pub const MAX_CLUSTER_SIZE: u8 = 32;
 
-/// The maximum number of users that an existing key can be shared with. When `key_mgmt_util`
+/// The number of users beyond which an existing key can't be shared further. When `key_mgmt_util`
 /// creates a key, this is also the limit for the number of users in `-u` and for `-m_value`.
+/// `cloudhsm-cli` can create a key with more, because AWS documents no limit for it.
 pub const MAX_USERS_SHARED: usize = 8;
 
 /// The maximum length of a label or key ID in bytes.

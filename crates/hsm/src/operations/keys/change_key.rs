@@ -20,8 +20,8 @@ impl Admitted<'_> {
     /// Fails with 0xa8 (invalid handle) if the caller can't see the key, or 0xc6 (access denied) if
     /// the caller doesn't own it. Fails with 0xce (unknown user) if `user` doesn't exist, 0xdb
     /// (invalid user type) if `user` isn't a crypto user, or 0xb6 (shared with owner) if `user` is
-    /// the owner. Fails with 0x84 (invalid parameters) for a public key, if the key would be shared
-    /// with too many users, or if too few would remain for its quorum.
+    /// the owner. Fails with 0x84 (invalid parameters) for a public key, if adding `user` would
+    /// share the key with too many users, or if too few would remain for its quorum.
     pub fn share_key(&mut self, handle: Handle, user: UserId, shared: bool) -> Answer<()> {
         self.prepare_audit_event(Action::Share, [handle, Handle(0)]);
         self.answering(|hsm| {
@@ -35,13 +35,15 @@ impl Admitted<'_> {
                 return Err(ReturnCode::SHARED_WITH_OWNER.into());
             }
             hsm.change_key(Action::Share, handle, Self::open_own_key, |key| {
+                // A key can be created with more users, so the limit only stops its list from
+                // growing.
+                let limit = MAX_USERS_SHARED.max(key.shared_with.len());
                 key.shared_with.retain(|other| *other != user);
                 if shared {
                     key.shared_with.push(user);
                     key.shared_with.sort_unstable();
                 }
-                let possible =
-                    key.class != Class::Public && key.shared_with.len() <= MAX_USERS_SHARED;
+                let possible = key.class != Class::Public && key.shared_with.len() <= limit;
                 if possible { Ok(()) } else { Err(ReturnCode::INVALID_PARAMETERS.into()) }
             })
         })
@@ -157,4 +159,40 @@ impl Admitted<'_> {
 
 fn check_modifiable(key: &Key) -> Outcome<()> {
     if key.is_modifiable() { Ok(()) } else { Err(ReturnCode::ATTRIBUTE_READ_ONLY.into()) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::cluster::fault::Operation;
+    use crate::test_support::{cluster, logged_in};
+    use crate::types::KeyTemplate;
+
+    #[test]
+    fn key_created_with_more_than_eight_users_can_lose_users_but_not_gain_any() {
+        let cluster = cluster();
+        let mut admin = logged_in(&cluster, "admin");
+        let credentials = admin.new_credentials("example_pwd", None).into_result().unwrap();
+        let mut request = admin.begin(Operation::Create);
+        for number in 0..10 {
+            let name = format!("user{number}");
+            request.create_user(UserType::CryptoUser, &name, &credentials).into_result().unwrap();
+        }
+        let mut alice = logged_in(&cluster, "alice");
+        let mut request = alice.begin(Operation::Set);
+        let mut template = KeyTemplate::initial(Class::Secret, KeyType::Aes);
+        template.shared_with = (7..=16).collect();
+        let key = request.generate_key(KeyType::Aes, 32, &template).into_result().unwrap();
+
+        let mut share = |user, shared| request.share_key(key, user, shared).status.code;
+        assert_eq!(share(16, false), ReturnCode::SUCCESS);
+        assert_eq!(share(7, true), ReturnCode::SUCCESS);
+        assert_eq!(share(16, true), ReturnCode::INVALID_PARAMETERS);
+        assert_eq!(share(15, false), ReturnCode::SUCCESS);
+        assert_eq!(share(16, true), ReturnCode::INVALID_PARAMETERS);
+        assert_eq!(share(14, false), ReturnCode::SUCCESS);
+        assert_eq!(share(16, true), ReturnCode::SUCCESS);
+        let shared_with = request.describe_key(key).into_result().unwrap().shared_with;
+        assert_eq!(shared_with, [7, 8, 9, 10, 11, 12, 13, 16]);
+    }
 }
