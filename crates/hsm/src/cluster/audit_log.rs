@@ -252,4 +252,19 @@ mod tests {
         assert!(events.iter().all(|event| event.stream == Stream::Cluster));
         assert!(events.iter().map(|event| &event.message).eq(&expected), "{events:?}");
     }
+
+    #[test]
+    fn certificate_change_logs_every_attribute_of_a_long_list() {
+        let cluster = cluster();
+        cluster.keep_audit_log().unwrap();
+        let mut session = cluster.session().unwrap();
+        let mut request = session.begin(Operation::Create);
+        let handle = request.add_certificate(&[(0x11, b"DER")]).into_result().unwrap();
+        let numbers = [0x81, 0x82, 0x87, 0x90, 0x101, 0x102, 0x110, 0x111, 0x129, 0x3];
+        let attributes = numbers.map(|number| (number, &b"value"[..]));
+        request.change_certificate(handle, &attributes).into_result().unwrap();
+        let events = Reader::default().read(session.state()).unwrap();
+        let end = r#""StartDate","EndDate","PublicKeyInfo","Label"]"#;
+        assert!(events[1].message.contains(end), "{events:?}");
+    }
 }

@@ -115,7 +115,7 @@ impl Admitted<'_> {
     /// Prepares the audit log entry for a request that concerns the user `name`, such as a login or
     /// a password change.
     pub(crate) fn prepare_user_event(&self, action: Action, login_type: LoginType, name: &str) {
-        self.prepare_event_with(action, [type_number(login_type), 0], name);
+        self.prepare_event_with(action, [type_number(login_type), 0], &printable(name));
     }
 
     /// Prepares an audit log entry that names the logged-in user. Does nothing without a login.
@@ -125,6 +125,8 @@ impl Admitted<'_> {
         }
     }
 
+    /// Prepares an audit log entry with `name` as it is. For a name that a user supplied, call
+    /// [`Admitted::prepare_user_event`] instead.
     pub(crate) fn prepare_event_with(&self, action: Action, numbers: [u64; 2], name: &str) {
         let Some(session) = self.session.audit.number else { return };
         self.pending_event.is_written.set(false);
@@ -135,7 +137,7 @@ impl Admitted<'_> {
             node: self.nodes.session_node(),
             nodes: 0,
             numbers,
-            name: printable(name),
+            name: name.to_owned(),
         }));
     }
 
