@@ -7,6 +7,7 @@ use super::Error;
 use super::asymmetric::Algorithm;
 use super::curve::Curve;
 use super::engine::Engine;
+use super::numbers;
 
 /// A SHA-1 or SHA-2 hash function (FIPS 180-4).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -68,10 +69,12 @@ impl Hash {
     }
 
     /// The maximum PSS salt length in bytes for this hash function and `modulus` (RFC 8017, section
-    /// 9.1.1). The result is one too high if the modulus has 8n + 1 bits.
+    /// 9.1.1).
     #[must_use]
     pub fn longest_salt(self, modulus: &[u8]) -> usize {
-        modulus.len().saturating_sub(self.length() + 2)
+        // The encoded message is one bit shorter than the modulus.
+        let length = numbers::bits(modulus).saturating_sub(1).div_ceil(8) as usize;
+        length.saturating_sub(self.length() + 2)
     }
 }
 

@@ -106,3 +106,43 @@ impl SignatureScheme {
         })
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::cluster::fault::Operation;
+    use crate::crypto::signature::Hash;
+    use crate::operations::keys::import::KeyMaterial;
+    use crate::test_support::{cluster, logged_in};
+    use crate::types::{Attribute, KeyTemplate};
+
+    #[test]
+    fn pss_accepts_exactly_the_salts_that_fit_an_imported_key_of_2049_bits() {
+        let mut session = logged_in(&cluster(), "alice");
+        let pair = PrivateKey::generate_weak_rsa(2049, 65_537, session.random()).unwrap();
+        assert_eq!(pair.public.modulus_bits, 2049);
+        let mut request = session.begin(Operation::Create);
+        let [private, public] = [
+            (KeyMaterial::Private(pair.der), Class::Private, Attribute::Sign),
+            (KeyMaterial::Public(pair.public), Class::Public, Attribute::Verify),
+        ]
+        .map(|(material, class, usage)| {
+            let mut template = KeyTemplate::initial(class, KeyType::Rsa);
+            template.booleans = template.booleans.with(usage, true);
+            request.create_object(material, &template).into_result().unwrap()
+        });
+        let pss = |salt| SignatureScheme::Hash(HashScheme::Pss(Hash::Sha256, salt));
+        let digest = Hash::Sha256.of(b"message");
+
+        let signature = request.sign_with(private, pss(222), &digest).into_result().unwrap();
+        assert!(request.verify_with(public, pss(222), &digest, &signature).into_result().unwrap());
+        let refusals = [
+            request.sign_with(private, pss(223), &digest).status,
+            request.verify_with(public, pss(223), &digest, &signature).status,
+        ];
+        for status in &refusals {
+            let detail = status.detail.as_ref().map(ToString::to_string).unwrap_or_default();
+            assert!(detail.contains("up to 222 bytes"), "{refusals:?}");
+        }
+    }
+}
