@@ -146,6 +146,7 @@ impl Admitted<'_> {
         let unwrapping = self.unwrapping_key(request.unwrapping_key)?;
         let mut bytes = match scheme {
             Some(scheme) => {
+                self.check_cipher(scheme)?;
                 let (key, random) = (unwrapping.as_key(), self.session.random());
                 block_stream::convert_all(
                     scheme,

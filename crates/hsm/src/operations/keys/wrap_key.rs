@@ -128,12 +128,12 @@ impl Admitted<'_> {
         scheme: &CipherScheme,
     ) -> Answer<Vec<u8>> {
         self.prepare_audit_event(Action::Wrap, [key, Handle(0)]);
-        let wrapped = self.keys_to_wrap(key, wrapping_key).and_then(|(open, wrapping)| {
-            let random = self.session.random();
-            let key = wrapping.as_key();
+        self.answering_locally(|hsm| {
+            hsm.check_cipher(scheme)?;
+            let (open, wrapping) = hsm.keys_to_wrap(key, wrapping_key)?;
+            let (key, random) = (wrapping.as_key(), hsm.session.random());
             Ok(cipher::convert(scheme, key, Direction::Encrypt, &open.material, random)?.to_vec())
-        });
-        self.answer_locally(wrapped)
+        })
     }
 
     /// Like [`Admitted::wrap_key_with_cipher`], but with any scheme. If the scheme needs whole
@@ -150,19 +150,25 @@ impl Admitted<'_> {
             _ => 1,
         };
         self.prepare_audit_event(Action::Wrap, [key, Handle(0)]);
-        let wrapped = self.keys_to_wrap(key, wrapping_key).and_then(|(open, wrapping)| {
+        self.answering_locally(|hsm| {
+            hsm.check_cipher(scheme)?;
+            let (open, wrapping) = hsm.keys_to_wrap(key, wrapping_key)?;
             let mut padded = Zeroizing::new(vec![0; open.material.len().next_multiple_of(block)]);
             padded[..open.material.len()].copy_from_slice(&open.material);
-            let (key, random) = (wrapping.as_key(), self.session.random());
+            let (key, random) = (wrapping.as_key(), hsm.session.random());
             Ok(block_stream::convert_all(scheme, key, Direction::Encrypt, &padded, random)?
                 .to_vec())
-        });
-        self.answer_locally(wrapped)
+        })
     }
 
     /// Rejects RSA PKCS#1 v1.5 wrapping if FIPS mode forbids it.
     pub(super) fn check_mechanism(&self, mechanism: Mechanism) -> Outcome<()> {
         if mechanism == Mechanism::RsaPkcs { self.check_legacy(PKCS1) } else { Ok(()) }
+    }
+
+    /// Like [`Admitted::check_mechanism`], for a cipher that wraps or unwraps a key.
+    pub(super) fn check_cipher(&self, scheme: &CipherScheme) -> Outcome<()> {
+        if *scheme == CipherScheme::RsaPkcs1 { self.check_legacy(PKCS1) } else { Ok(()) }
     }
 
     /// Opens a key and its wrapping key, and consumes the quorum tokens that they require.
@@ -259,5 +265,63 @@ fn header_of(key: &Key, how: &WrapMechanism) -> WrapHeader {
         initialization_vector: how.initialization_vector.clone().unwrap_or_default(),
         label: key.label.clone(),
         id: key.id.clone(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::cluster::fault::Operation;
+    use crate::operations::keys::generate::PairKind;
+    use crate::operations::keys::unwrap_key::BareKey;
+    use crate::test_support::{cluster, logged_in};
+    use crate::types::{KeyTemplate, ReturnCode};
+
+    #[test]
+    fn fips_mode_refuses_the_pkcs1_cipher_for_wrapping_and_unwrapping_with_client_sdk_5() {
+        let mut session = logged_in(&cluster(), "alice");
+        let mut request = session.begin(Operation::Create);
+        let [public, private, secret] = [
+            (Class::Public, KeyType::Rsa, Attribute::Wrap),
+            (Class::Private, KeyType::Rsa, Attribute::Unwrap),
+            (Class::Secret, KeyType::Aes, Attribute::Extractable),
+        ]
+        .map(|(class, key_type, attribute)| {
+            let mut template = KeyTemplate::initial(class, key_type);
+            template.booleans = template.booleans.with(attribute, true);
+            template
+        });
+        let kind = PairKind::Rsa { modulus_bits: 2048, exponent: 65_537 };
+        let pair = request.generate_key_pair(kind, &public, &private).into_result().unwrap();
+        let key = request.generate_key(KeyType::Aes, 32, &secret).into_result().unwrap();
+        let scheme = &CipherScheme::RsaPkcs1;
+        let bare = BareKey {
+            wrapped: request.wrap_key_with_cipher(key, pair.public, scheme).into_result().unwrap(),
+            unwrapping_key: pair.private,
+            // The cipher takes the place of this mechanism.
+            how: WrapMechanism {
+                mechanism: Mechanism::RsaOaep,
+                hash: Hash::Sha256,
+                initialization_vector: None,
+                additional_data: Vec::new(),
+                tag_length: 0,
+            },
+            class: Class::Secret,
+            key_type: KeyType::Aes,
+        };
+
+        for (client, expected) in [
+            (ClientSdk::Three, ReturnCode::SUCCESS),
+            (ClientSdk::Five, ReturnCode::POLICY_VIOLATION),
+        ] {
+            session.set_client(client);
+            let mut request = session.begin(Operation::Create);
+            let codes = [
+                request.wrap_key_with_cipher(key, pair.public, scheme).status.code,
+                request.wrap_padded_key(key, pair.public, scheme).status.code,
+                request.unwrap_key_with_cipher(&bare, scheme, &secret).status.code,
+            ];
+            assert_eq!(codes, [expected; 3], "{client:?}");
+        }
     }
 }
