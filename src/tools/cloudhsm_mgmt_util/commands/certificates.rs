@@ -26,6 +26,9 @@ pub static REQUEST: Command = Command {
     })
 };
 
+/// Although it writes, this command is in the `read` fault group, which is documented as "all other
+/// requests". In another group, it would miss `read` faults and use up those meant for other
+/// commands.
 pub static STORE: Command = Command {
     mode: CommandMode::Server,
     ..Command::new("storeCert", "<file> <type: 4 or 8>", 2..=2, store)
