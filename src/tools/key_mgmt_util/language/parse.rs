@@ -158,6 +158,8 @@ impl Parser<'_> {
         let error = |text: String| Message::Error(text);
         let (read, name_error) = match self.resolve(declaration, word) {
             Some(Ok(handle)) => (flag.read(&handle.to_string()), None),
+            // Standard output shows what the real tool prints for a value that isn't a handle,
+            // usually that the flag "is missing". The actual reason goes to standard error.
             Some(Err(reason)) => (flag.read(word), Some(reason)),
             None => (flag.read(word), None),
         };
