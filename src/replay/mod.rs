@@ -5,7 +5,6 @@
 mod bless;
 mod cleanup;
 mod compare;
-mod confined;
 mod corrections;
 mod diff;
 mod discovery;

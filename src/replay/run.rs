@@ -1,11 +1,9 @@
 //! Runs the steps of a recording in order on a fresh in-memory cluster.
 
 use std::path::Path;
-use std::rc::Rc;
 
 use super::Diagnostic;
 use super::compare::{Hunk, compare_step, has_differences};
-use super::confined::{Confined, Confinement};
 use super::faults::UntriggeredFaults;
 use super::input::{self, CommandInput};
 use super::match_mode::MatchMode;
@@ -20,7 +18,8 @@ use super::system_error;
 use super::tokenize::{handles_in, tokenize};
 use crate::files::journal;
 use crate::session_options::SessionOptions;
-use crate::shell::input::words;
+use crate::shell::input::line::Line;
+use crate::shell::input::words::{self, Word};
 use crate::shell::inspect::Inspection;
 use crate::shell::memory_io::{MAX_OUTPUT_LENGTH, MemoryIo};
 use crate::shell::tool::Outcome;
@@ -170,13 +169,35 @@ impl StepResult {
     }
 }
 
-struct Run {
+/// A tool's shell, and the check that keeps its commands inside the scratch directory.
+struct ConfinedShell {
     shell: Shell,
+    /// Validates the paths in a command's arguments and in the answers to its prompts.
+    check_paths: fn(&[Word], &str) -> Result<(), String>,
+}
+
+impl ConfinedShell {
+    /// Reads the next line, and fails if it names a path outside the scratch directory. `number` is
+    /// its line number in the recording.
+    fn read_checked_line(&mut self, number: usize, answers: &str) -> Result<Line, Diagnostic> {
+        let line = self.shell.read_line().map_err(Diagnostic::system)?;
+        // Check the line after the shell has read it, because the shell strips a pasted prompt. A
+        // line that can't be split into words never reaches the tool.
+        if let Line::Text(text) = &line
+            && let Ok(words) = words::split(text)
+        {
+            (self.check_paths)(&words, answers).map_err(|reason| Diagnostic::at(number, reason))?;
+        }
+        Ok(line)
+    }
+}
+
+struct Run {
+    active: ConfinedShell,
     /// The shell of whichever tool isn't active: `key_mgmt_util` or `cloudhsm_mgmt_util`. `None` if
     /// the recording doesn't use `cloudhsm_mgmt_util`.
-    other_shell: Option<Shell>,
+    inactive: Option<ConfinedShell>,
     memory: MemoryIo,
-    confinement: Rc<Confinement>,
     output: OutputFormat,
     roles: Roles,
     prepared: PreparedKeys,
@@ -193,28 +214,21 @@ impl Run {
         let memory = MemoryIo::default();
         let presentation = shell::Presentation::for_replay();
         let options = shell::ShellOptions { presentation, ..shell::ShellOptions::default() };
-        let confinement = Rc::new(Confinement::default());
-        let tool = Confined {
-            tool: KeyMgmtUtil::new(session, output),
-            // Only the command's arguments are checked for unsafe paths. The second parameter, the
-            // answers to prompts, is ignored because `key_mgmt_util` never prompts for a file name.
-            check: |words, _| input::check_paths(words),
-            confinement: Rc::clone(&confinement),
+        let active = ConfinedShell {
+            shell: Shell::in_memory(KeyMgmtUtil::new(session, output), options, &memory),
+            // `key_mgmt_util` never prompts for a file name, so the answers need no check.
+            check_paths: |words, _| input::check_paths(words),
         };
-        let shell = Shell::in_memory(tool, options, &memory);
-        let mut other_shell = None;
+        let mut inactive = None;
         if plan.mgmt_util.is_some()
             || plan.values_of("before").any(|it| it.1.starts_with(MGMT_UTIL))
         {
             let wording = plan.mgmt_util.unwrap_or(Wording::Aws);
             let wording = wording.for_cluster(settings.firmware, settings.vendor);
             let servers = Servers::connect_to(&cluster, wording, servers, None);
-            let tool = Confined {
-                tool: CloudhsmMgmtUtil::new(servers.map_err(|error| cluster_start_error(&error))?),
-                check: mgmt_input::check_paths,
-                confinement: Rc::clone(&confinement),
-            };
-            other_shell = Some(Shell::in_memory(tool, options, &memory));
+            let tool = CloudhsmMgmtUtil::new(servers.map_err(|error| cluster_start_error(&error))?);
+            let shell = Shell::in_memory(tool, options, &memory);
+            inactive = Some(ConfinedShell { shell, check_paths: mgmt_input::check_paths });
         }
         let mut roles = Roles::default();
         for step in &plan.steps {
@@ -223,10 +237,9 @@ impl Run {
             }
         }
         Ok(Self {
-            shell,
-            other_shell,
+            active,
+            inactive,
             memory,
-            confinement,
             output,
             roles,
             prepared: PreparedKeys::default(),
@@ -296,8 +309,8 @@ impl Run {
     }
 
     fn swap_shells(&mut self) {
-        if let Some(other) = &mut self.other_shell {
-            std::mem::swap(&mut self.shell, other);
+        if let Some(other) = &mut self.inactive {
+            std::mem::swap(&mut self.active, other);
         }
     }
 
@@ -313,7 +326,7 @@ impl Run {
         if step.expected.iter().all(|(_, line)| line.trim().is_empty()) {
             return Ok(StepResult::default());
         }
-        self.shell.begin().map_err(Diagnostic::system)?;
+        self.active.shell.begin().map_err(Diagnostic::system)?;
         Ok(StepResult::new(
             String::new(),
             &String::from_utf8_lossy(&self.memory.take_output()),
@@ -358,7 +371,7 @@ impl Run {
             ),
         };
         let typed = typed.map_err(|reason| Diagnostic::at(step.line, reason))?;
-        let heading = format!("{}{}\n", self.shell.prompt(), typed.shown);
+        let heading = format!("{}{}\n", self.active.shell.prompt(), typed.shown);
         let (mut printed, outcome) = self.run(step.line, &typed, &answers)?;
         self.ended = outcome == Outcome::Exit;
         if let Some(passwords) = &mut self.mgmt_passwords {
@@ -380,12 +393,9 @@ impl Run {
     ) -> Result<(String, Outcome), Diagnostic> {
         let lines = format!("{}\n{answers}", *typed.line);
         self.memory.feed(&lines, typed.passwords.clone());
-        let prompt = self.shell.prompt();
-        self.confinement.answers.replace(answers.to_owned());
-        let ran = self.shell.run_next();
-        if let Some(reason) = self.confinement.refusal.take() {
-            return Err(Diagnostic::at(line, reason));
-        }
+        let prompt = self.active.shell.prompt();
+        let checked = self.active.read_checked_line(line, answers)?;
+        let ran = self.active.shell.run_line(checked);
         let printed = String::from_utf8_lossy(&self.memory.take_output()).into_owned();
         if self.memory.overflowed() {
             let reason = format!("the command prints more than {MAX_OUTPUT_LENGTH} bytes");

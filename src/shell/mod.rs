@@ -186,11 +186,10 @@ impl Shell {
         self.tool.prompt()
     }
 
-    /// Prompts for one line and runs it. Returns `None` at the end of the input.
-    pub fn run_next(&mut self) -> io::Result<Option<Outcome>> {
+    /// Prints the prompt and reads one line.
+    pub fn read_line(&mut self) -> io::Result<Line> {
         self.console.begin_line(self.console.next_line_number());
-        let line = self.console.command_line(&*self.tool)?;
-        self.run_line(line)
+        self.console.command_line(&*self.tool)
     }
 
     fn with_source(
@@ -228,7 +227,8 @@ impl Shell {
                 self.tool.sync()?;
                 self.console.record_idle()?;
             }
-            let Some(outcome) = self.run_next()? else {
+            let line = self.read_line()?;
+            let Some(outcome) = self.run_line(line)? else {
                 self.console.finish_recording(&*self.tool, true)?;
                 self.console.print(&self.tool.farewell());
                 break;
@@ -249,7 +249,7 @@ impl Shell {
     }
 
     /// Runs a line. Returns `None` at the end of the input. An empty line succeeds without output.
-    fn run_line(&mut self, line: Line) -> io::Result<Option<Outcome>> {
+    pub fn run_line(&mut self, line: Line) -> io::Result<Option<Outcome>> {
         let reason = match line {
             Line::End => return Ok(None),
             Line::Interrupted => {
