@@ -33,21 +33,41 @@ fn layout(message: &str, width: Option<usize>) -> String {
     message.lines().enumerate().map(laid_out).collect::<Vec<_>>().join("\n")
 }
 
-/// Masks the password in each `://user:password@` in `text`. A space, quote or newline ends a URL,
-/// so a password that contains one isn't fully masked.
+/// Masks the URL passwords in `text`, in both `://user:password@` and `?password=` form. A password
+/// before the `@` may contain spaces and quotes, unless it starts like a port number.
 pub fn without_passwords(text: &str) -> String {
     let mut parts = text.split("://");
-    let mut shown = parts.next().unwrap_or_default().to_owned();
-    for part in parts {
-        let end = part.find([' ', '\'', '"', '\n']).unwrap_or(part.len());
-        let at = part[..end].rfind('@');
-        let password = at.and_then(|at| Some((part[..at].find(':')?, at)));
-        shown += &match password {
-            Some((colon, at)) => format!("://{}:***{}", &part[..colon], &part[at..]),
-            None => format!("://{part}"),
-        };
-    }
-    shown
+    let start = parts.next().unwrap_or_default().to_owned();
+    parts.fold(start, |shown, url| shown + "://" + &mask_parameter(&mask_user_info(url)))
+}
+
+/// Masks the password in `user:password@` at the start of `url`, which is the rest of a message.
+fn mask_user_info(url: &str) -> String {
+    let masked = || {
+        let (user, rest) = url.split_once(':').filter(|(user, _)| !user.contains([' ', '\n']))?;
+        let line = rest.lines().next()?;
+        let end_of_word = |from| line[from..].find(' ').map_or(line.len(), |at| from + at);
+        // After `host:5432/db`, an `@` in a later word belongs to the message and not to the URL.
+        let after_digits = line.trim_start_matches(|it: char| it.is_ascii_digit());
+        let is_port = after_digits != line && !after_digits.starts_with(char::is_alphabetic);
+        let is_host = is_port || user.contains('/') || line.starts_with(' ');
+        let word = if is_host { 0 } else { line.find('@')? };
+        let at = line[..end_of_word(word)].rfind('@')?;
+        Some(format!("{user}:***{}", &rest[at..]))
+    };
+    masked().unwrap_or_else(|| url.to_owned())
+}
+
+/// Masks the values of the `password` and `sslpassword` parameters, up to the next `&` or space.
+fn mask_parameter(url: &str) -> String {
+    let mut parts = url.split("password=");
+    let start = parts.next().unwrap_or_default().to_owned();
+    parts.fold(start, |shown, value| {
+        let is_parameter = shown.trim_end_matches("ssl").ends_with(['?', '&']);
+        let end = value.find(['&', ' ', '\n']).unwrap_or(value.len());
+        let (mask, rest) = if is_parameter { ("***", &value[end..]) } else { ("", value) };
+        format!("{shown}password={mask}{rest}")
+    })
 }
 
 /// Prints clap's help or usage error, and exits with its status.
@@ -76,8 +96,39 @@ pub fn warn_of_replay(reason: &dyn Display) {
 
 #[cfg(test)]
 mod tests {
-    use super::layout;
+    use proptest::prelude::*;
+
+    use super::{layout, without_passwords};
     use crate::shell::Hint;
+
+    proptest! {
+        #[test]
+        fn url_password_is_masked_whatever_punctuation_it_contains(
+            password in r#"[a-z][a-z0-9 '"/?:&=%\\]{0,12}|[a-z0-9@'"/?:]{1,12}"#,
+        ) {
+            prop_assume!(!password.contains("://") && !password.starts_with("//"));
+            let message = |password| format!("can't read 'postgres://me:{password}@db/x': a@b");
+            prop_assert_eq!(without_passwords(&message(&*password)), message("***"));
+        }
+    }
+
+    #[test]
+    fn password_parameter_of_a_url_is_masked() {
+        let message = |it| format!("postgres://db/x?password={it}&port=1&sslpassword={it} failed");
+        assert_eq!(without_passwords(&message("a'b=")), message("***"));
+    }
+
+    #[test]
+    fn url_without_a_password_is_unchanged() {
+        for message in [
+            "postgres://me@db:5432/x: write an @ as %40",
+            "postgres://db/x: write an @ as %40",
+            "postgres://me@db: write an @ as %40",
+            "https://example.com has no --password=option",
+        ] {
+            assert_eq!(without_passwords(message), message);
+        }
+    }
 
     #[test]
     fn hint_command_gets_its_own_line_and_is_never_wrapped() {
