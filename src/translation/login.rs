@@ -74,32 +74,38 @@ pub fn role(user_type: &str) -> Result<&'static str, String> {
 }
 
 /// Returns the shell word that stands for a password in the translated script. Documented default
-/// passwords and most shell expansions are kept as written. Any other password is replaced with a
-/// variable named after the user and `purpose`, such as `BOB_PASSWORD`.
+/// passwords and shell expansions are kept as written. A literal password, or the literal default in
+/// `${PIN:-secret}`, is replaced with a variable.
 pub fn password(
     script: &mut ScriptWriter<'_>,
     name: &ShellWord,
     password: Option<&ShellWord>,
     purpose: &str,
 ) -> String {
-    let is_published = |password: &str| {
-        script.users.iter().any(|user| user.published_password() == Some(password))
-    };
-    // An expansion such as `$PIN` reveals nothing, so it can appear in the translated script. The
-    // exception is `${PIN:-secret}`, which has a secret default value. Other forms that contain
-    // literal text, such as `${PIN:=secret}`, aren't detected.
-    let is_copied = |word: &&ShellWord| {
-        let text = word.written.trim_matches('"');
-        let default = text.strip_prefix("${").and_then(|text| text.split_once(":-"));
-        match (&word.value, default) {
-            (_, Some((_, default))) => is_published(default.trim_end_matches('}')),
-            (Some(value), _) => word.variable().is_some() || is_published(value),
-            (None, _) => true,
+    let users = script.users;
+    let is_published =
+        |text: &str| users.iter().any(|user| user.published_password() == Some(text));
+    let mut variable = |secret: Option<&str>| password_variable(script, name, secret, purpose);
+    let Some(word) = password else { return variable(None) };
+    match (word.literal_default(), word.value.as_deref()) {
+        (Some([before, default, after]), _) if !is_published(default) => {
+            format!("{before}{}{after}", variable(Some(default)))
         }
-    };
-    if let Some(password) = password.filter(is_copied) {
-        return password.written.clone();
+        (None, Some(value)) if word.variable().is_none() && !is_published(value) => {
+            variable(Some(value))
+        }
+        _ => word.written.clone(),
     }
+}
+
+/// Returns the quoted expansion of the variable that replaces `secret`, or a password that the old
+/// tool prompted for. The variable is named after the user and `purpose`, such as `BOB_PASSWORD`.
+fn password_variable(
+    script: &mut ScriptWriter<'_>,
+    name: &ShellWord,
+    secret: Option<&str>,
+    purpose: &str,
+) -> String {
     let letters = name.value.as_deref().unwrap_or("USER").chars();
     let letters =
         letters.map(|it| if it.is_ascii_alphanumeric() { it.to_ascii_uppercase() } else { '_' });
@@ -107,7 +113,7 @@ pub fn password(
     if first.starts_with(|it: char| it.is_ascii_digit()) {
         first.insert_str(0, "HSM_");
     }
-    let owner = (name.written.clone(), password.and_then(|word| word.value.clone()));
+    let owner = (name.written.clone(), secret.map(str::to_owned));
     // Each distinct literal password gets its own variable, even for the same user.
     let known = script.passwords.iter().find(|(_, known)| **known == owner);
     let is_free =

@@ -639,6 +639,72 @@ fn translated_find_key_lists_more_than_ten_keys() {
     assert!(printed.contains("\"returned_key_count\": 12"), "{printed}");
 }
 
+/// Translates a script that logs in as carol once with each of `passwords`.
+fn translate_logins(clusters: &Clusters, passwords: &[String]) -> String {
+    let call =
+        |word| format!("key_mgmt_util singlecmd loginHSM -u CU -s carol -p {word} findKey\n");
+    let calls: String = passwords.iter().map(call).collect();
+    clusters.translate(&format!("#!/bin/sh\n{calls}")).stdout()
+}
+
+#[test]
+fn literal_default_of_a_password_is_replaced_without_changing_the_expansion() {
+    let clusters = Clusters::new();
+    // `shell` sets CAROL_PASSWORD to this password.
+    let defaults = ["sesame-sesame", "\"sesame-sesame\""];
+    let forms = ["${PIN@}", "\"${PIN@}\"", "\"${UNSET:-${PIN@}}\"", "\"${UNSET:-\"${PIN@}\"}\""];
+    for operator in ["-", ":-", "=", ":=", "+", ":+"] {
+        for (form, default) in forms.iter().flat_map(|form| defaults.map(|it| (form, it))) {
+            let word = form.replace('@', &format!("{operator}{default}"));
+            let translation = translate_logins(&clusters, std::slice::from_ref(&word));
+            assert!(!translation.contains("sesame"), "{translation}");
+            let print_pin = "sh -c 'echo \"$CLOUDHSM_PIN\"'";
+            let new = translation.replace("cloudhsm-cli key", print_pin);
+            let old = format!("CLOUDHSM_PIN=carol:{word} {print_pin}");
+            for setting in ["unset PIN", "PIN=", "PIN=override"] {
+                let run = |script| clusters.run(&format!("{setting}\n{script}\necho \"$PIN\""));
+                assert_eq!(run(&new), run(&old), "{setting}\n{translation}");
+            }
+        }
+    }
+}
+
+#[test]
+fn different_default_passwords_get_different_variables() {
+    let words = ["${A:-hunter2_a}", r"${B:-hunter2\}b}", "hunter2_a"].map(String::from);
+    let translation = translate_logins(&Clusters::new(), &words);
+    for expected in [
+        r#"carol:${A:-"${CAROL_PASSWORD:?}"} "#,
+        r#"carol:${B:-"${CAROL_PASSWORD_2:?}"} "#,
+        r#"carol:"${CAROL_PASSWORD:?}" "#,
+    ] {
+        assert!(translation.contains(expected), "{translation}");
+    }
+}
+
+#[test]
+fn password_expansion_without_a_literal_default_is_copied() {
+    let words = ["${A:-}", "${A:-$B}", "${A:-$(cat pin)}", "${A:?unset}", "${A:-example_pwd}"];
+    let words = words.map(|word| format!("\"{word}\""));
+    let translation = translate_logins(&Clusters::new(), &words);
+    for word in words {
+        assert!(translation.contains(&format!("carol:{word} ")), "{translation}");
+    }
+}
+
+#[test]
+fn filter_that_adds_printf_syntax_or_digits_to_a_handle_is_kept() {
+    let clusters = Clusters::new();
+    for (text, is_kept) in [("key-", false), ("%", true), ("1", true), ("'", true)] {
+        let script = format!(
+            "#!/bin/sh\nkey_mgmt_util singlecmd {LOGIN} genSymKey -t 31 -s 16 -l a \\\n\
+             | grep 'Key Handle' | sed \"s/.*: /{text}/\" | tr -d '\\n'\n"
+        );
+        let translation = clusters.translate(&script).stdout();
+        assert_eq!(translation.contains("| sed "), is_kept, "{translation}");
+    }
+}
+
 #[test]
 fn passwords_in_the_comments_of_a_command_list_are_masked() {
     let lines = "# loginHSM -u CU -s bob -p hunter2_a\n  #createUser CU eve hunter2_b\nlistUsers\n";

@@ -98,14 +98,16 @@ pub fn translate(
         return Some(format!("jq -se '{test}' > /dev/null"));
     }
     let (number, position) = JSON_PATHS.iter().find(|(number, _)| text.contains(number))?;
-    let format = text.replace(number, "%d").replace('\n', "\\n");
-    let characters = format.matches(|it: char| it.is_ascii_digit() || "%'\\".contains(it)).count();
-    // A typical format, `%d\n`, has two of the characters counted above: `%` and `\`. Give up if
-    // there are more, because they may be another number or need escaping. Also give up if the
-    // filters print anything when the command fails.
-    if characters > 2 || failures.iter().any(|(text, _)| !text.trim().is_empty()) {
+    let (before, after) = text.split_once(number)?;
+    // The text around the number becomes a quoted `printf` format. Give up if it has characters that
+    // are special there, or digits, which would be values from the sample output.
+    let is_unsafe = |it: char| it.is_ascii_digit() || "%'\\".contains(it);
+    if [before, after].concat().contains(is_unsafe)
+        || failures.iter().any(|(text, _)| !text.trim().is_empty())
+    {
         return None;
     }
+    let format = format!("{before}%d{after}").replace('\n', "\\n");
     let fails = is_status_used && failures.iter().any(|(_, is_found)| !is_found);
     let end = if fails { " | grep ." } else { "" };
     Some(format!("jq -r '{position}' | xargs -r printf '{format}'{end}"))
