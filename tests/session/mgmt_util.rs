@@ -239,39 +239,6 @@ fn store_cert_fails_until_an_officer_logs_in() {
     assert!(printed.contains("storeCert success"), "{printed}");
 }
 
-#[test]
-fn store_cert_stores_despite_a_lost_response_but_not_on_a_read_only_node() {
-    let other = Scratch::new();
-    let get = "server 0\ngetCert root 4\nexit\nquit\n";
-    other.run(&["cloudhsm_mgmt_util"], get).succeeded();
-    for (fault, is_stored) in [
-        ("storeCert: stop after", true),
-        ("read: stop after", true),
-        ("storeCert: stop before", false),
-        ("read: code 0xbc", false),
-        ("node 0 read_only", false),
-    ] {
-        let scratch = Scratch::new();
-        scratch.write("new", other.read("root"));
-        let store = "server 0\nloginHSM CO admin admin_pwd\nstoreCert new 4\nexit\nquit\n";
-        let printed = scratch.run(&["--fault", fault, "cloudhsm_mgmt_util"], store).stdout();
-        assert!(printed.contains("storeCert failed"), "{fault}: {printed}");
-        scratch.run(&["cloudhsm_mgmt_util"], get).succeeded();
-        assert_eq!(scratch.read("root") == scratch.read("new"), is_stored, "{fault}");
-    }
-}
-
-#[test]
-fn read_only_node_refuses_to_set_the_quorum_size_or_unlock_a_user() {
-    let script = "server 0\nloginHSM CO admin admin_pwd\nsetMValue 3 2\ny\nunlockUser alice\n";
-    let options = ["--fault", "node 0 read_only", "cloudhsm_mgmt_util"];
-    let printed = Scratch::new().run(&options, script).stdout();
-    for command in ["setMValue", "unlockUser"] {
-        let refused = format!("{command} failed: {}", kmu_hsm::ReturnCode::WRITE_REFUSED.text());
-        assert!(printed.contains(&refused), "{printed}");
-    }
-}
-
 /// The expected spacing comes from the sample output in Alibaba's documentation.
 #[test]
 fn hsm_mgmt_tool_server_info_has_spaces_before_the_port_column() {

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::cluster::fault::{Fault, Stop};
+use crate::cluster::fault::{Fault, Operation, Stop};
 use crate::cluster::settings::{Node, Settings};
 use crate::cluster::timeline::Timeline;
 use crate::cluster::{Cluster, Snapshot};
@@ -80,9 +80,11 @@ impl Nodes {
         tampered.any(|node| node.id == self.session_node() || self.responds(node))
     }
 
-    /// The fault's return code and the point at which it aborts the request.
-    pub fn fault_refusal(&self) -> Option<(ReturnCode, Stop)> {
-        self.fault.as_ref()?.refusal(self.session_node())
+    /// The fault's return code and the point at which it aborts the request. Read-only operations
+    /// always use `Stop::Before`.
+    pub fn fault_refusal(&self, operation: Operation) -> Option<(ReturnCode, Stop)> {
+        let (code, stop) = self.fault.as_ref()?.refusal(self.session_node())?;
+        Some((code, if operation.changes_something() { stop } else { Stop::Before }))
     }
 
     /// Returns a status of `code` for each node. A node that doesn't respond gets

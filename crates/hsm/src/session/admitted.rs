@@ -26,9 +26,6 @@ pub struct Admitted<'s> {
     refusal: Option<Refusal>,
     /// The error code that an injected fault returns after the request has taken effect.
     fault_after: Option<ReturnCode>,
-    /// Whether the request changes the cluster. If not, there is no effect to wait for, so
-    /// `fault_after` fails it at once.
-    pub(crate) is_change: bool,
     /// True once the node has confirmed that the user still exists.
     is_known: Cell<bool>,
     pub(crate) pending_event: PendingEvent,
@@ -125,7 +122,8 @@ impl Session {
     }
 
     fn admit(&mut self, nodes: Nodes, operation: Operation, waited: Outcome<()>) -> Admitted<'_> {
-        let (refusal, fault_after) = match nodes.fault_refusal() {
+        let fault = nodes.fault_refusal(operation);
+        let (refusal, fault_after) = match fault {
             _ if waited.is_err() => (waited.err(), None),
             _ if !nodes.any_responds() => (Some(ReturnCode::DAEMON_UNREACHABLE.into()), None),
             Some((code, Stop::Before)) => (Some(code.into()), None),
@@ -137,7 +135,6 @@ impl Session {
             nodes,
             refusal,
             fault_after,
-            is_change: operation.changes_something(),
             is_known: Cell::new(false),
             pending_event: PendingEvent::default(),
         }
@@ -168,8 +165,7 @@ impl Admitted<'_> {
     /// Checks that the request can proceed. Fails if, for example, an injected fault rejected it or
     /// no node is reachable.
     pub(crate) fn check(&self) -> Outcome<()> {
-        let fault = self.fault_after.filter(|_| !self.is_change).map(Refusal::from);
-        self.refusal.clone().or(fault).map_or(Ok(()), Err)
+        self.refusal.clone().map_or(Ok(()), Err)
     }
 
     /// The current login, provided that the user still exists on the session's node.

@@ -26,9 +26,8 @@ pub static REQUEST: Command = Command {
     })
 };
 
-/// Although it writes, this command is in the `read` fault group, which is documented as "all other
-/// requests". In another group, it would miss `read` faults and use up those meant for other
-/// commands.
+/// Although it writes, this command is in the `read` fault group, which covers the requests that
+/// have no group of their own. Moving it would change which commands existing fault lines hit.
 pub static STORE: Command = Command {
     mode: CommandMode::Server,
     ..Command::new("storeCert", "<file> <type: 4 or 8>", 2..=2, store)

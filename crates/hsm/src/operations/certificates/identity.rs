@@ -125,8 +125,6 @@ impl Admitted<'_> {
     /// Fails with 0xa0 (not logged in) without a login, 0xdb (invalid user type) for other users,
     /// or 0x84 (invalid parameters) for any other `subject` or a certificate that doesn't match.
     pub fn store_certificate(&mut self, subject: u32, der: &[u8]) -> Answer<()> {
-        // This is a change, even though `storeCert` belongs to the `read` fault group.
-        self.is_change = true;
         self.answering_everywhere(|hsm| {
             hsm.check()?;
             if hsm.login()?.user_type() != UserType::PrecryptoOfficer {
@@ -146,7 +144,6 @@ impl Admitted<'_> {
             if !belongs {
                 return Err(ReturnCode::INVALID_PARAMETERS.into());
             }
-            hsm.nodes.check_writable()?;
             let node = hsm.nodes.session_node();
             let UserChange { change, .. } = hsm.session.change_as_user(node)?;
             change.set_blob(&stored_certificate(subject), der)?;

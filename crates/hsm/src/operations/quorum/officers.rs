@@ -112,7 +112,6 @@ impl Admitted<'_> {
     ) -> Answer<()> {
         self.answering_everywhere(|hsm| {
             let officer = hsm.officer()?.id;
-            hsm.nodes.check_writable()?;
             let (node, now) = (hsm.nodes.session_node(), hsm.nodes.now());
             let mut permit = hsm.permit();
             let UserChange { change, login, random } = hsm.session.change_as_user(node)?;
@@ -147,7 +146,6 @@ impl Admitted<'_> {
         if !allowed.contains(&m_value) || !SUBJECTS.contains(&subject) {
             return Err(ReturnCode::INVALID_PARAMETERS.into());
         }
-        self.nodes.check_writable()?;
         let mut permit = self.permit();
         let (node, now) = (self.nodes.session_node(), self.nodes.now());
         let UserChange { change, login, random } = self.session.change_as_user(node)?;
@@ -247,28 +245,4 @@ fn published_m_values(view: &View<'_>) -> Outcome<[u8; 3]> {
     let values = <[u8; 3]>::try_from(values).ok();
     let values = values.filter(|values| format_published_m_values(&sealed, *values) == text);
     values.ok_or_else(|| ReturnCode::NOT_LOGGED_IN.into())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::cluster::fault::Operation;
-    use crate::cluster::settings::Settings;
-    use crate::crypto::asymmetric::PrivateKey;
-    use crate::test_support::{cluster_with, logged_in};
-
-    #[test]
-    fn read_only_node_refuses_to_register_a_quorum_key() {
-        let mut settings = Settings::default();
-        settings.nodes[0].read_only = true;
-        let mut admin = logged_in(&cluster_with(settings), "admin");
-        let pair = PrivateKey::generate_weak_rsa(2048, 65_537, admin.random()).unwrap();
-        let key = QuorumKey::new(&pair.public).unwrap();
-        let mut request = admin.begin(Operation::Set);
-        let codes = [
-            request.register_own_key(&key).status.code,
-            request.register_key_of(LoginType::CryptoOfficer, "admin", &key).status.code,
-        ];
-        assert_eq!(codes, [ReturnCode::WRITE_REFUSED; 2]);
-    }
 }

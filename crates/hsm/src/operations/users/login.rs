@@ -105,7 +105,6 @@ impl Admitted<'_> {
     pub fn register_own_key(&mut self, key: &QuorumKey) -> Answer<()> {
         self.answering_everywhere(|hsm| {
             hsm.login()?;
-            hsm.nodes.check_writable()?;
             let node = hsm.nodes.session_node();
             let UserChange { change, login, random } = hsm.session.change_as_user(node)?;
             let cluster_key = &login.cluster_key;

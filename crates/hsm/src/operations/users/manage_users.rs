@@ -237,7 +237,6 @@ impl Admitted<'_> {
             let rows = hsm.session.state().read().users_on(node)?;
             let user = rows.iter().find(|row| row.name.eq_ignore_ascii_case(name));
             let user = user.ok_or(ReturnCode::UNKNOWN_USER)?;
-            hsm.nodes.check_writable()?;
             let UserChange { change, .. } = hsm.session.change_as_user(node)?;
             change.set_login_failures(user.id, 0)?;
             Ok(change.commit()?)
