@@ -1,16 +1,16 @@
 //! The shell's [`Console`]: reads lines from a terminal or a pipe, writes output, and passes both
 //! to the recorder.
 
+mod recording;
+
 use std::fmt::Display;
 use std::io::{self, Read, Write};
 
-use super::completion::Expected;
 use super::current_line::CurrentLine;
 use super::input::line::{self, Line};
 use super::input::secrets;
 use super::input::typography::password_remark;
 use super::input::words::{self, Word};
-use super::inspect::Inspection;
 use super::memory_io::MemoryIo;
 use super::output::color;
 use super::output::escape::{escape_controls, escape_output};
@@ -21,12 +21,11 @@ use super::output::wrap::window_width;
 use super::pasted::without_prompt;
 use super::presentation::{Echo, Input, Presentation};
 use super::recorder::Recorder;
-use super::recorder::recorded_files::NamedFile;
 use super::signals::interrupt::Interrupts;
 use super::standard_input::{self, WipingReader};
 use super::terminal::Terminal;
 use super::terminal::password;
-use super::tool::{Console, NoAnswer, Outcome, Tool};
+use super::tool::{Console, NoAnswer, Tool};
 use kmu_cluster_setup::text::Utf8;
 use kmu_hsm::user::PASSWORD_LENGTH;
 
@@ -91,50 +90,6 @@ impl ShellConsole {
     /// Reads passwords from `memory` instead of the terminal.
     pub fn read_passwords_from(&mut self, memory: MemoryIo) {
         self.memory = Some(memory);
-    }
-
-    pub fn record(&mut self, recorder: Recorder) {
-        self.recorder = Some(recorder);
-    }
-
-    pub fn record_command(&mut self, line: &str, tool: &dyn Tool) -> io::Result<()> {
-        let Some(recorder) = &mut self.recorder else { return Ok(()) };
-        let comment = masked_comment(line, tool);
-        recorder.command(comment.as_deref().unwrap_or(line), &tool.prompt(), |words| {
-            tool.secrecy(words)
-        })?;
-        recorder.files.begin(named_files(line, tool));
-        Ok(())
-    }
-
-    pub fn record_output(&mut self, text: &str) {
-        if let Some(recorder) = &mut self.recorder {
-            recorder.print(text);
-        }
-    }
-
-    /// Notes in the recording that an unrecordable line was omitted.
-    pub fn record_omission(&mut self, reason: &str) -> io::Result<()> {
-        self.recorder.as_mut().map_or(Ok(()), |recorder| recorder.leave_out(reason))
-    }
-
-    /// Records the output of the command that just finished.
-    pub fn record_end(&mut self, outcome: Outcome) -> io::Result<()> {
-        let Some(recorder) = &mut self.recorder else { return Ok(()) };
-        if self.interrupts.pressed() {
-            warn_of_replay(&INTERRUPTED);
-        }
-        recorder.end_command(outcome)
-    }
-
-    pub fn record_idle(&self) -> io::Result<()> {
-        self.recorder.as_ref().map_or(Ok(()), Recorder::note_idle)
-    }
-
-    /// Finishes the recording. An existing recording file is replaced only if `is_complete` is
-    /// true.
-    pub fn finish_recording(&mut self, tool: &dyn Tool, is_complete: bool) -> io::Result<()> {
-        self.recorder.take().map_or(Ok(()), |recorder| recorder.finish(&tool.prompt(), is_complete))
     }
 
     pub fn interrupts(&self) -> &Interrupts {
@@ -408,20 +363,6 @@ impl Console for ShellConsole {
     fn note_unmet(&mut self, requirement: &str) {
         self.line.unmet = Some(requirement.to_owned());
     }
-}
-
-/// Returns the words of a line that the tool takes as file names.
-fn named_files(line: &str, tool: &dyn Tool) -> Vec<NamedFile> {
-    let words = words::split(line).unwrap_or_default();
-    // Skip built-in commands such as `$ cmp a b`, because the recorder handles their files itself.
-    if Inspection::parse(&words).is_some() {
-        return Vec::new();
-    }
-    let expected = tool.completer();
-    let is_file = |at: &usize| expected(&words[..*at]).expected == Expected::File;
-    let is_output = |at: usize| tool.is_output_flag(&words[at - 1]);
-    let named = |at: usize| NamedFile { name: words[at].clone(), is_output: is_output(at) };
-    (1..words.len()).filter(is_file).map(named).collect()
 }
 
 /// If the line is a comment, returns it with its passwords masked.

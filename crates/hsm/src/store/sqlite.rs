@@ -1,6 +1,7 @@
 //! The SQLite backend, for a cluster stored in a local file or in memory.
 
 mod connections;
+mod endpoint;
 mod files;
 mod indexes;
 mod read_only;
@@ -8,7 +9,6 @@ mod wal;
 mod wal_index;
 
 use std::cell::Cell;
-use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
@@ -19,41 +19,22 @@ use rusqlite::types::{ToSql, ToSqlOutput, ValueRef};
 
 use super::backend::{AUTOCOMMIT_TIMEOUT, Backend};
 use super::value::{Row, Value};
-use super::{Error, format, permissions, schema};
+use super::{Error, format, schema};
 use crate::forks;
 use connections::Registered;
-use files::{copy_to_memory, open};
 use wal::Wal;
 
 pub use connections::{close_inherited, has};
+pub use endpoint::Endpoint;
 pub use read_only::connect;
 
 /// How often to poll for the write lock.
 const RETRY_INTERVAL: Duration = Duration::from_millis(1);
 
-/// The lock timeout for an in-memory database, where only this process's threads compete.
-const MEMORY_LOCK_TIMEOUT: Duration = Duration::from_secs(10);
-
-/// The number of prepared statements that a connection keeps, enough for all frequent ones.
-const STATEMENTS: usize = 64;
-
 /// The size in bytes above which kmu forces a checkpoint of the write-ahead log (WAL). SQLite
 /// deletes the WAL when the last connection closes, but many programs exit with their connection
 /// still open. The next program then has to read the whole WAL.
 const LONG_WAL: u64 = 2 << 20;
-
-/// Connection settings, plus the counters that all connections from this endpoint share.
-#[derive(Clone)]
-pub struct Endpoint {
-    /// The state directory, or `None` for an in-memory database.
-    directory: Option<PathBuf>,
-    /// The path or URI that is passed to SQLite.
-    database: PathBuf,
-    lock_timeout: Duration,
-    /// Counts the writes through this endpoint, so that cached reads can be invalidated.
-    changes: Arc<AtomicU32>,
-    commits: Arc<Commits>,
-}
 
 /// Counts the commits that `sync` must flush to disk. All connections made from one `Endpoint`
 /// share these counters, because a client may commit on one connection and sync on another.
@@ -62,76 +43,6 @@ struct Commits {
     done: AtomicU64,
     /// How many of the commits counted in `done` are known to be on disk.
     synced: AtomicU64,
-}
-
-impl Endpoint {
-    /// Creates an endpoint for a new in-memory database, which is discarded when its last
-    /// connection closes.
-    pub fn in_memory() -> Self {
-        static NUMBER: AtomicU64 = AtomicU64::new(0);
-        let number = NUMBER.fetch_add(1, Ordering::Relaxed);
-        let database = format!("file:/kmu-{number}?vfs=memdb").into();
-        let (changes, commits) = Default::default();
-        Self { directory: None, database, lock_timeout: MEMORY_LOCK_TIMEOUT, changes, commits }
-    }
-
-    /// Creates an endpoint for the database `file` in `directory`, without opening it.
-    pub fn on_disk(directory: &Path, file: PathBuf, lock_timeout: Duration) -> Self {
-        let directory = Some(directory.to_owned());
-        let (changes, commits) = Default::default();
-        Self { directory, database: file, lock_timeout, changes, commits }
-    }
-
-    /// Whether the data persists after all connections are closed.
-    pub fn is_on_disk(&self) -> bool {
-        self.directory.is_some()
-    }
-
-    /// Connects, and creates the tables if they don't exist.
-    pub fn connect(&self) -> Result<Sqlite, Error> {
-        connections::close_inherited()?;
-        // SQLite fails without waiting if several processes create the database at once, or while
-        // the last connection is closing, so retry.
-        let (connection, is_writable, has_indexes) = retry_while_locked(self.lock_timeout, || {
-            let mut connection = open(&self.database, self.is_on_disk(), self.lock_timeout)?;
-            let is_writable = !connection.is_readonly("main")?;
-            if !is_writable && format::is_old(&connection)? {
-                connection = copy_to_memory(&connection)?;
-            }
-            format::prepare(&mut connection)?;
-            // Sorting must not need a directory for temporary files.
-            connection.pragma_update(None, "temp_store", "MEMORY")?;
-            let has_indexes = indexes::prepare(&mut connection, self.lock_timeout)?;
-            Ok((connection, is_writable, has_indexes))
-        })?;
-        connection.set_prepared_statement_cache_capacity(STATEMENTS);
-        // Without the query planner stability guarantee, SQLite prepares some statements again
-        // whenever a bound value changes. kmu gathers no statistics, so the plan would be the same.
-        connection.set_db_config(DbConfig::SQLITE_DBCONFIG_ENABLE_QPSG, true)?;
-        // A read-only database has no WAL to sync.
-        let directory = self.directory.as_ref().filter(|_| is_writable);
-        let wal = directory.map(|directory| Wal::open(directory, &self.database)).transpose()?;
-        let lock_timeout = self.lock_timeout;
-        let changes = Arc::clone(&self.changes);
-        let commits = Arc::clone(&self.commits);
-        let (last_header, cached_header_number, committed_version) = Default::default();
-        let file = permissions::identity(self.database.metadata()).filter(|_| self.is_on_disk());
-        let opened = Sqlite {
-            connection: Registered::new(connection, file),
-            lock_timeout,
-            is_writable,
-            has_indexes,
-            wal,
-            commits,
-            changes,
-            last_header,
-            cached_header_number,
-            committed_version,
-        };
-        // A program that was killed may have left a large WAL behind.
-        opened.checkpoint_long_wal();
-        Ok(opened)
-    }
 }
 
 /// The `Backend` implementation for SQLite.
@@ -431,6 +342,7 @@ fn retry_while_locked<T>(
 #[cfg(test)]
 mod tests {
     use std::fs::File;
+    use std::path::Path;
 
     use super::wal::wal_path;
     use super::*;

@@ -1,0 +1,103 @@
+//! Locates a SQLite database and opens connections to it.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
+use std::time::Duration;
+
+use rusqlite::config::DbConfig;
+
+use super::connections::{self, Registered};
+use super::files::{copy_to_memory, open};
+use super::wal::Wal;
+use super::{Commits, Sqlite, indexes, retry_while_locked};
+use crate::store::{Error, format, permissions};
+
+/// The lock timeout for an in-memory database, where only this process's threads compete.
+const MEMORY_LOCK_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// The number of prepared statements that a connection keeps, enough for all frequent ones.
+const STATEMENTS: usize = 64;
+
+/// Connection settings, plus the counters that all connections from this endpoint share.
+#[derive(Clone)]
+pub struct Endpoint {
+    /// The state directory, or `None` for an in-memory database.
+    directory: Option<PathBuf>,
+    /// The path or URI that is passed to SQLite.
+    pub(super) database: PathBuf,
+    lock_timeout: Duration,
+    /// Counts the writes through this endpoint, so that cached reads can be invalidated.
+    changes: Arc<AtomicU32>,
+    commits: Arc<Commits>,
+}
+
+impl Endpoint {
+    /// Creates an endpoint for a new in-memory database, which is discarded when its last
+    /// connection closes.
+    pub fn in_memory() -> Self {
+        static NUMBER: AtomicU64 = AtomicU64::new(0);
+        let number = NUMBER.fetch_add(1, Ordering::Relaxed);
+        let database = format!("file:/kmu-{number}?vfs=memdb").into();
+        let (changes, commits) = Default::default();
+        Self { directory: None, database, lock_timeout: MEMORY_LOCK_TIMEOUT, changes, commits }
+    }
+
+    /// Creates an endpoint for the database `file` in `directory`, without opening it.
+    pub fn on_disk(directory: &Path, file: PathBuf, lock_timeout: Duration) -> Self {
+        let directory = Some(directory.to_owned());
+        let (changes, commits) = Default::default();
+        Self { directory, database: file, lock_timeout, changes, commits }
+    }
+
+    /// Whether the data persists after all connections are closed.
+    pub fn is_on_disk(&self) -> bool {
+        self.directory.is_some()
+    }
+
+    /// Connects, and creates the tables if they don't exist.
+    pub fn connect(&self) -> Result<Sqlite, Error> {
+        connections::close_inherited()?;
+        // SQLite fails without waiting if several processes create the database at once, or while
+        // the last connection is closing, so retry.
+        let (connection, is_writable, has_indexes) = retry_while_locked(self.lock_timeout, || {
+            let mut connection = open(&self.database, self.is_on_disk(), self.lock_timeout)?;
+            let is_writable = !connection.is_readonly("main")?;
+            if !is_writable && format::is_old(&connection)? {
+                connection = copy_to_memory(&connection)?;
+            }
+            format::prepare(&mut connection)?;
+            // Sorting must not need a directory for temporary files.
+            connection.pragma_update(None, "temp_store", "MEMORY")?;
+            let has_indexes = indexes::prepare(&mut connection, self.lock_timeout)?;
+            Ok((connection, is_writable, has_indexes))
+        })?;
+        connection.set_prepared_statement_cache_capacity(STATEMENTS);
+        // Without the query planner stability guarantee, SQLite prepares some statements again
+        // whenever a bound value changes. kmu gathers no statistics, so the plan would be the same.
+        connection.set_db_config(DbConfig::SQLITE_DBCONFIG_ENABLE_QPSG, true)?;
+        // A read-only database has no WAL to sync.
+        let directory = self.directory.as_ref().filter(|_| is_writable);
+        let wal = directory.map(|directory| Wal::open(directory, &self.database)).transpose()?;
+        let lock_timeout = self.lock_timeout;
+        let changes = Arc::clone(&self.changes);
+        let commits = Arc::clone(&self.commits);
+        let (last_header, cached_header_number, committed_version) = Default::default();
+        let file = permissions::identity(self.database.metadata()).filter(|_| self.is_on_disk());
+        let opened = Sqlite {
+            connection: Registered::new(connection, file),
+            lock_timeout,
+            is_writable,
+            has_indexes,
+            wal,
+            commits,
+            changes,
+            last_header,
+            cached_header_number,
+            committed_version,
+        };
+        // A program that was killed may have left a large WAL behind.
+        opened.checkpoint_long_wal();
+        Ok(opened)
+    }
+}

@@ -1,0 +1,73 @@
+//! Passes the session's commands and output to the recorder. If the session isn't being recorded,
+//! these methods do nothing.
+
+use std::io;
+
+use super::{INTERRUPTED, ShellConsole, masked_comment};
+use crate::shell::completion::Expected;
+use crate::shell::input::words;
+use crate::shell::inspect::Inspection;
+use crate::shell::output::messages::warn_of_replay;
+use crate::shell::recorder::Recorder;
+use crate::shell::recorder::recorded_files::NamedFile;
+use crate::shell::tool::{Outcome, Tool};
+
+impl ShellConsole {
+    pub fn record(&mut self, recorder: Recorder) {
+        self.recorder = Some(recorder);
+    }
+
+    pub fn record_command(&mut self, line: &str, tool: &dyn Tool) -> io::Result<()> {
+        let Some(recorder) = &mut self.recorder else { return Ok(()) };
+        let comment = masked_comment(line, tool);
+        recorder.command(comment.as_deref().unwrap_or(line), &tool.prompt(), |words| {
+            tool.secrecy(words)
+        })?;
+        recorder.files.begin(named_files(line, tool));
+        Ok(())
+    }
+
+    pub fn record_output(&mut self, text: &str) {
+        if let Some(recorder) = &mut self.recorder {
+            recorder.print(text);
+        }
+    }
+
+    /// Notes in the recording that an unrecordable line was omitted.
+    pub fn record_omission(&mut self, reason: &str) -> io::Result<()> {
+        self.recorder.as_mut().map_or(Ok(()), |recorder| recorder.leave_out(reason))
+    }
+
+    /// Records the output of the command that just finished.
+    pub fn record_end(&mut self, outcome: Outcome) -> io::Result<()> {
+        let Some(recorder) = &mut self.recorder else { return Ok(()) };
+        if self.interrupts.pressed() {
+            warn_of_replay(&INTERRUPTED);
+        }
+        recorder.end_command(outcome)
+    }
+
+    pub fn record_idle(&self) -> io::Result<()> {
+        self.recorder.as_ref().map_or(Ok(()), Recorder::note_idle)
+    }
+
+    /// Finishes the recording. An existing recording file is replaced only if `is_complete` is
+    /// true.
+    pub fn finish_recording(&mut self, tool: &dyn Tool, is_complete: bool) -> io::Result<()> {
+        self.recorder.take().map_or(Ok(()), |recorder| recorder.finish(&tool.prompt(), is_complete))
+    }
+}
+
+/// Returns the words of a line that the tool takes as file names.
+fn named_files(line: &str, tool: &dyn Tool) -> Vec<NamedFile> {
+    let words = words::split(line).unwrap_or_default();
+    // Skip built-in commands such as `$ cmp a b`, because the recorder handles their files itself.
+    if Inspection::parse(&words).is_some() {
+        return Vec::new();
+    }
+    let expected = tool.completer();
+    let is_file = |at: &usize| expected(&words[..*at]).expected == Expected::File;
+    let is_output = |at: usize| tool.is_output_flag(&words[at - 1]);
+    let named = |at: usize| NamedFile { name: words[at].clone(), is_output: is_output(at) };
+    (1..words.len()).filter(is_file).map(named).collect()
+}
