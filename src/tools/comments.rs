@@ -10,8 +10,8 @@ pub fn masked(text: &str, secrecy: impl Fn(&[Word]) -> Option<Vec<Secrecy>>) -> 
     let mut is_hidden: Vec<_> = (0..words.len()).map(|at| looks_secret(&words, at)).collect();
     for start in 0..words.len().saturating_sub(1) {
         let Some(found) = secrecy(&words[start..]) else { continue };
-        // A command name can also appear in an ordinary sentence. Mask the command's possible
-        // passwords only if the word after its name looks like an argument.
+        // A command name can also appear in an ordinary sentence. Treat the words as a command, and
+        // mask possible passwords in it, only if the word after the name looks like an argument.
         if found.get(1) == Some(&Secrecy::Plain) || words[start + 1].starts_with('-') {
             for (is_hidden, found) in is_hidden[start..].iter_mut().zip(found) {
                 *is_hidden |= found != Secrecy::Plain;

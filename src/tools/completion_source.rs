@@ -18,7 +18,7 @@ pub struct CompletionSource {
 }
 
 impl CompletionSource {
-    /// Collects the keys and users visible to the session's user.
+    /// Collects the keys and users that tab completion can offer to the session's user.
     pub fn new(session: &Session) -> Self {
         let CompletionData { keys, users } = session.completion_data();
         Self { keys, own_keys: Vec::new(), users, other_crypto_users: session.other_crypto_users() }

@@ -1,5 +1,7 @@
-//! Logging in without `loginHSM`: `--login`, or `KMU_USER` with `KMU_PASSWORD` or
-//! `KMU_PASSWORD_FILE`. Both keep the password off the command line, where other users could see it.
+//! Logs in without `loginHSM`, either through `--login` or through the `KMU_USER` variable.
+//!
+//! The password can come from `KMU_PASSWORD` or `KMU_PASSWORD_FILE`. That keeps it off the command
+//! line, where other users could see it.
 
 use std::ffi::OsString;
 use std::io::{self, IsTerminal};
@@ -43,9 +45,10 @@ pub fn user_name() -> Result<Word, String> {
     Ok(variable(environment::USER)?.unwrap_or_else(|| Word::new(DEFAULT_USER.to_owned())))
 }
 
-/// Logs in for the `--login` option, using the password from the environment if one is set.
-/// Otherwise tries the user's default password from kmu's documentation. Prompts for a password if
-/// the user has no such default or the HSM rejects the default.
+/// Logs in for the `--login` option, with the password from the environment if one is set.
+///
+/// Otherwise, if the user was set up with one of kmu's default passwords, such as `example_pwd`,
+/// tries that. If there is no default or it's rejected, prompts for the password.
 pub fn log_in_by_option(
     session: &mut Session,
     documented: &DocumentedPasswords,

@@ -7,8 +7,8 @@ use kmu_hsm::Session;
 use kmu_hsm::names::{Handle, KEY_ENCRYPTION_KEY, UserId};
 use kmu_hsm::return_code::ReturnCode;
 
-/// Whether the logged-in user can't see a key with this handle. False for the built-in wrapping
-/// key.
+/// Returns true if `key` doesn't exist or is hidden from the logged-in user. The built-in wrapping
+/// key counts as known.
 pub fn is_unknown_key(session: &mut Session, key: Handle) -> bool {
     let code = session.begin_without_fault().describe_key(key).status.code;
     code == ReturnCode::INVALID_HANDLE && key != KEY_ENCRYPTION_KEY

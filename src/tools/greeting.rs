@@ -44,8 +44,9 @@ impl DocumentedPasswords {
 }
 
 impl LoginSyntax {
-    /// Builds an example login command for one of `users`, preferring a user with a documented
-    /// password. Returns `None` if none of them can log in to this tool.
+    /// Builds an example login command for one of `users`. Prefers a user who was set up with one
+    /// of kmu's default passwords, which the example can include. Returns `None` if none of them
+    /// can log in to this tool.
     pub fn example(&self, users: &[User], documented: &DocumentedPasswords) -> Option<String> {
         let Self { login_type, command, before_password, without_password, .. } = self;
         let mut eligible = users.iter().filter(|user| login_type.admits(user.user_type));

@@ -185,7 +185,8 @@ pub fn reference(handle: Handle) -> String {
     format!("{:#018x}", handle.0)
 }
 
-/// This tool's error message for `reason`, or `None` to fall back to the return code's.
+/// Returns `cloudhsm-cli`'s error message for `reason`. `None` means that the message for the
+/// return code is used instead.
 fn explain(reason: Reason) -> Option<String> {
     Some(match reason {
         Reason::AccountLocked(user) => format!(

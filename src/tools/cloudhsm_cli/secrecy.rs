@@ -12,8 +12,8 @@ const SECRET: [&str; 2] = ["password", "change-password"];
 /// The options that take user names.
 const NAMES: [&str; 2] = ["username", "share-crypto-users"];
 
-/// Classifies each word as safe to show, a password, or a possible password. Returns `None` if the
-/// line isn't a command.
+/// Classifies each word as a password (`Secret`), a possible password (`Suspect`) or neither
+/// (`Plain`). Returns `None` if the line isn't a command.
 pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
     let mut root = prompt_commands();
     root.build();
@@ -26,8 +26,9 @@ pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
     for word in rest {
         let option = option_of(command, word);
         let is_secret = |option: &Arg| option.get_long().is_some_and(|name| SECRET.contains(&name));
-        // A word that starts with `-` isn't the previous option's value, unless that value is a
-        // password. It may be an unknown option, so the words after it become suspect too.
+        // A word that starts with `-` ends the previous option, unless that option takes a
+        // password. The word may be a misspelled option, so any values after it count as possible
+        // passwords.
         expected = expected.filter(|option| is_secret(option) || !word.starts_with('-'));
         found.push(match (option, expected) {
             (Some(_), _) => Secrecy::Plain,
@@ -54,8 +55,8 @@ pub fn asking_for_password(mut words: Vec<Word>) -> Option<Vec<Word>> {
     words.get(at).is_none_or(ends_option).then_some(words)
 }
 
-/// Whether `word` is a plausible value for `option`. A user name with a colon isn't, because it may
-/// be `user:password`.
+/// Returns true if `word` is a plausible value for `option`. Rejects a user name that contains a
+/// colon, because it may be `user:password`.
 fn is_value(option: &Arg, word: &str) -> bool {
     let values = option.get_possible_values();
     let is_name = option.get_long().is_some_and(|name| NAMES.contains(&name));
@@ -69,7 +70,7 @@ mod tests {
     use crate::shell::input::secrets::{for_history, masked};
 
     #[test]
-    fn passwords_are_removed_from_kept_lines_and_starred_out_in_masked_lines() {
+    fn passwords_are_removed_for_history_and_masked_with_asterisks() {
         for (line, expected) in [
             (
                 "login --username a --password secret --role admin",

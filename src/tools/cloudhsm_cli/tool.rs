@@ -27,7 +27,7 @@ pub struct CloudhsmCli {
     clusters: ClusterConnections,
     /// Whether the prompt shows the user and cluster, as it does after a login with `--cluster-id`.
     shows_cluster: bool,
-    /// The words so far of a multi-line command whose last line ended with a backslash.
+    /// The words of an unfinished command, saved when a line ends with a backslash.
     pending: Vec<Word>,
 }
 
@@ -36,8 +36,11 @@ impl CloudhsmCli {
         Self { clusters, shows_cluster: false, pending: Vec::new() }
     }
 
-    /// Runs a command on cluster `id`, or on the current cluster if `id` is `None`. Only a
-    /// successful login changes the current cluster. Returns whether the command succeeded.
+    /// Runs a command on cluster `id`, or on the current cluster if `id` is `None`. Returns whether
+    /// the command succeeded.
+    ///
+    /// After a successful login, `id` stays the current cluster. Otherwise it applies to this
+    /// command alone.
     fn execute(
         &mut self,
         (command, name): (Command, &'static str),
@@ -73,7 +76,7 @@ struct ParsedLine {
 fn parse(words: &[Word], client: &Client) -> Result<ParsedLine, clap::Error> {
     let mut words = joined(words);
     if words.pop_if(|word| word == "?").is_some() {
-        // A lone `?` lists the commands.
+        // A trailing `?` is short for `--help`. On its own, it lists the commands like `help`.
         words.push(String::from(if words.is_empty() { "help" } else { "--help" }));
     }
     let matches =
@@ -109,8 +112,8 @@ fn strip_cluster_prompt(line: &str) -> Option<&str> {
     (prompt.contains('@') && !prompt.contains(char::is_whitespace)).then_some(rest)
 }
 
-/// Rejoins a filter with a quoted value, such as `attr.label="my key"`. The shared tokenizer
-/// follows the SDK 3 tools, which only recognize quotes around whole words.
+/// Rejoins filters such as `attr.label="my key"` that were split at a space inside the quotes.
+/// Lines are split as in the SDK 3 tools, which only recognize quotes around whole words.
 fn joined(words: &[Word]) -> Vec<String> {
     let mut joined: Vec<String> = Vec::new();
     let mut is_open = false;

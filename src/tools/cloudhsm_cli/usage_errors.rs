@@ -35,7 +35,8 @@ pub fn parse(mut command: Command, mut words: Vec<OsString>) -> Result<ArgMatche
         }
         suggest(&mut error);
         errors.push(error);
-        // Relax the parser or drop the bad argument, so that the next parse finds the next error.
+        // clap stops at the first error. To find the next one, parse again with the invalid value
+        // allowed or the unknown argument removed.
         match kind {
             _ if errors.len() == MAX_ERRORS || argument.is_empty() => break,
             ErrorKind::InvalidValue | ErrorKind::ValueValidation => {

@@ -34,9 +34,9 @@ pub fn next(words: &[Word], known: &CompletionContext<'_>) -> NextWord {
     }
 }
 
-/// Returns the completions for one parameter in a command's syntax. The caller has removed the
-/// opening `<` from `parameter`, so `<user-name>` arrives as `user-name>`. If `shares` is true (for
-/// `shareKey`), user IDs are limited to the other crypto users.
+/// Returns the completions for one parameter of a command. `parameter` is its syntax without the
+/// opening `<`, such as `user-name>`. If `shares` is true (for `shareKey`), the user IDs offered
+/// are those of crypto users other than the logged-in user.
 fn expected(parameter: &str, shares: bool, known: &CompletionContext<'_>) -> Expected {
     let plain = |words: &[&str]| words.iter().map(|word| Choice::new(word, "")).collect();
     let CompletionSource { users, other_crypto_users, .. } = known.data;

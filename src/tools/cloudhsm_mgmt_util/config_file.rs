@@ -20,7 +20,7 @@ pub const PORT: u16 = 2225;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ServerEntry {
-    /// The server's name in messages.
+    /// The name that identifies this server in the output.
     pub name: String,
     pub hostname: String,
     pub port: u16,

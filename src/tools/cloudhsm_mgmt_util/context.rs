@@ -1,4 +1,4 @@
-//! What a running command has access to: the servers and the console.
+//! The context passed to each command, through which it sends requests and talks to the user.
 
 use std::path::Path;
 
@@ -57,8 +57,8 @@ impl Context<'_> {
         self.reject(&format!("Syntax: {}", self.usage))
     }
 
-    /// Warns that each server is changed separately, and asks whether to continue. A canceled
-    /// prompt or the end of input counts as no.
+    /// Warns that the change won't be synchronized to nodes that miss it, and asks whether to
+    /// continue. A canceled prompt or the end of input counts as no.
     pub fn confirm(&mut self) -> bool {
         let mut question = self.servers.wording.caution();
         loop {
@@ -97,8 +97,8 @@ impl Context<'_> {
         typed
     }
 
-    /// Sends a request to each server in turn, like `send_to_each_with`, and prints a line for each
-    /// success.
+    /// Sends a request to each server in turn, and prints the standard message for each success.
+    /// Use `send_to_each_with` to print something else.
     pub fn send_to_each<T>(&mut self, send: impl FnMut(&mut Admitted<'_>) -> Answer<T>) -> Outcome {
         self.send_to_each_with(send, |context, number, _| {
             let line = context.success(number);
@@ -136,8 +136,8 @@ impl Context<'_> {
                 code = answer.status.code;
                 let is_lost = answer.status.reason() == Some(Reason::SessionLost);
                 match self.fail(number, &answer.status) {
-                    // Losing the session also logged the user out of the earlier servers, so retry
-                    // the login from the first server.
+                    // Losing the session also undid the logins that had already succeeded on other
+                    // servers, so start again from the first server.
                     Recovery::Retry if is_lost && operation == Operation::Login => {
                         return self.send_to_each_with(send, show);
                     }

@@ -1,8 +1,9 @@
-//! `cloudhsm_mgmt_util`, with which crypto officers manage users and keys. Azure ships it as
-//! `azcloudhsm_mgmt_util`, Alibaba as `hsm_mgmt_tool`, and Oracle as `user_mgmt_util`.
+//! `cloudhsm_mgmt_util`, the tool that crypto officers use to manage users and keys. Azure ships it
+//! as `azcloudhsm_mgmt_util`, Alibaba as `hsm_mgmt_tool`, and Oracle as `user_mgmt_util`.
 //!
-//! The tool connects to each server separately (`servers`). `context` asks for confirmation, sends a
-//! request to each server in turn and prints the results. The commands are in `commands`.
+//! The `servers` module opens a separate connection to each server. The commands, in the `commands`
+//! module, use a `Context` to ask for confirmation, send a request to each server in turn and print
+//! the results.
 
 mod arguments;
 mod command;

@@ -11,9 +11,9 @@ use crate::tools::start::configuration_directory;
 /// The standard path of the cluster owner's certificate in an installation of AWS's client package.
 const PACKAGED_CERTIFICATE: &str = "/opt/cloudhsm/etc/customerCA.crt";
 
-/// Checks that the owner certificate named in the `configuration` file exists, and returns its
-/// expected path if it doesn't. The check is skipped unless kmu's installation has its own
-/// configuration file for this tool.
+/// Returns the expected path of the owner certificate named in the `configuration` file, if that
+/// certificate is missing. Returns `None` without checking unless kmu's `etc` directory contains
+/// `cloudhsm_mgmt_util.cfg`.
 pub fn missing(configuration: &Path) -> Option<PathBuf> {
     let installed = configuration_directory()?;
     if !installed.join(config_file::NAME).exists() {
@@ -24,9 +24,8 @@ pub fn missing(configuration: &Path) -> Option<PathBuf> {
     let is_packaged = certificate == Path::new(PACKAGED_CERTIFICATE);
     let mut candidates = vec![certificate];
     if is_packaged {
-        // `customerCA.crt` may not be in `/opt/cloudhsm/etc`, because `kmu install --root DIR`
-        // installs under `DIR` instead. Also look next to `configuration` and in the installed
-        // configuration directory.
+        // After `kmu install --root DIR`, the files are under `DIR` instead of at the standard
+        // path. So also look next to `configuration` and in kmu's own `etc` directory.
         let beside = configuration.parent().map(Path::to_owned);
         candidates
             .extend(beside.into_iter().chain([installed]).map(|it| it.join("customerCA.crt")));

@@ -38,8 +38,9 @@ pub fn file(words: &[Word]) -> Option<&Word> {
     words.get(flag + 1)
 }
 
-/// Has the user sign a challenge: writes its digest to `file`, in one entry per listed server, then
-/// prompts for the signed file. Returns the first entry's signature without verifying it.
+/// Asks the user to sign a 2FA challenge. Writes the challenge's digest to `file`, once for each
+/// listed server, then prompts for the signed file. Returns the first signature in that file
+/// without verifying it.
 pub fn sign(context: &mut Context<'_>, file: &Word) -> Result<SignedChallenge, String> {
     if context.console.recorder().is_some() {
         warn_of_replay(&"-2fa requires an external program to sign while the command runs");

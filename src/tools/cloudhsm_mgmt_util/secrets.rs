@@ -5,8 +5,8 @@ use super::commands::{Lookup, find, login_type};
 use crate::shell::input::secrets::Secrecy;
 use crate::shell::input::words::Word;
 
-/// Classifies each word as a password (`Secret`), a possibly misplaced password (`Suspect`) or
-/// neither (`Plain`). Returns `None` if the line isn't a command.
+/// Classifies each word as a password (`Secret`), a possible password in the wrong position
+/// (`Suspect`) or neither (`Plain`). Returns `None` if the line isn't a command.
 pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
     let found = find(words.first()?);
     let of = |at: usize| match &found {
@@ -54,7 +54,7 @@ mod tests {
     }
 
     #[test]
-    fn possibly_misplaced_password_is_removed_from_history_line() {
+    fn possible_password_in_wrong_position_is_removed_from_history() {
         for (line, expected) in [
             ("help loginHSM CO admin secret", Some("help loginHSM")),
             ("changePswd CU secret", Some("changePswd CU")),

@@ -105,7 +105,8 @@ impl Servers {
             .filter(|server| server.is_listed || is_new)
             .map(|server| (&server.entry, connection(server)))
             .collect();
-        // A configured server with no corresponding node is unreachable.
+        // The configuration file may list more servers than the cluster has nodes. Report the extra
+        // ones as failed connections.
         let beyond = entries.iter().skip(list.len());
         connections.extend(beyond.map(|entry| (entry, ConnectionState::Failed)));
         let up = connections.iter().filter(|(_, it)| *it != ConnectionState::Failed).count();
@@ -128,7 +129,7 @@ impl Servers {
         })
     }
 
-    /// The startup output if no node is reachable.
+    /// Returns the text that `cloudhsm_mgmt_util` prints at startup if no node is reachable.
     pub fn unreachable(
         wording: Wording,
         file: Option<&Path>,

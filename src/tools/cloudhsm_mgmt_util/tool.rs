@@ -32,8 +32,8 @@ impl CloudhsmMgmtUtil {
         Self { servers }
     }
 
-    /// Checks that the command is allowed in the current mode, has the owner certificate if it
-    /// needs one, and has the right number of arguments.
+    /// Checks that the command can run: the mode (global or server) is right, the owner certificate
+    /// exists if it's needed, and the number of arguments is valid.
     fn check(&self, command: &Command, words: &[Word]) -> Result<(), String> {
         let in_server_mode = self.servers.selected.is_some();
         match command.mode {
@@ -132,7 +132,8 @@ impl Tool for CloudhsmMgmtUtil {
     fn run(&mut self, words: &[Word], console: &mut dyn Console) -> Outcome {
         let Some((name, words)) = words.split_first() else { return Outcome::Nothing };
         let command = match commands::find(name) {
-            // In global mode, treat `exit` as `quit`, since the user clearly wants to leave.
+            // `exit` normally leaves server mode. In global mode there is nothing to leave but the
+            // program, so treat it as `quit`.
             Lookup::Command(command)
                 if command.name == "exit" && self.servers.selected.is_none() =>
             {

@@ -39,9 +39,9 @@ pub const PASSWORDS_DIFFER: &str = "The passwords differ";
 pub const FAREWELL: &str = "\ndisconnecting from servers, please wait...\n";
 
 impl Wording {
-    /// Returns the wording to use with a cluster that has this firmware and vendor. `Aws` becomes
-    /// `Azure` on an Azure cluster, and `FirstAws` on any other cluster with first-generation
-    /// firmware. Otherwise the wording is unchanged.
+    /// Returns the version of the tool to imitate for a cluster with this firmware and vendor. If
+    /// `self` is `Aws`, returns `Azure` for an Azure cluster, or else `FirstAws` for
+    /// first-generation firmware. In other cases, returns `self`.
     pub fn for_cluster(self, firmware: Firmware, vendor: Vendor) -> Self {
         match self {
             Self::Aws if vendor == Vendor::Azure => Self::Azure,
@@ -60,7 +60,8 @@ impl Wording {
 
     /// The CAUTION banner and confirmation prompt shown before a change.
     pub fn caution(self) -> String {
-        // These three lines of the banner vary by version. The trailing spaces are intentional.
+        // These three lines of the CAUTION text vary by version. Each variable is named after a
+        // word in its line. The trailing spaces are intentional.
         let [synchronizes, please, cluster] = match self {
             Self::Aws => [
                 "cluster. AWS does NOT synchronize these changes automatically with the \n",

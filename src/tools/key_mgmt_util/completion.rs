@@ -48,8 +48,8 @@ fn value(flag: &Declaration, known: &CompletionSource, vendor: Vendor) -> Expect
     })
 }
 
-/// Returns the completions `@LABEL` and `CLASS@LABEL` for each labeled key in `known.own_keys`
-/// whose class `flag` accepts.
+/// Returns `@LABEL` and `CLASS@LABEL` completions for the user's keys. Skips unlabeled keys, and
+/// keys of a class that `flag` doesn't accept.
 fn key_names(flag: &Declaration, known: &CompletionSource) -> Vec<Choice> {
     let keys = known.own_keys.iter().filter(|(_, class, _)| flag.classes.contains(class));
     let keys = keys.filter(|(.., label)| !label.is_empty());

@@ -78,8 +78,8 @@ impl Context<'_> {
         self.show(&Reply::Warn(template, values.iter().map(ToString::to_string).collect()));
     }
 
-    /// Ends a command by showing `reply`. Returns the reply's return code, or `SUCCESS` if it has
-    /// none.
+    /// Shows a command's final reply and returns its code. A reply without a status counts as
+    /// `SUCCESS`.
     pub fn end(&mut self, reply: &Reply) -> Result<ReturnCode, Usage> {
         self.show(reply);
         Ok(reply.status().map_or(ReturnCode::SUCCESS, |status| status.code))

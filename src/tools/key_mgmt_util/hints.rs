@@ -16,7 +16,7 @@ pub const LOGIN: LoginSyntax = LoginSyntax {
     activation: "kmu cloudhsm-cli cluster activate",
 };
 
-/// The cluster details needed to build hints.
+/// Builds hints for the user, such as how to log in or that `-min_srv` exceeds the number of HSMs.
 #[derive(Default)]
 pub struct Hints {
     pub documented: DocumentedPasswords,

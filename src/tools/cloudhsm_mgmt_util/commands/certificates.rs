@@ -26,8 +26,9 @@ pub static REQUEST: Command = Command {
     })
 };
 
-/// Although it writes, this command is in the `read` fault group, which covers the requests that
-/// have no group of their own. Moving it would change which commands existing fault lines hit.
+/// `storeCert`. For fault injection it counts as a `read` operation, the default for requests
+/// without a group of their own. Changing that would affect which commands users' existing faults
+/// match.
 pub static STORE: Command = Command {
     mode: CommandMode::Server,
     ..Command::new("storeCert", "<file> <type: 4 or 8>", 2..=2, store)
@@ -75,7 +76,7 @@ fn store(context: &mut Context<'_>, words: &[Word]) -> Outcome {
         }
     };
     let outcome = context.send_to_each(|request| request.store_certificate(subject, &certificate));
-    // Storing the partition certificate restarts the connection, which logs the user out.
+    // Storing the partition certificate (type 8) restarts the connection, which logs the user out.
     if subject == 8 && outcome.is_success() {
         let number = context.servers.selected.unwrap_or(0);
         // Ignore the result of logging out. The certificate is already stored, so the command has

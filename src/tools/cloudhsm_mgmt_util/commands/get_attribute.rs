@@ -38,8 +38,8 @@ pub static GET: Command = Command::new(
 );
 
 pub static LIST: Command = Command::new("listAttributes", "", 0..=0, |context, _| {
-    // `first` is the shorter list that AWS's `cloudhsm_mgmt_util` printed until about 2019. Newer
-    // versions and Azure's print `later`.
+    // These are the attribute numbers to list. AWS's `cloudhsm_mgmt_util` printed `first` until
+    // about 2019. Newer versions and Azure's print `later`.
     let first = [0, 1, 2, 3, 256, 260, 261, 262, 263, 264, 266, 355, 288, 289, 290, 353, 354, 371];
     let later = [
         0, 1, 2, 3, 134, 256, 258, 259, 260, 261, 262, 263, 264, 266, 268, 355, 288, 289, 290, 353,

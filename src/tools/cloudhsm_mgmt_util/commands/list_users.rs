@@ -37,7 +37,8 @@ mod tests {
     use super::*;
     use kmu_hsm::user::UserType;
 
-    /// The expected row comes from Alibaba's documentation, which preserves the tabs.
+    /// `expected` is copied from the `listUsers` output in Alibaba's documentation of its version
+    /// of this tool, because that source preserves the tabs.
     #[test]
     fn row_whitespace_matches_the_real_tool() {
         let user = User {

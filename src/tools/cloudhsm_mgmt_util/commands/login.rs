@@ -24,9 +24,11 @@ pub static LOG_OUT: Command = Command {
     })
 };
 
-/// `enable_e2e`, which older scripts run to turn on end-to-end encryption. Encryption starts on
-/// connecting, so this command just prints each server's status. If the cluster owner's certificate
-/// was missing, the command first checks whether that file now exists.
+/// `enable_e2e`, which older scripts run to turn on end-to-end encryption. Connections are
+/// encrypted from the start, so it just prints each server's status.
+///
+/// If the cluster owner's certificate was missing at startup, this command looks for it again, and
+/// fails if it's still missing.
 pub static ENABLE_E2E: Command = Command {
     needs_no_certificate: true,
     ..Command::new("enable_e2e", "", 0..=0, |context, _| {

@@ -61,8 +61,9 @@ pub static COMMANDS: &[&Command] = &[
     &users::UNLOCK,
 ];
 
-/// Commands of the real tools that kmu doesn't implement; only their names are known. `help` is
-/// also listed so that prefix lookup finds it, since it isn't in `COMMANDS`.
+/// Commands that the real tools have but kmu doesn't implement, because nothing but their names is
+/// known. `help` is implemented outside `COMMANDS`, and is listed here so that `find` can match an
+/// abbreviation of it.
 const UNSUPPORTED: [&str; 42] = [
     "backupPartition",
     "clone",
@@ -157,8 +158,8 @@ pub fn names(wording: Wording, in_server_mode: bool) -> Vec<&'static str> {
         CommandMode::Server => in_server_mode,
     };
     let mut names: Vec<_> = COMMANDS.iter().filter(usable).map(|command| command.name).collect();
-    // When emulating Azure's version of this tool, also list the commands that kmu doesn't support.
-    // `help` is in `UNSUPPORTED` too, but is listed for every vendor.
+    // Azure's help lists the commands that kmu doesn't implement too. For the other vendors, take
+    // just `help`, which is in `UNSUPPORTED` because it has no entry in `COMMANDS`.
     names.extend(UNSUPPORTED.iter().filter(|name| wording == Wording::Azure || **name == "help"));
     names.sort_unstable_by_key(|name| name.to_lowercase());
     names

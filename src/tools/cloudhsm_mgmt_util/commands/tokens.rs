@@ -22,7 +22,8 @@ pub static GET: Command = Command {
             Ok(new) => new,
             Err(error) => return not_written(context, file, &error),
         };
-        // One file holds the tokens of all servers, so that officers sign only once.
+        // Each server issues its own token. Collect them in one file, so that officers sign only
+        // once.
         let mut records = Vec::new();
         let outcome = context.send_to_each_with(
             |admitted| admitted.get_token(&request),

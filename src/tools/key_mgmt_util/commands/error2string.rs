@@ -45,7 +45,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn read_code_accepts_only_32_bit_numbers() {
+    fn response_code_must_be_a_32_bit_number() {
         assert_eq!(read_code("0xdb"), Ok(ReturnCode(0xdb)));
         assert_eq!(read_code("0xffffffff"), Ok(ReturnCode(u32::MAX)));
         assert_eq!((read_code("a5"), read_code("10")), (Ok(ReturnCode(0xa5)), Ok(ReturnCode(10))));

@@ -156,9 +156,8 @@ fn verdict(context: &mut Context<'_>, file: &Path) -> (ReturnCode, HandleFileVer
             // The real client compares only the lower 32 bits of key handles.
             let handle = handle as u32;
             let request = context.begin();
-            // Listing every private key is slow, so first try `handle` as a full handle. If that
-            // finds a private key, `find_key` below only has to return the keys with the same
-            // modulus.
+            // Listing every private key is slow. The 32 bits may be the whole handle, so look that
+            // key up first. If it's a private key, limit the search below to keys with its modulus.
             let exact = request.describe_key(Handle(handle.into())).value;
             let answer = request.find_key(&FindKey {
                 class: Some(Class::Private.number().into()),

@@ -23,15 +23,16 @@ pub fn pair(
     let Some(pair) = pair else { return status.code };
     let again = Some(Reply::KeyPairHandles(pair));
     let code = wait(context, arguments, &status, &Created::Pair(pair), again);
-    // The real client only prints the attestation result. Return an error so that `--strict` fails.
+    // The real client prints a failed attestation but doesn't treat it as an error. Return an error
+    // code so that a `--strict` run fails.
     if code.is_success() && attested == Some(false) { ReturnCode::ATTESTATION_CHECK } else { code }
 }
 
 /// Prints the reply for a new key, then waits for the key to replicate to `-min_srv` nodes. Returns
 /// the command's return code.
 ///
-/// With `-attest`, the wait is skipped if the attestation fails, or if it passes for a generated
-/// key.
+/// With `-attest`, a failed attestation fails the command at once. A successful one skips the wait
+/// if the key was generated on the HSM.
 pub fn key(
     context: &mut Context<'_>,
     arguments: &Arguments,
@@ -46,8 +47,8 @@ pub fn key(
     let (mut status, handle) = (answer.status.clone(), answer.value);
     context.show(&reply(KeyCreated { origin, answer, attested }));
     let Some(handle) = handle else { return status.code };
-    // A failed attestation fails the command. If the key was generated on the HSM, a successful
-    // attestation makes the command succeed without waiting for the other nodes.
+    // `-attest` can settle the result without waiting for other nodes. A failed attestation fails
+    // the command, and a successful one is enough for a key that the HSM generated.
     let generated =
         matches!(origin, KeyOrigin::GenerateSymmetric | KeyOrigin::GeneratePasswordBased);
     match attested {
@@ -61,9 +62,8 @@ pub fn key(
     wait(context, arguments, &status, &Created::Key(handle), again)
 }
 
-/// How many seconds to poll at most when the clock is virtual. `timeout` uses the time that the
-/// nodes need to synchronize instead, if that is longer. Polling synchronized nodes can't change
-/// the result.
+/// The limit on polling, in seconds, when the clock is virtual. It's extended if the nodes need
+/// longer to synchronize. Once they have, further polling can't change the result.
 const LONGEST_VIRTUAL_WAIT: u64 = 3600;
 
 enum Created {
@@ -72,8 +72,8 @@ enum Created {
 }
 
 impl Created {
-    /// Returns the keys whose replication `wait` checks each second. A pair's private key comes
-    /// first, because `wait` deletes the new keys if the first one doesn't reach enough nodes.
+    /// Returns the keys to poll while waiting for replication. A pair's private key comes first,
+    /// because the first key determines whether the wait succeeds.
     fn keys_to_poll(&self) -> Vec<(PolledKey, Handle)> {
         match self {
             Self::Key(handle) => vec![(PolledKey::Only, *handle)],
@@ -94,12 +94,12 @@ fn timeout(context: &Context<'_>, arguments: &Arguments) -> Option<u64> {
     Some(wanted.map_or(longest, |wanted| wanted.min(longest)))
 }
 
-/// Waits for the new keys to replicate to `-min_srv` nodes, and returns the command's return code.
-/// Doesn't wait unless `status`, the result of creating the keys, is `INCOMPLETE`.
+/// Waits for a new key or key pair to replicate to `-min_srv` nodes, and returns the command's
+/// return code. Doesn't wait unless `status`, the result of the creation, is `INCOMPLETE`.
 ///
-/// If the key is still on too few nodes after a timeout or Ctrl-C, deletes the new keys and fails.
-/// For a pair, only the private key counts. After a successful wait, prints the reply `again`,
-/// which repeats the handles.
+/// If too few nodes have the key (for a pair, the private key) after a timeout or Ctrl-C, deletes
+/// what was created and fails. After a successful wait, shows `again`, a reply that repeats the
+/// handles.
 fn wait(
     context: &mut Context<'_>,
     arguments: &Arguments,
@@ -118,8 +118,8 @@ fn wait(
         return status.code;
     }
     let polled = created.keys_to_poll();
-    // Track how many nodes have each key. `status` gives the starting count for the first key; a
-    // pair's public key starts at 0 until it's polled.
+    // `counts[i]` is the number of nodes known to have the key `polled[i]`. `status` gives the
+    // initial count for a single key or a private key. A public key starts at 0.
     let mut counts = vec![0; polled.len()];
     counts[0] = status.successes();
     let mut code = status.code;
@@ -135,7 +135,7 @@ fn wait(
         }
         for (count, (key, handle)) in counts.iter_mut().zip(&polled) {
             let status = context.begin_another(Operation::Find).find_single_key(*handle).status;
-            // A reply without per-node results leaves the key's node count unchanged.
+            // Update the count only if the reply has per-node results to count.
             if status.nodes.is_some() {
                 *count = status.successes();
             }
@@ -143,8 +143,8 @@ fn wait(
             let lost = status.reason().filter(|reason| *reason == kmu_hsm::Reason::SessionLost);
             context.show(&Reply::Polled(Polled { key: *key, second, status }));
             if let Some(reason) = lost {
-                // Without a session, neither waiting nor deleting the key is possible. Stop, and
-                // tell the user that the key was left behind.
+                // The session is gone, so the new key can't be polled or deleted. Stop, and tell
+                // the user that it was left on the HSM.
                 context.show(&Reply::Hints(vec![format!("{reason}; the key was not deleted")]));
                 return code;
             }

@@ -110,7 +110,8 @@ fn read_exponent(word: &str) -> Result<u32, Rejection> {
     match word.parse::<u64>() {
         Ok(value) if value <= MAX_EXPONENT => Ok(value as u32),
         Ok(_) => reject(format!("exponent value {word} is more than {MAX_EXPONENT}")),
-        // Only an empty string can fail to parse here. Treat it as if `-e` had been omitted.
+        // The checks above leave a short string of digits, so parsing fails only if it's empty.
+        // Treat that as a missing `-e`.
         Err(_) => Err(Rejection::CountsAsMissing),
     }
 }

@@ -87,8 +87,8 @@ pub fn import(
 
 pub type Encode = fn(Zeroizing<Vec<u8>>) -> Option<Zeroizing<Vec<u8>>>;
 
-/// Exports `key`, which must be of `class`, to a file encoded by `encode`, and shows the result.
-/// Returns the command's return code.
+/// Exports `key` to a file and shows the result. `encode` converts the key to the file's format.
+/// Returns the command's return code, which is an error if the key's class isn't `class`.
 pub fn export(
     context: &mut Context<'_>,
     arguments: &Arguments,

@@ -12,8 +12,8 @@ use kmu_hsm::Incoming;
 use kmu_hsm::crypto::asymmetric::PrivateKey;
 use kmu_hsm::crypto::fake_pem::{self, Examined};
 
-/// `-f`, the PEM file to import. It's parsed as a path because `run` must check `-wk` before it
-/// opens this file.
+/// `-f`, the PEM file to import. The parser stores the path instead of reading the file, because
+/// `run` must check `-wk` first.
 static FILE: Flag<PathBuf> = Flag::required(
     "-f",
     "<private key file name>",

@@ -1,5 +1,5 @@
-//! Shared flags that take a key handle, such as `-k` and `-w`. A command overrides a flag's help
-//! text or error message where the real `key_mgmt_util` words it differently.
+//! Key handle flags that several commands use, such as `-k` and `-w`. A command can override a
+//! flag's help text or error message to match the real `key_mgmt_util`.
 
 use super::prelude::*;
 use kmu_hsm::key::Class;
@@ -24,7 +24,7 @@ pub static OBJECT: Flag<Handle> = Flag::required(
     read::handle,
 );
 
-/// `-w` for commands that export a key.
+/// `-w`, the wrapping key's handle, for commands that export a key.
 pub static EXPORT_KEY: Flag<Handle> = Flag::required(
     "-w",
     "<wrapping key handle>",

@@ -51,8 +51,8 @@ pub static COMMAND: Command = Command {
     summary: &["Login to the HSM"],
     purpose: &["Begins a user's session on every HSM of the cluster."],
     flags: &[&USER_TYPE, &NAME, &PASSWORD, &HIDDEN],
-    // `run` checks for `-s` and `-p` itself. An invalid user type must be reported before a missing
-    // `-s`, and `-p` isn't needed with `-hpswd`.
+    // `-s` and `-p` aren't listed as required here, because `run` checks for them. An invalid user
+    // type must be reported before a missing `-s`, and `-p` isn't needed with `-hpswd`.
     required: &[&USER_TYPE],
     syntax: &["Syntax: loginHSM -h -u <user type> -p <password> -s <username> [-hpswd]"],
     column: 11,

@@ -118,10 +118,9 @@ pub fn find(name: &str) -> Option<&'static Command> {
 /// The names of the built-in commands, which aren't in `COMMANDS`.
 pub const OTHER_NAMES: [&str; 3] = ["exit", "help", "quit"];
 
-/// Whether `word` is one of `OTHER_NAMES` or another way to ask for help.
+/// Returns true if `word` names a built-in command: `exit`, `quit`, `help` or an alias of `help`.
 pub fn is_other_name(word: &str) -> bool {
-    // Help aliases such as `?` count too. They are kept out of `OTHER_NAMES` because tab completion
-    // offers the names in that list.
+    // Aliases such as `?` are kept out of `OTHER_NAMES` so that tab completion doesn't offer them.
     OTHER_NAMES.contains(&word) || asks_for_help(word)
 }
 
@@ -162,7 +161,8 @@ pub fn run(
     }
 }
 
-/// Parses `words` and runs the command. On failure, shows hints about the values likely at fault.
+/// Parses `words` and runs the command. If it fails, shows hints about the arguments that may have
+/// caused the failure.
 fn parse_and_run(
     command: &'static Command,
     words: &[Word],
@@ -222,7 +222,7 @@ fn failure_hints(session: &mut Session, arguments: &Arguments, code: ReturnCode)
     if is_clear || code.is_success() {
         return unknown;
     }
-    // Only crypto users can use keys, so the loop below skips the handles for any other user.
+    // Check the key handles only if a crypto user is logged in, since other users can't use keys.
     let is_crypto_user = session.user().is_some_and(|(kind, _)| kind == UserType::CryptoUser);
     for (flag, key) in arguments.all::<Handle>().filter(|_| is_crypto_user) {
         if is_unknown_key(session, *key) {

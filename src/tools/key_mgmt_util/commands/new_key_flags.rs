@@ -26,8 +26,8 @@ pub static SYMMETRIC_KEY_TYPE: Flag<u32> = Flag::required(
 )
 .choices(KEY_TYPES.split_at(3).1, |value, name| listed(value, name, &["16"], "\n"));
 
-/// Formats one choice for a comma-separated list in the help, such as `31 = AES,`. A `value` in
-/// `breaks` starts a new line, with `line` as the newline and indent. Others follow a space.
+/// Formats one choice for a comma-separated list in the help, such as `31 = AES,`. The choice is
+/// preceded by `line` (a newline and indent) if `value` is in `breaks`, and by a space otherwise.
 pub fn listed(value: &str, name: &str, breaks: &[&str], line: &str) -> String {
     format!("{}{value} = {name},", if breaks.contains(&value) { line } else { " " })
 }
@@ -104,8 +104,8 @@ pub static MINIMUM_SERVERS: Flag<u8> = Flag::optional(
 .numbers(&[0..=32])
 .default("0");
 
-/// `-timeout`, how long to wait for the key to reach `-min_srv` nodes. The empty string in its
-/// description adds a blank line to the help.
+/// `-timeout`, how long to wait for the key to reach `-min_srv` nodes. Its help text ends with a
+/// blank line.
 pub static TIMEOUT: Flag<u32> = Flag::optional(
     "-timeout",
     "<number of seconds>",
@@ -129,8 +129,9 @@ pub fn session_keys_are_not_shared(arguments: &Arguments) -> Option<Message> {
         .then(|| Message::Error("sharing session keys is not allowed".into()))
 }
 
-/// Returns the "Incorrect Modulus Length" error if the modulus length isn't allowed. `is_allowed`
-/// tests the caller's length; its argument selects the FIPS (true) or non-FIPS (false) rules.
+/// Returns the "Incorrect Modulus Length" error if a key's modulus length isn't allowed.
+/// `is_allowed(true)` must return whether the length is allowed in FIPS mode, and
+/// `is_allowed(false)` whether it's allowed outside FIPS mode.
 pub fn incorrect_modulus(fips_mode: bool, is_allowed: impl Fn(bool) -> bool) -> Option<Message> {
     let text = format!(
         "Incorrect Modulus Length for {} mode",

@@ -1,4 +1,4 @@
-//! Imports that most commands need.
+//! Re-exports the items that most commands need.
 
 pub use std::path::PathBuf;
 

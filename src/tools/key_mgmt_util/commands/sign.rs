@@ -8,8 +8,8 @@ use kmu_hsm::crypto::signature::Mechanism;
 use kmu_hsm::key::Class;
 use kmu_hsm::{Answer, Status};
 
-/// `-f` for `sign`: the file that holds the message to sign. An unreadable file is reported and the
-/// help is printed, but without "Message file (-f) is missing."
+/// `-f` for `sign`: the file that holds the message to sign. Unlike in `verify`, an unreadable file
+/// doesn't also cause the "Message file (-f) is missing." error.
 static SIGNED_MESSAGE: Flag<FileContent> = Flag::required(
     "-f",
     "<msg file>",
@@ -56,7 +56,7 @@ const MECHANISMS: Choices = &[
     ("19", "ECDSA_SHA512"),
 ];
 
-/// Formats a mechanism for the help, indented one column past the description.
+/// Formats a mechanism as a line in the help for `-m`, indented by one extra space.
 fn mechanism_line(value: &str, name: &str) -> String {
     format!("\n {name:<20}- {value}")
 }
@@ -169,8 +169,8 @@ fn read_key_type(context: &mut Context<'_>, key: Handle) -> Result<(), Status> {
     Err(status)
 }
 
-/// If the cluster is unreachable, reports a failure to read the key type, because that is the real
-/// client's first request.
+/// Prints the "get key type failed" error if `code` means that the cluster is unreachable. The real
+/// client reads the key type first, so that is the request that would fail.
 fn report_if_unreachable(context: &mut Context<'_>, code: ReturnCode) {
     if code == ReturnCode::DAEMON_UNREACHABLE {
         report_unreadable_key_type(context, code);

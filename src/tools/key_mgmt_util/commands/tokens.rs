@@ -11,8 +11,8 @@ use kmu_hsm::token::{Service, TOKEN_LENGTH};
 use kmu_hsm::user::MAX_NAME_LENGTH;
 use kmu_hsm::{DeleteTokens, GetToken};
 
-/// The only valid value for `getToken -F` (`RECREATE_IF_TOKEN_TIMED_OUT`) and for `delToken -f`
-/// (delete all of the user's tokens).
+/// The only value that `getToken -F` and `delToken -f` accept. For `getToken` it means
+/// `RECREATE_IF_TOKEN_TIMED_OUT`. For `delToken` it means "delete all of the user's tokens".
 const ONLY_FLAG: u32 = 4;
 
 static SERVICE: Flag<u32> =
@@ -112,12 +112,13 @@ fn user_name(word: &str) -> Result<String, Rejection> {
     if word.len() > MAX_NAME_LENGTH { Err(Rejection::ShowHelp) } else { Ok(word.to_owned()) }
 }
 
-/// Parses the value of `getToken -F` or `delToken -f`. Any number but `ONLY_FLAG` prints the help.
+/// Parses the value of `getToken -F` or `delToken -f`. A number other than 4 is a usage error.
 fn only_flag(word: &str) -> Result<(), Rejection> {
     if read::integer(word)? == ONLY_FLAG { Ok(()) } else { Err(Rejection::ShowHelp) }
 }
 
-/// Returns the service with this number if it's one for keys: `USE_KEY` (5) or `MANAGE_KEY` (6).
+/// Converts `number` to a quorum service for keys, `USE_KEY` (5) or `MANAGE_KEY` (6). Returns
+/// `None` for any other number.
 fn key_service(number: u32) -> Option<Service> {
     Service::from_number(number).filter(|service| !service.is_officers())
 }

@@ -1,4 +1,5 @@
-//! Commands that appear only in Azure's help table. Nothing but their names is published.
+//! Commands that only Azure's version of `key_mgmt_util` lists in its help. kmu doesn't implement
+//! them, because nothing but their names is published.
 
 use crate::tools::key_mgmt_util::language::Group;
 use kmu_hsm::settings::Vendor;

@@ -99,8 +99,8 @@ pub static COMMAND: Command = Command {
         &LABEL, &FILE, &KEY, &KEY_TYPE, &SIZE, &MODULUS_BITS, &MECHANISM, &TEMPLATE, &SESSION, &IV,
         &EXTRACTABLE,
     ],
-    // `-l` is required too, but is left for `run` to check. A missing `-s` must be reported before
-    // a missing `-l`, and whether `-s` is needed depends on the mechanism.
+    // `-l` is required but not listed here, because a missing `-s` must be reported first. `run`
+    // checks both, since the mechanism determines whether `-s` is needed.
     required: &[&KEY, &FILE, &KEY_TYPE],
     syntax: &[
         "Syntax: unWrapKeyWithSize -h -f <key file name> -w <wrapper key handle>",
@@ -144,8 +144,8 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
     warn_of_defaults(context, arguments);
     let (vector, wrapped) = match file.content.split_at_checked(IV_LENGTH) {
         Some((vector, wrapped)) if template => (Some(vector.to_vec()), wrapped),
-        // With `-template`, the file starts with the IV. A shorter file holds no key, so send empty
-        // data.
+        // With `-template`, the file starts with the IV. A file too short for an IV holds no key,
+        // so pass empty data to the HSM.
         None if template => (None, &[][..]),
         _ => (arguments.get(&IV), file.content.as_slice()),
     };
@@ -171,8 +171,8 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
     }))
 }
 
-/// Prints the real client's warnings about a missing `-i` or `-mech`. Then warns either that
-/// `-template` overrides the IV or that `-template` is missing.
+/// Prints the real client's warnings for each of `-i`, `-mech` and `-template` that was omitted. If
+/// `-template` was given, warns that the IV is ignored.
 fn warn_of_defaults(context: &mut Context<'_>, arguments: &Arguments) {
     if !arguments.has(&IV) {
         context.warn(

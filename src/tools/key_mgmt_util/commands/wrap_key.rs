@@ -59,7 +59,7 @@ static MECHANISM: Flag<Mechanism> =
         })
         .default("none as `aws-3`, otherwise 4");
 
-/// Parses a mechanism number. Anything else shows the help.
+/// Parses a mechanism number. If `word` isn't a known mechanism, the command prints its help.
 pub fn read_mechanism(word: &str) -> Result<Mechanism, Rejection> {
     let number = read::integer(word).map_err(|_| Rejection::ShowHelp)?;
     Mechanism::from_number(number).ok_or(Rejection::ShowHelp)
@@ -171,8 +171,8 @@ pub fn wrap_mechanism(arguments: &Arguments, iv: Option<Vec<u8>>) -> WrapMechani
     }
 }
 
-/// Fails if `-m` wasn't given and the emulated client is AWS's version 3, which has no default
-/// mechanism.
+/// Checks that `-m` was given if it's required. AWS's Client SDK 3 (the `aws-3` profile) requires
+/// it, while the other emulated clients have a default mechanism.
 pub fn check_mechanism(context: &Context<'_>, is_given: bool) -> Result<(), Usage> {
     let has_default =
         context.session.firmware() == Firmware::First || context.session.vendor() != Vendor::Aws;

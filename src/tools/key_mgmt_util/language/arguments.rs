@@ -29,7 +29,8 @@ pub struct Usage {
     /// The file arguments that can't be read. They are reported before `messages`.
     pub unreadable_files: Vec<UnreadableFile>,
     pub messages: Vec<Message>,
-    /// How many of `messages` were added before the command's checks ran.
+    /// The number of `messages` that came from parsing, before `Command::checks` added theirs. The
+    /// rest are dropped for `PartitionQuery::BeforeChecks` if the cluster is unreachable.
     pub messages_before_checks: usize,
     /// True if a flag's value is an unknown elliptic curve ID. An error and the list of curves are
     /// then printed instead of the help.
@@ -47,8 +48,8 @@ impl Usage {
         Self::with_message(Message::Error(message.into()))
     }
 
-    /// A usage error for which the real client prints only the help. `reason` goes to standard
-    /// error.
+    /// Creates a usage error that prints the help with no message, as the real client does. kmu
+    /// also prints `reason` on standard error.
     pub fn with_reason(reason: String) -> Self {
         Self { reasons: vec![reason], ..Self::default() }
     }
@@ -63,8 +64,8 @@ impl Arguments {
     pub fn get<T: Clone + 'static>(&self, flag: &Flag<T>) -> Option<T> {
         let name = flag.declaration.name;
         let value = self.value(name)?;
-        // Without this check, using another command's flag with the same name but a different type
-        // would silently return `None`.
+        // Values are stored by flag name, and commands use the same name for different types. Catch
+        // a caller that passes the wrong `Flag`, which would otherwise silently get `None`.
         debug_assert!(value.is::<T>(), "the command declares {name} with another type");
         value.downcast_ref().cloned()
     }

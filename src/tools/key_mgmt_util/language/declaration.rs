@@ -29,19 +29,19 @@ pub enum Group {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Words {
     Flags,
-    /// The command accepts its flags, but ignores everything after `-h`.
+    /// Like `Flags`, but parsing stops at `-h`.
     FlagsUntilHelp,
-    /// No arguments. Passing any shows the help.
+    /// The command takes no arguments, and prints its help if given any.
     None,
     /// Any arguments are accepted and ignored.
     Ignored,
 }
 
-/// The text after the last flag in a command's help.
+/// Selects what a command's help prints after the last flag, such as the list of curves.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ending {
     Line,
-    /// A newline followed by a blank line.
+    /// The help ends with a blank line.
     EmptyLine,
     Curves,
     TokenFlags,
@@ -58,8 +58,8 @@ pub type Check = fn(&Arguments) -> Option<Message>;
 pub enum PartitionQuery {
     Never,
     AfterChecks,
-    /// The command queries the FIPS state before it runs its `checks`. If the query fails, the
-    /// errors from those checks aren't printed.
+    /// The query comes before the validation in `Command::checks`. If the query fails, validation
+    /// errors are therefore not printed.
     BeforeChecks,
 }
 
@@ -84,7 +84,7 @@ pub struct Command {
     /// The syntax lines in the help, where a tab stands for the indent. If empty, the command uses
     /// the short help format.
     pub syntax: &'static [&'static str],
-    /// The number of empty lines between the syntax and the flags.
+    /// The number of blank lines in the help between the syntax lines and the flag descriptions.
     pub gap: usize,
     /// The zero-based column where flag descriptions start in the help.
     pub column: usize,
@@ -99,7 +99,8 @@ pub struct Command {
 }
 
 impl Command {
-    /// Creates a read-only command with no flags, to supply the default field values.
+    /// Creates a command with default field values, for use as `..Command::new(run)`. By default, a
+    /// command has no flags and counts as a read operation.
     pub const fn new(run: Handler) -> Self {
         Self {
             names: &[],

@@ -5,8 +5,8 @@
 pub struct Example {
     /// A line that the example requires in the cluster file, or empty for none.
     pub cluster: &'static str,
-    /// Anything else that the example needs, such as an input file. Shown after "it needs" in the
-    /// help. May be empty.
+    /// A prerequisite other than a cluster setting, such as an input file. Shown after "it needs"
+    /// in the help. May be empty.
     pub needs: &'static str,
     pub lines: &'static [&'static str],
 }
@@ -17,13 +17,12 @@ impl Example {
         Self { cluster: "", needs: "", lines }
     }
 
-    /// Makes this an example for a cluster with the given setting in its cluster file, such as
-    /// `fips_mode = false`.
+    /// Sets the line that the example requires in the cluster file, such as `fips_mode = false`.
     pub const fn on(self, cluster: &'static str) -> Self {
         Self { cluster, ..self }
     }
 
-    /// Adds a note that the example needs something else to run, such as an input file.
+    /// Adds a note about a prerequisite, such as an input file.
     pub const fn with(self, needs: &'static str) -> Self {
         Self { needs, ..self }
     }

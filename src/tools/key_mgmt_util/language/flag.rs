@@ -18,16 +18,16 @@ use kmu_hsm::settings::Vendor;
 pub enum Message {
     /// An indented message prefixed with `Error: `.
     Error(String),
-    /// An indented message without a prefix.
+    /// An indented message without the `Error: ` prefix.
     Plain(String),
-    /// An unindented message prefixed with `Error: `.
+    /// Like `Error`, but not indented.
     Unindented(String),
     /// Like [`Message::Error`], but without a trailing newline.
     NoNewline(String),
     /// An unindented message with no prefix and no leading blank line.
     Remark(String),
-    /// An error for a value that would be valid outside FIPS mode. It's printed like
-    /// [`Message::Remark`], and adds a hint about FIPS mode.
+    /// An error for a value that would be valid outside FIPS mode. It's printed as a bare line,
+    /// like [`Message::Remark`], and kmu adds a hint about FIPS mode.
     FipsRemark(String),
 }
 
@@ -50,12 +50,12 @@ impl UnreadableFile {
 /// What happens when a flag's file can't be read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum IfUnreadable {
-    /// Treat the flag as omitted, so a required flag gets its "is missing" error. For an optional
-    /// flag, show the help.
+    /// The command doesn't run. A required flag is also reported as missing, while for an optional
+    /// flag the help is shown with no further error.
     CountAsMissing,
     ShowHelp,
-    /// Run the command anyway. It must check for the unreadable file itself, with
-    /// [`super::Arguments::is_unreadable`].
+    /// The command runs anyway. It must call [`super::Arguments::is_unreadable`] to find out
+    /// whether the flag's file was read.
     Continue,
 }
 
@@ -65,8 +65,8 @@ pub enum Rejection {
     /// The value is malformed, as in `-k abc`. A required flag then gets the same error as if it
     /// were omitted; an optional flag gets an "Invalid value" error.
     CountsAsMissing,
-    /// The value is invalid for the given reason, which is printed after `Error: `. A required flag
-    /// then also gets its "is missing" error.
+    /// The value is invalid for the given reason, which is printed after `Error: `. If the flag is
+    /// required, it's also reported as missing.
     ErrorAndMissing(String),
     /// The flag's file can't be read. Holds the error to report and what to do next.
     UnreadableFile(UnreadableFile, IfUnreadable),
@@ -74,9 +74,9 @@ pub enum Rejection {
     ShowHelp,
     /// The value is invalid for the given reason, which is printed before the command's help.
     Message(Message),
-    /// The value isn't a known curve ID. An error and the list of curves are shown instead of the
-    /// help. The real client stops parsing here, so errors in the rest of the line go only to
-    /// standard error.
+    /// The value isn't a known curve ID. An error and the list of curves replace the command's
+    /// help. The real client stops parsing at this value, so kmu reports any later errors on
+    /// standard error only.
     UnknownCurve,
 }
 
@@ -115,7 +115,7 @@ pub struct Declaration {
     pub optional: bool,
     /// The error message when a required flag is missing. If empty, only the help is printed.
     pub missing: &'static str,
-    /// True to print `missing` without the `Error: ` prefix.
+    /// True if the message for a missing flag is printed without the `Error: ` prefix.
     pub missing_plainly: bool,
     /// Describes when a conditionally required flag is needed. The command itself enforces the
     /// rule.
@@ -131,8 +131,8 @@ pub struct Declaration {
     /// The values that the help lists as valid for this flag. The parser may accept more, and leave
     /// them for the command or the HSM to reject.
     pub valid: Valid,
-    /// A description of what the flag takes, such as `name of {} bytes`. `Valid::describe` replaces
-    /// each `{}` with a range or value from `valid`.
+    /// A template that describes the valid values, such as `name of {} bytes`. Each `{}` is
+    /// replaced with a range or value from `valid`.
     takes: &'static str,
     /// Describes the default value. Empty if the flag is required or takes no value.
     pub default: &'static str,
@@ -143,7 +143,8 @@ pub struct Declaration {
     /// Given the file passed to this flag, returns the other files that the command will read. For
     /// example, an `approveToken` template names the token and approval files.
     pub files_in: fn(&Path) -> Vec<PathBuf>,
-    /// What completion offers in addition to `choices`.
+    /// The kind of value that the flag takes, such as a file or a key handle. Tab completion uses
+    /// it to suggest values.
     pub hint: ValueHint,
     /// The classes of key that this flag takes. Tab completion and selecting a key by label
     /// (`-k @LABEL`) skip keys of other classes.
@@ -175,7 +176,8 @@ impl Declaration {
         self.valid.describe(self.takes)
     }
 
-    /// The values that have symbolic names in `vendor`'s client.
+    /// Returns this flag's values that have symbolic names, such as 31 for `AES`. The list of
+    /// curves depends on `vendor`.
     pub fn named_values(&self, vendor: Vendor) -> Vec<Choice> {
         match self.hint {
             ValueHint::Curve => value_names::curves(vendor),
@@ -184,7 +186,8 @@ impl Declaration {
         }
     }
 
-    /// Parses `@LABEL`, if this flag takes the handle of a key.
+    /// Parses `word` as `@LABEL` or `CLASS@LABEL`. Returns `None` if it's neither, or if this flag
+    /// doesn't take a key handle.
     pub fn key_name<'w>(&self, word: &'w str) -> Option<KeyName<'w>> {
         KeyName::parse(word).filter(|_| self.hint == ValueHint::Handle)
     }
@@ -328,7 +331,8 @@ impl<T: FlagValue> Flag<T> {
         self.valid(Valid::Numbers(ranges))
     }
 
-    /// Sets the template that [`Valid::describe`] fills in to describe the valid values.
+    /// Sets the description of the valid values, such as `name of {} bytes`. [`Valid::describe`]
+    /// fills in each `{}`.
     pub const fn takes(mut self, values: &'static str) -> Self {
         self.declaration.takes = values;
         self

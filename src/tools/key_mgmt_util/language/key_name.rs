@@ -15,8 +15,8 @@ pub const ALL_CLASSES: [Class; 3] = [Class::Public, Class::Private, Class::Secre
 /// The maximum number of keys listed in an error message.
 const MAX_CANDIDATES: usize = 10;
 
-/// Looks up the user's keys by label. Fails with the status that a request would get if, for
-/// example, no crypto user is logged in.
+/// A function that finds the user's keys with a given label. It fails with the same status as an
+/// HSM request would, for example when no crypto user is logged in.
 pub type KeyLookup<'a> = &'a dyn Fn(&str) -> Result<Vec<(Handle, Class)>, Status>;
 
 /// A reference to a key by label, written as `@LABEL` or `CLASS@LABEL`.

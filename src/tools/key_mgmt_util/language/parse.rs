@@ -131,7 +131,7 @@ impl Parser<'_> {
         rest.as_slice()
     }
 
-    /// Whether a flag that can't be repeated already has a value.
+    /// Returns true if `flag` was already given a value and may not be repeated.
     fn is_repetition(&self, flag: &dyn AnyFlag) -> bool {
         let declaration = flag.declaration();
         !declaration.repeats && self.arguments.value(declaration.name).is_some()
@@ -143,7 +143,8 @@ impl Parser<'_> {
         self.usage.reasons.push(reason);
     }
 
-    /// Records an unknown word. Consecutive ones are reported once, unless they look like flags.
+    /// Records an error for an unknown word. In a run of unknown words, such as an unquoted label
+    /// with spaces, only the first word and those that start with a dash are reported.
     fn reject_unknown(&mut self, word: &str, reason: impl FnOnce() -> String) {
         self.has_error = true;
         if !self.follows_unknown || word.starts_with(is_dash) {
@@ -158,8 +159,9 @@ impl Parser<'_> {
         let error = |text: String| Message::Error(text);
         let (read, name_error) = match self.resolve(declaration, word) {
             Some(Ok(handle)) => (flag.read(&handle.to_string()), None),
-            // Standard output shows what the real tool prints for a value that isn't a handle,
-            // usually that the flag "is missing". The actual reason goes to standard error.
+            // The label didn't select a key. Parse `@LABEL` as if it were a handle, so that
+            // standard output matches the real tool's (usually a missing flag error). The actual
+            // reason goes to standard error.
             Some(Err(reason)) => (flag.read(word), Some(reason)),
             None => (flag.read(word), None),
         };
@@ -207,15 +209,15 @@ impl Parser<'_> {
         }
     }
 
-    /// Resolves `@LABEL` to a handle. Returns `None` if `word` isn't such a reference, or if there
-    /// is no key lookup.
+    /// Resolves `@LABEL` to a handle. Returns `None` if `word` isn't such a reference, or if that
+    /// syntax is disabled (`self.keys` is `None`).
     fn resolve(&mut self, flag: &Declaration, word: &str) -> Option<Result<Handle, String>> {
         let (keys, name) = self.keys.zip(flag.key_name(word))?;
         let explained = |reason| format!("{} {}: {reason}", flag.name, quoted(word));
         Some(match keys(name.label) {
             Ok(labeled) => name.select(flag.classes, &labeled).map_err(explained),
-            // The lookup failed. Run the command with a dummy handle: its request fails for the
-            // same reason, so the output is the same as for a numeric handle.
+            // The keys can't be searched, e.g. because nobody is logged in. Run the command with a
+            // dummy handle, so that it fails the same way as with a numeric handle.
             Err(status) => {
                 self.arguments.hints.extend(status.detail.map(explained));
                 Ok(NO_KEY)
@@ -270,8 +272,8 @@ impl Parser<'_> {
         if help_requested || has_error || !usage.messages.is_empty() {
             usage.help_requested = help_requested && !has_error && usage.messages.is_empty();
             usage.reasons.append(&mut arguments.hints);
-            // A command normally reports its `IfUnreadable::Continue` files when it runs. This one
-            // won't run, so explain here why they couldn't be read.
+            // A file marked `IfUnreadable::Continue` normally has its read error reported when the
+            // command runs. The command won't run now, so report those errors here.
             usage.reasons.extend(arguments.unreadable.iter().map(|(_, file)| file.detail()));
             return Err(usage);
         }

@@ -6,7 +6,7 @@ use super::*;
 use crate::tools::key_mgmt_util::language::{AnyFlag, Valid, ValueHint};
 
 #[test]
-fn declared_flags_match_the_syntax_and_have_help_text() {
+fn declared_flags_match_the_syntax_line_in_the_help_and_have_descriptions() {
     for command in COMMANDS {
         let name = |flag: &&dyn AnyFlag| flag.declaration().name;
         let flags: Vec<_> = command.flags.iter().map(name).collect();
@@ -26,7 +26,7 @@ fn declared_flags_match_the_syntax_and_have_help_text() {
             assert!(flags.contains(word), "{} {word}", command.name());
         }
         for flag in command.flags {
-            // The real client's help omits `-m_value` for these two commands.
+            // The real client's help doesn't describe `-m_value` for `genPBEKey` and `imSymKey`.
             let left_out =
                 ["genPBEKey", "imSymKey"].contains(&command.name()) && name(flag) == "-m_value";
             let explained = !flag.declaration().explanation().is_empty();
@@ -75,7 +75,7 @@ fn every_value_flag_documents_its_values_and_default() {
 }
 
 #[test]
-fn flag_parsers_accept_documented_range_limits_and_reject_numbers_beyond() {
+fn numeric_flags_accept_range_limits_and_reject_out_of_range_values() {
     let mut ranges = 0;
     for (command, flag) in every_flag() {
         let Valid::Numbers(valid) = flag.declaration().valid else { continue };
@@ -120,7 +120,7 @@ fn every_choice_parses_as_a_valid_value() {
     assert!(flags >= 16, "{flags}");
 }
 
-/// A value that isn't a number, a choice or an existing file.
+/// A flag value that isn't a number, a listed choice such as `CU`, or the path of an existing file.
 const INVALID_VALUE: &str = "zz,/";
 
 #[test]

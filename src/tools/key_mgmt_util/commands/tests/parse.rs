@@ -37,7 +37,7 @@ fn required_flag_with_invalid_value_is_reported_as_missing() {
 }
 
 #[test]
-fn missing_flag_error_gives_advice_if_declared_and_otherwise_names_the_flag() {
+fn missing_flag_error_shows_the_flags_advice_or_else_its_name() {
     let reasons = |line: &str| parsed(line).err().unwrap().reasons;
     assert!(reasons("exSymKey -k 7 -out x")[0].contains("genSymKey"));
     assert_eq!(reasons("deleteKey"), ["-k is missing"]);
@@ -66,14 +66,14 @@ fn file_argument_is_read_during_parsing() {
 }
 
 #[test]
-fn unreadable_optional_file_is_reported_and_shows_help() {
+fn unreadable_file_for_optional_flag_is_a_usage_error() {
     let usage = parsed("wrapKey -k 6 -w 7 -out w -aad /no/such").err().unwrap();
     assert_eq!(usage.unreadable_files.len(), 1);
     assert_eq!(usage.messages, []);
 }
 
 #[test]
-fn parsing_records_fips_mode_and_the_last_value_of_each_flag_on_the_line() {
+fn parsed_arguments_hold_given_flags_last_repeated_value_and_fips_mode() {
     let arguments = parsed("genSymKey -sess -l x -t 31 -s 32").ok().unwrap();
     assert!(arguments.has(&SESSION) && !arguments.has(&NON_EXTRACTABLE));
     assert!(arguments.fips_mode() && !arguments.shows_help());
@@ -87,7 +87,7 @@ fn parsing_records_fips_mode_and_the_last_value_of_each_flag_on_the_line() {
 }
 
 #[test]
-fn repeating_a_flag_with_a_readable_file_clears_the_earlier_read_error() {
+fn unreadable_file_is_forgotten_if_flag_is_repeated_with_readable_file() {
     let arguments = parsed("importPrivateKey -wk /no/such -w 4 -l x -f x").ok().unwrap();
     assert!(arguments.is_unreadable(&HOST_KEY) && !arguments.is_unreadable(&LABEL));
     assert_eq!(arguments.unreadable_files().count(), 1);
@@ -134,7 +134,8 @@ fn usage_errors_explain_their_cause() {
             "-i 99: must be 1 to 16\n-min_srv 99: must be 0 to 32",
         ),
         ("deleteKey x 1", "deleteKey has no flag \"x\"; quote values that contain spaces"),
-        // The parser's error doesn't point out the en dash. `shell::input::typography` does that.
+        // An en dash makes the flag unknown. The hint about the dash comes from
+        // `shell::input::typography`, so it isn't expected here.
         ("deleteKey \u{2013}k 7", "deleteKey has no flag \"\u{2013}k\""),
         (
             "deleteKey -k\t7",
@@ -155,7 +156,7 @@ fn usage_errors_explain_their_cause() {
 }
 
 #[test]
-fn help_requested_is_false_if_the_line_has_errors() {
+fn line_with_errors_does_not_count_as_a_help_request() {
     for (line, asked) in [
         ("deleteKey -h", true),
         ("deleteKey -h x -k 7", true),
@@ -168,7 +169,7 @@ fn help_requested_is_false_if_the_line_has_errors() {
 }
 
 #[test]
-fn dsa_modulus_check_is_skipped_when_help_is_shown() {
+fn invalid_dsa_modulus_is_not_reported_with_help_flag_or_other_errors() {
     let remarks = |line: &str| {
         let is_remark = |message: &Message| matches!(message, Message::Remark(_));
         messages(line).into_iter().filter(is_remark).count()
