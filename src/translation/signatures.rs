@@ -18,8 +18,8 @@ pub fn sign(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, Stri
         );
     }
     let file = flags.written("-out")?;
-    // The generated command writes the file only after `read` has received a signature, so a
-    // failure doesn't create or truncate it.
+    // `read` fails if `cloudhsm-cli` produced no signature, so a failure doesn't create or truncate
+    // the `-out` file.
     Ok(format!(
         "{command} | jq -r '.data.signature?' | {{ read -r line && printf %s \"$line\" | base64 -d > {file}; }}"
     ))
@@ -50,8 +50,8 @@ fn with_key(script: &mut ScriptWriter<'_>, flags: &Flags, verb: &str) -> Result<
     );
     if mechanism == "rsa-pkcs-pss" {
         let bits: usize = hash.trim_start_matches("sha").parse().unwrap_or_default();
-        // The salt is as long as the digest. The 1 in `sha1` isn't a bit count: that digest is 20
-        // bytes long.
+        // The salt is as long as the digest. The number in the hash's name is that length in bits,
+        // except for `sha1`, whose digest is 20 bytes.
         let length = if bits == 1 { 20 } else { bits / 8 };
         command += &format!(" --mgf mgf1-{hash} --salt-length {length}");
     }

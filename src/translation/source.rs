@@ -6,7 +6,7 @@ use std::path::Path;
 
 use super::shell_scripts::split_data;
 
-/// The maximum size of a script in bytes, not counting trailing data.
+/// The maximum size of a script in bytes, not counting any binary data appended to it.
 const MAX_LENGTH: u64 = 16 << 20;
 
 pub struct SourceFile {

@@ -65,8 +65,8 @@ impl<'a> Tree<'a> {
         let mut tree = Self::parse(source, &flat.text);
         for _ in 0..MAX_TRIES {
             let Some((_, rest)) = tree.overlooked_line_end(&flat.text) else { break };
-            // tree-sitter missed the end of a command. Replace the newline with a semicolon, padded
-            // to preserve offsets, and parse again.
+            // tree-sitter read past the newline that ends a command. Replace that newline with a
+            // semicolon, padded to preserve offsets, and parse again.
             flat.text.replace_range(rest.clone(), &format!("{:>1$}", ";", rest.len()));
             tree = Self::parse(source, &flat.text);
         }
@@ -87,8 +87,8 @@ impl<'a> Tree<'a> {
         tree
     }
 
-    /// Builds a tree by parsing `text`, a copy of `source` in which each here-document is replaced
-    /// with a quoted string. Node ranges refer to `text` until `return_to_source` is called.
+    /// Parses `text`, which is `source` with each here-document replaced by a quoted string. The
+    /// nodes' ranges are offsets in `text`, and `return_to_source` converts them later.
     fn parse(source: &'a str, text: &str) -> Self {
         let mut tree = Self {
             source,
@@ -113,8 +113,8 @@ impl<'a> Tree<'a> {
     /// replaced, to offsets in the original script.
     fn return_to_source(&mut self, flat: Flattened) {
         let source = self.source;
-        // Round an offset in the script up to a character boundary. An unterminated here-document
-        // can leave one in the middle of a character.
+        // With an unterminated here-document, an offset can land inside a multibyte character, so
+        // round it up to the next character boundary.
         let next_char_boundary = |at: usize| {
             (at..source.len()).find(|at| source.is_char_boundary(*at)).unwrap_or(source.len())
         };
@@ -172,8 +172,8 @@ impl<'a> Tree<'a> {
         (1..self.nodes.len()).filter(is_in_line).find_map(|at| {
             let end = self.nodes[at].range.end;
             let between = text.get(end..self.start(self.following_siblings(at).next()?))?;
-            // A command can continue after `|`, `&&` or a backslash. Look for an unescaped newline
-            // that comes before any operator.
+            // A newline between two nodes is valid after `|`, `&&` or a backslash. Any other
+            // newline should have ended the command.
             let before = between.split(['|', '&']).next().unwrap_or_default();
             let mut ends = before.match_indices('\n').map(|(position, _)| position);
             let position = ends.find(|position| !before[..*position].ends_with('\\'))?;
@@ -265,7 +265,8 @@ impl<'a> Tree<'a> {
         !first_line.starts_with("#!") || first_line.contains("bash")
     }
 
-    /// Returns the indentation of the line that `gap_before` picks for byte offset `position`.
+    /// Returns the indentation of the line at byte offset `position`. If a comment can't go above
+    /// that line, uses the nearest earlier line where one can.
     pub fn indent(&self, position: usize) -> &'a str {
         let line = &self.source[self.gap_before(position)..];
         &line[..line.len() - line.trim_start_matches([' ', '\t']).len()]

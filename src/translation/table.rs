@@ -37,8 +37,8 @@ const APPROVAL: &str = "Approvals work differently. Generate a token with quorum
     that needs it.";
 const CLONE: &str = "cloudhsm-cli doesn't support masked objects. Use key replicate to copy keys \
     between clusters.";
-/// The message for a line that starts with `$`, which can't be translated. Callers put words such
-/// as "This line" in front of it to complete the sentence.
+/// The TODO for a line that starts with `$`, which can't be translated. It needs a subject in
+/// front, such as "This line".
 pub const DOLLAR_LINE_TODO: &str = "starts with $, so it is meant for kmu's prompt or for the \
     shell. Replace it with a shell command, or with cloudhsm-cli key list for $ keys.";
 const INFORMATION: &str = "This command is informational and has no equivalent.";
@@ -96,7 +96,8 @@ pub fn asks_to_confirm(name: &str) -> bool {
 
 /// Translates a file of commands for an SDK 3 tool.
 pub fn translate_lines(script: &mut ScriptWriter<'_>, lines: &[String]) {
-    // `exit` ends only `key_mgmt_util`. `cloudhsm_mgmt_util` continues after it.
+    // `exit` quits `key_mgmt_util` but not `cloudhsm_mgmt_util`, so work out which one the file is
+    // for. Only `key_mgmt_util`'s `loginHSM` takes flags.
     let is_for_keys = lines.iter().any(|line| line.starts_with("loginHSM -"));
     let next_lines = lines.iter().skip(1).map(Some).chain([None]);
     for (number, (line, next)) in (1..).zip(lines.iter().zip(next_lines)) {
@@ -131,7 +132,8 @@ fn add_lines_after_exit(script: &mut ScriptWriter<'_>, lines: &[String], number:
     }
 }
 
-/// The comment that replaces a command whose confirmation was declined.
+/// Returns the shell comment that replaces a command whose confirmation prompt was answered with
+/// `n`.
 pub fn cancelled(name: &str) -> String {
     format!("# {name}: Skipped, because the confirmation was answered with n.")
 }
@@ -163,8 +165,8 @@ pub fn new_command(script: &mut ScriptWriter<'_>, line: &str) -> String {
 /// Splits a line of tool input into words. `in_shell` is true if the shell expands the line first,
 /// as in a here-document.
 ///
-/// An error is the end of a sentence, such as "can't be parsed: …", for the caller to append to the
-/// line's location.
+/// Error messages have no subject, as in "can't be parsed: …". The caller puts the line's location
+/// in front.
 pub fn read_line(line: &str, in_shell: bool) -> Result<Vec<ShellWord>, String> {
     if line.starts_with("shell ") {
         return Err(String::from("runs another program. Translate it by hand."));
@@ -189,7 +191,8 @@ pub fn translate_words(
         }
         Ok(command) => Ok(with_attached_values(&command)),
         Err(reason) if is_known(&name) => Err(format!("{name}: {reason}")),
-        // Leave an unknown name out of the error: it may be a password typed in the wrong place.
+        // Don't prefix the error with an unknown command name, which may be a password typed in the
+        // wrong place.
         Err(reason) => Err(reason),
     }
 }
@@ -221,7 +224,7 @@ fn translate(
     name: &str,
     words: &[ShellWord],
 ) -> Result<String, String> {
-    // Replies to prompts, requests for help and exit commands need no translation.
+    // There is nothing to translate for an exit command, a help request or a reply to a prompt.
     if matches!(name, "exit" | "quit" | "help" | "-h" | "y" | "n" | "0" | "1") {
         if script.is_handwritten && words.len() > usize::from(name == "help") {
             return Err(script.with_location("looks like a sentence. Check it."));
@@ -234,8 +237,8 @@ fn translate(
     if name == "$" {
         return Err(script.with_location(DOLLAR_LINE_TODO));
     }
-    // The two tools share some command names, but only `key_mgmt_util`'s arguments start with a
-    // flag.
+    // `key_mgmt_util` and `cloudhsm_mgmt_util` share some command names. Tell them apart by the
+    // arguments, which start with a flag only in `key_mgmt_util`.
     let has_flags = words.first().is_some_and(|word| word.written.starts_with('-'));
     if !has_flags && let Some(command) = mgmt_util::translate(script, name, words) {
         return command;

@@ -36,8 +36,8 @@ impl ShellWord {
     }
 
     /// Splits an expansion such as `"${PIN:-secret}"` into the text before its literal default, the
-    /// default, and the text after it. The operator may be `-`, `=` or `+`, with or without a colon,
-    /// and the default may be that of a nested expansion.
+    /// default, and the text after it. The operator may be `-`, `=` or `+`, with or without a
+    /// colon. Nested expansions such as `${A:-${B:-secret}}` work too.
     pub fn literal_default(&self) -> Option<[&str; 3]> {
         let form = r#"^((?:"?\$\{\w+:?[-=+])+)("?(?:\\.|[^\\$`"}])(?:\\.|[^\\])*?)(\}["}]*)$"#;
         let (_, parts) = Regex::new(form).ok()?.captures(&self.written)?.extract();

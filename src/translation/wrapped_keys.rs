@@ -103,8 +103,8 @@ fn mechanism(flags: &Flags) -> Result<(&'static str, String), String> {
     Ok((name, options))
 }
 
-/// A shell expression for a file's content as one hexadecimal word. `xxd` starts a new line every
-/// 30 bytes.
+/// Returns a shell expression that expands to a file's contents in hexadecimal. `tr` removes the
+/// line breaks that `xxd` adds every 30 bytes.
 fn hexadecimal_of(file: &str) -> String {
     format!("$(xxd -p {file} | tr -d '\\n')")
 }

@@ -10,7 +10,8 @@ use kmu_hsm::settings::Settings;
 
 const PAGE: &str = include_str!("../../docs/reference/cluster-file.md");
 
-/// Each table's heading, and the TOML that must come before its keys to make a valid file.
+/// The heading of each table of settings on the page. With it is a TOML prefix, to which one of
+/// those settings can be appended to make a valid cluster file.
 const TABLES: [(&str, &str); 3] = [
     ("## Top-level settings", ""),
     ("## `[[node]]`", "[[node]]\nid = 0\n"),
@@ -62,8 +63,8 @@ fn rows(heading: &str) -> Vec<(&'static str, &'static str)> {
     section(heading).lines().filter_map(row).collect()
 }
 
-/// Returns the TOML keys that the parser accepts in the table that `before` opens. They are read
-/// from the error message for an unknown key.
+/// Returns the keys that the parser accepts after the TOML prefix `before`, such as a `[[node]]`
+/// header. They are read from the error message for an unknown key.
 fn accepted_keys(before: &str) -> Vec<String> {
     let message = read(&format!("{before}no_such_key = 1\n")).err().unwrap();
     let (_, expected) = message.split_once("expected ").unwrap_or_else(|| panic!("{message}"));

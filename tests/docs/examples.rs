@@ -1,4 +1,5 @@
-//! Runs the examples in `help COMMAND`, and checks the ranges that it lists.
+//! Runs the examples in `help COMMAND`, and checks the documented limits on values such as key
+//! sizes.
 
 use crate::support::repl::Repl;
 use crate::support::{LOGIN, Scratch, openssl};
@@ -32,8 +33,8 @@ fn every_help_example_runs_as_written() {
         let shown = finished.stdout() + &finished.stderr();
         assert_eq!(finished.status(), 0, "{name}: {shown}");
         assert!(!shown.contains("Syntax:"), "{name}: {shown}");
-        // Expect a `Command:` prompt for each input line, except a reply to the command's own
-        // prompt, plus one at the end.
+        // A `Command:` prompt appears before each command and once more at the end of input. A line
+        // that replies to a command's own prompt doesn't get one.
         let prompts = example.lines.len() + 1 - from_end.unwrap_or_default();
         assert_eq!(shown.matches("\nCommand:  ").count(), prompts, "{name}: {shown}");
     }
@@ -74,8 +75,8 @@ fn approve_token_example_works_with_the_documented_template() {
     assert!(shown.contains("Cfm3ApproveToken returned: 0x00"), "{shown}");
 }
 
-/// Command templates, each with values inside the range that the help states and values just
-/// outside it.
+/// Test cases for the ranges in the help: a command with a `{}` placeholder, values that it must
+/// accept, and values that it must reject.
 const RANGES: [(&str, &[&str], &[&str]); 6] = [
     ("genRSAKeyPair -m {} -e 65537 -l x", &["2048", "2304", "4096"], &["1792", "2049", "4352"]),
     ("genRSAKeyPair -m 2048 -e {} -l x", &["65537", "2147483647"], &["65535", "65538"]),

@@ -46,7 +46,7 @@ fn man_page_lists_every_option_and_command() {
     }
 }
 
-/// Packages ship `packaging/kmu.1`, a committed copy of the page.
+/// Checks that `packaging/kmu.1`, the man page that packages ship, matches the output of `kmu man`.
 #[test]
 fn packaged_man_page_is_up_to_date() {
     let file = concat!(env!("CARGO_MANIFEST_DIR"), "/packaging/kmu.1");

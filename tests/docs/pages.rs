@@ -57,7 +57,7 @@ pages! {
 const AWS: &str = "docs/guides/aws.md";
 
 #[test]
-fn every_page_with_commands_has_a_test() {
+fn every_doc_page_with_shell_examples_is_run_by_a_test() {
     for page in documents().iter().filter(|page| read(page).contains("\n```sh\n")) {
         assert!(page == AWS || PAGES.contains(&page.as_str()), "{page} has no test");
     }

@@ -38,7 +38,8 @@ fn compatibility_table_lists_every_alias_and_no_unknown_flag() {
         for alias in commands.iter().flat_map(|command| &command.names[1..]) {
             assert!(row[1].contains(alias), "{alias} is missing in {row:?}");
         }
-        // Flags appear in backticks. The last cell lists those that kmu doesn't support.
+        // Cells 1 and 2 of the row mention supported flags, in backticks. Cell 3 lists the
+        // unsupported ones, and is checked separately below.
         let words = row[1..3].iter().flat_map(|cell| cell.split('`').skip(1).step_by(2));
         for word in words.flat_map(|words| words.split(' ')).filter(|word| word.starts_with('-')) {
             let known = commands.iter().flat_map(|command| command.flags);

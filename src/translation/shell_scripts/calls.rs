@@ -42,7 +42,8 @@ const CRLF_TODO: &str = "This line has a Windows line ending, which the shell tr
     the last argument. Remove the carriage returns with sed -i 's/\\r$//' and translate the script \
     again.";
 
-/// Translates the tool calls and the commands that parse their output.
+/// Translates a script's calls to the SDK 3 tools into `cloudhsm-cli` commands. Also translates the
+/// commands that parse their output, such as `grep`.
 pub fn translate<'a>(
     script: &mut ScriptWriter<'_>,
     tree: &'a Tree<'a>,
@@ -74,7 +75,8 @@ struct CallTranslator<'a, 's, 'u> {
     edits: Edits<'a>,
     /// The `configure-*` tools for the libraries that the script uses.
     libraries: Vec<&'static str>,
-    /// The variables and functions that expand to the start of a tool call, by name.
+    /// The shell variables and functions that stand for the first words of an SDK 3 command, keyed
+    /// by name. For example, `KMU=key_mgmt_util` adds `KMU`.
     aliases: HashMap<String, InvocationKind>,
     is_done: Vec<bool>,
     /// Whether the translated script already has `ERREXIT_TODO`, which is added at most once.
@@ -142,8 +144,8 @@ impl CallTranslator<'_, '_, '_> {
         let start = invocations::read(self.script, &words, &self.aliases);
         let comments = self.script.take_comments();
         let Ok(Some(start)) = start else { return };
-        // Allow one extra word after `cloudhsm_mgmt_util` for its configuration file. It is
-        // dropped, because `cloudhsm-cli` has no such argument.
+        // `cloudhsm_mgmt_util` may be followed by the path of its configuration file. The
+        // translation drops that path, because `cloudhsm-cli` has no such argument.
         let has_file = start.kind == InvocationKind::Program(LegacyTool::Users);
         if !(start.length..=start.length + usize::from(has_file)).contains(&words.len()) {
             return;
@@ -163,9 +165,8 @@ impl CallTranslator<'_, '_, '_> {
         }
     }
 
-    /// Adds a TODO where a variable that is used to run an SDK 3 tool, such as `$KMU`, is assigned
-    /// a value that wasn't translated. Skips values that name one of the tools, and no-ops such as
-    /// `true`.
+    /// Adds a TODO at each untranslated assignment to a variable in `aliases`, such as `KMU=$1`.
+    /// Skips values that name an SDK 3 tool, and no-ops such as `true`.
     fn mark_variables(&mut self) {
         for at in self.tree.all("variable_assignment") {
             let Some(value) = self.tree.following_siblings(at + 1).next() else { continue };
@@ -263,8 +264,8 @@ impl CallTranslator<'_, '_, '_> {
             Ok(new) => start.login.clone() + &new.replacen("cloudhsm-cli", &start.program, 1),
             Err(reason) => return self.leave_untranslated(at, &reason),
         };
-        // If the new command redirects its output to a file, there is no output for a pipeline or
-        // `$(…)` to read, so the code that parses it isn't translated below.
+        // A translation that writes to a file prints nothing. In that case, a pipeline or `$(…)`
+        // that reads its output gets a TODO instead of being translated.
         let writes = new.contains(" > ");
         let prints = !writes && new != "true";
         let new = command_lines(&new, self.tree.indent(self.tree.start(at)));
@@ -302,8 +303,8 @@ impl CallTranslator<'_, '_, '_> {
         words: &[ShellWord],
     ) {
         let is_translated = self.try_session(at, tool, start, words);
-        // An untranslated session needs a TODO. `mentions::mark` adds one where the tool's name
-        // appears, so add one here only if the tool is run through a variable or function.
+        // A call that couldn't be translated needs a TODO. If it names the tool, `mentions::mark`
+        // adds one later. If it uses a variable or function instead, add one here.
         let is_named =
             words[..start.length].iter().any(|word| invocations::names_tool(&word.written));
         if !is_translated && !is_named {
@@ -311,8 +312,8 @@ impl CallTranslator<'_, '_, '_> {
         }
     }
 
-    /// Tries to replace an SDK 3 tool and the commands on its standard input with `cloudhsm-cli`
-    /// commands. Returns true if it did, or if it added a TODO that explains why it couldn't.
+    /// Tries to translate a call such as `key_mgmt_util <<END`, which reads its commands from
+    /// standard input. Returns true if it was translated, or if a TODO now explains why it wasn't.
     fn try_session(
         &mut self,
         at: usize,
@@ -321,9 +322,9 @@ impl CallTranslator<'_, '_, '_> {
         words: &[ShellWord],
     ) -> bool {
         let tree = self.tree;
-        // Give up if the tool has arguments, other than the configuration file of
-        // `cloudhsm_mgmt_util`, which `cloudhsm-cli` doesn't need. Also give up if a wrapper such
-        // as `env -i` is in the way of the login variables.
+        // Leave the call untranslated if it has arguments, other than the configuration file of
+        // `cloudhsm_mgmt_util`, which `cloudhsm-cli` doesn't need. Do the same if a wrapper such as
+        // `env -i` would keep the credential variables from reaching `cloudhsm-cli`.
         if words.len() - start.length > usize::from(tool == LegacyTool::Users)
             || !start.takes_variables
         {
@@ -333,7 +334,8 @@ impl CallTranslator<'_, '_, '_> {
         let (text, in_shell) = input.text();
         let is_variable = |part: &usize| tree.kind(*part) == "variable_assignment";
         let variables: Vec<_> = tree.parts(at).filter(is_variable).collect();
-        // The shell expands the input before it applies the command's variable assignments.
+        // In `k=7 key_mgmt_util <<END`, a `$k` in the here-document expands to the old value of
+        // `k`. The translation assigns `k` first, which would change the meaning.
         if in_shell && variables.iter().any(|it| text.contains(tree.name(*it))) {
             return false;
         }
@@ -349,7 +351,8 @@ impl CallTranslator<'_, '_, '_> {
             }
         };
         let consumers = self.flow.consumers(at);
-        // The SDK 3 tools exit with 0 after a session, even if a command failed.
+        // The SDK 3 tools exit with 0 even if a command on their standard input failed. If the exit
+        // status is used, append `|| true` to keep that behavior.
         match (consumers.status, input.is_alone) {
             (StatusConsumer::Nothing, _) => {}
             (_, true) => new += " || true",
@@ -388,14 +391,17 @@ impl CallTranslator<'_, '_, '_> {
         self.edits.add_todo(self.tree.start(at), reason);
     }
 
-    /// Moves the comments queued in `script` to just above the command at node `at`.
+    /// Inserts the pending comments from `self.script` above the command at node `at`.
     fn explain(&mut self, at: usize) {
         self.edits.explain(self.tree.start(at), self.script.take_comments());
     }
 
     /// Replaces the command at node `at` with `new`, keeping its variable assignments and
-    /// redirections. If the tool read its commands from standard input, pass that as `input`. The
-    /// input and the assignments are then removed, because `new` already includes them.
+    /// redirections.
+    ///
+    /// `input` is the here-document or other source that feeds commands to the SDK 3 tool, if any.
+    /// In that case, `new` already includes those commands and the assignments, so the originals
+    /// are removed.
     fn replace_command(&mut self, at: usize, new: &str, input: Option<&SessionInput>) {
         let tree = self.tree;
         let (mut before, mut after) = (String::new(), String::new());

@@ -18,18 +18,18 @@ pub enum Consumer {
     Other,
 }
 
-/// The part of a script, or of its environment, that acts on a command's exit status.
+/// How a command's exit status is used.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum StatusConsumer {
     Nothing,
-    /// The status becomes the script's exit status, so the process that ran the script receives it.
+    /// It becomes the exit status of the whole script.
     Caller,
-    /// The shell checks the status because of `set -e`, and exits if the command failed.
+    /// A failure stops the script, because of `set -e`.
     Shell,
     Command,
 }
 
-/// What consumes a command's output and exit status.
+/// How a script uses a command's output and exit status.
 #[derive(Clone, Debug)]
 pub struct Consumers {
     pub output: Consumer,
@@ -39,8 +39,7 @@ pub struct Consumers {
 /// The results of analyzing a whole script.
 pub struct DataFlow<'a> {
     tree: &'a Tree<'a>,
-    /// A cache of how the callers of each shell function use its output and exit status, keyed by
-    /// function name.
+    /// Cached results of `function`, keyed by the shell function's name.
     functions: RefCell<HashMap<&'a str, Consumers>>,
     /// The current recursion depth through function calls.
     depth: Cell<usize>,
@@ -49,8 +48,8 @@ pub struct DataFlow<'a> {
     /// Whether a failing command exits the script, as with `set -e`.
     has_errexit: bool,
     has_pipefail: bool,
-    /// Where the script's standard output goes. `Nobody` unless it is redirected with
-    /// `exec > FILE`.
+    /// The consumer of the script's own standard output. This is `Nobody` (the output is just
+    /// displayed) unless `exec > FILE` redirects it.
     script_output: Consumer,
     /// Whether the script collects the status of background commands with `wait`.
     waits: bool,
@@ -71,7 +70,7 @@ const SILENT: [&str; 9] = [":", "cd", "exit", "false", "return", "set", "shift",
 const DECLARATIONS: [&str; 4] =
     ["declaration_command", "unset_command", "variable_assignment", "variable_assignments"];
 
-/// Commands that run their arguments.
+/// Commands that run another command or a script, as in `sudo make_key`.
 const RUNNERS: [&str; 12] =
     [".", "bash", "command", "env", "eval", "exec", "sh", "source", "ssh", "su", "sudo", "xargs"];
 
@@ -98,8 +97,8 @@ impl<'a> DataFlow<'a> {
             has_pipefail: options.contains(&"pipefail"),
             script_output: Consumer::Nobody,
             waits: tree.commands("wait").any(|it| tree.words(it).count() > 1),
-            // If the script has an `EXIT` trap, assume that any `$?` reads the script's exit
-            // status. The `$?` needn't be in the trap itself, which may call a function.
+            // An `EXIT` trap can read the script's exit status from `$?`. Search the whole script
+            // for `$?`, because the trap may call a function that reads it.
             caller: match ends_with_trap && tree.source.contains("$?") {
                 true => StatusConsumer::Command,
                 false => StatusConsumer::Caller,
@@ -137,8 +136,8 @@ impl<'a> DataFlow<'a> {
         nodes.take_while(|at| *at != 0).map(|at| (at, self.tree.parent(at)))
     }
 
-    /// Returns what reads a command's output. Walks up the syntax tree until a redirection, pipe,
-    /// substitution or function definition settles where the output goes.
+    /// Finds the consumer of a command's output. Walks up the syntax tree to the redirection, pipe,
+    /// substitution or function definition that determines where the output goes.
     fn output_consumer(&self, command: usize) -> Consumer {
         let tree = self.tree;
         // In `> a cmd > b`, `> a` belongs to the command node and `> b` to the enclosing statement.
@@ -153,8 +152,8 @@ impl<'a> DataFlow<'a> {
         // In a list such as `a && b > file`, only `b` is redirected, so track whether our command
         // is the last one in its list.
         let mut is_last = true;
-        // This becomes false once other output may be mixed in, as in
-        // `{ cmd; echo done; } | grep x`.
+        // Track whether the output comes from our command alone. It doesn't in
+        // `{ cmd; echo done; } | grep x`, for example.
         let mut is_alone = true;
         for (at, parent) in self.ancestry(command) {
             let has_next = tree.following_siblings(at).next().is_some();
@@ -180,8 +179,8 @@ impl<'a> DataFlow<'a> {
         self.script_output.clone()
     }
 
-    /// Returns what acts on a command's exit status. Walks up the syntax tree for as long as the
-    /// status is also that of the enclosing statement.
+    /// Finds how a command's exit status is used. Follows the status up the syntax tree, such as
+    /// from the last command in a block to the block itself.
     fn status_consumer(&self, command: usize) -> StatusConsumer {
         use StatusConsumer::{Command, Nothing, Shell};
         let tree = self.tree;
@@ -213,8 +212,8 @@ impl<'a> DataFlow<'a> {
                     let unread = if self.has_errexit { Shell } else { Nothing };
                     let branches = ["elif_clause", "else_clause", "case_item"];
                     let is_last = next.is_none_or(|next| branches.contains(&tree.kind(next)));
-                    // The status carries on to the parent if this statement ends its block or
-                    // branch, or if a bare `exit` or `return` follows it.
+                    // A block or branch takes its exit status from its last statement. A bare
+                    // `exit` or `return` also passes on the status of the statement before it.
                     (if is_read { Command } else { unread }, is_last || is_next(["exit", "return"]))
                 }
             };
@@ -249,7 +248,8 @@ impl<'a> DataFlow<'a> {
             return known.clone();
         }
         let tree = self.tree;
-        // A function may be passed to another one that runs it, as in `retry make_key`.
+        // Detect indirect calls, where the function's name is an argument to another command, as in
+        // `retry make_key`.
         let is_run = |word: usize| {
             let command = tree.name(tree.parent(word));
             tree.kind(tree.parent(word)) == "command"
@@ -298,8 +298,9 @@ impl<'a> DataFlow<'a> {
         Some(nodes[value].parent).filter(is_plain)
     }
 
-    /// Classifies where a statement redirects its output: `Nobody` for a target such as `/dev/null`
-    /// or a log file, and `Other` for one that may be read. Returns `None` if it isn't redirected.
+    /// Returns the consumer of a statement's redirected output, or `None` if it isn't redirected.
+    /// The consumer is `Nobody` for a target such as `/dev/null` or a log file, and `Other` if the
+    /// output may be read later.
     fn redirected(&self, statement: usize) -> Option<Consumer> {
         let tree = self.tree;
         let mut consumer = None;
@@ -344,13 +345,13 @@ fn is_read(tree: &Tree<'_>, file: &str, writes: usize) -> bool {
     let mentions = |text: &str| tree.source.matches(text).count();
     let name = file.trim_matches(['"', '$', '{', '}']);
     if !file.contains(['$', '`']) {
-        // The path is a literal. Count the mentions of its base name, because the directory may be
-        // written differently elsewhere.
+        // For a path without expansions, search the script for just the file name, because the
+        // directory may be written differently elsewhere.
         return mentions(name.rsplit('/').next().unwrap_or(name)) > writes;
     }
     if !name.chars().all(|it| it.is_alphanumeric() || it == '_') {
-        // The path contains an expansion, so its full value is unknown. Count the mentions of its
-        // longest literal word instead, such as `output` in `$dir/output.log`.
+        // The full value of a path such as `$dir/output.log` is unknown. Strip the expansions and
+        // search the script for the longest remaining word, here `output`.
         let Ok(expansion) = Regex::new(EXPANSION) else { return true };
         let fixed = expansion.replace_all(file, "/");
         let is_separator = |it: char| !it.is_alphanumeric() && !"_-".contains(it);
@@ -360,7 +361,7 @@ fn is_read(tree: &Tree<'_>, file: &str, writes: usize) -> bool {
     }
     let variables = tree.named("variable_name", name);
     let expansions = variables.filter(|at| tree.kind(tree.parent(*at)).ends_with("expansion"));
-    // The path is a single variable. It may be read if the variable is expanded more often than it
-    // is written to, or if its value appears somewhere besides the assignment.
+    // For a path such as `$log`, assume that the file is read if `$log` is used for more than the
+    // known writes, or if its value appears outside the assignment.
     expansions.count() > writes || tree.known.get(name).is_some_and(|path| mentions(path) > 1)
 }

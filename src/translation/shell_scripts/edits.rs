@@ -58,7 +58,7 @@ impl<'a> Edits<'a> {
         self.comments.get(&gap).into_iter().flatten().any(|comment| comment.starts_with(TODO))
     }
 
-    /// A range of the source with the replacements applied.
+    /// Returns the source text in the byte range `position`, with the replacements made so far.
     pub fn text(&self, position: Range<usize>) -> String {
         let source = self.tree.source;
         let mut text = String::new();
@@ -75,7 +75,7 @@ impl<'a> Edits<'a> {
         text + &source[at..position.end.max(at)]
     }
 
-    /// The words of a command with the replacements applied.
+    /// Returns a command's name and arguments, with the replacements made so far.
     pub fn words(&self, command: usize) -> Vec<ShellWord> {
         let text = |part: usize| self.text(self.tree.nodes[part].range.clone());
         let words = self.tree.words(command);

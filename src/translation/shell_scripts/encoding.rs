@@ -1,5 +1,7 @@
-//! Lossless decoding of scripts in any encoding. The shell treats invalid UTF-8 and trailing
-//! carriage returns as ordinary characters, so they are mapped to private-use code points and back.
+//! Converts a script in any encoding to a `String` and back without loss.
+//!
+//! Invalid UTF-8 bytes and the `\r` of a CRLF are represented by private-use code points. That
+//! keeps them part of a word, as they are in the shell.
 
 /// The private-use code point for byte 0. Byte `n` maps to `PRIVATE_USE_BASE + n`.
 const PRIVATE_USE_BASE: u32 = 0xf700;
@@ -15,8 +17,8 @@ pub fn decode(bytes: &[u8]) -> String {
     for chunk in bytes.utf8_chunks() {
         for character in chunk.valid().chars() {
             match byte_of(character) {
-                // The script itself contains one of our private-use code points. Map each of its
-                // UTF-8 bytes, so that `encode` doesn't collapse it into a single byte.
+                // `encode` would mistake this character for an escaped byte, so escape each of its
+                // UTF-8 bytes instead.
                 Some(_) => text.extend(character.to_string().as_bytes().iter().filter_map(letter)),
                 None => text.push(character),
             }

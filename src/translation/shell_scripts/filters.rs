@@ -6,8 +6,8 @@
 
 use regex::{Captures, Regex, RegexBuilder};
 
-/// Maps each unique number in `SAMPLES` to the `jq` path of the same value in the output of
-/// `cloudhsm-cli`.
+/// The placeholder numbers in `SAMPLES`, such as 7000001 for a key handle. Each is paired with the
+/// `jq` path of that value in the output of `cloudhsm-cli`.
 const JSON_PATHS: [(&str, &str); 4] = [
     ("7000001", ".data.key?[\"key-reference\"]"),
     ("7000002", ".data.public_key?[\"key-reference\"]"),
@@ -41,7 +41,7 @@ const FOUND: &str = "\tTotal number of keys present: 7000004\n\n\
 const START: &str = "\n\tCfm3Initialize() returned app id : 01000000 \n\n\tsession_handle 1000000 \n\n\
     \tCurrent FIPS mode is: 00000002\n";
 
-/// The facts about a `key_mgmt_util` call that are needed to build a sample of its output.
+/// Describes a `key_mgmt_util` call in enough detail to simulate its output.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ToolOutput {
     pub command: &'static str,
@@ -50,10 +50,10 @@ pub struct ToolOutput {
 }
 
 /// Translates a pipeline that filters `key_mgmt_util` output into one that filters JSON.
-/// `is_status_used` refers to the pipeline's exit status.
+/// `is_status_used` is true if the script depends on the pipeline's exit status.
 ///
-/// Returns `None` if a filter is unsupported, or if the translation can't reproduce what the
-/// filters do with the text in `SAMPLES`.
+/// Returns `None` if a filter is unsupported, or if no translation gives the same result for the
+/// sample output.
 pub fn translate(
     output: &ToolOutput,
     filters: &[Vec<String>],
@@ -87,8 +87,9 @@ pub fn translate(
     }
     if text.is_empty() && failures.iter().all(|(text, found)| text.is_empty() && *found != is_found)
     {
-        // Test the JSON rather than the exit status, because `cloudhsm-cli` succeeds even if no key
-        // matches. If it prints nothing, treat the command as failed.
+        // The filters act as a success check, like `grep -q`. Have `jq` check the JSON, because
+        // `cloudhsm-cli` exits with 0 even if no key matches. Missing JSON counts as a failed
+        // command.
         let test = match (command, is_found) {
             ("findSingleKey", true) => "(.[0].data.total_key_count? // 0) > 0",
             ("findSingleKey", false) => "(.[0].data.total_key_count? // 0) == 0",
@@ -99,8 +100,9 @@ pub fn translate(
     }
     let (number, position) = JSON_PATHS.iter().find(|(number, _)| text.contains(number))?;
     let (before, after) = text.split_once(number)?;
-    // The text around the number becomes a quoted `printf` format. Give up if it has characters that
-    // are special there, or digits, which would be values from the sample output.
+    // `before` and `after` go into a single-quoted `printf` format, so they can't contain `%`, `'`
+    // or a backslash. They can't contain digits either, which would be values copied from
+    // `SAMPLES`.
     let is_unsafe = |it: char| it.is_ascii_digit() || "%'\\".contains(it);
     if [before, after].concat().contains(is_unsafe)
         || failures.iter().any(|(text, _)| !text.trim().is_empty())
@@ -203,7 +205,7 @@ fn awk(separator: &str, program: &str, text: &str) -> Option<Vec<String>> {
     Some(text.lines().filter(|line| pattern.is_match(line)).map(field).collect())
 }
 
-/// Simulates `cut -d X -f N`, which prints lines without the delimiter unchanged.
+/// Simulates `cut -d X -f N`. A line that doesn't contain `X` is printed unchanged.
 fn cut(options: &str, text: &str) -> Option<Vec<String>> {
     let parts = Regex::new("^-d(.)-f([1-9])$").ok()?.captures(options)?;
     let (separator, number) = (&parts[1], parts[2].parse::<usize>().ok()?);

@@ -11,10 +11,11 @@ use crate::translation::values::unescaped;
 pub struct SessionInput {
     /// The commands, escaped as in a here-document: the shell expands each unescaped `$`.
     text: String,
-    /// The node index of the redirection, such as `<<END`, or `None` if the commands are piped in.
+    /// The syntax tree index of the redirection, such as `<<END`, or `None` if the commands are
+    /// piped in.
     pub redirection: Option<usize>,
-    /// The byte ranges to delete when the call is translated, such as the body of a here-document
-    /// or the `echo … |` in front of the tool.
+    /// The byte ranges to delete from the script once these commands are translated, such as the
+    /// body of a here-document or the `echo … |` in front of `key_mgmt_util`.
     pub positions: Vec<Range<usize>>,
     /// Whether the tool call is a statement of its own, with no redirection except for its standard
     /// input.
@@ -153,7 +154,8 @@ fn echo(tree: &Tree<'_>, texts: &[String]) -> Option<String> {
     let texts = &texts[texts.iter().take_while(is_option).count()..];
     let end = if options.contains('n') { "" } else { "\n" };
     let text = texts.join(" ") + end;
-    // Shells differ in how `echo` treats backslashes.
+    // Shells differ in how `echo` treats backslashes and `-e`, so support those only in bash
+    // scripts.
     let is_bash = tree.is_bash();
     match text.contains("\\\\") || options.contains('e') {
         true if !is_bash => None,

@@ -30,15 +30,15 @@ pub fn names_tool(text: &str) -> bool {
 const WRAPPERS: [&str; 9] =
     ["command", "env", "exec", "nice", "nohup", "stdbuf", "sudo", "time", "timeout"];
 
-/// Words that stop a call from being prefixed with `VAR=value`. Options such as `env -i` clear the
-/// environment, and `exec` and `time` can't follow an assignment in every shell.
+/// Wrappers and options that don't work after a `VAR=value` prefix. Options such as `env -i` clear
+/// the environment, and not every shell allows `exec` or `time` after an assignment.
 const BARRIERS: [&str; 7] = ["-", "-i", "--ignore-environment", "--login", "-l", "exec", "time"];
 
-/// The forms that the start of a tool call can take. A script may write those words out, or keep
-/// them in a variable or a function.
+/// How a call to an SDK 3 tool begins. The words may be written out, or come from a shell variable
+/// or function.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum InvocationKind {
-    /// Just the tool's executable, as in `sudo key_mgmt_util`.
+    /// An SDK 3 tool without `singlecmd`, as in `sudo key_mgmt_util`.
     Program(LegacyTool),
     /// `key_mgmt_util singlecmd`, which runs one command. The field is true if `loginHSM` and its
     /// options follow.
@@ -46,15 +46,16 @@ pub enum InvocationKind {
     Login,
 }
 
-/// The translation of the words that precede an SDK 3 tool's command.
+/// The translated start of a call to an SDK 3 tool, such as
+/// `sudo key_mgmt_util singlecmd loginHSM …`. It ends before the HSM command, such as `findKey`.
 pub struct Invocation {
     /// The shell text that passes credentials to `cloudhsm-cli` in environment variables. It goes
     /// in front of `program`, and may be empty.
     pub login: String,
-    /// Whether variable assignments in front of the call reach the program. `env -i` blocks them,
-    /// for example.
+    /// Whether a `VAR=value` prefix would reach `cloudhsm-cli`. This is false with `env -i`, for
+    /// example.
     pub takes_variables: bool,
-    /// The replacement for the tool's executable, preceded by any wrappers such as `sudo`.
+    /// The shell text that runs `cloudhsm-cli`, including wrappers, such as `sudo -E cloudhsm-cli`.
     pub program: String,
     pub kind: InvocationKind,
     pub length: usize,
@@ -100,7 +101,8 @@ pub fn read(
         length += usize::from(is_next);
         is_next
     };
-    // Skip an optional `Cfm3Util`, because AWS's guide uses `key_mgmt_util Cfm3Util singlecmd`.
+    // Consume the next word if it is `Cfm3Util`, another name for `key_mgmt_util`. AWS's guide uses
+    // both together: `key_mgmt_util Cfm3Util singlecmd`.
     follows("Cfm3Util");
     if kind == InvocationKind::Program(LegacyTool::Keys) && follows("singlecmd") {
         kind = InvocationKind::Single(false);

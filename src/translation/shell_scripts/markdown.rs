@@ -12,14 +12,13 @@ pub struct Line {
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Place {
-    /// An ordinary line in a file that has no code blocks.
+    /// A line outside any here-document, in a file without Markdown or HTML code blocks.
     Plain,
-    /// A line in the body of a here-document. In a file with code blocks, such a line is `Code` or
-    /// `Outside` instead.
+    /// A line in the body of a here-document, in a file without Markdown or HTML code blocks.
     Heredoc,
     Code,
-    /// A line of prose between, before or after Markdown or HTML code blocks. A code fence also
-    /// gets this place, and its text is cleared.
+    /// A line of prose outside the file's Markdown or HTML code blocks, or a code fence. A fence's
+    /// text is replaced with an empty string.
     Outside,
 }
 
@@ -57,8 +56,8 @@ pub fn lines(source: &str) -> Vec<Line> {
             continue;
         }
         is_html |= !is_fenced && line.text.contains("<pre>");
-        // Lines outside code blocks are turned into comments below. Exempt those that look like
-        // commands.
+        // Treat a line that looks like a command as code even outside a code block, so that it
+        // isn't commented out.
         let is_command = line.trimmed().starts_with("$ ")
             || prose::is_tool_command(line.trimmed())
             || line.text.starts_with(['\t', ' ']) && prose::is_shell_command(&line.text);

@@ -1,4 +1,4 @@
-//! Flags the references to the SDK 3 tools that remain after the calls are translated.
+//! Adds TODOs where a translated script still refers to the SDK 3 tools.
 
 use regex::Regex;
 
@@ -10,8 +10,8 @@ use crate::translation::syntax::Tree;
 /// Patterns that match references to the SDK 3 tools, each with the TODO comment to add.
 ///
 /// Order matters, because a line gets only the first TODO that applies: a tool's name must come
-/// before the patterns that could match its arguments. Word each TODO so that a user who follows it
-/// loses nothing that the command did.
+/// before the patterns that could match its arguments. Each TODO's advice must preserve everything
+/// that the original command did.
 const MENTIONS: [(&str, &str); 6] = [
     (r"(?-u)\b(key_mgmt_util|cloudhsm_mgmt_util|Cfm3Util|singlecmd|loginHSM)\b", OLD_TOOL),
     (
@@ -49,7 +49,7 @@ pub const FINDERS: [&str; 4] = ["command", "which", "type", "hash"];
 /// The operators of `[` that test whether a file exists.
 const FILE_TESTS: [&str; 3] = ["-e ", "-f ", "-x "];
 
-/// The kinds of syntax node that count as the command around a mention of an SDK 3 tool.
+/// The kinds of syntax node to look for when finding the command that contains a match.
 const COMMAND_KINDS: [&str; 3] = ["command", "test_command", "redirected_statement"];
 
 const SECRET: &str = "This comment may contain a password. Remove it.";
@@ -59,12 +59,12 @@ const SECRET: &str = "This comment may contain a password. Remove it.";
 /// with `cloudhsm-cli` instead.
 pub fn mark(tree: &Tree<'_>, flow: &DataFlow<'_>, edits: &mut Edits<'_>) {
     for (pattern, advice) in MENTIONS {
-        // The patterns are valid constants, so compiling them can't fail.
+        // The `else` branch is unreachable, because the patterns are valid constants.
         let Ok(pattern) = Regex::new(pattern) else { continue };
         for mention in pattern.find_iter(tree.source) {
             let position = mention.start();
-            // The `.cfg` test stops `cloudhsm_mgmt_util.cfg` from being taken for a call to the
-            // tool. A separate pattern in `MENTIONS` matches that file name.
+            // Skip the tool's name when it is part of the file name `cloudhsm_mgmt_util.cfg`, which
+            // has its own pattern in `MENTIONS`.
             if tree.source[mention.end()..].starts_with(".cfg")
                 || edits.has(position)
                 || edits.has_todo(position)
@@ -85,8 +85,8 @@ pub fn mark(tree: &Tree<'_>, flow: &DataFlow<'_>, edits: &mut Edits<'_>) {
     }
 }
 
-/// Returns whether `position` is in a comment or in a message that is just displayed or logged.
-/// Returns false for a comment with `loginHSM` and `-p`, so that `mark` can warn of the password.
+/// Returns whether `position` is in a comment or in a message that is just displayed or logged. The
+/// exception is a comment with `loginHSM` and `-p`, which may contain a password and needs a TODO.
 fn is_shown(tree: &Tree<'_>, flow: &DataFlow<'_>, position: usize) -> bool {
     let at = tree.node_at(position);
     if tree.kind(at) == "comment" {
@@ -102,8 +102,8 @@ fn is_shown(tree: &Tree<'_>, flow: &DataFlow<'_>, position: usize) -> bool {
         && flow.consumers(command).output == Consumer::Nobody
 }
 
-/// Returns whether `position` is in a printing command, such as `echo "Key Handle: $h"`. Such a
-/// command produces the text, whereas `grep "Key Handle"` parses a tool's output.
+/// Returns whether `position` is in a command that prints text, such as `echo "Key Handle: $h"`.
+/// This tells it apart from one that parses SDK 3 output, such as `grep "Key Handle"`.
 fn is_written(tree: &Tree<'_>, position: usize) -> bool {
     tree.nearest_ancestor(tree.node_at(position), &["command"]).is_some_and(|command| {
         let words: Vec<_> = tree.words(command).map(|word| tree.text(word)).collect();

@@ -62,8 +62,8 @@ pub fn is_shell_script(file: &[u8]) -> bool {
 /// Removes and returns binary data, such as an archive, from the end of a script. The data starts
 /// at the first line with a NUL byte.
 ///
-/// If that isn't the first line and the data names an SDK 3 tool, nothing is removed, because the
-/// script may continue there.
+/// Data that contains the name of an SDK 3 tool may be more of the script, so it is left in place
+/// unless it starts on the first line.
 pub fn split_data(file: &mut Vec<u8>) -> Vec<u8> {
     let Some(nul) = file.iter().position(|byte| *byte == 0) else { return Vec::new() };
     let end = file[..nul].iter().rposition(|byte| *byte == b'\n').map_or(0, |end| end + 1);
@@ -104,8 +104,8 @@ pub fn translate(script: &mut ScriptWriter<'_>, file: &[u8]) -> (Vec<u8>, bool) 
     let (text, is_misparsed) = check(&text, tree.parsed_until < source.len());
     let has_todo = has_todo || script.needs_attention || is_misparsed;
     let stop = if has_todo { TODO_GUARD } else { "" };
-    // Make the script check at startup for the password variables that it uses. A variable can be
-    // unused if its login was in a session that couldn't be translated.
+    // Make the script check at startup that its password variables are set. Skip unused ones, which
+    // are left over when a `loginHSM` belongs to a call that couldn't be translated.
     let is_needed = |name: &&String| text.contains(&format!("${{{name}:?}}"));
     let names = script.passwords.keys().filter(is_needed).chain(&script.placeholders);
     let needed: String = names.map(|name| format!(": \"${{{name}:?Set it first}}\"\n")).collect();
@@ -114,7 +114,7 @@ pub fn translate(script: &mut ScriptWriter<'_>, file: &[u8]) -> (Vec<u8>, bool) 
 }
 
 /// Adds a TODO above each top-level statement that looks like an English sentence or contains a
-/// placeholder. A file without a shebang may be written instructions rather than a script.
+/// placeholder. This is for files without a shebang, which may be instructions for a person.
 fn mark_prose(tree: &Tree<'_>, edits: &mut Edits<'_>) {
     for statement in tree.parts(0).filter(|at| tree.kind(*at) != "comment") {
         let line = tree.text(statement).lines().next().unwrap_or_default();

@@ -1,5 +1,5 @@
-//! Translates the commands that parse an SDK 3 tool's output, in a pipeline or later from a
-//! variable.
+//! Translates the commands that parse an SDK 3 tool's output, whether they read it from a pipe or
+//! from a variable.
 
 use std::collections::{HashMap, HashSet};
 use std::ops::Range;
@@ -12,15 +12,15 @@ use crate::translation::syntax::Tree;
 /// The maximum number of pipeline stages to translate as one unit.
 const MAX_FILTERS: usize = 8;
 
-/// A translated filter of at least this length goes on its own line.
+/// The length at which a generated `jq` command is moved to its own line.
 const OWN_LINE_LENGTH: usize = 60;
 
 /// Tracks which variables hold a tool's output.
 pub struct OutputTracker<'a> {
     tree: &'a Tree<'a>,
     flow: &'a DataFlow<'a>,
-    /// The assignments such as `answer=$(key_mgmt_util …)`, by variable name. Each entry has the
-    /// assignment's node index and a description of the output.
+    /// The assignments that capture output, such as `answer=$(key_mgmt_util …)`, keyed by variable
+    /// name. Each has its index in the syntax tree and a description of the output.
     held: HashMap<&'a str, Vec<(usize, ToolOutput)>>,
     /// The node indexes of the commands that `translate_command` has rewritten, such as the `echo`
     /// in `echo "$answer" | grep …`.
@@ -32,9 +32,9 @@ impl<'a> OutputTracker<'a> {
         Self { tree, flow, held: HashMap::new(), translated: HashSet::new() }
     }
 
-    /// Handles whatever reads a tool call's output. Commands that it is piped into, such as `grep`,
-    /// are translated now, and a variable that stores it is remembered for `translate_command`.
-    /// Returns false if the reader can't be translated.
+    /// Translates the commands, such as `grep`, that `output` is piped into. If it is stored in a
+    /// variable instead, records that for `translate_command`. Returns false if `consumer` can't be
+    /// translated.
     pub fn translate_consumer(
         &mut self,
         edits: &mut Edits<'_>,
@@ -47,8 +47,8 @@ impl<'a> OutputTracker<'a> {
                 let Some((position, new)) = self.translate_filters(edits, &output, filters) else {
                     return false;
                 };
-                // `cloudhsm-cli` commands tend to be long, so move a long filter to the next line,
-                // unless it already starts one.
+                // `cloudhsm-cli` commands tend to be long, so put a line break before a long filter
+                // if there isn't one already.
                 let before = self.tree.source[..position.start].trim_end_matches(' ');
                 if new.len() < OWN_LINE_LENGTH || before.ends_with('\n') {
                     edits.replace(position, new);
@@ -75,7 +75,7 @@ impl<'a> OutputTracker<'a> {
         let words = edits.words(at);
         let word = match (text.and_then(|text| tree.parts(text).next()), words.as_slice()) {
             (Some(text), _) => tree.word(text),
-            // Require quotes, because `echo $answer` would print the tool's output as one line.
+            // Match `echo "$var"` only with quotes, because `echo $var` joins the lines into one.
             (None, [echo, word]) if echo.is("echo") && word.written.starts_with('"') => {
                 word.clone()
             }
@@ -98,20 +98,21 @@ impl<'a> OutputTracker<'a> {
         }
     }
 
-    /// Returns which tool output a variable holds when the command at node `at` runs, given the
-    /// variable's assignments in `held`. Returns `None` if that is ambiguous.
+    /// Returns the output that a variable contains when the command at node `at` runs, or `None` if
+    /// that is ambiguous. `held` lists the assignments to the variable.
     fn find<'h>(&self, at: usize, held: &'h [(usize, ToolOutput)]) -> Option<&'h ToolOutput> {
         let (_, first) = held.first()?;
         if held.iter().all(|(_, output)| output == first) {
             return Some(first);
         }
-        // The variable is assigned different outputs. Use the last assignment before `at`, provided
-        // that both are in the same block and so run in order.
+        // The variable is reused for different kinds of output. The last assignment before `at`
+        // applies, but that is certain only if it is in the same block as `at`.
         let (assignment, output) = held.iter().rfind(|(assignment, _)| *assignment < at)?;
         (self.tree.block(*assignment) == self.tree.block(at)).then_some(output)
     }
 
-    /// Returns the source range of the filters that can be translated, and their replacement.
+    /// Translates the pipeline stages in `nodes`, such as `grep … | awk …`. Returns the source
+    /// range of the stages that could be translated, and the text to replace it with.
     fn translate_filters(
         &self,
         edits: &mut Edits<'_>,
@@ -124,8 +125,8 @@ impl<'a> OutputTracker<'a> {
             words.collect::<Option<Vec<_>>>().filter(|_| tree.kind(*at) == "command")
         };
         let texts: Vec<Vec<String>> = nodes.iter().take(MAX_FILTERS).map_while(values).collect();
-        // Translate the longest possible run of filters from the start of the pipeline. The
-        // translation prints the same text as that run did, so the later filters can stay.
+        // Translate as many leading stages as possible. Their replacement prints the same text, so
+        // the remaining stages can stay as they are.
         (1..=texts.len()).rev().find_map(|count| {
             let last = nodes[count - 1];
             let is_status_used = self.flow.consumers(last).status != StatusConsumer::Nothing;
@@ -134,8 +135,8 @@ impl<'a> OutputTracker<'a> {
         })
     }
 
-    /// Adds a TODO with the text `request` wherever the script reads a variable that holds a tool's
-    /// output. Skips uses that have been translated or that just print the variable.
+    /// Adds `request` as a TODO wherever the script reads a variable that holds SDK 3 output. Skips
+    /// uses that have been translated or that just print the variable.
     pub fn mark(&self, edits: &mut Edits<'_>, request: &str) {
         let tree = self.tree;
         for at in tree.all("variable_name").filter(|at| self.held.contains_key(tree.text(*at))) {

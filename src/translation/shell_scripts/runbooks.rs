@@ -34,8 +34,8 @@ fn has_tool_output(text: &str) -> bool {
 pub struct Runbook {
     pub text: String,
     pub variables: Variables,
-    /// Whether the source was converted. If false, it was already a shell script, and `text` is a
-    /// copy of it.
+    /// Whether the input was converted from a runbook. If false, it was already a shell script, and
+    /// `text` is a copy of it.
     pub is_converted: bool,
     pub has_todo: bool,
 }
@@ -43,9 +43,11 @@ pub struct Runbook {
 /// The classification of the previous runbook line.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Previous {
-    /// The line was a command after a `$` prompt, or output from one. The next line may be output.
+    /// A command after a `$` prompt, or a line of its output. The current line may therefore be
+    /// output too.
     Prompted,
-    /// A line that got a TODO. The field is the TODO's text.
+    /// A line that was commented out with this TODO. Consecutive lines with the same problem share
+    /// one TODO.
     Marked(&'static str),
     Other,
 }
@@ -111,9 +113,9 @@ impl Runbook {
         Some(session.length())
     }
 
-    /// Appends `lines[0]` to `self.text` as a shell command or a comment, along with any lines that
-    /// continue the command. Returns the number of lines consumed, and the `previous` value for the
-    /// next call.
+    /// Appends `lines[0]` to `self.text` as a shell command or a comment, along with any
+    /// continuation lines. Returns the number of lines consumed and their classification, which the
+    /// next call takes as `previous`.
     fn add_line(
         &mut self,
         lines: &[Line],

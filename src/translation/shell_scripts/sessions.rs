@@ -1,5 +1,5 @@
-//! Translates a sequence of commands for an SDK 3 tool into a subshell, which limits the scope of
-//! their login.
+//! Translates a session: the commands that a script feeds to an SDK 3 tool's standard input. The
+//! result runs in a subshell, so that its credentials don't leak into the rest of the script.
 
 use std::cell::Cell;
 
@@ -13,9 +13,11 @@ use crate::translation::values::unescaped;
 use crate::translation::word::ShellWord;
 use crate::translation::{prompts, prose, table};
 
-/// Translates a session. `program` is the command that runs `cloudhsm-cli`, and `variables` are
-/// assignments to export first. If any line can't be translated, returns the reasons, and the whole
-/// session must be left unchanged.
+/// Translates the SDK 3 commands in `text` to a subshell of `cloudhsm-cli` commands. `program` is
+/// the command that runs `cloudhsm-cli`, and `variables` are assignments to export first.
+///
+/// If any line can't be translated, returns the reasons. The caller must then leave all of `text`
+/// unchanged.
 pub fn translate(
     script: &mut ScriptWriter<'_>,
     tool: LegacyTool,
@@ -150,8 +152,8 @@ fn translate_command(
 ) -> Result<String, String> {
     let name = words[0].value.clone().unwrap_or_default();
     if tool == LegacyTool::Keys && name != "loginHSM" {
-        // Don't quote a variable that the original line left unquoted. `key_mgmt_util` rejected a
-        // value with spaces as several words, and `cloudhsm-cli` should too.
+        // Keep an unquoted variable unquoted. A value with spaces then splits into several words
+        // and is rejected, as it is by `key_mgmt_util`.
         for word in words.iter_mut().filter(|word| word.value.is_none()) {
             let is_quoted =
                 [r#"""#, "'"].iter().any(|it| line.contains(&word.written.replace('"', it)));
@@ -192,7 +194,8 @@ fn subshell(
         let name = variable.split(['=', '+']).next().unwrap_or_default();
         text += &format!("  {variable}\n  export {name}\n");
     }
-    // Put the directory on `PATH` so that each command can be a plain `cloudhsm-cli`.
+    // If `program` is a path such as `/opt/cloudhsm/bin/cloudhsm-cli`, add its directory to `PATH`
+    // so that the commands don't have to repeat it.
     let program = match program.strip_suffix("/cloudhsm-cli").filter(|it| !it.contains([' ', '"']))
     {
         Some(directory) => {
@@ -206,12 +209,12 @@ fn subshell(
         text += "  ";
         text += &command_lines(&command.replacen("cloudhsm-cli", program, 1), "  ");
         let is_last = at + 1 == commands.len();
-        // Join `cloudhsm_mgmt_util` commands with `&&`. After a failure, that tool would read the
-        // remaining lines as replies to a prompt instead of running them.
+        // When a command fails, `cloudhsm_mgmt_util` reads the remaining lines as replies to a
+        // prompt and doesn't run them. Join the commands with `&&` to stop in the same way.
         text += if tool == LegacyTool::Users && !is_last { " &&\n" } else { "\n" };
-        // A login translates to an `export`, which doesn't check the password. If several
-        // `key_mgmt_util` commands follow, check it once up front, so that a wrong password isn't
-        // tried by each of them.
+        // `loginHSM` becomes an `export` of the credentials, which succeeds even with a wrong
+        // password. If several commands follow, test the password first so that they don't each
+        // attempt a failing login.
         if tool == LegacyTool::Keys && command.starts_with("export ") && at + 2 < commands.len() {
             text += &format!("  {program} key list --max-items 1 > /dev/null || exit\n");
         }

@@ -12,7 +12,8 @@ const CLIENT: &str = "cloudhsm-client";
 /// The service manager's verbs for controlling the client daemon.
 const ACTIONS: [&str; 5] = ["start", "stop", "restart", "enable", "disable"];
 
-/// Each library's configuration tool, and a pattern that shows that a script uses the library.
+/// The configuration tool of each SDK 5 library, and a regex that detects use of that library in a
+/// script.
 const LIBRARIES: [(&str, &str); 3] = [
     ("configure-pkcs11", r"(?i)pkcs-?11|cryptoki"),
     ("configure-dyn", r"(?i)engine\W+cloudhsm|cloudhsm_openssl|n3fips_password|SSLCryptoDevice"),
@@ -23,7 +24,7 @@ const OTHER_CLIENTS_NOTE: &str = "configure-cli configures only cloudhsm-cli. Fo
     that use a CloudHSM library, also run configure-pkcs11, configure-dyn or configure-jce with \
     the same address.";
 
-/// The translation of a setup command.
+/// The SDK 5 replacement for a command that configures or controls the SDK 3 client daemon.
 #[derive(Debug, PartialEq, Eq)]
 pub struct ClientSetup {
     /// The commands, to be joined with `&&`.

@@ -41,9 +41,9 @@ pub fn find(lines: &[Line]) -> Option<TypedSession<'_>> {
         let entry = Entry::parse(line);
         entries.push(entry);
         let Some(name) = entry.name() else { continue };
-        // Treat this as a session only if its first command clearly belongs to the tool. Names such
-        // as `exit` and `sign` could be shell commands, so require an underscore or an uppercase
-        // letter, as in `loginHSM`.
+        // The lines form a session only if the first command is clearly an SDK 3 command. Names
+        // such as `exit` and `sign` could be shell commands, so require an underscore or an
+        // uppercase letter, as in `loginHSM`.
         let is_distinctive = name.contains(|it: char| it == '_' || it.is_uppercase());
         if length == 0 && !(is_distinctive && command_names::is_known(name)) {
             return None;
@@ -69,7 +69,8 @@ pub fn after_shell_prompt(line: &str) -> &str {
 }
 
 impl TypedSession<'_> {
-    /// Returns how many runbook lines the session spans, including its `launch` command.
+    /// Returns the number of lines in the session, including the shell command that starts the
+    /// tool.
     pub fn length(&self) -> usize {
         1 + self.entries.len()
     }
@@ -123,7 +124,8 @@ impl<'a> Entry<'a> {
         if let Self::Typed(text) = self { text.split(' ').next() } else { None }
     }
 
-    /// The `y` or `n` on this line, alone or after the tool's question.
+    /// Returns the `y` or `n` if this line is a reply to `cloudhsm_mgmt_util`'s confirmation
+    /// prompt. The reply may stand alone or follow the prompt's text.
     fn answer(self) -> Option<&'a str> {
         let Self::Typed(text) = self else { return None };
         Some(text.strip_prefix(QUESTION).unwrap_or(text).trim()).filter(|it| ANSWERS.contains(it))
@@ -148,8 +150,9 @@ fn take_answer<'a>(entries: &mut [Entry<'a>]) -> &'a str {
         |entry: &Entry<'_>| matches!(entry, Entry::Typed(it) if it.starts_with(QUESTION));
     let question = entries.iter().position(is_question);
     for entry in entries.iter_mut().take(question.map_or(0, |at| at + 1)) {
-        // Comment out the tool's own text, up to and including its question. A question with an
-        // unexpected reply, such as "no", stays as input, so that translation flags it for review.
+        // Comment out the output copied from `cloudhsm_mgmt_util`, up to and including the
+        // confirmation prompt. Keep a prompt line with an unexpected reply, such as "no", so that
+        // it gets a TODO later.
         if let Entry::Typed(text) = *entry
             && !prose::may_be_command(text)
             && (!is_question(entry) || text == QUESTION || entry.answer().is_some())

@@ -20,8 +20,7 @@ pub fn render(command: &Command, wording: &mut Rewording) -> String {
     }
     match command.example.needs {
         "" => text + &example(command),
-        // The example can't run without files from other programs, so show a description of those
-        // files in its place.
+        // This example needs files that kmu doesn't create, so describe them instead of running it.
         needs => format!("{text}\n{}\n", wording.of(&[needs])),
     }
 }
@@ -69,8 +68,8 @@ fn row(command: &Command, flag: &Declaration, wording: &mut Rewording) -> String
     format!("| `{}`{vendor} | {} |\n", flag.name, cells.join(" | "))
 }
 
-/// Runs a command's example and renders it as Markdown: a line on any setup that it needs, followed
-/// by the transcript.
+/// Runs a command's example and renders it as Markdown. An introductory line lists any setup, and
+/// the transcript follows.
 fn example(command: &Command) -> String {
     let example = &command.example;
     let runs = |line: &&str| command.names.contains(&line.split(' ').next().unwrap_or_default());

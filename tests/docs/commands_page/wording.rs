@@ -1,4 +1,4 @@
-//! Replaces phrases of the built-in help with the reference's wording from `wording.txt`.
+//! Rewords phrases from the built-in help for the command reference, as listed in `wording.txt`.
 
 /// The entries of `wording.txt`: a phrase from the built-in help, its replacement in the command
 /// reference, and whether the entry has been used.
@@ -12,9 +12,10 @@ impl Rewording {
         Self(pairs.map(|(help, reference)| (help, reference, false)).collect())
     }
 
-    /// Returns the replacement that `wording.txt` gives for these lines of built-in help. A single
-    /// line without an entry is kept. Several lines must have one, because joining text that was
-    /// laid out for a terminal can garble it.
+    /// Returns the replacement that `wording.txt` gives for these lines of built-in help.
+    ///
+    /// If there is none, a single line is kept, but multiline text causes a panic. Such text is
+    /// laid out for a terminal, and joining its lines can garble it.
     pub fn of(&mut self, lines: &[&str]) -> String {
         let help = lines.join(" ").split_whitespace().collect::<Vec<_>>().join(" ");
         let Some((_, reference, is_used)) = self.0.iter_mut().find(|it| it.0 == help) else {
