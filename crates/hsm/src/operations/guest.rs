@@ -15,9 +15,9 @@ impl Session {
     pub fn take_public_keys(&mut self, other: &mut Self) -> Answer<()> {
         Answer::of(|| {
             let to = self.logged_in()?;
-            // If `other` is no longer logged in, its session keys are gone and there is nothing to
-            // take. If its login can't be verified, take the keys anyway: they exist only in
-            // memory, and a logout would destroy them.
+            // If the login of `other` has ended, its session keys are gone and there is nothing to
+            // move. If checking that login fails with an error, move the keys anyway, because they
+            // exist only in memory and a logout would destroy them.
             let has_ended = other.begin_without_fault().login_status().value == Some(None);
             if has_ended || other.user().is_none() {
                 return Ok(());
@@ -88,7 +88,7 @@ mod tests {
     }
 
     #[test]
-    fn failed_take_public_keys_leaves_keys_in_the_source_session() {
+    fn session_keys_stay_in_the_old_session_if_moving_them_fails() {
         let cluster = cluster();
         let mut guest = cluster.guest_session().unwrap();
         let key = generate(&mut guest, false);
@@ -103,13 +103,13 @@ mod tests {
     }
 
     #[test]
-    fn take_public_keys_succeeds_even_if_source_login_cannot_be_verified() {
+    fn session_keys_are_moved_even_if_the_old_sessions_login_check_fails() {
         let cluster = cluster();
         let (mut guest, mut user) =
             (cluster.guest_session().unwrap(), logged_in(&cluster, "alice"));
         let key = generate(&mut user, false);
-        // Have Bob create a key, so that the cached result of verifying Alice's login is stale.
-        // `take_public_keys` must then query the `users` table, which is made to fail.
+        // Make the check of Alice's login fail, by injecting an error into its `users` query. The
+        // check's result is cached, so first have Bob create a key to invalidate the cache.
         generate(&mut logged_in(&cluster, "bob"), false);
         races::fail_query("FROM users", 0);
         guest.take_public_keys(&mut user).into_result().unwrap();
@@ -117,7 +117,7 @@ mod tests {
     }
 
     #[test]
-    fn take_public_keys_does_nothing_if_source_is_logged_out_or_an_officer() {
+    fn moving_keys_from_a_logged_out_or_officer_session_is_not_an_error() {
         let cluster = cluster();
         let mut guest = cluster.guest_session().unwrap();
         for mut other in [cluster.session().unwrap(), logged_in(&cluster, "admin")] {

@@ -14,7 +14,8 @@ impl Admitted<'_> {
     #[must_use]
     pub fn hsm_information(&self) -> Answer<HsmInformation> {
         Answer::local(self.partition().map(|partition| {
-            // The reported memory size doesn't depend on the HSM type.
+            // The reported memory size is derived from the key limit. If none is configured, use
+            // the same default for every HSM type.
             let capacity = match self.nodes.settings().max_keys {
                 MAX_KEYS_OF_TYPE => MAX_KEYS,
                 limit => limit,

@@ -1,5 +1,5 @@
-//! The requests that a cluster handles, grouped by topic. Operations deal with users and keys, and
-//! leave command-line parsing and output formatting to the clients.
+//! The operations that a cluster performs, such as managing users and keys, grouped by topic.
+//! Command-line parsing and output formatting are left to the clients.
 
 pub mod certificates;
 mod guest;

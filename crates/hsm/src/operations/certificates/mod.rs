@@ -1,5 +1,4 @@
-//! Certificates: those that programs store, and those that authenticate the cluster and its
-//! clients.
+//! Certificate storage for applications, and authentication of the cluster and its clients.
 
 pub mod attestation;
 pub mod identity;

@@ -14,7 +14,7 @@ use crate::types::{
 /// The maximum number of trust anchors in a cluster.
 const MAX_TRUST_ANCHORS: u8 = 2;
 
-/// The maximum length of a trust anchor with its chain as PEM, in bytes.
+/// The maximum size in bytes of the PEM text that holds a trust anchor and its issuer chain.
 const MAX_LENGTH: usize = 6980;
 
 /// The name of the database record that holds the mutual TLS settings. The record isn't encrypted,
@@ -40,8 +40,8 @@ pub struct TrustAnchor {
     pub certificate: String,
     /// The nodes on which the anchor is registered.
     pub nodes: Vec<NodeId>,
-    /// False if deregistration of this trust anchor has begun. It is removed one node at a time, so
-    /// `nodes` may not be empty yet.
+    /// Whether the anchor is meant to stay registered. Deregistering it from one node clears this,
+    /// even if other nodes still have it.
     is_wanted: bool,
 }
 
@@ -215,9 +215,9 @@ impl Admitted<'_> {
 
     /// Applies `edit` to the mutual TLS settings and saves them. Requires a crypto officer.
     ///
-    /// `edit` returns `(value, is_first)`, and `value` is passed on to the caller. `is_first` is
-    /// false if the change repeats one that was already made on another node, in which case it
-    /// needs no new quorum approval.
+    /// `edit` returns the value to pass on to the caller, and whether the change needs quorum
+    /// approval. A client sends the same change to each node in turn, and only the first of those
+    /// requests needs approval.
     fn change_mutual_tls<T>(
         &mut self,
         edit: impl FnOnce(&mut MutualTls) -> Outcome<(T, bool)>,

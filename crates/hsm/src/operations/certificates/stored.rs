@@ -28,7 +28,8 @@ const HANDLE: AttributeNumber = 1 << 31;
 /// The bit that marks the handle of a certificate or private object. Key handles never set it.
 const OBJECT_HANDLE_BIT: u64 = 1 << 48;
 
-/// The additional bit that marks a private object's handle. The owner's ID is in bits 32 to 47.
+/// The bit that distinguishes a private object's handle from a certificate's. Such a handle also
+/// has the owner's ID in bits 32 to 47.
 const PRIVATE: u64 = 1 << 50;
 
 /// The tag under which a `Collection` stores the last handle that it assigned. Keeping this value
@@ -41,7 +42,7 @@ const LAST_HANDLE_TAG: AttributeNumber = AttributeNumber::MAX;
 enum Collection {
     /// Certificates, stored unencrypted.
     Public,
-    /// The private objects of a user, sealed under the cluster key.
+    /// The private objects of the user with this ID, stored encrypted under the cluster key.
     Private(UserId),
 }
 
@@ -123,8 +124,8 @@ pub struct StoredCertificate {
 }
 
 impl StoredCertificate {
-    /// Returns true if `handle` is in the range used for certificates and users' private objects,
-    /// as opposed to the range for keys. It doesn't check that the object exists.
+    /// Returns true if `handle` is in the range for certificates and private objects (objects that
+    /// only their owner can read), rather than the range for keys. The object need not exist.
     #[must_use]
     pub fn has(handle: Handle) -> bool {
         handle.0 & OBJECT_HANDLE_BIT != 0
@@ -195,7 +196,8 @@ impl Admitted<'_> {
                 },
             };
             let start = Handle(collection.start());
-            // Cache the record, because programs read attributes one at a time.
+            // Programs read an object's attributes one at a time, so use the session's cache to
+            // avoid loading the collection for each one.
             let cache = self.session.cache()?;
             let known = cache.as_ref().and_then(|cache| cache.certificates(start));
             let record = match known {
@@ -293,7 +295,7 @@ impl Admitted<'_> {
         self.answer_everywhere(changed.map(drop))
     }
 
-    /// Deletes a certificate or a private object.
+    /// Deletes a certificate, or a private object that the user stored with `add_private_object`.
     ///
     /// Fails with 0xa8 (invalid handle) if there is no such object or another user owns it, or 0xb8
     /// (use not permitted) if its DESTROYABLE attribute is false.
@@ -314,8 +316,8 @@ impl Admitted<'_> {
         self.answer_everywhere(deleted.map(drop))
     }
 
-    /// Loads the certificates or a user's private objects, applies `edit`, and saves them, in one
-    /// transaction. Returns the handle that `edit` returns, which identifies the affected object.
+    /// Loads `collection`, applies `edit` and saves the result, in one transaction. `edit` returns
+    /// the handle of the object that it affected, which is passed on to the caller.
     fn change_certificates(
         &mut self,
         collection: Collection,

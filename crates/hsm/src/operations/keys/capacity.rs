@@ -4,8 +4,8 @@ use crate::cluster::hsm_type;
 use crate::store::View;
 use crate::types::{Class, Key, MAX_KEYS, MAX_KEYS_OF_TYPE, Outcome, ReturnCode};
 
-/// Checks that `stored` has room for the `new` keys. If no limit is configured, the HSM type
-/// recorded in `state` determines it.
+/// Checks that adding the `new` keys to the key store `stored` wouldn't exceed `max_keys`. If no
+/// limit is configured, uses the quota of the HSM type, which is read from `state`.
 pub(crate) fn check_capacity<'a>(
     stored: &View<'_>,
     state: &View<'_>,
@@ -31,8 +31,8 @@ pub(crate) fn check_capacity<'a>(
     let has_capacity = if max_keys != MAX_KEYS_OF_TYPE {
         all <= max_keys
     } else if all <= MAX_KEYS {
-        // Every HSM type has room for at least `MAX_KEYS` keys, so the keys fit. This saves reading
-        // the HSM type from the database to find its quota.
+        // Every HSM type has room for at least `MAX_KEYS` keys, so there is no need to read the
+        // type from the database.
         true
     } else {
         let (room, asymmetric_room) = hsm_type::read(state)?.room_for_keys();

@@ -20,8 +20,10 @@ impl Admitted<'_> {
     /// Fails with 0xa8 (invalid handle) if the caller can't see the key, or 0xc6 (access denied) if
     /// the caller doesn't own it. Fails with 0xce (unknown user) if `user` doesn't exist, 0xdb
     /// (invalid user type) if `user` isn't a crypto user, or 0xb6 (shared with owner) if `user` is
-    /// the owner. Fails with 0x84 (invalid parameters) for a public key, if adding `user` would
-    /// share the key with too many users, or if too few would remain for its quorum.
+    /// the owner.
+    ///
+    /// Fails with 0x84 (invalid parameters) if the key is a public key, would be shared with too
+    /// many users, or would be left with fewer users than the number of approvals that it needs.
     pub fn share_key(&mut self, handle: Handle, user: UserId, shared: bool) -> Answer<()> {
         self.prepare_audit_event(Action::Share, [handle, Handle(0)]);
         self.answering(|hsm| {
@@ -35,8 +37,8 @@ impl Admitted<'_> {
                 return Err(ReturnCode::SHARED_WITH_OWNER.into());
             }
             hsm.change_key(Action::Share, handle, Self::open_own_key, |key| {
-                // A key can be created with more users, so the limit only stops its list from
-                // growing.
+                // A key can be shared with more than `MAX_USERS_SHARED` users when it is created.
+                // Such a key may keep or lose users, but not gain any.
                 let limit = MAX_USERS_SHARED.max(key.shared_with.len());
                 key.shared_with.retain(|other| *other != user);
                 if shared {
@@ -169,7 +171,7 @@ mod tests {
     use crate::types::KeyTemplate;
 
     #[test]
-    fn key_created_with_more_than_eight_users_can_lose_users_but_not_gain_any() {
+    fn key_shared_with_more_than_eight_users_can_be_unshared_but_not_shared_further() {
         let cluster = cluster();
         let mut admin = logged_in(&cluster, "admin");
         let credentials = admin.new_credentials("example_pwd", None).into_result().unwrap();

@@ -29,7 +29,7 @@ impl Admitted<'_> {
         self.session.state().forget();
         self.session.state().prefetch(&[Query::Key(handle.0)]);
         self.user()?;
-        // Tolerate a damaged row here, because its owner may still delete it.
+        // A damaged database row isn't an error here, because the owner may delete a damaged key.
         let read = |view: View<'_>| unless_damaged(view.key(handle.0));
         let [session_row, token_row] =
             [self.session.session_keys(), self.session.state()].map(|store| read(store.read()));
@@ -65,8 +65,8 @@ impl Admitted<'_> {
             }
             Ok(true)
         };
-        // Quorum tokens are in the cluster's store, so deleting a session key that has one needs a
-        // transaction on that store, too.
+        // Deleting a key also deletes its quorum tokens, which are in the cluster's database. So
+        // even a session key needs a transaction there if it has quorum tokens.
         let is_deleted = if token || tokens::has_token(&stores.state().read(), cluster_key, handle)?
         {
             stores.state().prefetch(&[Query::Key(handle.0), Query::Tokens]);
@@ -126,9 +126,9 @@ mod tests {
         let mut session = logged_in(&cluster, "alice");
         let mut request = session.begin(Operation::Delete);
         let template = KeyTemplate::initial(Class::Secret, KeyType::Aes);
-        // Deleting a token key reads it from the database before taking the lock (query 1, counting
-        // from 0) and again while holding it (query 4). Make each of these fail in turn. Queries 2
-        // and 3 are the permission check, which reads the session and token key stores.
+        // `delete_key` reads the token key's row before locking the database, and again under the
+        // lock. Make each of these reads fail in turn. Counting from 0, they are key lookups 1 and
+        // 4; lookups 2 and 3 belong to the permission check.
         for skipped in [1, 4] {
             let key = request.generate_key(KeyType::Aes, 32, &template).into_result().unwrap();
             races::fail_query("FROM keys WHERE handle", skipped);

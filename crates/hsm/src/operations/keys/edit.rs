@@ -110,8 +110,8 @@ impl Admitted<'_> {
                     if needs_unique_id && keys::id_is_taken(&state, key)? {
                         return Err(ReturnCode::DUPLICATE_KEY_ID.into());
                     }
-                    // An audit event has two key handle fields. Putting this handle in both is how
-                    // the audit log shows that a key is being copied to other HSMs.
+                    // The key is becoming a token key, so it is copied to the other HSMs. The audit
+                    // log shows this by having the handle in both of the event's handle fields.
                     self.pending_event.name_keys(&[(handle, true); 2]);
                 }
                 if key.shared_with != before.shared_with && !tokens::has_approvers(&state, key)? {

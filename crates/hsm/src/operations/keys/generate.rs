@@ -50,7 +50,7 @@ pub enum PairKind {
 }
 
 impl PairKind {
-    /// The key type of both keys.
+    /// Returns the key type that the pair's public and private keys will have.
     #[must_use]
     pub fn key_type(self) -> KeyType {
         match self {
@@ -77,9 +77,10 @@ impl Admitted<'_> {
     /// Generates a key pair and stores it on the cluster. Each key has its own template.
     ///
     /// Fails with 0xb3 (policy violation) for an unsupported size or a key that FIPS mode forbids,
-    /// or 0x33 (bad arguments) for an RSA exponent that is even or below 65537. `WeakRsa` has its
-    /// own limits, and fails with 0x33 outside them. Ed25519 and ML-DSA fail with 0x82 (invalid
-    /// state) on hsm1.medium. Also fails if the private key's [`KeyTemplate`] is invalid.
+    /// or 0x33 (bad arguments) for an RSA exponent that is even or below 65537. `PairKind::WeakRsa`
+    /// allows smaller sizes and exponents, and fails with 0x33 outside its documented ranges.
+    /// Ed25519 and ML-DSA fail with 0x82 (invalid state) on hsm1.medium. Also fails if the private
+    /// key's [`KeyTemplate`] is invalid.
     pub fn generate_key_pair(
         &mut self,
         kind: PairKind,

@@ -53,10 +53,9 @@ pub struct ImportKey {
 /// The last step that an import reached.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd)]
 pub enum ImportStep {
-    /// The first step, which wraps the plaintext key for transport to the HSM.
+    /// Wrapping the plaintext key for transport to the HSM.
     Wrap,
-    /// The second step, which validates the options for the new key, such as its sharing and quorum
-    /// settings.
+    /// Validating the options for the new key, such as its sharing and quorum settings.
     Template,
     /// Unwrapping the key in the HSM.
     Unwrap,
@@ -67,7 +66,7 @@ pub enum ImportStep {
 pub enum ExportStep {
     /// The first step, in which the HSM wraps the key that is being exported.
     Wrap,
-    /// The second step, which unwraps the result to give the caller the plaintext key.
+    /// Unwrapping the exported key, to give the caller its plaintext.
     Unwrap,
 }
 
@@ -87,10 +86,11 @@ impl Admitted<'_> {
     }
 
     /// Imports a private or secret key by wrapping it for transport and unwrapping it in the HSM.
-    /// The new key's LOCAL attribute is false. Also returns the last step reached.
+    /// The new key's LOCAL attribute is false. If the import fails, the returned `ImportStep` is
+    /// the step that failed.
     ///
-    /// The wrapping key needs UNWRAP. Unless the client does the wrapping, it also needs ENCRYPT to
-    /// import a private key, or WRAP to import a secret key.
+    /// The wrapping key needs UNWRAP. Without `host_key`, that key also needs ENCRYPT to import a
+    /// private key, or WRAP to import a secret key.
     pub fn import_key(&mut self, request: &ImportKey) -> (ImportStep, Answer<Handle>) {
         // One quorum approval for the wrapping key covers both the wrap and the unwrap.
         let mut permit = self.permit();
@@ -111,9 +111,10 @@ impl Admitted<'_> {
 
     /// Exports a secret key as raw bytes, or a private key as PKCS#8. Only the owner may do this.
     ///
-    /// The key is wrapped with `wrapping_key` and then unwrapped, and the returned `ExportStep`
-    /// shows how far that got. If `host_key` holds the wrapping key's bytes, the client does the
-    /// unwrapping instead of the HSM.
+    /// The key is wrapped with `wrapping_key` for transport out of the HSM, and then unwrapped to
+    /// get the plaintext. If `host_key` holds the wrapping key's bytes, the client does the
+    /// unwrapping instead of the HSM. If the export fails, the returned `ExportStep` is the step
+    /// that failed.
     ///
     /// The wrapping key needs WRAP. Without `host_key`, it also needs DECRYPT to export a private
     /// key, or UNWRAP to export a secret key.

@@ -11,7 +11,8 @@ use crate::types::{
     UserId,
 };
 
-/// Errors that rule a key out as a replica: it is missing, owned by another user, or damaged.
+/// The errors that `find_replica` ignores when it reads a candidate key: the key is missing, owned
+/// by another user, or damaged.
 const NO_REPLICA: [ReturnCode; 3] =
     [ReturnCode::INVALID_HANDLE, ReturnCode::ACCESS_DENIED, ReturnCode::RECORD_DAMAGED];
 
@@ -93,8 +94,8 @@ impl Admitted<'_> {
                 is_outdated.set(view.find_keys(&filter)? != candidates);
                 if is_outdated.get() { Err(ReturnCode::IN_PROGRESS.into()) } else { Ok(()) }
             });
-            // If the keys that match `filter` changed since the search above, another process may
-            // have just copied this key, so search again.
+            // If the search results changed before the database was locked, another process may
+            // have just replicated `original`. In that case, loop and search again.
             if !is_outdated.get() {
                 return created;
             }
@@ -115,8 +116,8 @@ impl Admitted<'_> {
                 continue;
             }
             // A copy may have a different handle, creation time and TRUSTED value, so ignore those.
-            // Also make the management quorum explicit, because one key may store it while the
-            // other falls back to `m_value`.
+            // The management quorum size is either stored as an attribute or implied by `m_value`,
+            // so convert both keys to the stored form.
             let comparable = |key: &Key| {
                 let booleans = key.booleans.with(Attribute::Trusted, false);
                 let mut key = Key { handle, created: 0, booleans, ..key.clone() };
@@ -173,8 +174,8 @@ mod tests {
         let mut source = here.begin(Operation::Create);
         let key = source.generate_key(KeyType::Aes, 32, &template).into_result().unwrap();
         let mut there = logged_in(&copy_of(&original, Store::in_memory().unwrap()), "alice");
-        // The next key query is made to fail. Cache the key in the source session first, so that
-        // the failure hits the destination's search for an existing copy.
+        // The injected failure must hit the destination's search for an existing copy. Read the key
+        // first, so that the source session has it cached and doesn't query for it.
         source.describe_key(key).into_result().unwrap();
         races::fail_query("FROM keys WHERE handle", 0);
         let copied = source.replicate_key(key, &mut there.begin(Operation::Create));

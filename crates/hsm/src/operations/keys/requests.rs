@@ -1,6 +1,6 @@
-//! Requests to generate or import keys in the style of `key_mgmt_util`. The caller gives a few
-//! options, such as the label, and the HSM chooses most other attributes. Both keys of a pair get
-//! the same options.
+//! Key generation and import in the style of `key_mgmt_util`. The caller gives a few options, such
+//! as the label, and the HSM chooses most other attributes. Both keys of a pair get the same
+//! options.
 
 // This module still supports `KeyOptions::chosen`, whose type is deprecated.
 #![allow(deprecated)]
@@ -155,9 +155,10 @@ impl Admitted<'_> {
         self.check_users(&options.shared_with, options.m_value.max(manage))
     }
 
-    /// Builds the response for new keys, with each node's status. The code is
-    /// RET_CLUSTER_OPERATION_INCOMPLETE if the cluster has at least `minimum_servers` nodes, but
-    /// fewer than that hold the keys.
+    /// Builds the response to a request that creates keys, including each node's status.
+    ///
+    /// If the keys were stored on fewer than `minimum_servers` nodes, the return code is
+    /// RET_CLUSTER_OPERATION_INCOMPLETE. A minimum larger than the cluster is ignored.
     pub(crate) fn answer_created<T>(
         &self,
         outcome: Outcome<(T, Vec<NodeStatus>)>,
@@ -174,7 +175,8 @@ impl Admitted<'_> {
         answer
     }
 
-    /// Runs an operation that creates keys, and passes its result to [`Admitted::answer_created`].
+    /// Runs an operation that creates keys, and builds the response. [`Admitted::answer_created`]
+    /// explains `minimum_servers`.
     pub(crate) fn creating<T>(
         &mut self,
         minimum_servers: u8,

@@ -46,8 +46,8 @@ struct Sealed {
 }
 
 impl NewKeys {
-    /// Checks that the keys can be stored, as far as possible without locking the database. For
-    /// example, the HSM type must support their algorithm, and session keys must fit.
+    /// Runs the checks on new keys that don't need the database lock. For example, the HSM type
+    /// must support their algorithm, and the session key store must have room for any session keys.
     fn check(request: &Admitted<'_>, keys: Vec<OpenKey>) -> Outcome<Self> {
         let (session, nodes) = (&*request.session, &request.nodes);
         nodes.check_writable()?;
@@ -79,9 +79,9 @@ impl NewKeys {
         self.keys_by_persistence(true).next().is_none()
     }
 
-    /// Returns true if the keys can take handles that the session reserved in advance, which avoids
-    /// locking the database. Token keys can't, and neither can keys whose IDs must be checked for
-    /// duplicates, because that check needs the lock.
+    /// Returns true if the new keys can use the session's preallocated handles, which avoids
+    /// locking the database. They must all be session keys, and must not require unique IDs,
+    /// because checking for duplicates needs the lock.
     fn can_use_reserve(&self) -> bool {
         self.are_session_keys() && !self.needs_unique_ids
     }
@@ -162,8 +162,8 @@ impl NewKeys {
     }
 }
 
-/// Converts a commit error to a `Refusal`. If the commit may have succeeded after all, the message
-/// lists the new token keys' handles, so that the user can see whether they exist.
+/// Converts a database commit error to the request's error. If it is unknown whether the commit
+/// took effect, the message lists the new token keys' handles, so that the user can look for them.
 fn commit_error_to_refusal(error: store::Error, keys: &[Key]) -> Refusal {
     let tokens = keys.iter().filter(|key| key.token);
     let handles: Vec<_> = tokens.map(|key| key.handle.to_string()).collect();
@@ -188,8 +188,9 @@ impl Admitted<'_> {
         self.check_users(&template.shared_with, template.m_value.max(template.manage_m_value))
     }
 
-    /// Checks the users with whom a new key is shared, and the number of approvals that it needs.
-    /// Returns the owner.
+    /// Validates a new key's sharing list and quorum size, and returns the logged-in user, who will
+    /// own the key. `shared_with` must name other crypto users, and `m_value` must not exceed their
+    /// number plus one for the owner.
     pub(crate) fn check_users(&self, shared_with: &[UserId], m_value: u8) -> Outcome<UserId> {
         let owner = self.user()?.id;
         let users = match shared_with {
@@ -229,9 +230,10 @@ impl Admitted<'_> {
         self.create_key_if(new, &|_| Ok(()))
     }
 
-    /// Stores a new key if `check` passes while the database is locked. `check` is skipped for a
-    /// session key that needs no lock, because it takes a reserved handle or the database is
-    /// read-only.
+    /// Stores a new key, provided that `check` passes. `check` runs under the database lock.
+    ///
+    /// A session key is stored without the lock, and so without `check`, if it gets a preallocated
+    /// handle or the database is read-only.
     pub(crate) fn create_key_if(
         &mut self,
         new: OpenKey,
@@ -261,7 +263,7 @@ impl Admitted<'_> {
         reserved.flatten().or_else(|| self.session.read_only_handles(node, count))
     }
 
-    /// Stores session keys that already have handles.
+    /// Adds the `new` keys to the session key store under the given `handles`, and returns them.
     fn store_in_session(&mut self, new: &NewKeys, handles: Vec<Handle>) -> Outcome<Vec<Key>> {
         let LoggedIn { login, stores, random } = self.session.logged_in()?;
         new.check_ids(&stores.state().read())?;
@@ -269,9 +271,9 @@ impl Admitted<'_> {
         // Other threads may be adding keys, so check again under the lock.
         let change = stores.session_keys_mut().change()?;
         new.check_ids(&change.read())?;
-        // Other threads may also have filled the store since the first capacity check. Only a
-        // configured limit is checked again: the default depends on the HSM type, which is in the
-        // cluster's database and can't be read here.
+        // Other threads may have filled the store since `NewKeys::check` ran. Recheck only a
+        // configured limit, because the default one depends on the HSM type, which can't be read
+        // from the cluster's database here.
         if new.max_keys != MAX_KEYS_OF_TYPE {
             check_capacity(
                 &change.read(),
@@ -348,7 +350,8 @@ mod tests {
     use crate::test_support::{cluster_with, logged_in};
     use crate::types::{Class, KeyId, KeyType};
 
-    /// Four threads create session keys with the same ID, or more keys than fit.
+    /// Four threads each create a session key at once. If the keys have the same ID, only one
+    /// thread must succeed. If they have no ID, two must succeed, because `max_keys` is 2.
     #[test]
     fn concurrent_session_key_creation_respects_unique_ids_and_capacity() {
         for (client, id, most) in [(ClientSdk::Three, "same", 1), (ClientSdk::Five, "", 2)] {

@@ -24,10 +24,10 @@ use crate::types::{
 /// The length in bytes of the header's SHA-256 digest, which precedes the key in the plaintext.
 const DIGEST_LENGTH: usize = 32;
 
-/// The error message for a request to unwrap anything but a secret or private key.
+/// The error message for a key class other than secret or private.
 const UNSUPPORTED_CLASS: &str = "only secret and private keys are wrapped";
 
-/// The error message for an unwrapped key whose type doesn't match the request.
+/// The error message for an unwrapped key that isn't of the type that the caller expected.
 const KEY_TYPE_MISMATCH: &str = "the key is of another type";
 
 /// A wrapped key without kmu's header, such as one produced by other software.
@@ -70,11 +70,10 @@ pub struct UnwrapKey {
     /// The wrapped key's class and type, or `None` to read them from a header at the start of
     /// `wrapped`.
     pub described: Option<Described>,
-    /// Settings for the new key. If `wrapped` starts with a header, it supplies the default label
-    /// and ID.
+    /// Settings for the new key. The label and ID default to those in the header of `wrapped`.
     pub options: KeyOptions,
-    /// Whether the user specified the label in `options`. If not, the label is taken from the
-    /// header of `wrapped`, if there is one.
+    /// Whether the user specified the label in `options`. If not, and `wrapped` starts with a
+    /// header, the header's label is used.
     pub labelled: bool,
 }
 
@@ -112,8 +111,8 @@ impl Admitted<'_> {
     pub fn unwrap_key(&mut self, request: &UnwrapKey) -> (ImportStep, Answer<Handle>) {
         let owner = match self.check_options(&request.options) {
             Ok(owner) => owner,
-            // `described` is set if the wrapped key file has no header. The client then builds the
-            // key's template itself, so the error doesn't come from any node.
+            // For a key without a header, the client builds the template itself. Report the error
+            // as the client's, with no node statuses.
             Err(refusal) if request.described.is_some() => {
                 return (ImportStep::Template, Answer::local(Err(refusal)));
             }
@@ -183,7 +182,7 @@ impl Admitted<'_> {
         self.create_key(new)
     }
 
-    /// Opens an unwrapping key, and consumes the quorum tokens that it requires.
+    /// Returns the material of an unwrapping key, and consumes any quorum tokens needed to use it.
     pub(crate) fn unwrapping_key(&mut self, handle: Handle) -> Outcome<WrappingSecret> {
         let mut permit = self.permit();
         let key = self.wrapping_key(handle, Attribute::Unwrap, &mut permit)?;

@@ -10,7 +10,7 @@ use crate::types::{
     Answer, Attribute, Class, Handle, KeyOptions, KeyType, Outcome, Refusal, UserId,
 };
 
-/// The block length of AES key wrap in bytes. A key is padded with fewer zeros than this.
+/// The block length of AES key wrap in bytes. Zero padding must be shorter than one block.
 const BLOCK_LENGTH: usize = 8;
 
 /// A request to unwrap a key of a known type and length.
@@ -78,7 +78,7 @@ impl Admitted<'_> {
             }
             hsm.create_key(new).map(|(handle, _)| (handle, Vec::new()))
         });
-        // The client doesn't print the nodes' statuses for this request.
+        // The response to `unwrap_with_size` has no per-node statuses, because they aren't printed.
         answer.status.nodes = None;
         answer
     }

@@ -31,7 +31,7 @@ pub struct WrapHeader {
     pub initialization_vector: Vec<u8>,
     /// The default label for the unwrapped key.
     pub label: Label,
-    /// The default ID for the unwrapped key.
+    /// The ID that the unwrapped key gets if the unwrap request doesn't give one.
     pub id: KeyId,
 }
 

@@ -91,8 +91,8 @@ impl Admitted<'_> {
                 plaintext.extend_from_slice(&Sha256::digest(header));
             }
             plaintext.extend_from_slice(&open.material);
-            // Key wrap without padding needs whole blocks. Trailing zeros are harmless, because a
-            // private key's DER encodes its own length.
+            // This mechanism needs whole blocks and adds no padding, so pad a private key with
+            // zeros. The zeros are harmless, because DER encodes its own length.
             let is_filled = how.mechanism == Mechanism::NistAesWrapNoPad
                 && open.key.class == Class::Private
                 && hsm.session.client() == ClientSdk::Five;
@@ -171,7 +171,8 @@ impl Admitted<'_> {
         if *scheme == CipherScheme::RsaPkcs1 { self.check_legacy(PKCS1) } else { Ok(()) }
     }
 
-    /// Opens a key and its wrapping key, and consumes the quorum tokens that they require.
+    /// Loads and decrypts the key to wrap and its wrapping key, and consumes any quorum tokens
+    /// needed to use them.
     fn keys_to_wrap(
         &mut self,
         key: Handle,
@@ -298,7 +299,7 @@ mod tests {
         let bare = BareKey {
             wrapped: request.wrap_key_with_cipher(key, pair.public, scheme).into_result().unwrap(),
             unwrapping_key: pair.private,
-            // The cipher takes the place of this mechanism.
+            // `unwrap_key_with_cipher` ignores this field and uses `scheme` instead.
             how: WrapMechanism {
                 mechanism: Mechanism::RsaOaep,
                 hash: Hash::Sha256,

@@ -14,19 +14,20 @@ use crate::types::{
     Answer, Handle, LoginType, Outcome, QuorumKey, ReturnCode, Service, UserId, UserType,
 };
 
-/// Identifies a kind of change that officers must approve, such as user management. The two values
-/// are the `service` and `key` fields of its quorum tokens. No key is involved, so the handle is a
-/// placeholder.
+/// A kind of change that officers must approve, such as user management.
+///
+/// This pair is stored in the `service` and `key` fields of a quorum token. These changes involve
+/// no key, so the `Handle` is just a fixed value that helps to tell them apart.
 pub(crate) type QuorumSubject = (Service, Handle);
 
-/// Changes to users and their registered public keys.
+/// The quorum subject for changing users and their registered public keys.
 pub(crate) const USERS: QuorumSubject = (Service::ManageUsers, Handle(0));
 
-/// Changes to the quorum sizes, that is, to how many officers must approve each kind of change.
+/// The quorum subject for changing how many officers must approve each kind of change.
 const QUORUM: QuorumSubject = (Service::ManageQuorum, Handle(0));
 
-/// Changes to the cluster's mutual TLS configuration. These use the same service as `QUORUM`, and
-/// differ in the placeholder handle.
+/// The quorum subject for changing the mutual TLS configuration. It shares its `Service` with
+/// `QUORUM`, so the `Handle` is what distinguishes the two.
 pub(crate) const MUTUAL_TLS: QuorumSubject = (Service::ManageQuorum, WHOLE_CLUSTER);
 
 /// The kinds of change that officers approve, in the order in which their quorum sizes are stored.
@@ -37,7 +38,8 @@ const SUBJECTS: [QuorumSubject; 3] = [USERS, QUORUM, MUTUAL_TLS];
 /// name is also the record's encryption context.
 const M_VALUES_RECORD: &str = "m values";
 
-/// The setting that holds a plaintext copy of the M values, for clients without a login.
+/// The name of the database setting that holds an unencrypted copy of the quorum sizes, so that
+/// clients can read them without logging in.
 const PUBLISHED_M_VALUES_SETTING: &str = "m_values";
 
 /// The users who can approve an operation, and how many of them must do so.
@@ -53,19 +55,21 @@ impl Admitted<'_> {
     /// Sets how many officers must approve operations in `service`. Lowering the value needs at
     /// least as many approvals as the old value.
     ///
-    /// Fails with 0x84 (invalid parameters) for a value outside 2 to 20 (1 to 8 with Client SDK 5),
-    /// or a service other than user or quorum management. Fails with 0xbf (too few officers) if
-    /// `m_value` is above 1 and fewer than that many officers have a registered key.
+    /// `m_value` must be from 2 to 20, or from 1 to 8 with Client SDK 5, and `service` must be user
+    /// or quorum management. Otherwise, this fails with 0x84 (invalid parameters).
+    ///
+    /// Fails with 0xbf (too few officers) if fewer than `m_value` officers have a registered key. A
+    /// value of 1 needs no registered keys.
     pub fn set_m_value(&mut self, service: Service, m_value: u8) -> Answer<()> {
         self.prepare_current_user_event(Action::SetQuorum);
         let outcome = self.change_m_value((service, Handle(0)), m_value);
         self.answer_everywhere(outcome)
     }
 
-    /// Sets how many officers must approve changes to mutual TLS. The officers may register their
-    /// keys later.
+    /// Sets how many officers must approve changes to mutual TLS. The value may exceed the number
+    /// of officers who have registered a key so far.
     ///
-    /// Fails with 0x82 (invalid state) on hsm1.medium, and otherwise like
+    /// Fails with 0x82 (invalid state) on hsm1.medium. The other errors are those of
     /// [`Admitted::set_m_value`].
     pub fn set_cluster_m_value(&mut self, m_value: u8) -> Answer<()> {
         let outcome = self.check_hsm2m();
@@ -122,8 +126,8 @@ impl Admitted<'_> {
             let mut known = change.read().users_on(node)?.into_iter();
             let user = known.find(|row| users::is_named(row, login_type, name));
             let user = user.ok_or(ReturnCode::UNKNOWN_USER)?;
-            // The user already has this key, as when the client repeats the request on another
-            // node.
+            // There is nothing to do if the user already has this key. That happens when the client
+            // repeats the request on another node.
             if user.quorum_key.is_some()
                 && users::quorum_key(&user, cluster_key)?.der() == key.der()
             {
@@ -150,8 +154,8 @@ impl Admitted<'_> {
         let (node, now) = (self.nodes.session_node(), self.nodes.now());
         let UserChange { change, login, random } = self.session.change_as_user(node)?;
         let mut values = m_values(&change.read(), &login.cluster_key)?;
-        // The client repeats this request on each node. If the value is already set, succeed
-        // without requiring approval again.
+        // The client sets the quorum size on each node in turn. If it already equals `m_value`,
+        // succeed without requiring approval again.
         let Some(value) = values.iter_mut().find(|(it, _)| *it == subject) else {
             return Err(ReturnCode::INVALID_PARAMETERS.into());
         };
@@ -178,8 +182,8 @@ impl Admitted<'_> {
     }
 
     /// Checks that enough officers remain to approve changes to users and quorums. Otherwise, the
-    /// users could never be managed again. The quorum for mutual TLS is exempt, because officers
-    /// can still be added to reach it.
+    /// users could never be managed again. The mutual TLS quorum isn't checked, because a shortage
+    /// there can be fixed by adding officers.
     pub(crate) fn check_quorums(change: &Change<'_>, cluster_key: &SealingKey) -> Outcome<()> {
         let values = m_values(&change.read(), cluster_key)?;
         let highest =
@@ -229,9 +233,10 @@ fn m_values(view: &View<'_>, cluster_key: &SealingKey) -> Outcome<[(QuorumSubjec
     Ok(values)
 }
 
-/// Formats the unencrypted copy of the quorum sizes: a hash of `sealed`, their encrypted record,
-/// followed by the three numbers. The hash reveals a stale copy, since older kmu versions update
-/// only the encrypted record.
+/// Formats the unencrypted copy of the quorum sizes as `HASH M1 M2 M3`.
+///
+/// `HASH` is the hash of `sealed`, the encrypted record of the same sizes. Older kmu versions
+/// update only that record, so a mismatch shows that the copy is stale.
 fn format_published_m_values(sealed: &[u8], values: [u8; 3]) -> String {
     let record = Base64::encode_string(&Sha256::digest(sealed));
     values.iter().fold(record, |text, value| format!("{text} {value}"))

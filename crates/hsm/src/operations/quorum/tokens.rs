@@ -21,12 +21,12 @@ use crate::types::{
 pub struct GetToken {
     /// The kind of operation that the token authorizes.
     pub service: Service,
-    /// The key that the token applies to. For officer services, this is 0 or
-    /// [`WHOLE_CLUSTER`](crate::token::WHOLE_CLUSTER).
+    /// The key that the token applies to. Officer operations have no key, and use
+    /// [`WHOLE_CLUSTER`](crate::token::WHOLE_CLUSTER) for changes to mutual TLS and 0 otherwise.
     pub key: Handle,
     /// The requester's name, which must match the logged-in user.
     pub user_name: String,
-    /// Whether to replace the session's earlier token for the same purpose if it has timed out.
+    /// Whether to replace an expired token that the session has for the same service and key.
     pub recreate: bool,
 }
 
@@ -165,8 +165,8 @@ impl Admitted<'_> {
             hsm.check_approver()?;
             let cluster_key = &hsm.session.login()?.cluster_key;
             let mut tokens = tokens_of(records, cluster_key)?;
-            // One signature covers the whole token file. So that it can't approve several officer
-            // operations at once, the file's officer tokens must all be for the same operation.
+            // One signature covers the whole token file, and must not approve several officer
+            // operations at once. Reject a file that has tokens for more than one.
             let officers = tokens.iter().filter(|token| token.service.is_officers());
             let mut changes = officers.map(|token| (token.service, token.key, token.requester));
             let first = changes.next();
@@ -241,8 +241,8 @@ impl Admitted<'_> {
                     }
                 }
                 DeleteTokens::AllOfUser => {
-                    // Damaged tokens don't belong to any user and only take up space, so delete
-                    // them, too.
+                    // Delete the user's tokens, and any damaged ones. A damaged token has no known
+                    // requester and only takes up space.
                     for row in change.read().tokens()? {
                         let whole = Token::decode(&row.record, cluster_key).filter(|_| {
                             let context = approvals_context(&row.record);
@@ -278,8 +278,8 @@ impl Admitted<'_> {
                 let time_left = token.time_left(now);
                 let is_old = time_left == 0 && Some(token.session) != login.session;
                 let is_own = token.requester == login.user && token.is_valid_on(node);
-                // Skip officer tokens for crypto users. For officers, skip everything but their own
-                // tokens for this node. Also skip expired tokens from other sessions.
+                // Crypto users see only tokens for keys. Officers see only their own tokens for
+                // this node. Nobody sees another session's expired tokens.
                 if token.service.is_officers() != is_officer || is_officer && !is_own || is_old {
                     continue;
                 }
@@ -299,8 +299,11 @@ impl Admitted<'_> {
         })
     }
 
-    /// Checks that the user may work with quorum tokens, and returns true for an officer. A session
-    /// pinned to one node requires an officer; all other sessions require a crypto user.
+    /// Checks that the user may work with quorum tokens, and returns whether the user is an
+    /// officer.
+    ///
+    /// Officers have a separate token for each node, so they must use a session that is pinned to
+    /// one node. Crypto users must use a session that isn't.
     fn check_approver(&self) -> Outcome<bool> {
         let is_officer = self.session.is_pinned();
         if is_officer { self.officer().map(|_| true) } else { self.user().map(|_| false) }
@@ -353,7 +356,8 @@ fn approver_of(
     if approval.user_type == UserType::CryptoUser && !belongs {
         return refuse(ReturnCode::ACCESS_DENIED, "this user neither owns nor shares the key");
     }
-    // `belongs` doesn't matter for officers: any officer with a registered public key can approve.
+    // An officer needs no membership check, because any officer with a registered public key can
+    // approve.
     let key = match users::quorum_key(user, cluster_key) {
         Err(refusal) if refusal.is(ReturnCode::NO_QUORUM_KEY) => {
             return refuse(ReturnCode::NO_QUORUM_KEY, "this user has no registered public key");

@@ -42,10 +42,11 @@ pub struct FindKey {
 /// The result of listing a user's token keys with `Admitted::find_all_keys`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FoundKeys {
-    /// Each key's handle, with true if the user owns the key and false if it is shared with them.
+    /// The keys, as `(handle, is_owner)` pairs. `is_owner` is false for a key that someone else has
+    /// shared with the user.
     pub keys: Vec<(Handle, bool)>,
-    /// A SHA-256 hash of each token key's handle, owner and sharing list. It covers the keys of all
-    /// users, except keys that none of the responding nodes holds.
+    /// A single SHA-256 hash over the handles, owners and sharing lists of all users' token keys. A
+    /// key is included if at least one responding node holds it.
     pub hash: [u8; 32],
 }
 
@@ -53,18 +54,19 @@ pub struct FoundKeys {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct KeyPage {
-    /// The keys on the page, sorted by serial number.
+    /// The handles in this page of results, sorted by `Handle::serial`.
     pub handles: Vec<Handle>,
     /// The number of matching keys on all pages.
     pub total: usize,
 }
 
 impl Admitted<'_> {
-    /// Lists the token keys that `user` owns or shares, sorted by serial number. Only keys held by
-    /// a node that is up are included. User 0 means all users. Requires an officer or appliance
-    /// user.
+    /// Lists the token keys that are owned by or shared with `user`, sorted by `Handle::serial`.
+    /// Only keys held by a node that is up are included. User 0 means all users. Requires an
+    /// officer or appliance user.
     ///
-    /// The hash covers every key. If you don't need it, [`Admitted::find_keys_of`] is faster.
+    /// Also computes `FoundKeys::hash`, which means reading all users' keys. If you don't need the
+    /// hash, [`Admitted::find_keys_of`] is faster.
     ///
     /// Fails with 0xce (unknown user) if the user doesn't exist on the session's node.
     pub fn find_all_keys(&self, user: UserId) -> Answer<FoundKeys> {
@@ -107,7 +109,7 @@ impl Admitted<'_> {
         self.answer_everywhere(self.open_as_owner_or_officer(handle).map(|_| ()))
     }
 
-    /// Returns the handles of all matching keys that the user can see, sorted by serial number.
+    /// Returns the handles of all matching keys that the user can see, sorted by `Handle::serial`.
     /// Only keys held by a node that is up are included. Client SDK 3 doesn't find ML-DSA keys.
     #[must_use]
     pub fn find_key(&self, request: &FindKey) -> Answer<Vec<Handle>> {
@@ -217,7 +219,8 @@ impl Admitted<'_> {
     }
 
     /// Returns the handles of the matching keys, and the total number of matches. With a `limit`,
-    /// the list may be cut short, but its first `limit` entries are complete.
+    /// matches after the first `limit` may be left out of the list, but still count toward the
+    /// total.
     fn first_matches(
         &self,
         request: &FindKey,
@@ -228,9 +231,9 @@ impl Admitted<'_> {
         self.check()?;
         let login = self.session.login()?;
         let search = self.search(request, hidden, login);
-        // Stopping at `limit` means relying on the database's count for the total. That count can
-        // be wrong if a node is missing keys, or in a session without a login, which can't read
-        // every key. In those cases, read all matches.
+        // With a `limit`, the total comes from a count in the database. That count can be wrong if
+        // a node is missing keys or no user is logged in, so ignore `limit` in those cases and read
+        // all matches.
         let stores_can_count = self.nodes.hold_everything() && !self.session.is_guest();
         let limit = limit.filter(|_| stores_can_count);
         let (wants_session_keys, wants_token_keys) =
@@ -259,7 +262,8 @@ impl Admitted<'_> {
             handles.extend(found);
         }
         let mut handles = self.held(handles)?;
-        // A guest session has no login and can't see users, so a filter by user matches nothing.
+        // If no user is logged in, add the public keys that anyone can read. Skip them if the
+        // search filters by user, because such a session has no access to users.
         if wants_token_keys && search.also_visible_to.is_empty() {
             handles.extend(self.public_keys_of_guest(&search, request.check_value.as_deref())?);
         }
@@ -309,8 +313,8 @@ impl Admitted<'_> {
     /// Returns the handle, owner and sharing list of each token key that is owned by or shared with
     /// `user`. Only keys held by a node that is up are included. User 0 means all users.
     fn users_of_held_keys(&self, user: UserId) -> Outcome<Vec<(u64, UserId, Vec<UserId>)>> {
-        // The second value in `visible_to` is a class that matches whoever owns the key, normally
-        // public keys. Those aren't wanted here, so pass 0, which no key has as its class.
+        // `visible_to` is `(user, class)`, and also matches every key of that class, normally the
+        // public keys. Pass the nonexistent class 0 to match by user alone.
         let visible_to = (user != 0).then_some((user, 0));
         let search = KeySearch::from(&KeyFilter { visible_to, ..KeyFilter::default() });
         let mut keys = self.session.state().read().users_of_keys(&search)?;

@@ -24,7 +24,7 @@ enum CipherState {
     Parts(BlockStream),
     /// Multi-part AES-GCM.
     Gcm(GcmStream),
-    /// A single-part operation.
+    /// An operation that takes its whole input at once, and processes it with this scheme.
     Whole(CipherScheme),
 }
 
@@ -136,7 +136,8 @@ impl Admitted<'_> {
         Answer::local(encrypted)
     }
 
-    /// Processes the last part of the data, and returns the remaining output.
+    /// Finishes an encryption or decryption. Processes `part`, the last of the input, and returns
+    /// the remaining output.
     ///
     /// Fails with 0x33 (bad arguments) if the scheme doesn't match the key or can't process the
     /// data, or 0xbe (unwrap failed) if decryption fails.

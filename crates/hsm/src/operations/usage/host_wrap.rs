@@ -7,18 +7,21 @@ use crate::session::Admitted;
 use crate::types::event::Action;
 use crate::types::{Answer, Attribute, Handle, KEY_ENCRYPTION_KEY, KeyType, Refusal, ReturnCode};
 
-/// Whether to wrap or unwrap the client's data.
+/// The direction in which `Admitted::wrap_on_host` converts its input bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum HostWrap {
     /// Pads the bytes (PKCS#5) and wraps them (RFC 3394).
     Wrap,
-    /// Unwraps the client's data (RFC 3394) and removes its PKCS#5 padding.
+    /// Unwraps the bytes (RFC 3394) and removes their padding (PKCS#5).
     Unwrap,
 }
 
 impl Admitted<'_> {
-    /// Wraps or unwraps bytes with an AES key that permits the operation. Rejects the built-in key
-    /// encryption key, because it could then be used to decrypt the keys that it protects.
+    /// Wraps or unwraps `bytes` with an AES key, and returns the result without storing it. The key
+    /// must permit the operation.
+    ///
+    /// The built-in key encryption key is rejected. Allowing it would let callers decrypt the keys
+    /// that it protects.
     pub fn wrap_on_host(
         &mut self,
         direction: HostWrap,

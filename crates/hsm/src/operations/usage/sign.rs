@@ -103,7 +103,8 @@ impl Admitted<'_> {
         })
     }
 
-    /// Signs with a key. `check` runs before approvals are consumed.
+    /// Loads a signing key, consumes any quorum approvals that it needs, and calls `sign`. `check`
+    /// validates the key first, so that an unsuitable key doesn't use up approvals.
     fn sign_with_permit(
         &mut self,
         handle: Handle,
@@ -119,7 +120,8 @@ impl Admitted<'_> {
     }
 }
 
-/// Returns the mechanism if it matches the key's type, and the key has the required `class`.
+/// Checks that `mechanism` suits the key's type and that the key is of the given `class`. Returns
+/// the mechanism.
 fn compatible_mechanism(
     mechanism: Option<&'static Mechanism>,
     key: &Key,

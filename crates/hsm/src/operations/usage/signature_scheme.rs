@@ -17,9 +17,9 @@ pub enum SignatureScheme {
     Hash(HashScheme),
     /// Raw RSA: a block that the caller has padded, which must be less than the modulus.
     Block,
-    /// A whole message, without prehashing.
+    /// A signature scheme whose input is the whole message rather than a digest.
     Message(MessageScheme),
-    /// A MAC of a message, with a secret key.
+    /// A message authentication code (MAC), computed with a secret key.
     Mac(MacScheme),
 }
 

@@ -55,7 +55,8 @@ pub fn weakness(key: &Key, material: &[u8]) -> Option<Reason> {
     }
 }
 
-/// Whether a key usage requires a strong key. All usages except verification do.
+/// Returns true if the key usage `attribute` counts as protecting data, and so requires a strong
+/// key. All usages except verification do.
 #[must_use]
 pub fn protects(attribute: Attribute) -> bool {
     attribute != Attribute::Verify

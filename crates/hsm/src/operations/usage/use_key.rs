@@ -31,9 +31,11 @@ impl Admitted<'_> {
         if self.refuses_legacy() { Err(Reason::fips_mode(what).into()) } else { Ok(()) }
     }
 
-    /// Returns true if this session must not use Triple DES, or PKCS#1 v1.5 padding for encryption
-    /// and wrapping. FIPS mode forbids both, as it has on AWS since 2024. Client SDK 3 on
-    /// first-generation firmware is exempt.
+    /// Returns true if legacy algorithms are forbidden in this session. These are Triple DES, and
+    /// PKCS#1 v1.5 padding for encryption and wrapping.
+    ///
+    /// CloudHSM has forbidden them in FIPS mode since 2024. Client SDK 3 on first-generation
+    /// firmware is exempt.
     pub(crate) fn refuses_legacy(&self) -> bool {
         let is_current = self.session.client() == ClientSdk::Five
             || self.nodes.settings().firmware == Firmware::Later;
@@ -68,8 +70,8 @@ impl Admitted<'_> {
         Ok(open)
     }
 
-    /// Opens a key for export under `wrapping_key`. The key must belong to the user and be
-    /// extractable. Adds any required quorum approvals to `permit`.
+    /// Loads and decrypts a key that is to be exported under `wrapping_key`. The key must belong to
+    /// the user and be extractable. If it needs quorum approval, that is recorded in `permit`.
     pub(crate) fn key_to_export(
         &self,
         handle: Handle,
@@ -117,9 +119,9 @@ impl Admitted<'_> {
             let key = seal::derived_key(KEY_ENCRYPTION_KEY_CONTEXT, user.cluster_key);
             return Ok(zeroize::Zeroizing::new(key.to_vec()));
         }
-        // The key is used for wrapping, so its wrapping quorum applies even if `attribute` is
-        // ENCRYPT or DECRYPT. `key_for` would pick the quorum from `attribute`, so give it a
-        // temporary permit and add the right quorum below.
+        // This is a wrapping operation, even if `attribute` is ENCRYPT or DECRYPT. `key_for` would
+        // pick the quorum from `attribute`, so discard its choice and require the wrapping quorum
+        // instead.
         let open = self.key_for(handle, attribute, &mut self.permit())?;
         permit.require(&open.key, self.session.client().wrapping_service(&open.key));
         if open.key.key_type != KeyType::Aes {

@@ -25,10 +25,10 @@ impl Admitted<'_> {
         )
     }
 
-    /// Like [`Admitted::log_in`], but `attempt` can supply a second factor. It can also mark a
-    /// password that another node just rejected, so that the failure counts only once toward the
-    /// account lockout. Unlike `log_in`, this doesn't check the user and password on the other
-    /// nodes.
+    /// Like [`Admitted::log_in`], but doesn't check the user and password on the other nodes.
+    ///
+    /// `attempt` can supply a second factor. When trying one password on several nodes, set
+    /// `attempt.is_repeated` after the first rejection, so that it counts only once toward lockout.
     pub fn log_in_with(
         &mut self,
         login_type: LoginType,
@@ -212,7 +212,8 @@ impl Admitted<'_> {
             known.map(|row| row.salt)
         };
         if version(&now.rows) != version(&before) {
-            // The user was deleted, or their password or second factor changed, so retry.
+            // The user was deleted, or their password or second factor changed. Abandon the
+            // transaction and start over.
             drop(change);
             return self.register_with_password(name, password, key);
         }

@@ -16,15 +16,14 @@ use crate::types::{
     ReturnCode, UserId, UserType,
 };
 
-/// When a change to a user account needs quorum approval from officers.
+/// The rule for whether a change to a user account needs quorum approval from officers.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ApprovalRule {
-    /// No approval is needed, because users are changing their own account.
+    /// No approval is needed. This is for users who change their own account.
     Never,
-    /// The change needs approval on the first node that it is made on. Repeating it on other nodes
-    /// needs no new approval.
+    /// Approval is needed on the first node, but not when the change is repeated on the others.
     Once,
-    /// Approval is needed separately for each node.
+    /// Approval is needed every time, even if another node already has the change.
     Always,
 }
 
@@ -35,8 +34,8 @@ pub struct Credentials {
     second_factor: Option<QuorumKey>,
     /// Whether to keep the user's existing second factor if no new one is given.
     keeps_factor: bool,
-    /// Whether a password change also removes the user's registered quorum key. The change fails if
-    /// that key is being kept as the user's second factor.
+    /// Whether a password change also removes the user's registered quorum key. If the user has a
+    /// second factor, which is the same key, setting both this and `keeps_factor` is an error.
     drops_quorum_key: bool,
 }
 
@@ -149,8 +148,8 @@ impl Admitted<'_> {
             let activates = login.user_type() == UserType::PrecryptoOfficer;
             let current = login.user;
             let rows = hsm.session.state().read().users_on(node)?;
-            // The precrypto officer's password change applies to all nodes at once, so this node
-            // may already have the new password.
+            // There is nothing to do if this node already has the new password. That happens for
+            // the precrypto officer, whose request to the first node updates all nodes.
             let is_done = |row: &UserRow| {
                 row.name.eq_ignore_ascii_case(name) && credentials.password.matches_row(row)
             };
@@ -174,8 +173,9 @@ impl Admitted<'_> {
                 let mut row = credentials
                     .password
                     .row(user.id, &user.name, user_type, cluster_key, random)?;
-                // The second factor is removed unless the caller chose to keep it. It is the same
-                // key as the user's quorum key, so removing it also clears `quorum_key` below.
+                // Remove the second factor unless the caller chose to keep it. A user's second
+                // factor and quorum key are the same public key, so removing it also clears
+                // `quorum_key`.
                 row.second_factor = user.second_factor && credentials.keeps_factor;
                 if row.second_factor && credentials.drops_quorum_key {
                     let reason =
@@ -344,7 +344,8 @@ fn find_user_by_name(rows: &[UserRow], login_type: LoginType, name: &str) -> Out
     Ok(user.ok_or(ReturnCode::UNKNOWN_USER)?.clone())
 }
 
-/// Rereads a user's row under the lock, because another process may have changed or deleted it.
+/// Rereads a user's row within the transaction `change`. Another process may have changed or
+/// deleted the row before the transaction began.
 fn reread_user(change: &Change<'_>, node: NodeId, user: UserId) -> Outcome<UserRow> {
     let row = change.read().users_on(node)?.into_iter().find(|row| row.id == user);
     row.ok_or_else(|| ReturnCode::UNKNOWN_USER.into())
@@ -357,7 +358,8 @@ fn check_keys(view: &View<'_>, user: UserId, cluster_key: &SealingKey) -> Outcom
     users.retain(|row| row.id != user);
     let shared = KeyFilter { shared_with: vec![user], ..KeyFilter::default() };
     for handle in view.find_keys(&shared)? {
-        // Skip damaged keys. They are already unusable, so they shouldn't block the deletion.
+        // Skip damaged keys. They are already unusable, so they shouldn't prevent deleting the
+        // user.
         let Some(row) = unless_damaged(view.key(handle))?.flatten() else { continue };
         let Ok(OpenKey { key, .. }) = keys::open_row(&row, true, cluster_key) else { continue };
         let (left, m_value) = (tokens::count_approvers(&key, &users), key.highest_m_value());

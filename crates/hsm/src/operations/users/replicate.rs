@@ -34,7 +34,8 @@ impl Admitted<'_> {
         destination.answer_everywhere(copied)
     }
 
-    /// Stores a copy of another cluster's user, unless all nodes have the same one already.
+    /// Stores a copy of `user`, who comes from another cluster. Does nothing if all nodes already
+    /// have an up-to-date copy.
     fn store_replica(&mut self, login_type: LoginType, user: &UserRow) -> Outcome<()> {
         let login_failures = if is_locked(user) { user.login_failures } else { 0 };
         let copy = UserRow { node: None, login_failures, ..user.clone() };
@@ -69,7 +70,8 @@ impl Admitted<'_> {
         }
     }
 
-    /// Whether all nodes already have `copy`. Fails if it conflicts with an existing user.
+    /// Returns true if all nodes already have the replicated user `copy`, with the same password
+    /// and lockout state. Fails if `copy` conflicts with an existing user.
     fn has_copy(&self, rows: &[UserRow], copy: &UserRow) -> Outcome<bool> {
         // A user can't be given a different ID in the destination, because the ID is bound into
         // their password-encrypted record. An ID conflict is therefore an error.
@@ -103,7 +105,8 @@ impl Admitted<'_> {
         if is_same { Ok(()) } else { Err(Reason::UnrelatedCluster.into()) }
     }
 
-    /// Reads the user to replicate, who must be identical on all responding nodes.
+    /// Returns the row of the user to replicate. Fails if the user's account differs between the
+    /// responding nodes.
     fn user_for_copy(
         &self,
         login_type: LoginType,
@@ -147,8 +150,8 @@ fn is_locked(user: &UserRow) -> bool {
     user.login_failures >= MAX_LOGIN_FAILURES
 }
 
-/// Returns a user's role, quorum key and whether they have a second factor. Replication fails if
-/// these differ between the two clusters.
+/// Returns a user's `(role, quorum_key, has_second_factor)`. Replication fails if these differ
+/// between the two clusters.
 fn account_of(user: &UserRow, cluster_key: &SealingKey) -> Outcome<(u8, Option<QuorumKey>, bool)> {
     let quorum_key = user.quorum_key.as_ref().map(|_| users::quorum_key(user, cluster_key));
     Ok((user.user_type, quorum_key.transpose()?, user.second_factor))
@@ -222,7 +225,7 @@ mod tests {
             let mut request = officer.begin(Operation::Set);
             request.change_password(LoginType::CryptoUser, "alice", &new).into_result().unwrap();
         }
-        // Replication also overwrites a password that differs on one of the destination's nodes.
+        // Give one destination node a different password, to check that replication overwrites it.
         change_password(there, 1, "other_password");
         for _ in 0..2 {
             replicate(&clusters, "alice").unwrap();

@@ -12,7 +12,7 @@ use crate::test_support::{cluster_with, on_disk};
 use crate::types::{Class, Clock, KeyTemplate, KeyType, Service};
 use std::sync::Arc;
 
-/// Creates a three-node cluster, and logs an officer in to each node.
+/// Returns a three-node cluster and one session per node, each logged in as `admin`.
 fn officer() -> (Arc<Cluster>, Vec<Session>) {
     let store = Store::in_memory().unwrap();
     let cluster = Cluster::open(Settings::default(), store, Clock::new_virtual(), Some(1));
@@ -102,7 +102,7 @@ fn password_change_promotes_preco_to_co_in_all_sessions() {
 }
 
 #[test]
-fn private_objects_are_deleted_once_their_owner_is_deleted_from_all_nodes() {
+fn user_deletion_removes_private_objects_only_on_the_last_node() {
     let (cluster, mut officer) = officer();
     let mut alice = cluster.session().unwrap();
     let mut request = alice.begin(Operation::Login);
@@ -167,8 +167,8 @@ fn password_alone_cannot_replace_or_bypass_a_second_factor() {
     assert_eq!(register("carol", "carol_pwd"), ReturnCode::LOGIN_FAILURE);
     assert_eq!(register("trent", "example_pwd"), ReturnCode::SUCCESS);
 
-    // Remove the second factor on nodes 0 and 2 by changing the password. Node 1 must still require
-    // it.
+    // A password change without a second factor removes the existing one. Do that on nodes 0 and 2,
+    // and check that node 1 still requires the factor.
     let without = officer[0].new_credentials("other_pwd", None).value.unwrap();
     for node in [0, 2] {
         let mut request = officer[node].begin(Operation::Set);
@@ -246,8 +246,8 @@ fn request_fails_if_its_user_is_deleted_concurrently() {
         assert_eq!(code, ReturnCode::NOT_LOGGED_IN, "{number}");
     }
 
-    // `register_quorum_key` takes a password instead of a login. If the user is deleted after the
-    // password check, it starts over and reports an unknown user.
+    // `register_quorum_key` needs no login, because it checks the password itself. If the user is
+    // deleted just after that check, it must report an unknown user.
     delete_meanwhile(&cluster, LoginType::CryptoUser, "bob");
     let mut anybody = cluster.session().unwrap();
     let mut request = anybody.begin(Operation::Set);
@@ -282,8 +282,8 @@ fn concurrent_user_deletion_cannot_leave_key_below_quorum() {
     let deleted = request.delete_user(LoginType::CryptoUser, "trent").status.code;
     assert_eq!(deleted, ReturnCode::M_VALUE_TOO_LARGE);
 
-    // Creating or unsharing a key must also fail if a concurrent deletion leaves it too few users.
-    // Carol is created to be the user who gets deleted.
+    // Check the same race for creating a key and for unsharing one. Each time, Carol is deleted
+    // concurrently, which would leave the key with too few users for its quorum.
     let password = credentials(&mut admin, "example_pwd");
     let create = |admin: &mut Session| create(admin, "carol", &password);
     assert_eq!(create(&mut admin), ReturnCode::SUCCESS);
