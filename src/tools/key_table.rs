@@ -30,10 +30,10 @@ const BRIEF_COLUMNS: usize = 8;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Layout {
-    /// The columns from `handle` through `shared with`.
+    /// Shows the first eight columns of the key table, from `handle` through `shared with`.
     Brief,
-    /// All columns. An empty cell is shown as `-`, so that splitting a row on runs of spaces
-    /// doesn't skip it.
+    /// Shows all columns. An empty cell is printed as `-`, so that a script can split a row on runs
+    /// of spaces without losing a column.
     Full,
 }
 
@@ -152,8 +152,8 @@ fn type_name(number: u8) -> &'static str {
 fn size(index: &KeyIndex, key: Option<&Key>) -> Option<Value> {
     let public = &index.modulus;
     if KeyType::from_number(index.key_type) == Some(KeyType::Ec) {
-        // The index doesn't store the curve. If the decrypted key isn't available, pick the first
-        // curve that the public point is valid for.
+        // A key's unencrypted columns (`index`) don't include its curve. If the decrypted key isn't
+        // available, pick the first curve that the public point is valid for.
         let curve = CURVES.iter().chain([&ED25519]).find(|curve| match key {
             Some(key) => curve.nid == key.modulus_bits,
             None => curve.check_public(public).is_ok(),

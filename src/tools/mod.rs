@@ -20,7 +20,8 @@ mod value_names;
 
 pub use start::configuration_directory;
 
-/// Resolves a command name in a fault to the canonical name used for fault matching.
+/// Returns the canonical name of a command in any of the three tools, or `None` if there is no such
+/// command. Used to resolve the command named in an injected fault, as with `--fault`.
 pub fn find_command(name: &str) -> Option<&'static str> {
     let command = key_mgmt_util::commands::find(name).map(|command| command.name());
     command

@@ -41,8 +41,8 @@ impl fmt::Debug for RawArguments {
 }
 
 impl Start {
-    /// Opens the cluster and calls `connect`. If the tool will show a prompt, `prompt` is its login
-    /// syntax, for the banner.
+    /// Opens the cluster and calls `connect`. An interactive tool passes its login syntax as
+    /// `prompt`, so that the welcome banner can show how to log in.
     pub fn open<T>(
         &self,
         prompt: Option<&LoginSyntax>,
@@ -94,9 +94,8 @@ pub fn unused_faults(lines: &[String], cluster: &Cluster) -> Vec<usize> {
     let is_unused = |index: &usize| {
         let nodes = cluster.nodes().into_iter().map(Node::new).collect();
         let mut described = Settings { nodes, ..Settings::default() };
-        // Find out which fault this line describes by applying it to temporary settings. An error
-        // can be ignored: the line was validated at startup, and a line that fails here adds no
-        // fault.
+        // Parse the line into temporary settings to find out which fault it describes. The line was
+        // validated at startup, so the result isn't checked. At worst, no fault would match.
         let _ = fault_words::apply(&lines[*index], &mut described, super::find_command);
         let position = unused.iter().position(|fault| described.faults.contains(fault));
         position.map(|position| unused.remove(position)).is_some()

@@ -55,7 +55,8 @@ impl Flags {
         self.get(name).is_some()
     }
 
-    /// The value of a required flag, in shell syntax.
+    /// Returns a required flag's value as shell source text, such as `"$LABEL"`, ready to be copied
+    /// into the translated script. Fails if the flag is missing.
     pub fn written(&self, name: &str) -> Result<&str, String> {
         self.get(name)
             .map(|word| word.written.as_str())

@@ -7,7 +7,7 @@ use std::ops::Range;
 pub struct Heredoc {
     /// The operator and the delimiter: `<<END`.
     pub start: Range<usize>,
-    /// The body, without the closing delimiter.
+    /// The byte range of the here-document's body, without the closing delimiter.
     pub text: Range<usize>,
     /// The offset just past the line that closes the here-document, such as `END`.
     pub end: usize,
@@ -107,7 +107,7 @@ enum ScanContext {
     Arithmetic,
     /// A parenthesized group in an arithmetic expression.
     Group,
-    /// `${…}`.
+    /// A parameter expansion, `${…}`.
     Braces {
         in_string: bool,
     },
@@ -115,8 +115,10 @@ enum ScanContext {
     Heredoc,
 }
 
-/// Finds the here-documents in `source`. If `source` is itself a here-document's body, also returns
-/// the offsets of the `"` characters that are plain text, which `as_string` must replace.
+/// Finds the here-documents in `source`.
+///
+/// If `source` is itself a here-document's body, also returns the offsets of its literal `"`
+/// characters, meaning those outside expansions such as `$(…)`. `as_string` must replace them.
 fn scan(source: &str, whole: ScanContext) -> (Vec<Heredoc>, Vec<usize>) {
     use ScanContext::{Arithmetic, Braces, Commands, Group, Heredoc as Text, String as Quoted};
     let bytes = source.as_bytes();
@@ -202,7 +204,8 @@ fn ansi_c_string_length(bytes: &[u8]) -> usize {
     end + 1
 }
 
-/// Updates the number of open `case` statements for a `word` that follows the text `before`.
+/// Returns the number of `case` statements that are open after `word`. `before` is the preceding
+/// text, which determines whether `case` or `esac` is a keyword here.
 fn open_cases(cases: usize, before: &str, word: &[u8]) -> usize {
     let before = before.trim_end_matches([' ', '\t']);
     let is_keyword = before.is_empty()

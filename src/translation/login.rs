@@ -98,8 +98,9 @@ pub fn password(
     }
 }
 
-/// Returns the quoted expansion of the variable that replaces `secret`, or a password that the old
-/// tool prompted for. The variable is named after the user and `purpose`, such as `BOB_PASSWORD`.
+/// Returns a shell expansion to use in place of a password, such as `"${BOB_PASSWORD:?}"`. The
+/// variable is named after the user and `purpose`. `secret` is the literal password, or `None` if
+/// the old tool prompted for it.
 fn password_variable(
     script: &mut ScriptWriter<'_>,
     name: &ShellWord,
@@ -114,7 +115,7 @@ fn password_variable(
         first.insert_str(0, "HSM_");
     }
     let owner = (name.written.clone(), secret.map(str::to_owned));
-    // Each distinct literal password gets its own variable, even for the same user.
+    // Reuse a variable only if both the user and the password match.
     let known = script.passwords.iter().find(|(_, known)| **known == owner);
     let is_free =
         |name: &String| !script.passwords.contains_key(name) && !script.placeholders.contains(name);

@@ -10,10 +10,10 @@ pub struct LoginState {
     user: Option<(&'static str, ShellWord)>,
     /// Whether the user is the precrypto officer (PRECO) of a cluster that isn't activated yet.
     is_preco: bool,
-    /// The login to emit before the next command.
+    /// An `export` command with the user's new password, to be written before the next command.
     next_login: Option<String>,
-    /// The login with the new password, set while a password change is being translated. It becomes
-    /// `next_login` when that command is written.
+    /// Holds that `export` command while the password change itself is being translated, since the
+    /// change must still log in with the old password. It then moves to `next_login`.
     new_login: Option<String>,
 }
 
@@ -37,28 +37,31 @@ impl LoginState {
         self.is_preco && needs_login(command)
     }
 
-    /// Returns a shell prefix that makes a command run only if `name` is logged in with `role`. The
-    /// prefix `[ A != B ] || ` skips the command when the names differ. Returns an empty prefix if
-    /// the user is known to be logged in, and `None` if no login is recorded or it is clearly
-    /// someone else's.
+    /// Returns a shell prefix that makes a command run only if `name` is logged in with `role`,
+    /// such as `[ $ME != bob ] || `.
+    ///
+    /// The prefix is empty if that user is certainly logged in. Returns `None` if nobody is logged
+    /// in, or certainly someone else.
     pub fn condition(&self, role: &str, name: &ShellWord) -> Option<String> {
         let (_, own) = self.user.as_ref().filter(|(own, _)| *own == role)?;
         match (&own.value, &name.value) {
             (Some(own), Some(name)) => (own == name).then(String::new),
             _ if own.text() == name.text() => Some(String::new()),
-            // At least one user name is a shell expansion, so the translated script has to compare
-            // them.
+            // Whether the two names are equal depends on a shell expansion, so compare them when
+            // the script runs.
             _ => Some(format!("[ {} != {} ] || ", own.written, name.written)),
         }
     }
 
-    /// Records the login that is needed once the current command has changed the password.
+    /// Schedules `login`, an `export` command with the new password, to follow the password change
+    /// that is being translated.
     pub fn log_in_again(&mut self, login: String) {
         self.is_preco = false;
         self.new_login = Some(login);
     }
 
-    /// The login to emit before `command`, if the previous command changed the password.
+    /// Returns the `export` command to write before `command`, if the previous command changed the
+    /// logged-in user's own password.
     pub fn login_before(&mut self, command: &str) -> Option<String> {
         let is_replaced = ["export ", "unset "].iter().any(|it| command.starts_with(it));
         if !is_replaced && !command.contains("cloudhsm-cli ") {

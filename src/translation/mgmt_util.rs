@@ -16,14 +16,15 @@ pub fn translate(
     let Lookup::Command(command) = find(name) else { return None };
     if !command.words.contains(&words.len()) {
         let usage = format!("The old tool expects {}.", command.usage());
-        // Both tools have some command names in common. A command without arguments might be meant
-        // for `key_mgmt_util`, so return `None` instead of a usage error.
+        // `key_mgmt_util` has some commands with the same names. A command without arguments might
+        // be one of those, so return `None` instead of a usage error.
         return (!words.is_empty()).then_some(Err(usage));
     }
     equivalent(script, command.name, words).transpose()
 }
 
-/// The translated command, or `None` if this module has no rule for the original.
+/// The result of translating a command. `Ok(None)` means that there is no rule for it, and an error
+/// explains why it can't be translated.
 type Equivalent = Result<Option<String>, String>;
 
 fn equivalent(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord]) -> Equivalent {
@@ -120,7 +121,7 @@ fn key_command(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord]) -
     }))
 }
 
-/// Translates the commands for quorums and servers.
+/// Translates the cluster-wide commands: quorum settings, synchronization and server connections.
 fn cluster_command(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord]) -> Equivalent {
     Ok(Some(match name {
         "setMValue" => {
@@ -176,9 +177,9 @@ fn change_password(
     let is_preco = user_type == "PRECO";
     let role = if is_preco { "admin" } else { role(user_type)? };
     if new.is_none() {
-        // The old tool prompted for the new password. Passwords that a user types at a prompt
-        // normally map to one shell variable, but that one holds the old password. Stop it from
-        // matching, so that `password` creates another.
+        // The old tool prompted for the new password. A variable may already stand for this user's
+        // prompted password, but it holds the old one. Change its entry so that `password` creates
+        // a new variable instead of reusing it.
         let asked = (name.written.clone(), None);
         let old = script.passwords.values_mut().filter(|owner| **owner == asked);
         old.for_each(|owner| owner.1 = Some(String::new()));
@@ -201,7 +202,7 @@ fn user(user_type: &str, name: &str) -> Result<String, String> {
     Ok(format!("--username {name} --role {}", role(user_type)?))
 }
 
-/// The password argument, or `None` if the SDK 3 tool prompted for it.
+/// Returns the password given on the command line, or `None` if it's omitted or `-hpswd`.
 fn typed_password(words: &[ShellWord]) -> Option<&ShellWord> {
     words.get(2).filter(|word| !word.is("-hpswd"))
 }

@@ -39,7 +39,8 @@ pub struct Translation {
     /// The translated script. If the input was a shell script, this has the same encoding.
     /// Otherwise it is UTF-8.
     pub text: Vec<u8>,
-    /// The binary data after a shell script, which may be empty. `None` for other kinds of source.
+    /// Any binary data appended to a shell script, such as an archive. It's empty if the script has
+    /// none, and `None` if the input isn't a shell script.
     pub data: Option<TrailingData>,
     /// Whether the script contains TODO comments.
     pub needs_attention: bool,

@@ -141,8 +141,8 @@ pub fn options(script: &mut ScriptWriter<'_>, flags: &Flags, half: &str) -> Resu
     if flags.has("-id") {
         let note = "The old tool rejected a duplicate ID, but cloudhsm-cli allows it. Check first \
             that no key has this ID.";
-        // Shell scripts are often rerun, which would create duplicate IDs, so they get a TODO
-        // rather than a plain comment.
+        // Rerunning a shell script would create a second key with this ID. Scripts are often rerun,
+        // so use a TODO there rather than a plain comment.
         if script.is_for_shell { script.add_todo(note) } else { script.note(note) }
     }
     if flags.has("-u") {

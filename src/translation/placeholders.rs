@@ -63,9 +63,9 @@ impl Variables {
         self.assigned.extend(words.filter(|word| is_variable_name(word)).map(str::to_owned));
     }
 
-    /// Escapes an SDK 3 command for a here-document, replacing each placeholder that matches
-    /// `NAMED` with a variable. A word that is just a variable, such as `$PIN`, is kept, but the
-    /// `$` in `pa$word` is escaped.
+    /// Escapes an SDK 3 command for a here-document, and replaces placeholders such as `<app user>`
+    /// with variables such as `$APP_USER`. A word that is just a variable, such as `$PIN`, isn't
+    /// escaped, but the `$` in `pa$word` is.
     pub fn heredoc_line(&mut self, line: &str) -> String {
         let Some(pattern) = NAMED.as_ref() else { return escaped(line) };
         let marked = pattern.replace_all(line, |found: &Captures<'_>| {

@@ -63,7 +63,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn command_is_found_after_real_prompt_handwritten_prompt_or_bullet() {
+    fn prompt_or_list_bullet_is_stripped_from_command() {
         for line in [
             "Command:  listUsers", "aws-cloudhsm>listUsers", "server 0>listUsers", "> listUsers",
             "cloudhsm> listUsers", "* Command: listUsers", "- command:  listUsers", "3. listUsers",

@@ -1,10 +1,12 @@
-//! Tells prose from commands in handwritten text. A line that isn't clearly one or the other gets a
-//! TODO, so `is_prose` and `is_shell_command` return false when in doubt.
+//! Distinguishes prose from commands in handwritten text, such as a runbook.
+//!
+//! When in doubt, both `is_prose` and `is_shell_command` return false. The translated script then
+//! flags the line with a TODO.
 
 use super::{command_names, prompts};
 use crate::shell::input::secrets::MASK;
 
-/// The text of the TODO comment that the translated script gets above lines that might be commands.
+/// The TODO message for lines that may or may not be commands.
 pub const UNCLEAR: &str = "kmu can't tell whether the following lines are commands for the shell, \
     for an old tool, or neither. Translate or uncomment those that must run.";
 
@@ -13,7 +15,8 @@ pub const UNCLEAR: &str = "kmu can't tell whether the following lines are comman
 const SHELL_WORDS: &str = "aws case cat cd cp do docker echo else for git grep if kubectl logger ls mkdir \
                            mv printf read rm set ssh sudo touch unset until while";
 
-/// Common programs that aren't in `SHELL_WORDS`.
+/// More programs whose name at the start of a line suggests a shell command. `SHELL_WORDS` has the
+/// rest.
 const PROGRAMS: &str = "apt apt-get base64 bash chmod chown cloudhsm-cli cmp curl date diff dnf du env \
                         export gpg head hostname jq ln make openssl pwd scp sed service sh sha256sum \
                         shred sleep source sync systemctl tail tar true umask wc whoami xxd yum";
@@ -30,8 +33,8 @@ const FIRST_WORDS: &str = "add after afterwards before change check create delet
 
 const FUNCTION_WORDS: &str = "and are for from into is of on our that the this to with your";
 
-/// Short words that suggest a sentence. Unlike `FUNCTION_WORDS`, they don't rule out a shell
-/// command, because commands such as `for x in a b` use them too.
+/// Short English words that indicate that a line is prose. Unlike `FUNCTION_WORDS`, they don't rule
+/// out a shell command, because commands such as `for x in a b` use them too.
 const SHORT_WORDS: &str = "a an as in";
 
 /// Whether a line is a title, its underline, or a sentence that doesn't give a command to run.
@@ -128,7 +131,7 @@ pub fn is_tool_command(line: &str) -> bool {
         }
 }
 
-/// Whether a line has a word such as `-k`.
+/// Returns true if `line` contains a command-line option, such as `-k` or `--label`.
 pub fn has_option(line: &str) -> bool {
     line.split(' ').any(is_option)
 }
@@ -139,8 +142,8 @@ pub fn comment(line: &str) -> String {
     if line.starts_with('#') { line } else { format!("# {line}") }
 }
 
-/// Replaces the passwords with asterisks in the commands that a line quotes, as in "Run createUser
-/// CU bob secret". A word that starts with `<`, `$` or `-` is left as is.
+/// Masks the passwords of any SDK 3 commands in `line`, such as `secret` in "Run createUser CU bob
+/// secret". A word that starts with `<`, `$` or `-` is left as is.
 pub fn masked(line: &str) -> String {
     let mut words: Vec<_> = line.split(' ').collect();
     let positions: Vec<_> = (0..words.len()).filter(|at| !words[*at].is_empty()).collect();
@@ -214,7 +217,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn is_prose_is_false_for_sentence_with_command_and_arguments_in_backticks() {
+    fn sentence_with_command_and_arguments_in_backticks_is_not_prose() {
         assert!(is_prose("The `createUser` command asks for confirmation."));
         assert!(!is_prose("Add the user with `createUser CU carol <password>` and confirm."));
         assert!(!is_prose("Then run `deleteKey -k 7`."));

@@ -1,4 +1,5 @@
-//! Translates recorded sessions, using their output to find out which command created each handle.
+//! Translates a transcript of an SDK 3 session into a `cloudhsm-cli` script. The output in the
+//! transcript shows which command created each key handle.
 
 use std::collections::HashMap;
 use std::iter::repeat;
@@ -20,8 +21,8 @@ const HANDLE_PREFIXES: [(&str, &str); 3] = [
     ("private key handle: ", ".data.private_key"),
 ];
 
-/// The names of the `# NAME:` settings in a recording that prepare for its replay, such as
-/// `# file:`. Each gets a TODO, because the translated script needs the same preparation.
+/// The `# NAME:` settings that set things up before a recording is replayed, such as `# file:`.
+/// Each gets a TODO, because the translated script needs the same setup.
 const PREPARATIONS: [&str; 3] = ["before", "file", "hex"];
 
 /// A recording's `# NAME:` settings that only affect how the session is replayed.
@@ -29,8 +30,8 @@ const REPLAY_SETTINGS: [&str; 4] = ["kmu", "cluster", "exact", "copy"];
 
 /// One command or comment from a transcript.
 enum Step {
-    /// An SDK 3 command, and the keys that it created. Each key has its recorded handle and its
-    /// JSON path in `cloudhsm-cli` output, such as `.data.key`.
+    /// An SDK 3 command and the keys that it created. A key is a pair of its handle in the
+    /// transcript and its JSON path in `cloudhsm-cli` output, such as `.data.key`.
     Command(String, Vec<(String, &'static str)>),
     Shell(String),
     /// A comment for the new script, including its leading `#`.
@@ -69,8 +70,8 @@ pub fn translate(script: &mut ScriptWriter<'_>, source: &Recording) {
     }
 }
 
-/// Splits a transcript into steps. In a file from `kmu record`, a line without a prompt is known to
-/// be output. In other transcripts it may be prose, so it is kept as a comment.
+/// Splits a transcript into steps. If it came from `kmu record` (`is_recording`), lines without a
+/// prompt are output and are left out. Otherwise they may be prose, so they are kept as comments.
 fn steps(source: &Recording, is_recording: bool) -> Vec<Step> {
     let mut steps = Vec::new();
     // The index of the most recent command.
@@ -195,7 +196,8 @@ fn translate_for_shell(script: &mut ScriptWriter<'_>, command: &str) {
     }
 }
 
-/// The handle and JSON path of each new key that a line of output reports.
+/// Finds the handles of new keys in a line of `key_mgmt_util` output. Each is paired with the key's
+/// JSON path in `cloudhsm-cli` output, such as `.data.key`.
 fn reported_handles(line: &str) -> impl Iterator<Item = (String, &'static str)> {
     HANDLE_PREFIXES.iter().filter_map(|(text, position)| {
         let (_, after) = line.split_once(text)?;

@@ -12,8 +12,8 @@ use kmu_hsm::settings::InitialUser;
 const TODO: &str = "TODO: ";
 
 /// Shell lines that exit unless the `cloudhsm-cli` credentials are set in the environment. They are
-/// added if a command needs a login and none came before it, except when translating a shell
-/// script.
+/// added when a command needs a login but the input hasn't logged in yet. A translated shell script
+/// doesn't get them.
 const REQUIRE_LOGIN: &str =
     ": \"${CLOUDHSM_ROLE:?Set it first}\"\n: \"${CLOUDHSM_PIN:?Set it first}\"\n";
 
@@ -24,14 +24,15 @@ const WIDTH: usize = 100;
 pub struct ScriptWriter<'a> {
     /// The cluster's users, in order of ID starting at 1.
     pub users: &'a [InitialUser],
-    /// Maps old key handles to the shell variables that hold their key references.
+    /// Maps key handles in the input to the shell variables that hold the keys' `cloudhsm-cli`
+    /// references.
     pub references: HashMap<String, String>,
     /// The position in the file being translated, for use in messages, such as "Line 3 of the old
     /// script".
     pub line: Option<String>,
     /// Whether the commands being translated are part of a shell script.
     pub is_for_shell: bool,
-    /// Whether a person put the input together, as with a runbook, a list of commands or a pasted
+    /// Whether the input is handwritten, such as a runbook, a list of commands or a pasted
     /// transcript. Such input may contain placeholders, and its comments are kept.
     pub is_handwritten: bool,
     /// The variables that stand for a runbook's placeholders.
@@ -42,10 +43,10 @@ pub struct ScriptWriter<'a> {
     /// password that it replaces. The password is `None` if the original script doesn't give it.
     pub passwords: BTreeMap<String, (String, Option<String>)>,
     pub login_state: LoginState,
-    /// Whether the new script already sets the login variables or checks that they are set.
+    /// Whether the translated script already sets or checks `CLOUDHSM_ROLE` and `CLOUDHSM_PIN`.
     pub has_credentials: bool,
     text: String,
-    /// Comments for the next command.
+    /// The comments queued to be written above the next command.
     comments: Vec<String>,
     emitted: HashSet<String>,
     pub needs_attention: bool,
@@ -81,8 +82,8 @@ impl<'a> ScriptWriter<'a> {
         self.comments.push(comment.to_owned());
     }
 
-    /// Adds a comment that an output file's format has changed. When translating a shell script,
-    /// the comment is marked as a TODO, because other commands in the script may read the file.
+    /// Adds `text`, a warning about a change in an output file's format, as a comment. In a shell
+    /// script it becomes a TODO, because other commands in the script may read the file.
     pub fn warn_of_file(&mut self, text: &str) {
         if self.is_for_shell { self.add_todo(text) } else { self.note(text) }
     }
@@ -98,8 +99,8 @@ impl<'a> ScriptWriter<'a> {
         std::mem::take(&mut self.comments)
     }
 
-    /// Discards the comments queued for a command that turned out to be untranslatable. They no
-    /// longer count as written, so a later command can still get the same notes.
+    /// Discards the comments queued for a command that turned out to be untranslatable. Also
+    /// removes them from `emitted`, so that `note` can add them again for a later command.
     pub fn forget_comments(&mut self) {
         for comment in self.take_comments() {
             self.emitted.remove(comment.strip_prefix(TODO).unwrap_or(&comment));
@@ -194,7 +195,8 @@ pub fn comment_lines(comment: &str, indent: &str) -> String {
     lines.iter().map(|line| format!("{indent}# {line}\n")).collect()
 }
 
-/// Wraps a command before its long options, using backslash continuations.
+/// Splits a long command into lines joined by backslashes. Each line break goes in front of an
+/// option that starts with `--`.
 pub fn command_lines(command: &str, indent: &str) -> String {
     let tree = Tree::read(command);
     let options = tree.all("word").filter(|at| tree.text(*at).starts_with("--"));

@@ -32,13 +32,13 @@ pub enum Reply {
     PartitionQueryFailed(Usage, Status),
     /// Hints about the values that probably caused the command to fail.
     Hints(Vec<String>),
-    /// A hint for standard error on how to fix an error that came from `key_mgmt_util` rather than
-    /// from the HSM.
+    /// A hint on how to fix an error that `key_mgmt_util` itself detected, rather than the HSM.
+    /// It's printed on standard error.
     Advice(Hint),
     /// The reason why a command line was rejected. Text output prefixes it with `Error: `.
     Rejected(String),
-    /// An error message template and its values: `{i}` is the indent, and each `{}` is the next
-    /// value. In JSON, it appears in `messages`.
+    /// An error message, as a format string and its values. `{i}` is the indent, and each `{}` is
+    /// the next value. JSON output puts the text in its `messages` array.
     Error(&'static str, Vec<String>),
     /// A warning that doesn't stop the command. Holds a format string and its values, as `Error`
     /// does.
@@ -60,13 +60,14 @@ pub enum Reply {
 
     /// The result of key pair generation, and whether attestation passed, if it was requested.
     KeyPairGenerated(Answer<KeyPair>, Option<bool>, PairAlgorithm),
-    /// The handles of a new key pair, printed a second time once the private key has reached enough
-    /// nodes.
+    /// Repeats a new key pair's handles after a successful `-min_srv` wait.
     KeyPairHandles(KeyPair),
     KeyCreated(KeyCreated),
-    /// The result of an import, the last step reached, and whether the key was wrapped locally.
+    /// The result of `imSymKey` or `importPrivateKey`. Also holds the last import step that ran,
+    /// and whether the client wrapped the key itself with the `-wk` key.
     KeyImported(KeyCreated, ImportStep, bool),
-    /// The result of `unWrapKey -noheader`, and the last step of the import that it reached.
+    /// The result of `unWrapKey -noheader`, and the last step that ran: creating the unwrap
+    /// template or unwrapping.
     BareKeyUnwrapped(KeyCreated, ImportStep),
     /// The length of an imported private key in PKCS#8, in bytes.
     BerLength(usize),
@@ -91,15 +92,16 @@ pub enum Reply {
     /// The result of `sign`, and its output file.
     Signed(Status, PathBuf),
     Verified(Answer<Verdict>),
-    /// The handle of a new key, printed once the key has reached enough nodes. Most commands have
-    /// already printed it before the wait.
+    /// A new key's handle, printed after a successful `-min_srv` wait. For most commands, this
+    /// repeats the handle printed when the key was created.
     KeyHandle(KeyOrigin, Handle),
     /// A key was created successfully, but on fewer than `-min_srv` nodes, and the command won't
     /// wait. Either the cluster is too small, or `-attest` skipped the wait. Holds the number of
     /// nodes that the key was created on.
     TooFewServers(usize),
     Polled(Polled),
-    /// A key didn't reach this many nodes before the timeout or Ctrl-C, and is being deleted.
+    /// A new key is being deleted because it didn't reach enough nodes before the timeout or
+    /// Ctrl-C. Holds the `-min_srv` value.
     RollingBack(u8),
     KeyDeleted(Status),
 
@@ -190,11 +192,10 @@ pub enum HandleFileVerdict {
     NotRead,
     /// The file holds actual key material rather than a handle.
     RealKey,
-    /// The checked file is a fake PEM file, and this key handle in it refers to a private key that
-    /// the user can see.
+    /// A fake PEM file whose handle refers to a private key that the user can see.
     Known(u32),
-    /// The checked file is a fake PEM file, but this key handle in it doesn't refer to a private
-    /// key that the user can see. Also used if the search for the key failed.
+    /// A fake PEM file whose handle doesn't refer to a private key that the user can see. Also used
+    /// if the search for the key failed.
     Unknown(u32),
 }
 
@@ -251,9 +252,9 @@ pub struct AttributesRead {
     /// The command's status, which also reflects a failure to write the output file.
     pub status: Status,
     pub dump: Option<AttributeDump>,
-    /// Whether each attestation check passed: first for the request that reads the size, then for
-    /// the one that reads the value. The second check is skipped if the first fails. Empty if
-    /// attestation wasn't requested or the attributes couldn't be read.
+    /// The results of the `-attest` checks. Attributes are read in two requests, one for their size
+    /// and one for their values, and the second isn't checked if the first fails. Empty without
+    /// `-attest`, or if the attributes couldn't be read.
     pub attestations: Vec<bool>,
     pub file: PathBuf,
     pub written: bool,
@@ -338,9 +339,11 @@ impl Reply {
         }
     }
 
-    /// Returns the status of the request that this reply reports, if any. The statuses in
-    /// `PartitionQueryFailed`, `LoginStatusFailed` and `Polled` aren't returned, so they don't
-    /// produce hints, and a failed poll doesn't count as a failure.
+    /// Returns the status of the request that this reply reports, if any.
+    ///
+    /// Returns `None` for `PartitionQueryFailed`, `LoginStatusFailed` and `Polled`, although they
+    /// hold a status. Their return codes therefore get no hints such as "log in first", and a
+    /// failed poll doesn't count as a failure.
     pub fn status(&self) -> Option<&Status> {
         Some(match self {
             Self::Returned(_, status)

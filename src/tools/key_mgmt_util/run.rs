@@ -105,9 +105,9 @@ pub fn run(start: &Start, input: InputMode, indent: Option<Indent>) -> io::Resul
     Ok(start.end(ended, &opened.cluster))
 }
 
-/// Performs the automatic login, if any, before the first command. With `--login`, returns the
-/// details of that login. Otherwise returns `None`, after trying `KMU_USER` for a `singlecmd` that
-/// doesn't start with `loginHSM`.
+/// Logs in before the first command, if `--login` was given or if `KMU_USER` is set for a
+/// `singlecmd` that doesn't start with `loginHSM`. Returns the credentials and status for
+/// `--login`, and `None` otherwise.
 fn log_in(
     start: &Start,
     input: &InputMode,
@@ -135,8 +135,8 @@ fn recorded_login(
     SilentCommand { line: line.into(), output }
 }
 
-/// Prints the real tool's error for unknown arguments, followed by `reason`. Returns false if the
-/// settings can't be read.
+/// Prints the real tool's error for unknown arguments, followed by `reason`. The text depends on
+/// the cluster's settings. If those can't be read, reports that instead and returns false.
 pub fn reject_arguments(start: &Start, indent: Option<Indent>, reason: &str) -> io::Result<bool> {
     let format = start.shell.presentation.format;
     let settings = match read_settings(&start.cluster) {

@@ -18,9 +18,9 @@ pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
         return Some(found);
     }
     let command = commands::find(name)?;
-    // If the command takes no password, the line is normally safe to show. It still needs checking
-    // if a word looks like a password flag, such as `-psecret`, or if the command has no flags at
-    // all, since any argument could then be a stray password.
+    // If the command takes no password, treat the whole line as safe to show. There are two
+    // exceptions: a word that looks like a password flag, such as `-psecret`, and a command with no
+    // flags, where any argument could be a stray password.
     if !command.takes_secret()
         && !command.flags.is_empty()
         && !rest.iter().any(|word| command.flag(word).is_none() && is_like_secret_flag(word))
@@ -83,7 +83,7 @@ mod tests {
     use crate::shell::input::secrets::{for_history, masked, mistyped_for_history};
 
     #[test]
-    fn masked_hides_password_or_returns_none_if_one_might_leak() {
+    fn password_is_masked_and_line_with_possible_stray_password_is_withheld() {
         for (line, expected) in [
             ("loginHSM -u CU -p my_secret -s 'a b'", "loginHSM -u CU -p ******** -s 'a b'"),
             ("loginHSM -p 'two words' -s x", "loginHSM -p ******** -s x"),
@@ -152,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn misplaced_password_is_not_kept_in_history() {
+    fn password_in_wrong_position_is_not_kept_in_history() {
         let lines = [
             "loginHSM -u CU -s x -psecret",
             "loginHSM -u CU -s x -pw secret",

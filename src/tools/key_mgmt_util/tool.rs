@@ -200,7 +200,7 @@ mod tests {
     }
 
     #[test]
-    fn login_length_is_zero_unless_line_starts_with_login_followed_by_command() {
+    fn leading_login_is_split_off_only_if_another_command_follows() {
         let tool = tool();
         let length = |line: &str| tool.login_length(&words::split(line).unwrap());
         assert_eq!(length("loginHSM -u CU -s a -p b findKey -l x"), 7);

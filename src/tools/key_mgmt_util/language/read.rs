@@ -21,7 +21,8 @@ use kmu_hsm::names::{
 };
 use kmu_hsm::settings::Vendor;
 
-/// Parses a 32-bit decimal number. Anything else is treated as a missing value.
+/// Parses a 32-bit decimal number. Rejects anything else with `CountsAsMissing`, so that a required
+/// flag is reported as missing.
 pub fn integer(word: &str) -> Result<u32, Rejection> {
     digits(word).ok_or(Rejection::CountsAsMissing)
 }
@@ -137,7 +138,8 @@ pub fn file(word: &str) -> Result<FileContent, Rejection> {
     read_file_or(word, IfUnreadable::CountAsMissing)
 }
 
-/// Like [`file()`], but an unreadable file shows the help.
+/// Like [`file()`], but if the file is unreadable, the command prints its help without reporting
+/// the flag as missing.
 pub fn file_or_help(word: &str) -> Result<FileContent, Rejection> {
     read_file_or(word, IfUnreadable::ShowHelp)
 }
@@ -216,7 +218,7 @@ mod tests {
     }
 
     #[test]
-    fn users_parses_comma_separated_ids() {
+    fn user_list_is_parsed_from_comma_separated_ids() {
         assert_eq!(users("5,6"), Ok(vec![5, 6]));
         assert_eq!(users(",6,,5,6,"), Ok(vec![5, 6]));
         assert!(users("5,abc").is_err());
@@ -303,7 +305,7 @@ mod tests {
     }
 
     #[test]
-    fn key_text_reports_os_error_if_open_fails() {
+    fn reading_a_missing_key_file_returns_the_os_error_message() {
         let directory = tempfile::tempdir().unwrap();
         let file = directory.path().join("key");
         assert_eq!(key_text(&file).err().as_deref(), Some("No such file or directory"));

@@ -7,7 +7,7 @@ use kmu_hsm::attribute::{ALL_ATTRIBUTES, Attribute};
 
 #[derive(Clone, Copy, Debug)]
 pub enum Valid {
-    /// Whatever the flag's parser accepts.
+    /// No limits are documented, so any value that the flag's parser accepts is valid.
     Any,
     Numbers(&'static [RangeInclusive<u64>]),
     Words(&'static [&'static str]),

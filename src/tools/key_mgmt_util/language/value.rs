@@ -1,4 +1,5 @@
-//! The defaults that a flag inherits from the type of its value.
+//! The types that a flag's value can have. Each type supplies defaults for the flag's valid values,
+//! their description in the help, and tab completion.
 
 use std::path::PathBuf;
 
@@ -36,8 +37,8 @@ pub struct FileContent {
 /// A type that can be a flag's value.
 pub trait FlagValue: 'static {
     const VALID: Valid = Valid::Any;
-    /// The default description of what a flag of this type takes, such as `hexadecimal digits`. If
-    /// it's empty, the help lists the valid values instead.
+    /// The default description of the valid values, such as `hexadecimal digits`. If it's empty,
+    /// the help lists the values instead.
     const TAKES: &'static str = "";
     /// The kind of values that completion offers.
     const HINT: ValueHint = ValueHint::Nothing;

@@ -10,17 +10,17 @@ use kmu_hsm::attribute::{Attribute, AttributeValue};
 pub struct AttributeFormat {
     /// The text that precedes a full attribute dump (`-a 512`).
     pub dump_prefix: &'static str,
-    /// Whether full dumps and `listAttributes` include `NEWER_ATTRIBUTES`, such as
-    /// `OBJ_ATTR_TRUSTED`.
+    /// Whether `getAttribute -a 512` (all attributes) and `listAttributes` include the attributes
+    /// that first-generation firmware lacks, such as `OBJ_ATTR_TRUSTED`.
     pub has_newer_attributes: bool,
-    /// The fixed number of bytes that the HSM reports for the label and ID together, whatever their
-    /// values.
+    /// The number of bytes that the label and ID together add to the total size that
+    /// `getAttribute -a 512` prints. It doesn't depend on their values.
     pub label_and_id_size: usize,
     /// The prefix printed before an RSA modulus or EC point.
     pub bytes_prefix: &'static str,
 }
 
-/// Attributes that the classic dialect doesn't have.
+/// The attributes that are left out of the output for first-generation firmware.
 const NEWER_ATTRIBUTES: [Attribute; 6] = [
     Attribute::Trusted,
     Attribute::WrapWithTrusted,
@@ -201,7 +201,7 @@ mod tests {
     }
 
     #[test]
-    fn file_with_one_attribute_has_32_bit_numbers_and_no_leading_blank_line() {
+    fn single_attribute_is_written_as_name_line_then_value_line() {
         let file = |attribute, value| render(V3, &AttributeDump::One(attribute, value));
         assert_eq!(file(Attribute::KeyType, Byte(0x15)), "OBJ_ATTR_KEY_TYPE\n0x00000015\n");
         assert_eq!(file(Attribute::Label, Text("x y".into())), "OBJ_ATTR_LABEL\nx y\n");

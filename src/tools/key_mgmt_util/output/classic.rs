@@ -68,7 +68,7 @@ pub const TEMPLATES: Templates = Templates {
 fn signed(s: Style, status: &Status, file: &Path) -> String {
     let i = s.indent;
     let message = match status.code {
-        // The real client reports the signature as written even if the write failed.
+        // The real client prints its success message even if writing the file failed.
         ReturnCode::SUCCESS | ReturnCode::WRITE_OUTPUT_FILE => {
             format!("\n{i}signature is written to file {}\n", file.display())
         }

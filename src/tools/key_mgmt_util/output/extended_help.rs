@@ -88,7 +88,7 @@ mod tests {
     }
 
     #[test]
-    fn extended_help_has_one_row_per_value_flag_and_none_for_switches() {
+    fn extended_help_lists_each_flag_that_takes_a_value_and_omits_switches() {
         let command = crate::tools::key_mgmt_util::commands::find("genECCKeyPair").unwrap();
         let rows = flags(Vendor::Azure, command);
         for flag in command.flags_of(Vendor::Azure) {

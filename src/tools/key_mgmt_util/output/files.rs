@@ -19,8 +19,8 @@ pub const INVALID_KEY_TYPE: &str = "Invalid Key Type -1";
 const UNREADABLE: &str = "WARNING: Failed to read from the file";
 const NOT_OPENED: &str = "failed to open file ";
 
-/// Returns true if `line`, a line of `key_mgmt_util` output, starts with `UNREADABLE` or
-/// `NOT_OPENED`. Other file errors, such as those of `IsValidKeyHandlefile`, don't count.
+/// Returns true if a line of `key_mgmt_util` output is a "Failed to read from the file" or "failed
+/// to open file" message. Other file errors, such as those of `IsValidKeyHandlefile`, don't count.
 pub fn is_unreadable_file_error(line: &str) -> bool {
     [UNREADABLE, NOT_OPENED].iter().any(|start| line.trim_start().starts_with(start))
 }
@@ -85,7 +85,8 @@ pub fn handle_file(i: &str, file: &Path, verdict: HandleFileVerdict) -> String {
     }
 }
 
-/// The error for a mechanism that doesn't match the key. Empty for any other status.
+/// Renders the error for a mechanism that doesn't match the key, or nothing if `status` isn't
+/// `INVALID_USER_INPUT`. `what` is "signature" or "verification".
 pub fn unsupported_mechanism(i: &str, status: &Status, what: &str) -> String {
     if status.code != ReturnCode::INVALID_USER_INPUT {
         return String::new();

@@ -4,7 +4,8 @@ use super::lists;
 use super::templates::Style;
 use crate::tools::key_mgmt_util::language::{Command, Ending, Group};
 
-/// Renders the help with the vendor's flags, replacing tabs in the syntax with the indent.
+/// Renders the `-h` help for `command`, including any flags specific to `s.vendor`. Tabs in the
+/// syntax lines are replaced with `s.indent`.
 pub fn render(s: Style, command: &Command) -> String {
     let i = s.indent;
     if command.syntax.is_empty() {
@@ -43,8 +44,8 @@ pub fn render(s: Style, command: &Command) -> String {
 
 /// Formats a flag and its description for the help, aligning the description at `column`.
 ///
-/// A line that starts with a tab isn't aligned. On the first line, that tab becomes two spaces
-/// after the flag. On later lines, each tab becomes the indent string `i`.
+/// Start a line with a tab to opt out of the alignment. The first line then begins two spaces after
+/// the flag, and a later line has its tabs replaced with the indent `i`.
 fn format_flag(i: &str, flag: &str, explanation: &[String], column: usize) -> String {
     let line = |line: &String| match line.chars().next() {
         None => String::new(),

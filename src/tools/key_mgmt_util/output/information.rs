@@ -60,7 +60,8 @@ pub fn partition_heading(i: &str) -> String {
     format!("\n{i}Getting Partition Info")
 }
 
-/// Renders the `getPartitionInfo` listing. Properties that kmu doesn't emulate are placeholders.
+/// Renders the `getPartitionInfo` listing, indented by `i`. Properties that kmu doesn't emulate get
+/// fixed values.
 pub fn partition(i: &str, information: &PartitionInformation) -> String {
     let number = |name: &str, value: u64| format!("{i}{name:<28}:{value:>5} \n");
     let numbers = [

@@ -17,8 +17,8 @@ pub fn key_pair(
     let i = s.indent;
     let lost = answer.status.code == ReturnCode::DAEMON_UNREACHABLE;
     let name = match algorithm {
-        // The real client queries the FIPS state before it generates an RSA or DSA key. If the
-        // cluster is unreachable, the error therefore names that query.
+        // The real client calls `Cfm3GetPartitionInfo` for the FIPS state before it generates an
+        // RSA or DSA key. If the cluster is unreachable, that is the call that fails.
         PairAlgorithm::Rsa | PairAlgorithm::Dsa if lost => "Cfm3GetPartitionInfo",
         PairAlgorithm::Dsa => "Cfm3GenerateKeyPair:",
         PairAlgorithm::Rsa | PairAlgorithm::Ecc => "Cfm3GenerateKeyPair",
@@ -45,15 +45,15 @@ pub fn key_imported(s: Style, created: &KeyCreated, reached: ImportStep, on_host
     let [wrap, template, unwrap] = calls;
     let steps =
         [(ImportStep::Wrap, wrap), (ImportStep::Template, template), (ImportStep::Unwrap, unwrap)];
-    // With `-wk`, the client wraps the key locally and prints no result line for that step, so
-    // split it off. If that step fails, `AES_wrap_key failed` is printed.
+    // With `-wk`, the first step (wrapping) runs locally and has no result line. It prints just
+    // `AES_wrap_key failed` if it fails.
     let (silent, shown) = steps.split_at(usize::from(on_host));
     let host_failed = silent.iter().any(|(step, _)| *step == reached);
     let host = if host_failed { "AES_wrap_key failed\n" } else { "" };
     host.to_owned() + &import_steps(s, shown, created, reached) + &handle_and_rest(s, created)
 }
 
-/// Renders the result of `unWrapKey` for a key without a header.
+/// Renders the result of `unWrapKey -noheader`.
 pub fn bare_key_unwrapped(s: Style, created: &KeyCreated, reached: ImportStep) -> String {
     let steps = [
         (ImportStep::Template, "Cfm3CreateUnwrapTemplate2 returned"),
@@ -80,8 +80,8 @@ fn import_steps(
 pub fn key_exported(s: Style, exported: &Exported) -> String {
     let code =
         |step| if step == exported.step { exported.status.code } else { ReturnCode::SUCCESS };
-    // An export wraps the key, unwraps it and then writes the file. If only the write failed, print
-    // the earlier steps as successful.
+    // To export a key, the HSM wraps it, and the result is unwrapped to get the plaintext. The file
+    // is written last, so a write error means that both of those steps succeeded.
     let code = |step| match code(step) {
         ReturnCode::WRITE_OUTPUT_FILE => ReturnCode::SUCCESS,
         code => code,
@@ -156,8 +156,8 @@ pub fn key_created(s: Style, created: &KeyCreated) -> String {
     }
 }
 
-/// Renders the line that gives the new key's handle, or nothing unless the status is success. For a
-/// key that is still replicating, the handle is printed later, after the `-min_srv` wait.
+/// Renders the line with the new key's handle if the request succeeded, and nothing otherwise. For
+/// a key that is still replicating, the handle is printed after the `-min_srv` wait.
 fn handle_when_complete(s: Style, created: &KeyCreated) -> String {
     if created.answer.status.code.is_success() { handle_line(s, created) } else { String::new() }
 }

@@ -1,4 +1,4 @@
-//! The help table, and the lists of curves and attributes.
+//! Renders the output of `help`, `listECCCurveIds` and `listAttributes`.
 
 use super::templates::Style;
 use crate::shell::output::wrap::fill;
@@ -7,7 +7,8 @@ use crate::tools::key_mgmt_util::language::Group;
 use kmu_hsm::attribute::Attribute;
 use kmu_hsm::settings::Vendor;
 
-/// The help table's groups and their headings, in order. One heading can span several groups.
+/// The command groups in the order that `help` lists them, each with the headings printed above it.
+/// "Key Generation Commands" also covers the group after it.
 const GROUPS: [(Group, &[&str]); 10] = [
     (Group::Administration, &["Configuration and Admin Commands"]),
     (Group::Quorum, &["M of N commands"]),

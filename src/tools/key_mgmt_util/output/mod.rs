@@ -1,7 +1,8 @@
-//! Renders replies as text or as JSON (`json`). Nothing here sends a request.
+//! Renders replies as text or as JSON. Nothing here sends a request.
 //!
-//! Each firmware generation has a dialect, which is a table of templates (`classic` or `v3`). The
-//! other files hold the text that both dialects share.
+//! Some text differs by firmware generation. Each generation has its own table of format strings,
+//! called a dialect, in the `classic` or `v3` module. Text that doesn't differ is in the remaining
+//! modules.
 
 mod attribute_file;
 mod classic;
@@ -114,7 +115,8 @@ impl OutputFormat {
         brief.into_iter().chain((!self.is_extended).then(|| format!("--program {program}")))
     }
 
-    /// Whether `@LABEL` and `$` lines are accepted.
+    /// Returns true if kmu's extensions are enabled: `@LABEL` in place of a key handle, and
+    /// inspection commands such as `$ keys`.
     pub fn is_extended(self) -> bool {
         self.is_extended
     }
@@ -208,7 +210,7 @@ impl OutputFormat {
             }
             Notice::ScriptLine(line) => return format!("Command String: {line} \n"),
             Notice::ScriptComment(line) => return format!("Comment: {line} \n"),
-            // The real client prints nothing in this case.
+            // The real client prints nothing for a `singlecmd` without a command.
             Notice::NoCommand if format == Format::Text => return String::new(),
             Notice::NoCommand => String::from("singlecmd needs a command"),
             Notice::ScriptMissing(file) => {
@@ -228,8 +230,8 @@ impl OutputFormat {
         files::is_unreadable_file_error(line)
     }
 
-    /// Renders the error that `key_mgmt_util` prints for unknown command-line arguments. In text
-    /// format it follows the startup output, which can include the FIPS `state`.
+    /// Renders the error that `key_mgmt_util` prints for unknown command-line arguments. The text
+    /// format begins with the usual startup output, which may show the FIPS `state`.
     pub fn unknown_arguments(&self, state: FipsState, format: Format) -> String {
         if format == Format::Json {
             return json::failure(None, "Unknown commandline arguments.");

@@ -1,5 +1,6 @@
-//! Format strings for the output that differs between the classic and v3 clients, and the functions
-//! that fill them in.
+//! Format strings for the output that differs between client versions, and the functions that fill
+//! them in. The `classic` module has the strings for first-generation firmware, and `v3` has those
+//! for later firmware.
 
 use std::fmt::{Display, Write};
 use std::path::Path;
@@ -16,7 +17,7 @@ use kmu_hsm::{Answer, NodeStatus, Status};
 /// A dialect's output templates. `{i}` is the indent, and each `{}` is a value.
 #[derive(Debug)]
 pub struct Templates {
-    /// Printed at startup.
+    /// The text printed at startup, before connecting to the cluster. May be empty.
     pub start: &'static str,
     /// The format string printed after connecting to the cluster. `{}` is the FIPS state.
     pub started: &'static str,
@@ -25,24 +26,25 @@ pub struct Templates {
     /// The format string that reports a successful API call. Its values are a label such as
     /// "Cfm3DeleteKey returned", the return code in hex, and the code's message.
     pub success: &'static str,
-    /// The format string that reports a failed API call. It has the same values as `success`.
+    /// The format string that reports a failed API call. It has the same placeholders as `success`.
     pub failure: &'static str,
     /// The heading of the cluster status block.
     pub cluster: &'static str,
-    /// One node's status line. Takes the node ID, the code in hex, and the code's message.
+    /// The format string for one node's status line. Its placeholders are the node ID, the return
+    /// code in hex, and the code's message.
     pub node: &'static str,
-    /// Whether the per-node lines under the `cluster` heading are printed highest node first. This
-    /// doesn't apply to `loginHSM` and `logoutHSM`.
+    /// Whether the per-node status lines are printed in descending order of node ID. This doesn't
+    /// apply to `loginHSM` and `logoutHSM`.
     pub highest_node_first: bool,
     /// The API call names printed in result lines.
     pub calls: CallLabels,
     /// The format string printed when `unWrapKey` succeeds. `{}` is the new key's handle.
     pub unwrapped: &'static str,
-    /// The success line of `imSymKey`. Takes the new handle.
+    /// The format string printed when `imSymKey` succeeds. `{}` is the new key's handle.
     pub secret_imported: &'static str,
-    /// The success line of `importPrivateKey`. Takes the new handle.
+    /// The format string printed when `importPrivateKey` succeeds. `{}` is the new key's handle.
     pub private_imported: &'static str,
-    /// The success line of `exSymKey`. Takes the file name.
+    /// The format string printed when `exSymKey` succeeds. `{}` is the file name.
     pub secret_exported: &'static str,
     /// The success line of `wrapKey`. Takes the file name and the length of the wrapped key.
     pub wrapped: &'static str,
@@ -62,7 +64,8 @@ pub struct Templates {
     pub handles_per_line: usize,
     /// The format string for the key's owner in `getKeyInfo` output. `{}` is the owner's user ID.
     pub owner: &'static str,
-    /// The `getKeyInfo` heading above the users that a key is shared with. Takes the user count.
+    /// The format string for the `getKeyInfo` heading above the users that a key is shared with.
+    /// `{}` is the number of users.
     pub shared: &'static str,
     /// The format string for the summary that `getAttribute -a 512` (all attributes) prints. Its
     /// values are the total size and the number of attributes.
@@ -75,13 +78,13 @@ pub struct Templates {
 /// The labels printed before the return codes of API calls, such as "Cfm2WrapKey5 returned".
 #[derive(Debug)]
 pub struct CallLabels {
-    /// The labels for the three calls that `imSymKey` makes: wrap the key, create the unwrap
-    /// template, and unwrap the key.
+    /// The text before the return code for each step of `imSymKey`: wrapping the key, creating the
+    /// unwrap template, and unwrapping the key.
     pub import_secret: [&'static str; 3],
-    /// The labels for the three calls that `importPrivateKey` makes, in the same order as
-    /// `import_secret`.
+    /// Like `import_secret`, but for `importPrivateKey`.
     pub import_private: [&'static str; 3],
-    /// The labels for the wrap and unwrap calls that `exSymKey` and `exportPrivateKey` make.
+    /// The text before the return code for the wrap and unwrap steps of `exSymKey` and
+    /// `exportPrivateKey`.
     pub export: [&'static str; 2],
     pub wrap: &'static str,
     pub unwrap: &'static str,
@@ -140,8 +143,8 @@ impl Style {
         self.block(status, self.templates.highest_node_first)
     }
 
-    /// Renders the per-node status lines for `loginHSM` and `logoutHSM`. Unlike `cluster`, this
-    /// ignores `highest_node_first`.
+    /// Renders the per-node status lines for `loginHSM` and `logoutHSM`. These ignore
+    /// `highest_node_first`.
     pub fn login_cluster(self, status: &Status) -> String {
         self.block(status, false)
     }

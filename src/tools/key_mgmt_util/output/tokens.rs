@@ -1,4 +1,4 @@
-//! The output for quorum tokens.
+//! Renders quorum tokens for `getToken` and `listTokens`.
 
 use crate::hexadecimal;
 use kmu_hsm::TokenInfo;

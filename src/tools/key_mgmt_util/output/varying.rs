@@ -9,26 +9,25 @@ use kmu_hsm::return_code::ReturnCode;
 pub enum Item {
     Handles,
     CheckValues,
-    /// RSA moduli and EC points.
+    /// The values of `OBJ_ATTR_MODULUS`, which holds an RSA modulus or an EC point.
     Moduli,
-    /// Quorum token nonces.
+    /// The nonce that identifies a quorum token.
     Tokens,
     /// Durations: the "Time left" and "Token Validity" values of a quorum token.
     Times,
-    /// Key data and its length, such as the bytes that `aesWrapUnwrap` prints, the body of a PEM
-    /// file, or the length of an encoded key.
+    /// Key material, such as the bytes that `aesWrapUnwrap` prints or the body of a PEM file. Also
+    /// covers lengths that vary from key to key.
     Data,
     /// Properties of the HSM, such as its serial number, memory and firmware.
     Machine,
     /// The numbers that identify a session in the startup output: the application ID and the
     /// session handle.
     Sessions,
-    /// The order of the nodes in a cluster status block.
+    /// The order of the per-node status lines after a command.
     NodeOrder,
-    /// Which nodes, and how many, appear in the per-node status lines after a command.
+    /// The set of nodes in the per-node status lines after a command.
     NodeCount,
-    /// Differences in whitespace: leading and trailing spaces, spacing between words, and empty
-    /// lines.
+    /// Whitespace: leading and trailing spaces, spacing between words, and empty lines.
     Layout,
 }
 
@@ -36,10 +35,11 @@ pub enum Item {
 /// the handle.
 pub const BEFORE_HANDLES: [&str; 3] = ["Key Handle:", "key handle:", "imported with handle "];
 
-/// Strings that follow a handle at the start of a line.
+/// The endings of error messages that start with a key handle, as in "7 is not a private key".
 pub const AFTER_HANDLES: [&str; 2] = [" is not a symmetric key", " is not a private key"];
 
-/// The `name: value` rows whose values vary between runs: each row's name and kind of value.
+/// The names of the `name: value` output lines whose values vary between runs, each with the kind
+/// of value that it holds.
 pub const ROWS: [(&str, Item); 16] = [
     ("Key handle", Item::Handles),
     ("Token", Item::Tokens),
@@ -59,7 +59,8 @@ pub const ROWS: [(&str, Item); 16] = [
     ("Cfm3Initialize() returned app id", Item::Sessions),
 ];
 
-/// Precedes the session handle, which is printed without a colon.
+/// The text before the session handle in the startup output. It isn't in `ROWS` because the line
+/// has no colon.
 pub const SESSION_HANDLE: &str = "session_handle ";
 
 /// The headings above the handles that `findKey` lists, as printed by the classic client and by the
@@ -70,10 +71,10 @@ pub const LISTS: [&str; 2] =
 /// Precedes the encoded length of an imported private key, which varies from key to key.
 pub const KEY_LENGTH: &str = "BER encoded key length is ";
 
-/// The substring that shows that a line of output reports a successful API call.
+/// The text that identifies the result line of a successful API call.
 pub const SUCCEEDED: &str = "returned: 0x00 ";
 
-/// The line before the bytes that `aesWrapUnwrap` and `aesUnwrapPkcs8Buffer` print.
+/// The heading of the hex dump in the output of `aesWrapUnwrap` and `aesUnwrapPkcs8Buffer`.
 pub const RESULT_DATA: &str = "result data:";
 
 /// The placeholder that a recording contains instead of the hex dump after "result data:".

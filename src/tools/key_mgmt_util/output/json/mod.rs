@@ -130,7 +130,7 @@ pub fn cluster_action_line(action: &str, text: &str, result: Option<Value>) -> S
     line(&Object { schema: SCHEMA, command: Some(&command), ok: true, code: None, record })
 }
 
-/// Serializes the result or error of a `$` line.
+/// Returns the line of JSON for the result or error of an inspection command, such as `$ keys`.
 pub fn inspection_line(command: &str, result: Result<Value, &str>) -> String {
     let mut record = JsonRecord::default();
     let ok = result.is_ok();

@@ -313,8 +313,8 @@ impl JsonRecord {
         }
     }
 
-    /// Records the import or export steps that ran in `self.steps`. `reached` is the last one that
-    /// ran, and its return code is `status.code`. The earlier ones are recorded as successful.
+    /// Appends an entry to `self.steps` for each import or export step up to and including
+    /// `reached`. That step gets `status.code`, and the earlier ones are recorded as successful.
     fn add_steps<S: PartialOrd>(
         &mut self,
         steps: &[(S, &'static str)],

@@ -53,7 +53,7 @@ pub(super) fn users(users: &[User]) -> Value {
     users.iter().map(user).collect()
 }
 
-/// A quorum token; times are in milliseconds.
+/// Converts a quorum token to JSON. `time_left` is in milliseconds.
 pub(super) fn token(info: &TokenInfo) -> Value {
     json!({
         "token": hexadecimal::encode(&info.token.nonce),
