@@ -1,4 +1,5 @@
-//! Follows Microsoft's guides for PKCS#11 and OpenSSL after `kmu install --vendor azure`.
+//! Tests that the PKCS#11 and OpenSSL steps in Microsoft's guides work after
+//! `kmu install --vendor azure`.
 
 use super::web_servers::Machine;
 

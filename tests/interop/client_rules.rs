@@ -5,10 +5,10 @@ use std::path::Path;
 
 use super::web_servers::Machine;
 
-/// A Client SDK 5 restriction, and commands that violate it through different clients.
+/// A Client SDK 5 restriction, with commands that violate it, such as `openssl` and Java calls.
 ///
-/// With `cluster` as the cluster file, each command must fail and print `reason`.
-/// `unrestricted_cluster` is a cluster file that lifts the restriction, so that they succeed.
+/// Each command must fail and print `reason` when the cluster file is `cluster`. If
+/// `unrestricted_cluster` is set, each must succeed with that cluster file instead.
 struct Rule {
     cluster: &'static str,
     reason: &'static str,
@@ -56,7 +56,7 @@ const RULES: [Rule; 6] = [
         ],
         unrestricted_cluster: None,
     },
-    // Imported RSA public keys also need at least 2048 bits.
+    // Imported RSA public keys need at least 2048 bits, even outside FIPS mode.
     Rule {
         cluster: "fips_mode = false\n",
         reason: "2048 to 4096 bits",
@@ -67,8 +67,8 @@ const RULES: [Rule; 6] = [
         ],
         unrestricted_cluster: None,
     },
-    // FIPS mode requires new secrets to have at least 112 bits. There is no PKCS#11 command here,
-    // because `measured/answers.toml` already tests that case.
+    // In FIPS mode, new secret keys need at least 112 bits. `measured/answers.toml` tests this rule
+    // for PKCS#11.
     Rule {
         cluster: "",
         reason: "14 bytes or more",

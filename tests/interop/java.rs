@@ -18,7 +18,7 @@ fn run(scratch: &Scratch, command: &mut Command) -> String {
 
 #[test]
 #[ignore = "needs java"]
-fn java_decrypts_its_files_after_a_lost_connection_and_after_a_key_is_rewrapped() {
+fn java_app_decrypts_files_after_a_lost_connection_and_after_a_key_is_rewrapped() {
     let scratch = Scratch::new();
     let package = Path::new(env!("CARGO_MANIFEST_DIR"));
     let program = Path::new(env!("CARGO_BIN_EXE_kmu"));

@@ -104,8 +104,8 @@ pub fn imported() -> usize {
     expected.len()
 }
 
-/// Generates EC, RSA and DSA key pairs in kmu. OpenSSL must validate each one, derive the same
-/// public key, and encode both halves identically.
+/// Generates EC, RSA and DSA key pairs in kmu, and returns the number of keys checked. OpenSSL must
+/// validate each pair, derive the same public key, and encode both keys exactly as kmu does.
 pub fn generated() -> usize {
     let scratch = Scratch::new();
     let directory = scratch.path("");

@@ -55,7 +55,8 @@ pub fn rsa() -> usize {
 /// Checks that kmu verifies OpenSSL's signatures, and that OpenSSL verifies kmu's. Returns the
 /// number of signatures checked.
 ///
-/// `make` generates the key file for each of `names`, and `uses` selects that key's mechanisms.
+/// For each key in `names`, `make(name, file)` must write the private key, and
+/// `uses(name, mechanism)` returns whether to test that mechanism with it.
 fn both_ways(
     scratch: &Scratch,
     names: &[String],

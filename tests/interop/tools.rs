@@ -23,7 +23,8 @@ pub fn aes_key(length: usize) -> Vec<u8> {
 /// compare kmu with.
 #[derive(Clone, Copy, Debug)]
 pub enum Algorithm {
-    /// AES Key Wrap (RFC 3394) with a `key`-byte key, and optional PKCS#5 padding.
+    /// AES Key Wrap (RFC 3394) with optional PKCS#5 padding. `key` is the AES key's length in
+    /// bytes.
     Rfc3394 { key: usize, padded: bool },
     /// AES Key Wrap with Padding (RFC 5649) with a `key`-byte key.
     Rfc5649 { key: usize },
@@ -150,7 +151,8 @@ fn gcm(
         let hash = ghash(hash_key, &[additional_data, ciphertext, &lengths]);
         std::array::from_fn(|at| hash[at] ^ mask[at])
     };
-    // Check the `tag` closure against OpenSSL's GMAC, with the input as additional data.
+    // Cross-check the tag computation above with `openssl mac`. The GMAC of `input` is the GCM tag
+    // with `input` as additional data and an empty ciphertext.
     let cipher = format!("AES-{}-GCM", 8 * key.len());
     let (key_option, vector_option) =
         (format!("hexkey:{}", digits(key)), format!("hexiv:{}", digits(vector)));

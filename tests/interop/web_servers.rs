@@ -1,4 +1,5 @@
-//! OpenSSL and web servers sign with reference PEMs, through the engine, the provider and PKCS#11.
+//! Tests signing in OpenSSL and web servers, through the engine, the provider and PKCS#11. Their
+//! key files are reference PEMs, which hold the handle of a private key in the HSM.
 
 use std::os::unix::fs::symlink;
 use std::path::Path;
@@ -76,7 +77,7 @@ const PROVIDER: &str = "-provider cloudhsm -provider default";
 
 #[test]
 #[ignore = "needs openssl"]
-fn openssl_signs_with_reference_pems() {
+fn openssl_signs_with_pem_files_that_refer_to_hsm_keys() {
     let machine = Machine::new();
     machine.shell("touch faults");
     let shown = machine.shell("openssl engine -t cloudhsm");

@@ -14,8 +14,8 @@ const DES3: usize = 9;
 const HASHES: [(&str, u32); 5] =
     [("SHA1", 2), ("SHA256", 3), ("SHA384", 4), ("SHA512", 5), ("SHA224", 6)];
 
-/// One way to wrap and unwrap a key: the arguments for `wrapKey` and `unWrapKey`, and the matching
-/// OpenSSL algorithm (`tool`).
+/// One way to wrap and unwrap a key: the arguments for `wrapKey` and `unWrapKey`, and the
+/// equivalent algorithm to run with OpenSSL.
 struct Method {
     algorithm: Algorithm,
     mechanism: u32,
@@ -70,9 +70,9 @@ fn methods() -> Vec<Method> {
     methods
 }
 
-/// True if the mechanism can wrap `length` bytes. For RSA, they must fit in one block (RFC 8017
-/// sections 7.1.1 and 7.2.1). TKW is limited to short keys, because each of its steps runs
-/// `openssl`.
+/// Returns whether to test `algorithm` on a key of `length` bytes. For RSA, the key must fit in one
+/// block (RFC 8017 sections 7.1.1 and 7.2.1). Long keys are skipped for TKW, because the test's
+/// implementation starts an `openssl` process for each step.
 fn can_wrap(algorithm: Algorithm, length: usize) -> bool {
     let modulus = |bits: &str| bits.parse::<usize>().unwrap() / 8;
     match algorithm {

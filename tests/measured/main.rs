@@ -16,12 +16,13 @@ const PIN: &str = "example_user:example_pwd";
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Answers {
-    /// Shell functions that every command can use.
+    /// Bash function definitions that are available to the shell commands in `answers.toml`.
     functions: String,
     /// PKCS#11 queries, one per line, whose response on a real cluster is not yet known.
     open: String,
-    /// Descriptions of the known differences between kmu and real clusters, by name. A
-    /// `query => response` line ends with `~ NAME` if kmu is expected to respond differently.
+    /// Descriptions of the known differences between kmu and real clusters, keyed by name. In
+    /// `answers.toml`, a response that kmu doesn't reproduce is followed by `~` and one of these
+    /// names.
     differences: BTreeMap<String, String>,
     measured: Vec<Group>,
 }
@@ -70,10 +71,11 @@ impl Group {
         self.answers.lines().filter(|line| !line.is_empty() && !line.starts_with('#'))
     }
 
-    /// Runs this group's queries against kmu, using `cluster` as the text of the cluster file.
+    /// Runs the queries in `self.answers` against kmu, with `cluster` as the text of the cluster
+    /// file.
     ///
-    /// Returns a message for each response that differs from the real cluster's without being
-    /// marked `~ NAME`, and for each marked response that matches after all.
+    /// Returns a message for each surprise: a response that differs from the real cluster's, unless
+    /// it is listed as a known difference, or a known difference that doesn't occur.
     fn compare(&self, answers: &Answers, installed: &Path, cluster: &str) -> Vec<String> {
         let queries = self.lines().map(|line| split_line(line).0);
         let given = if self.asked == "pkcs11" {
@@ -175,8 +177,8 @@ fn ask_kmu() {
     }
 }
 
-/// Runs the queries in the `open` list of `answers.toml` and prints the responses, since there are
-/// none to compare with yet. To collect them from a real cluster, set `MEASURE` to the path of its
+/// Runs the PKCS#11 queries whose response on a real cluster is unknown (`open` in `answers.toml`),
+/// and prints kmu's responses. To query a real cluster instead, set `MEASURE` to the path of its
 /// PKCS#11 library.
 #[test]
 fn unmeasured_queries_each_get_a_response() {
@@ -225,7 +227,7 @@ fn pkcs11_responses_match_real_clusters() {
 
 #[test]
 #[ignore = "needs openssl"]
-fn tool_output_matches_real_clusters() {
+fn tool_output_matches_output_published_for_real_clusters() {
     check("tools");
 }
 

@@ -1,4 +1,5 @@
-//! The PKCS#11 constants that `answers.toml` can use, without their prefixes.
+//! The PKCS#11 constants that the queries in `answers.toml` can use. Queries omit the prefix, so
+//! `AES_GCM` means `CKM_AES_GCM`.
 
 use cryptoki_sys::*;
 

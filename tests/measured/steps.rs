@@ -54,13 +54,14 @@ impl From<CK_OBJECT_HANDLE> for Pair {
     }
 }
 
-/// The state that the steps of one query share: the PKCS#11 session, the keys created so far and
-/// the latest output.
+/// The state of a running query. A query is a list of steps separated by semicolons, which share a
+/// PKCS#11 session, the keys created so far and the latest output.
 struct Steps {
     loaded: Library,
     session: CK_SESSION_HANDLE,
     keys: Vec<Pair>,
-    /// The bytes most recently returned by a step, which later steps can refer to as `data`.
+    /// The latest output, such as the ciphertext from `encrypt`. The word `data` in a query stands
+    /// for these bytes.
     data: Vec<u8>,
 }
 
@@ -133,8 +134,9 @@ impl Steps {
         Ok(String::from("OK"))
     }
 
-    /// Creates a key from the template in `words` if `verb` is `create`, or else generates one with
-    /// the mechanism `verb`. For a key pair, `/` separates the public and private templates.
+    /// Creates a key or key pair from the template in `words`, where `/` separates the public and
+    /// private templates of a pair. `verb` is `create` to import the key, or a mechanism such as
+    /// `AES_KEY_GEN` to generate it.
     fn make(&self, verb: &str, words: &[&str]) -> Answer<Pair> {
         let (library, session) = (self.loaded, self.session);
         let mut halves = words.split(|word| *word == "/").map(|half| self.template(verb, half));
@@ -309,7 +311,8 @@ impl Steps {
         };
         let label = if has("label") || has("pointer") { address(b"label".to_vec()) } else { 0 };
         let oaep = vec![hash, mask, CKZ_DATA_SPECIFIED, label, if has("label") { 5 } else { 0 }];
-        // Build each parameter from `CK_ULONG`s, which have the size of a pointer.
+        // Lay out the C parameter struct as an array of `CK_ULONG`s. This works for pointer fields
+        // too, because they have the same size.
         let parameter: Vec<CK_ULONG> = match name {
             "AES_CBC" | "AES_CBC_PAD" => vec![0, 0],
             "DES3_CBC" | "DES3_CBC_PAD" => vec![0],

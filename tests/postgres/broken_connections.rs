@@ -16,8 +16,10 @@ use kmu_hsm::{Clock, Cluster, StartError};
 
 const CLIENTS: usize = 4;
 
-/// Generates key pairs from several clients while `happens` disrupts the server, then checks that
-/// every acknowledged pair is stored on the server `last`.
+/// Checks that no acknowledged key pair is lost when the database is disrupted.
+///
+/// Calls `happens()` to cause the disruption while several clients generate key pairs. `last` is
+/// the server that must hold the keys at the end.
 pub fn check(url: &str, schema: &str, last: &Server, happens: impl FnOnce() + Send) {
     let (is_over, pairs) = (AtomicBool::new(false), AtomicUsize::new(0));
     let wait_for_pairs = || {
@@ -38,7 +40,7 @@ pub fn check(url: &str, schema: &str, last: &Server, happens: impl FnOnce() + Se
                 reported.push((label, [half("public key handle"), half("private key handle")]));
             }
         }
-        // No client has to log in again.
+        // The client must still be logged in after the disruption.
         assert_eq!(code(&repl.send("findKey -l nothing")), 0);
         (reported, repl.longest)
     };
@@ -55,8 +57,8 @@ pub fn check(url: &str, schema: &str, last: &Server, happens: impl FnOnce() + Se
             happens();
             wait_for_pairs();
         });
-        // Don't unwrap the result until `is_over` is set. Otherwise, a panic in `driver` would
-        // leave the clients running forever.
+        // Set `is_over` to stop the client threads before propagating a panic from `driver`.
+        // Otherwise, they would run forever.
         let driven = driver.join();
         is_over.store(true, Ordering::Relaxed);
         driven.unwrap();
@@ -121,7 +123,7 @@ fn commit_with_an_unknown_outcome_is_applied_exactly_once() {
 }
 
 #[test]
-fn key_gets_a_new_handle_on_retry_if_another_client_took_the_first_one() {
+fn retry_gets_a_new_key_handle_if_another_client_took_the_original_handle() {
     let server = Server::common();
     let proxy = Proxy::start(server.port, Duration::ZERO);
     let url = format!("postgresql://kmu@127.0.0.1:{}/postgres?cluster=overtaken", proxy.port);

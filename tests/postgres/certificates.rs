@@ -201,7 +201,7 @@ fn tls_versions_client_certificates_and_plaintext_fallback_match_psql() {
 
 #[test]
 #[ignore = "needs the openssl command"]
-fn verify_full_accepts_a_self_signed_ca_only_if_trusted_and_the_name_matches() {
+fn verify_full_accepts_a_self_signed_ca_only_if_it_is_trusted_and_names_the_host() {
     let server = Server::start("fsync = off\n");
     let check = |name: &str, root: &str, refusal: &str| {
         let directory = server.encrypt(&format!(
@@ -226,7 +226,7 @@ fn verify_full_accepts_a_self_signed_ca_only_if_trusted_and_the_name_matches() {
 
 #[test]
 #[ignore = "needs the openssl command"]
-fn missing_tls_files_and_empty_options_are_handled_like_psql() {
+fn missing_tls_files_and_empty_options_are_accepted_or_rejected_as_in_psql() {
     let server = Server::start("fsync = off\n");
     server.encrypt(MANUAL[0]);
     for (options, refusal) in [

@@ -1,5 +1,6 @@
-//! Tests that kmu adds missing search indexes to a PostgreSQL cluster. The key counts must stay
-//! correct even when a role other than the schema's owner adds keys.
+//! Tests that kmu adds missing search indexes to a PostgreSQL cluster, along with the key counts in
+//! the `key_groups` table. The counts must stay correct even when a role other than the schema's
+//! owner adds keys.
 
 use crate::support::postgres::Server;
 use crate::support::repl::{Repl, code, found};

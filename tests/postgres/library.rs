@@ -1,4 +1,4 @@
-//! The PKCS#11 library with a cluster in PostgreSQL.
+//! Tests the PKCS#11 library against a cluster stored in PostgreSQL.
 
 use std::process::Command;
 

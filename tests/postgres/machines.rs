@@ -44,7 +44,7 @@ fn users_and_keys_are_shared_between_machines() {
 }
 
 #[test]
-fn sixteen_concurrent_clients_lose_and_duplicate_no_keys() {
+fn no_key_is_lost_or_duplicated_with_sixteen_concurrent_clients() {
     let time = Duration::from_secs(env_or("KMU_SECONDS", 5));
     let begin = Instant::now();
     let commands = mix(&Scratch::on_postgres(), 16, |done| done >= 2 && begin.elapsed() > time);

@@ -28,8 +28,8 @@ mod urls;
 
 use kmu_test_support::{self as support, proxy};
 
-/// Creates a PostgreSQL-backed scratch directory for the tests shared with the `session` and
-/// `trust` test binaries.
+/// Creates a scratch directory whose cluster is stored in PostgreSQL. The modules included above
+/// from `session` and `trust` call this, which makes their tests run on PostgreSQL.
 fn new_scratch() -> support::Scratch {
     support::Scratch::on_postgres()
 }

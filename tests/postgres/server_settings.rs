@@ -1,4 +1,5 @@
-//! kmu must work with server-side limits and through a connection pooler.
+//! Tests that kmu works with PostgreSQL's statement and idle timeouts, and through a connection
+//! pooler.
 
 use std::thread;
 

@@ -1,4 +1,4 @@
-//! How kmu reacts when someone else modifies the database.
+//! Tests that kmu detects direct changes to its PostgreSQL tables.
 
 use crate::support::postgres::Server;
 use crate::support::repl::code;

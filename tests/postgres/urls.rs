@@ -72,7 +72,7 @@ fn new_cluster_warns_once_about_default_passwords() {
 }
 
 #[test]
-fn unix_sockets_pg_variables_and_password_files_match_psql() {
+fn kmu_handles_unix_sockets_pg_variables_and_password_files_as_psql_does() {
     let configuration = "fsync = off\nunix_socket_directories = '.'\n";
     let server = Server::start(configuration);
     server.sql("CREATE ROLE ann SUPERUSER LOGIN PASSWORD 'a:b '");

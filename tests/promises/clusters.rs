@@ -29,7 +29,7 @@ const FORMAT_2: Cluster = ("format-2", "cluster.sqlite");
 
 const BASELINE: Cluster = ("by-1cda412", "cluster.sqlite");
 
-/// The fixtures with objects that were created in the PKCS#11 library's standard mode.
+/// The fixtures that contain objects created by the PKCS#11 library with `pkcs11 = "standard"`.
 const STANDARD_MODE: [Cluster; 2] =
     [("by-7c10a27", "cluster.sqlite"), ("by-a7d4a53", "cluster.sqlite")];
 
@@ -78,8 +78,8 @@ fn check(scratch: &Scratch, folder: &Path, state: &str) {
         if !input.exists() {
             continue;
         }
-        // Tokens expire after ten minutes, so use the virtual clock, which always starts at the
-        // same time.
+        // The quorum tokens in the fixtures expire after ten minutes. The virtual clock always
+        // starts at the same time, so they stay valid whenever the test runs.
         let options =
             ["--state", state, "--cluster", "cluster.toml", "--clock", "virtual", "--echo"];
         let finished = scratch.run(&[&options, mode].concat(), std::fs::read(input).unwrap());
@@ -148,7 +148,7 @@ fn old_postgres_cluster_matches_its_output_snapshots() {
 }
 
 #[test]
-fn copy_of_an_old_cluster_matches_its_output_snapshots() {
+fn cluster_from_an_earlier_version_gives_the_same_output_after_a_copy() {
     for cluster in FORMAT_1.into_iter().chain([BASELINE]).chain(STANDARD_MODE) {
         let scratch = restore(cluster);
         scratch.run(&["cluster", "copy", "s", "copy"], "").succeeded();
@@ -158,7 +158,7 @@ fn copy_of_an_old_cluster_matches_its_output_snapshots() {
 
 #[test]
 #[ignore = "needs postgresql"]
-fn postgres_copy_of_an_old_cluster_matches_its_output_snapshots() {
+fn cluster_from_an_earlier_version_gives_the_same_output_after_a_copy_to_postgres() {
     let server = Server::common();
     let scratch = restore(BASELINE);
     let copy = server.url("copied", "");

@@ -19,12 +19,12 @@ type Names = BTreeSet<String>;
 
 /// A function that lists one part of kmu's current interface, such as its options.
 ///
-/// The argument is the contents of that part's file in `interface/`. Where the code has no list to
-/// read, as with exit statuses, the function tests each of those entries instead.
+/// The argument is that part's baseline. Some parts, such as exit statuses, can't be enumerated
+/// from the code, so their function returns the baseline entries that still work.
 type Find = fn(&Names) -> Names;
 
-/// The parts of the public interface. Each has a file `interface/NAME.txt` of what must exist, and
-/// a function that lists what does exist.
+/// The parts of the public interface. Each has the name of its baseline file, `interface/NAME.txt`,
+/// and a function that lists its current entries.
 const LISTS: [(&str, Find); 12] = [
     ("cloudhsm-cli", |_| declared::cloudhsm_cli()),
     ("cloudhsm_mgmt_util", |_| declared::cloudhsm_mgmt_util()),

@@ -8,7 +8,7 @@ use std::path::Path;
 use crate::support::Scratch;
 
 #[test]
-fn recordings_of_earlier_versions_still_replay() {
+fn recordings_made_by_earlier_versions_still_replay() {
     let tests = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests");
     let recordings = std::fs::read_dir(tests.join("promises/recordings")).unwrap();
     let recordings: Vec<_> = recordings.map(|entry| entry.unwrap().path()).collect();

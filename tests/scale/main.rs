@@ -8,8 +8,8 @@ use std::sync::{Mutex, PoisonError};
 use kmu_test_support::scale::{CASES, Case, FullCluster};
 use kmu_test_support::{kmu, library_path};
 
-/// The number of keys in the small and the large cluster. The large one exceeds 3,300, above which
-/// the maximum number of keys depends on the HSM type.
+/// The number of keys in the small and the large cluster. The large one is above 3,300 on purpose:
+/// beyond that count, the key limit depends on the HSM type.
 const SIZES: [usize; 2] = [600, 6_000];
 
 /// Serializes the tests, because they change environment variables and read process-wide counters.
@@ -19,7 +19,8 @@ fn fill(url: Option<String>, keys: usize) -> FullCluster {
     FullCluster::new(&kmu(), &library_path(), url, keys, keys / 20)
 }
 
-/// Fails with a list of the cases that cost over 50% more in the larger cluster.
+/// Asserts that no operation in `CASES` costs over 50% more in the large cluster than in the small
+/// one. `cost` runs an operation and returns a count, such as the number of rows read.
 fn assert_constant_cost(clusters: &[FullCluster; 2], cost: impl Fn(&dyn Fn()) -> u64) {
     let mut report = String::new();
     for case in CASES {
@@ -27,8 +28,8 @@ fn assert_constant_cost(clusters: &[FullCluster; 2], cost: impl Fn(&dyn Fn()) ->
         let run = |cluster: &FullCluster, case: Case| unsafe { cluster.run(case, 1) };
         let [small, large] = clusters.each_ref().map(|it| cost(&|| run(it, *case)));
         println!("{small:>6} {large:>6}  {}", case.name());
-        // Tab completion reads up to 200 keys of each kind, and the small cluster has fewer key
-        // pairs than that. Its cost there is misleadingly low, so count it as at least 500.
+        // Tab completion reads up to 200 keys of each kind. The small cluster has fewer key pairs
+        // than that, which makes `small` misleadingly low, so raise it to at least 500 reads.
         let floor = if case.name().starts_with("Tab") { 500 } else { 0 };
         if large > small.max(floor) * 3 / 2 {
             report += &format!("{}: {small} and {large}\n", case.name());

@@ -40,8 +40,8 @@ fn preco_can_manage_users_only_after_changing_the_password() {
         let login = format!("loginHSM -u CU -s {user} -p {user}_password");
         assert_eq!(code(&repl.send(&login)), 0);
     }
-    // Each session changes the admin's password, then deletes a user to show that it is still
-    // logged in.
+    // A session must stay logged in after it changes the admin's password. Deleting a user confirms
+    // that.
     for (officer, user) in [(&mut second, "carol"), (&mut first, "dave")] {
         let reply = officer.send(&format!("changePswd CO admin after_{user}\ny"));
         assert!(reply.contains("changePswd success on server 2"), "{reply}");
@@ -75,7 +75,7 @@ fn malformed_passwords_do_not_count_toward_lockout() {
 }
 
 #[test]
-fn login_with_a_newline_in_the_password_prints_a_hint_unless_it_is_correct() {
+fn wrong_password_with_a_newline_gets_a_hint_and_a_correct_one_logs_in() {
     let scratch = crate::new_scratch();
     let run = |role, pin, words: &[&str]| {
         let mut command = scratch.command(&[&["cloudhsm-cli"], words].concat());

@@ -51,7 +51,7 @@ fn closed_stdout_does_not_change_the_exit_status() {
 }
 
 #[test]
-fn script_aborts_if_over_100000_input_lines_follow_the_closing_of_stdout() {
+fn script_aborts_after_100000_more_input_lines_once_stdout_is_closed() {
     let scratch = Scratch::new();
     for line in ["--ephemeral", "--ephemeral scriptfile input"] {
         let lines = |count| format!("listUsers{}", "\n".repeat(count));

@@ -1,4 +1,5 @@
-//! Client SDK 5's `configure-*` and `*_info` tools, and the clusters that `configure-cli` adds.
+//! Tests Client SDK 5's `configure-*` and `*_info` tools, including adding clusters to the client's
+//! configuration with `configure-cli`.
 
 use std::process::Output;
 

@@ -97,8 +97,8 @@ fn program_name_selects_the_profile() {
     let input = format!("{LOGIN}\ngenECCKeyPair -i 1 -l x\nlistECCCurveIds\n");
     let azure = run_as("azcloudhsm_util", &arguments, &input);
     assert!(azure.contains("\tCurrent FIPS mode is: 00000000\n"), "{azure}");
-    // Azure's profile has FIPS mode off, so `genECCKeyPair -i 1` succeeds, unlike on AWS below. It
-    // generates keys on node 1, whose first handle is 262150 (`0x40006`).
+    // `genECCKeyPair -i 1` succeeds because Azure's profile has FIPS mode off; it fails in the AWS
+    // profile. The keys are generated on node 1, whose first handle is 262150 (`0x40006`).
     assert!(azure.contains("public key handle: 262150    private key handle: 262151"), "{azure}");
     assert!(azure.contains("Node id 3 status: 0x00000000") && !azure.contains("Node id 0"));
     for name in ["key_mgmt_util", "key_mgmt_tool", "Cfm3Util"] {

@@ -1,6 +1,6 @@
 //! Tests the ECDSA signatures that `sign` writes: they are DER without padding, and `s` is not
-//! normalized. Also tests that keys generated with `--seed` after signing don't change between kmu
-//! versions.
+//! normalized. Also tests that, with `--seed`, a key generated after some signatures is the same in
+//! each kmu version.
 
 use crate::support::Scratch;
 
@@ -22,8 +22,9 @@ fn signatures_are_unpadded_der_and_s_is_not_normalized() {
             let is_high = |file: &usize| {
                 let der = std::fs::read(scratch.path(&file.to_string())).unwrap();
                 assert_eq!(der.len(), 2 + usize::from(der[1]));
-                // This byte is the encoded length of `s`. DER prepends a zero to an integer whose
-                // top bit is set, so a length above `order_length` means that `s` is high.
+                // Read the length of `s`, which follows `r` in the DER. DER prepends a zero byte to
+                // an integer whose top bit is set, so a length above `order_length` means that `s`
+                // is in the upper half of its range.
                 der[5 + usize::from(der[3])] > order_length
             };
             let high = (0..40).filter(is_high).count();
@@ -45,7 +46,7 @@ fn verify_accepts_a_signature_that_is_padded_with_zeros() {
 }
 
 #[test]
-fn signing_then_generating_a_key_with_a_fixed_seed_gives_a_known_key() {
+fn seeded_key_generated_after_ecdsa_signatures_has_a_known_check_value() {
     for (curve, expected) in [(2, "aec0d9"), (5, "9b9a2d"), (14, "f690f9"), (16, "ca1b5b")] {
         let scratch = Scratch::new();
         scratch.write("cluster.toml", "fips_mode = false");

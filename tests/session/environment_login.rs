@@ -100,7 +100,7 @@ fn login_option_takes_the_user_from_the_environment() {
 }
 
 #[test]
-fn failed_login_option_exits_with_status_255_and_runs_nothing() {
+fn login_option_with_bad_credentials_exits_with_255_and_runs_nothing() {
     let scratch = Scratch::new();
     scratch.write("session.txt", "kept");
     for (variables, reason) in [
@@ -135,7 +135,7 @@ fn login_option_prompts_for_a_non_default_password() {
 }
 
 #[test]
-fn login_option_is_rejected_where_it_has_no_effect() {
+fn login_option_is_rejected_outside_key_mgmt_util() {
     let scratch = Scratch::new();
     for mode in ["cloudhsm_mgmt_util", "cloudhsm-cli key list", "replay x.txt", "cluster show"] {
         let finished = run(&scratch, &[], &format!("--login {mode}"));

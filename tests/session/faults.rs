@@ -115,8 +115,8 @@ fn edits_to_fault_tables_in_the_cluster_file_apply_to_a_running_session() {
     let mut session =
         Repl::logged_in(&scratch, &["--ephemeral", "--cluster", "cluster.toml"], "example_user");
     assert_eq!(code(&session.send(GENERATE_KEY)), 0xbc);
-    // Rewriting the `[[fault]]` table as a `faults` entry keeps its trigger count, so one of its
-    // two triggers remains.
+    // The fault has fired once out of `times = 2`. Rewriting it in the `faults` syntax must not
+    // reset that count, so it fires just once more.
     scratch.write("cluster.toml", "faults = ['genSymKey: code 0xbc times 2']\n");
     assert_eq!((code(&session.send(GENERATE_KEY)), code(&session.send(GENERATE_KEY))), (0xbc, 0));
     let table = table.replace("0xbc", "0xbd");
@@ -137,13 +137,13 @@ fn min_srv_wait_in_virtual_time_ends_when_the_key_syncs_or_times_out() {
     };
     let polls = |output: &str| output.matches("Checking private key status").count();
     // Node 2 gets the key after 5000 seconds. Without `-timeout`, or with a huge one, the command
-    // polls once a second until then, and keeps the key.
+    // polls once a second until then. It doesn't time out, so it must not delete the key.
     for words in ["", " -timeout 4000000000"] {
         let output = run("5000000", words);
         assert_eq!(polls(&output), 5000, "{words}");
         assert!(!output.contains("Cfm3DeleteKey"), "{words}");
     }
-    // With a short `-timeout`, the wait gives up and both keys are deleted.
+    // With a short `-timeout`, the command stops polling and deletes the public and private keys.
     let output = run("5000000", " -timeout 9");
     assert_eq!((polls(&output), output.matches("Cfm3DeleteKey returned: 0x00").count()), (10, 2));
     // A read-only node never gets the key, so even a huge `-timeout` expires and the key is
@@ -158,7 +158,7 @@ fn min_srv_wait_in_virtual_time_ends_when_the_key_syncs_or_times_out() {
 }
 
 #[test]
-fn rsa_and_dsa_generation_report_an_unreachable_daemon_even_with_the_help_flag() {
+fn rsa_and_dsa_generation_report_an_unreachable_daemon_instead_of_showing_help() {
     let scratch = Scratch::new();
     let lines = "genRSAKeyPair -h\ngenRSAKeyPair -m 2048\ngenDSAKeyPair -h\ngenECCKeyPair -h\n\
                  loginStatus\n";
@@ -173,9 +173,9 @@ fn rsa_and_dsa_generation_report_an_unreachable_daemon_even_with_the_help_flag()
     let replies: Vec<_> = lines.lines().map(|line| repl.send(line)).collect();
     assert_eq!(replies[..3], [lost, &missing, lost]);
     assert!(replies[3].contains("Syntax: genECCKeyPair"));
-    // Both commands call `Cfm3GetPartitionInfo` before validating the modulus size, so `-m 1` isn't
-    // reported. `genRSAKeyPair` does report `-timeout` without `-min_srv` before that call, but
-    // `genDSAKeyPair` doesn't.
+    // Both commands call `Cfm3GetPartitionInfo` before they validate the modulus size, so the
+    // invalid `-m 1` causes no error. Using `-timeout` without `-min_srv` is an error too, but only
+    // `genRSAKeyPair` detects it before that call.
     let servers = "\n        Error: Minimum servers (-min_srv) option is missing\n";
     for (line, said) in [
         ("genRSAKeyPair -m 1 -e 65537 -l x", ""),
@@ -188,8 +188,8 @@ fn rsa_and_dsa_generation_report_an_unreachable_daemon_even_with_the_help_flag()
     let status = "\n        Cfm3GetLoginStatus Failure: 0x40000040 : \
                   LIQUIDSECURITY: Daemon socket connection error\n";
     assert_eq!(replies[4], status);
-    // The `sign` command looks up the key's type before signing. The fault `sign: code 0xbc` fails
-    // only the signing request, whereas `sign: down` already fails the lookup.
+    // The `sign` command looks up the key's type, then signs. The fault `sign: code 0xbc` fails the
+    // second step, whereas `sign: down` fails the first.
     scratch.write("faults", "sign: code 0xbc\nsign: down\n");
     repl.send(LOGIN);
     repl.send("genECCKeyPair -i 2 -l x");
@@ -210,7 +210,7 @@ fn rsa_and_dsa_generation_report_an_unreachable_daemon_even_with_the_help_flag()
 }
 
 #[test]
-fn read_only_node_keeps_its_keys_but_gets_no_new_ones_with_the_virtual_clock() {
+fn in_virtual_time_a_read_only_node_keeps_its_keys_but_gets_no_new_ones() {
     let scratch = Scratch::new();
     let options = ["--ephemeral", "--faults", "faults", "--clock", "virtual"];
     let mut session = Repl::logged_in(&scratch, &options, "example_user");
@@ -296,8 +296,8 @@ fn strict_option_exits_with_1_if_a_fault_is_never_triggered() {
         ("sign: down", "key_mgmt_util", "findKey -h\n", 1),
         ("sign: down", "cloudhsm_mgmt_util", "quit\n", 1),
         ("sign: down", "cloudhsm-cli cluster hsm-info", "", 1),
-        // A fault that sets a node's state isn't tied to a command, so it never counts as
-        // untriggered.
+        // A fault that sets a node's state needs no command to trigger it, so `--strict` exits with
+        // 0.
         ("node 1 read_only", "key_mgmt_util", "exit\n", 0),
     ] {
         for (option, status) in [("--ephemeral", 0), ("--strict", strict)] {
@@ -377,7 +377,7 @@ fn lost_session_logs_cloudhsm_mgmt_util_out_of_all_servers() {
 }
 
 #[test]
-fn login_fault_applies_to_singlecmd() {
+fn login_fault_makes_singlecmd_exit_with_255() {
     let finished = Scratch::new().run(
         &[&["--ephemeral", "--fault", "login: down", "singlecmd"][..], &words(LOGIN), &["findKey"]]
             .concat(),

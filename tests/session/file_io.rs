@@ -171,7 +171,7 @@ fn key_file_that_cannot_be_opened_is_reported_with_the_cause() {
 }
 
 #[test]
-fn large_files_are_signed_in_full_or_rejected() {
+fn signature_covers_all_of_a_large_file_and_files_over_64_mib_are_rejected() {
     let scratch = Scratch::new();
     let mut image = vec![7; (1 << 24) + 2];
     scratch.write("image", &image);
@@ -270,7 +270,7 @@ fn inherited_descriptors_can_be_output_files() {
 }
 
 #[test]
-fn export_to_dev_fd_3_lands_between_earlier_and_later_writes_to_it() {
+fn export_to_dev_fd_3_stays_in_order_with_other_writes_to_that_descriptor() {
     let scratch = Scratch::new();
     let lines = export_a_known_key(&scratch, "/dev/fd/3");
     let kmu = env!("CARGO_BIN_EXE_kmu");
@@ -281,7 +281,7 @@ fn export_to_dev_fd_3_lands_between_earlier_and_later_writes_to_it() {
 }
 
 #[test]
-fn stdin_and_internal_descriptors_cannot_be_output_files() {
+fn export_cannot_write_to_stdin_or_to_descriptors_that_kmu_opened_itself() {
     let scratch = Scratch::new();
     let kmu = env!("CARGO_BIN_EXE_kmu");
     // Shell redirections that close descriptors 3 to 9, so that kmu doesn't inherit them.
@@ -371,8 +371,9 @@ const EXPORT: &str = "exportPubKey -k 6 -out closed/out";
 #[test]
 fn a_file_that_cannot_be_replaced_is_written_in_place() {
     let scratch = Scratch::new();
-    // Two directories in which `out` can't be replaced: a read-only one, and a sticky one like
-    // /tmp, where `out` belongs to another user if the test runs as root.
+    // Try two directories that prevent replacing the output file. The first is read-only. The
+    // second has the sticky bit, which protects another user's file; that is the case if the test
+    // runs as root.
     for mode in [0o555, 0o1777] {
         create_dir_with_file(&scratch, "closed", mode);
         scratch.write("closed/out", "a longer old content\n".repeat(100));
@@ -421,7 +422,7 @@ fn secret_is_written_in_place_if_the_user_owns_the_file() {
 
 #[test]
 #[ignore = "needs root"]
-fn a_secret_is_not_written_into_a_file_created_as_root() {
+fn secret_export_by_another_user_refuses_to_write_into_a_file_created_as_root() {
     assert!(is_root(), "this test needs root");
     export_secret_in_place(false, 0o555);
     export_secret_in_place(false, 0o1777);

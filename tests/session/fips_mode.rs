@@ -74,7 +74,7 @@ fn aws_3_profile_rejects_triple_des_and_pkcs1_padding() {
         let options = ["--state", "state", "--profile", profile];
         scratch.run(&options, format!("{LOGIN}\n{lines}\nexit\n")).stdout()
     };
-    // Generates the Triple DES key 6, the AES key 7 and the RSA key pair 8/9.
+    // The new keys get handles 6 (Triple DES), 7 (AES), 8 (RSA public) and 9 (RSA private).
     let made = session(
         "aws-classic",
         "genSymKey -t 21 -s 24 -l des\ngenSymKey -t 31 -s 16 -l aes\n\

@@ -3,7 +3,7 @@
 use crate::support::Scratch;
 use kmu::tools::key_mgmt_util::commands::COMMANDS;
 
-/// Commands in the help table that are built into the shell.
+/// Commands that `key_mgmt_util`'s `help` lists in addition to those in `COMMANDS`.
 const BUILT_IN_COMMANDS: [&str; 2] = ["exit", "help"];
 
 /// A heading that appears only in the command table.
@@ -75,7 +75,8 @@ fn help_for_a_command_includes_its_flags_and_an_example() {
         let last = command.example.lines.last().unwrap();
         assert!(explained.contains(&format!("       {last}\n")), "{name}: {explained}");
         assert!(!explained.contains(TABLE), "{name}");
-        // `listAttributes` and `listECCCurveIds` have no help page, and short pages list no flags.
+        // Flags are listed under "Where:" in the `-h` output. Not every command has that section,
+        // and `listAttributes` and `listECCCurveIds` have no `-h` page at all.
         if let Some((_, flags)) = page.split_once("Where:") {
             assert!(explained.contains(flags.trim_end()), "{name}: {explained}");
         }

@@ -13,7 +13,7 @@ fn warnings(scratch: &Scratch, cluster_file: &str, lines: &str) -> String {
 }
 
 #[test]
-fn unchanged_first_handles_setting_causes_no_warning() {
+fn first_handles_setting_causes_no_warning_if_unchanged_since_cluster_creation() {
     let scratch = Scratch::new();
     let session_key = "genSymKey -t 31 -s 32 -l s -sess";
     for lines in ["", PAIR, "deleteKey -k 262177", session_key, PAIR, "deleteKey -k 262179", ""] {
@@ -23,7 +23,7 @@ fn unchanged_first_handles_setting_causes_no_warning() {
 }
 
 #[test]
-fn changing_first_handles_after_cluster_creation_causes_a_warning() {
+fn changing_the_first_handles_setting_of_an_existing_cluster_causes_a_warning() {
     let many_keys = [PAIR; 20].join("\n");
     for (created_with, lines) in [
         ("", ""),
@@ -42,7 +42,7 @@ fn changing_first_handles_after_cluster_creation_causes_a_warning() {
 }
 
 #[test]
-fn missing_user_gets_a_warning_only_if_listed_in_the_cluster_file() {
+fn user_missing_from_the_cluster_causes_a_warning_only_if_in_the_cluster_file() {
     let scratch = Scratch::new();
     scratch.write("cluster.toml", "fips_mode = false");
     scratch.run(&["cluster", "init", "--factory"], "").succeeded();

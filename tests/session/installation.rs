@@ -134,7 +134,8 @@ fn install_without_the_library_warns_and_installs_the_rest() {
         [installed("bin/key_mgmt_util"), installed("lib/libcloudhsm_pkcs11.so")],
         [true, false]
     );
-    // Once the library is next to the executable, it gets installed too.
+    // With the library file next to the kmu executable, a second `kmu install` copies the library
+    // too.
     scratch.write(&library_name(), "library");
     assert!(scratch.shell("./kmu install --root root").status.success());
     assert_eq!(scratch.read("root/opt/cloudhsm/lib/libcloudhsm_pkcs11.so"), "library");
@@ -294,7 +295,7 @@ fn forged_install_record_cannot_delete_user_files() {
 }
 
 #[test]
-fn symlink_below_the_install_root_is_rejected_with_its_path() {
+fn symlink_below_the_install_root_is_rejected_and_named_in_the_error() {
     let scratch = Scratch::new();
     std::fs::create_dir(scratch.path("real")).unwrap();
     std::os::unix::fs::symlink("real", scratch.path("root")).unwrap();
@@ -447,7 +448,7 @@ fn missing_customer_ca_puts_mgmt_util_in_limited_commands_mode() {
 
 #[test]
 #[ignore = "needs expect and openssl"]
-fn container_entrypoint_script_runs_unchanged() {
+fn typical_cloudhsm_container_entrypoint_script_works_with_kmu() {
     let scratch = Scratch::new();
     assert_eq!(install(&scratch, &[]).status(), 0);
     let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/examples/container/start.sh");
@@ -490,7 +491,7 @@ fn configure_ssl_rejects_a_malformed_server_list_and_changes_nothing() {
 }
 
 #[test]
-fn remove_reports_a_file_that_it_cannot_examine() {
+fn install_remove_reports_an_io_error_when_it_cannot_inspect_a_file() {
     let scratch = Scratch::new();
     // Use an overlong name, because root would bypass a permission error.
     let long = "x".repeat(300);

@@ -10,7 +10,7 @@ const TERMINALS: [&str; 2] = ["dumb", "xterm"];
 
 const HIDDEN_LOGIN: &str = "loginHSM -u CU -s example_user -hpswd";
 
-/// Runs a session on each kind of terminal.
+/// Runs `session` twice: on a terminal without line editing, and on one with it.
 fn on_both_terminals(arguments: &[&str], session: impl Fn(&mut Pty)) {
     for terminal in TERMINALS {
         let scratch = Scratch::new();
@@ -80,7 +80,7 @@ fn hpswd_requires_a_terminal() {
 }
 
 #[test]
-fn reset_asks_for_confirmation_and_register_key_hides_the_password() {
+fn cluster_reset_needs_confirmation_and_register_key_does_not_echo_the_password() {
     let scratch = Scratch::new();
     scratch.write("key.pem", crate::support::keys::file("rsa.pub"));
     scratch.run(&["cluster", "init"], "");
@@ -113,7 +113,7 @@ fn every_line_runs_when_several_are_sent_without_waiting_for_the_prompt() {
 }
 
 #[test]
-fn lines_typed_during_a_min_srv_wait_run_afterward() {
+fn input_typed_while_waiting_for_min_srv_is_run_afterward() {
     on_both_terminals(&["--cluster", "slow.toml"], |pty| {
         pty.enter(LOGIN).enter("genECCKeyPair -i 2 -l two -min_srv 2");
         pty.expect("Checking private key status (0 seconds)");
@@ -143,7 +143,7 @@ fn interrupt_a_wait(pty: &mut Pty) {
 }
 
 #[test]
-fn ctrl_c_cancels_prompts_and_waits_without_exiting() {
+fn ctrl_c_cancels_a_prompt_or_a_wait_without_exiting() {
     on_both_terminals(&["--cluster", "slow.toml"], |pty| {
         let canceled = "kmu: canceled; nothing was changed";
         pty.enter(LOGIN).enter("genECCKeyPair -i 2 -l one -sess").enter("setAttribute -o 7 -a 1");

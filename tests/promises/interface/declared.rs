@@ -15,8 +15,8 @@ use kmu_cluster_setup::{Options as ClusterOptions, cluster_file};
 
 use super::Names;
 
-/// The user types to try. Other lists of valid values are parsed from error messages, but the
-/// message for user types is prose.
+/// Candidate user types to test the parsers with. They are hard-coded because the error message for
+/// an invalid user type has no list that is easy to parse.
 const USER_TYPES: [&str; 5] = ["AU", "CO", "CU", "PCO", "PRECO"];
 
 pub fn kmu() -> Names {
@@ -27,8 +27,8 @@ pub fn configure_client() -> Names {
     TOOLS.iter().flat_map(|tool| command_line(tool.command())).collect()
 }
 
-/// The `cloudhsm-cli` subcommands, options and values, plus the key attribute names, which clap
-/// doesn't know about.
+/// Lists the subcommands, options, values and key attribute names of `cloudhsm-cli`. The attribute
+/// names aren't declared in clap, so they are taken from an error message.
 pub fn cloudhsm_cli() -> Names {
     let message = attributes::check_name("").unwrap_err().text();
     let (_, attributes) = message.split_once("The key attributes are ").unwrap();
@@ -85,8 +85,9 @@ pub fn key_mgmt_util(promised: &Names) -> Names {
             let name = format!("key_mgmt_util {} {}", command.name(), flag.declaration().name);
             let values = values(*flag).into_iter().map(|value| format!("{name} {value}"));
             let values: Vec<_> = values.collect();
-            // If a flag accepts fewer than 20 values, list them all. Otherwise it probably takes
-            // free text or a wide range, so list just those already in `key_mgmt_util.txt`.
+            // Record each value of a flag that accepts fewer than 20. A flag with more probably
+            // takes free text or a wide range, so record just the values that are already in the
+            // baseline.
             let are_few = values.len() < 20;
             names.extend(values.into_iter().filter(|value| are_few || promised.contains(value)));
             names.insert(name);
@@ -95,15 +96,16 @@ pub fn key_mgmt_util(promised: &Names) -> Names {
     names
 }
 
-/// Returns the values that `flag` accepts out of a fixed sample: the numbers 0 to 999, and the user
-/// types.
+/// Tries the numbers 0 to 999 and the user types as values of `flag`, and returns those that it
+/// accepts.
 fn values(flag: &dyn AnyFlag) -> Vec<String> {
     let numbers = (0..1000).map(|number| number.to_string());
     let types = USER_TYPES.iter().chain(&["PO"]).map(|word| (*word).to_owned());
     numbers.chain(types).filter(|word| flag.read(word).is_ok()).collect()
 }
 
-/// The `cloudhsm_mgmt_util` commands, each listed once per argument count that it accepts.
+/// Lists the `cloudhsm_mgmt_util` commands, with one entry for each valid number of arguments. Each
+/// argument is written as `WORD`.
 pub fn cloudhsm_mgmt_util() -> Names {
     let mut names = Names::from([String::from("cloudhsm_mgmt_util help")]);
     for command in cloudhsm_mgmt_util::commands::COMMANDS {
@@ -116,8 +118,8 @@ pub fn cloudhsm_mgmt_util() -> Names {
 
 /// Lists the cluster file's keys, and the valid values of `profile`, `dialect` and `user.type`.
 ///
-/// The user types are tried one by one. The rest come from the alternatives that the parser's error
-/// message lists for an invalid key or value.
+/// Most are taken from the parser's "expected …" message for an invalid key or value. For
+/// `user.type`, each of `USER_TYPES` is parsed to see if it is accepted.
 pub fn cluster_file() -> Names {
     let mut names = Names::new();
     for (table, before) in [

@@ -1,7 +1,7 @@
 //! Lists the environment variables, faults and program names that kmu supports.
 //!
-//! The code has no public list of these. Instead, this module takes names from the docs and from
-//! `interface/*.txt`, and checks each one.
+//! These can't be enumerated from the code. Instead, this module takes candidate names from the
+//! docs and from `interface/*.txt`, and keeps those that kmu recognizes.
 
 use std::process::Command;
 
@@ -12,8 +12,8 @@ use kmu_hsm::settings::Settings;
 use super::Names;
 use crate::support::{Finished, kmu, library_path};
 
-/// Lists the environment variables that are named in the kmu binary or the PKCS#11 library. It
-/// searches for those in `promised` (from `environment.txt`), `new.txt` and the command-line
+/// Lists the environment variables whose names appear in the kmu binary or the PKCS#11 library. The
+/// candidates come from `environment.txt` (passed as `promised`), `new.txt` and the command-line
 /// reference.
 pub fn environment(promised: &Names) -> Names {
     let page = include_str!("../../../docs/reference/command-line.md");
@@ -30,8 +30,8 @@ pub fn environment(promised: &Names) -> Names {
     found.lines().map(|name| format!("environment {name}")).collect()
 }
 
-/// Lists the faults and fault keywords that the parser accepts, out of those in `promised` (from
-/// `faults.txt`) and the faults guide.
+/// Lists the faults and fault keywords that the parser accepts. The candidates come from
+/// `faults.txt` (passed as `promised`) and the faults guide.
 pub fn faults(promised: &Names) -> Names {
     let is_understood = |words: &str| {
         let words = words.replace("NAME", "alice").replace("MS", "1").replace('N', "1");
@@ -48,8 +48,8 @@ pub fn faults(promised: &Names) -> Names {
     working("fault", include_str!("../../../docs/guides/faults.md"), promised, is_understood)
 }
 
-/// Lists the program names, such as `key_mgmt_util`, that make kmu emulate a specific tool. It
-/// tries those in `promised` (from `programs.txt`) and the docs.
+/// Lists the program names, such as `key_mgmt_util`, that make kmu emulate a specific tool. The
+/// candidates come from `programs.txt` (passed as `promised`) and the docs.
 pub fn programs(promised: &Names) -> Names {
     let pages = concat!(
         include_str!("../../../docs/reference/profiles.md"),
@@ -58,9 +58,11 @@ pub fn programs(promised: &Names) -> Names {
     working("program", pages, promised, |name| Profile::of_program(name.as_ref()).is_some())
 }
 
-/// Returns the names for which `works` is true, each prefixed with `kind`, as in
-/// `program Cfm3Util`. It tries the names in `promised`, and the code spans in the tables of the
-/// Markdown text `page`.
+/// Returns the candidate names that pass the test `works`, each prefixed with `kind`, as in
+/// `program Cfm3Util`.
+///
+/// The candidates are the baseline entries in `promised`, and the code spans in the Markdown tables
+/// of `page`.
 fn working(kind: &str, page: &str, promised: &Names, works: impl Fn(&str) -> bool) -> Names {
     let rows = page.lines().filter(|line| line.starts_with('|'));
     let documented = rows.flat_map(|row| row.split('`').skip(1).step_by(2));

@@ -20,8 +20,9 @@ const EXTRA_COMMANDS: &str = include_str!("sessions/others");
 /// Input for an interactive `cloudhsm-cli` session, with crypto user and admin commands.
 const CLOUDHSM_CLI: &str = include_str!("sessions/cloudhsm-cli");
 
-/// Runs the command in each `exit status N: COMMAND` line of `promised`, and returns the lines
-/// whose command exits with `N`. The programs from `kmu install` are on the `PATH`.
+/// Returns the entries of `exit-status.txt` (passed as `promised`) that still hold. Each has the
+/// form `exit status N: COMMAND`, and is checked by running the command with the programs from
+/// `kmu install` on the `PATH`.
 pub fn exit_statuses(promised: &Names) -> Names {
     let machine = Scratch::new();
     for vendor in ["aws", "azure"] {
@@ -60,7 +61,8 @@ pub fn installed_files() -> Names {
     files.map(|file| format!("installed file {file}")).collect()
 }
 
-/// The JSON fields in the responses to the help examples and to other sample commands.
+/// Lists the fields in kmu's JSON output, by running the examples from `help COMMAND` and other
+/// sample commands.
 pub fn json_fields() -> Names {
     let mut names = Names::new();
     for command in COMMANDS {
@@ -77,8 +79,8 @@ pub fn json_fields() -> Names {
     names
 }
 
-/// Runs `lines` in `key_mgmt_util` on a cluster with a slow node, and adds the JSON fields of the
-/// responses to `names`.
+/// Runs `lines` in `key_mgmt_util` on a cluster with a slow node, and adds the path of each field
+/// in the JSON output to `names`.
 fn add_answers(names: &mut Names, cluster: &str, lines: &str) {
     let scratch = Scratch::new();
     scratch.write("cluster.toml", cluster);

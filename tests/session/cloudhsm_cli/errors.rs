@@ -101,7 +101,8 @@ fn startup_failure_is_reported_as_json() {
     let output = cluster.scratch.run(&["--cluster", "none", "cloudhsm-cli", "key", "list"], "");
     assert_eq!(output.status(), 1);
     assert!(output.stdout().contains("\"data\": \"cluster file none: "), "{}", output.stdout());
-    // `--output json` must not add a second JSON object, as it would for the SDK 3 tools.
+    // With the SDK 3 tools, `--output json` adds a JSON object for a startup error. `cloudhsm-cli`
+    // already prints one, so its output must not change.
     let json = ["--output", "json", "--cluster", "none", "cloudhsm-cli", "key", "list"];
     assert_eq!(cluster.scratch.run(&json, "").stdout(), output.stdout());
 }

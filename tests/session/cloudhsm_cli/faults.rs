@@ -1,5 +1,5 @@
-//! Fault injection in `cloudhsm-cli`. A fault can also refer to a command by its name in another
-//! tool, such as `sign` for `crypto sign`.
+//! Tests fault injection in `cloudhsm-cli`. A fault can name a command as another tool does: for
+//! example, `sign: down` also affects `crypto sign`.
 
 use super::{ADMIN, Cluster, OWNER, Response, User};
 use crate::support::{Finished, LOGIN};
@@ -14,7 +14,7 @@ fn run(cluster: &Cluster, faults: &[&str], (role, pin): User, line: &str) -> Fin
 }
 
 #[test]
-fn signing_triggers_a_fault_once_under_each_name_for_the_operation() {
+fn crypto_sign_triggers_a_fault_once_whichever_alias_the_fault_uses() {
     let cluster = Cluster::new();
     let pair = "key generate-asymmetric-pair ec --curve secp256r1 --public-label a --private-label b \
                 --private-attributes sign=true";
@@ -55,7 +55,7 @@ fn lost_session_requires_a_new_login() {
 }
 
 #[test]
-fn user_create_fault_fails_all_nodes_or_only_the_given_one() {
+fn fault_makes_user_creation_fail_on_all_nodes_or_on_the_named_node() {
     let cluster = Cluster::new();
     let create = "user create --role crypto-user --password long_enough --username";
     for (number, fault) in
@@ -90,15 +90,16 @@ fn untriggered_fault_is_reported() {
     assert_eq!(told(&finished), "");
     let finished = run(&cluster, &[faults[0], faults[2]], OWNER, "key list");
     assert_eq!(told(&finished), "kmu: --fault \"sign: down\" was never triggered\n");
-    // Like `cloudhsm-cli`, `key_mgmt_util` and `cloudhsm_mgmt_util` warn about a `--fault` that no
-    // command triggered.
+    // `key_mgmt_util` and `cloudhsm_mgmt_util` also warn about a `--fault` that no command
+    // triggered.
     let options = ["--fault", "sign: down", "--fault", "findKey: delay 1"];
     let finished = cluster.scratch.run(&options, format!("{LOGIN}\nfindKey\n"));
     assert!(told(&finished).ends_with("kmu: --fault \"sign: down\" was never triggered\n"));
     let options = ["--fault", "listUsers: down", "cloudhsm_mgmt_util"];
     let finished = cluster.scratch.run(&options, "quit\n");
     assert!(told(&finished).ends_with("kmu: --fault \"listUsers: down\" was never triggered\n"));
-    // A faults file may be shared by many runs, so its untriggered faults aren't reported.
+    // There is no such warning for a fault in the `--faults` file, because the file may be shared
+    // with other runs that do trigger it.
     cluster.scratch.write("faults", "sign: down\n");
     let options = ["--faults", "faults", "cloudhsm-cli", "user", "list"];
     assert_eq!(told(&cluster.scratch.run(&options, "")), "");

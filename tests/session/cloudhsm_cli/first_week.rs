@@ -11,7 +11,7 @@ const SECOND: User = ("admin", "second:officer_pwd");
 const SIGNER: User = ("crypto-user", "signer:signer_pwd");
 
 #[test]
-fn new_cluster_can_sign_after_activation_and_mtls_and_quorum_setup() {
+fn new_cluster_can_be_activated_secured_with_mtls_and_quorum_and_used_to_sign() {
     let cluster = Cluster::installed();
     let scratch = &cluster.scratch;
 

@@ -14,7 +14,8 @@ fn key_generation_prints_the_same_json_as_the_published_aws_examples() {
         "key generate-asymmetric-pair rsa --public-exponent 65537 --modulus-size-bits 2048 \
          --public-label rsa-public-key-example --private-label rsa-private-key-example",
     );
-    // Ignore `key-length-bytes`, because an RSA private key's encoded length varies slightly.
+    // These fields may differ from AWS's example. They include `key-length-bytes`, because an RSA
+    // private key's encoded length varies slightly.
     let own = ["key-reference", "username", "check-value", "modulus", "key-length-bytes"];
     pair.assert_matches(include_str!("answers/rsa-pair.json"), &own);
     assert_eq!(pair.json["data"]["public_key"]["attributes"]["key-length-bytes"], 512);
@@ -148,7 +149,7 @@ fn error_message_names_the_key_by_its_hex_key_reference() {
 }
 
 #[test]
-fn wrap_with_trusted_needs_a_key_that_an_admin_marked_trusted() {
+fn key_with_wrap_with_trusted_can_only_be_wrapped_by_a_key_an_admin_trusts() {
     let cluster = Cluster::new();
     cluster.aes_key("guarded", "wrap-with-trusted=true");
     cluster.aes_key("wrapping", "wrap=true");

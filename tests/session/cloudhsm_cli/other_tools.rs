@@ -6,7 +6,7 @@ use super::{Cluster, OWNER};
 use crate::support::LOGIN;
 
 #[test]
-fn keys_are_the_same_in_all_tools() {
+fn key_created_in_one_tool_is_visible_in_the_others() {
     let cluster = Cluster::new();
     let key = cluster.succeed(
         OWNER,

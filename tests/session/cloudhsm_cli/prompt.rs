@@ -23,7 +23,7 @@ fn piped_interactive_mode_prints_only_json() {
 /// Checks that a command prompts for the password even if it is going to fail. Otherwise, a
 /// password typed ahead by a user or an `expect` script would run as the next command.
 #[test]
-fn commands_prompt_for_the_password_before_failing() {
+fn command_that_will_fail_still_prompts_for_the_password() {
     let cluster = Cluster::new();
     let mut pty = cluster.on_terminal();
     pty.enter("login --username admin --role admin --password admin_pwd");

@@ -19,7 +19,8 @@ fn sign(key: &str, approval_data: &Value) -> String {
     String::from_utf8(lines.collect::<Vec<_>>().concat()).unwrap()
 }
 
-/// Signs each token of a registration file.
+/// Signs each token in `file` with `key`. The file comes from
+/// `quorum token-sign generate --service registration`.
 pub fn sign_tokens(cluster: &Cluster, file: &str, key: &str) {
     let mut content = read(cluster, file);
     for token in content["tokens"].as_array_mut().unwrap() {
@@ -78,8 +79,8 @@ fn user_management_needs_the_admin_quorum() {
     assert!(cluster.fail(Some(ADMIN), again).contains("Invalid username-signature pair"));
 }
 
-/// The users who approve operations on the key `q`, as `(name, role, signing key)`. The signing key
-/// names a key pair in `tests/support/keys`.
+/// The users who approve operations on the quorum-controlled key labeled `q`, as
+/// `(name, role, key)`. `key` is the name of the user's key pair in `tests/support/keys`.
 const USERS: [(&str, &str, &str); 2] =
     [("example_user", "crypto-user", "rsa"), ("alice", "crypto-user", "alice")];
 
@@ -149,7 +150,7 @@ fn wrapping_a_quorum_key_needs_a_key_management_token() {
 }
 
 #[test]
-fn both_quorum_values_are_required_and_must_exceed_one() {
+fn manage_and_use_quorum_values_must_be_given_together_and_exceed_one() {
     let cluster = Cluster::new();
     let create = "key generate-symmetric aes --label x --key-length-bytes 32 \
                   --share-crypto-users alice";
@@ -166,7 +167,7 @@ fn both_quorum_values_are_required_and_must_exceed_one() {
 }
 
 #[test]
-fn logout_or_lost_session_invalidates_the_tokens_of_that_login() {
+fn quorum_token_is_invalidated_when_its_session_logs_out_or_is_lost() {
     let cluster = cluster_with_quorum_key();
     cluster.succeed(ADMIN, "user create --username admin2 --role admin --password admin_pwd");
     register(&cluster, ADMIN, "trent");
@@ -193,8 +194,8 @@ fn logout_or_lost_session_invalidates_the_tokens_of_that_login() {
             cluster.succeed(user, &generate("other"));
             let script = format!("{login}\n{}\n{ending}\n", generate("token"));
             cluster.scratch.run(&["--fault", fault, "cloudhsm-cli", "interactive"], &script);
-            // The token in the file `other` came from another session, so it must stay valid. Check
-            // that only when `token` is invalid, because using one admin token invalidates both.
+            // The token in `other` belongs to another session, so the logout must not affect it.
+            // Skip this check if `token` survives, because using one admin token invalidates both.
             let other = (!survives).then_some(("other", true));
             for (file, is_valid) in [("token", survives)].into_iter().chain(other) {
                 approve(&cluster, file, &approvers);

@@ -1,13 +1,14 @@
-//! Quotes and backslashes in arguments are part of the value, except for quotes around the value in
-//! an attribute or filter.
+//! Tests that `cloudhsm-cli` keeps quotes and backslashes in its arguments. The exception is an
+//! attribute or filter such as `attr.label="x"`, where the quotes are removed.
 
 use super::{ADMIN, Cluster, OWNER, Response};
 
-/// Values that contain quotes or backslashes, exactly as the program receives them.
+/// Key labels that contain quotes or backslashes. They are passed to `cloudhsm-cli` without a
+/// shell.
 const VALUES: [&str; 5] = ["a=\"b\"", "'a=b'", "a='b c'", "\\", "attr.label=\"x\""];
 
 #[test]
-fn a_label_keeps_its_quotes() {
+fn key_generation_keeps_quotes_and_backslashes_in_the_label() {
     let cluster = Cluster::new();
     for label in VALUES {
         let mut command = cluster.scratch.command(&["cloudhsm-cli", "key", "generate-symmetric"]);

@@ -160,7 +160,7 @@ fn replication_does_not_overwrite_a_conflicting_user_or_key() {
 }
 
 #[test]
-fn unsynchronized_users_and_keys_are_not_replicated() {
+fn user_or_key_missing_from_one_hsm_cannot_be_replicated() {
     let cluster = clusters();
     cluster.scratch.write(
         "cluster.toml",
@@ -180,7 +180,8 @@ fn unsynchronized_users_and_keys_are_not_replicated() {
     assert_eq!(reason, "The selected key is not synchronized throughout the cluster");
 }
 
-/// The fixtures were created by `cloudhsm-cli` at commit 1cda412.
+/// Opens the two databases in `tests/promises/clusters/several-by-1cda412`, which were created by
+/// `cloudhsm-cli` at that commit.
 #[test]
 fn multi_cluster_state_from_an_earlier_version_still_opens() {
     let cluster = Cluster::installed();

@@ -67,7 +67,7 @@ fn base64_arguments_may_contain_line_breaks() {
 }
 
 #[test]
-fn large_files_are_signed_in_full_or_rejected() {
+fn signature_covers_all_of_a_large_file_and_files_over_1_gib_are_rejected() {
     let cluster = Cluster::new();
     make_pair(&cluster, "ec --curve prime256v1");
     let mut image = vec![7; (1 << 24) + 2];
@@ -134,7 +134,7 @@ fn fips_mode_rejects_ecdsa_with_a_weak_hash_unless_enabled() {
 }
 
 #[test]
-fn ed25519ph_needs_a_cluster_without_fips_mode() {
+fn ed25519ph_works_only_outside_fips_mode() {
     let cluster = Cluster::new();
     let pair = "key generate-asymmetric-pair ed25519";
     assert_eq!(cluster.run(Some(OWNER), pair).status(), 2);
@@ -151,7 +151,7 @@ fn ed25519ph_needs_a_cluster_without_fips_mode() {
 
 #[test]
 #[ignore = "needs the openssl command"]
-fn openssl_verifies_the_signatures() {
+fn openssl_verifies_rsa_signatures_from_crypto_sign() {
     let cluster = Cluster::new();
     let scratch = &cluster.scratch;
     let directory = scratch.path("");

@@ -136,7 +136,7 @@ fn new_password_needs_at_least_8_characters() {
     let create = "user create --username eve --role crypto-user --password";
     let refused = cluster.fail(Some(ADMIN), &format!("{create} short_1"));
     assert_eq!(refused, "A password has 8 to 32 characters.");
-    // A shorter password set with `cloudhsm_mgmt_util` still works.
+    // `cloudhsm_mgmt_util` allows a 7-character password, and `cloudhsm-cli` can log in with it.
     let line = "loginHSM CO admin admin_pwd\ncreateUser CU eve short_1\ny\nquit\n";
     cluster.scratch.run(&["cloudhsm_mgmt_util"], line);
     cluster.succeed(("crypto-user", "eve:short_1"), "key list");
@@ -196,7 +196,8 @@ fn user_list_and_hsm_info_match_the_published_output() {
     assert_eq!(user(&users), user(&published));
     let hsms = Response::new(cluster.run(None, "cluster hsm-info").stdout());
     assert_eq!(hsms.json["data"]["hsms"].as_array().unwrap().len(), 3);
-    // The published output lists only one HSM, so compare just the first.
+    // AWS's example in `hsm-info.json` lists only one HSM, so cut our output down to its first HSM
+    // before comparing.
     let (mut lines, end) =
         (hsms.text.lines().take(15).collect::<Vec<_>>(), ["      }", "    ]", "  }", "}"]);
     lines.extend(end);
