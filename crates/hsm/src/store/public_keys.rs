@@ -8,19 +8,19 @@ use super::{Change, Error, KeyFilter, KeyRow, KeySearch, View};
 /// The name prefix of the blobs that hold unencrypted public keys. The key's handle follows it.
 const PREFIX: &str = "public key ";
 
-/// The name of the setting that marks a one-time migration as done: storing unencrypted copies of
-/// the public keys that an older kmu created.
+/// The name of the setting that records that existing public keys have been given unencrypted
+/// copies. This is a one-time migration for keys that an older kmu created.
 const MIGRATED: &str = "public keys copied";
 
 impl View<'_> {
-    /// Returns whether the one-time migration has run that copies existing public keys into
-    /// unencrypted blobs, for sessions without a login.
+    /// Returns whether the one-time migration of public keys is done. It stores an unencrypted copy
+    /// of each existing public key, so that sessions can read it without a login.
     pub(crate) fn has_copies(&self) -> Result<bool, Error> {
         Ok(self.setting(MIGRATED)?.is_some())
     }
 
-    /// Looks up a public key, and returns its row with the blob that holds the key unencrypted.
-    /// Returns `None` if either is missing or the row is damaged.
+    /// Returns the row of the public key `handle` and the key's unencrypted copy. Returns `None` if
+    /// either is missing or the row is damaged.
     pub(crate) fn key_with_copy(&self, handle: u64) -> Result<Option<(KeyRow, Vec<u8>)>, Error> {
         let sql =
             format!("SELECT value, {COLUMNS} FROM keys, blobs WHERE handle = ?1 AND name = ?2");
@@ -28,8 +28,8 @@ impl View<'_> {
         Ok(self.backend.query(&sql, &values)?.into_iter().find_map(row_with_copy))
     }
 
-    /// Searches for keys, and returns each row with the blob that holds the key unencrypted. Skips
-    /// damaged rows and keys that have no such blob.
+    /// Searches for public keys, and returns each key's row and unencrypted copy. Skips damaged
+    /// rows and keys that have no copy.
     pub(crate) fn keys_with_copies(
         &self,
         search: &KeySearch,
@@ -49,8 +49,8 @@ impl View<'_> {
             .collect())
     }
 
-    /// Returns `(handle, blob)` for each public key that is stored unencrypted for sessions without
-    /// a login. This includes blobs left over from deleted keys.
+    /// Returns the unencrypted copies of public keys, as `(handle, copy)` pairs. This includes
+    /// copies left over from deleted keys.
     pub(crate) fn copies(&self) -> Result<Vec<(u64, Vec<u8>)>, Error> {
         let sql = format!("SELECT name, value FROM blobs WHERE name LIKE '{PREFIX}%'");
         let copy = |Row(columns)| {
@@ -63,8 +63,8 @@ impl View<'_> {
 }
 
 impl Change<'_> {
-    /// Records that the existing public keys have been copied into unencrypted blobs, so that
-    /// `has_copies` returns true.
+    /// Records that the existing public keys now have unencrypted copies, so that the migration
+    /// doesn't run again. See `has_copies`.
     pub(crate) fn mark_copied(&self) -> Result<(), Error> {
         self.set_setting(MIGRATED, "1")
     }
@@ -74,7 +74,7 @@ impl Change<'_> {
         self.set_blob(&name(handle), copy)
     }
 
-    /// Deletes the blob that holds the public key `handle` unencrypted, if there is one.
+    /// Deletes the unencrypted copy of the public key `handle`, if there is one.
     pub(crate) fn delete_copy(&self, handle: u64) -> Result<(), Error> {
         self.delete_blob(&name(handle))
     }
@@ -84,8 +84,8 @@ fn name(handle: u64) -> String {
     format!("{PREFIX}{handle}")
 }
 
-/// Splits a query result into a key's row and the blob that holds the key unencrypted. Returns
-/// `None` if the blob is missing or the row is damaged, so that one bad row doesn't fail a search.
+/// Splits a query result into a public key's row and its unencrypted copy. Returns `None` if the
+/// copy is missing or the row is damaged, so that one bad row doesn't fail a search.
 fn row_with_copy(Row(columns): Row) -> Option<(KeyRow, Vec<u8>)> {
     let mut columns = columns.into_iter();
     let copy = Row::next(&mut columns).ok()?;

@@ -7,9 +7,9 @@ use super::{Error, watch_changes};
 /// The point in a transaction at which `interrupt` runs its action.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Hook {
-    /// Just before a transaction takes the lock.
+    /// Run the action just before the transaction takes the lock.
     Begin,
-    /// Just after a transaction ends.
+    /// Run the action just after the transaction ends.
     End,
 }
 

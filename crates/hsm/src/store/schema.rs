@@ -31,8 +31,8 @@ CREATE TABLE tokens (
 
 /// The `keys` table. Only the searchable columns are unencrypted; `sealed` holds the whole key.
 ///
-/// `keys_by_id` omits the many keys that have no ID, which saves a page write for each. In older
-/// databases, it covers all keys.
+/// The `keys_by_id` index leaves out the many keys that have no ID, so storing such a key writes
+/// one page fewer. In older databases, the index covers all keys.
 pub const KEYS: &str = "
 CREATE TABLE keys (
     handle      INTEGER PRIMARY KEY,

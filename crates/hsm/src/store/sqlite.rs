@@ -56,12 +56,14 @@ pub struct Sqlite {
     commits: Arc<Commits>,
     /// Counts the writes through this endpoint, so that cached reads can be invalidated.
     changes: Arc<AtomicU32>,
-    /// The last WAL index header seen, and a sequence number that increases whenever it differs.
+    /// The WAL index header that this connection saw last, and a sequence number that goes up each
+    /// time the header changes.
     last_header: Cell<(Option<wal_index::Header>, u32)>,
-    /// Tracks commits by other processes: the sequence number from `last_header` when `version`
-    /// last checked. `forget` clears it, so that `version` reads the WAL index header again.
+    /// The cached sequence number of the WAL index header, which `version` uses to detect commits
+    /// by other processes. If this is `None`, as after `forget`, `version` reads the header again.
     cached_header_number: Cell<Option<u32>>,
-    /// The data version after this connection's last commit. See [`Backend::committed_version`].
+    /// The value of `version` right after this connection's last commit, if known. See
+    /// [`Backend::committed_version`].
     committed_version: Cell<Option<u64>>,
 }
 
@@ -81,8 +83,8 @@ impl Sqlite {
         self.wal.as_ref().and_then(|_| wal_index::header(self.connection.get().ok()?))
     }
 
-    /// Records `header` as the last one that this connection has seen, and returns its sequence
-    /// number. The number goes up by one whenever a header differs from the previous one.
+    /// Stores `header` in `last_header` and returns the header's sequence number. The number is
+    /// incremented if `header` differs from the one stored before.
     fn record_header(&self, header: wal_index::Header) -> u32 {
         let (last, number) = self.last_header.get();
         let number = if last == Some(header) { number } else { number.wrapping_add(1) };
@@ -168,9 +170,8 @@ impl Backend for Sqlite {
         if !self.is_writable {
             return Ok(None);
         }
-        // Other processes' commits change the WAL index header, so read it again if `forget` has
-        // cleared the cached value. An in-memory database has no WAL and needs no such check,
-        // because other processes can't modify it.
+        // Read the WAL index header, unless it is cached, to detect commits by other processes. An
+        // in-memory database has no WAL, and other processes can't modify it.
         if let (None, Some(wal)) = (self.cached_header_number.get(), &self.wal) {
             let connection = self.connection.get()?;
             if !wal.was_open() {
@@ -229,8 +230,9 @@ impl Backend for Sqlite {
         // Invalidate cached reads after the commit, because other connections could still read and
         // cache the old data until then.
         let changes = self.count_change();
-        // Work out the data version for `committed_version`. `COMMIT` has released the write lock,
-        // so the version is known only if no other thread or process has written since.
+        // Record the database version that this commit produced. `COMMIT` has released the write
+        // lock, so first check that no other thread (`is_last`) or process (`others`) has written
+        // since. If one has, the version is unknown.
         let is_last = committed.is_ok() && changes == changes_before.wrapping_add(1);
         let others = match header_before.zip(self.header()) {
             Some((before, after)) => {
@@ -300,7 +302,8 @@ impl ToSql for Value {
     }
 }
 
-/// Packs a WAL header's sequence number and this process's change counter into one version.
+/// Builds the number that `Backend::version` returns, from the WAL index header's sequence number
+/// and this process's change counter.
 fn version(header: u32, changes: u32) -> u64 {
     u64::from(header) << 32 | u64::from(changes)
 }
@@ -392,7 +395,7 @@ mod tests {
     }
 
     #[test]
-    fn the_committed_version_is_current_until_another_connection_commits() {
+    fn database_version_stays_the_same_after_commit_until_another_connection_commits() {
         let directory = tempfile::tempdir().unwrap();
         let memory = Endpoint::in_memory();
         let in_memory = [(); 2].map(|()| memory.connect().unwrap());
@@ -424,8 +427,9 @@ mod tests {
         assert_eq!(done.load(Ordering::Relaxed), synced.load(Ordering::Relaxed));
     }
 
-    /// Syncing must keep the WAL within `LONG_WAL` without losing data. The connection is leaked to
-    /// simulate a program that exits without cleaning up.
+    /// Checks that calling `sync` after each write keeps the WAL at or below `LONG_WAL` bytes, and
+    /// that no data is lost. The connection is leaked to simulate a program that exits without
+    /// cleaning up.
     #[test]
     fn wal_stays_small_if_connection_is_never_closed() {
         let directory = tempfile::tempdir().unwrap();
@@ -462,8 +466,8 @@ mod tests {
         let killed = std::mem::ManuallyDrop::new(open_in(directory.path()));
         killed.check().unwrap();
         write(&killed, "new", 100_000);
-        // Restore into another directory, because the leaked connection still has the originals
-        // open.
+        // Put the backup and the stale WAL in a new directory, because `killed` still has the files
+        // in the old one open.
         let restored = tempfile::tempdir().unwrap();
         std::fs::copy(&backup, restored.path().join("database")).unwrap();
         std::fs::copy(wal_path(&file), restored.path().join("database-wal")).unwrap();

@@ -38,8 +38,9 @@ pub struct UserRow {
 }
 
 impl UserRow {
-    /// Returns whether the password is one that is published in the documentation, judging by its
-    /// hashing cost. A persistent cluster hashes only those passwords at the lowest cost.
+    /// Returns whether the user's password is one that is published in the documentation. The
+    /// hashing cost shows this, because a persistent cluster reserves the lowest cost for such
+    /// passwords.
     #[must_use]
     pub fn has_published_password(&self) -> bool {
         !self.sealed.is_empty() && self.memory == Cost::LOWEST.memory
@@ -85,8 +86,8 @@ fn user_from_columns(columns: &mut impl Iterator<Item = Value>) -> Result<UserRo
     })
 }
 
-/// Returns the users that exist on `node`, using that node's outdated row for any user whose update
-/// it missed. If `node` is `None`, returns the up-to-date rows.
+/// Returns the users as `node` sees them: if the node missed an update to a user, it still has the
+/// old row. If `node` is `None`, returns the up-to-date rows.
 #[must_use]
 pub fn known_to(rows: &[UserRow], node: Option<u8>) -> Vec<UserRow> {
     let has_own = |id| rows.iter().any(|row| row.id == id && row.node == node);

@@ -128,8 +128,8 @@ impl<T> Answer<T> {
         self.value.ok_or(self.status)
     }
 
-    /// Runs `operation` and converts its result to a response without per-node statuses, like
-    /// [`Answer::local`].
+    /// Runs `operation` and passes its result to [`Answer::local`], so that the closure can use
+    /// `?`.
     pub(crate) fn of(operation: impl FnOnce() -> Outcome<T>) -> Self {
         Self::local(operation())
     }

@@ -37,7 +37,8 @@ impl AttributeTemplate {
         BOOLEANS.into_iter().filter_map(move |it| Some((it, self.value(it)?)))
     }
 
-    /// Whether `key` matches every attribute that the template specifies.
+    /// Returns whether a key with the boolean attributes `key` has every value that this template
+    /// specifies.
     #[must_use]
     pub fn matches(self, key: Booleans) -> bool {
         self.attributes().all(|(attribute, value)| key.has(attribute) == value)
@@ -65,7 +66,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn attributes_not_in_template_are_ignored_by_matches_and_apply() {
+    fn matching_or_applying_a_template_ignores_attributes_it_does_not_specify() {
         let template = AttributeTemplate::default()
             .with(Attribute::Encrypt, true)
             .with(Attribute::Extractable, false);

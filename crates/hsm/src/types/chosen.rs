@@ -9,15 +9,15 @@ use crate::types::names::{KeyId, Label};
 #[deprecated(note = "use `KeyTemplate`")]
 #[derive(Clone, Debug)]
 pub struct ChosenAttributes {
-    /// The attributes to use for the public half of a key pair.
+    /// The attributes of the public key of a pair.
     pub public: ChosenHalf,
-    /// The attributes to use for the private half of a key pair, or for a secret key.
+    /// The attributes of the key that isn't public: the private key of a pair, or a secret key.
     pub hidden: ChosenHalf,
     /// The number of users who must approve a change to the private or secret key.
     pub manage_m_value: u8,
 }
 
-/// The caller-specified attributes for a secret key or for one half of a key pair.
+/// The caller-specified attributes of a single key, whether public, private or secret.
 #[deprecated(note = "use `KeyTemplate`")]
 #[derive(Clone, Debug)]
 pub struct ChosenHalf {

@@ -11,8 +11,8 @@ use crate::forks;
 /// A duration, or a time since the Unix epoch, in milliseconds.
 pub type Milliseconds = u64;
 
-/// A virtual clock's start time: 2018-03-01, the date of the AWS user guide that the classic output
-/// format follows.
+/// A virtual clock's start time, 2018-03-01. This is the date of the AWS user guide on which kmu
+/// bases its emulation of the 2018 client's output.
 const VIRTUAL_START: Milliseconds = 1_519_862_400_000;
 
 /// The clock that keeps running while the machine is suspended.

@@ -59,8 +59,8 @@ actions! {
     Unwrap = "unwrap";
     /// Derives a key.
     Derive = "derive";
-    /// Exports a key for the client to unwrap. The second element of `Event::numbers` is the
-    /// wrapping key's handle.
+    /// Exports a key in wrapped form, which the client then unwraps. `Event::numbers` holds the
+    /// handles of the key and the wrapping key.
     Export = "export";
     /// Wraps a key, or exports it in plaintext.
     Wrap = "wrap";
@@ -70,8 +70,8 @@ actions! {
     Extract = "extract";
     /// Imports a masked object.
     Insert = "insert";
-    /// Changes a key attribute. If the change turns a session key into a token key, both elements
-    /// of `Event::numbers` are the key's handle.
+    /// Changes a key attribute. `Event::numbers` holds the key's handle and 0, or the handle twice
+    /// if the change turns a session key into a token key.
     Modify = "modify";
     /// Shares a key, or stops sharing it.
     Share = "share";
@@ -83,10 +83,12 @@ actions! {
     ChangeCertificate = "change-certificate";
     /// Deletes a certificate.
     DeleteCertificate = "delete-certificate";
-    /// Summarizes old events that were trimmed from the log, so that sequence numbers can continue.
+    /// Stands in for old events that were trimmed from the log, so that sequence numbers can
+    /// continue.
+    ///
     /// The first element of `Event::numbers` is the time of the last trimmed event. `Event::name`
-    /// holds space-separated event counts: one for each node's log stream, and a final one for the
-    /// cluster's stream.
+    /// lists the number of events so far in each node's audit log and then in the cluster's,
+    /// separated by spaces.
     Removed = "removed";
 }
 
@@ -121,7 +123,8 @@ pub struct Event {
 }
 
 impl Event {
-    /// Returns a copy of the event with `code`, attributed to the nodes that returned that code.
+    /// Returns a copy of the event with its result filled in: the return code `code`, and which of
+    /// `nodes` returned it.
     pub fn answered(&self, code: ReturnCode, nodes: &[NodeStatus]) -> Self {
         let answered = nodes.iter().filter(|status| status.code == code);
         let nodes = answered.fold(0, |nodes, status| nodes | 1 << status.node);

@@ -31,7 +31,7 @@ impl HsmType {
         }
     }
 
-    /// AWS CloudHSM's user quota for this type.
+    /// Returns the maximum number of users that AWS CloudHSM allows on this HSM type.
     #[must_use]
     pub fn room_for_users(self) -> usize {
         match self {

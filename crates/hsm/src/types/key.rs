@@ -219,8 +219,9 @@ impl Key {
         self.other(MANAGE_M_VALUE).is_some()
     }
 
-    /// Stores the current management quorum size as an attribute of its own, so that
-    /// `separates_management` returns true. The number of required approvals stays the same.
+    /// Stores the management quorum size explicitly, instead of letting it default to the usage
+    /// quorum size. The number of required approvals stays the same, but `separates_management` now
+    /// returns true.
     pub(crate) fn separate_management(&mut self) {
         self.set_other(MANAGE_M_VALUE, vec![self.m_value_for(Service::ManageKey)]);
     }
@@ -300,9 +301,9 @@ pub struct KeyOptions {
     /// The minimum number of nodes that must receive the new key. If fewer do, the request is
     /// reported as incomplete. Ignored if it exceeds the size of the cluster.
     pub minimum_servers: u8,
-    /// Explicit attributes to use instead of the HSM's defaults, including the management quorum
-    /// size. If this is set, the `label`, `id`, `extractable` and `wrap_with_trusted` fields are
-    /// ignored. Superseded by [`KeyTemplate`](crate::KeyTemplate).
+    /// Attributes that replace the HSM's defaults, and the management quorum size. If this is set,
+    /// the `label`, `id`, `extractable` and `wrap_with_trusted` fields are ignored. New code should
+    /// use [`KeyTemplate`](crate::KeyTemplate) instead.
     #[allow(deprecated)]
     pub chosen: Option<ChosenAttributes>,
 }

@@ -5,15 +5,16 @@ use std::fmt;
 /// The maximum number of nodes in a cluster.
 pub const MAX_CLUSTER_SIZE: u8 = 32;
 
-/// The number of users beyond which an existing key can't be shared further. When `key_mgmt_util`
-/// creates a key, this is also the limit for the number of users in `-u` and for `-m_value`.
-/// `cloudhsm-cli` can create a key with more, because AWS documents no limit for it.
+/// The maximum number of users that an existing key can be shared with.
+///
+/// When `key_mgmt_util` creates a key, this also limits `-m_value` and the number of users in `-u`.
+/// `cloudhsm-cli` can create a key with more users, because AWS documents no limit for that tool.
 pub const MAX_USERS_SHARED: usize = 8;
 
 /// The maximum length of a label or key ID in bytes.
 pub const MAX_TEXT_LENGTH: usize = 127;
 
-/// The minimum length of a password in bytes. Client SDK 5 requires 8 for new passwords.
+/// The minimum length of a password in bytes. Client SDK 5 is stricter: new passwords need 8 bytes.
 pub const MIN_PASSWORD_LENGTH: usize = 7;
 
 /// The maximum length of a password in bytes.
@@ -141,7 +142,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn handle_keeps_its_node_and_serial(node in 0..MAX_CLUSTER_SIZE, serial in 0u64..1 << 40) {
+        fn handle_decodes_to_node_and_serial(node in 0..MAX_CLUSTER_SIZE, serial in 0u64..1 << 40) {
             let handle = Handle::new(node, serial);
             prop_assert_eq!((handle.node(), handle.serial()), (node, serial));
         }

@@ -7,7 +7,7 @@ use crate::types::names::Handle;
 use crate::types::return_code::ReturnCode;
 
 /// Declares [`Reason`] from a table of variants, return codes and messages. Each `{}` in a message
-/// is a placeholder for a field, so one row both formats and parses the message.
+/// stands for a field. The message is used both to display a `Reason` and to parse it back.
 macro_rules! reasons {
     ($(
         $(#[$doc:meta])*
@@ -93,7 +93,7 @@ reasons! {
     OtherOfficer => INVALID_USER_TYPE, "only the officer admin can do this";
     /// FIPS mode forbids the operation that the string describes.
     FipsMode(name: String) => POLICY_VIOLATION, "FIPS mode forbids {}";
-    /// This key is the wrong type for the mechanism.
+    /// The key with this handle is the wrong type for the mechanism.
     OtherType(key: Handle) => ARGUMENTS_BAD, "{} is of another type than the mechanism needs";
     /// The cluster's state directory or database, named by the string, was deleted while it was
     /// open.
@@ -132,7 +132,8 @@ impl From<Reason> for Refusal {
     }
 }
 
-/// Extracts the values of the `{}` placeholders in `template` from `text`, if the rest matches.
+/// Returns the parts of `text` that correspond to the `{}` placeholders in `template`, or `None` if
+/// `text` doesn't fit. For example, `key {} is locked` and `key 6 is locked` give `["6"]`.
 fn fields<'a, const COUNT: usize>(template: &str, text: &'a str) -> Option<[&'a str; COUNT]> {
     let Some((prefix, rest)) = template.split_once("{}") else {
         return (template == text).then_some([""; COUNT]);
@@ -169,7 +170,7 @@ mod tests {
     use crate::types::Answer;
 
     #[test]
-    fn reason_round_trips_through_status() {
+    fn refusal_reason_can_be_recovered_from_the_response_status() {
         for reason in [
             Reason::AccountLocked("alice".into()),
             Reason::SecondFactor,

@@ -9,8 +9,8 @@ pub struct ReturnCode(pub u32);
 pub enum Origin {
     /// The return code's value and message are publicly known, and match the real CloudHSM's.
     Public,
-    /// The real CloudHSM's value or message for this error is unknown, so kmu uses its own. The
-    /// value is in the same range as other errors of its kind.
+    /// kmu chose the number or message, because the real CloudHSM's is unknown. The number is in
+    /// the same range as those of similar errors.
     Kmu,
 }
 
@@ -31,7 +31,7 @@ macro_rules! return_codes {
             }
         }
 
-        /// All known codes, with their texts and origins.
+        /// All known return codes, each with its message and whether it comes from CloudHSM or kmu.
         pub const RETURN_CODES: &[(ReturnCode, &str, Origin)] =
             &[$((ReturnCode::$name, concat!($prefix, $text), Origin::$origin)),*];
     };
@@ -50,7 +50,7 @@ return_codes! {
     INVALID_INPUT = 0x35, "CSP Error: " "ERR_INVALID_INPUT", Kmu;
     /// The user's input is invalid.
     INVALID_USER_INPUT = 0x32, "CSP Error: " "ERR_INVALID_USER_INPUT", Kmu;
-    /// An argument is invalid, or asks for something impossible.
+    /// An argument is invalid, such as a key of the wrong type for the mechanism.
     ARGUMENTS_BAD = 0x33, "CSP Error: " "ERR_ARGUMENTS_BAD", Kmu;
     /// A node's response has no valid attestation.
     ATTESTATION_CHECK = 0x34, "CSP Error: " "ERR_ATTESTATION_CHECK", Kmu;

@@ -25,13 +25,13 @@ pub struct KeyTemplate {
     /// The other users who may use the key, sorted and without duplicates. Public keys are
     /// available to all users.
     pub shared_with: Vec<UserId>,
-    /// The number of users who must approve using a private or secret key.
+    /// The number of approvals needed to use a private or secret key.
     pub m_value: u8,
     /// The number of users who must approve a change to a private or secret key.
     pub manage_m_value: u8,
     /// The attributes that a key must have to be wrapped by this one.
     pub wrap_template: AttributeTemplate,
-    /// The attributes that a key gets when this one unwraps it.
+    /// The attributes to set on keys that are unwrapped with this key.
     pub unwrap_template: AttributeTemplate,
     /// Additional attributes, by number, that only the client interprets.
     pub others: Vec<(AttributeNumber, Vec<u8>)>,
@@ -42,8 +42,10 @@ pub struct KeyTemplate {
     pub value_length: Option<u32>,
     /// The SubjectPublicKeyInfo that an unwrapped private key must have, in canonical DER.
     pub public_key_info: Option<Vec<u8>>,
-    /// If true, a derived key isn't LOCAL, and is ALWAYS_SENSITIVE or NEVER_EXTRACTABLE only if its
-    /// base key is, as PKCS#11 specifies. If false, it is treated like a generated key, as on
+    /// Whether a derived key takes its history attributes from its base key, as PKCS#11 specifies.
+    ///
+    /// If true, LOCAL is false, and ALWAYS_SENSITIVE and NEVER_EXTRACTABLE can be true only if they
+    /// are true for the base key. If false, the key is treated like a generated key, as on
     /// CloudHSM.
     pub inherits_history: bool,
 }

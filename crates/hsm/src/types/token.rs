@@ -9,7 +9,7 @@
 //! | 9 | 1 | service: 3 USER_MGMT, 4 MISC_CO, 5 USE_KEY, 6 MANAGE_KEY |
 //! | 10 | 2 | ID of the requesting user |
 //! | 12 | 4 | zero |
-//! | 16 | 8 | handle of the key; zero, or [`WHOLE_CLUSTER`] |
+//! | 16 | 8 | key handle; for services 3 and 4, zero or [`WHOLE_CLUSTER`] (see `Token::key`) |
 //! | 24 | 8 | creation time, in milliseconds since the Unix epoch |
 //! | 32 | 16 | session that requested it |
 //! | 48 | 16 | random nonce |
@@ -44,7 +44,7 @@ pub enum Service {
     ManageUsers,
     /// Changing the number of officers who must approve, or a cluster setting such as mutual TLS.
     ManageQuorum,
-    /// A cryptographic operation with the key.
+    /// Using a key in a cryptographic operation.
     UseKey,
     /// Managing the key, for example changing or copying it.
     ManageKey,
@@ -98,8 +98,8 @@ pub type SessionId = [u8; 16];
 pub struct Token {
     /// The kind of operation that the token authorizes.
     pub service: Service,
-    /// The key that the token applies to. For crypto officer services, this is 0 or
-    /// [`WHOLE_CLUSTER`].
+    /// The key that the token applies to. Crypto officers' tokens have no key, so this is
+    /// [`WHOLE_CLUSTER`] for a cluster-wide setting such as mutual TLS, and 0 otherwise.
     pub key: Handle,
     /// The user who requested the token.
     pub requester: UserId,
@@ -194,7 +194,7 @@ mod tests {
     }
 
     #[test]
-    fn token_round_trips_only_with_its_own_cluster_key() {
+    fn token_decodes_with_its_own_cluster_key_but_not_with_another() {
         let key = Zeroizing::new([5; 32]);
         let record = token().encode(&key);
         assert_eq!(record.len(), TOKEN_LENGTH);

@@ -100,7 +100,7 @@ impl LoginType {
         }
     }
 
-    /// Whether a user of `user_type` logs in with this login type.
+    /// Returns whether this is the right login type for a user of `user_type`.
     #[must_use]
     pub fn admits(self, user_type: UserType) -> bool {
         Self::of(user_type) == self

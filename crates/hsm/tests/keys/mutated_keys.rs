@@ -81,8 +81,8 @@ fn run_public(file: &[u8], tally: &mut Tally, read: impl Fn(&[u8]) -> Option<Pub
     }
 }
 
-/// Mutates both keys of a pair, as PKCS#8 and SubjectPublicKeyInfo, and as PKCS#1 or SEC 1 where
-/// those apply.
+/// Parses mutated encodings of `key` and its public key, and counts how many are tried and
+/// accepted. Covers PKCS#8 and SubjectPublicKeyInfo, plus PKCS#1 for RSA and SEC 1 for EC.
 fn run(key: &PrivateKey) -> Tally {
     let mut tally = Tally::new(key.public.algorithm != Algorithm::Ec);
     run_private(&key.der, &mut tally, |der| PrivateKey::from_der(der).ok());

@@ -1,4 +1,5 @@
-//! Exchanges PEM keys with OpenSSL in every format, and rejects files without exactly one key.
+//! Tests that kmu and OpenSSL can read each other's PEM keys, and that a file is rejected unless it
+//! contains exactly one key.
 
 use kmu_hsm::crypto::Error;
 use kmu_hsm::crypto::asymmetric::Algorithm;

@@ -123,7 +123,7 @@ fn ecdsa_agrees_with_openssl_on_every_curve() {
 /// is a byte shorter than the modulus.
 #[test]
 #[ignore = "needs openssl"]
-fn rsa_agrees_with_openssl() {
+fn rsa_signing_and_verification_agree_with_openssl() {
     let scratch = Scratch::new();
     let mut random = random::from_system().unwrap();
     for bits in [1049, 1055, 1056, 2047, 2048, 2049, 2050] {
@@ -138,7 +138,8 @@ fn rsa_agrees_with_openssl() {
     assert!(sign(&key.der, &MECHANISMS[8], b"x", &mut random).is_err());
 }
 
-/// Uses OpenSSL to sign raw blocks with valid and invalid padding.
+/// Signs hand-built blocks with OpenSSL and verifies them. A block with valid PKCS#1 v1.5 padding
+/// must give `OtherDigest`, and one with invalid padding must give `Mismatch`.
 #[test]
 #[ignore = "needs openssl"]
 fn verify_reports_wrong_digest_only_if_pkcs1_padding_is_valid() {

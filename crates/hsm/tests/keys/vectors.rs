@@ -149,8 +149,8 @@ fn dsa_keys_pass_cavp_vectors() {
         let public = PublicKey::from_der(&spki(DSA, Some(&parameters), &y));
         assert_eq!(private(None).unwrap().public, *public.as_ref().unwrap(), "{}", case.name);
         case.check(private(Some(&y)).is_ok());
-        // A private key that embeds the previous case's public key must be rejected, whether or not
-        // their domain parameters match.
+        // Embed the public key of the previous test vector in this private key. The mismatch must
+        // be detected, whether or not the two vectors have the same domain parameters.
         if let Some(other) = last.replace(y) {
             assert_eq!(private(Some(&other)).err(), Some(Error::Mismatch), "{}", case.name);
         }
@@ -260,7 +260,8 @@ fn aes_gcm_passes_published_vectors() {
         };
         let key = WrappingKey::Aes(key);
         check_unwrap(case, 10, &parameters, key, (blob, plaintext));
-        // Mechanism 11 (`CLOUDHSM_AES_GCM`) is AES-GCM with the IV prepended to the ciphertext.
+        // If the IV has 12 bytes, also test mechanism 11 (`CLOUDHSM_AES_GCM`), which expects an IV
+        // of that length in front of the ciphertext.
         if vector.len() == 12 {
             let whole = [&vector[..], blob].concat();
             check_unwrap(case, 11, &parameters, key, (&whole, plaintext));

@@ -40,7 +40,8 @@ struct ClusterConfig {
 /// A session index and the operation to run in that session.
 type Step = (usize, Operation);
 
-/// Sessions that share one store, and the masked objects that they have extracted.
+/// The cluster under test, as opposed to the model. Holds its sessions, which share one store, and
+/// the masked objects that they have extracted.
 struct RealCluster {
     sessions: Vec<Session>,
     masked: Vec<Vec<u8>>,
@@ -281,7 +282,7 @@ fn compare(sequences: u64, is_shared: bool) {
         hexadecimal.join(", ")
     );
     assert!(steps >= 10_000 || sequences < SEQUENCES, "{steps}");
-    // Check that the run produced every return code in the model.
+    // A full-length run must produce each of these return codes at least once.
     let rules = [
         rules::SUCCESS,
         rules::ALREADY_LOGGED_IN,

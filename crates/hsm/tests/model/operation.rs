@@ -20,7 +20,7 @@ pub enum Operation {
         weak: bool,
         options: Options,
     },
-    /// Generates an AES key, or RC4 if `rc4`. FIPS mode rejects RC4.
+    /// Generates an AES key, or an RC4 key if `rc4` is true. FIPS mode rejects RC4.
     GenerateSecret {
         rc4: bool,
         options: Options,
@@ -28,7 +28,8 @@ pub enum Operation {
     Find(Filter),
     FindSingle(u64),
     KeyInfo(u64),
-    /// Reads a key's TOKEN attribute, which says whether the key is persistent.
+    /// Reads a key's TOKEN attribute (whether the key is persistent). `Model::handle` maps the
+    /// number to the key's handle.
     Token(u64),
     Delete(u64),
     SetToken(u64, bool),
@@ -42,7 +43,7 @@ pub enum Operation {
 #[derive(Clone, Debug)]
 pub struct Options {
     pub label: u8,
-    /// The number in the key's ID, e.g. 3 for `id3`. 0 means that the key has no ID.
+    /// Selects the key's ID: 3 gives the ID `id3`, and 0 gives no ID.
     pub id: u8,
     pub session: bool,
     pub extractable: bool,
@@ -90,7 +91,7 @@ pub fn draw(rng: &mut Rng, guesses: bool) -> Operation {
     match rng.below(40) {
         0..4 => {
             let (name, user_type, password) = *rng.pick(&USERS);
-            // Most logins are by a crypto user, with the correct user type and password.
+            // Favor crypto users, and usually pick the correct user type and password.
             let (name, user_type, password) =
                 if rng.one_in(3) { (name, user_type, password) } else { *rng.pick(&USERS[2..]) };
             let user_type = if rng.one_in(12) { *rng.pick(&["CU", "CO", "AU"]) } else { user_type };

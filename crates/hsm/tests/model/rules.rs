@@ -57,9 +57,9 @@ pub struct Expected {
     pub code: u32,
     /// The handles of the keys that the operation creates or finds.
     pub handles: Vec<u64>,
-    /// The values that a query returns. For `KeyInfo`, these are the key's owner, the users it is
-    /// shared with and its quorum size. For `Token`, this is the TOKEN attribute, and for
-    /// `ListUsers`, each user's failed login count.
+    /// The values that a query returns. `KeyInfo` returns the key's owner, the users it is shared
+    /// with and its quorum size. `Token` returns the TOKEN attribute. `ListUsers` returns each
+    /// user's failed login count.
     pub numbers: Vec<u64>,
 }
 
@@ -95,7 +95,8 @@ impl Model {
         }
     }
 
-    /// Maps a random number to a key handle, which might not have been assigned yet.
+    /// Maps a random number to a key handle. The range includes the next two unassigned handles, so
+    /// that invalid handles are tested too.
     pub fn handle(&self, number: u64) -> u64 {
         let given = self.next - 6;
         6 + number % (given + 2)

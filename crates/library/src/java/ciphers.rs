@@ -114,8 +114,8 @@ fn wrapping(input: &mut Decoder<'_>) -> Result<(WrapMechanism, Option<CipherSche
         4 => (RsaPkcs, None),
         5 => (RsaOaep, Some(oaep(functions, additional_data.clone())?)),
         6 => (RsaAes, None),
-        // AES-CBC is only for unwrapping. `NistAesWrapNoPad` is just a placeholder, since the
-        // mechanism is ignored when there is a cipher.
+        // Java uses AES-CBC only for unwrapping. The mechanism is ignored when a cipher is given,
+        // so `NistAesWrapNoPad` is a placeholder.
         7 => (NistAesWrapNoPad, Some(CipherScheme::Cbc(iv.clone()))),
         _ => return Err(malformed()),
     };
@@ -198,8 +198,8 @@ pub fn derive(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let derivation = match hash {
         // `first` is the peer's public point, and `second` is the KDF's shared info.
         Some(hash) => Derivation::Ecdh { point: first, hash: Some(hash), shared_info: second },
-        // `first` and `second` are the KDF's fixed input data, which goes before and after the
-        // `width`-bit counter.
+        // Without a hash function, use the counter KDF. Its input is `first`, then a counter of
+        // `width` bits, then `second`.
         None => Derivation::Counter {
             function: MacScheme::Cmac,
             input: vec![

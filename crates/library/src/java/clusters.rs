@@ -1,4 +1,5 @@
-//! The clusters that Java providers have open, and handlers for logins, random bytes and logging.
+//! Manages the Java providers' connections to clusters. Also handles their requests for logins,
+//! random bytes and logging.
 
 use std::collections::BTreeMap;
 use std::ops::Deref;
@@ -30,7 +31,8 @@ pub static FRONTEND: Frontend = Frontend::new("jce", Logger::new("cloudhsm_jce",
 pub struct OpenCluster {
     client: Client,
     config: ClusterConfig,
-    /// True if the cluster comes from the configuration file rather than from the program.
+    /// Whether this is the default cluster, which is used when the Java application passes no
+    /// configuration of its own.
     is_default: bool,
     /// The database file's identity, if there is a file. Used to detect that the cluster was
     /// deleted.
@@ -63,19 +65,21 @@ static CLUSTERS: PerProcess<Mutex<OpenClusters>> = PerProcess::new();
 /// The size of the provider's session pool. Each running operation takes one session.
 const SESSIONS: usize = 1000;
 
-/// The command name that injected faults use to target logins and logouts.
+/// The name by which an injected fault targets Java logins and logouts.
 const LOGIN: &str = "AuthProvider";
 
 /// The maximum number of random bytes per request.
 const MAX_RANDOM: usize = 1 << 20;
 
-/// Returns the open cluster whose ID starts the request. Fails if the request's key dates from
-/// before the cluster was recreated. If the session was lost, first repeats any login that was made
-/// with `HSM_USER` and `HSM_PASSWORD`.
+/// Reads the cluster ID from the start of a request and returns that cluster. Fails if the request
+/// uses a key from a cluster that has since been deleted and recreated.
+///
+/// If the session was lost, first logs in again with any saved `HSM_USER` and `HSM_PASSWORD`.
 pub fn client(input: &mut Decoder<'_>) -> Result<Arc<OpenCluster>> {
     let (number, generation) = (input.number()?, input.number()?);
     let open = lock(CLUSTERS.get()).get(number)?;
-    // Reject keys from before the cluster was recreated. Requests without a key send generation 0.
+    // A Java key object records the generation of its cluster, so a different one means that the
+    // cluster was recreated. Requests that use no key send 0.
     if generation != 0 && generation != open.generation {
         return Err(Error::other("the key belongs to a cluster that was deleted"));
     }
@@ -101,8 +105,11 @@ pub fn run_reporting_lost_connection(
     )
 }
 
-/// Opens the cluster that the program's configuration describes, or the default cluster. Each
-/// explicitly configured provider has its own login; the other providers of the same SDK share one.
+/// Opens the cluster that the Java application's configuration describes, or the default cluster if
+/// there is no configuration.
+///
+/// A provider with its own configuration gets its own login. Providers without one share a login
+/// for each Client SDK version.
 pub fn open(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let (sdk, _generation, text) = (input.number()?, input.number()?, input.text()?);
     let sdk = if sdk == 3 { ClientSdk::Three } else { ClientSdk::Five };
@@ -134,7 +141,8 @@ pub fn open(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
 pub fn close(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
     let number = input.number()?;
     let closed = lock(CLUSTERS.get()).open.remove(&number);
-    // Closing the connection is slow, so do it after the `CLUSTERS` lock is released.
+    // Dropping the cluster closes its connection, which is slow, so do it outside the `CLUSTERS`
+    // lock.
     drop(closed);
     Ok(())
 }
@@ -177,7 +185,7 @@ impl OpenClusters {
         let mut client = Client::open_as(&config, &FRONTEND.configure(), |_| library)
             .map_err(|error| Error::other(error.to_string()))?;
         if sdk == ClientSdk::Three {
-            // Client SDK 3 has no settings for the following, so they have fixed values.
+            // These options aren't configurable in Client SDK 3, so set them to fixed values.
             client.rules.key_availability_check = Some(false);
             client.rules.ecdh_without_kdf = Some(true);
             client.behaviour.extracts_keys = true;
@@ -238,7 +246,7 @@ impl Deref for OpenCluster {
     }
 }
 
-/// Identifies the file that is currently at the cluster's database path.
+/// Returns the device and inode numbers of the cluster's database file, if there is one.
 fn database(config: &ClusterConfig) -> Option<(u64, u64)> {
     let location = config.options.location().ok()?;
     kmu_cluster_setup::own::identity(Store::files(location.directory()?).first()?)
@@ -255,13 +263,14 @@ fn default_config() -> Result<ClusterConfig, ConfigurationError> {
     Ok(for_java(kmu_client::options_of(library_path().as_deref())?).into())
 }
 
-/// Chooses the cluster for a provider. `text` is the configuration that the Java application passed
-/// in; if it is empty, the first cluster in `cloudhsm-jce.cfg` is used.
+/// Returns the configuration of the cluster that a provider should use. `text` is the configuration
+/// that the Java application passed in. If it is empty, the first cluster in `cloudhsm-jce.cfg` is
+/// used.
 ///
-/// Otherwise, this looks in `cloudhsm-jce.cfg` for a cluster with the same ID or address. If none
-/// matches, `text` refers to a separate cluster if it has an ID, and to the default cluster if it
-/// doesn't. A separate cluster also needs a server address. The result doesn't depend on which
-/// other clusters the application uses.
+/// Otherwise, `text` selects the cluster in `cloudhsm-jce.cfg` that has the same ID or address. If
+/// there is none and `text` has no ID, it selects the default cluster. An unlisted ID selects an
+/// additional cluster, stored under that ID, and requires a server address. The result doesn't
+/// depend on which other clusters the application uses.
 fn resolve_config(text: &str) -> Result<ClusterConfig, ConfigurationError> {
     let installed = FRONTEND.clusters(library_path().as_deref(), for_java);
     if text.is_empty() {
@@ -270,8 +279,8 @@ fn resolve_config(text: &str) -> Result<ClusterConfig, ConfigurationError> {
     let content = ClientFile::from_text(text)?;
     let options = for_java(Options::from_environment().and_then(Options::lasting)?);
     let mut described = first_cluster(clusters_in(&content, &options)?)?;
-    // Errors in `cloudhsm-jce.cfg` aren't fatal here, because the Java application has passed its
-    // own configuration in `text`.
+    // If `cloudhsm-jce.cfg` can't be loaded, treat it as listing no clusters. The Java application
+    // has passed its own configuration in `text`.
     let known = installed.unwrap_or_default();
     FRONTEND.log.configure(content.logging);
     let id = &described.options.cluster_id;
@@ -282,8 +291,8 @@ fn resolve_config(text: &str) -> Result<ClusterConfig, ConfigurationError> {
     let same = known.iter().find(|it| has_id(it)).or(known.iter().find(|it| has_address(it)));
     match (same.cloned(), id) {
         (Some(known), _) if described.servers.is_empty() => return Ok(known),
-        // Take the cluster's identity from the matching entry in `cloudhsm-jce.cfg`, and all other
-        // settings from `text`.
+        // The matching entry in `cloudhsm-jce.cfg` determines which stored cluster is opened
+        // (`cluster_id` and `is_further`). The other settings come from `text`.
         (Some(ClusterConfig { options: Options { cluster_id, is_further, .. }, .. }), _) => {
             described.options = Options { cluster_id, is_further, ..described.options };
         }
@@ -314,8 +323,8 @@ fn first_cluster(clusters: Vec<ClusterConfig>) -> Result<ClusterConfig, String> 
     clusters.into_iter().next().ok_or_else(|| String::from("the configuration contains no cluster"))
 }
 
-/// Logs that an injected fault for the command `name` is ignored, because Java providers don't run
-/// command-line commands. Returns a placeholder name that matches no request.
+/// Handles an injected fault that targets the tool command `name`, which Java providers don't run.
+/// Logs that the fault is ignored, and returns a placeholder name that matches no request.
 fn ignore_command(name: &str) -> Option<&'static str> {
     FRONTEND.ignore_command(name, &format!("Java faults can target {}", JAVA_CLASSES.join(", ")))
 }
@@ -388,7 +397,8 @@ pub fn log_out(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
 pub fn random(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let length = input.length()?;
-    // The request's last field is true for `SecureRandom` and false for an IV. Older JARs omit it.
+    // Injected faults can target `SecureRandom` by name, so leave the name empty for an IV. The
+    // flag is false for an IV, and older JARs omit it.
     let command = if input.flag().unwrap_or(true) { SECURE_RANDOM } else { "" };
     if length > MAX_RANDOM {
         return Err(Error::other(format!(

@@ -43,11 +43,11 @@ pub struct Error {
     pub reason: String,
     /// The HSM's return code, if the HSM rejected the request.
     pub code: Option<ReturnCode>,
-    /// True if `reason` isn't the HSM's own message, for example because it uses Client SDK 5's
-    /// wording. For Client SDK 3, such a `reason` is replaced with the standard message for `code`.
+    /// Whether `reason` differs from the HSM's own message, e.g. because it uses Client SDK 5's
+    /// wording. If so, Client SDK 3 reports the standard message for `code` instead.
     pub is_reworded: bool,
-    /// True if this request ended the session by triggering a `session lost` fault that has its own
-    /// return code. Java must get that code, not the generic lost-connection error.
+    /// Whether this request triggered a `session lost` fault that specifies a return code. Java
+    /// must then get that code, not the generic lost-connection error.
     pub ends_session: bool,
 }
 
@@ -56,7 +56,8 @@ impl Error {
         Self { kind, reason: reason.into(), code: None, is_reworded: false, ends_session: false }
     }
 
-    /// Creates an [`ErrorKind::Other`] error, for which Java chooses the exception type.
+    /// Creates an [`ErrorKind::Other`] error. The Java classes throw it as whichever exception
+    /// suits the method that was called.
     pub fn other(reason: impl Into<String>) -> Self {
         Self::new(ErrorKind::Other, reason)
     }

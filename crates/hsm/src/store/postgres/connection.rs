@@ -186,7 +186,7 @@ impl PgConnection {
             let connecting = async {
                 match config.get_connect_timeout() {
                     Some(accepting) => timeout(*accepting + RESPONSE_TIMEOUT, connecting).await,
-                    // `connect_timeout=0` means no timeout.
+                    // With `connect_timeout=0`, the timeout is `None`, so wait indefinitely.
                     None => Ok(connecting.await),
                 }
             };
@@ -257,7 +257,8 @@ impl Drop for PgConnection {
         let Socket { client, running, runtime, .. } = open;
         drop(client);
         let closed = async { timeout(CLOSE_TIMEOUT, running).await };
-        // After a timeout, dropping the runtime closes the socket anyway.
+        // Wait for the connection to close. If that times out, dropping the runtime closes the
+        // socket, so the result can be ignored.
         let _ = forks::waiting(|| runtime.block_on(closed));
     }
 }
@@ -269,7 +270,8 @@ async fn pipeline(client: &Client, statements: &[Statement]) -> Vec<QueryResult>
     let run_statement =
         |statement| Box::pin(run_statement(client, statement)) as Pin<Box<dyn Future<Output = _>>>;
     let mut sent: Vec<_> = statements.iter().map(run_statement).collect();
-    // A statement is sent when its future is first polled, so poll them in order.
+    // Poll each future once, in order, to send all the statements before waiting for a response. A
+    // statement is sent when its future is first polled.
     let first = |context: &mut Context<'_>| {
         Poll::Ready(sent.iter_mut().map(|future| future.as_mut().poll(context)).collect())
     };

@@ -49,8 +49,9 @@ fn status(connection: &mut PgConnection) -> Option<(bool, bool)> {
     Some((Row::next(columns).ok()?, Row::next(columns).ok()?))
 }
 
-/// SQL that creates the indexes and their trigger. The trigger runs with its owner's privileges, so
-/// that other roles with access to `keys` can still write to that table.
+/// Returns the SQL that creates the search indexes and the `count_keys` trigger, which keeps the
+/// counts in `key_groups` up to date. The trigger runs with its owner's privileges, so other roles
+/// can write to `keys` without having access to `key_groups`.
 fn add(schema: &str, timeout: u128) -> String {
     format!(
         "SET LOCAL lock_timeout = {timeout};

@@ -102,7 +102,7 @@ impl Endpoint {
         Ok(Some(Contents { users: Row::next(columns)?, keys: Row::next(columns)? }))
     }
 
-    /// Drops the cluster's tables, but not its schema.
+    /// Drops the cluster's tables. The PostgreSQL schema that contained them is kept.
     pub fn delete(&self) -> Result<(), Error> {
         let mut connection = PgConnection::new(&self.url, self.lock_timeout)?;
         layout::drop_all(&mut connection).map_err(store_error)
@@ -124,7 +124,8 @@ pub struct Postgres {
     has_indexes: bool,
     /// The cluster's random ID, which distinguishes it from one recreated later in the same schema.
     identity: String,
-    /// This connection's random ID in the `writers` table.
+    /// A random ID for this connection. It identifies the connection's row in the `writers` table,
+    /// which records each connection's last commit.
     name: String,
     /// The sequence number of this connection's latest transaction. `begin` increments it, and a
     /// commit stores it in the `changes` column of the `writers` table.

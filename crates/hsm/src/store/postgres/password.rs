@@ -97,7 +97,7 @@ mod tests {
     }
 
     #[test]
-    fn pgpass_matches_socket_by_directory_and_default_socket_as_localhost() {
+    fn pgpass_host_matches_socket_directory_and_localhost_matches_default_one() {
         for (line, directory, is_found) in [
             ("/run/pg:5432:kmu:ann:x", "%2Frun%2Fpg", true),
             ("localhost:5432:kmu:ann:x", "%2Frun%2Fpg", false),

@@ -27,8 +27,8 @@ const VERSIONS: [(&str, Option<&SupportedProtocolVersion>); 4] =
 /// The certificates that the server's certificate is verified against.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Roots {
-    /// The default when `sslrootcert` isn't set: those in `~/.postgresql/root.crt`, if it exists.
-    /// Otherwise, `sslmode=verify-full` uses the system's.
+    /// `sslrootcert` isn't set, so the certificates in `~/.postgresql/root.crt` are used. If that
+    /// file doesn't exist, `sslmode=verify-full` uses the system's root certificates.
     Default,
     System,
     File(PathBuf),

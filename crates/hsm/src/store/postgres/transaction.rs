@@ -16,8 +16,8 @@ pub(super) struct Transaction {
     pub is_open: bool,
     /// Whether a commit was sent, but its result is unknown.
     pub is_in_doubt: bool,
-    /// Whether the transaction has already committed, even though the server's response was lost.
-    /// After reconnecting, this is determined by finding the transaction's number in `writers`.
+    /// Whether the transaction turned out to have committed after the response to `COMMIT` was
+    /// lost. This is looked up in the `writers` table, which records each connection's last commit.
     pub is_committed: bool,
 }
 
@@ -29,8 +29,9 @@ pub(super) struct Queued {
 }
 
 impl Postgres {
-    /// Sends the pending steps, followed by `end`. If the transaction isn't open on the server,
-    /// replays it from the start.
+    /// Sends the queued statements that the server hasn't executed yet, followed by `end` (the
+    /// statements that commit, if any). If the transaction isn't open on the server, begins it and
+    /// sends its statements from the start.
     pub(super) fn flush(
         &self,
         transaction: &mut Transaction,
@@ -53,15 +54,17 @@ impl Postgres {
         let mut statements = Vec::new();
         if !was_open {
             transaction.done = 0;
-            // Begin the transaction, take the write lock, and then read the number of this
-            // connection's last commit. The lock must come before any query, because a statement
-            // sees only data that was committed before it began.
+            // Begin the transaction, take the write lock, and then look up which transaction this
+            // connection last committed (`changes` holds its sequence number). The lock must come
+            // before any query, because a statement sees only data that was committed before it
+            // began.
             let last = "SELECT changes FROM writers WHERE id = ?1";
             statements.push(self.connection.borrow().begin());
             statements.push(Statement::new(layout::LOCK, &[]));
             statements.push(Statement::new(last, &[self.name.as_str().into()]));
         }
-        // Don't replay a transaction that may already have committed.
+        // If the response to `COMMIT` was lost, the transaction may have committed. Don't send its
+        // statements again until the query above has shown that it didn't.
         let is_in_doubt = !was_open && transaction.is_in_doubt;
         if !is_in_doubt {
             statements.extend(
@@ -89,9 +92,10 @@ impl Postgres {
         }
         for step in &mut transaction.steps[transaction.done..] {
             let result = next()?;
-            // If a replayed query returns different rows, another transaction has changed them.
-            // Check each result in order, so that this is reported as a conflict and not as an
-            // error from a later write that relied on the old rows.
+            // A query that is sent again on a retry must return the same rows, or another
+            // transaction has changed them. Compare before looking at the next result: a later
+            // write that relied on the old rows may have failed, and its error would hide the
+            // conflict.
             if step.result.as_ref().is_some_and(|before| *before != result) {
                 return Err(PgError::Conflict);
             }
@@ -112,7 +116,7 @@ impl Postgres {
     }
 
     pub(super) fn send_rollback(&self) {
-        // If the connection is gone, the server has already rolled back.
+        // Skip `ROLLBACK` if the connection is closed, because the server has already rolled back.
         let mut connection = self.connection.borrow_mut();
         if connection.is_open() {
             drop(connection.send(&[Statement::new("ROLLBACK", &[])]));

@@ -17,8 +17,8 @@ const SCHEMES: [&str; 2] = ["postgresql://", "postgres://"];
 
 /// The error message for a malformed URL.
 ///
-/// URL errors repeat nothing from the URL except known option names. After one misplaced character,
-/// any part of the URL could hold the password.
+/// URL errors quote nothing from the URL except known option names, because a typo such as a
+/// missing `@` can make the password parse as another part of the URL.
 pub const FORM: &str = "a database is written as postgresql://user@host/database (if this is a \
                         directory, write ./ before its name)";
 
@@ -303,8 +303,9 @@ mod tests {
         }
     }
 
-    /// A URL with a missing or unescaped delimiter must be rejected, without the password appearing
-    /// in the error. Otherwise, the password could be displayed as, say, the database name.
+    /// Each URL is malformed, typically by a missing or unescaped delimiter. It must be rejected,
+    /// or the password could later be displayed as, say, the database name. The error must not
+    /// contain the password either.
     #[test]
     fn url_errors_never_leak_the_password() {
         for text in [

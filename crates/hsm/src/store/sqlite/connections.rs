@@ -50,7 +50,7 @@ impl Registered {
         Self { connection: ManuallyDrop::new(connection), process: open.process, generation }
     }
 
-    /// Returns the connection, or an error if this process inherited it.
+    /// Returns the connection. Fails in a forked child, which must not use its parent's connection.
     pub fn get(&self) -> Result<&Connection, Error> {
         if self.is_own() {
             return Ok(&self.connection);
@@ -65,7 +65,8 @@ impl Registered {
 
 impl Drop for Registered {
     fn drop(&mut self) {
-        // In a forked child, `close_inherited` closes the connection instead.
+        // Don't drop a connection that was inherited through `fork`. `close_inherited` closes
+        // those.
         if !self.is_own() {
             return;
         }
@@ -99,8 +100,8 @@ fn handle(connection: &Connection) -> RawHandle {
 /// Closes the connections that this process has inherited. Call it before opening a database.
 ///
 /// # Errors
-/// If this process was forked by a signal handler that interrupted a call into kmu. SQLite might
-/// then consider itself in use forever.
+/// Fails if this process was forked by a signal handler that interrupted a call into kmu. Locks
+/// inside SQLite might then never be released.
 pub fn close_inherited() -> Result<(), Error> {
     if forks::is_torn() {
         return Err(Error::Database(String::from(
@@ -118,8 +119,8 @@ pub fn close_inherited() -> Result<(), Error> {
     for (RawHandle(connection), _) in open.connections.drain(..) {
         // SAFETY: the process forked while no thread was inside SQLite (see `forks`), so the
         // child's copy of the connection is consistent. The threads that used it don't exist in the
-        // child, and `Registered` neither hands out nor drops a `Connection` from an earlier
-        // generation.
+        // child. `GENERATION` was incremented above, so `Registered` will neither hand out nor drop
+        // this connection.
         unsafe {
             // Closing the last connection would checkpoint and delete the WAL, which the parent
             // still uses.

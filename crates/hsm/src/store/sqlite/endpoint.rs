@@ -27,7 +27,8 @@ pub struct Endpoint {
     /// The path or URI that is passed to SQLite.
     pub(super) database: PathBuf,
     lock_timeout: Duration,
-    /// Counts the writes through this endpoint, so that cached reads can be invalidated.
+    /// A write counter that the connections share, so that a write on one invalidates the cached
+    /// reads of the others.
     changes: Arc<AtomicU32>,
     commits: Arc<Commits>,
 }
@@ -73,8 +74,9 @@ impl Endpoint {
             Ok((connection, is_writable, has_indexes))
         })?;
         connection.set_prepared_statement_cache_capacity(STATEMENTS);
-        // Without the query planner stability guarantee, SQLite prepares some statements again
-        // whenever a bound value changes. kmu gathers no statistics, so the plan would be the same.
+        // Turn on the query planner stability guarantee, so that SQLite doesn't recompile
+        // statements when a bound value changes. Recompiling would give the same plan, because kmu
+        // gathers no statistics.
         connection.set_db_config(DbConfig::SQLITE_DBCONFIG_ENABLE_QPSG, true)?;
         // A read-only database has no WAL to sync.
         let directory = self.directory.as_ref().filter(|_| is_writable);

@@ -9,8 +9,8 @@ use std::time::{Duration, Instant};
 
 use crate::store::{Error, permissions};
 
-/// How long cached reads may go without checking that the WAL's file descriptor is still open. The
-/// check is a system call, which takes as long as encrypting a block.
+/// How often cached reads check that the host program hasn't closed the WAL's file descriptor.
+/// Checking on each read would be slow: the system call takes as long as encrypting a block.
 const RECHECK_INTERVAL: Duration = Duration::from_millis(1);
 
 /// SQLite's write-ahead log. SQLite creates the file when it first reads the database, and keeps it
@@ -25,7 +25,7 @@ pub struct Wal {
     directory_entry: Cell<DirectoryEntry>,
 }
 
-/// Whether the WAL file's directory entry has been synced to disk.
+/// The progress of syncing the WAL file's directory entry to disk.
 #[derive(Default)]
 enum DirectoryEntry {
     /// The WAL file may be newly created, so its directory still needs an `fsync`.
@@ -61,7 +61,8 @@ impl Wal {
         is_open
     }
 
-    /// Like `is_open`, but reuses a successful check for up to `RECHECK_INTERVAL`.
+    /// Returns whether the descriptor still refers to the WAL. Unlike `is_open`, this reuses a
+    /// successful check for up to `RECHECK_INTERVAL`.
     pub fn was_open(&self) -> bool {
         self.checked.get().is_some_and(|last| last.elapsed() <= RECHECK_INTERVAL) || self.is_open()
     }
@@ -76,8 +77,8 @@ impl Wal {
             return Err(Error::Closed);
         }
         self.checked.set(Some(Instant::now()));
-        // SQLite would write to the deleted file, and the data would be lost when this process
-        // exits.
+        // Refuse to write to a deleted WAL. SQLite would carry on, and the data would be lost when
+        // this process exits.
         if is_deleted {
             return Err(Error::Deleted(self.directory.display().to_string()));
         }

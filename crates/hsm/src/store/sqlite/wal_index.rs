@@ -11,7 +11,7 @@ use rusqlite::{Connection, ffi};
 /// The header as 32-bit words, which include a commit counter, the WAL's size and checksums.
 pub type Header = [u32; 12];
 
-/// Whether exactly one commit separates two headers.
+/// Returns whether exactly one commit happened between reading `before` and reading `after`.
 pub fn is_next(before: &Header, after: &Header) -> bool {
     // The index of the word in `Header` that counts commits (`iChange` in SQLite).
     const COMMIT_COUNTER_INDEX: usize = 2;

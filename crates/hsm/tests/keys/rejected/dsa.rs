@@ -60,7 +60,7 @@ fn invalid_dsa_domain_parameters_are_rejected() {
     }
 }
 
-/// A random prime of `bits` bits that is 1 modulo `divisor`.
+/// Returns a random prime of `bits` bits that is one more than a multiple of `divisor`.
 fn prime_above(divisor: &BoxedUint, bits: u32, random: &mut random::Random) -> BoxedUint {
     let divisor = divisor.resize(bits);
     loop {

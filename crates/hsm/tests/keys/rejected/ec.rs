@@ -15,8 +15,8 @@ fn order(scratch: &Scratch, name: &str) -> Vec<u8> {
     let arguments = ["ecparam", "-name", name, "-text", "-noout", "-param_enc", "explicit"];
     let text = openssl(&scratch.path(""), &arguments);
     let order = text.split("Order:").nth(1).unwrap().split("Cofactor").next().unwrap();
-    // The order is printed as colon-separated hex bytes. OpenSSL would add a decimal form to a
-    // number of up to eight bytes, but these are longer, so every digit here is part of the hex.
+    // The order is printed as colon-separated hex bytes, so just collect the digits. OpenSSL also
+    // prints numbers of up to eight bytes in decimal, but curve orders are longer than that.
     let digits: String = order.chars().filter(char::is_ascii_hexdigit).collect();
     let bytes = digits.as_bytes().chunks(2);
     let bytes: Vec<u8> = bytes

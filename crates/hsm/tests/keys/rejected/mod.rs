@@ -41,7 +41,8 @@ fn mismatched_algorithm_parameters_are_rejected() {
     let mut random = random::from_seed(43, 0);
     let key = PrivateKey::generate_rsa(1024, 65_537, &mut random).unwrap();
     let (private, public) = (inner(&key.der), inner_public(&key.public.der));
-    // Some software omits the NULL. OpenSSL accepts that.
+    // RSA's algorithm parameters should be an ASN.1 NULL, but some software omits them. Like
+    // OpenSSL, kmu must accept both forms.
     for parameters in [None, Some(NULL)] {
         let read = PrivateKey::from_der(&pkcs8(RSA, parameters, &private, None)).unwrap();
         assert_eq!(read.der, key.der);

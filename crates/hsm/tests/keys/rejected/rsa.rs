@@ -1,4 +1,4 @@
-//! Invalid RSA keys.
+//! Tests that invalid RSA keys are rejected.
 
 use crypto_bigint::{BoxedUint, ConcatenatingMul};
 use kmu_hsm::crypto::asymmetric::{PrivateKey, PublicKey};
@@ -32,7 +32,8 @@ fn rsa_private_key_with_inconsistent_components_is_rejected() {
         for addend in [1, 2, 65_536] {
             let mut changed = good.clone();
             changed[at] = plus(&good[at], addend);
-            // Don't add 1 to the version field: in PKCS#1, version 1 means a multi-prime key.
+            // Skip the case that changes the version (field 0) to 1, which in PKCS#1 means a
+            // multi-prime key.
             if at > 0 || addend > 1 {
                 refuse_rsa(&changed, &format!("{name} + {addend}"));
             }
