@@ -61,7 +61,8 @@ pub struct SessionOptions {
     #[arg(long, hide_short_help = true, value_name = "INDENT")]
     pub indent: Option<Indent>,
 
-    /// The profile that the program name implies, if kmu was invoked under a real tool's name.
+    /// The vendor and version to emulate according to the program's name. Set if kmu was invoked
+    /// under a real tool's name, such as `key_mgmt_util`.
     #[arg(skip)]
     pub name: Option<Profile>,
 }
@@ -85,8 +86,8 @@ pub enum ClockChoice {
 }
 
 impl SessionOptions {
-    /// Converts these options to the `Options` for opening a cluster. Where the cluster is stored
-    /// is left at its default.
+    /// Converts these options to the `Options` for opening a cluster. The result uses the default
+    /// storage location.
     pub fn cluster(&self) -> Options {
         Options {
             cluster_file: self.cluster.clone(),

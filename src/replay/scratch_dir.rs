@@ -124,8 +124,9 @@ impl ScratchDir {
 
 impl Drop for ScratchDir {
     fn drop(&mut self) {
-        // After a fatal signal, this blocks until the process exits, so that failures caused by the
-        // deleted directory are neither reported nor saved by `--bless`.
+        // On a fatal signal, the signal thread deletes this directory and keeps the lock, so this
+        // blocks until the process exits. That way, failures caused by the deletion are neither
+        // reported nor saved by `--bless`.
         let mut cleanup = cleanup::lock();
         // `drop` can't return an error. If this fails, the next use of a relative path reports one.
         let _ = std::env::set_current_dir(&self.start_dir);

@@ -50,8 +50,9 @@ struct RecordedOptions {
 /// Starts an in-memory cluster for a replay, and creates the recording's input files in
 /// `directory`.
 ///
-/// `session` holds the command-line options, which the recording's settings override. `files` is
-/// the source directory for `# copy:` lines.
+/// `session` is the set of options, such as `--seed`, from kmu's command line. The recording's own
+/// settings override them. Files named in the recording's `# copy:` lines are copied from the
+/// directory `files`.
 pub fn start(
     plan: &Plan,
     session: SessionOptions,
@@ -81,7 +82,8 @@ pub fn start(
         requested.chunks(2).filter(|option| !effective.chunks(2).any(|it| it == *option));
     let reason = "is ignored, because the recording's `# kmu:` line overrides it";
     let warnings = overridden.map(|option| format!("{} {reason}", option.join(" "))).collect();
-    // If the recording embeds the faults file, its faults must not be injected twice.
+    // The recording's `# fault:` lines may be a copy of the `--faults` file. If so, ignore the
+    // file, so that its faults aren't injected twice.
     session.faults.take_if(|file| faults_in(file).is_some_and(|it| session.fault.ends_with(&it)));
     session.clock.get_or_insert(ClockChoice::Virtual);
     let mut options = Options { ephemeral: true, warn: |_| {}, ..session.cluster() };
@@ -105,7 +107,8 @@ pub fn cluster_start_error(error: &dyn std::error::Error) -> Diagnostic {
     Diagnostic::without_line(format!("can't start the recording's cluster: {error}"))
 }
 
-/// Writes the `# cluster:` lines, which start at `line`, to a temporary file and validates it.
+/// Writes `text`, the contents of a recording's `# cluster:` lines, to a temporary cluster file and
+/// checks that the file is valid. Validation errors are reported at line number `line`.
 fn embedded_file(text: &str, line: usize, options: &Options) -> Result<NamedTempFile, Diagnostic> {
     check_files(text).map_err(|reason| Diagnostic::at(line, reason))?;
     // Paths in a cluster file are relative to that file, so create it in the scratch directory,

@@ -28,13 +28,12 @@ pub struct ReplayStep {
     pub modes: MatchModes,
     /// The comment lines that follow this step's command, apart from settings such as `# exact:`.
     pub comments: Vec<String>,
-    /// The 0-based indexes of the lines in each run of empty lines directly above or below a
-    /// comment.
+    /// The 0-based indexes of the empty lines that surround comments.
     pub around_comments: BTreeSet<usize>,
     next: Terminator,
 }
 
-/// The kind of line that ends a step.
+/// The kind of line that follows a command's expected output in a recording.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Terminator {
     /// A prompt line, which starts the next command. The empty line above it counts as part of the
@@ -68,9 +67,10 @@ impl ReplayStep {
         self.expected.iter().any(|(_, line)| reports(line, ReturnCode::LOGIN_FAILURE))
     }
 
-    /// Whether the expected output may show raw key bytes, so that the actual output must not be
-    /// masked. This is true if it contains raw bytes or uses `# exact: all`, unless it contains
-    /// "(key material is not recorded)".
+    /// Whether the actual output should be compared without masking its key bytes.
+    ///
+    /// This is the case if the expected output contains raw bytes or the step uses `# exact: all`.
+    /// It is never the case if the expected output contains "(key material is not recorded)".
     pub fn shows_key_material(&self) -> bool {
         !self.expects(KEY_MATERIAL)
             && (self.modes == MatchModes::exact()
@@ -81,9 +81,10 @@ impl ReplayStep {
         self.next == Terminator::End
     }
 
-    /// Returns the expected output with surplus empty lines removed from its end. `empty_at_end` is
-    /// the number to keep: as many as the actual output ends with. If a prompt follows, at most one
-    /// line is removed.
+    /// Returns the expected output without its surplus trailing empty lines. `empty_at_end` is the
+    /// number of empty lines at the end of the actual output, and that many are kept.
+    ///
+    /// If a prompt follows, at most one line is removed: the one that belongs to the prompt.
     pub fn trimmed(&self, empty_at_end: usize) -> &[(usize, String)] {
         let empty = self.expected.iter().rev().take_while(|(_, line)| line.trim().is_empty());
         let spare = empty.count().saturating_sub(empty_at_end);

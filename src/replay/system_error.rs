@@ -1,18 +1,19 @@
-//! Distinguishes system problems, such as a full disk, from real changes in a session's output.
+//! Detects when a replay fails because of a system problem, such as a full disk, rather than
+//! because the output no longer matches the recording.
 
 use std::io::Write;
 
 use super::Diagnostic;
 use crate::files::journal;
 
-/// Checks whether a system problem, such as a full disk, is preventing writes to the scratch
-/// directory. Call this when the recording's `line` gives an unexpected result, so that the real
-/// cause is reported.
+/// Returns an error if a system problem, such as a full disk, is preventing writes to the scratch
+/// directory. Call this after an unexpected result, so that the real cause is reported. `line` is
+/// the recording's line number to show in the error.
 pub fn check(line: Option<usize>) -> Result<(), Diagnostic> {
     let noted = journal::finish().system_error;
     journal::start();
-    // The journal only lists kmu's own failed writes, not failed reads or other programs' writes.
-    // If it has no error, write a test file to see whether the directory is still usable.
+    // `noted` covers only kmu's own failed writes, not failed reads or other programs' writes. If
+    // it is `None`, write a test file to see whether the directory is still usable.
     let probe = || tempfile::tempfile_in(".").and_then(|mut file| file.write_all(b"\n"));
     let Some(cause) = noted.or_else(|| probe().err().map(|error| error.to_string())) else {
         return Ok(());

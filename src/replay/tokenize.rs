@@ -1,5 +1,5 @@
-//! Splits output for comparison into a skeleton, which must match exactly, and the values that may
-//! vary between runs.
+//! Prepares output for comparison by separating its fixed text from the values that may vary
+//! between runs, such as key handles.
 
 use std::ops::Range;
 
@@ -16,23 +16,22 @@ use crate::tools::key_table;
 pub struct Segment {
     /// The text that must match exactly, with placeholders for the varying values.
     pub skeleton: String,
-    /// The values that were replaced with placeholders in `skeleton`. Values that aren't compared
-    /// at all, by default or because of `# free:`, are left out. Key handles are included even
-    /// then.
+    /// The values that the placeholders in `skeleton` stand for. This includes key handles, but
+    /// other values only if they are to be compared (`MatchMode::ByRole`).
     pub values: Vec<VaryingValue>,
-    /// The 0-based indexes of the output lines that this was built from.
+    /// The 0-based indexes of the output lines that this segment covers.
     pub lines: Vec<usize>,
 }
 
-/// A value that may differ from the recording's.
+/// A value in the output that may differ between a recording and its replay, such as a key handle.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct VaryingValue {
     pub item: Item,
     pub text: String,
     /// The value's byte range within its line, or `None` if it spans several lines.
     pub span: Option<Range<usize>>,
-    /// Whether differences must be consistent: a recorded value must always correspond to the same
-    /// value in the replay, and vice versa.
+    /// Whether recorded and replayed values must map one-to-one. For example, once recorded handle
+    /// 7 has matched handle 6 in the replay, neither may match any other handle.
     pub strict: bool,
 }
 
@@ -95,8 +94,8 @@ pub fn has_varying_values(lines: &[String]) -> bool {
     tokenize(lines, &MatchModes::default()).iter().any(|it| it.skeleton.contains(PLACEHOLDER_MARK))
 }
 
-/// Tokenizes the `$ keys` table. Padding and row order are normalized, because both depend on the
-/// handles.
+/// Tokenizes the table of keys that the built-in `$ keys` command prints. The column widths and row
+/// order depend on the key handles, which vary between runs, so both are normalized.
 fn key_rows(lines: &[String], modes: &MatchModes) -> Vec<Segment> {
     let row = |(at, line): (usize, &String)| {
         let handle = Some((Item::Handles, 0..digits(line))).filter(|(_, span)| !span.is_empty());
@@ -113,19 +112,19 @@ fn key_rows(lines: &[String], modes: &MatchModes) -> Vec<Segment> {
     segments
 }
 
-/// Recognizes a value that is printed below a heading, such as the digits after `OBJ_ATTR_MODULUS`.
-/// `before` is the possible heading, and `next` holds the lines after it.
+/// Checks whether `before` is a heading such as `OBJ_ATTR_MODULUS`, with its value at the start of
+/// `next`. If so, returns the kind of value and the number of lines it takes up.
 ///
-/// Returns the value's kind and number of lines, or `None` if there is no such value or it must
-/// match exactly.
+/// Returns `None` if `modes` requires that kind of value to match exactly, so that it is compared
+/// as ordinary text.
 fn rows_after(before: &str, next: &[String], modes: &MatchModes) -> Option<(Item, usize)> {
     let rows = |is_row: fn(&str) -> bool| next.iter().take_while(|row| is_row(row.trim())).count();
     let (item, length) = match before {
         RESULT_DATA => (Item::Data, rows(|row| row == KEY_MATERIAL || is_bytes(row))),
         "OBJ_ATTR_VALUE_LEN" => (Item::Data, rows(is_random_length).min(1)),
         "OBJ_ATTR_KCV" | "Key Hash:" => (Item::CheckValues, rows(is_hexadecimal).min(1)),
-        // The client prints a modulus on one line, but the examples in the user guide wrap it. With
-        // `# free: layout`, accept several lines so that both forms match.
+        // The client prints a modulus on one line, but the examples in the user guide wrap it. When
+        // layout is ignored, accept several lines so that both forms match.
         "OBJ_ATTR_MODULUS" if modes.is_free(Item::Layout) => (Item::Moduli, rows(is_hexadecimal)),
         "OBJ_ATTR_MODULUS" => (Item::Moduli, rows(is_hexadecimal).min(1)),
         _ if before.starts_with("-----BEGIN ") => (Item::Data, rows(is_base64)),
@@ -196,8 +195,8 @@ fn line_segment(
         skeleton.push_str(&line[end..span.start]);
         skeleton.push_str(&placeholder(item));
         end = span.end;
-        // Only `ByRole` values are compared. Handles are stored in `values` even if they aren't,
-        // because later commands need to translate recorded handles to this run's.
+        // Keep the values that will be compared. Also keep key handles regardless, because later
+        // commands need to translate recorded handles to this run's.
         let strict = mode == MatchMode::ByRole;
         if strict || item == Item::Handles {
             let text = line[span.clone()].to_owned();
@@ -231,12 +230,12 @@ fn spans(line: &str, in_list: bool) -> Vec<(Item, Range<usize>)> {
     if let Some((name, value)) = line.split_once(':')
         && let Some((_, item)) = ROWS.iter().find(|(known, _)| *known == name.trim())
     {
-        // If there is nothing after the colon, start the span right there, so that trailing
-        // whitespace doesn't move it.
+        // The value starts at the first non-whitespace character after the colon. An empty value
+        // starts right after the colon, regardless of trailing whitespace.
         let from = (line.len() - value.trim_start().len()).min(line.trim_end().len());
         if *item == Item::Handles && digits(value.trim()) != value.trim().len() {
-            // This row can show text that was read from a file. Unless it is a number, it isn't a
-            // handle and is compared as ordinary text.
+            // A handle field can show arbitrary text that was read from a file. This value isn't a
+            // number, so compare it as ordinary text.
             return Vec::new();
         }
         return vec![(*item, from..from.max(line.trim_end().len()))];
@@ -285,8 +284,8 @@ fn node_of(trimmed: &str) -> Option<u64> {
     id.parse().ok().filter(|_| known)
 }
 
-/// Normalizes each block of per-node status lines: `# free: node-order` sorts them, and
-/// `# free: node-count` merges lines that differ only in node ID.
+/// Normalizes each block of `Node id N …` status lines. Sorts the lines if `modes` ignores node
+/// order, and merges lines that differ only in node ID if it ignores the number of nodes.
 fn normalize_node_lines(
     segments: Vec<Segment>,
     nodes: &[Option<u64>],
@@ -368,7 +367,7 @@ mod tests {
     }
 
     #[test]
-    fn ignoring_layout_joins_wrapped_values_and_drops_empty_lines() {
+    fn wrapped_values_are_joined_and_empty_lines_dropped_when_layout_is_ignored() {
         let mut modes = MatchModes::default();
         modes.set("layout", MatchMode::Free).unwrap();
         let lines = ["", "  OBJ_ATTR_MODULUS", "ab", "cd", "", "a   b"].map(str::to_owned);
@@ -382,7 +381,7 @@ mod tests {
     }
 
     #[test]
-    fn node_order_and_node_count_can_be_ignored() {
+    fn node_status_lines_compare_equal_when_their_order_or_count_is_ignored() {
         let line = |node: u64| format!("  Node id {node} and err state 0x00000000 : fine");
         let skeletons = |nodes: &[u64], free: &str| -> Vec<String> {
             let mut modes = MatchModes::default();

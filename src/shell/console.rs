@@ -1,5 +1,5 @@
-//! The shell's [`Console`]: reads lines from a terminal or a pipe, writes output, and passes both
-//! to the recorder.
+//! The shell's [`Console`], which reads lines from a terminal or a pipe and writes output. If the
+//! session is being recorded, it also passes the input and output to the recorder.
 
 mod recording;
 
@@ -152,8 +152,8 @@ impl ShellConsole {
         }))
     }
 
-    /// Prints text that surrounds a command's output, such as a prompt or an echoed command line.
-    /// The text isn't passed to the recorder, and isn't printed in JSON mode.
+    /// Prints text without adding it to the session's recording, e.g. a prompt or an echoed command
+    /// line. Prints nothing in JSON mode.
     pub fn print_unrecorded(&mut self, text: &str) {
         if !self.presentation.is_json() {
             self.write(text);
@@ -189,8 +189,9 @@ impl ShellConsole {
         self.write_error.take().map_or(Ok(()), Err)
     }
 
-    /// Prints the start of `question` and returns the rest, which the caller uses as the prompt for
-    /// the answer. On a terminal, the rest is the last line. Otherwise, it is empty.
+    /// Prints `question` and adds it to the recording. On a terminal, its last line is returned
+    /// instead of printed, because the line reader displays that as its prompt. Otherwise, returns
+    /// an empty string.
     fn print_to_prompt<'q>(&mut self, question: &'q str) -> &'q str {
         let line_start = question.rfind('\n').map_or(0, |end| end + 1);
         let printed = if self.is_terminal() { line_start } else { question.len() };
@@ -199,9 +200,10 @@ impl ShellConsole {
         &question[printed..]
     }
 
-    /// Reads a line of piped input and echoes it if echo is on. The `typed` callback cleans up the
-    /// line, for example by removing a pasted prompt. The `masked` callback returns the text to
-    /// echo when passwords must be hidden.
+    /// Reads a line of piped input, and echoes it if echo is on.
+    ///
+    /// The line is first passed through `typed`, e.g. to remove a pasted prompt. If passwords must
+    /// be hidden, the echo shows the result of calling `masked` on it.
     fn read_piped(
         &mut self,
         typed: impl FnOnce(Word) -> Word,
@@ -390,8 +392,9 @@ fn asking_for_password(line: Word, tool: &dyn Tool) -> Word {
     asking.map_or(line, |words| words::join(&words))
 }
 
-/// Returns the text to echo for the answer to a prompt. Any answer that is long enough to hold a
-/// password is masked, because it may be a script line that was meant for another prompt.
+/// Returns the text to echo for the answer to a prompt: asterisks, unless the answer is shorter
+/// than a valid password. If a script is out of step with the prompts, the answer may really be a
+/// line that contains a password.
 fn masked_answer(answer: &str) -> String {
     if answer.len() < *PASSWORD_LENGTH.start() { answer } else { secrets::MASK }.to_owned()
 }

@@ -12,12 +12,13 @@ pub struct CurrentLine {
     pub command: Option<String>,
     /// The error message for a failure that has no HSM return code.
     pub error: Option<String>,
-    /// A requirement such as `-min_srv` that wasn't met even though the command succeeded.
+    /// A message about a requirement that the command missed even though it succeeded, such as
+    /// "-min_srv 2 wasn't met: the key is on 1 HSM(s)".
     pub unmet: Option<String>,
 }
 
 impl CurrentLine {
-    /// Whether `--strict` counts the line as failed.
+    /// Whether `--strict` treats this input line as a failure, given its `outcome`.
     pub fn has_failed(&self, outcome: Outcome) -> bool {
         !outcome.is_success() || self.unmet.is_some()
     }

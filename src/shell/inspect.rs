@@ -131,7 +131,8 @@ pub fn output(result: &Result<Found, Failure>) -> Zeroizing<String> {
 fn read(name: &str) -> Result<Zeroizing<Vec<u8>>, Failure> {
     let path = Path::new(name);
     let contents = match path.metadata() {
-        // Reading a pipe or device could block forever, or consume the rest of a piped script.
+        // Reject pipes and devices. Reading one could block forever, or consume the rest of a piped
+        // script.
         Ok(found) if !found.is_file() && !found.is_dir() => {
             Err(io::Error::other("it isn't a regular file"))
         }

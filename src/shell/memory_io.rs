@@ -12,7 +12,8 @@ use super::signals::interrupt::Interrupts;
 /// The output limit for one command, in bytes. Only a runaway command should reach it.
 pub const MAX_OUTPUT_LENGTH: usize = 16 * 1024 * 1024;
 
-/// A shell's input and output buffers, and the answers to its password prompts.
+/// An in-memory replacement for a shell's standard input and output. It also holds the passwords to
+/// enter at password prompts.
 #[derive(Clone, Default)]
 pub struct MemoryIo {
     buffers: Rc<RefCell<Buffers>>,
@@ -73,8 +74,8 @@ impl Write for MemoryIo {
         let mut buffers = self.buffers.borrow_mut();
         if buffers.output.len() + text.len() > MAX_OUTPUT_LENGTH {
             buffers.overflowed = true;
-            // Simulate Ctrl-C. Otherwise, a command that polls and prints in a loop would never
-            // finish.
+            // Simulate Ctrl-C to stop the running command. It may be printing in an endless loop,
+            // and the write error alone wouldn't stop it.
             self.interrupts.press();
             return Err(io::ErrorKind::FileTooLarge.into());
         }
@@ -105,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn write_beyond_max_output_length_returns_an_error_and_simulates_ctrl_c() {
+    fn exceeding_the_output_limit_fails_the_write_and_interrupts_the_command() {
         let mut memory = MemoryIo::default();
         memory.write_all(&vec![b'x'; MAX_OUTPUT_LENGTH]).unwrap();
         assert!(!memory.overflowed() && !memory.interrupts().pressed());

@@ -76,9 +76,10 @@ pub struct ShellOptions {
 }
 
 impl ShellOptions {
-    /// Returns the `Ended` value, and thus the exit status, for invalid arguments or a script file
-    /// that can't be opened. The real tools exit successfully then, so kmu does too when it is
-    /// invoked under one of their names without `--strict`.
+    /// Returns how the run ends if its arguments are invalid or its script file can't be opened.
+    ///
+    /// The real tools exit with status 0 in these cases. kmu does the same when it is invoked under
+    /// one of their names, unless `--strict` is given.
     pub fn refused(self) -> Ended {
         match (self.strict, self.presentation.persona) {
             (true, _) => Ended::CommandFailed,
@@ -96,8 +97,8 @@ pub enum Ended {
     CommandFailed,
     /// `singlecmd` couldn't log in, so it didn't run its command.
     LoginFailed,
-    /// The arguments were invalid, or the script file couldn't be opened. With `--strict` or under
-    /// a real tool's name, most such errors end differently; see `ShellOptions::refused`.
+    /// The arguments were invalid, or the script file couldn't be opened. Most such errors go
+    /// through `ShellOptions::refused`, which may choose another variant to change the exit status.
     Refused,
     /// The tool couldn't start, so no command ran.
     NotStarted,
@@ -295,8 +296,8 @@ impl Shell {
         self.console.take_write_error().map(|()| outcome)
     }
 
-    /// Finishes the session: syncs changes to disk and returns how it ended. `failed` is whether a
-    /// command failed, which matters only with `--strict`.
+    /// Syncs changes to disk and returns how the session ended. With `--strict`, the result is
+    /// `Ended::CommandFailed` if `failed` is true.
     fn finish(&mut self, failed: bool) -> io::Result<Ended> {
         self.tool.sync()?;
         Ok(if self.options.strict && failed { Ended::CommandFailed } else { Ended::Normally })
@@ -313,9 +314,8 @@ impl Shell {
         self.console.print(&self.tool.notice(notice, self.options.presentation.format));
     }
 
-    /// Prints the tool's message that echoes a script line or a `singlecmd` command. Unlike
-    /// `print_notice`, this keeps it out of the session's recording, because it may contain a
-    /// password.
+    /// Like `print_notice`, but keeps the message out of the session's recording. Use this to echo
+    /// a script line or a `singlecmd` command, which may contain a password.
     fn print_unrecorded_notice(&mut self, notice: Notice<'_>) {
         self.console.print_unrecorded(&self.tool.notice(notice, self.options.presentation.format));
     }

@@ -20,8 +20,8 @@ pub enum Outcome {
 }
 
 impl Outcome {
-    /// Whether the line succeeded. `--strict` can still fail it, for example if `-min_srv` wasn't
-    /// met.
+    /// Whether the input line ran successfully. `--strict` may still count a successful line as a
+    /// failure, for example if `-min_srv` wasn't met.
     pub fn is_success(self) -> bool {
         match self {
             Self::Ran(code) => code.is_success(),

@@ -21,7 +21,8 @@ fn strip_pasted_prompt<'l>(line: &'l str, tool: &dyn Tool) -> Option<&'l str> {
     let (name, typed) = line.split_once('>')?;
     let name = name.trim_end_matches(' ');
     let is_prompt = |text: &str| after_prompt(text).is_some_and(str::is_empty);
-    // The continuation prompt of a multi-line command is a bare `>`.
+    // Accept `name>` or `name > `. Accept a bare `>` too while that is the current prompt, as it is
+    // in the middle of a multi-line command.
     let is_known = is_prompt(&format!("{name}>"))
         || is_prompt(&format!("{name} > "))
         || (name.is_empty() && tool.prompt().trim() == ">");

@@ -46,13 +46,13 @@ pub enum Persona {
 /// Where command lines come from.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Input {
-    /// Commands aren't typed at a prompt. They come from a pipe or a file on standard input, from
-    /// `singlecmd`, or from a script file. In the last two cases, standard input may be a terminal.
+    /// Commands come from a script file, from `singlecmd`, or from redirected standard input. In
+    /// the first two cases, standard input may still be a terminal.
     #[default]
     Script,
     /// Input is typed at a terminal, but output is redirected, as in `kmu | tee log`.
     Keyboard,
-    /// A terminal without the line editor.
+    /// Commands are typed at a terminal, without the line editor's history and Tab completion.
     Terminal,
     /// A terminal with the line editor. Holds the editing mode from `--editing`, if given.
     Editor(Option<Editing>),
@@ -64,16 +64,16 @@ pub enum Echo {
     #[default]
     Off,
     Verbatim,
-    /// Input is echoed with its passwords masked, for a user who is watching a script run in a
-    /// terminal. At the end of the input, a newline is printed after the last prompt.
+    /// Echoes input with its passwords masked, and prints a newline after the last prompt. This is
+    /// the default when the output of `kmu` goes to a terminal.
     Masked,
 }
 
-/// Whether standard output is a terminal, and if so, whether to use color. The tools' output is
-/// never colored in a pipe or a file.
+/// Whether standard output is a terminal, and if so, whether to use color. Command output is never
+/// colored in a pipe or a file.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Screen {
-    /// There is no screen: standard output goes to a pipe or a file.
+    /// Standard output goes to a pipe or a file.
     #[default]
     None,
     Monochrome,
@@ -84,8 +84,9 @@ pub enum Screen {
 /// are printed at every level.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Verbosity {
-    /// No progress, and no warnings from `Presentation::warn`. This protects programs that drive a
-    /// real tool through a terminal, where standard error is mixed with the output that they parse.
+    /// Shows no progress indicators and no warnings from `Presentation::warn`. This is used when
+    /// kmu runs on a terminal under a real tool's name. A program such as `expect` may be parsing
+    /// the output, and would see standard error mixed into it.
     Silent,
     #[default]
     Warnings,
@@ -147,8 +148,8 @@ impl Presentation {
         Self::resolve(preferences, streams)
     }
 
-    /// Settings for a replay: input is echoed and warnings are off, so the output matches a
-    /// recording.
+    /// Returns the settings for replaying a recording. Commands are echoed and warnings are off, so
+    /// that the output has the same form as the recording.
     pub fn for_replay() -> Self {
         Self { echo: Echo::Verbatim, verbosity: Verbosity::Silent, ..Self::default() }
     }
@@ -186,8 +187,8 @@ impl Presentation {
         Self { format, persona, input, echo, screen, verbosity }
     }
 
-    /// Adapts the presentation for `singlecmd` or a script file, where standard input supplies
-    /// answers to questions rather than commands.
+    /// Returns these settings adjusted for `singlecmd` or a script file. In those modes, commands
+    /// don't come from standard input, which is read only to answer prompts.
     pub(super) fn without_prompt(self) -> Self {
         let echo = if self.echo == Echo::Masked { Echo::Off } else { self.echo };
         Self { input: Input::Script, echo, ..self }
@@ -203,8 +204,8 @@ impl Presentation {
         matches!(self.input, Input::Terminal | Input::Editor(_))
     }
 
-    /// Whether the session is interactive and the program was invoked as `kmu`, which enables the
-    /// banner and shorter help.
+    /// Whether this is an interactive session that was started as `kmu` rather than under a real
+    /// tool's name. Such a session shows kmu's banner and shorter help.
     pub fn is_own_prompt(self) -> bool {
         self.persona == Persona::Kmu && self.is_interactive()
     }
@@ -266,7 +267,7 @@ mod tests {
     }
 
     #[test]
-    fn spinner_needs_a_terminal_on_stderr_and_no_pipe_on_stdout() {
+    fn spinner_is_shown_only_if_stderr_is_a_terminal_and_stdout_is_not_a_pipe() {
         for (streams, it) in all_presentations() {
             let is_allowed = streams.errors == Stream::Terminal
                 && streams.output != Stream::Pipe
@@ -277,7 +278,7 @@ mod tests {
     }
 
     #[test]
-    fn warnings_are_suppressed_only_under_a_real_tool_name_with_stderr_on_a_tty() {
+    fn warnings_are_hidden_only_when_posing_as_a_real_tool_on_a_terminal() {
         for (streams, it) in all_presentations() {
             let is_silent = streams.errors == Stream::Terminal && it.persona == Persona::RealTool;
             assert_eq!(it.verbosity == Verbosity::Silent, is_silent, "{streams:?}");

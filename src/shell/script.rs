@@ -1,4 +1,5 @@
-//! Runs a script file (`scriptfile`), which can also have comments and `shell` lines.
+//! Runs a script file, as in `kmu scriptfile FILE`. Besides commands, the file can contain comments
+//! and `shell` lines, which run external programs.
 
 use std::io::{self, BufReader};
 use std::path::Path;

@@ -17,7 +17,8 @@ impl Choice {
         Self { value: value.to_string(), meaning: meaning.to_owned(), names }
     }
 
-    /// Sets the choice's aliases to `names`. By default, its description is its only alias.
+    /// Replaces this candidate's aliases with `names`. An alias is another word that the user can
+    /// type to find the value.
     pub fn known_as(self, names: impl IntoIterator<Item = impl AsRef<str>>) -> Self {
         Self { names: names.into_iter().map(|name| normalized(name.as_ref())).collect(), ..self }
     }

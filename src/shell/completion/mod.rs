@@ -1,5 +1,5 @@
-//! Tab completion and inline hints. The tool reports what can follow the words typed so far, and
-//! the shell matches that against the word under the cursor.
+//! Tab completion and inline hints. Each emulated tool supplies a `Completer` that returns what can
+//! follow the words typed so far. This module matches that against the word under the cursor.
 
 mod choice;
 pub mod suggest;
@@ -36,9 +36,10 @@ pub enum Expected {
     /// A value from this list. Tab offers those that start with the typed text or, if there are
     /// none, those whose alias matches it.
     Values(Vec<Choice>),
-    /// A comma-separated list of these values.
+    /// One or more of these choices, separated by commas, such as `3,4`.
     List(Vec<Choice>),
-    /// A key reference. Completes from `names` if the word contains `@`, or else from `handles`.
+    /// A key, given either by handle or by a name such as `@LABEL`. Tab offers `names` if the typed
+    /// word contains `@`, and `handles` otherwise.
     Key {
         handles: Vec<Choice>,
         names: Vec<Choice>,
@@ -54,8 +55,9 @@ pub struct Completions {
     /// The text that replaces the word: the only candidate, the candidates' common prefix, or the
     /// word as typed.
     pub inserted: String,
-    /// Lines to print below the input. If Tab replaced an alias with its value, this describes the
-    /// value. If `list_without_inserting` left the word unchanged, this lists the candidates.
+    /// Explanatory lines to print below the input. If Tab replaced an alias, such as a key's label
+    /// with its handle, they describe the inserted value. If Tab found matches but must not insert
+    /// them, they list the matches.
     pub meanings: Vec<String>,
 }
 
@@ -90,7 +92,9 @@ pub fn hint(line: &str, completer: &Completer) -> Option<String> {
     completer(&words).hint
 }
 
-/// If a line ends inside a quoted value, as in `name="a b`, rewrites that word as `"name=a b`.
+/// Moves an unclosed quote from after `=` to the start of the word, so that `name="a b` becomes
+/// `"name=a b`. This is needed because `words::last_word` recognizes an opening quote only at the
+/// start of a word. Returns `None` if the line has no such quote.
 fn with_quote_moved(line: &str) -> Option<String> {
     let equals = line.rfind("=\"").max(line.rfind("='"))?;
     let LastWord { start, text: name, open_quote, .. } = words::last_word(&line[..equals]);
@@ -139,7 +143,8 @@ fn list_item(mut choices: Vec<Choice>, list: &str) -> Completions {
     Completions { start, ..values(choices, item, "") }
 }
 
-/// Completes a value by prefix, falling back to its aliases.
+/// Completes `typed` to the choices whose value starts with it. If there are none, looks it up
+/// among the choices' aliases instead.
 fn values(mut choices: Vec<Choice>, typed: &str, suffix: &'static str) -> Completions {
     // Remove duplicates, because several keys may share a label.
     let mut seen = HashSet::new();
@@ -179,8 +184,8 @@ fn extend(typed: &str, candidates: impl IntoIterator<Item = Candidate>) -> Compl
     Completions { pairs, inserted, ..Completions::default() }
 }
 
-/// Returns the candidates' longest common prefix if it extends the word. Any quote is left open, so
-/// that the user can type the rest of any candidate.
+/// Returns the candidates' longest common prefix, or `None` if that is no longer than the typed
+/// word. A quoted prefix gets no closing quote, so that the user can keep typing.
 fn common_start(typed: &str, candidates: &[Candidate]) -> Option<String> {
     let mut common = candidates.first()?.value.clone();
     while !candidates.iter().all(|it| it.value.starts_with(&common)) {
@@ -200,8 +205,8 @@ fn common_start(typed: &str, candidates: &[Candidate]) -> Option<String> {
     })
 }
 
-/// If completion would replace the typed number with a different one, keeps the typed number and
-/// just lists the candidates.
+/// Prevents Tab from turning one number into another, such as `6` into `60`. In that case, the
+/// candidates are listed instead of inserted.
 fn keep_number(typed: &str, completions: Completions) -> Completions {
     let word = words::last_word(typed).text;
     let inserted = words::last_word(completions.inserted.trim_end()).text;
@@ -256,7 +261,7 @@ mod tests {
     use super::*;
     use proptest::prelude::*;
 
-    /// Returns the line after Tab is pressed.
+    /// Simulates pressing Tab at the end of `line`, and returns the resulting line.
     fn after_tab(line: &str, expected: impl Fn() -> Expected + 'static) -> String {
         let completer: Completer =
             Box::new(move |_| NextWord { expected: expected(), ..NextWord::default() });
@@ -277,7 +282,7 @@ mod tests {
     }
 
     #[test]
-    fn tab_matches_values_by_prefix_or_alias_but_names_only_by_prefix() {
+    fn tab_completion_uses_aliases_for_option_values_but_not_for_command_or_flag_names() {
         let choices = || vec![Choice::new(6, "mine"), Choice::new(60, "yours")];
         let values = |line: &str| replacements(line, move || Expected::Values(choices()));
         assert_eq!(values("x 6"), ["x 6 ", "x 60 "]);
@@ -290,7 +295,7 @@ mod tests {
     }
 
     #[test]
-    fn control_characters_in_candidates_never_reach_the_terminal() {
+    fn control_characters_in_tab_completions_never_reach_the_terminal() {
         let choices = vec![Choice::new(6, "\x1b]0;title\x07"), Choice::new("\x1b[2J", "")];
         let completer: Completer = Box::new(move |_| NextWord {
             expected: Expected::Values(choices.clone()),
@@ -340,7 +345,7 @@ mod tests {
     }
 
     #[test]
-    fn tab_continues_a_path_after_a_directory_name_with_a_space() {
+    fn tab_completes_paths_inside_a_directory_whose_name_contains_a_space() {
         let folder = tempfile::tempdir().unwrap();
         std::fs::create_dir_all(folder.path().join("sub dir/keys")).unwrap();
         let path = folder.path().to_str().unwrap();
@@ -351,7 +356,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn tab_never_replaces_a_number_with_a_different_number(
+        fn tab_completion_leaves_a_typed_number_unchanged(
             keys in prop::collection::vec(("[1-3]{1,3}", "[a1-3x0-]{0,4}"), 0..5),
             number in "(-|0|0x)?[1-3]{1,2}",
             quote in "['\"]?",

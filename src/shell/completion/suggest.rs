@@ -54,7 +54,7 @@ pub fn nearest_with_synonyms<'n>(
     let mut close: Vec<_> = names
         .filter_map(|(name, others)| {
             let own = normalized(name);
-            // Allow up to two typos in the name itself, or one in an alias or a synonym.
+            // Allow up to two typos in the real name, but only one in an alternative spelling.
             let direct = Some(edits(&own)).filter(|edits| *edits <= allowed.min(2));
             let others =
                 others.iter().map(|other| normalized(other)).chain(synonym_spellings(name));

@@ -11,7 +11,7 @@ pub const MAX_LINE_LENGTH: usize = 64 * 1024;
 #[derive(Clone, PartialEq, Eq)]
 pub enum Line {
     Text(Word),
-    /// The line was too long, possibly truncated, or not valid text.
+    /// The line was rejected, for example because it is too long or isn't valid UTF-8.
     Unreadable(Unreadable),
     /// Ctrl-C was pressed before the end of the line.
     Interrupted,

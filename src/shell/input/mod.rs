@@ -1,5 +1,5 @@
-//! Splits input into lines and words, and detects passwords and pasted characters such as curly
-//! quotes.
+//! Splits input into lines and words. Also detects passwords, and characters such as curly quotes
+//! that come from pasting formatted text.
 
 pub mod line;
 pub mod secrets;

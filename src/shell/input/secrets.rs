@@ -14,13 +14,14 @@ pub const SHORT_MASK: &str = "***";
 pub enum Secrecy {
     Plain,
     Secret,
-    /// A word that doesn't fit the command's syntax, such as an extra argument, and so may be a
-    /// password.
+    /// A word that doesn't fit the command's syntax, such as an extra argument. It may be a
+    /// misplaced password.
     Suspect,
 }
 
-/// Returns the line for the history, with its `Secret` and `Suspect` words removed. Returns `None`
-/// if the line can't be split or isn't a command, because the whole line might be a password.
+/// Removes passwords and possible passwords from a line, so that it can be saved to the history.
+/// Returns `None` if the line can't be split or isn't a command, because the whole line might be a
+/// password.
 pub fn for_history(
     line: &str,
     secrecy: impl Fn(&[Word]) -> Option<Vec<Secrecy>>,
@@ -42,14 +43,15 @@ pub fn mistyped_for_history(
     Some(without_secrets(line, &words, &secrecy(&corrected(&words, nearest)?)?))
 }
 
-/// Splits a line into words. If a quote is unclosed, splits at all whitespace instead, so that a
-/// password never shares a word with other text.
+/// Splits a line into words, falling back to splitting at whitespace if that fails. Otherwise, an
+/// unclosed quote would merge the rest of the line into one word, along with any password in it.
 fn split_leniently(line: &str) -> Vec<Word> {
     let split = |_| line.split_whitespace().map(|word| Word::new(word.to_owned())).collect();
     words::split(line).unwrap_or_else(split)
 }
 
-/// Replaces the first word with the `nearest` command name.
+/// Corrects a misspelled command name, the first of `words`, by calling `nearest` on it. Returns
+/// `None` if there is no similar command.
 fn corrected(words: &[Word], nearest: impl Fn(&str) -> Option<&'static str>) -> Option<Vec<Word>> {
     let (first, rest) = words.split_first()?;
     Some([&[Word::new(nearest(first)?.to_owned())], rest].concat())
@@ -85,8 +87,8 @@ pub fn masked(line: &str, secrecy: impl Fn(&[Word]) -> Option<Vec<Secrecy>>) -> 
     Some(shown.collect::<Vec<_>>().join(" "))
 }
 
-/// Returns a script's line for echoing, with every possible password masked. `nearest` corrects a
-/// misspelled command name.
+/// Masks anything in a script line that may be a password, so that the line can be echoed. If the
+/// command is unknown, `nearest` is called to find the one that was probably meant.
 pub fn echoed(
     line: &str,
     nearest: impl Fn(&str) -> Option<&'static str>,
@@ -108,8 +110,9 @@ pub fn echoed(
 
 /// Returns the asterisks that stand in for `password` in a recording.
 ///
-/// If the password is too short or too long, so is the result. A replay then rejects it for its
-/// length too, instead of counting a failed login or setting a new password.
+/// A password that is too short or too long gets a mask that is also too short or too long. A
+/// replay then rejects it for the same reason, rather than treating it as a wrong password or
+/// setting it as a new one.
 fn mask(password: &str) -> String {
     match password.len() {
         0 => String::new(),

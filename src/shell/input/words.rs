@@ -1,4 +1,4 @@
-//! Splits a line into words, following the real client's rules plus support for quotes.
+//! Splits a line into words. This follows the real client's rules, and also supports quoting.
 
 use zeroize::Zeroizing;
 
@@ -156,7 +156,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn joined_words_round_trip(words in proptest::collection::vec("[ab '\"\\\\]{0,9}", 1..4)) {
+        fn split_reverses_join(words in proptest::collection::vec("[ab '\"\\\\]{0,9}", 1..4)) {
             let line = join(&words.iter().cloned().map(Word::new).collect::<Vec<_>>());
             prop_assert_eq!(split_plain(&line), Ok(words));
         }

@@ -1,4 +1,4 @@
-//! Advice for the user, which may end with a command to copy.
+//! Advice that kmu adds to a warning or an error, optionally with a command for the user to run.
 
 use std::fmt;
 

@@ -33,21 +33,25 @@ fn layout(message: &str, width: Option<usize>) -> String {
     message.lines().enumerate().map(laid_out).collect::<Vec<_>>().join("\n")
 }
 
-/// Masks the URL passwords in `text`, in both `://user:password@` and `?password=` form. A password
-/// before the `@` may contain spaces and quotes, unless it starts like a port number.
+/// Masks the passwords in any URLs in `text`, in both `://user:password@` and `?password=` form.
+///
+/// A password before the `@` may contain spaces and quotes. The exception is one that could be
+/// mistaken for a port, as in `host:5432/db`: then the URL ends at the first space.
 pub fn without_passwords(text: &str) -> String {
     let mut parts = text.split("://");
     let start = parts.next().unwrap_or_default().to_owned();
     parts.fold(start, |shown, url| shown + "://" + &mask_parameter(&mask_user_info(url)))
 }
 
-/// Masks the password in `user:password@` at the start of `url`, which is the rest of a message.
+/// Masks the password if `url` starts with `user:password@`. `url` is the text after `://`, and may
+/// continue past the end of the URL.
 fn mask_user_info(url: &str) -> String {
     let masked = || {
         let (user, rest) = url.split_once(':').filter(|(user, _)| !user.contains([' ', '\n']))?;
         let line = rest.lines().next()?;
         let end_of_word = |from| line[from..].find(' ').map_or(line.len(), |at| from + at);
-        // After `host:5432/db`, an `@` in a later word belongs to the message and not to the URL.
+        // Check whether the colon is followed by a port, as in `host:5432/db`. If so, an `@` in a
+        // later word is just part of the surrounding text.
         let after_digits = line.trim_start_matches(|it: char| it.is_ascii_digit());
         let is_port = after_digits != line && !after_digits.starts_with(char::is_alphabetic);
         let is_host = is_port || user.contains('/') || line.starts_with(' ');
@@ -83,8 +87,8 @@ pub fn exit_with(error: &clap::Error) -> ! {
     std::process::exit(if is_lost { error.exit_code().max(1) } else { error.exit_code() })
 }
 
-/// Prints a warning unconditionally, for kmu's own subcommands. The emulated tools' sessions use
-/// `Console::warn` or `Presentation::warn` instead, which can suppress the warning.
+/// Prints a warning on standard error. This is meant for kmu's own subcommands. In an emulated
+/// tool, use `Console::warn` or `Presentation::warn`, which can suppress the warning.
 pub fn warn(text: &dyn Display) {
     report_error(text);
 }
@@ -131,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn hint_command_gets_its_own_line_and_is_never_wrapped() {
+    fn command_suggested_in_a_hint_gets_its_own_line_and_is_never_wrapped() {
         let hint = Hint::with_command("restart kmu or log in first", "loginHSM -u CU -s alice");
         let expected = "kmu: restart kmu or\n     log in first:\n       loginHSM -u CU -s alice";
         assert_eq!(layout(&format!("{hint:#}"), Some(20)), expected);

@@ -72,7 +72,8 @@ pub fn hook(interrupts: Interrupts, verbosity: Verbosity) -> ProgressHook {
     })
 }
 
-/// Shows the current line number while a script's output goes to a file.
+/// A progress indicator that shows which line of a script is running. It is used when standard
+/// output is redirected to a file.
 pub struct LineCounter(Option<Spinner>);
 
 impl LineCounter {

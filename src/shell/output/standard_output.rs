@@ -8,7 +8,8 @@ use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 
 use rustix::io::Errno;
 
-/// How many more input lines run after the pipe is closed, so that infinite input still terminates.
+/// The maximum number of input lines to run after standard output is closed. A script keeps running
+/// without output, so endless input would otherwise never stop.
 const MAX_UNSEEN_LINES: u32 = 100_000;
 
 static FAILS_WHEN_CLOSED: AtomicBool = AtomicBool::new(false);
@@ -20,13 +21,14 @@ static UNSEEN_LINES: AtomicU32 = AtomicU32::new(0);
 pub struct StandardOutput;
 
 impl StandardOutput {
-    /// Makes a closed pipe an error, as `--strict` requires.
+    /// Makes writes fail if standard output is a closed pipe, instead of discarding the output.
+    /// This is used for `--strict`.
     pub fn fail_when_closed() {
         FAILS_WHEN_CLOSED.store(true, Ordering::Relaxed);
     }
 
-    /// Counts the input lines that run after the reader of standard output has gone away, so that
-    /// endless input can't keep kmu running. Call this before each line.
+    /// Counts one input line if standard output is a closed pipe. Call this before running each
+    /// line, so that endless input can't keep kmu running.
     ///
     /// # Errors
     /// If the count exceeds `MAX_UNSEEN_LINES`.

@@ -1,9 +1,10 @@
-//! Keeps GitHub Actions from running file names, labels and other user text as workflow commands.
+//! Prevents GitHub Actions from mistaking user text in kmu's output, such as a file name or a
+//! label, for a workflow command.
 //!
 //! The runner looks for commands on both output streams: `::name::` at the start of a line, and
-//! `##[name]` anywhere. It reads the streams in no fixed order, so only one of them can rely on
-//! `::stop-commands::`. Replay results on standard output use [`fence_commands`], and standard
-//! error uses [`escape_commands`].
+//! `##[name]` anywhere. Replay results on standard output use [`fence_commands`], which turns
+//! commands off with `::stop-commands::`. Standard error can't do that too, because the runner
+//! reads the two streams in no fixed order, so it uses [`escape_commands`].
 
 use sha2::{Digest, Sha256};
 
@@ -29,7 +30,8 @@ pub fn escape_commands(text: &str) -> String {
     text.split_inclusive('\n').map(defuse).collect::<String>().replace(LEGACY_PREFIX, "##\\[")
 }
 
-/// Under GitHub Actions, escapes workflow commands in JSON without changing its value.
+/// Under GitHub Actions, replaces `##[` in `json` with `#\u0023[`. The JSON parses to the same
+/// value, but the runner no longer sees a workflow command in it.
 pub fn defused_json(json: &str) -> String {
     if is_github_actions() { json.replace(LEGACY_PREFIX, "#\\u0023[") } else { json.to_owned() }
 }

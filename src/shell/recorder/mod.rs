@@ -29,7 +29,7 @@ const MAY_BE_SECRET: &str = "it isn't a known command, or may contain a password
 pub struct Header {
     /// The first lines of the recording.
     pub text: String,
-    /// The paths of the cluster file and the faults file whose settings are copied into the header.
+    /// The paths of the cluster file and the faults file, whose settings are copied into `text`.
     /// The files might not exist yet.
     pub sources: Vec<PathBuf>,
     pub replay: Replay,
@@ -51,15 +51,16 @@ impl Header {
 pub struct Recorder {
     file: RecordingFile,
     is_seeded: bool,
-    /// Whether standard input is a terminal. If so, the file is marked complete whenever all input
-    /// so far has been recorded, rather than only at the end of the session.
+    /// Whether standard input is a terminal. If so, the recording is made replayable each time the
+    /// shell waits for input, not just at the end of the session. See `note_idle`.
     is_typed: bool,
     /// The empty line, if any, that the tool prints before its prompt.
     spacing: String,
-    /// Whether the empty line that precedes the next prompt has already been written. A comment
-    /// goes between that empty line and the prompt, so it writes the empty line early.
+    /// Whether `spacing` has already been written for the next prompt. That happens when a comment
+    /// is recorded, because the comment goes between the empty line and the prompt.
     is_spaced: bool,
-    /// How the current line is recorded, if a line is in progress.
+    /// What to do with the current input line and its output, e.g. record them or leave them out.
+    /// `None` if no line is in progress.
     line_state: Option<LineState>,
     has_prompt: bool,
     /// Whether the user has run a command other than `exit` or `quit`. If not, the new recording is
@@ -117,8 +118,9 @@ impl Recorder {
         Ok(recorder)
     }
 
-    /// Resets `has_commands` after a command that the user didn't type, such as a login at startup.
-    /// That command stays in the recording, but isn't enough to overwrite an existing one.
+    /// Marks the commands recorded so far as automatic, such as a login at startup. They stay in
+    /// the recording, but if the user runs nothing else, it counts as empty and doesn't overwrite
+    /// an existing file.
     pub fn note_automatic_commands(&mut self) {
         self.has_commands = false;
     }
@@ -157,7 +159,8 @@ impl Recorder {
         self.text_file = Some(path.to_owned());
     }
 
-    /// Notes that the current command reads these quorum approval files.
+    /// Registers quorum approval files as inputs of the current command, because a replay will need
+    /// them. Warns if the session has no `--seed`, since the approvals then sign a random token.
     pub fn note_approvals(&mut self, files: Vec<PathBuf>) {
         if !self.is_seeded && !files.is_empty() {
             warn_of_replay(&"quorum approvals sign a random token, so record with --seed");
@@ -179,8 +182,8 @@ impl Recorder {
         if let Some(comment) = line.trim_start().strip_prefix('#') {
             return self.write_comment(&line::comment(comment));
         }
-        // Record a built-in command such as `$ ls`. The filter checks that this tool supports it:
-        // `secrecy` returns `None` for an unknown command, which is handled further down.
+        // Record a built-in command such as `$ ls`, if the emulated tool supports it. If it
+        // doesn't, `secrecy` returns `None` and the line is handled below as an unknown command.
         if let Ok(words) = words::split(line)
             && let Some(inspection) =
                 Inspection::parse(&words).filter(|_| secrecy(&words).is_some())
@@ -253,9 +256,9 @@ impl Recorder {
         self.flush_output()
     }
 
-    /// Notes that the shell is about to wait for input. If input comes from a terminal, this marks
-    /// the file as complete for now, so that it can be replayed even if the process is killed at
-    /// the prompt. Piped input is different, because the rest of the script may still arrive.
+    /// Called when the shell is about to wait for input. On a terminal, this marks the recording as
+    /// complete, so that it can be replayed even if the process is killed at the prompt. With piped
+    /// input it does nothing, because the rest of the script may still arrive.
     pub fn note_idle(&self) -> io::Result<()> {
         if self.is_typed { self.file.mark_complete() } else { Ok(()) }
     }
@@ -280,7 +283,7 @@ impl Recorder {
         self.file.close(ending).map_err(not_written)
     }
 
-    /// Writes a comment in place of the current line, directly above the next prompt.
+    /// Writes `comment` to the recording, and leaves out the current input line and its output.
     fn write_comment(&mut self, comment: &str) -> io::Result<()> {
         self.line_state = Some(LineState::LeftOut);
         self.write_spaced(comment)

@@ -17,7 +17,8 @@ use kmu_cluster_setup::own;
 pub struct RecordedFiles {
     /// The directory of the recording, where a replay looks for files.
     directory: Option<PathBuf>,
-    /// The files that the header embeds, with their versions at the start of the session.
+    /// The files whose settings were copied into the recording's header, such as the cluster file.
+    /// Each has its metadata from the start of the session, so that changes can be detected.
     embedded: Vec<(PathBuf, Option<Version>)>,
     /// The files named in the running command's arguments, each with its metadata (`Version`) from
     /// before the command ran.
@@ -27,8 +28,7 @@ pub struct RecordedFiles {
     /// The paths that have already been reported, either in a `# copy:` line or in a warning, so
     /// that they aren't reported again.
     reported: BTreeSet<String>,
-    /// The files that the session wrote and that hold no secret, each with its metadata after the
-    /// write.
+    /// The session's output files that contain no secrets, with their metadata as last written.
     public: BTreeMap<PathBuf, Version>,
     /// The files that exist in the replay directory before the first command.
     initial: BTreeSet<String>,
@@ -51,10 +51,13 @@ enum FileUse {
 type Version = ((u64, u64), u64, Option<SystemTime>);
 
 impl RecordedFiles {
-    /// Creates a file tracker for the recording at the path `recording`. `embedded` lists the files
-    /// whose contents are in its header, and `initial` those that a replay creates from the header.
+    /// Creates a file tracker for the recording at the path `recording`.
+    ///
+    /// `embedded` lists the settings files, such as the cluster file, that were copied into the
+    /// recording. `initial` names the files that a replay creates before its first command.
     pub fn new(recording: &Path, embedded: &[PathBuf], initial: BTreeSet<String>) -> Self {
-        // The directory is needed only for a warning, so failing to resolve it isn't an error.
+        // The recording's directory is used only to warn about input files that a replay won't
+        // find, so failing to resolve it isn't an error.
         let directory = own::directory(recording).canonicalize().ok();
         let embedded = embedded.iter().map(|file| (file.clone(), version(file))).collect();
         let (command_files, used, reported, public) = Default::default();
@@ -102,14 +105,15 @@ impl RecordedFiles {
         journal::start();
     }
 
-    /// Adds further input files for the running command.
+    /// Registers `files` as inputs of the running command, in addition to those passed to `begin`.
     pub fn add_inputs(&mut self, files: Vec<PathBuf>) {
         let names = files.iter().map(|file| Word::new(file.to_string_lossy().into_owned()));
         self.command_files
             .extend(names.map(|name| versioned(NamedFile { name, is_output: false })));
     }
 
-    /// Notes a file that the running command is about to write.
+    /// Registers `name` as an output of the running command, so that it isn't mistaken for an input
+    /// that a replay needs. Call this before writing the file.
     pub fn add_output(&mut self, name: &Word) {
         self.command_files.retain(|(file, _)| file.name != *name);
         self.command_files.push(versioned(NamedFile { name: name.clone(), is_output: true }));
@@ -143,7 +147,7 @@ impl RecordedFiles {
                 self.initial.extend(first_component(Path::new(&needed)));
             }
         }
-        // Remember which files the command wrote. The journal logs the writes themselves, so it
+        // Remember which files the command wrote. `journal` logs each write as it happens, so this
         // includes files that no argument names, such as the default `wrapped_key`.
         for (path, readers) in journal::finish().written {
             // Skip a file that no longer exists, because a later command can't read it.
@@ -159,10 +163,11 @@ impl RecordedFiles {
         lines
     }
 
-    /// Returns the path that must exist before a replay can use `file`, for a `# copy:` line.
+    /// Returns the path that a replay must set up before it can use `file`. The caller writes it to
+    /// the recording in a `# copy:` line.
     ///
-    /// For an input file or a directory, that is the path itself. For a file that the session
-    /// wrote, it is the parent directory, if any. Directories end with a slash.
+    /// For an input file or a directory, this is the path itself. For an output file, which the
+    /// replay will write again, it is the parent directory, if any. Directories end with a slash.
     fn required_path(
         &mut self,
         file: &NamedFile,
@@ -186,8 +191,8 @@ impl RecordedFiles {
         let has_changed = before != Some(after);
         let may_be_read = before.is_some() && !file.is_output && (!has_changed || is_named_twice);
         let access = match may_be_read {
-            // If the file can't be opened, the command treated it as missing, so it can be missing
-            // in a replay too.
+            // A replay doesn't need an unreadable file, because the command couldn't read it
+            // either.
             true => own::open(path).ok().map(|_| FileUse::Read)?,
             false => has_changed.then_some(FileUse::Written)?,
         };

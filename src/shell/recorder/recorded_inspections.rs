@@ -64,8 +64,8 @@ impl RecordedInspections {
         if !files.is_public_output(Path::new(name)) {
             return Some("only files that the session wrote, and that hold no secret, are saved");
         }
-        // This is `None` for a binary file. `$ cat` then prints an error, which a replay
-        // reproduces.
+        // `text` is `None` for a binary file. `$ cat` of such a file can still be recorded, because
+        // it prints the same error in a replay.
         let text = std::fs::read_to_string(name).ok().as_deref().map(lines_of);
         if is_hex {
             let is_repeatable = self.replay.is_seeded && self.replay.is_new
@@ -77,8 +77,9 @@ impl RecordedInspections {
         has_controls.then_some("the file has control characters")
     }
 
-    /// Adds the handles of any new keys in a command's output to `created_keys`, for `own_keys`.
-    /// This is skipped on a new cluster, where no keys need to be filtered out.
+    /// Remembers the handles of any keys that a command's `output` reports as created, so that
+    /// `own_keys` can tell them from keys that existed before the session. Does nothing on a new
+    /// cluster, which has no earlier keys.
     pub fn note_output(&mut self, output: &str) {
         if !self.replay.is_new {
             self.created_keys.extend((self.replay.created_handles)(&lines_of(output)));
@@ -107,9 +108,9 @@ impl RecordedInspections {
         Ok(())
     }
 
-    /// Adds any missing input files to the output of each `$ ls` that is already in the recording.
-    /// A replay copies all input files before its first command, so even an earlier `$ ls` lists
-    /// them.
+    /// Updates the `$ ls` output that is already in the recording to include input files that the
+    /// session used later. A replay copies all input files before its first command, so they show
+    /// up in earlier listings too.
     pub fn update_listings(
         &mut self,
         files: &RecordedFiles,

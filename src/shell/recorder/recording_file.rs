@@ -1,8 +1,8 @@
 //! The file that a recording is written to.
 //!
-//! A truncated recording must not pass as a test. So if the process exits before the file has
-//! caught up with the session, the file either keeps its previous contents or is left in a state
-//! that `kmu replay` rejects.
+//! A truncated recording must not replay successfully. So if the process exits before the session
+//! has been fully written, the file either keeps its previous contents or is left in a state that
+//! `kmu replay` rejects.
 
 use std::fs::{File, Permissions};
 use std::io::{self, Write};
@@ -22,12 +22,12 @@ pub struct RecordingFile {
 }
 
 enum Target {
-    /// A new or empty file. It grows as the session runs, and ends with [`UNFINISHED`] until it is
-    /// marked complete.
+    /// A new or empty file, to which the recording is written as the session runs. Its last line is
+    /// [`UNFINISHED`] until `mark_complete` removes that.
     New(File),
     /// A new file that will replace an existing one. Nothing is written until the session ends.
     Replacement(NewFile),
-    /// A device or a pipe, which is written when the session ends.
+    /// A device or a pipe. The whole recording is written to it when the session ends.
     Stream(File),
 }
 
@@ -61,9 +61,9 @@ impl RecordingFile {
         match &self.target {
             Target::New(file) if !text.is_empty() => {
                 let rest = format!("{}{UNFINISHED}\n", &self.text[offset..]);
-                // Extend the file before writing. If the process dies mid-write, the `UNFINISHED`
-                // line may be gone, but the file then ends in NUL bytes, so a replay still rejects
-                // it.
+                // Extend the file first, which pads it with NUL bytes. If the process dies
+                // mid-write, after overwriting the old `UNFINISHED` line, those bytes still make
+                // `kmu replay` reject the file.
                 file.set_len((offset + rest.len()) as u64)?;
                 file.write_all_at(rest.as_bytes(), offset as u64)
             }
@@ -129,9 +129,10 @@ impl Target {
             }
             let mut file = NewFile::open(path, Readers::Owner)?;
             if let NewFile::Replacement(_, _, readers, _) = &mut file {
-                // With `Readers::Owner`, `commit` may delete the old recording before the new one
-                // is in place. `Readers::Unrestricted` makes it use an atomic rename instead. The
-                // new file keeps the owner-only permissions that it was created with.
+                // Make `commit` replace the old recording with an atomic rename. For
+                // `Readers::Owner`, it may delete the old file first, to avoid leaving a secret
+                // under a temporary name. This doesn't affect the new file's permissions, which
+                // stay owner-only.
                 *readers = Readers::Unrestricted;
             }
             return Ok(Self::Replacement(file));

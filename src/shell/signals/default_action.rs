@@ -1,4 +1,4 @@
-//! Restores the terminal before performing a signal's default action.
+//! Terminates or stops the process on a signal, after restoring the terminal's original settings.
 #![allow(unsafe_code)]
 
 use std::io;

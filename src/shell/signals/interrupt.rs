@@ -20,14 +20,14 @@ use super::default_action::{register_default_action, take_default_action};
 #[derive(Clone, Default)]
 pub struct Interrupts {
     pressed: Arc<AtomicBool>,
-    /// Whether Ctrl-C was pressed at a terminal and hasn't been polled since. If so, a second
-    /// Ctrl-C terminates the process.
+    /// Whether Ctrl-C was pressed in an interactive session since the last call to `pressed`. If
+    /// so, a second Ctrl-C terminates the process.
     unchecked: Arc<AtomicBool>,
     /// Whether the command has reacted to Ctrl-C.
     handled: Arc<AtomicBool>,
     /// Whether Ctrl-C terminates the process immediately.
     fatal: Arc<AtomicBool>,
-    /// Whether Ctrl-C terminates the process outside of a wait. True in a non-interactive run.
+    /// The value that `end_wait` resets `fatal` to. True in a non-interactive run.
     fatal_by_default: bool,
 }
 
@@ -37,9 +37,9 @@ impl Interrupts {
     /// The first Ctrl-C only sets a flag. A second one terminates the process if the command hasn't
     /// called [`Interrupts::pressed`] in between, for example because it is blocked on a pipe.
     pub fn caught() -> io::Result<Self> {
-        // Signal handlers are never unregistered, so register them once and share the state. With a
-        // set per call, an abandoned set's `unchecked` flag would never be cleared, and the second
-        // Ctrl-C would terminate the process.
+        // Signal handlers are never unregistered, so register them once and share the state. If
+        // each call registered its own, nothing would clear an earlier call's `unchecked` flag, and
+        // the second Ctrl-C would terminate the process.
         static CAUGHT: OnceLock<Interrupts> = OnceLock::new();
         if let Some(interrupts) = CAUGHT.get() {
             interrupts.clear();
@@ -47,8 +47,8 @@ impl Interrupts {
         }
         let interrupts = Self::default();
         if !is_ignored(SIGINT) {
-            // The first handler terminates the process if `unchecked` is set, and the second sets
-            // it. In the opposite order, a single Ctrl-C would terminate the process.
+            // Handlers run in registration order. Register the one that terminates the process if
+            // `unchecked` is set before the one that sets it, or a single Ctrl-C would be fatal.
             register_default_action(SIGINT, Arc::clone(&interrupts.unchecked))?;
             flag::register(SIGINT, Arc::clone(&interrupts.unchecked))?;
         }
@@ -56,8 +56,9 @@ impl Interrupts {
         Ok(CAUGHT.get_or_init(|| interrupts).clone())
     }
 
-    /// For a non-interactive run: Ctrl-C ends the process, except between
-    /// [`Interrupts::begin_wait`] and [`Interrupts::end_wait`].
+    /// Installs Ctrl-C handlers for a non-interactive run, and returns their shared state. Ctrl-C
+    /// terminates the process immediately, except between [`Interrupts::begin_wait`] and
+    /// [`Interrupts::end_wait`].
     pub fn fatal() -> io::Result<Self> {
         Self { fatal: Arc::new(true.into()), fatal_by_default: true, ..Self::default() }
             .registered()
@@ -84,7 +85,7 @@ impl Interrupts {
         self.pressed() && !self.handled.load(Ordering::Relaxed)
     }
 
-    /// Marks Ctrl-C as handled, so that the rollback is not interrupted.
+    /// Marks Ctrl-C as handled, so that it doesn't also cancel the command's cleanup.
     pub fn mark_handled(&self) {
         self.handled.store(true, Ordering::Relaxed);
     }
