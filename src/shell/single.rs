@@ -64,10 +64,12 @@ impl Shell {
     }
 }
 
-/// Whether standard input might hold a script: it is a file or a pipe that isn't known to be empty.
-/// This doesn't read from it, because it may be the rest of a shell script that runs kmu.
+/// Whether standard input is a file or a pipe that might contain a script.
+///
+/// No input is consumed. If kmu was started by a piped shell script, standard input holds the rest
+/// of that script.
 fn may_have_script() -> bool {
-    /// How long to wait for the parent process to close the stdin pipe if it has nothing to send.
+    /// How long to wait for an empty pipe to be closed before assuming that input may follow.
     const GRACE: Timespec = Timespec { tv_sec: 0, tv_nsec: 200_000_000 };
 
     let input = io::stdin();

@@ -38,7 +38,7 @@ pub fn is_ready() -> bool {
         .is_ok_and(|ready| ready > 0)
 }
 
-/// A reader whose buffer is wiped as it is read.
+/// A buffered reader that zeroizes the bytes in its buffer as soon as they are consumed.
 pub struct WipingReader<R> {
     source: R,
     buffer: Zeroizing<Vec<u8>>,
@@ -89,7 +89,7 @@ mod tests {
     use proptest::prelude::*;
 
     #[test]
-    fn consumed_bytes_are_zeroized() {
+    fn reader_zeroizes_buffered_bytes_once_they_are_read() {
         let mut reader = WipingReader::new(&b"first line\nsecond line\n"[..]);
         let mut line = String::new();
         reader.read_line(&mut line).unwrap();
@@ -108,8 +108,8 @@ mod tests {
             length in 0..3 * BUFFER_LENGTH,
             step in 1..BUFFER_LENGTH * 2,
         ) {
-            // The pattern repeats every 251 bytes, a prime, so a dropped or repeated buffer shifts
-            // it.
+            // Use a pattern whose period, 251, doesn't divide the buffer length. Otherwise,
+            // consecutive buffers would be identical, and a mix-up could go unnoticed.
             let bytes = &Vec::from_iter(0..251).repeat(length / 251 + 1)[..length];
             let mut reader = WipingReader::new(bytes);
             let mut read = Vec::new();

@@ -76,8 +76,8 @@ pub trait Tool {
         0
     }
 
-    /// Whether `words` is a login command. `singlecmd` uses this to warn that a script on standard
-    /// input won't run after the login.
+    /// Whether `words` is a login command, such as `loginHSM`. If that is the only command given to
+    /// `singlecmd`, the shell warns that a script on standard input won't run.
     fn is_login(&self, _words: &[Word]) -> bool {
         false
     }
@@ -86,8 +86,9 @@ pub trait Tool {
     /// unknown word isn't returned because it might be a password.
     fn command_name(&self, words: &[Word]) -> Option<String>;
 
-    /// Rewrites a command whose password option has no value, as when it is recalled from the
-    /// history, so that the tool prompts for the password.
+    /// Rewrites a command whose password option has no value so that it prompts for the password.
+    /// Returns `None` for other commands. The history omits passwords, so recalled commands need
+    /// this.
     fn asking_for_password(&self, _words: Vec<Word>) -> Option<Vec<Word>> {
         None
     }
@@ -113,7 +114,7 @@ pub trait Tool {
     /// Sets the hook that the tool calls during long operations.
     fn report_progress(&mut self, hook: ProgressHook);
 
-    /// Flushes to disk every change that has been reported so far.
+    /// Flushes the changes made by earlier commands to disk.
     fn sync(&mut self) -> io::Result<()>;
 }
 
@@ -140,12 +141,14 @@ pub trait Console {
     /// escaped.
     fn print(&mut self, text: &str);
 
-    /// Sets whether the output that follows reports a failure. While this is on, lines (including
-    /// warnings) are printed in red. That applies only to an interactive `kmu` session that has the
-    /// line editor and colors, and uses neither JSON output nor recording.
+    /// Turns failure highlighting on or off. While it is on, output and warnings are printed in
+    /// red.
+    ///
+    /// Highlighting requires an interactive `kmu` session with the line editor and colors. It is
+    /// disabled in JSON mode and while recording.
     fn set_failing(&mut self, _is_failing: bool) {}
 
-    /// Prints whole lines that report a failure.
+    /// Prints `text`, one or more complete lines, highlighted as a failure. See `set_failing`.
     fn print_failure(&mut self, text: &str) {
         self.set_failing(true);
         self.print(text);
@@ -166,8 +169,8 @@ pub trait Console {
         None
     }
 
-    /// Prints text that was wrapped to [`Console::width`]. The unwrapped `original` is recorded
-    /// instead, because a replay has no terminal.
+    /// Prints `text`, which is `original` wrapped to [`Console::width`]. A recording gets
+    /// `original`, because a replay has no terminal to wrap to.
     fn print_wrapped(&mut self, _text: &str, original: &str) {
         self.print(original);
     }
@@ -184,8 +187,8 @@ pub trait Console {
     /// Prompts for a password on the controlling terminal, without echoing it.
     fn ask_hidden(&mut self, question: &str) -> Result<Word, NoAnswer>;
 
-    /// Like [`Console::ask_hidden`], but without a terminal, the next line of the input is the
-    /// password.
+    /// Prompts for a password like [`Console::ask_hidden`]. If there is no terminal, reads the
+    /// password from the next line of input instead.
     fn ask_password(&mut self, question: &str) -> Result<Word, NoAnswer> {
         self.ask_hidden(question)
     }
@@ -203,16 +206,16 @@ pub trait Console {
     /// message when it reports the failed command.
     fn note_error(&mut self, _error: &str) {}
 
-    /// Notes that a requirement such as `-min_srv` wasn't met, although the real tool reports
-    /// success. Only `--strict` treats this as a failure.
+    /// Records that the command missed a requirement such as `-min_srv`. The real tool still
+    /// reports success in this case, so only `--strict` treats it as a failure.
     fn note_unmet(&mut self, _requirement: &str) {}
 
     /// Keeps Ctrl-C from terminating the process until the command ends. The command must poll
     /// [`Console::interrupted`] and clean up after itself.
     fn begin_wait(&mut self);
 
-    /// Whether Ctrl-C was pressed since the command began. After this has returned true, the
-    /// command can roll back changes without being interrupted again.
+    /// Whether Ctrl-C was pressed since the command began. Returning true also marks Ctrl-C as
+    /// handled, so that it doesn't cancel the operations that roll back the command's changes.
     fn interrupted(&self) -> bool;
 }
 

@@ -10,7 +10,7 @@ pub const MAX_APPROVALS: usize = 20;
 /// The maximum path length, in bytes.
 const MAX_PATH: usize = 255;
 
-/// A template field: the name that starts its line, and the limit on its value.
+/// The definition of a field in an `approveToken` template, such as `Approver Name: alice`.
 #[derive(Debug)]
 struct TemplateField {
     name: &'static str,
@@ -45,16 +45,17 @@ pub struct ApprovalTemplate {
     /// The template's `Multi Token File Path`, which names a file with one or more tokens. Empty if
     /// not set.
     pub multi_token_file: PathBuf,
-    /// The header's `Number of Approvals`.
+    /// The template's `Number of Approvals` field, which may differ from the number actually
+    /// listed.
     pub claimed: usize,
-    /// The approvals listed in the template. Parsing stops after `claimed` or `MAX_APPROVALS`
-    /// entries, whichever is fewer.
+    /// The approvals listed in the template, up to its `Number of Approvals` and at most
+    /// `MAX_APPROVALS`.
     pub approvals: Vec<ApproverEntry>,
-    /// The fields that were skipped because the value is too long or isn't a number, each as its
-    /// name and the value's length in bytes. Used for the `has incompatible value of size` warning.
+    /// The name and value length, in bytes, of each field that was skipped for being too long or
+    /// not a number. Used for the `has incompatible value of size` warning.
     pub incompatible: Vec<(&'static str, usize)>,
-    /// A description of the template's first typographic character, such as a curly quote, ignoring
-    /// `#` comment lines. If `approveToken` fails, this is shown as a possible cause.
+    /// A description of the first curly quote or similar word processor character in the file,
+    /// ignoring `#` comment lines. If `approveToken` fails, this is shown as a possible cause.
     pub typography: Option<String>,
 }
 
@@ -89,8 +90,8 @@ impl ApprovalTemplate {
     }
 }
 
-/// Reads values for `fields` from `lines`, stopping after three valid ones. Invalid values are
-/// noted in `incompatible`. The returned flag is false if `lines` ran out first.
+/// Reads `lines` until it has found as many valid values as there are `fields`. Returns the values,
+/// and false if the lines ran out first. Invalid values are skipped and added to `incompatible`.
 fn read_fields<'a>(
     fields: &'static [TemplateField; 3],
     lines: &mut impl Iterator<Item = &'a str>,
@@ -168,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn template_claiming_billions_of_approvals_yields_only_max_approvals() {
+    fn parsing_stops_at_the_approval_limit_even_if_the_template_declares_billions() {
         let header =
             "Token File Path:\nMulti Token File Path: m\nNumber of Approvals: 4000000000\n";
         let approval = "Approver Type: 1\nApprover Name: a\nApproval File: f\n";

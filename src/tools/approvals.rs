@@ -1,4 +1,5 @@
-//! Loads the tokens and signatures that an approval template refers to.
+//! Loads the token and signature files that are listed in an `approveToken` template, the text file
+//! that describes a quorum approval.
 
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -33,10 +34,11 @@ pub enum ApprovalError {
     /// A file that the template references can't be read. Holds its path and the cause.
     #[error("failed to open {}", .0.display())]
     NotOpened(PathBuf, String),
-    /// The token file isn't the size of exactly one token.
+    /// The token couldn't be read because its file is the wrong size.
     #[error("failed to read token from {}", .0.display())]
     TokenNotRead(PathBuf),
-    /// The multi-token file's size in bytes is zero or not a multiple of the token length.
+    /// The file named by `Multi Token File Path` is empty or doesn't hold a whole number of tokens.
+    /// Holds its size in bytes.
     #[error("approveToken(): Invalid Token Size: {0}")]
     TokenSize(usize),
     /// `Number of Approvals` exceeds `MAX_APPROVALS`.
@@ -48,9 +50,9 @@ pub enum ApprovalError {
     /// The template lists fewer approvals than its header declares.
     #[error("Failed to read Approver Details\nCould only read {found}/{expected} approvers info")]
     TooFewApprovers {
-        /// The number of approvals that were read in full from the `approveToken` template.
+        /// The number of complete approver entries in the template.
         found: usize,
-        /// The header's `Number of Approvals`.
+        /// The number that the template declares in its `Number of Approvals` field.
         expected: usize,
     },
     /// The approver type is invalid. Holds the type number and the approver's name.
@@ -90,8 +92,8 @@ impl Approvals {
     }
 }
 
-/// Lists the files that `template` references. Empty if the template can't be read, which
-/// `approveToken` itself reports.
+/// Returns the paths of the token and signature files listed in `template`. If the template can't
+/// be read, returns an empty list and leaves it to `approveToken` to report the error.
 pub fn files_in(template: &Path) -> Vec<PathBuf> {
     let Ok(template) = read_template(template) else { return Vec::new() };
     let approvals = template.approvals.into_iter().map(|approval| approval.file);

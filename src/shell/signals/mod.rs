@@ -36,7 +36,8 @@ pub fn before_exit(
     let received = Arc::new(AtomicUsize::new(0));
     let (index, watched) = (Arc::clone(&received), signals.clone());
     thread::Builder::new().name("signals".into()).spawn(move || {
-        // The read fails only if no handler was registered, and then there is nothing to wait for.
+        // Block until a signal handler writes a byte to `waker`. The read fails only if no handler
+        // was registered, in which case the thread just exits.
         if wakeups.read_exact(&mut [0]).is_ok() {
             let signal = watched[index.load(Ordering::SeqCst)];
             clean_up(signal);
@@ -44,7 +45,8 @@ pub fn before_exit(
         }
     })?;
     for (index, signal) in signals.into_iter().enumerate() {
-        // Handlers run in registration order, so the index is stored before the thread wakes up.
+        // Handlers run in registration order, so `received` identifies the signal before the second
+        // handler wakes the cleanup thread.
         flag::register_usize(signal, Arc::clone(&received), index)?;
         low_level::pipe::register(signal, waker.try_clone()?)?;
     }

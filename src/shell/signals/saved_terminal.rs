@@ -24,8 +24,9 @@ pub fn set_raw(is_raw: bool) -> bool {
     IS_RAW.swap(is_raw, Ordering::SeqCst)
 }
 
-/// Returns whether raw mode is off because the process resumed in the background, and clears that
-/// flag. A background process can't reenter raw mode, so it has to be done later.
+/// Returns whether the process has resumed in the background with raw mode off since the last call.
+/// A background process can't change the terminal's settings, so reentering raw mode is left to the
+/// caller.
 pub fn take_backgrounded() -> bool {
     WAS_BACKGROUNDED.swap(false, Ordering::SeqCst)
 }

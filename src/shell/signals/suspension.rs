@@ -11,20 +11,22 @@ use signal_hook::flag;
 
 use super::default_action::{register_default_action, take_default_action};
 
-/// Whether no write transaction that `watch_changes` reports is in progress. If so, Ctrl-Z suspends
-/// the process immediately.
+/// Whether Ctrl-Z may suspend the process immediately. False during a write transaction, as
+/// reported by `watch_changes`.
 static IS_IDLE: LazyLock<Arc<AtomicBool>> = LazyLock::new(|| Arc::new(true.into()));
 
 /// Whether Ctrl-Z was pressed.
 static IS_REQUESTED: LazyLock<Arc<AtomicBool>> = LazyLock::new(Arc::default);
 
-/// Installs signal handlers that defer Ctrl-Z until the current write transaction ends. Ctrl-Z
-/// isn't deferred for an in-memory store, or while a store is being opened or copied from, because
+/// Installs signal handlers that defer Ctrl-Z until the current write transaction ends.
+///
+/// This doesn't cover in-memory stores, opening a store, or locking the source of a copy, because
 /// `watch_changes` doesn't report those transactions.
 pub fn defer_during_transactions() -> io::Result<()> {
     if !is_ignored(SIGTSTP) {
-        // Both handlers run on Ctrl-Z: the first suspends the process if it is idle, and the second
-        // sets `IS_REQUESTED`. `watch` clears a leftover request when the next transaction begins.
+        // On Ctrl-Z, suspend right away if no transaction is running. Either way, set
+        // `IS_REQUESTED`. The flag is stale after an immediate suspension, so `watch` clears it
+        // when the next transaction begins.
         register_default_action(SIGTSTP, Arc::clone(&IS_IDLE))?;
         flag::register(SIGTSTP, Arc::clone(&IS_REQUESTED))?;
         kmu_hsm::store::watch_changes(watch);

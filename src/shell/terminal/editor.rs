@@ -49,9 +49,9 @@ impl LineEditor {
             .bracketed_paste(false)
             // rustyline calls `highlight_prompt`, which `Screen` relies on, only if colors are on.
             .color_mode(ColorMode::Forced);
-        // Synchronized output would surround the prompt with escape sequences, which interfere with
-        // programs such as `expect` that wait for the prompt. Bracketed paste is off for that
-        // reason too.
+        // With synchronized output, rustyline wraps each redraw in escape sequences. They would
+        // confuse programs such as `expect` that wait for the prompt. Bracketed paste is turned off
+        // above for the same reason.
         config.enable_synchronized_output(false);
         let mut editor = Editor::with_config(config.build()).map_err(io::Error::other)?;
         let screen = Screen::new()?;
@@ -106,7 +106,7 @@ impl LineEditor {
         }
     }
 
-    /// Whether the last line was entered with keys other than text and Enter.
+    /// Whether the user pressed an editing key, such as an arrow key, while entering the last line.
     pub fn had_editing_keys(&self) -> bool {
         self.had_editing_keys
     }
@@ -149,7 +149,7 @@ fn print(text: &str) -> io::Result<()> {
 struct EditorHelper {
     /// The tab completer for commands, or `None` while reading the answer to a question.
     completer: Option<Completer>,
-    /// Whether hints are shown. Only their color distinguishes them from typed text.
+    /// Whether to show hints after the cursor. They need color, or they would look like typed text.
     hints: bool,
     screen: Screen,
 }
@@ -169,8 +169,8 @@ impl rustyline_completion::Completer for EditorHelper {
         if !found.meanings.is_empty() {
             self.screen.print_below(line, before_cursor, &found.meanings.join("\n"));
         }
-        // rustyline inserts the replacements' common prefix without regard to quotes, so set each
-        // replacement to the exact text to insert.
+        // rustyline inserts the longest common prefix of the replacements, which could get the
+        // quoting wrong. Make them all equal to `found.inserted`, so that it inserts exactly that.
         found.pairs.iter_mut().for_each(|pair| pair.replacement.clone_from(&found.inserted));
         Ok((found.start, found.pairs))
     }

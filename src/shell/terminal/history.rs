@@ -44,7 +44,7 @@ pub fn append(path: &Path, command: &str) -> io::Result<()> {
         // linking the history file to `/dev/null`.
         return Ok(());
     }
-    // Ignore failure: only the owner can change the mode, but others may have write access.
+    // This fails if another user owns the file. Ignore that, since the file may still be writable.
     let _ = file.set_permissions(Permissions::from_mode(0o600));
     if let Some(added) = new.as_bytes().strip_prefix(old.as_slice()) {
         return file.write_all(added);

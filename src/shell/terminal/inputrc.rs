@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use rustyline::EditMode;
 
-/// The application name that `$if` matches against.
+/// kmu's application name in an inputrc file, as in `$if kmu`.
 const APPLICATION: &str = "kmu";
 
 /// The readline version reported to `$if version`.

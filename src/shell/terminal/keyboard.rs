@@ -47,8 +47,8 @@ const SEQUENCE_GAP: Duration = Duration::from_secs(1);
 /// How often a blocking wait polls for cancellation.
 const TICK: Duration = Duration::from_millis(200);
 
-/// Whether the last byte was a carriage return. This is global because a password prompt may read
-/// the LF of a CRLF through a separate `Keyboard`.
+/// Whether the last byte read from the terminal was a carriage return, so that CRLF counts as one
+/// Enter. This is global because a password prompt may read the LF through a separate `Keyboard`.
 static FOLLOWS_RETURN: AtomicBool = AtomicBool::new(false);
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -85,7 +85,8 @@ struct LineState {
     /// The number of text bytes since the start of the line or the last editing key.
     length: usize,
     may_be_truncated: bool,
-    /// What was wrong with the input, if a [`PLACEHOLDER`] replaced part of the line being typed.
+    /// The reason to reject this line, such as invalid UTF-8. Set when bad input is replaced with
+    /// [`PLACEHOLDER`].
     defect: Option<Unreadable>,
 }
 
@@ -111,25 +112,25 @@ impl Keyboard {
         if self.mode.enter(special_keys)? {
             let waiting = ioctl_fionread(&self.mode.terminal)?;
             self.canonical_bytes = usize::try_from(waiting).unwrap_or(usize::MAX);
-            // Canonical mode truncates a line when it fills the kernel's input buffer, so only the
-            // first unread line can have been truncated.
+            // In canonical mode, the kernel truncates a line that fills its whole input buffer.
+            // Such a line leaves no room for an earlier one, so it must be the first unread line.
             self.line.may_be_truncated = self.canonical_bytes >= CANONICAL_LIMIT;
         }
         Ok(())
     }
 
-    /// Hands Ctrl-C back to the kernel after `line` is read, so that it can interrupt the command.
+    /// Makes Ctrl-C raise SIGINT again after `line` has been read, so that the user can interrupt
+    /// the command.
     pub fn end_input(&mut self, line: &Line) -> io::Result<()> {
-        // If the input has ended, the terminal may be closed, so failing to change its mode isn't
-        // an error.
+        // Ignore an error at the end of the input, because the terminal may have hung up.
         self.enter_raw_mode(SpecialKeys::Kernel).or_else(|error| match line {
             Line::End => Ok(()),
             _ => Err(error),
         })
     }
 
-    /// If `command` uses the terminal as a file, as in `-f /dev/stdin`, leaves raw mode until the
-    /// next line is read. Ctrl-D signals end of file only in canonical mode.
+    /// Turns raw mode off if `command` names the terminal as a file, as in `-f /dev/stdin`. Ctrl-D
+    /// wouldn't signal end of file in raw mode. Reading the next line turns it back on.
     pub fn lend_to(&self, command: &str) {
         let device = |file: io::Result<Metadata>| file.ok().map(|file| file.rdev());
         let is_terminal = |path: &str| {
@@ -161,7 +162,8 @@ impl Keyboard {
     pub fn wait_for_key(&mut self, is_canceled: impl Fn() -> bool) -> io::Result<Option<Key>> {
         while !is_canceled() {
             if saved_terminal::take_backgrounded() {
-                // In the background, this blocks until the process returns to the foreground.
+                // If the process is still a background job, this blocks until it is brought to the
+                // foreground.
                 self.enter_raw_mode(self.special_keys)?;
             }
             if let Some(key) = self.queued_key()? {
@@ -262,8 +264,8 @@ impl Keyboard {
         }
     }
 
-    /// Returns the byte at this offset in the input. Waits up to `gap` for it, or longer in a
-    /// paste.
+    /// Returns the unread byte at `offset` without consuming it, or `None` if it doesn't arrive
+    /// within `gap`. The timeout is extended while text is being pasted.
     fn peek(&mut self, offset: usize, gap: Duration) -> io::Result<Option<u8>> {
         while self.lookahead.len() <= offset && !self.is_closed {
             let gap = match self.burst {
@@ -272,7 +274,8 @@ impl Keyboard {
                 _ => gap,
             };
             if !is_readable(&self.mode.terminal, gap)? {
-                // A timeout also ends a paste, because Ctrl-C may have discarded the end marker.
+                // The input has paused, so treat any paste as finished. Its end marker may never
+                // arrive, because Ctrl-C can discard it.
                 (self.burst, self.is_in_paste, self.canonical_bytes) = (0, false, 0);
                 break;
             }
@@ -296,9 +299,10 @@ impl Keyboard {
 }
 
 impl LineState {
-    /// Adds a character to the line's length, and returns the character to insert. That is
-    /// `PLACEHOLDER` if the input is invalid or takes the line over the length limit. Once the line
-    /// is over the limit, returns `None` to bound memory use.
+    /// Counts a character toward the line length limit, and returns the character to insert.
+    ///
+    /// Invalid input becomes `PLACEHOLDER`, as does the first character over the limit. After that
+    /// character, this returns `None`, to bound memory use.
     fn add(&mut self, text: Result<char, Unreadable>) -> Option<char> {
         let (limit, excess) = match self.may_be_truncated {
             true => (CANONICAL_LIMIT - 1, Unreadable::Truncated),

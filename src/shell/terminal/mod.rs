@@ -62,13 +62,14 @@ impl Terminal {
         }
     }
 
-    /// Whether the last line used editing keys, and so may have been recalled from the history.
+    /// Whether the last line may have been recalled from the history, because the user pressed an
+    /// editing key while entering it.
     pub fn may_be_recalled(&self) -> bool {
         self.editor.as_ref().is_some_and(|editor| editor.had_editing_keys())
     }
 
-    /// Leaves raw mode until the next line is read if `command` uses the terminal as a file, as in
-    /// `-f /dev/stdin`. See `Keyboard::lend_to`.
+    /// Turns raw mode off if `command` names the terminal as a file, as in `-f /dev/stdin`. See
+    /// `Keyboard::lend_to`.
     pub fn lend_to(&self, command: &str) {
         self.keyboard.lend_to(command);
     }

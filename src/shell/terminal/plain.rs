@@ -17,7 +17,7 @@ const TAB_WIDTH: usize = 8;
 pub enum Echo {
     /// The text is shown as typed, unless the terminal's echo is turned off.
     Text,
-    /// A password, shown as asterisks.
+    /// Each character is shown as an asterisk. Used for passwords.
     Asterisks,
     /// A password, with no echo at all.
     Hidden,
@@ -35,8 +35,8 @@ pub fn read_line(
     let mut draft = Draft::new(prompt, echo);
     let mut previous = None;
     let line = loop {
-        // Take all pending keystrokes before flushing their echo. A program that drives kmu might
-        // not read kmu's output until it has written its whole line.
+        // Read all pending keystrokes before writing their echo. The write could block, because a
+        // program that drives kmu might not read any output until it has sent its whole line.
         let mut key = if is_interrupted() { None } else { keyboard.queued_key()? };
         if key.is_none() {
             draft.flush(output)?;

@@ -20,7 +20,7 @@ use crate::shell::signals::saved_terminal;
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum SpecialKeys {
     Kernel,
-    /// Ctrl-C, Ctrl-Z, Ctrl-S and Ctrl-Q reach the code that reads the terminal as ordinary bytes.
+    /// kmu receives Ctrl-C, Ctrl-Z, Ctrl-S and Ctrl-Q as ordinary input bytes.
     Reader,
 }
 

@@ -18,9 +18,11 @@ use zeroize::Zeroizing;
 use super::keyboard::{Key, Keyboard, is_readable};
 use super::raw_mode::SpecialKeys;
 
-/// A byte that tests whether rustyline is still editing, sent after a keystroke such as Enter. If
-/// it is, it reads the byte and replies through [`acknowledge`]. If it has returned, `run` closes
-/// the pseudo-terminal, and the relay thread's wait for a reply fails.
+/// The byte that is sent to rustyline after a key such as Enter, to find out whether that key ended
+/// the line.
+///
+/// If rustyline is still editing, its key handler calls [`acknowledge`], which writes a reply.
+/// Otherwise, `run` closes the pseudo-terminal, so reading the reply fails.
 const PROBE: u8 = 0;
 
 /// Ctrl-V, which makes the editor insert the next character literally.
@@ -68,13 +70,13 @@ pub fn run<T>(
     })
 }
 
-/// Returns whether `key` is the `PROBE` byte, which the line editor must ignore. If so, also
-/// replies to the relay thread to show that the line is still being edited.
+/// Returns whether `key` is `PROBE` rather than a real keystroke, in which case the line editor
+/// must ignore it. Also replies to the probe, so that `relay_line` keeps forwarding keystrokes.
 pub fn acknowledge(key: &KeyEvent) -> bool {
     let is_probe = *key == KeyEvent::from(char::from(PROBE));
     if is_probe {
-        // Any byte will do as the reply. The write fails only if the relay thread has exited, and
-        // then rustyline stops reading anyway.
+        // `relay_line` is waiting for one byte, whose value doesn't matter. The write fails only if
+        // `relay_line` has returned, and then rustyline stops reading anyway.
         let _ = rustix::io::retry_on_intr(|| rustix::io::write(stdin(), b"."));
     }
     is_probe
@@ -133,7 +135,8 @@ fn relay_line(
         }
         batch.push(PROBE);
         let written = editor.write_all(&std::mem::take(&mut batch));
-        // rustyline replies to `PROBE` if it is still editing. No reply means the line is finished.
+        // If rustyline is still editing, `acknowledge` writes one byte back. If not, the read
+        // fails, which means that the line is finished.
         if written.and_then(|()| editor.read_exact(&mut [0])).is_err() {
             return Ok(relayed);
         }

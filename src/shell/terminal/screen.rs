@@ -51,7 +51,8 @@ struct ScreenState {
 enum LastLine {
     #[default]
     Output,
-    /// Only the prompt is shown, and rustyline's output is being discarded.
+    /// Just the prompt, which kmu printed itself. Standard output points to `/dev/null` until the
+    /// first key, so that rustyline doesn't print the prompt again.
     Prompt,
     Line,
     Hint,
@@ -75,14 +76,14 @@ impl Screen {
         Ok(Self { shared, hints })
     }
 
-    /// Discards rustyline's first rendering of the prompt, which is already on screen. Returns the
-    /// text that rustyline should draw as the prompt.
+    /// Returns the text that rustyline should draw as the prompt. The first call for each line also
+    /// redirects standard output to `/dev/null`, because the prompt is already on screen.
     pub fn draw_prompt(&self, prompt: &str) -> String {
         let mut state = self.shared.state();
         state.prompt_width = prompt.chars().count();
         if state.shown == LastLine::Output {
-            // Send rustyline's copy of the prompt to `/dev/null`. If the redirect fails, the only
-            // harm is that the prompt is drawn twice.
+            // kmu printed the prompt before starting rustyline, so discard rustyline's copy. If the
+            // redirect fails, the only harm is that the prompt is drawn twice.
             let _ = redirect(&self.shared.dev_null);
             state.shown = LastLine::Prompt;
         }
@@ -96,7 +97,7 @@ impl Screen {
         let hint = (state.shown == LastLine::Hint).then(|| std::mem::take(&mut state.hint));
         match state.shown {
             LastLine::Prompt => {
-                // The terminal's descriptor is open and SIGWINCH is valid, so this can't fail.
+                // `restore` can't fail: it duplicates an open descriptor and raises a valid signal.
                 let _ = restore(&self.shared.terminal);
             }
             LastLine::Hint => {
@@ -109,7 +110,7 @@ impl Screen {
         hint
     }
 
-    /// Shows a hint after the cursor unless a key is pressed soon.
+    /// Shows a hint after the cursor once `PAUSE` has passed, unless a key is pressed first.
     pub fn show_after_pause(&self, hint: String) {
         let keys = self.shared.state().keys;
         // This can't fail: the thread that shows hints lives as long as `self`.
@@ -131,7 +132,8 @@ impl Screen {
         let _ = self.shared.print(&format!("{down}\n{note}\n{padding}{up}"));
     }
 
-    /// Resets the state after the editor has read a line, or failed to.
+    /// Erases any hint and restores standard output if it was redirected. Call this when rustyline
+    /// returns, even with an error.
     pub fn line_ended(&self) {
         self.key_pressed();
         self.shared.state().shown = LastLine::Output;
@@ -150,7 +152,8 @@ impl ScreenInner {
     fn draw_hint(&self, keys: u64, hint: &str) {
         let mut state = self.state();
         if state.keys == keys && state.shown == LastLine::Line {
-            // Turn off wrapping to clip the hint at the window's edge, then restore the cursor.
+            // The escape sequences around `shown` turn off wrapping, which clips the hint at the
+            // window's edge, and then put the cursor back.
             let shown = escape_controls(hint);
             // A hint is optional, so a failed write is ignored.
             let _ = self.print(&format!("\x1b7\x1b[?7l{GRAY}{shown}{RESET}\x1b[?7h\x1b8"));

@@ -1,5 +1,5 @@
-//! Standard input as a stream of lines, when it is a terminal but the session isn't interactive, as
-//! in `kmu | tee log` or when a single command asks a question.
+//! Reads lines from a terminal in a session that isn't interactive. This happens in
+//! `kmu | tee log`, or when a `singlecmd` command prompts for an answer.
 
 use std::fs::File;
 use std::io::{self, IsTerminal, Read};
@@ -22,7 +22,8 @@ pub struct TypedInput {
 }
 
 impl TypedInput {
-    /// Returns `None` unless standard input is a terminal that kmu can echo to.
+    /// Opens standard input for reading typed lines. Returns `None` if it isn't a terminal, or if
+    /// the terminal can't be opened for echoing.
     pub fn open() -> Option<Self> {
         let stdin = Some(io::stdin()).filter(IsTerminal::is_terminal)?;
         let echo = match fcntl_getfl(&stdin).ok()?.contains(OFlags::RDWR) {
@@ -32,8 +33,9 @@ impl TypedInput {
         Some(Self { keyboard: None, echo, line: io::Cursor::default() })
     }
 
-    /// Enters raw mode now rather than on the first read, so that canonical mode can't truncate a
-    /// long line sent right after the first prompt.
+    /// Prepares this reader for a session that prompts for commands, by entering raw mode now
+    /// rather than on the first read. Otherwise, the terminal could truncate a long line that is
+    /// sent right after the first prompt.
     pub fn for_prompt(self) -> io::Result<Self> {
         Ok(Self { keyboard: Some(Keyboard::new(io::stdin())?), ..self })
     }
@@ -44,9 +46,9 @@ impl TypedInput {
             missing => missing.insert(Keyboard::new(io::stdin())?),
         };
         keyboard.enter_raw_mode(SpecialKeys::Kernel)?;
-        // The caller parses these bytes like piped input, so pass on an invalid line as bytes that
-        // are invalid in the same way, e.g. `0x80` for bad UTF-8. No bytes can stand for a line
-        // that the terminal truncated, so that case is an I/O error.
+        // The caller parses these bytes like piped input. So replace an invalid line with bytes
+        // that cause the same error there, e.g. `0x80` for bad UTF-8. Truncation has no equivalent
+        // in piped input, so it becomes an I/O error.
         let mut bytes = match plain::read_line(keyboard, &mut self.echo, "", Echo::Text, || false)?
         {
             Line::End => return Ok(Vec::new()),

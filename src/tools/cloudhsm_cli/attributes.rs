@@ -112,7 +112,8 @@ pub fn pair(word: &str) -> Option<(&str, &str)> {
     Some((name, ['"', '\''].into_iter().find_map(in_quotes).unwrap_or(value)))
 }
 
-/// Checks an attribute for a new key, in the form `NAME=VALUE`.
+/// Checks that `word` has the form `NAME=VALUE` and names a known key attribute. A boolean
+/// attribute's value must be `true` or `false`.
 pub fn check(word: &str) -> Result<(), Failure> {
     let (name, value) = pair(word).ok_or_else(|| {
         Failure::new(format!(

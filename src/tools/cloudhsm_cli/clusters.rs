@@ -81,15 +81,15 @@ impl ClusterConnections {
         })
     }
 
-    /// Flushes all acknowledged changes to disk.
+    /// Flushes each open cluster's committed changes to disk.
     pub fn sync(&mut self) -> io::Result<()> {
         // A cluster's sessions write to the same database, so syncing one of them is enough.
         let mut all = self.all.iter_mut();
         all.try_for_each(|connection| connection.session().sync()).map_err(io::Error::other)
     }
 
-    /// The index of the cluster with this ID. If it isn't open yet, locates it with `find` and
-    /// opens it.
+    /// Returns the index in `all` of the connection to cluster `id`. If there is none yet, looks up
+    /// the cluster with `find` and connects to it.
     fn index(
         &mut self,
         id: &str,

@@ -56,8 +56,11 @@ pub fn takes_several(option: &Arg) -> bool {
     option.get_num_args().is_some_and(|range| range.max_values() > 1)
 }
 
-/// Adds the known values of an option to `choices`, unless it takes a file. If `shares` is true,
-/// `--username` offers only the users that a key can be shared with.
+/// Adds the Tab completions for an option's value to `choices`, or returns `Expected::File` if the
+/// option takes a path.
+///
+/// `shares` is true for `key share` and `key unshare`. It limits `--username` to the users that a
+/// key can be shared with.
 fn value(
     option: &Arg,
     shares: bool,

@@ -45,11 +45,11 @@ pub fn cluster(options: Options, id: Option<&str>) -> Result<ClusterConfig, Stri
     }
 }
 
-/// Returns the source or destination cluster of a replication. Unlike [`cluster`], fails if the
-/// cluster is configured by ID, isn't ephemeral, and doesn't exist yet.
+/// Returns the source or destination cluster of a replication.
 ///
-/// Replication needs one cluster to be a copy of the other, so a missing cluster should be made
-/// with `kmu cluster copy` rather than created from scratch here.
+/// Unlike [`cluster`], this fails if the cluster doesn't exist yet. Replication needs one cluster
+/// to be a copy of the other, so a missing one should be made with `kmu cluster copy`. The check is
+/// skipped for ephemeral clusters, and for those without a cluster ID in their configuration.
 pub fn related_cluster(options: Options, id: &str) -> Result<ClusterConfig, String> {
     let found = cluster(options, Some(id))?;
     let Options { cluster_id, ephemeral, lock_timeout, .. } = &found.options;

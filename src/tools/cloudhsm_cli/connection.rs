@@ -12,12 +12,12 @@ use kmu_hsm::user::LoginType;
 use kmu_hsm::{Admitted, Answer, Attempt, Session, Status};
 
 pub struct Connection {
-    /// The client, whose session handles key requests.
+    /// The client that owns the main session, which is used for logins and key operations.
     pub client: Client,
     /// One session per node, opened on first use. User management requests go to every node,
     /// because nodes don't synchronize users.
     nodes: Vec<Session>,
-    /// The running command's name for fault matching (see `fault_names`).
+    /// The name that `--fault` uses for the running command, e.g. `deleteKey` for `key delete`.
     pub command: &'static str,
     /// The nodes on which a change failed even though it succeeded on others.
     pub missed: Vec<NodeId>,
@@ -138,8 +138,8 @@ impl Connection {
             if !code.is_success() && !UP_TO_DATE.contains(&code) {
                 missed.push(node);
             }
-            // If another admin has deleted the logged-in user on this node, stop here: that
-            // deletion will reach the other nodes too.
+            // Check whether another admin has deleted the logged-in user on this node. If so, the
+            // remaining nodes are skipped, because the deletion will reach them too.
             let is_deleted = code == ReturnCode::NOT_LOGGED_IN
                 && client.session().begin_without_fault().login_status().value == Some(None);
             match answer.into_result() {
@@ -161,7 +161,8 @@ impl Connection {
         Ok(values)
     }
 
-    /// Wipes leftover secrets, such as cached keys, from the main session and each node's session.
+    /// Wipes the secrets that earlier requests left in memory, such as cached keys, from all of
+    /// this connection's sessions.
     pub fn wipe_traces(&mut self) {
         self.session().wipe_traces();
         self.nodes.iter_mut().for_each(Session::wipe_traces);

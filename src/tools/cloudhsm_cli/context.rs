@@ -57,8 +57,8 @@ impl Context<'_> {
     }
 
     /// Combines the results of validating two options. If both failed, returns the first error, as
-    /// the real tool does. The second error is then printed as a warning, unless no user is logged
-    /// in.
+    /// the real tool does. If a user is logged in, the second error is then also printed as a
+    /// warning.
     pub fn combine<A, B>(
         &mut self,
         first: Result<A, Failure>,
@@ -101,7 +101,7 @@ impl Context<'_> {
         Ok(password)
     }
 
-    /// Lists the users on the main session's node.
+    /// Lists the users on a single node: the one that `Connection::session` is connected to.
     pub fn users(&mut self) -> Result<Vec<User>, Failure> {
         Ok(self.connection.session().begin_without_fault().list_users().into_result()?)
     }

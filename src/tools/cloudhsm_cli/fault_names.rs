@@ -48,7 +48,8 @@ pub const LOGIN: &str = "loginHSM";
 /// The request name for logouts.
 pub const LOGOUT: &str = "logoutHSM";
 
-/// The request that submits quorum approvals before the command's own request.
+/// The request that submits quorum approvals. A command that is given `--approval` sends it before
+/// the operation that needs the approvals.
 pub const APPROVAL: RequestInfo<'static> =
     RequestInfo { command: "approveToken", operation: Operation::Token, user: None };
 
@@ -64,7 +65,8 @@ pub fn for_command(mut matches: &ArgMatches) -> &'static str {
     NAMES.iter().find(|(command, _)| begins(command)).map_or("", |(_, name)| name)
 }
 
-/// Returns the request name for a command as it's written in a fault, such as `crypto sign`.
+/// Converts a `cloudhsm-cli` command named in a `--fault` to its request name, e.g. `crypto sign`
+/// to `sign`.
 pub fn find(text: &str) -> Option<&'static str> {
     let words = || text.split_whitespace();
     NAMES.iter().find(|(command, _)| command.split(' ').eq(words())).map(|(_, name)| *name)
@@ -78,7 +80,8 @@ mod tests {
     use crate::tools::cloudhsm_cli::commands::prompt_commands;
     use crate::tools::find_command;
 
-    /// The commands that have no entry in `NAMES`.
+    /// The commands that are deliberately missing from `NAMES`: the login, which uses `LOGIN`, and
+    /// those that send no request.
     const OTHERS: [&str; 3] = ["interactive", "login mfa-token-sign", "quit"];
 
     fn check(path: &str, command: &Command) {
@@ -91,7 +94,7 @@ mod tests {
     }
 
     #[test]
-    fn every_command_that_sends_requests_has_a_fault_name() {
+    fn every_command_that_sends_requests_can_be_named_in_a_fault() {
         check("", &prompt_commands());
     }
 

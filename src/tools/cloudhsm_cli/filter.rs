@@ -14,8 +14,8 @@ use kmu_hsm::names::Handle;
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::{FindKey, Status};
 
-/// The page size that `select` uses to find its one key. It is more than 1 because damaged keys
-/// don't count as matches, but are dropped only after the page has been fetched.
+/// The number of search results that `select` fetches. It needs just one key, but the results may
+/// include damaged keys, which are skipped afterward.
 const SELECTION_LIMIT: usize = 10;
 
 /// The conditions that a key must meet.
@@ -61,9 +61,10 @@ impl Filter {
         Ok(filter)
     }
 
-    /// Builds an indexed search for this filter. The flag is true if the search is exact, and false
-    /// if it can also return keys that don't match: checking a condition that isn't indexed
-    /// requires decrypting each key.
+    /// Builds an indexed search for this filter, and returns it along with whether it is exact.
+    ///
+    /// An inexact search can also return keys that don't match, because some attributes aren't
+    /// indexed. The caller must then decrypt each key to check them.
     fn request(&self) -> (FindKey, bool) {
         /// Sets a field of the search request. Returns false if the field was already set.
         fn set<T>(criterion: &mut Option<T>, value: T) -> bool {
@@ -142,8 +143,9 @@ impl Context<'_> {
     /// Finds the keys that match `filter` and are visible to the user, oldest first, and returns
     /// those at the positions in `page`. Admins see all token keys.
     ///
-    /// `applies_faults` is true if the search is the command's own request, as in `key list`,
-    /// rather than a lookup for another operation.
+    /// If `applies_faults` is true, injected faults can affect the search. Pass true when searching
+    /// is the command's purpose, as in `key list`, and false when looking up a key for another
+    /// operation.
     pub fn find(
         &mut self,
         filter: &Filter,
@@ -191,8 +193,8 @@ impl Context<'_> {
         match answer.into_result() {
             Ok(key) => Ok(filter.matches(&key)),
             Err(status) if status.code == ReturnCode::INVALID_HANDLE => Ok(false),
-            // Skip a damaged key unless it was requested by reference, so that it doesn't fail the
-            // whole search.
+            // One damaged key shouldn't fail the whole search, so skip it. It is still an error if
+            // the filter selects that key with `key-reference=`.
             Err(status)
                 if status.code == ReturnCode::RECORD_DAMAGED && filter.reference.is_none() =>
             {

@@ -1,6 +1,6 @@
-//! Validates filters, attributes and key sizes, which clap accepts as plain text or numbers. A
-//! command stops at the first invalid value, so this check runs beforehand to report several
-//! together.
+//! Validates filters, attributes and key sizes before a command runs, so that several invalid
+//! values can be reported at once. clap accepts them as plain text or numbers, and the command
+//! itself would stop at the first invalid one.
 
 use clap::ArgMatches;
 
@@ -13,7 +13,8 @@ use kmu_hsm::key::KeyType;
 const FILTERS: [&str; 4] = ["filter", "key_filter", "payload_filter", "wrapping_filter"];
 const ATTRIBUTES: [&str; 3] = ["attributes", "public_attributes", "private_attributes"];
 
-/// A single failure that lists all invalid values, or `None` if there are fewer than two.
+/// Returns one failure that lists all the invalid option values, if there are two or more. A single
+/// invalid value is left for the command itself to report.
 pub fn combined_failure(mut matches: &ArgMatches, client: &Client) -> Option<Failure> {
     let mut command = "";
     while let Some((name, inner)) = matches.subcommand() {

@@ -19,7 +19,7 @@ use kmu_hsm::{Admitted, Answer, Approval, Status};
 
 const VERSION: &str = "2.0";
 
-/// A token with the signatures of its approvers.
+/// The contents of a quorum token file: a token and its approvers' signatures.
 #[derive(Serialize, Deserialize)]
 pub struct QuorumFile {
     version: String,
@@ -43,7 +43,8 @@ struct ApproverSignature {
     signature: String,
 }
 
-/// Challenges that a user signs to prove possession of a private key.
+/// The contents of a registration token file. It holds challenges that a user signs to prove
+/// possession of a private key.
 #[derive(Serialize, Deserialize)]
 pub struct RegistrationFile {
     version: String,
@@ -137,7 +138,9 @@ impl Context<'_> {
         Ok(approve_once(&mut request, &token, &approvals).into_result()?)
     }
 
-    /// Like [`Context::approve`], but for an admin operation, so the approvals go to every node.
+    /// Submits the approvals in `file`, if any, for the next admin operation. Unlike
+    /// [`Context::approve`], this sends them to every node, because admin operations run on each
+    /// node separately.
     pub fn approve_admins(&mut self, file: Option<&Path>) -> Result<(), Failure> {
         let Some(file) = file else { return Ok(()) };
         let (token, approvals) = self.approvals(file)?;
@@ -147,8 +150,8 @@ impl Context<'_> {
 
     /// Reads the token and its approvals from a signed quorum file.
     fn approvals(&self, file: &Path) -> Result<(Vec<u8>, Vec<Approval>), Failure> {
-        // The user may have passed a `RegistrationFile`, which has no approver signatures. Report
-        // that as "No token signatures provided", not as a parse error.
+        // The user may have passed a registration token file by mistake. It has no approver
+        // signatures, so fail with "No token signatures provided" rather than a parse error.
         let is_registration_file = self.read_token::<RegistrationFile>(file).is_ok();
         let (token, approvals) = match self.read_token::<QuorumFile>(file) {
             Err(_) if is_registration_file => (Vec::new(), Vec::new()),

@@ -1,4 +1,5 @@
-//! The commands. clap derives the options from the structs, and the help from their doc comments.
+//! The `cloudhsm-cli` commands. clap derives their options from the structs, and their help text
+//! from the doc comments.
 
 mod change_mfa;
 mod cluster;

@@ -1,4 +1,4 @@
-//! `cluster mtls` manages the trust anchors for mutual TLS, and whether it is enforced.
+//! The `cluster mtls` subcommands, which manage trust anchors and the enforcement of mutual TLS.
 
 use super::prelude::*;
 use kmu_cluster_setup::text::utf8;
@@ -142,8 +142,8 @@ fn register(context: &mut Context<'_>, chain: &str) -> CommandResult {
         return Err(Failure::new("Invalid Certificate: Trust anchor already exists."));
     }
     if count < nodes.len() {
-        // Some nodes already had the anchor. Like the real tool, fail even though it has now been
-        // registered on the rest.
+        // Some nodes already had this trust anchor. The real tool reports that as a failure, even
+        // though the anchor has now been registered on the other nodes.
         return Err(Failure::new(
             "Certificate error received from Hsm. Trust anchor is already installed in Hsm.",
         ));

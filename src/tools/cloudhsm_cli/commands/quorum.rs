@@ -152,9 +152,11 @@ impl QuorumCommand {
     }
 }
 
-/// The quorum services, as (`--service` value, name in responses, HSM service, key handle). The
-/// last two go in the token request, but `key-usage` and `key-management` replace the handle with
-/// that of the selected key. `registration` has no row because the HSM has no such service.
+/// The quorum services. Each row holds the `--service` value, its name in responses, and the HSM
+/// service and key handle to request a token for.
+///
+/// For `key-usage` and `key-management`, the selected key's handle is used instead. `registration`
+/// has no row because the HSM has no such service.
 const SERVICES: [(TokenService, &str, Service, Handle); 5] = [
     (TokenService::User, "user", Service::ManageUsers, Handle(0)),
     (TokenService::Cluster, "cluster", Service::ManageQuorum, WHOLE_CLUSTER),

@@ -1,4 +1,5 @@
-//! The `user` subcommands, with `list`, `create`, `delete` and `change-password` implemented here.
+//! The `user` subcommands. This module implements `list`, `create`, `delete` and `change-password`,
+//! and dispatches the others.
 
 use clap::ArgAction;
 
@@ -92,7 +93,8 @@ impl UserCommand {
 impl CredentialArgs {
     fn create(self, context: &mut Context<'_>) -> CommandResult {
         let Self { account: Account { username, role, approval }, password } = self;
-        // List the users before prompting, to detect if another admin creates this user meanwhile.
+        // List the users before prompting for the password. If the new user is missing now but
+        // exists when it is created below, another admin must have added it in between.
         let known = context.connection.on_nodes(None, |request| request.list_users());
         // Read the password before validating anything. Otherwise, an early error would leave an
         // already typed password in the input, where it would run as the next command.
@@ -115,8 +117,8 @@ impl CredentialArgs {
                 return Answer { status: Status::local(ReturnCode::USER_EXISTS), value: None };
             }
             let answer = request.create_user(user_type, &name, &credentials);
-            // If the user has appeared since it was looked up, another admin is creating it
-            // concurrently. Leave the remaining nodes to that admin.
+            // The user was missing from this node earlier but exists now, so another admin is
+            // creating it at the same time. Leave the remaining nodes to that admin.
             is_late = lacked_user && answer.status.code == ReturnCode::USER_EXISTS;
             answer
         })?;
@@ -156,8 +158,8 @@ impl ChangePasswordArgs {
         let credentials = context.connection.session().new_credentials(&password, None);
         let mut credentials = credentials.into_result().inspect_err(|_| {
             let is_match = |user: &User| user.name.eq_ignore_ascii_case(&username);
-            // The password was rejected, so also warn if the user doesn't exist. If listing the
-            // users fails, skip the warning and just report the password error.
+            // The password is invalid. Check the user name too, so that both mistakes are reported
+            // at once. If listing the users fails, report just the password error.
             if context.users().is_ok_and(|users| !users.iter().any(is_match)) {
                 context.console.warn("--username is also invalid; run user list to see the users");
             }

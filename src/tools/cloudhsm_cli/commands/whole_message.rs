@@ -8,7 +8,8 @@ use kmu_hsm::{MessageScheme, SignatureScheme};
 /// The length of an external mu, in bytes.
 const MU_LENGTH: usize = 64;
 
-/// The key filter and message options of `crypto sign` and `crypto verify` for Ed25519 and ML-DSA.
+/// The options that select the key and the message for `crypto sign` and `crypto verify`. Used for
+/// Ed25519 and ML-DSA, which sign the whole message instead of a digest.
 #[derive(Args)]
 pub struct WholeMessage {
     /// Key reference (e.g. key-reference=0xabc) or space separated list of key attributes in the form of attr.KEY_ATTRIBUTE_NAME=KEY_ATTRIBUTE_VALUE to select a matching key

@@ -83,7 +83,8 @@ pub struct Selection {
 }
 
 /// The options that describe the key created by `key generate-symmetric` or `key unwrap`, in the
-/// order of the real tool's help. Despite the name, an unwrapped key may be a private key.
+/// order of the real tool's help. With `key unwrap`, it may be a private key rather than a secret
+/// key.
 #[derive(Args)]
 pub struct NewSecretKey {
     /// Label for the key

@@ -85,7 +85,8 @@ struct WrapResponse {
     wrapped_key_data: Option<String>,
 }
 
-/// The response for RSA-OAEP and RSA-AES, for which the real tool hyphenates the field names.
+/// The `key wrap` response for RSA-OAEP and RSA-AES. The real tool uses hyphens in the field names
+/// for these two mechanisms.
 #[derive(Serialize)]
 #[serde(rename_all = "kebab-case")]
 struct OaepWrapResponse {
