@@ -34,8 +34,8 @@ impl Cli {
             let (program, words) = arguments.split_at(1);
             let (options, words) = options_of_tool(stem, words);
             if !options.is_empty() {
-                // Exit now if an option lacks its value. In the reordered command line, clap would
-                // take the tool name that follows as that value.
+                // Parse the options alone, just to exit if one lacks its value. Below, they are
+                // placed before the tool name, which clap would take as the missing value.
                 let _ = Self::parse_or_exit(&[program, &options].concat());
             }
             arguments = [program, &options, &[stem.to_owned()], &words].concat();
@@ -46,7 +46,7 @@ impl Cli {
         // this when running under a real tool's name or as `kmu cloudhsm-cli`, whose options look
         // like kmu's. In those cases, the trailing arguments belong to the tool.
         if name.is_none() && cli.mode.first().is_none_or(|mode| mode != cloudhsm_cli::NAME) {
-            // Move unknown `--options` to the front as well, where clap reports them as errors.
+            // Treat an unknown `--option` as one of kmu's, so that clap reports it as an error.
             let (options, words) =
                 split_options(&cli.mode, |name| takes_value(name).or(Some(false)));
             if !options.is_empty() {
@@ -171,9 +171,11 @@ fn without_client_name(mut arguments: Vec<OsString>) -> Vec<OsString> {
     arguments
 }
 
-/// Splits `words` into kmu's own options and the remaining words. An option may appear wherever a
-/// command expects a flag, but not as a flag's value. `option_takes_value` looks up an option by
-/// name, and returns `None` to leave it in place.
+/// Splits `words` into kmu's own options, such as `--strict`, and the remaining words. The value of
+/// a command's flag is never taken as an option, as in `findKey -l --strict`.
+///
+/// `option_takes_value` is called with each option's name. If it returns `None`, that option stays
+/// with the remaining words.
 fn split_options(
     words: &[OsString],
     option_takes_value: impl Fn(&str) -> Option<bool>,
@@ -183,7 +185,8 @@ fn split_options(
     let mut words = words.iter().cloned();
     while let Some(word) = words.next() {
         let text = word.to_string_lossy();
-        // Leave `--help` in place, so that `findKey --help` shows the help for `findKey`.
+        // Don't treat `--help` as kmu's option, so that `findKey --help` shows the help for
+        // `findKey`.
         let option = text.strip_prefix("--").filter(|name| !["", "help"].contains(name));
         let (list, takes_value) = if let Some(takes_value) = option.and_then(&option_takes_value) {
             (&mut options, takes_value)
@@ -235,7 +238,7 @@ mod tests {
     }
 
     #[test]
-    fn split_options_extracts_options_but_not_flag_values() {
+    fn kmu_options_are_extracted_unless_they_are_the_value_of_a_command_flag() {
         for (line, options, others) in [
             ("singlecmd findKey --strict -l x", "--strict", "singlecmd findKey -l x"),
             ("singlecmd --seed 1 findKey --state=s", "--seed 1 --state=s", "singlecmd findKey"),

@@ -19,7 +19,7 @@ use crate::shell::terminal::editing::Editing;
 use crate::tools::start::Start;
 use kmu_cluster_setup::{Options, environment};
 
-/// The version, with the commit that a release was built from.
+/// kmu's version number. In a release build, the commit hash follows in parentheses, if known.
 const VERSION: &str = env!("KMU_VERSION");
 
 /// A clap help template that puts the examples before the usage line.
@@ -307,8 +307,8 @@ impl Cli {
 
     fn presentation(&self) -> Presentation {
         let format = match self.mode() {
-            // `cloudhsm-cli` prints its results as JSON in either format. `Format::Text` adds the
-            // prompts that are needed at a terminal.
+            // `cloudhsm-cli` always prints its results as JSON. Here, the format decides whether
+            // there are prompts as well, which a terminal user needs.
             RunMode::CloudhsmCli(_) if shell::is_interactive() => Format::Text,
             RunMode::CloudhsmCli(_) => Format::Json,
             _ => self.output,
@@ -336,8 +336,9 @@ impl Cli {
         }
     }
 
-    /// Returns the `.cfg` file given before the mode, if kmu was invoked under a real tool's name.
-    /// Oracle's manual invokes `key_mgmt_util` that way. kmu ignores the file's contents.
+    /// Returns the first positional argument if it is a `.cfg` file and kmu was invoked under a
+    /// real tool's name. Oracle's manual passes such a file to `key_mgmt_util`. kmu ignores its
+    /// contents.
     pub fn configuration(&self) -> Option<&Path> {
         self.session.name?;
         let file = Path::new(self.mode.first()?);
@@ -371,7 +372,7 @@ mod tests {
     }
 
     #[test]
-    fn cluster_is_a_subcommand_only_as_the_first_positional_argument() {
+    fn word_cluster_is_parsed_as_a_subcommand_only_if_it_is_the_first_positional() {
         let parse = |words: &[&str]| Cli::parse_from([&["kmu"], words].concat());
         let cluster = |action| Some(TopCommand::Cluster { action });
         assert_eq!(

@@ -29,8 +29,8 @@ impl Exit {
     /// the `singlecmd` login failed.
     ///
     /// Status 1 means that a command failed under `--strict`, or that `cloudhsm-cli` or a kmu
-    /// subcommand failed. It also covers an I/O error, a replay that differs and an incomplete
-    /// translation.
+    /// subcommand failed. For example, a replay's output differs from the recording, or a
+    /// translation is incomplete. An I/O error also gives 1.
     ///
     /// Status 2 means an invalid command line, or a file that can't be replayed or translated.
     /// Under `--strict`, an unknown mode or command gives 1 instead.

@@ -52,7 +52,8 @@ impl Cli {
             .then(|| format!("--login applies only to key_mgmt_util and kmu cluster keys{advice}"))
     }
 
-    /// Suggests the command line that the user probably meant when the mode is unknown.
+    /// Suggests a correction for an unrecognized first argument, such as `kmu singlecmd` for
+    /// `kmu singelcmd`.
     pub fn suggestion(&self) -> Option<String> {
         let word = self.mode.first()?.to_str()?;
         // Mode names contain no dot or slash, so treat a word with either as a file name, even if

@@ -80,7 +80,7 @@ fn run(kmu: &Path, script: &str) -> io::Result<Vec<u8>> {
     Ok(output.stdout)
 }
 
-/// Renders the screen that results from `printed` as an SVG with a light and a dark theme.
+/// Renders the terminal output `printed` as an SVG screenshot with a light and a dark theme.
 fn svg(title: &str, printed: &[u8]) -> String {
     let mut terminal = vt100::Parser::new(ROWS, COLUMNS, 0);
     terminal.process(printed);

@@ -49,8 +49,8 @@ pub fn print(
             events.iter().filter(|event| is_wanted(event)).try_for_each(|event| page.add(event))?;
         }
         let is_empty = page.events == 0;
-        // Report an `--hsm` ID that is in neither the settings nor the log. A removed HSM may still
-        // have events, and with `--follow`, events may arrive later.
+        // Reject an `--hsm` ID that isn't in the settings, unless it has events (it may be a
+        // removed HSM) or may still get some (`--follow`).
         if let Some(unknown) = hsm.filter(|_| is_empty && !follows)
             && !settings.nodes.iter().any(|node| node.id == unknown)
         {
@@ -70,7 +70,8 @@ pub fn print(
     }
 }
 
-/// Whether the reader has closed the output. If `poll` fails, the next call checks again.
+/// Returns true if the reader has closed the output. Returns false if `poll` fails, since the
+/// caller checks again later.
 fn is_closed(output: &io::Stdout) -> bool {
     // Only errors and hangups matter here, but macOS doesn't report them unless an event is
     // requested. Request `RDBAND`, which never occurs on a pipe.
@@ -113,8 +114,8 @@ impl<W: Write> EventPage<W> {
         write!(self.output, "{before}{}", escape_json(&object.to_string()))
     }
 
-    /// Closes the JSON object, if any, and flushes the output. If there were no events, the JSON
-    /// format prints an empty `events` list, unless `follows` is set.
+    /// Finishes the batch and flushes the output. In JSON, an empty batch is printed as an empty
+    /// `events` list, except with `--follow`, where it prints nothing.
     fn end(mut self, follows: bool) -> io::Result<()> {
         if self.format == Format::Json {
             match self.events {

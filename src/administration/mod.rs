@@ -58,7 +58,7 @@ pub enum Error {
     UnknownHsm(u8),
     #[error("{0}")]
     Refused(String),
-    /// Deleting needs a confirmation, but there is neither a terminal nor `--yes`.
+    /// Deleting the cluster needs confirmation, but there is no terminal and `--yes` wasn't given.
     #[error("can't ask for confirmation without a terminal; pass --yes to delete the cluster")]
     NoTerminal,
     #[error("nothing was deleted")]
@@ -230,7 +230,7 @@ fn copy(from: &OsStr, to: &OsStr, lock_timeout: Duration) -> Result<String, Erro
     let (from, to) = (parse(from)?, parse(to)?);
     let mut source = open(&from, lock_timeout)?;
     // Keys in the old storage format can be copied to a directory, but not to a database URL. Check
-    // for them now, before opening the target creates anything in that database.
+    // for them first, because just opening the target would write to that database.
     if to.directory().is_none() {
         source.check_upgraded()?;
     }

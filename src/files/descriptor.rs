@@ -36,7 +36,7 @@ pub fn named_by(path: &Path) -> Option<RawFd> {
         if number.is_some() && DIRECTORIES.iter().any(|it| is_same(parent, Path::new(it))) {
             return number;
         }
-        // Stop if the path isn't a symbolic link.
+        // Follow one symbolic link, or return `None` if the path isn't a link.
         path = parent.join(path.read_link().ok()?);
     }
     None

@@ -1,8 +1,8 @@
 //! Tracks which output files a command writes, and which writes fail.
 //!
-//! The emulated tools turn a failed write into a return code or a message, as the real ones do. A
-//! replay must still tell a full disk from a change in a tool's behavior, and a recorder must know
-//! which files hold secrets.
+//! Like the real tools, the emulated ones report a failed write only as a return code or a message.
+//! `kmu replay` uses this journal to distinguish a system error, such as a full disk, from a change
+//! in behavior. `kmu record` uses it to find the files that hold secrets.
 
 use std::cell::RefCell;
 use std::io::{self, ErrorKind};

@@ -54,8 +54,8 @@ impl TempFile {
     pub fn persist(self, target: &Path, readers: Readers) -> io::Result<()> {
         match self {
             Self::Unnamed(file) => match link(&file, target) {
-                // To replace a file with a secret, delete the old file and retry, which leaves the
-                // target briefly missing. Renaming would be atomic, but a killed process could
+                // If the new content is secret, delete the old file and retry, although the target
+                // is then briefly missing. Renaming would be atomic, but a killed process could
                 // leave the secret behind under the temporary name.
                 Err(error) if already_exists(&error) && readers == Readers::Owner => {
                     std::fs::remove_file(target)?;

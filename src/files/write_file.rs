@@ -1,9 +1,9 @@
 //! Writes a command's output to a path that the user specified.
 //!
-//! A regular file is written to a temporary file, which then replaces the target, so readers don't
-//! see partial content. The replacement is atomic, except that the target may be briefly missing
-//! when the content is a secret. A secret is readable only by its owner; any other file inherits
-//! the target's permissions.
+//! If the target is a regular file, the content goes to a temporary file that then replaces it, so
+//! readers don't see partial content. The replacement is atomic, except that the target may be
+//! briefly missing when the content is a secret. A secret is readable only by its owner; any other
+//! file inherits the target's permissions.
 //!
 //! A file that can't be replaced, such as a mount point, is overwritten in place. Devices, pipes
 //! and open descriptors such as `/dev/stdout` are written to directly.
@@ -30,7 +30,8 @@ pub fn write_file(path: &Path, content: &[u8], readers: Readers) -> io::Result<(
     file.commit()
 }
 
-/// Whether `path` is a device, a pipe or an open descriptor, which a write doesn't replace.
+/// Returns true if `path` is a device, a pipe or an open descriptor such as `/dev/stdout`. These
+/// are written to directly instead of being replaced.
 pub(crate) fn is_stream(path: &Path) -> bool {
     descriptor::named_by(path).is_some()
         || path.metadata().is_ok_and(|it| !it.is_file() && !it.is_dir())
@@ -39,13 +40,14 @@ pub(crate) fn is_stream(path: &Path) -> bool {
 /// An output file that is being written. Dropping it before [`NewFile::commit`] leaves a regular
 /// file's content unchanged.
 pub enum NewFile {
-    /// A new or replaced regular file: the temporary file, its target, and a copy of the content in
-    /// case it must be written in place after all.
+    /// A regular file that is created or replaced on commit. Holds the temporary file, the target
+    /// path, who may read it, and a copy of the content. The copy is used to overwrite the target
+    /// if it can't be replaced.
     Replacement(TempFile, PathBuf, Readers, Zeroizing<Vec<u8>>),
     /// A regular file that must be overwritten in place, such as a mount point. Holds the open
     /// file, its path, who may read it, and the content to write on commit.
     InPlace(File, PathBuf, Readers, Zeroizing<Vec<u8>>),
-    /// A device, a pipe or an open descriptor.
+    /// A device, a pipe or an open descriptor, which is written to directly.
     Stream(File),
 }
 
@@ -55,8 +57,10 @@ impl NewFile {
     /// # Errors
     /// If the file can't be opened, is read-only, is in use by kmu itself, or would be created
     /// directly in `/dev`. It also fails for another user's pipe in a directory that others can
-    /// write to. Overwriting another user's file in place with a secret fails in such a directory,
-    /// or if the file can't be made private.
+    /// write to.
+    ///
+    /// If a secret has to be written in place, the same ownership check applies to a regular file,
+    /// and it must be possible to make the file private.
     pub fn open(path: &Path, readers: Readers) -> io::Result<Self> {
         own::check(path)?;
         if let Some(stream) = open_stream(path, readers)? {
@@ -147,15 +151,15 @@ fn sync_directory(file: &Path) {
     let _ = File::open(directory(file)).and_then(|directory| directory.sync_all());
 }
 
-/// Whether both paths resolve to the same regular file, which may not exist yet, so that one output
-/// would replace the other.
+/// Returns true if writing to one path would replace the output written to the other. That is the
+/// case if both resolve to the same regular file, or to the same file that doesn't exist yet.
 pub fn is_same_file(one: &Path, other: &Path) -> bool {
     let ordinary = |path: &Path| path.metadata().map_or(true, |found| found.is_file());
     matches!((resolved(one), resolved(other)), (Ok(one), Ok(other)) if one == other && ordinary(&one))
 }
 
-/// Whether an error means that a file can't be replaced, although it may be writable: its directory
-/// isn't writable, or the file is a mount point.
+/// Returns true if `error` means that a file can't be replaced, for example because its directory
+/// isn't writable or it is a mount point. Overwriting it in place may still work.
 fn is_irreplaceable(error: &io::Error) -> bool {
     use io::ErrorKind::{PermissionDenied, ReadOnlyFilesystem, ResourceBusy};
     matches!(error.kind(), PermissionDenied | ReadOnlyFilesystem | ResourceBusy)
@@ -235,8 +239,8 @@ fn resolved(path: &Path) -> io::Result<PathBuf> {
     }
 }
 
-/// Rejects another user's pipe or regular file in a directory that others can write to, because
-/// that user could read a secret written to it.
+/// Fails if another user owns the pipe or regular file at `path` and others can write to its
+/// directory. That user could have planted it there to capture a secret.
 fn check_owner(path: &Path) -> io::Result<()> {
     let (found, parent) = (path.metadata()?, directory(&resolved(path)?).metadata()?);
     let user = rustix::process::geteuid().as_raw();
@@ -289,7 +293,7 @@ mod tests {
     }
 
     #[test]
-    fn in_place_write_is_recorded_in_the_journal() {
+    fn in_place_write_adds_its_path_or_its_error_to_the_write_journal() {
         let existing = tempfile::NamedTempFile::new().unwrap();
         let path = existing.path().to_owned();
         let commit = |file| {
@@ -356,7 +360,7 @@ mod tests {
 
     #[test]
     #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
-    fn devices_are_writable_but_stdin_and_internal_descriptors_are_not() {
+    fn devices_are_writable_but_stdin_and_descriptors_opened_by_kmu_are_not() {
         use std::os::fd::AsRawFd;
         write_file(Path::new("/dev/null"), b"x", Readers::Unrestricted).unwrap();
         assert!(write_file(Path::new("/dev/full"), b"x", Readers::Unrestricted).is_err());

@@ -14,7 +14,8 @@ pub struct ClientOption {
     /// The JSON field that the option sets.
     pub field: &'static str,
     kind: OptionValue,
-    /// Whether only the tools that configure a library accept this option, and not `configure-cli`.
+    /// Whether this option is reserved for tools that configure a library, such as
+    /// `configure-pkcs11`. `configure-cli` doesn't accept it.
     is_for_libraries: bool,
     help: &'static str,
 }
@@ -100,9 +101,11 @@ fn cluster_id(text: &str) -> Result<String, String> {
 }
 
 impl ClientOption {
-    /// Returns false for a library-only option, unless `is_library` says that the tool configures a
-    /// library. `ConfigureTool::command` overrides this for a few options, such as
-    /// `--enable-certificate-storage`, which only `configure-pkcs11` accepts.
+    /// Returns true if a `configure-*` tool accepts this option by default. Pass `is_library` as
+    /// true to include the library-only options.
+    ///
+    /// `ConfigureTool::command` makes a few exceptions. For example, only `configure-pkcs11`
+    /// accepts `--enable-certificate-storage`.
     pub fn is_known(&self, is_library: bool) -> bool {
         is_library || !self.is_for_libraries
     }

@@ -26,7 +26,7 @@ struct ConfigureArgs {
     address: Option<String>,
     /// Whether to rebuild the server list of `cloudhsm_mgmt_util` from the cluster (`-m`, `--cmu`).
     servers: bool,
-    /// Whether to write the address to `cloudhsm_client.cfg` as well.
+    /// Whether to write `address` to `cloudhsm_client.cfg` (`-a`).
     client: bool,
     /// Whether to set the TLS client certificate and its private key (`--ssl`).
     ssl: bool,

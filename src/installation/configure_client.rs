@@ -48,8 +48,8 @@ const OPENSSL_PROVIDER: ConfigureTool = tool(
     "Configure the OpenSSL provider",
 );
 const JCE: ConfigureTool = ConfigureTool {
-    // The Java provider is a library, but setting this would enable options that `configure-jce`
-    // doesn't accept, such as `--aes-key-wrap-mapping`.
+    // Although `configure-jce` configures a library, it doesn't accept library options such as
+    // `--aes-key-wrap-mapping`.
     is_for_libraries: false,
     extra_fields: &[CLEAR_EXTRACTION, RAW_ECDH],
     ..tool("configure-jce", "cloudhsm-jce", "Configure the Java provider")
@@ -147,8 +147,8 @@ impl ConfigureTool {
 pub fn share_address(directory: &Path, address: &str) -> Result<(), String> {
     let lacks_address = |tool: &ConfigureTool| {
         let text = read_text(&directory.join(tool.file_name()));
-        // Skip a missing or unreadable file. The error is reported if the user runs the tool for
-        // that file, such as `configure-pkcs11`.
+        // Skip a file that is missing or unreadable. Its own tool, such as `configure-pkcs11`,
+        // reports the error when it is run.
         text.is_ok_and(|text| text.contains(NO_ADDRESS))
     };
     [PKCS11, DYN, JCE].into_iter().filter(lacks_address).try_for_each(|tool| {

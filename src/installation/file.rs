@@ -60,8 +60,8 @@ impl File {
     }
 }
 
-/// Returns the fingerprint of a symbolic link or regular file on disk. Other files and unreadable
-/// ones have none, so they count as modified and are kept.
+/// Returns the fingerprint of the symbolic link or regular file at `path`. Returns `None` for any
+/// other kind of file or an unreadable one, which kmu then treats as modified and doesn't remove.
 pub fn fingerprint(path: &Path) -> Option<String> {
     let found = path.symlink_metadata().ok()?;
     if found.is_symlink() {

@@ -26,7 +26,7 @@ const VENDOR_HEADER: &str = include_str!("cloudhsm_pkcs11_vendor_defs.h");
 const INFO_TOOLS: [&str; 5] = ["cli_info", "pkcs11_info", "dyn_info", "jce_info", "jce-info"];
 const INFO: &str = include_str!("info.sh");
 
-/// The jar for Java applications that use Client SDK 3, which Azure's package also needs.
+/// The jar of Client SDK 3's Java provider. Azure's package includes it too, under other names.
 #[cfg(feature = "java")]
 const SDK_3_JAR: &[u8] = include_bytes!("cloudhsm-3.jar");
 
@@ -79,8 +79,8 @@ const AZURE_JARS: &[(&str, &[u8])] = &[
     ("jce/jce-1.8.0/azcloudhsm_jca-1.8.0-jar-with-dependencies.jar", SDK_3_JAR),
 ];
 
-/// The library that applications load, and the links to it. All names must resolve to one file,
-/// because a process can't use two copies.
+/// The file names under which kmu's shared library is installed. One is the real file and the rest
+/// are links to it, because two copies of the library can't work in one process.
 pub struct LibraryNames {
     /// The library's path, relative to the package directory.
     pub name: &'static str,

@@ -12,11 +12,11 @@ use crate::files::write_file::{Readers, write_file};
 /// The manifest is stored under this name in the package directory.
 pub const NAME: &str = ".installed-by-kmu";
 
-/// The known fingerprints of each file, by relative path. A file that kmu has changed has several.
+/// Maps each installed file's relative path to the fingerprints of the versions that kmu wrote.
 #[derive(Default)]
 pub struct Manifest(BTreeMap<String, BTreeSet<String>>);
 
-/// Prefixes a file's hash in the manifest to show that a `configure` tool wrote that version.
+/// The prefix of a fingerprint whose content was written by a `configure` tool.
 const CONFIGURED: &str = "configured:";
 
 /// Locks the configuration directory until the result is dropped, so that concurrent tools don't
@@ -35,8 +35,8 @@ pub fn lock(directory: &Path) -> Result<std::fs::File, String> {
 pub fn configure(file: &Path, content: &[u8]) -> io::Result<()> {
     let installed = file.ancestors().nth(2).and_then(|prefix| {
         let name = file.strip_prefix(prefix).ok()?.to_str()?;
-        // An unreadable manifest is not an error: the configuration file is still written below. It
-        // then counts as modified by the user, so kmu won't remove it.
+        // If the manifest is unreadable, write the configuration file anyway. The file will then
+        // count as modified by the user, so kmu won't remove it.
         let manifest = Manifest::read(prefix).ok()??;
         let state = manifest.state(prefix, name);
         let is_own = matches!(state, Ok(FileState::Unchanged | FileState::Configured));
@@ -52,7 +52,8 @@ pub fn configure(file: &Path, content: &[u8]) -> io::Result<()> {
     Ok(())
 }
 
-/// The state of a file that kmu wants to create or remove.
+/// The state of a file on disk compared with the manifest. It determines whether kmu may replace or
+/// remove the file.
 #[derive(Debug, PartialEq, Eq)]
 pub enum FileState {
     Missing,

@@ -77,7 +77,8 @@ fn advice(cause: &io::Error) -> &'static str {
     }
 }
 
-/// Runs `configure`, a `configure-*` tool or the daemon if kmu was invoked under its name.
+/// Runs `configure`, a `configure-*` tool or the client daemon, depending on the name that kmu was
+/// invoked under. Returns `None` for any other name.
 pub fn run_as_named(arguments: &[OsString]) -> Option<ExitCode> {
     let (name, words) = arguments.split_first()?;
     let done = match Path::new(name).file_name()?.to_str()? {
@@ -95,7 +96,8 @@ pub fn run_as_named(arguments: &[OsString]) -> Option<ExitCode> {
 }
 
 /// Installs a package under `root`, and returns a report. Files that were modified since an earlier
-/// installation are kept. With `only`, the files of other SDKs are removed.
+/// installation are kept. If `only` names a Client SDK version, the files that belong to other
+/// versions are removed.
 ///
 /// # Errors
 /// [`Error::File`] if a file can't be read or written. All other errors occur before anything is
@@ -187,11 +189,12 @@ pub fn library_path() -> Result<PathBuf, String> {
     library::find(&program)
 }
 
-/// Deletes the files that [`install`] created, and any directories that become empty. If the user
-/// modified any files, they and the manifest are kept.
+/// Deletes the files that [`install`] created, and any directories that become empty. Files that
+/// the user modified are kept, and in that case so is the manifest.
 ///
 /// # Errors
-/// [`Error::NotInstalled`] and [`Error::Link`] before anything is changed, and [`Error::File`].
+/// [`Error::File`] if a file can't be read or deleted. [`Error::NotInstalled`] and [`Error::Link`]
+/// occur before anything is changed.
 pub fn remove(package: Package, root: &Path) -> Result<String, Error> {
     let layout = Layout::for_package(package);
     let prefix = root.join(layout.prefix);

@@ -50,9 +50,11 @@ pub fn boolean_attribute(number: CK_ATTRIBUTE_TYPE) -> Option<Attribute> {
 }
 
 impl TemplateAttribute<'_> {
-    /// Returns whether this entry can be ignored for a key type that lacks the attribute. That is
-    /// the case for a settable flag that is false, such as `CKA_SIGN` on a public key.
-    /// `CKA_EXTRACTABLE` must be true instead, because public keys are always extractable.
+    /// Returns true if this entry is harmless for a key type that lacks the attribute.
+    ///
+    /// An entry is harmless if it turns a settable flag off, such as `CKA_SIGN = CK_FALSE` on a
+    /// public key. For `CKA_EXTRACTABLE`, the harmless value is `CK_TRUE`, because public keys are
+    /// always extractable.
     fn is_implied(&self) -> bool {
         let is_use = BOOLEANS[..FIRST_READ_ONLY].iter().any(|(known, _)| *known == self.attribute)
             || matches!(self.attribute, CKA_SIGN_RECOVER | CKA_VERIFY_RECOVER);

@@ -43,7 +43,7 @@ impl TemplateAttribute<'_> {
         text.ok_or_else(|| self.invalid("UTF-8 without NUL: in C, use strlen instead of sizeof"))
     }
 
-    /// Whether another attribute has the same value.
+    /// Returns true if `other` has the same value, including the entries of any nested template.
     pub fn agrees_with(&self, other: &Self) -> bool {
         let mut inner = self.inner.iter().zip(&other.inner);
         self.value == other.value

@@ -38,11 +38,11 @@ pub struct Token {
     pub certificates: Mutex<SessionObjects>,
     /// The cluster client, which holds the login and the connection pool.
     pub client: Client,
-    /// The guest session, which is the HSM session used while no crypto user is logged in. It
+    /// The HSM session that is used while no crypto user is logged in (the "guest session"). It
     /// exists only with `KMU_PKCS11=standard`. It can access session keys and `CKO_PUBLIC_KEY`
-    /// token keys, provided that their `CKA_PRIVATE` is false.
+    /// token keys whose `CKA_PRIVATE` is false.
     ///
-    /// To hold both locks, take this one before calling `client.login()`.
+    /// If you need both this lock and the one from `client.login()`, take this one first.
     guests: Option<Mutex<Session>>,
 }
 
@@ -65,7 +65,8 @@ impl Token {
             rules,
             stores_certificates: rules.is_standard
                 || settings.certificate_storage.unwrap_or_else(has_azure_storage),
-            // Only AWS's libraries require a setting to allow ECDH without a KDF.
+            // ECDH without a KDF exposes the raw shared secret. AWS's libraries allow that only if
+            // `ecdh_without_kdf` is set.
             reveals_shared_secrets: !rules.is_aws() || settings.ecdh_without_kdf == Some(true),
             key_wraps: rules.key_wraps.or(mapped),
             objects: Mutex::new(ObjectHandles::new(last, rules.uses_hsm_handles)),
@@ -82,8 +83,8 @@ impl Token {
         if matches!(row.wraps, Some(WrapMethod::Cipher)) && self.client.fips_mode {
             info.flags &= !CKF_WRAP;
         }
-        // If short RSA keys are enabled, report a lower minimum key size. A minimum of 2048 bits
-        // identifies an RSA mechanism. Mechanisms that encrypt or wrap still need 1024 bits.
+        // The RSA mechanisms are those with a minimum key size of 2048 bits. If short RSA keys are
+        // enabled, that minimum drops to 512, or to 1024 for encryption, wrapping and Azure.
         if info.ulMinKeySize == 2048 && self.client.has_short_rsa && !self.client.fips_mode {
             let encrypts = info.flags & (CKF_ENCRYPT | CKF_WRAP) != 0;
             info.ulMinKeySize = if encrypts || self.rules.is_azure { 1024 } else { 512 };
@@ -106,11 +107,12 @@ impl Token {
         {
             return Ok(());
         }
-        // Use a pooled connection, because a delay on the login session would block other threads.
+        // Use a pooled connection. If the fault is a delay, waiting while the login session is
+        // locked would block other threads.
         self.client.with(|session| Ok(session.ping(FUNCTION).into_result()?))
     }
 
-    /// Locks the HSM session for keys that need no login. Returns `None` unless
+    /// Locks the HSM session that is used while no crypto user is logged in. Returns `None` unless
     /// `KMU_PKCS11=standard` is in effect.
     fn guests(&self) -> Option<MutexGuard<'_, Session>> {
         self.guests.as_ref().map(lock)
@@ -126,8 +128,8 @@ impl Token {
         let session_keys = FindKey { session: Some(true), ..FindKey::default() };
         match guests.begin_without_fault().find_key(&session_keys).value {
             Some(keys) => guests.end_session_keys(&keys),
-            // `find_key` fails during an outage, so the keys can't be destroyed by handle. Dropping
-            // the old session destroys them without a search.
+            // The search fails during an outage. Replace the whole HSM session instead, since
+            // dropping it destroys its session keys.
             None => *guests = open_guest_session(&self.client)?,
         }
         Ok(())
@@ -181,8 +183,9 @@ impl Token {
     /// Logs the user out and destroys the session keys, except those that are usable without a
     /// login.
     ///
-    /// `function` is the PKCS#11 function name that injected faults match against. Pass `None` to
-    /// log out only if the user's account has been deleted.
+    /// For an ordinary logout, `function` is the PKCS#11 function name that injected faults match
+    /// against. If it is `None`, this is a cleanup that does nothing unless the user's account has
+    /// been deleted.
     ///
     /// `forget` lets the caller discard state that belonged to the login. It runs after a logout,
     /// before another thread can log in.
@@ -214,8 +217,10 @@ impl Token {
         if function.is_some() { Ok(answer.into_result()?) } else { Ok(()) }
     }
 
-    /// Runs `work` with exclusive use of an HSM session. With `KMU_PKCS11=standard` and no crypto
-    /// user logged in, `work` gets a session that can access only the keys that need no login.
+    /// Runs `work` with exclusive use of an HSM session.
+    ///
+    /// With `KMU_PKCS11=standard`, `work` runs even if no crypto user is logged in. It is then
+    /// limited to session keys and public keys whose `CKA_PRIVATE` is false.
     pub fn with<T>(&self, work: impl FnOnce(&mut Session) -> Result<T>) -> Result<T> {
         match &self.guests {
             Some(guests) if self.role() != Some(LoginType::CryptoUser) => work(&mut lock(guests))
@@ -291,8 +296,10 @@ fn is_deleted(session: &mut Session) -> bool {
     session.user().is_some() && session.begin_without_fault().login_status().value == Some(None)
 }
 
-/// Moves the session keys whose `CKA_PRIVATE` is false from `from` to `to`. Does nothing unless
-/// `to` acts as a crypto user, which the session from `open_guest_session` also does.
+/// Moves the session keys whose `CKA_PRIVATE` is false to the session `to`.
+///
+/// Does nothing unless `to` is logged in as a crypto user. A session from `open_guest_session`
+/// counts as one.
 fn move_non_private_session_keys(to: &mut Session, from: &mut Session) -> Result<()> {
     match to.user() {
         Some((UserType::CryptoUser, _)) => Ok(to.take_public_keys(from).into_result()?),

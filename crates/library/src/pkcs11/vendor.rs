@@ -34,9 +34,10 @@ pub const PARAMETER_SET: CK_ATTRIBUTE_TYPE = 0x8000_061d;
 /// The vendor bit that CloudHSM adds to the standard `CKD_*` constants.
 pub const KDF: CK_EC_KDF_TYPE = 0x8000_0000;
 
-/// The counter KDF's data parameter type for the counter, as numbered in older CloudHSM headers.
-/// With these older types, the KDF input has a fixed order: the counter, the label, a zero byte,
-/// the context and the optional length. `BYTE_ARRAY` can replace the middle three.
+/// Identifies the parameter that describes the counter in a counter-mode KDF.
+///
+/// This constant and the next four come from older CloudHSM headers. With them, the KDF input has a
+/// fixed order: counter, label, zero byte, context and optional length.
 pub const COUNTER_FORMAT: CK_ULONG = 4;
 pub const LABEL: CK_ULONG = 5;
 pub const CONTEXT: CK_ULONG = 6;

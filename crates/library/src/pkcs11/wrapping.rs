@@ -38,9 +38,10 @@ pub struct PendingWrap {
     keys: [Key; 2],
 }
 
-/// Returns the wrapped key, and the IV if the HSM generated it. If `capacity` is `None` or too
-/// small, returns only the required length and keeps the result for the next call, because each
-/// wrap uses up quorum approvals.
+/// Wraps a key, and returns the result along with the IV if the HSM generated one.
+///
+/// If `capacity` is `None` or too small, this returns only the required length. The result is then
+/// saved in `pending` for the next call, because wrapping again would use up more quorum approvals.
 pub fn wrap_key(
     call: Call<'_>,
     pending: &mut Option<PendingWrap>,
@@ -71,8 +72,8 @@ fn are_unchanged(token: &Token, keys: &[Key]) -> bool {
         session.begin_without_fault().describe_key(key.handle).value.as_ref() == Some(key)
     };
     let all = token.with(|session| Ok(keys.iter().all(|key| is_same(session, key))));
-    // If the check itself fails, return false so that `wrap_key` discards its cached result and
-    // repeats the wrap. A persistent error is reported then.
+    // If no HSM session is available, treat the keys as changed. `wrap_key` then wraps again, and
+    // reports the error if it persists.
     all.unwrap_or(false)
 }
 
@@ -108,7 +109,8 @@ fn wrap_in_cluster(
                 _ => None,
             };
             let error = Error::from(status).for_invalid_value(match request.how.mechanism {
-                // AES-GCM wraps keys of any size, so the IV or the tag must be invalid.
+                // AES-GCM can wrap a key of any size, so an "invalid value" error from the HSM must
+                // be about the IV or the tag.
                 Wrapping::AesGcm | Wrapping::CloudHsmAesGcm => CKR_MECHANISM_PARAM_INVALID,
                 _ => CKR_KEY_SIZE_RANGE,
             });
@@ -186,8 +188,8 @@ fn resolve_mechanism(
     if mechanism.bytes()?.len() != CBC_IV_LENGTH {
         return Err(invalid("the parameter must be a 16-byte IV"));
     }
-    // AES-CBC wraps with the `CipherScheme` in the third tuple field, so the second field is a
-    // dummy value.
+    // For AES-CBC, callers use the returned cipher and ignore the wrap parameters, so any value
+    // will do for those.
     let unused = without_parameters(Wrapping::NistAesWrapPad);
     Ok((row, unused, Some(cipher_scheme(token, mechanism, row, direction)?)))
 }

@@ -29,7 +29,7 @@ fn encrypt_concurrently_then_decrypt(home: &Path, count: usize) {
 }
 
 #[test]
-fn eight_processes_encrypt_files_concurrently() {
+fn files_encrypted_by_eight_concurrent_processes_can_be_decrypted() {
     let home = tempfile::tempdir().unwrap();
     run(prepare, home.path(), "aws-5");
     encrypt_concurrently_then_decrypt(home.path(), 8);
@@ -49,7 +49,7 @@ fn application_encrypts_with_one_hsm_down_and_retries_a_failed_c_encrypt() {
 
 const YES: &[u8] = &[CK_TRUE];
 
-/// Generates the key that wraps the data keys.
+/// Generates the AES wrapping key that the other processes share, with the label `files`.
 fn prepare() {
     let (library, session) = Library::begin();
     let length = CK_ULONG::to_ne_bytes(32);
@@ -81,8 +81,9 @@ fn wrapping_key(library: Library, session: CK_SESSION_HANDLE) -> CK_OBJECT_HANDL
     key
 }
 
-/// Returns the AES key wrap mechanism (RFC 5649) and the parameters for CloudHSM's AES-GCM, which
-/// prepends the IV to the ciphertext.
+/// Returns the mechanism for wrapping keys and the parameters for encrypting data. The first is AES
+/// key wrap (RFC 5649). The second is for CloudHSM's AES-GCM, which prepends the IV to the
+/// ciphertext.
 fn mechanisms() -> (CK_MECHANISM, CK_GCM_PARAMS) {
     let gcm = CK_GCM_PARAMS { ulTagBits: 128, ..CK_GCM_PARAMS::default() };
     (CK_MECHANISM { mechanism: 0x8000_216f, ..CK_MECHANISM::default() }, gcm)

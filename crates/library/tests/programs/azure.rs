@@ -157,7 +157,7 @@ fn use_fips_mode() {
 }
 
 #[test]
-fn certificates_can_be_stored_modified_and_copied_with_a_storage_url() {
+fn setting_certstorage_url_allows_storing_modifying_and_copying_certificates() {
     let home = home();
     let content = "CERTSTORAGE_URL=https://example.invalid/certificates\n";
     std::fs::write(home.path().join("azcloudhsm_application.cfg"), content).unwrap();

@@ -22,7 +22,8 @@ const YES: &[u8] = &[CK_TRUE];
 const NO: &[u8] = &[CK_FALSE];
 const P_256: (CK_ATTRIBUTE_TYPE, &[u8]) = (CKA_EC_PARAMS, &CURVE);
 
-/// A request and its expected return codes for Client SDK 5, Client SDK 3, Azure and standard mode.
+/// A test case: its name, the request to make, and the expected return code for each `KMU_PKCS11`
+/// value in `BEHAVIORS`.
 type Case = (&'static str, fn(Library, CK_SESSION_HANDLE) -> CK_RV, [CK_RV; 4]);
 
 const BEHAVIORS: [&str; 4] = ["aws-5", "aws-3", "azure", "standard"];
@@ -92,7 +93,7 @@ const CASES: [Case; 35] = [
 ];
 
 #[test]
-fn each_emulated_library_returns_the_expected_return_codes() {
+fn edge_case_requests_get_the_return_codes_of_each_emulated_library() {
     for (at, behavior) in BEHAVIORS.into_iter().enumerate() {
         let home = tempfile::tempdir().unwrap();
         let answers = run(ask, home.path(), behavior);
@@ -335,7 +336,7 @@ fn data_object(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
     call!(library, C_DestroyObject(session, object))
 }
 
-/// Counts the objects with these attributes, up to 9.
+/// Returns how many objects match `wanted`. The count is capped at 9.
 fn count(library: Library, session: CK_SESSION_HANDLE, wanted: Template<'_>) -> CK_ULONG {
     let (mut found, mut count, mut wanted) = ([0; 9], 0, attributes(wanted));
     let length = wanted.len().try_into().unwrap();
@@ -595,7 +596,7 @@ fn list_mechanisms() {
 }
 
 #[test]
-fn keys_of_unsupported_types_are_not_found() {
+fn c_find_objects_omits_keys_of_unsupported_types() {
     for behavior in BEHAVIORS {
         let home = tempfile::tempdir().unwrap();
         // RC4 only works outside FIPS mode.

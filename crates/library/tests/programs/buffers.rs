@@ -10,7 +10,8 @@ crate::child::programs![use_small_buffers, pass_an_endless_attribute, pass_unset
 
 const YES: &[u8] = &[CK_TRUE];
 
-/// Calls a function with a buffer that is too small, and again with one that fits.
+/// Returns the bytes that `call` writes to its output buffer. First checks that a 1-byte buffer
+/// fails with `CKR_BUFFER_TOO_SMALL`.
 fn written(mut call: impl FnMut(*mut u8, &mut CK_ULONG) -> CK_RV) -> Vec<u8> {
     let mut buffer = [0; 64];
     let mut needed = 1;
@@ -33,7 +34,8 @@ fn make_key(library: Library, session: CK_SESSION_HANDLE) -> CK_OBJECT_HANDLE {
 #[test]
 fn retry_after_buffer_too_small_does_not_repeat_the_operation() {
     let home = tempfile::tempdir().unwrap();
-    // If the retry sent a second wrap request, this fault would make it fail.
+    // Let one wrap request reach the HSM, and fail the next. Calling `C_WrapKey` again with a
+    // larger buffer then succeeds only if it reuses the first result.
     let faults = "C_WrapKey: pass\nC_WrapKey: code CKR_DEVICE_ERROR\n";
     std::fs::write(home.path().join("faults"), faults).unwrap();
     assert_eq!(run(use_small_buffers, home.path(), ""), "done");
@@ -219,8 +221,8 @@ fn pass_unset_fields(library: Library, session: CK_SESSION_HANDLE, key: CK_OBJEC
             refuse(name, call!(library, C_EncryptInit(session, &mut how, key)));
             refuse(name, library.wrap(session, how, key, key).err().unwrap_or(CKR_OK));
         }
-        // Put the garbage value `unset` in one length field of each of these mechanisms: AES-CTR,
-        // AES-CBC, RSA-OAEP, RSA-AES key wrap and RSA-PSS.
+        // AES-CTR, AES-CBC, RSA-OAEP, RSA-AES key wrap and RSA-PSS must each reject an
+        // uninitialized length too.
         let mut how_parameter = [unset, 0, 0];
         let mut how = mechanism(CKM_AES_CTR, &mut how_parameter);
         refuse("ulCounterBits", call!(library, C_EncryptInit(session, &mut how, key)));
@@ -246,9 +248,9 @@ fn pass_unset_fields(library: Library, session: CK_SESSION_HANDLE, key: CK_OBJEC
             let how = mechanism(CKM_ECDH1_DERIVE, &mut fields);
             refuse(name, library.derive(session, how, ec, &new).err().unwrap_or(CKR_OK));
         }
-        // Put the garbage value in the counter KDF's parameter count, then in its label length.
-        // `fields` below has the layout of `CK_SP800_108_KDF_PARAMS`, and `parts` holds a counter
-        // and a label.
+        // The counter KDF must reject an uninitialized parameter count or label length. In the
+        // loop, `fields` has the layout of `CK_SP800_108_KDF_PARAMS`, and `parts` holds its two
+        // data parameters: a counter and a label.
         for (name, count, label) in [("ulNumberOfDataParams", unset, 1), ("ulValueLen", 2, unset)] {
             let mut width: CK_ULONG = 32;
             let mut parts = [4, (&raw mut width) as CK_ULONG, 8, 5, pointer, label];

@@ -125,7 +125,8 @@ fn ckm_aes_key_wrap_works_as_in_sdk_3_when_aes_key_wrap_mapping_is_set() {
 }
 
 /// Wraps a 32-byte key with `CKM_AES_KEY_WRAP`, and prints the output's length or the error code.
-/// The expected length is 48: the key, 8 bytes of padding and an 8-byte integrity check.
+/// Client SDK 3 applies PKCS#5 padding, so its output has 48 bytes: the key, 8 bytes of padding and
+/// an 8-byte integrity check.
 fn wrap_as_the_standard_says() {
     let (library, session) = Library::begin();
     let length = CK_ULONG::to_ne_bytes(32);
@@ -164,7 +165,8 @@ fn fips_mode_rejects_ecdsa_with_a_weak_hash_unless_the_config_allows_it() {
     }
 }
 
-/// Prints the combinations of curve and hash that are rejected.
+/// Tries ECDSA signatures with several curves and hashes, and prints each combination that is
+/// rejected.
 fn sign_with_weak_hashes() {
     let (library, session) = Library::begin();
     println!();

@@ -1,4 +1,5 @@
-//! Tests that failures are reported as errors, not as a missing key, a sensitive key or a success.
+//! Tests how the library reports failures such as a damaged key, a missing quorum approval or an
+//! outage. An error must not be mistaken for a missing key, a sensitive key or a success.
 
 use std::ffi::{CStr, c_int, c_void};
 use std::ptr::{null, null_mut};
@@ -57,7 +58,7 @@ fn search_a_damaged_key() {
 }
 
 #[test]
-fn search_accepts_any_integer_for_cka_token_and_finds_nothing_for_an_empty_value() {
+fn search_by_cka_token_matches_integers_of_1_4_or_8_bytes_but_not_0_bytes() {
     run_with_faults(search_with_a_long_boolean);
 }
 
@@ -75,7 +76,7 @@ fn search_with_a_long_boolean() {
 }
 
 #[test]
-fn key_without_quorum_approval_cannot_be_read_or_digested() {
+fn reading_or_digesting_a_key_fails_without_quorum_approval() {
     let home = home();
     let users = ["example_user", "bob"]
         .map(|name| format!("[[user]]\nname = '{name}'\ntype = 'CU'\npassword = 'example_pwd'\n"));
@@ -153,8 +154,8 @@ fn closing_last_session_in_an_outage_destroys_non_private_session_keys() {
 fn close_during_an_outage() {
     let token = Token::anonymous();
     let library = token.library;
-    // A `stop after` fault fails the call after the HSM has carried it out. The key therefore
-    // exists, but no PKCS#11 session tracks it.
+    // This fault lets the HSM create the key, but makes the call return an error. That leaves a key
+    // that no PKCS#11 session tracks.
     add_fault("C_CreateObject: stop after");
     assert_eq!(token.aes(&[(CKA_TOKEN, NO), (CKA_PRIVATE, NO)]), Err(CKR_DEVICE_ERROR));
     assert_eq!(library.count(token.session), 1);
@@ -189,9 +190,9 @@ fn load_without_libcrypto() {
         assert!(!symbol.is_null(), "{name:?}");
         symbol
     };
-    // Both entry points locate libcrypto from an address in the table that OpenSSL passes them:
-    // `bind_engine` uses the first field, and `OSSL_provider_init` the second. Fill the table with
-    // an address in libc, so that they search the wrong library.
+    // `bind_engine` and `OSSL_provider_init` locate libcrypto through an address in the table that
+    // OpenSSL passes them (its first and second field, respectively). Fill the table with an
+    // address in libc, so that their search for libcrypto's functions fails.
     let host = [libc::getpid as Pointer; 4];
     // SAFETY: `Bind` and `Start` match the signatures of the two entry points. Neither uses its
     // NULL arguments, because each returns early when its libcrypto symbol lookup fails.

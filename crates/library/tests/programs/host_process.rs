@@ -214,7 +214,8 @@ fn change_a_key_before_its_result_is_fetched() {
     println!("\nhost: done");
 }
 
-/// Deletes the user named in the file `deleted`, as an admin tool might while the application runs.
+/// Deletes a crypto user, as an admin tool might while the application runs. The user's name is
+/// read from `$HOME/deleted`.
 fn delete_the_user() {
     let home = std::env::var_os("HOME").unwrap();
     let name = std::fs::read_to_string(Path::new(&home).join("deleted")).unwrap();
@@ -248,7 +249,7 @@ const FUNCTIONS: &str = "Initialize Finalize GetInfo GetFunctionList GetSlotList
     GenerateRandom GetFunctionStatus CancelFunction WaitForSlotEvent";
 
 #[test]
-fn function_list_matches_exported_symbols_with_a_second_library_loaded() {
+fn loading_a_second_library_keeps_function_list_and_exported_symbols_consistent() {
     check_coexistence_with(&kmu_test_support::library_path());
 }
 

@@ -18,7 +18,8 @@ const CLIENT_3: &str = "cloudhsm-3.jar";
 
 const PROVIDER: &str = "com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider";
 
-/// A temporary home directory, with the jars and the library laid out as by `kmu install`.
+/// A temporary home directory that has the jars in `java` and the library in `lib`, like the
+/// package that `kmu install` creates.
 struct Home(TempDir);
 
 impl Home {
@@ -74,7 +75,8 @@ impl Home {
         self.java_of(Path::new("java"), jar, name)
     }
 
-    /// Like `java_with`, but on the given JVM.
+    /// Returns a command that runs the program `name` from tests/java, compiling it first if
+    /// necessary. `machine` is the `java` executable to use.
     fn java_of(&self, machine: &Path, jar: &str, name: &str) -> Command {
         let jar = self.path("java").join(jar).display().to_string();
         // Debian installs Bouncy Castle in /usr/share/java.
@@ -151,7 +153,7 @@ fn java_verifies_hsm_signatures() {
 
 #[test]
 #[ignore = "needs java"]
-fn java_finds_the_provider_that_has_the_key() {
+fn jca_selects_the_right_provider_for_hsm_keys_and_software_keys() {
     assert_eq!(Home::new().run("Unnamed", &[]), "done\n");
 }
 
@@ -209,7 +211,7 @@ fn faults_apply_to_programmatically_configured_clusters() {
 
 #[test]
 #[ignore = "needs java"]
-fn cluster_id_or_address_selects_the_same_cluster_in_any_provider_order() {
+fn provider_finds_its_cluster_by_id_or_address_regardless_of_creation_order() {
     let home = Home::new();
     let first = r#"{"cluster": {"cluster_id": "one", "servers": [{"hostname": "10.0.0.1"}]}}"#;
     let content = format!(r#"{{"clusters": [{first}, {{"cluster": {{"cluster_id": "two"}}}}]}}"#);
@@ -272,7 +274,7 @@ fn generated_and_imported_private_keys_can_sign_on_every_jvm() {
 
 #[test]
 #[ignore = "needs java"]
-fn exceptions_and_version_match_user_reports_of_the_aws_provider() {
+fn exceptions_and_version_match_those_published_for_the_aws_provider() {
     let home = Home::new();
     let mut java = home.java("Published");
     assert_eq!(succeed(java.env_remove("HSM_USER").env_remove("HSM_PASSWORD")), "done\n");
@@ -303,7 +305,7 @@ fn each_login_failure_throws_its_own_exception() {
 
 #[test]
 #[ignore = "needs java"]
-fn long_running_jvm_does_not_leak_descriptors_or_messages_or_passwords() {
+fn long_running_jvm_does_not_retain_file_descriptors_input_data_or_passwords() {
     let home = Home::new();
     assert_eq!(succeed(home.java("Lasting").env("JAVA_TOOL_OPTIONS", "-Xmx80m")), "done\n");
     let heap = std::fs::read(home.path("heap.hprof")).unwrap();
@@ -356,7 +358,7 @@ fn fault_is_not_reported_as_a_missing_or_non_extractable_key() {
 
 #[test]
 #[ignore = "needs java"]
-fn public_key_has_the_hash_code_of_the_equal_jdk_key() {
+fn equal_hsm_and_jdk_public_keys_have_the_same_hash_code() {
     for machine in jvms() {
         let output = succeed(&mut Home::new().java_of(&machine, CLIENT_5, "HashCodes"));
         assert_eq!(output, "done\n", "{machine:?}");
@@ -390,8 +392,8 @@ fn keytool_generates_keys_for_a_tls_server_and_for_jarsigner() {
     for key in ["rsa -keyalg RSA", "ed -keyalg Ed25519"] {
         home.tool("keytool", &format!("{generate} {key}"));
     }
-    // Both commands must fail, because they would change the label of a key in the HSM. The first
-    // gives an alias to an EC key generated there, and the second renames an existing alias.
+    // A key's label in the HSM can't be changed through keytool. So both commands in the loop must
+    // fail: generating a key in the HSM under a chosen alias, and renaming an alias.
     let in_hsm = format!("{generate} ec -keyalg EC -providerName CloudHSM");
     for line in [&in_hsm, "-changealias -keypass secret1 -alias rsa -destalias renamed"] {
         let output = home.tool_command("keytool", line).output().unwrap();
@@ -427,7 +429,7 @@ fn sdk_3_programs_generate_and_use_keys() {
 
 #[test]
 #[ignore = "needs java"]
-fn sdk_3_logs_in_implicitly_and_imports_keys_until_the_hsm_is_full() {
+fn sdk_3_logs_in_implicitly_and_implicit_key_import_fails_when_the_hsm_is_full() {
     let home = Home::new();
     std::fs::write(home.path("cluster.toml"), "max_keys = 20").unwrap();
     let mut java = home.java_with(CLIENT_3, "Implicit");
@@ -454,7 +456,7 @@ fn the_credentials_file_may_have_a_byte_order_mark() {
 
 #[test]
 #[ignore = "needs java"]
-fn outage_fails_secure_random_and_session_loss_is_a_connection_error() {
+fn secure_random_throws_in_an_outage_and_a_lost_session_is_a_connection_error() {
     let home = Home::new();
     std::fs::write(home.path("faults"), "").unwrap();
     assert_eq!(succeed(home.java("Outages").env("KMU_FAULTS", home.path("faults"))), "done\n");

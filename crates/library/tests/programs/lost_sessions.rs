@@ -154,7 +154,7 @@ fn faults_stay_used_up() {
 }
 
 #[test]
-fn session_loss_can_be_injected_into_each_kind_of_function() {
+fn session_loss_can_be_injected_into_login_logout_close_search_and_key_generation() {
     run_with_each_library(lose_in_each_function);
 }
 
@@ -185,7 +185,7 @@ fn lose_in_each_function() {
 }
 
 #[test]
-fn threads_recover_from_lost_sessions_concurrently() {
+fn concurrent_threads_resume_signing_after_their_sessions_are_lost() {
     run_with_each_library(threads_repair_together);
 }
 
@@ -218,7 +218,7 @@ fn threads_repair_together() {
 }
 
 #[test]
-fn c_generate_random_fails_in_an_outage_but_ignores_generic_faults() {
+fn c_generate_random_fails_in_an_outage_but_ignores_faults_that_do_not_name_it() {
     run_with_each_library(random_numbers_under_faults);
 }
 
@@ -243,9 +243,9 @@ fn key_generation_that_fails_with_a_lost_session_creates_no_keys() {
 fn create_during_a_loss() {
     let (library, session) = Library::begin();
     let other = library.open_session();
-    // Lose the sessions while `C_GenerateKeyPair` is in progress: it takes 400 ms, and
-    // `C_GenerateRandom` triggers the loss after 100 ms. This timing isn't guaranteed, so the
-    // assertions must hold whichever happens first.
+    // Invalidate the sessions in the middle of `C_GenerateKeyPair`, which takes 400 ms:
+    // `C_GenerateRandom` triggers the fault after 100 ms. The timing isn't guaranteed, so the
+    // assertions also allow the key pair to be created first.
     add_fault("C_GenerateKeyPair: delay 400\nC_GenerateRandom: delay 100 session lost");
     let creating = thread::spawn(move || library.make_pair(session));
     let lost = call!(library, C_GenerateRandom(other, [0].as_mut_ptr(), 1));

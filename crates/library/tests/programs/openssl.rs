@@ -12,7 +12,8 @@ use kmu_test_support::ghash;
 
 crate::child::programs![encrypt_data, wrap_keys, derive_keys, sign_messages];
 
-/// Runs a program outside FIPS mode, where legacy mechanisms work too.
+/// Runs the function `program` in a child process. FIPS mode is off, so that legacy mechanisms work
+/// too.
 fn run_outside_fips_mode(program: impl Fn()) {
     let home = tempfile::tempdir().unwrap();
     std::fs::write(home.path().join("cluster.toml"), "fips_mode = false\n").unwrap();
@@ -292,7 +293,8 @@ fn wrap_keys() {
         back(mechanism, private, &wrapped);
     }
 
-    // OpenSSL must be able to parse a wrapped private key despite the padding.
+    // Wrap a private key with each of CloudHSM's AES key wrap mechanisms (`NO_PAD`, `PKCS5_PAD` and
+    // `ZERO_PAD`). OpenSSL must be able to unwrap and parse it, whatever padding was added.
     for number in [0x8000_2109, 0x8000_210a, 0x8000_216f] {
         let mechanism = mechanism(number, &mut nothing);
         let wrapped = library.wrap(session, mechanism, wrapping, private).unwrap();

@@ -34,7 +34,7 @@ fn read(library: Library, session: CK_SESSION_HANDLE, object: CK_OBJECT_HANDLE) 
 }
 
 #[test]
-fn non_private_session_keys_need_no_login_and_survive_logout() {
+fn session_keys_with_cka_private_false_work_before_login_and_after_logout() {
     let home = tempfile::tempdir().unwrap();
     assert_eq!(run(use_keys_without_login, home.path(), "standard"), "done");
 }
@@ -111,10 +111,11 @@ fn lose_the_answer_to_a_login() {
     let library = Library::load();
     assert_eq!(library.initialize(), CKR_OK);
     let session = library.open_session();
-    // Only standard mode can create a key without logging in.
+    // Creating a key before the login succeeds only with `KMU_PKCS11=standard`.
     let public = make_key(library, session, NO, NO);
-    // With the vendor libraries, this call adds a logged-out connection to the pool. `make_pair`
-    // below must still work, even though the first `C_Login` reports an error.
+    // With `KMU_PKCS11=aws-5`, this call leaves a connection in the pool that isn't logged in. The
+    // first `C_Login` below takes effect but returns an injected error, and `make_pair` must then
+    // work despite that stale connection.
     assert_eq!(call!(library, C_GenerateRandom(session, [0; 8].as_mut_ptr(), 8)), CKR_OK);
     let log_in = || {
         let (pin, length) = (library::PIN.as_ptr().cast_mut(), library::PIN.len());
@@ -225,13 +226,14 @@ fn keep_notes() {
 }
 
 #[test]
-fn legacy_private_object_without_an_owner_is_visible_to_another_user() {
+fn private_object_stored_by_older_kmu_without_an_owner_is_visible_after_login() {
     let home = tempfile::tempdir().unwrap();
     assert_eq!(run(store_as_before, home.path(), "standard"), "done");
     assert_eq!(run(read_as_another_user, home.path(), "standard"), "done");
 }
 
-/// Puts a private object in the shared certificate storage, as earlier versions of kmu did.
+/// Stores a data object with `CKA_PRIVATE` set but no owner, as earlier versions of kmu did. It
+/// goes in the certificate storage, which the cluster's users share.
 fn store_as_before() {
     let opened = kmu_cluster_setup::open(Options::from_environment().unwrap()).unwrap();
     let mut session = opened.cluster.session().unwrap();

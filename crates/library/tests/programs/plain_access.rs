@@ -55,7 +55,7 @@ fn list_labels() {
     println!("\nhost: [{}]", labels(&token));
 }
 
-/// The labels that a program finds without a login.
+/// Returns the labels of the objects that a child process can find without logging in.
 fn listed(home: &Path) -> String {
     run(list_labels, home, "standard").strip_suffix("\ndone").unwrap().to_owned()
 }

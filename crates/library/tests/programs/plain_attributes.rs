@@ -1,4 +1,5 @@
-//! Standard PKCS#11 mode: attribute defaults, persistence and readability.
+//! Tests object attributes with `KMU_PKCS11=standard`: their defaults, whether they persist, and
+//! which ones can be read.
 
 use std::ptr::null_mut;
 use std::time::Duration;
@@ -238,7 +239,7 @@ const KEPT: Template<'_> = &[
 ];
 
 #[test]
-fn subject_date_and_flag_attributes_persist_across_processes() {
+fn cka_subject_and_dates_and_flags_persist_across_processes() {
     let home = home();
     assert_eq!(run(keep_attributes, home.path(), "standard"), "done");
     assert_eq!(run(read_kept_attributes, home.path(), "standard"), "done");
@@ -340,7 +341,8 @@ fn read_numbers() {
     PrivateKey::from_rsa_numbers(&n, &e, &d, &[&p, &q], [Some(&dp), Some(&dq), Some(&inverse)])
         .unwrap();
 
-    // CloudHSM's vendor-defined constants for the mechanism and the parameter set.
+    // These numbers are CloudHSM's vendor-defined constants: `0x8000_061d` is the parameter set
+    // attribute, and `0x8000_001c` is the mechanism that generates ML-DSA key pairs.
     let ml_dsa_44: Template<'_> = &[(0x8000_061d, &CK_ULONG::to_ne_bytes(1))];
     let (public, private) =
         token.pair(0x8000_001c, ml_dsa_44, &[ml_dsa_44, READABLE].concat()).unwrap();
@@ -406,7 +408,7 @@ fn read_with_an_audit_log() {
 }
 
 #[test]
-fn search_matches_every_readable_attribute() {
+fn key_can_be_found_by_each_of_its_readable_attributes() {
     for library in ["standard", "aws-5"] {
         assert_eq!(run(search_by_each_attribute, home().path(), library), "done");
     }

@@ -90,7 +90,7 @@ fn use_edwards_keys() {
 }
 
 #[test]
-fn ed25519_key_is_found_by_its_key_type_but_sdk_5_finds_only_ckk_ec() {
+fn ed25519_keys_of_type_ckk_ec_edwards_are_hidden_from_sdk_5_but_ckk_ec_are_not() {
     let home = home();
     assert_eq!(run(make_both_forms, home.path(), "standard"), "done");
     assert_eq!(run(read_as_cloudhsm, home.path(), "aws-5"), "done");

@@ -45,7 +45,7 @@ fn objects_stored_by_earlier_versions_are_found_and_usable() {
 }
 
 #[test]
-fn public_keys_stored_by_older_kmu_need_no_login_once_any_user_has_logged_in() {
+fn first_login_makes_public_keys_from_older_kmu_visible_to_anonymous_sessions() {
     for name in CLUSTERS {
         assert_eq!(run(migrate_public_keys, restore(name).path(), "standard"), "done", "{name}");
     }
@@ -56,8 +56,9 @@ fn migrate_public_keys() {
     let public_key = (CKA_CLASS, &CKO_PUBLIC_KEY.to_ne_bytes()[..]);
     assert!(token.find(&[public_key]).is_empty());
     let others = token.find(&[]).len();
-    // Run `list_mechanisms` in another process, just for the login that it performs. That login
-    // must make the public keys visible here, even though the other process emulates Client SDK 5.
+    // Log in from another process (`list_mechanisms` is just a program that logs in). That must
+    // make the public keys visible here, even though the other process doesn't use
+    // `KMU_PKCS11=standard`.
     assert_eq!(
         run(list_mechanisms, Path::new(&std::env::var_os("HOME").unwrap()), "aws-5").get(..2),
         Some("0x")
@@ -88,7 +89,8 @@ const USES: [(CK_FLAGS, &str); 9] = [
     (CKF_DERIVE, "derive"),
 ];
 
-/// Run with `UPDATE_PROMISES=1` to add new mechanisms to `mechanisms.txt`.
+/// Checks that each emulated library supports exactly the mechanisms listed for it in
+/// `mechanisms.txt`. Run with `UPDATE_PROMISES=1` to add new ones to that file.
 #[test]
 fn supported_mechanisms_match_the_compatibility_list() {
     let list = "../../tests/promises/interface/mechanisms.txt";
@@ -128,7 +130,8 @@ fn list_mechanisms() {
     }
 }
 
-/// Runs the checks listed in the fixture's `library` file, one per line.
+/// Checks that a fixture cluster's objects can still be read and used, and prints any failures.
+/// Each line of `$HOME/library` describes one step, such as a login, a signature or an unwrap.
 fn check_everything() {
     let (library, session) = Library::begin();
     let home = std::env::var_os("HOME").unwrap();

@@ -71,7 +71,7 @@ fn sign_with_token_key() {
 }
 
 #[test]
-fn sdk_3_file_name_selects_sdk_3_unless_a_setting_overrides_it() {
+fn library_file_name_selects_sdk_3_unless_kmu_pkcs11_or_cluster_file_overrides_it() {
     for (file, variable, cluster, label) in [
         ("libcloudhsm_pkcs11_standard.so", "", "", "cavium"),
         ("link.so", "", "", "cavium"),
@@ -298,6 +298,7 @@ fn call_a_busy_hsm() {
     expect(sign(), [CKR_OPERATION_ACTIVE, CKR_FUNCTION_FAILED]);
     expect(token.aes(&[]), [CKR_OPERATION_ACTIVE, CKR_FUNCTION_FAILED]);
     expect(sign(), [CKR_ARGUMENTS_BAD, CKR_FUNCTION_FAILED]);
-    // The failure has ended the operation, so a retry works.
+    // The faults are used up. A failed signature must not leave its operation active, so a new one
+    // can start.
     sign().unwrap();
 }

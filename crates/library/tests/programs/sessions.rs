@@ -49,7 +49,7 @@ fn open_while_unreachable() {
 }
 
 #[test]
-fn c_open_session_ignores_faults_that_do_not_target_it_by_name() {
+fn c_open_session_ignores_injected_faults_unless_they_name_c_open_session() {
     run_with_each_library(open_with_faults);
 }
 

@@ -1,4 +1,5 @@
-//! Sessions and logins that start and end while other threads use the library.
+//! Tests that closing a session, logging out and finalizing are safe while other threads use the
+//! library.
 
 use std::ptr::null_mut;
 use std::thread;

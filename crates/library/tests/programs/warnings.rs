@@ -1,4 +1,4 @@
-//! The library warns about settings that it ignores, even if logging is off.
+//! Tests that the library warns about settings that it ignores, even if logging is off.
 
 use crate::child;
 use crate::library::Library;
@@ -10,9 +10,10 @@ fn initialize() {
     assert_eq!(Library::load().initialize(), CKR_OK);
 }
 
-/// Initializes the library in a child process, and returns what it printed to standard error. The
-/// child's home directory has one file, named "file", that holds `content`. The environment
-/// variable `variable` is set to the path `$HOME/{file}`.
+/// Initializes the library in a child process, and returns what it printed to standard error.
+///
+/// `variable` is set to the path of `file` in the child's home directory. `content` is always
+/// written to `$HOME/file`, so pass another name as `file` to test a missing file.
 fn errors(variable: &str, file: &str, content: &str) -> String {
     let home = tempfile::tempdir().unwrap();
     std::fs::write(home.path().join("file"), content).unwrap();
