@@ -38,7 +38,7 @@ fn main() -> ExitCode {
     // Failing to install either handler isn't fatal: the signal just keeps its default action.
     let _ = signal_hook::flag::register(signal_hook::consts::SIGXFSZ, Arc::default());
     let _ = suspension::defer_during_transactions();
-    // Enable caching of the process ID, which is safe because kmu never forks without `exec`.
+    // `watch` lets the process ID be cached, which is safe because kmu never forks without `exec`.
     kmu_hsm::forks::watch();
     let arguments: Vec<_> = std::env::args_os().collect();
     if let Some(done) = installation::run_as_named(&arguments) {
@@ -223,7 +223,7 @@ fn administer(cli: &Cli, action: &ClusterAction) -> io::Result<Exit> {
     }
 }
 
-/// Prints the output or the error of one of kmu's own subcommands.
+/// Prints a kmu subcommand's output, or its error message if it failed.
 fn report(cli: &Cli, done: Result<String, impl Display>) -> io::Result<Exit> {
     match done {
         Ok(text) => print(&text).map(|()| Exit::Succeeded),

@@ -118,8 +118,8 @@ fn with_modes(kmu: clap::Command) -> clap::Command {
         .iter()
         .map(|command| clap::Command::new(command.name()).about(command.summary.join(" ")));
     let file = clap::Arg::new("file").value_hint(clap::ValueHint::FilePath);
-    // Copy only the options from `kmu`. If it had positional arguments, zsh wouldn't suggest the
-    // subcommands.
+    // Build a new command without kmu's positional arguments, because they would stop zsh from
+    // suggesting the subcommands.
     let is_option = |argument: &&clap::Arg| {
         !argument.is_positional() && !matches!(argument.get_action(), clap::ArgAction::Version)
     };

@@ -29,11 +29,11 @@ pub const MODES: [&str; 3] = [SINGLE_COMMAND, "scriptfile", AWS_NAME];
 #[derive(Debug, PartialEq, Eq)]
 pub enum RunMode {
     KeyMgmtUtil(InputMode),
-    /// Runs `cloudhsm_mgmt_util`. Holds which variant's messages to print (such as AWS's or
-    /// Azure's), and the configuration file, if one was given.
+    /// Runs `cloudhsm_mgmt_util`. Holds the wording of its messages (such as AWS's or Azure's), and
+    /// the configuration file, if one was given.
     CloudhsmMgmtUtil(Wording, Option<PathBuf>),
     CloudhsmCli(RawArguments),
-    /// The positional arguments are invalid. Holds the error message.
+    /// The positional arguments don't form a valid mode. Holds the error message.
     Unknown(String),
 }
 

@@ -20,8 +20,8 @@ const LIBRARIES: [&str; 7] = [
     "home/linuxbrew/.linuxbrew/opt/openssl@3/lib",
 ];
 
-/// The names of OpenSSL's module directories, grouped by version. If any directory in a group
-/// exists, each directory in that group gets a link.
+/// The names of OpenSSL's module directories, grouped by OpenSSL version. If one directory in a
+/// group exists, kmu's library is linked into each directory of that group.
 const MODULES: [&[&str]; 2] = [&["engines-3", "ossl-modules"], &["engines-1.1"]];
 
 /// A symbolic link in one of OpenSSL's module directories.

@@ -46,8 +46,10 @@ impl Encoding {
         }
     }
 
-    /// Splits a decoded line from its line ending. The decoder turns a lone CR into LF, so this
-    /// also needs the `encoded` bytes up to the end of the line.
+    /// Splits a decoded line into its text and its line ending.
+    ///
+    /// `encoded` is the file's raw bytes up to the end of this line. They are needed to recognize a
+    /// lone CR, which decoding turns into LF.
     pub fn split_line_end<'a>(self, line: &'a str, encoded: &[u8]) -> (&'a str, Option<LineEnd>) {
         if let Some(content) = line.strip_suffix("\r\n") {
             return (content, Some(LineEnd::CrLf));

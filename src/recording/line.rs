@@ -5,8 +5,8 @@ use std::borrow::Cow;
 use super::lookalike::{self, Lookalike};
 use super::prompt;
 
-/// The last line of an incomplete recording. `kmu record` removes this line while waiting for input
-/// from a terminal, and when the session ends, unless it stopped early.
+/// The last line of an incomplete recording. `kmu record` removes it when the session ends, unless
+/// recording stopped early. It is also removed while kmu waits for input from a terminal.
 pub const UNFINISHED: &str = "# kmu record has not finished writing this file.";
 
 /// The first line of a recording written to a pipe or a device, where an [`UNFINISHED`] marker
@@ -68,7 +68,7 @@ pub fn setting(name: &str, value: &str) -> String {
     format!("# {name}: {value}\n")
 }
 
-/// Formats a newline-terminated line that inspects files or keys, such as `$ cat FILE`.
+/// Formats a `$` line, such as `$ cat FILE`, including the newline.
 pub fn inspection(words: &str) -> String {
     format!("$ {words}\n")
 }
@@ -109,7 +109,7 @@ mod tests {
         #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..Default::default() })]
 
         #[test]
-        fn escaped_output_parses_back_as_the_same_output_line(
+        fn escaping_an_output_line_and_parsing_it_returns_the_original_text(
             output in "[\\\\#$ \t]{0,2}(Command: |server ?[0-9]>|aws-cloudhsm>|cloudmgmt>|fault:)?\\PC*"
         ) {
             let line = escaped(&output);

@@ -21,9 +21,9 @@ pub enum Lookalike {
 }
 
 impl Lookalike {
-    /// Guesses whether `line` was meant as a setting or comment, an inspection (`$ cat FILE`) or a
-    /// command, whether or not it is typed correctly. Returns `None` for ordinary or escaped
-    /// output.
+    /// Guesses what kind of line `line` was meant to be, allowing for typos. For example, `$cat f`
+    /// was meant to be a `$` line. Returns `None` if it looks like ordinary output or is escaped
+    /// with a backslash.
     pub fn detect(line: &str) -> Option<Self> {
         if line.starts_with('\\') {
             return None;
@@ -91,7 +91,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn mistyped_settings_inspections_and_commands_are_told_apart_from_output() {
+    fn lines_with_a_mistyped_prefix_or_prompt_are_distinguished_from_output() {
         for (lines, expected) in [
             (
                 &["  # fault: x", "\u{a0}# note", "\u{feff}# kmu: x", "fault: x", "// free : x"][..],
@@ -111,7 +111,7 @@ mod tests {
     }
 
     #[test]
-    fn conflict_markers_are_found_only_with_start_separator_and_end() {
+    fn merge_conflict_markers_are_ignored_unless_they_form_a_complete_conflict() {
         for (text, expected) in [
             ("a\n<<<<<<< HEAD\nb\n=======\nc\n>>>>>>> other", &[1, 3, 5][..]),
             ("<<<<<<<<<\n||||||||| base\n=========\n>>>>>>>>>\n=======", &[0, 1, 2, 3]),

@@ -21,12 +21,12 @@ pub use line::LineKind;
 /// The size limit of a recording, in bytes.
 pub const MAX_LENGTH: u64 = 16 * 1024 * 1024;
 
-/// The maximum number of lines. The size limit isn't enough, because a replay needs far more memory
-/// for a short line than the line takes in the file.
+/// The maximum number of lines in a recording. This limits memory use where `MAX_LENGTH` doesn't,
+/// because a short line takes far more space in memory than in the file.
 pub const MAX_LINES: usize = 2_000_000;
 
-/// The maximum number of empty lines to parse at the end of a file. Commands are unlikely to print
-/// more than this, so the rest are kept as raw bytes and don't count toward [`MAX_LINES`].
+/// How many empty lines at the end of a file are parsed. Any further ones are unlikely to be a
+/// command's output, so they are kept as raw bytes and don't count toward [`MAX_LINES`].
 const MAX_TRAILING_LINES: usize = 1000;
 
 /// Why a file can't be read as a recording. Line numbers are 1-based.
@@ -67,7 +67,8 @@ pub struct Recording {
     lines: Vec<String>,
     /// Each line's ending. Only the last line can lack one.
     ends: Vec<Option<LineEnd>>,
-    /// The raw bytes of any trailing empty lines beyond [`MAX_TRAILING_LINES`].
+    /// The unparsed empty lines at the end of the file (see [`MAX_TRAILING_LINES`]). They are kept
+    /// so that the file can be written back unchanged.
     tail: Vec<u8>,
 }
 
@@ -175,7 +176,8 @@ impl Recording {
                 }
             };
             self.encoding.encode(&text, &mut bytes);
-            // An empty last line needs its line ending, or it would disappear.
+            // If the original file had no final line ending, leave it off here too. An empty last
+            // line is the exception, because nothing would be left of it.
             let stays_open = self.lacks_end() && lines.peek().is_none() && !text.is_empty();
             if end.is_some() || !stays_open {
                 self.encoding.encode(end.unwrap_or(last_end).as_str(), &mut bytes);
@@ -211,7 +213,7 @@ mod tests {
     }
 
     #[test]
-    fn excess_trailing_empty_lines_round_trip_without_hitting_the_line_limit() {
+    fn long_run_of_empty_lines_at_the_end_is_kept_and_exempt_from_the_line_limit() {
         let text = String::from("a\r\n") + &"\n".repeat(MAX_LINES);
         let recording = Recording::parse(text.as_bytes()).unwrap();
         assert_eq!(recording.lines().len(), 1 + MAX_TRAILING_LINES);
@@ -241,7 +243,7 @@ mod tests {
         #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..Default::default() })]
 
         #[test]
-        fn any_input_that_parses_round_trips(
+        fn parsed_recording_serializes_back_to_its_original_bytes(
             mark in "(\u{feff})?",
             text in "[a \t\r\n\u{feff}\u{d0a}\u{a0d}\u{1f511}]{0,12}",
             encoding in 0..4_usize,
@@ -254,7 +256,7 @@ mod tests {
         }
 
         #[test]
-        fn every_encoding_and_line_ending_round_trips(
+        fn recording_is_parsed_and_written_losslessly_in_every_encoding_and_line_ending(
             lines in proptest::collection::vec(("\\PC+", any::<bool>()), 1..9),
             ends in proptest::sample::select(&[["\n", "\r\n"], ["\r", "\r"]][..]),
             is_open: bool,

@@ -11,7 +11,8 @@ use signal_hook::low_level;
 use crate::shell::output::messages::{report_error, warn};
 use crate::shell::signals;
 
-/// How many times to try the deletion, because the session may still be creating files.
+/// How many times to try deleting a scratch directory. An attempt can fail if the replay is still
+/// creating files in it.
 const ATTEMPTS: usize = 100;
 
 pub struct Cleanup {
@@ -22,8 +23,8 @@ pub struct Cleanup {
 
 static CLEANUP: Mutex<Cleanup> = Mutex::new(Cleanup { is_watching: false, directory: None });
 
-/// Locks the record of which scratch directory to delete. On a fatal signal or Ctrl-C, the handler
-/// waits for this lock before it deletes the directory and the process exits.
+/// Locks the global `Cleanup` state. After a fatal signal or Ctrl-C, the handler waits for this
+/// lock before it deletes the scratch directory and the process exits.
 pub fn lock() -> MutexGuard<'static, Cleanup> {
     CLEANUP.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -22,8 +22,8 @@ pub enum Hunk {
     Same(Vec<usize>),
     /// Indexes of expected lines that weren't printed.
     Missing(Vec<usize>),
-    /// Unexpected lines, with handles and other varying values converted to their recorded
-    /// equivalents.
+    /// Lines that were printed but not expected. Values such as key handles are rewritten to the
+    /// numbers that the recording uses.
     Added(Vec<String>),
 }
 
@@ -50,8 +50,8 @@ pub fn compare_step(
 ) -> Vec<Hunk> {
     let is_trimmed = modes.mode_for(Item::Layout) == MatchMode::Trimmed;
     let empty = printed.iter().rev().take_while(|line| line.trim().is_empty()).count();
-    // Consecutive empty lines beyond the length of the actual output can't match, so leave them out
-    // of the diff. Their indexes go in `surplus`.
+    // If the recording has more empty lines in a row than the command printed in total, the extra
+    // ones can't match. Leave them out of the diff, and collect their indexes in `surplus`.
     let (expected, mut surplus) = shorten_empty_runs(step.trimmed(empty), printed.len() + 1);
     let (lines, texts): (Vec<usize>, Vec<String>) = expected.into_iter().unzip();
     if is_trimmed && step.is_last() {
@@ -76,7 +76,8 @@ pub fn compare_step(
         .collect()
 }
 
-/// Diffs the output, and stores the mapping between recorded and actual values in `roles`.
+/// Diffs the `expected` lines against the `printed` ones. Along the way, `roles` is updated with
+/// which actual value, such as a key handle, corresponds to each recorded one.
 fn compare(
     expected: &[String],
     printed: &[String],
@@ -98,8 +99,8 @@ fn compare(
             }
             continue;
         }
-        // These lines differ, but probably still describe the same keys. Pair up their handles and
-        // other values, so that later commands can use the mapping.
+        // The text differs here, but probably still describes the same keys. Map the recorded
+        // handles to the actual ones anyway, so that later commands use the right keys.
         bind_loosely(&wanted[old.clone()], &got[new.clone()], roles);
         parts.extend(wanted[old].iter().map(|segment| (Some(segment), None, false)));
         parts.extend(got[new].iter().map(|segment| (None, Some(segment), false)));
@@ -122,9 +123,9 @@ fn skeletons(segments: &[Segment]) -> Vec<&str> {
     segments.iter().map(|segment| segment.skeleton.as_str()).collect()
 }
 
-/// Pairs up the varying values, such as handles, in matching pieces of expected and actual output,
-/// and stores the pairs in `roles`. Returns false if a value that must map one-to-one conflicts
-/// with another pair.
+/// Maps each value in `wanted`, such as a key handle, to the value at the same position in `got`,
+/// and stores the pairs in `roles`. Returns false if a value that must map one-to-one is already
+/// paired with a different one.
 fn bind(wanted: &Segment, got: &Segment, roles: &mut Roles) -> bool {
     let pairs = || wanted.values.iter().zip(&got.values);
     let text =
@@ -138,8 +139,9 @@ fn bind(wanted: &Segment, got: &Segment, roles: &mut Roles) -> bool {
     roles.bind_all(strict.iter().map(|(item, recorded, run)| (*item, &**recorded, &**run)))
 }
 
-/// Like `bind`, but for expected and actual output whose text doesn't match. Does nothing unless
-/// both contain the same kinds of values in the same order, and ignores conflicts.
+/// Maps recorded values to actual ones by position, for lines whose text doesn't match. Does
+/// nothing unless both sides have the same kinds of values in the same order. A value that is
+/// already mapped keeps its mapping.
 fn bind_loosely(wanted: &[Segment], got: &[Segment], roles: &mut Roles) {
     let values = |segments: &[Segment]| -> Vec<_> {
         segments
@@ -157,8 +159,8 @@ fn bind_loosely(wanted: &[Segment], got: &[Segment], roles: &mut Roles) {
     }
 }
 
-/// Returns the lines of `printed` that `segment` covers, with values such as handles translated to
-/// the ones that the recording uses. A segment of several lines isn't translated.
+/// Returns the lines of `printed` that `segment` was built from. If there is just one, values such
+/// as key handles in it are rewritten to the numbers that the recording uses.
 fn with_recorded_values(
     segment: &Segment,
     printed: &[String],
@@ -193,7 +195,7 @@ mod tests {
     }
 
     #[test]
-    fn handles_match_if_they_map_consistently() {
+    fn recorded_handle_must_match_the_same_actual_handle_every_time() {
         let mut roles = Roles::default();
         assert!(!has_differences(&compared("Key Handle: 262177", "Key Handle: 6", &mut roles)));
         assert!(!has_differences(&compared("Key Handle: 262177", "Key Handle: 6", &mut roles)));
@@ -214,7 +216,7 @@ mod tests {
     }
 
     #[test]
-    fn recorded_handle_is_paired_with_actual_handle_even_if_their_lines_differ() {
+    fn handle_mapping_is_learned_even_from_a_line_that_does_not_match() {
         let mut roles = Roles::default();
         assert!(has_differences(&compared(
             "Made. Key Handle: 21", "Made!  Key Handle: 6", &mut roles

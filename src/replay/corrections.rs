@@ -1,6 +1,7 @@
 //! Known errors in the output of earlier kmu versions. Recordings that contain them still pass.
 
-/// Corrected output, as pairs of (correct text, incorrect text). A recording may expect either one.
+/// Text that earlier kmu versions printed incorrectly, as (current text, old text) pairs. A
+/// recording passes with either one.
 const REPLACED: [(&str, &str); 2] = [
     ("MaxKeys                     :16666", "MaxKeys                     : 3300"),
     ("GCM mechanisms: 8 or 12 to 16", "GCM mechanisms: 4, 8 or 12 to 16"),
@@ -9,10 +10,10 @@ const REPLACED: [(&str, &str); 2] = [
 /// A flag that earlier kmu versions omitted from the help for Azure's key pair commands.
 const ADDED_FLAG: &str = "-wrap_with_trusted";
 
-/// Undoes the corrections in `printed` wherever `expected` has the uncorrected text, so that
-/// recordings made with earlier kmu versions still match.
+/// Rewrites `printed` to the output of earlier kmu versions wherever `expected` contains one of
+/// their known errors, so that old recordings still match.
 pub fn undo(printed: &[String], expected: &[String]) -> Vec<String> {
-    // Ignore whitespace, because the recording may have `# free: layout`.
+    // Ignore whitespace, because a recording can opt out of comparing it (`# free: layout`).
     let squeezed = |text: &str| text.split_whitespace().collect::<String>();
     let is_expected = |text: &str| {
         let text = squeezed(text);

@@ -77,12 +77,12 @@ pub fn truncated_line(recording: &Recording, plan: &Plan, results: &[StepResult]
     (recording.lacks_end() && has_differences(result) && within).then_some(number)
 }
 
-/// Merges a step's recorded lines and the added lines into diff order.
+/// Returns the rows of a step's diff: its recorded lines in order, with each unexpected line of
+/// output inserted where it belongs.
 pub fn rows<'a>(step: &ReplayStep, hunks: &'a [Hunk]) -> Vec<Row<'a>> {
     let mut missing: BTreeSet<usize> = BTreeSet::new();
-    // Collect each added line with the index of the recorded line to show it before. `next` never
-    // moves backward, because hunks can be out of order if the HSM nodes may reply in any order
-    // (`# free: node-order`).
+    // Work out where each added line goes: before the recorded line at index `next`. Hunks can be
+    // out of order with `# free: node-order`, so `next` is only allowed to grow.
     let mut added: Vec<(usize, &str)> = Vec::new();
     let mut next = step.region.start;
     for hunk in hunks {

@@ -1,5 +1,5 @@
-//! Searches a directory for recordings to replay. A recording that is another one's input file is
-//! skipped with a warning.
+//! Searches a directory for recordings to replay. If one recording reads another as an input file,
+//! the latter is skipped with a warning.
 
 use std::collections::{HashMap, HashSet};
 use std::fs::{DirEntry, File};
@@ -18,9 +18,9 @@ const SUFFIX: &[u8] = b".txt";
 /// What to do with a path that `recordings` returns.
 pub enum Action {
     Replay,
-    /// Skip a recording with this warning.
+    /// Don't replay the recording, and print this warning instead.
     Skip(Diagnostic),
-    /// Report a directory that can't be searched, or that has nothing to replay.
+    /// Report this error. The path is a directory that is unreadable or has nothing to replay.
     Fail(Diagnostic),
 }
 
@@ -41,7 +41,8 @@ pub fn recordings(path: &Path, options: &ReplayOptions) -> Vec<(PathBuf, Action)
             readers.entry(input).or_insert_with(|| file.clone());
         }
     }
-    // Canonical paths are used only for comparison, so one that can't be resolved matches nothing.
+    // Resolve the JUnit report's path to recognize it among the files found. If that fails, no file
+    // is treated as the report.
     let junit = options.junit.as_ref().and_then(|file| file.canonicalize().ok());
 
     found.retain_mut(|(file, action)| {
@@ -51,8 +52,8 @@ pub fn recordings(path: &Path, options: &ReplayOptions) -> Vec<(PathBuf, Action)
         let resolved = file.canonicalize().ok();
         let reader = resolved.as_ref().and_then(|file| readers.get(file));
         if !recordings.contains(file) {
-            // This file's contents don't look like a recording. If it is named like one, keep it so
-            // that the replay reports what is wrong. Input files and the JUnit report are dropped.
+            // This file doesn't look like a recording inside. If its name does, replay it anyway to
+            // report what is wrong, unless it is an input file or the JUnit report.
             let is_report = junit.is_some() && junit == resolved;
             return reader.is_none() && !is_report && is_named_like_recording(file);
         }
@@ -111,8 +112,8 @@ fn name_of(file: &Path) -> &[u8] {
     file.file_name().unwrap_or_default().as_encoded_bytes()
 }
 
-/// True unless the file is known not to be a recording. A damaged or unreadable recording counts,
-/// so that its error is reported.
+/// Returns true if the file contains a prompt or was left unfinished by `kmu record`. Also returns
+/// true for an unreadable file, so that replaying it reports the error.
 fn may_be_recording(file: &Path) -> bool {
     // Skip dangling links, and named pipes, which would block when opened.
     if !file.is_file() {
@@ -126,8 +127,8 @@ fn may_be_recording(file: &Path) -> bool {
     String::from_utf8_lossy(&utf8(&bytes)).lines().any(is_evidence)
 }
 
-/// Returns the canonical paths of the files in a recording's `# copy:` lines, excluding the
-/// recording itself.
+/// Returns the canonical paths of a recording's input files, which it lists in `# copy:` lines. If
+/// the recording lists itself, that entry is left out.
 fn inputs_of(file: &Path, options: &ReplayOptions) -> Vec<PathBuf> {
     // An unreadable recording or a missing input file is reported when the recording is replayed.
     let recording = Recording::read(file).unwrap_or_default();

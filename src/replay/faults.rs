@@ -13,7 +13,7 @@ pub struct InjectedFaults {
     lines: Vec<Option<usize>>,
 }
 
-/// The result of checking whether a replay triggered each injected fault.
+/// The injected faults that a replay never triggered.
 #[derive(Default)]
 pub struct UntriggeredFaults {
     /// One warning for each fault that was never triggered.

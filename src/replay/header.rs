@@ -1,5 +1,7 @@
-//! Writes the header of a new recording. It holds the settings that recreate the cluster, and an
-//! `# exact:` line for values that are the same in every run, such as handles on a new cluster.
+//! Writes the header of a new recording: the settings that a replay needs to recreate the cluster.
+//!
+//! For a new cluster, the header also lists the values that a replay must reproduce exactly, such
+//! as key handles (`# exact:`).
 
 use std::path::{Path, PathBuf};
 
@@ -22,8 +24,9 @@ use kmu_hsm::crypto::pem;
 /// Builds the header for a session's recording. `is_new` is true if the session starts on a new
 /// cluster.
 ///
-/// A replay uses the virtual clock by default. If an in-memory cluster's nodes have timers, such as
-/// `down_after`, and no clock was chosen, `cluster` is switched to the virtual clock too.
+/// This may also switch `cluster` to the virtual clock, which replays use by default. That happens
+/// if the cluster is in memory, its nodes have timers such as `down_after`, and no clock was
+/// chosen.
 pub fn header(session: &SessionOptions, cluster: &mut Options, is_new: bool) -> Header {
     let mut session = session.clone();
     if !has_virtual_clock(&session) && depends_on_time(cluster) {
@@ -42,9 +45,9 @@ pub fn header(session: &SessionOptions, cluster: &mut Options, is_new: bool) -> 
     if let Some((_, table)) = &description {
         inherit_profile(&mut session, table);
     }
-    // Record the profile even if it is the default, because the program name or environment may
-    // select another one at replay time. Skip this if the cluster file couldn't be parsed, since
-    // that file may set the profile.
+    // Write `--profile` even if it is the default, because the program name or environment may
+    // select another one at replay time. The exception is a cluster file that couldn't be parsed,
+    // since it may set the profile itself.
     if description.is_some() || cluster_file.is_none() {
         session.profile = Some(session.profile.or(session.name).unwrap_or_default());
     }
@@ -106,7 +109,7 @@ fn has_virtual_clock(session: &SessionOptions) -> bool {
 }
 
 fn depends_on_time(cluster: &Options) -> bool {
-    // Don't read pipes here, because the session needs their contents.
+    // Skip pipes. Reading one here would consume its contents before the cluster is opened.
     let regular = |file: &Option<PathBuf>| file.clone().filter(|file| file.is_file());
     let (cluster_file, faults_file) =
         (regular(&cluster.cluster_file), regular(&cluster.faults_file));
@@ -117,8 +120,8 @@ fn depends_on_time(cluster: &Options) -> bool {
     })
 }
 
-/// Returns a list such as `handles, sessions`, naming the values that are the same in every run on
-/// a new cluster. It goes in the `# exact:` setting, which makes a replay compare them literally.
+/// Returns the value of the `# exact:` setting for a new cluster, such as `handles, sessions`.
+/// These kinds of values don't vary between runs, so a replay can compare them literally.
 fn repeatable_items(session: &SessionOptions) -> String {
     let mut items = String::from("handles, sessions");
     if session.seed.is_some() {
@@ -139,8 +142,8 @@ fn inherit_profile(session: &mut SessionOptions, table: &Table) {
     }
 }
 
-/// Converts a cluster file to `# cluster:` lines, dropping comments and masking passwords. The
-/// quorum public keys that it refers to, relative to `directory`, become `# hex:` lines.
+/// Converts a cluster file to `# cluster:` lines, dropping comments and masking passwords. Users'
+/// quorum public keys are embedded as `# hex:` lines. Their paths are relative to `directory`.
 fn cluster_lines(mut table: Table, directory: &Path) -> String {
     let mut keys = String::new();
     let users = table.get_mut("user").and_then(Value::as_array_mut).into_iter().flatten();
@@ -159,21 +162,22 @@ fn cluster_lines(mut table: Table, directory: &Path) -> String {
     lines.map(|line| setting("cluster", line)).chain([keys]).collect()
 }
 
-/// Reads a public key as PEM. It is re-encoded, so that nothing else in the file is recorded.
-/// Returns `None` for an invalid key, which is reported when the cluster is opened.
+/// Reads a public key file and re-encodes the key as PEM, so that the file's other contents stay
+/// out of the recording. Returns `None` for an invalid key, which is reported when the cluster is
+/// opened.
 fn public_key(file: &Path) -> Option<String> {
     let key = read_public_key(file, read_regular(file)?.as_bytes()).ok()?;
     pem::write_public_key(&key.der).ok()
 }
 
-/// Reads a text file, or returns `None` if it is unreadable or not a regular file. A pipe can be
-/// read only once, and the session still needs its contents.
+/// Reads a text file, or returns `None` if it is unreadable or not a regular file. Reading a pipe
+/// here would consume its contents before the cluster is opened.
 fn read_regular(file: &Path) -> Option<Zeroizing<String>> {
     file.is_file().then(|| read_text(file).ok())?
 }
 
-/// Returns a header comment telling the user to pass `option` again at replay time, for a `file`
-/// that can't be copied into the recording. Also warns if it exists but isn't a regular file.
+/// Returns a comment such as `# Replay this with the same --faults.`, for a `file` that can't be
+/// embedded in the recording. Also prints a warning if the file exists but isn't a regular file.
 fn unembedded_file_comment(file: &Path, option: &str) -> String {
     if file.exists() && !file.is_file() {
         warn_of_replay(&format_args!("{option} isn't a regular file; replay with the same option"));

@@ -1,4 +1,5 @@
-//! Suggests likely causes of a failed replay, such as a missing setting or a pasted character.
+//! Suggests likely causes of a failed replay, such as a missing setting or a no-break space pasted
+//! from a document.
 
 use super::Diagnostic;
 use super::compare::{Hunk, compare_step, has_differences};
@@ -26,9 +27,8 @@ use kmu_hsm::user::UserType;
 /// the first few.
 const MAX_EXAMINED_FAILURES: usize = 5;
 
-/// Differences to try ignoring, in case the recording comes from another cluster.
-/// `suggest_free_setting` suggests the first entry that makes the output match, as a `# free:`
-/// setting.
+/// The ways in which another cluster's output may differ, in the order that `suggest_free_setting`
+/// tries them. Each is a value for `# free:`, the setting that makes a replay ignore a difference.
 const FOREIGN_ITEMS: [&str; 5] =
     ["node-order", "node-count", "layout", "layout, node-order", "layout, node-order, node-count"];
 
@@ -54,8 +54,8 @@ pub fn hints(recording: &Recording, plan: &Plan, ran: &RunResult) -> Vec<String>
     login.into_iter().chain(others.into_iter().flatten()).collect()
 }
 
-/// Finds the first unmatched line of expected output that looks like a mistyped command or setting,
-/// or like a conflict marker.
+/// Finds a line that was parsed as expected output but is probably a mistyped command, a mistyped
+/// setting or a conflict marker. Only lines that the replay didn't print are considered.
 pub fn misplaced_line(recording: &Recording, ran: &RunResult) -> Option<Diagnostic> {
     let markers = conflict_markers(recording.lines());
     let hunks = ran.steps.iter().flat_map(|result| &result.hunks);
@@ -78,8 +78,9 @@ pub fn misplaced_line(recording: &Recording, ran: &RunResult) -> Option<Diagnost
     })
 }
 
-/// Matches lines such as `deleteKey -k 7` and `Command listUsers`. Output that starts with a
-/// command's name is indented, or continues in prose, as in `createUser failed`.
+/// Returns true for a command that lacks its prompt, such as `deleteKey -k 7` or
+/// `Command listUsers`. Indented lines and prose such as `createUser failed` don't count, because
+/// they are probably real output.
 fn is_command_without_prompt(line: &str) -> bool {
     let mut words = line.split_whitespace().peekable();
     words.next_if(|word| word.eq_ignore_ascii_case("command"));
@@ -94,8 +95,8 @@ fn is_command_without_prompt(line: &str) -> bool {
 /// no-break space, that was pasted into the recording.
 pub fn with_cause(mut diagnostic: Diagnostic, recording: &Recording) -> Diagnostic {
     let is_suspect = |line: &str, number: usize| match line.strip_prefix('#') {
-        // Errors in `# cluster:` and `# fault:` settings don't have an exact line number, so search
-        // all of those lines for pasted characters, as well as the reported line.
+        // Check the line that the error points to. Also check every `# cluster:` and `# fault:`
+        // line, because errors in those settings have no exact line number.
         Some(comment) => {
             let setting = comment.trim_start();
             diagnostic.line == Some(number)
@@ -113,7 +114,8 @@ pub fn with_cause(mut diagnostic: Diagnostic, recording: &Recording) -> Diagnost
     diagnostic
 }
 
-/// Whether a line would start with a prompt if not for a pasted character such as a no-break space.
+/// Returns true if the line's prompt goes unrecognized because of a typographic character, such as
+/// a no-break space.
 fn has_damaged_prompt(line: &str) -> bool {
     prompt::strip_any_prompt(line).is_none()
         && prompt::strip_any_prompt(&typography::as_typed(line)).is_some()
@@ -208,7 +210,8 @@ fn officer_login(user: &InitialUser) -> String {
     format!("before: {MGMT_UTIL}loginHSM CO {} {password}", quoted(&user.name))
 }
 
-/// Suggests settings for a `cloudhsm_mgmt_util` recording that was made with other server names.
+/// Suggests settings to add if the server names in a `cloudhsm_mgmt_util` recording differ from
+/// those in the replay.
 fn other_servers((step, result): Failure<'_>) -> Option<String> {
     let (expected, printed) = (servers_in(&step.texts()), servers_in(&result.printed));
     let has_failed = !result.outcome?.is_success();
@@ -232,16 +235,16 @@ fn servers_in(lines: &[String]) -> Vec<String> {
     names
 }
 
-/// Returns a hint if the output differs only in node order, node count or whitespace, as it may on
-/// another cluster. The hint gives the `# free:` setting that ignores those differences.
+/// Suggests ignoring node order, node count or whitespace if the output differs only in those, as
+/// it may on another cluster. The hint gives the line to add, such as `# free: node-order`.
 fn suggest_free_setting((step, result): Failure<'_>) -> Option<String> {
     let passes = |items: &&str| {
         let mut modes = step.modes.clone();
         modes.set(items, MatchMode::Free).is_ok()
             && !has_differences(&compare_step(step, &result.printed, &modes, &mut Roles::default()))
     };
-    // `passes` compares this step alone, without the handles and other values from earlier
-    // commands. If it passes with nothing ignored (`""`), a `# free:` setting isn't the fix.
+    // `passes` starts with an empty handle mapping, which by itself can make the step match. Give
+    // no hint in that case, i.e. if the step passes without ignoring anything (`""`).
     let items = FOREIGN_ITEMS.into_iter().find(passes).filter(|_| !passes(&""))?;
     let reason = "only nodes or whitespace differ, as in a transcript from another cluster";
     Some(add(reason, &[format!("free: {items}")]))

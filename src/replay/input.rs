@@ -47,10 +47,11 @@ impl CommandInput {
         Self { line: word(line), shown: line.to_owned(), passwords: Vec::new() }
     }
 
-    /// Builds the command line to send by joining `words`, the rewritten arguments. If they equal
-    /// `recorded`, the original arguments, `line` is used as it is.
+    /// Builds the input for a command from its rewritten arguments, `words`. If they are the same
+    /// as the `recorded` arguments, the original `line` is sent unchanged.
     ///
-    /// `unmasked` holds the index of a `********` argument and the password to send in its place.
+    /// If `unmasked` is `Some((index, password))`, the password is sent in place of the `********`
+    /// at that index.
     pub fn new(
         line: &str,
         recorded: &[Word],
@@ -139,16 +140,17 @@ pub fn login(line: &str, step: &ReplayStep) -> Option<RecordedLogin> {
     })
 }
 
-/// Returns true if the command derives a key from a password that the recording hides behind
-/// asterisks. The replay doesn't have that password, so it derives a different key.
+/// Returns true if the command derives a key from a masked password (`********`). The real password
+/// isn't in the recording, so a replay derives a different key.
 pub fn derives_key_from_mask(line: &str) -> bool {
     let is_derivation =
         |parsed: Parsed| !parsed.is_login() && parsed.value(|it| it.secret).is_some();
     line.contains(SHORT_MASK) && Parsed::parse(line).is_some_and(is_derivation)
 }
 
-/// Extracts what the user typed at a command's "0 or 1" prompts from its expected output. The
-/// response is normally on the prompt's line; if that is blank, the tool reads on to later lines.
+/// Extracts the user's answers to "Enter the boolean attribute value (0 or 1)" from a step's
+/// expected output. An answer normally follows the prompt on the same line. If not, it is the next
+/// nonblank line.
 pub fn answers(step: &ReplayStep, output: OutputFormat) -> String {
     let question = output.render(&Reply::AskBoolean);
     let question = question.lines().last().unwrap_or_default().trim();
@@ -158,8 +160,8 @@ pub fn answers(step: &ReplayStep, output: OutputFormat) -> String {
         let answer = match line.split_once(question) {
             Some((_, answer)) => answer,
             None if asked && line.trim() == output.render(&Reply::UnreadableInput).trim() => {
-                // The tool prints an empty line before this error. That line was just collected as
-                // if the user had typed it, so remove it.
+                // The empty line before this error is part of the error message, but the previous
+                // iteration took it for an answer. Remove it.
                 answers.pop();
                 break;
             }
@@ -215,8 +217,8 @@ impl Parsed {
     /// Returns the password to send for this command. Recordings hide passwords as `********`, so
     /// it is looked up in `users`; if it isn't there, the asterisks themselves are sent.
     fn password(&self, step: Option<&ReplayStep>, users: &[InitialUser]) -> Word {
-        // Reproduce a failed login by sending a wrong password. A login that succeeded despite
-        // errors from some nodes doesn't count as failed.
+        // If this login failed in the recording, send a wrong password so that it fails again.
+        // Errors from some nodes don't count if the login as a whole succeeded.
         if self.is_login()
             && step.is_some_and(|it| it.shows_refused_login() && !it.expects(SUCCEEDED))
         {
@@ -231,8 +233,9 @@ impl Parsed {
 
 /// Translates a key handle from the recording to the same key's handle in this run.
 ///
-/// An unknown handle is returned unchanged, unless that would select the wrong key. For example, if
-/// recorded handle 262177 is 6 in this run, a recorded 6 becomes an unused number.
+/// A handle with no mapping is returned unchanged, unless its number belongs to another key in this
+/// run. Suppose that recorded handle 262177 maps to 6. Passing a recorded 6 through would select
+/// that key by accident, so an unused number is returned instead.
 pub fn handle(recorded: &str, roles: &mut Roles) -> String {
     if let Some(run) = roles.run(Item::Handles, recorded) {
         return run.to_owned();
@@ -310,7 +313,7 @@ mod tests {
     }
 
     #[test]
-    fn masked_login_is_replayed_with_real_password_unless_recorded_as_failed() {
+    fn masked_password_becomes_the_real_one_or_a_wrong_one_if_the_login_had_failed() {
         let login = |expected: &str| {
             line("loginHSM -u CU -s Alice -p ********", expected, &mut Roles::default()).unwrap()
         };

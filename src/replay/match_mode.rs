@@ -8,11 +8,11 @@ use crate::tools::key_mgmt_util::output::Item;
 pub enum MatchMode {
     /// Must match byte for byte.
     Exact,
-    /// The actual output must match the recording, except for trailing whitespace and the empty
-    /// lines around comments. Used only for whitespace (`layout` in settings).
+    /// Must match, except for trailing whitespace and the empty lines around comments. This is the
+    /// default for whitespace (`Item::Layout`), and isn't used for anything else.
     Trimmed,
-    /// A value may differ from the recording if it plays the same role throughout. For example,
-    /// once recorded handle 7 has matched actual handle 6, it must always match 6.
+    /// May differ from the recording, as long as recorded and actual values map one-to-one. For
+    /// example, once recorded handle 7 has matched actual handle 6, it must always match 6.
     ByRole,
     /// Any value matches.
     Free,
@@ -64,8 +64,7 @@ impl MatchModes {
         ITEMS.iter().zip(self.0).find(|((known, ..), _)| *known == item).map_or(Exact, |(_, it)| it)
     }
 
-    /// Lets values of this kind differ from the recording, as long as they do so consistently. Has
-    /// no effect unless they were being compared exactly.
+    /// Changes the mode of `item` from `Exact` to `ByRole`. Any other mode is left as it is.
     pub fn relax(&mut self, item: Item) {
         for ((known, ..), entry) in ITEMS.iter().zip(&mut self.0) {
             if *known == item && *entry == Exact {
@@ -74,7 +73,7 @@ impl MatchModes {
         }
     }
 
-    /// Returns true if `item` has the `Free` mode, so that a replay ignores differences in it.
+    /// Returns true if a replay ignores differences in this kind of value, such as timestamps.
     pub fn is_free(&self, item: Item) -> bool {
         self.mode_for(item) == Free
     }
@@ -107,7 +106,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn setting_a_match_mode_affects_named_items_and_rejects_invalid_ones() {
+    fn set_changes_the_listed_items_and_rejects_unknown_names_and_unsupported_modes() {
         let mut modes = MatchModes::default();
         modes.set("handles, node-order layout", Free).unwrap();
         assert!(modes.is_free(Item::Handles) && modes.is_free(Item::Layout));

@@ -36,7 +36,7 @@ pub struct Passwords {
 }
 
 impl Passwords {
-    /// Creates a tracker that knows the passwords of `users`, the cluster's initial users.
+    /// Starts with the passwords of `users`, the cluster's initial users.
     pub fn new(users: Vec<InitialUser>) -> Self {
         Self { users, changed: Vec::new(), changing: None }
     }
@@ -101,8 +101,10 @@ fn prompted(step: &ReplayStep, password: &Word) -> Vec<Word> {
     }
 }
 
-/// Checks every file that a command may use. Arguments have no declared types, so any that contains
-/// a slash counts as a path, unless it is known to be a password or an attribute's value.
+/// Checks that the files a command may use are inside the scratch directory.
+///
+/// Arguments have no declared types, so an argument counts as a path if it contains a slash.
+/// Passwords and attribute values are exempt.
 pub fn check_paths(words: &[Word], answers: &str) -> Result<(), String> {
     let Some((name, arguments)) = words.split_first() else { return Ok(()) };
     let Lookup::Command(command) = find(name) else { return Ok(()) };
@@ -110,8 +112,8 @@ pub fn check_paths(words: &[Word], answers: &str) -> Result<(), String> {
     let others = arguments.iter().enumerate().filter(|(at, _)| !is_text(*at));
     let mut paths: Vec<&str> = others.map(|(_, word)| word.as_str()).collect();
     if let Some([_, file]) = arguments.windows(2).find(|pair| pair[0].as_str() == "-2fa") {
-        // Check the `-2fa` file. The command also prompts for another file name, so treat the
-        // prompt responses as paths too.
+        // With `-2fa`, the command takes one file as an argument and prompts for another, so the
+        // answers to its prompts count as paths too.
         paths.push(file);
         paths.extend(answers.lines());
     }
@@ -123,7 +125,8 @@ pub fn check_paths(words: &[Word], answers: &str) -> Result<(), String> {
     Ok(())
 }
 
-/// Returns the key handles in a command's arguments. There is at most one.
+/// Returns a command's key handle argument as a list of zero or one handles, like `input::handles`
+/// does for `key_mgmt_util`.
 pub fn handles(line: &str) -> Vec<String> {
     let words = words::split(line).unwrap_or_default();
     handle_in(&words).map(|(_, handle)| handle).into_iter().collect()
@@ -159,8 +162,8 @@ pub fn answers(step: &ReplayStep) -> String {
         questions.find_map(|question| Some((*question, line.split_once(question)?.1.to_owned())))
     };
     let mut answers: Vec<_> = step.expected.iter().filter_map(|(_, line)| answer(line)).collect();
-    // A `CHOICES` prompt repeats after an empty response. So if the final prompt is one of those
-    // and has nothing after it, the user didn't press Enter: the input ended there.
+    // Drop an empty answer to a final multiple-choice prompt such as `(y/n)?`. Pressing Enter would
+    // have repeated the prompt, so the input must have ended there.
     answers.pop_if(|(question, answer)| CHOICES.contains(question) && answer.is_empty());
     answers.into_iter().map(|(_, answer)| answer + "\n").collect()
 }

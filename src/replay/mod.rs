@@ -146,7 +146,8 @@ pub enum ReplayResult {
 pub enum ReplayError {
     /// The results can't be printed.
     Output(io::Error),
-    /// The working directory or the JUnit file can't be used.
+    /// A file system error: the current directory is inaccessible, or the JUnit report can't be
+    /// written.
     System(String),
 }
 
@@ -201,7 +202,8 @@ fn replay_one(
             .warnings
             .push(Diagnostic::without_line("the recording has no commands, so it tests nothing"));
     }
-    // Paths on the command line are relative to the directory where kmu was started.
+    // The replay runs in a scratch directory, so give it a copy of the options in which the
+    // `--cluster` and `--faults` paths are absolute.
     let mut session = session.clone();
     for named in [&mut session.cluster, &mut session.faults].into_iter().flatten() {
         *named = start_dir.join(&*named);

@@ -99,7 +99,8 @@ pub fn read(recording: &Recording) -> Result<Plan, Diagnostic> {
     Ok(plan)
 }
 
-/// Rejects a file that has no prompts, or that has a session's output but not its commands.
+/// Checks that the file contains commands. Fails if it has no prompts, or if it holds just a
+/// session's output, as when piped input was captured without `--echo`.
 fn check_commands(plan: &Plan, recording: &Recording) -> Result<(), Diagnostic> {
     let mut commands = plan.steps.iter().filter_map(|step| match &step.action {
         StepAction::Command(typed) => Some((step, typed)),

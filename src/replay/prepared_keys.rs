@@ -1,14 +1,17 @@
-//! Matches keys created by `# before:` lines to the handles in a recording from another cluster.
+//! Works out which key each handle in a recording from another cluster refers to.
 //!
-//! If a handle first appears in output, that output identifies the key. If it first appears as an
-//! argument, the replay guesses the key, and backtracks if the output doesn't match.
+//! Such a recording can create the keys that it needs in setup commands (`# before:` lines), but
+//! those keys get different handles than they had on the original cluster. If a recorded handle
+//! first appears in output, that output identifies the key. If it first appears as an argument, the
+//! replay tries one key, and starts over with another if the output doesn't match.
 
 use super::roles::Roles;
 use crate::tools::key_mgmt_util::output::Item::Handles;
 use kmu_hsm::names::FIRST_SERIAL;
 
-/// The keys created by `# before:` lines whose handles in the recording are still uncertain. A key
-/// is removed once it has been chosen for a command's argument, or printed by two commands.
+/// The keys from setup commands (`# before:` lines) that haven't been matched to a recorded handle
+/// for certain. A key is removed once a command has taken it as an argument, or two commands have
+/// printed it.
 #[derive(Default)]
 pub struct PreparedKeys {
     keys: Vec<PreparedKey>,
@@ -18,12 +21,14 @@ pub struct PreparedKeys {
 struct PreparedKey {
     /// The handle that the key was given during the replay.
     handle: String,
-    /// The line number of the first command whose output included this key, if any. The recording
-    /// may list that command's keys in another order, so their handles are interchangeable for now.
+    /// The line number of the first command that printed this key, if any. If that command listed
+    /// several keys, the recording may have them in another order, so their recorded handles may
+    /// still be swapped.
     listed_at: Option<usize>,
 }
 
-/// Backtracking state: the key chosen for each ambiguous handle, in order of use.
+/// The guesses about which key each recorded handle refers to, in the order they were made. They
+/// are kept between replay attempts, so that the next attempt can try other keys.
 #[derive(Clone, Debug, Default)]
 pub struct Guesses {
     choices: Vec<Guess>,
@@ -40,8 +45,8 @@ struct Guess {
 }
 
 impl PreparedKeys {
-    /// Starts tracking a key that a `# before:` line created. `handle` is its handle in the replay,
-    /// and doesn't appear in the recording.
+    /// Adds a key that a `# before:` line created. `handle` is the number that the key got in this
+    /// replay, which the recording doesn't mention.
     pub fn add(&mut self, handle: String) {
         self.keys.push(PreparedKey { handle, listed_at: None });
     }
@@ -50,7 +55,8 @@ impl PreparedKeys {
         self.keys.is_empty()
     }
 
-    /// Decides which key a recorded handle stands for, before the command on `line` uses it.
+    /// Picks a key for the handle `recorded`, and stores the mapping in `roles`. Call this before
+    /// running the command on `line` that takes the handle as an argument.
     pub fn note_use(&mut self, recorded: &str, line: usize, roles: &mut Roles) {
         let current = roles.run(Handles, recorded).map(str::to_owned);
         let listed_at = match &current {
@@ -65,8 +71,8 @@ impl PreparedKeys {
         };
         let others = self.keys.iter().filter(|key| key.listed_at == listed_at);
         let others = others.map(|key| Some(key.handle.clone())).filter(|it| *it != current);
-        // The first candidate is the key that the handle already maps to. If there is none, it is
-        // `None`, which leaves the handle unmapped.
+        // Try the current mapping first. For an unmapped handle, that candidate is `None`, and
+        // choosing it leaves the handle unmapped.
         let mut candidates: Vec<_> = [current.clone()].into_iter().chain(others).collect();
         let chosen = candidates.swap_remove(self.guesses.next(line, candidates.len()));
         let Some(chosen) = chosen else { return };
@@ -81,9 +87,11 @@ impl PreparedKeys {
         self.keys.retain(|key| key.handle != chosen);
     }
 
-    /// Records which of the tracked keys a step printed; `recorded` holds the handles in its
-    /// expected output. A key printed for the second time keeps its handle and is no longer
-    /// tracked. Call this after comparing the step.
+    /// Notes which keys the step on `line` printed, given the `recorded` handles in its expected
+    /// output. Call this after comparing the step.
+    ///
+    /// Once a key has been printed twice, its mapping is considered final and it is removed from
+    /// the list.
     pub fn note_output(&mut self, recorded: &[String], line: usize, roles: &Roles) {
         self.keys.retain_mut(|key| {
             let name = roles.recorded(Handles, &key.handle);
@@ -94,7 +102,8 @@ impl PreparedKeys {
 }
 
 impl Guesses {
-    /// Returns the index of the candidate to try in this run.
+    /// Makes the next guess of this replay attempt, and returns the index of the key to try out of
+    /// `candidates` possible ones.
     fn next(&mut self, line: usize, candidates: usize) -> usize {
         if self.used == self.choices.len() {
             self.choices.push(Guess { line, chosen: 0, candidates });
@@ -103,8 +112,9 @@ impl Guesses {
         self.choices[self.used - 1].chosen.min(candidates - 1)
     }
 
-    /// Picks the next combination of keys to try after the output differed on `line`. Returns
-    /// `None` once every combination for the handles used up to that line has been tried.
+    /// Returns the guesses for the next replay attempt, after a mismatch on `line`. It advances the
+    /// latest guess up to that line that still has an untried key, or returns `None` if there is no
+    /// such guess.
     pub fn after_difference(mut self, line: usize) -> Option<Self> {
         let is_open = |guess: &Guess| guess.line <= line && guess.chosen + 1 < guess.candidates;
         let last = self.choices.iter().rposition(is_open)?;

@@ -4,20 +4,21 @@ use std::collections::{HashMap, HashSet};
 
 use crate::tools::key_mgmt_util::output::Item;
 
-/// A one-to-one mapping between values in the recording and those that play the same role in the
-/// replay, such as the two handles of one key. Handles, tokens and so on are mapped separately.
+/// A one-to-one mapping between values in the recording and their counterparts in the replay. For
+/// example, a key may have handle 262177 in the recording and 6 in the replay. Handles, tokens and
+/// so on are mapped separately.
 #[derive(Clone, Debug, Default)]
 pub struct Roles {
     run: HashMap<(Item, String), String>,
     recorded: HashMap<(Item, String), String>,
-    /// The values that appear in the recording's expected output. `recorded_or_assign` avoids
-    /// reusing them for something else.
+    /// The values that appear in the expected output. `recorded_or_assign` doesn't assign these
+    /// numbers to new values.
     reserved: HashSet<(Item, String)>,
 }
 
 impl Roles {
-    /// Notes that a value appears in the recording, so that [`Roles::recorded_or_assign`] doesn't
-    /// give the same number to something else. This works only for numeric values.
+    /// Marks a value as taken by the recording, so that [`Roles::recorded_or_assign`] doesn't
+    /// assign it to a new value, such as a new key's handle. This works only for numeric values.
     pub fn reserve(&mut self, item: Item, recorded: String) {
         self.reserved.insert((item, recorded));
     }
@@ -63,19 +64,21 @@ impl Roles {
         }
     }
 
-    /// Looks up the actual value for a recorded value.
+    /// Translates a value from the recording, such as a key handle, to its counterpart in this run.
     pub fn run(&self, item: Item, recorded: &str) -> Option<&str> {
         self.run.get(&(item, recorded.to_owned())).map(String::as_str)
     }
 
-    /// Looks up the recorded value for an actual value.
+    /// Translates a value from this run, such as a key handle, to its counterpart in the recording.
     pub fn recorded(&self, item: Item, run: &str) -> Option<&str> {
         self.recorded.get(&(item, run.to_owned())).map(String::as_str)
     }
 
-    /// Returns the value that stands for `run` in the recording, choosing one if there is none yet.
-    /// The choice is `run` itself, or an unused number if `run` means something else in the
-    /// recording. Only numeric kinds of values, such as handles, can be renumbered.
+    /// Translates the value `run` from this run to its counterpart in the recording, assigning one
+    /// if it has none.
+    ///
+    /// A new value keeps its number unless the recording already uses it, in which case it gets an
+    /// unused one. Only numeric values, such as handles, can be renumbered.
     pub fn recorded_or_assign(&mut self, item: Item, run: &str) -> String {
         if let Some(recorded) = self.recorded(item, run) {
             return recorded.to_owned();
@@ -101,7 +104,7 @@ mod tests {
     const HANDLES: Item = Item::Handles;
 
     #[test]
-    fn recorded_and_actual_values_can_each_be_paired_only_once() {
+    fn bind_rejects_a_value_that_is_already_mapped_to_a_different_one() {
         let mut roles = Roles::default();
         assert!(roles.bind(HANDLES, "262177", "6") && roles.bind(HANDLES, "262177", "6"));
         assert!(!roles.bind(HANDLES, "262177", "7") && !roles.bind(HANDLES, "262179", "6"));
@@ -111,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn no_pairs_are_stored_if_two_recorded_handles_share_an_actual_handle() {
+    fn bind_all_changes_nothing_if_two_recorded_handles_map_to_one_actual_handle() {
         let mut roles = Roles::default();
         let pairs = [(HANDLES, "1", "11"), (HANDLES, "2", "11")];
         assert!(!roles.bind_all(pairs.into_iter()));
@@ -120,7 +123,7 @@ mod tests {
     }
 
     #[test]
-    fn new_handle_is_renumbered_only_if_the_recording_already_uses_its_number() {
+    fn unmapped_handle_keeps_its_number_unless_the_recording_already_uses_it() {
         let mut roles = Roles::default();
         roles.bind(HANDLES, "7", "6");
         assert_eq!(roles.recorded_or_assign(HANDLES, "6"), "7");

@@ -35,8 +35,8 @@ use kmu_hsm::settings::InitialUser;
 /// The prefix of a `# before:` command that runs in `cloudhsm_mgmt_util`.
 pub const MGMT_UTIL: &str = "cloudhsm_mgmt_util ";
 
-/// The maximum number of times that `run` reruns a recording to work out which key from a
-/// `# before:` line each recorded handle refers to.
+/// How many times `run` retries a recording with different guesses about its key handles (see
+/// `PreparedKeys`).
 const MAX_RETRIES: usize = 50;
 
 /// The command-line settings that a replay uses.
@@ -66,7 +66,8 @@ pub struct StepResult {
     pub printed: Vec<String>,
     /// The command's outcome; `None` for the step that covers the output before the first prompt.
     pub outcome: Option<Outcome>,
-    /// The command's handles, as (recorded, sent) pairs.
+    /// The key handles in the command's arguments, as (handle in the recording, handle in this run)
+    /// pairs.
     pub handles: Vec<(String, String)>,
     /// The diff, with 0-based indexes into the recording's lines.
     pub hunks: Vec<Hunk>,
@@ -74,9 +75,9 @@ pub struct StepResult {
 
 /// Runs every step and compares its output with the recording.
 ///
-/// If it is unclear which key from a `# before:` line a recorded handle refers to, this guesses,
-/// and reruns the recording with another guess after a mismatch. It returns the run that got
-/// furthest before its first mismatch.
+/// Keys from setup commands (`# before:` lines) may have other handles than in the recording, so
+/// the replay may have to guess which is which. After a mismatch, it starts over with another
+/// guess. The result is the attempt that got furthest before its first mismatch.
 pub fn run(plan: &Plan, context: &RunContext<'_>) -> Result<RunResult, Diagnostic> {
     let mut best = run_once(plan, context, Guesses::default())?;
     let mut guesses = best.next_guesses(plan);
@@ -169,7 +170,8 @@ impl StepResult {
     }
 }
 
-/// A tool's shell, and the check that keeps its commands inside the scratch directory.
+/// A shell for `key_mgmt_util` or `cloudhsm_mgmt_util` that rejects commands with paths outside the
+/// scratch directory.
 struct ConfinedShell {
     shell: Shell,
     /// Validates the paths in a command's arguments and in the answers to its prompts.
@@ -177,12 +179,13 @@ struct ConfinedShell {
 }
 
 impl ConfinedShell {
-    /// Reads the next line, and fails if it names a path outside the scratch directory. `number` is
-    /// its line number in the recording.
+    /// Reads the next command line, which is line `number` of the recording. Fails if a path in it,
+    /// or in the `answers` to its prompts, is outside the scratch directory.
     fn read_checked_line(&mut self, number: usize, answers: &str) -> Result<Line, Diagnostic> {
         let line = self.shell.read_line().map_err(Diagnostic::system)?;
-        // Check the line after the shell has read it, because the shell strips a pasted prompt. A
-        // line that can't be split into words never reaches the tool.
+        // Check the paths in the text that the tool will get, after the shell has stripped any
+        // pasted prompt. A line that can't be split into words needs no check, because it is never
+        // run.
         if let Line::Text(text) = &line
             && let Ok(words) = words::split(text)
         {
@@ -202,7 +205,8 @@ struct Run {
     roles: Roles,
     prepared: PreparedKeys,
     users: Vec<InitialUser>,
-    /// Password tracking; `Some` only for a `cloudhsm_mgmt_util` recording.
+    /// The users' current passwords, for replaying masked logins. `None` unless this is a
+    /// `cloudhsm_mgmt_util` recording.
     mgmt_passwords: Option<Passwords>,
     ended: bool,
 }
@@ -216,7 +220,8 @@ impl Run {
         let options = shell::ShellOptions { presentation, ..shell::ShellOptions::default() };
         let active = ConfinedShell {
             shell: Shell::in_memory(KeyMgmtUtil::new(session, output), options, &memory),
-            // `key_mgmt_util` never prompts for a file name, so the answers need no check.
+            // Ignore the second argument, the answers to prompts, because `key_mgmt_util` never
+            // prompts for a file name.
             check_paths: |words, _| input::check_paths(words),
         };
         let mut inactive = None;
@@ -249,11 +254,11 @@ impl Run {
         })
     }
 
-    /// Runs the `# before:` commands and registers the keys that they create.
+    /// Runs the setup commands (`# before:` lines), and notes the keys that they create.
     ///
-    /// If a new key's handle appears in the recording, or handles are compared exactly, the handle
-    /// maps to itself. Otherwise, the key goes into `prepared`, to be matched to a recorded handle
-    /// later.
+    /// A key is assumed to have the same handle in the recording if that number appears there, or
+    /// if handles must match exactly. Any other key goes into `self.prepared`, to be matched to a
+    /// recorded handle later.
     fn prepare(&mut self, plan: &Plan) -> Result<(), Diagnostic> {
         let mut created = Vec::new();
         for (line, command) in plan.values_of("before") {
@@ -275,7 +280,7 @@ impl Run {
         }
         let is_exact = |step: &ReplayStep| step.modes.mode_for(Item::Handles) == MatchMode::Exact;
         let is_exact = plan.steps.iter().any(is_exact);
-        // Remove duplicates, because several commands can print the same handle.
+        // Sort the handles and remove duplicates, since several commands can print the same one.
         created.sort_by_key(|handle| handle.parse::<u64>().ok());
         created.dedup();
         for handle in created {
@@ -321,7 +326,8 @@ impl Run {
         }
     }
 
-    /// Prints the startup banner, if the recording has output before its first prompt.
+    /// Runs the step before the first prompt, and captures the tool's startup banner. Does nothing
+    /// if the recording has no output there.
     fn begin(&mut self, step: &ReplayStep) -> Result<StepResult, Diagnostic> {
         if step.expected.iter().all(|(_, line)| line.trim().is_empty()) {
             return Ok(StepResult::default());

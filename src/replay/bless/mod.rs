@@ -15,8 +15,9 @@ use super::{Diagnostic, hints};
 use crate::files::write_file::{Readers, write_file};
 use crate::recording::{EditedLine, Recording, line};
 
-/// How many times to update and replay a recording before giving up. An update can change the next
-/// replay, because input such as the answers to prompts is read from the expected output.
+/// How many times to update and replay a recording before giving up. One pass may not be enough:
+/// the answers to prompts are taken from the recorded output, so updating it can change the next
+/// replay.
 const MAX_PASSES: usize = 3;
 
 /// An updated recording that hasn't been written yet.
@@ -26,8 +27,8 @@ pub struct Blessed {
     pub warnings: Vec<Diagnostic>,
 }
 
-/// Returns a copy of `original` that expects the output of the finished replay `ran`. The copy is
-/// replayed to check that it passes.
+/// Returns a copy of `original` whose expected output is replaced with the actual output in `ran`.
+/// The copy is replayed to check that it passes.
 pub fn bless(
     original: &Recording,
     plan: &Plan,

@@ -17,9 +17,11 @@ use crate::tools::key_mgmt_util::output::varying::reports;
 /// that step's keys.
 type Origin = (usize, usize);
 
-/// Returns warnings about steps that newly fail, handles that refer to other keys, and faults or
-/// cluster files given outside the recording. `old` and `new` are the recording before and after
-/// `--bless`, and must have the same steps.
+/// Returns warnings about an update by `--bless` that may be a mistake. They cover steps that now
+/// fail, handles that now refer to a different key, and the use of `--fault`, `--faults` or
+/// `--cluster`.
+///
+/// `old` and `new` are the recording before and after the update, and must have the same steps.
 pub fn collect(
     old: &Plan,
     old_run: &RunResult,
@@ -84,8 +86,9 @@ fn retargeted_handles(old: &Plan, new: &Plan, new_run: &RunResult) -> Vec<Diagno
                         moved.map(|it| format!(", whose new handle is {it}")).unwrap_or_default()
                     )
                 }
-                // The handle now refers to a key that the `creator` step made. If the old recording
-                // shows no handles for that step, it may be the same key, so don't warn.
+                // No step created this handle in the old recording, but step `creator` does in the
+                // new run. Warn only if that step used to show other handles. Otherwise, it may
+                // have created this key all along.
                 (None, Some(&(creator, _)))
                     if !created_handles(&old.steps[creator].texts()).is_empty() =>
                 {

@@ -1,5 +1,7 @@
-//! Writes the `--junit` file. A nonempty file that isn't a JUnit report is never overwritten, and
-//! results from a previous run are discarded first, if possible.
+//! Writes the `--junit` file.
+//!
+//! Before the replays start, an old report is replaced with a placeholder, so that stale results
+//! aren't mistaken for new ones. A nonempty file that isn't a JUnit report is never overwritten.
 
 use std::fs::{self, File};
 use std::io::{self, Read};
@@ -37,9 +39,9 @@ fn write_placeholder(file: &Path) -> io::Result<()> {
     fs::create_dir_all(directory(file))?;
     let written = write_file(file, junit::unfinished().as_bytes(), Readers::Unrestricted);
     if written.is_err() && has_content {
-        // Don't leave the previous run's results behind. Try deleting the file, which works on a
-        // full disk, then truncating it, which works in a read-only directory. The error in
-        // `written` is returned either way.
+        // The placeholder couldn't be written, but the old results must still go. Deleting the file
+        // works even on a full disk. In a read-only directory, truncate it instead. The write error
+        // is returned either way.
         let _ = file.canonicalize().and_then(fs::remove_file).or_else(|_| truncate(file));
     }
     written

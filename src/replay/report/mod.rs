@@ -78,7 +78,8 @@ impl ReplayReport {
         self.unused_faults = Some(faults.unused_options.clone());
     }
 
-    /// Whether `--deny-warnings` fails this recording. If so, `--bless` must not write it.
+    /// Returns true if the recording has warnings and `--deny-warnings` was given. It then counts
+    /// as failed, and `--bless` doesn't update it.
     pub fn is_denied(&self) -> bool {
         self.denies_warnings && !self.warnings.is_empty()
     }
@@ -150,7 +151,8 @@ impl<'a> Reporter<'a> {
         Ok(())
     }
 
-    /// Ends the run, and returns its worst result.
+    /// Prints the summary and writes the JUnit report, if requested. Returns the overall result,
+    /// which is the worst of any recording: `Unreadable`, then `Different`, then `Same`.
     pub fn finish(mut self) -> Result<ReplayResult, ReplayError> {
         let failures = self.run_failures();
         let results = self.reports.iter().map(ReplayReport::result);

@@ -114,8 +114,8 @@ pub fn summary(
     let files: Vec<_> = different.map(|it| argument(&it.file)).collect();
     if !files.is_empty() {
         let mut words = repeated_options(options, session);
-        // If `--bless` was given and a recording still differs, `--deny-warnings` blocked the
-        // update. The suggested command omits that option, so it overrides the warnings.
+        // A recording can still differ after `--bless` only if `--deny-warnings` blocked the
+        // update. In that case, suggest the command without `--deny-warnings`.
         let despite = if options.bless { " despite the warnings" } else { "" };
         if options.deny_warnings && !options.bless {
             words.push(String::from("--deny-warnings"));
