@@ -25,7 +25,7 @@ fn kcv_is_the_prefix_of_an_encrypted_zero_block() {
 }
 
 #[test]
-fn wk_file_must_match_the_wrapping_key_in_the_hsm() {
+fn local_wrapping_key_file_must_match_the_wrapping_key_in_the_hsm() {
     let scratch = Scratch::new();
     scratch.write("w.key", [7; 32]);
     scratch.write("other.key", [8; 32]);

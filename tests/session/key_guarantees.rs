@@ -3,7 +3,7 @@
 use crate::support::Scratch;
 
 #[test]
-fn key_on_too_few_hsms_stops_the_script_in_strict_mode_with_the_same_output() {
+fn unmet_min_srv_stops_a_strict_script_without_changing_the_command_output() {
     for (line, fault, found) in [
         ("genECCKeyPair -i 2 -l x -min_srv 4 -timeout 1", "reachable", 3),
         ("genSymKey -t 31 -s 16 -l x -min_srv 4", "reachable", 3),
@@ -41,7 +41,7 @@ fn unmet_min_srv_stops_a_strict_script_but_keeps_the_key() {
 }
 
 #[test]
-fn replay_passes_if_a_setup_command_creates_a_key_on_too_few_hsms() {
+fn unmet_min_srv_in_a_before_line_does_not_fail_a_strict_replay() {
     let scratch = Scratch::new();
     scratch.run(&["--ephemeral", "--login", "record", "keys.txt"], "listUsers\n").succeeded();
     let before = "# before: loginHSM -u CU -s alice -p example_pwd\n\
@@ -52,7 +52,7 @@ fn replay_passes_if_a_setup_command_creates_a_key_on_too_few_hsms() {
 }
 
 #[test]
-fn attestation_fails_if_and_only_if_a_reachable_node_is_tampered() {
+fn attestation_fails_if_and_only_if_a_reachable_node_was_tampered_with() {
     let scratch = Scratch::new();
     for (tampered, down) in
         [(0, None), (1, None), (2, None), (2, Some(1)), (2, Some(2)), (0, Some(0))]

@@ -1,4 +1,5 @@
-//! Referring to keys by `@LABEL`. The name must match exactly one key, or the command doesn't run.
+//! Tests for key names, which refer to a key by its label (`@LABEL`) instead of its handle. A
+//! command doesn't run unless the name matches exactly one key.
 
 use crate::support::rng::{Rng, repetitions};
 use crate::support::{LOGIN, Scratch, handle};
@@ -32,8 +33,8 @@ const HANDLES: [(&str, &str); 8] = [
     ("@aes", "8"),
     ("@kek", "9"),
     ("@guarded", "12"),
-    // `with_names` turns these into plain `@ec` and `@rsa`, which match both keys of a pair. kmu
-    // picks the one that the command needs, such as the private key for `sign -k`.
+    // `with_names` removes `{public}` and `{private}`, leaving a name that matches both keys of a
+    // pair. kmu picks the key that the command needs, such as the private key for `sign -k`.
     ("{public}@ec", "6"),
     ("{private}@ec", "7"),
     ("{private}@rsa", "11"),
@@ -141,7 +142,7 @@ fn seeded_run(options: &[&str], script: &str) -> (String, Vec<Option<Vec<u8>>>, 
 }
 
 #[test]
-fn key_name_and_handle_produce_the_same_output_files_and_audit_log() {
+fn using_key_names_instead_of_handles_gives_the_same_output_files_and_audit_log() {
     let script = format!("{LOGIN}\n{KEYS}{USES}");
     for options in [&["--fault", "find: code 0xbb"][..], &["--fault", "node 1 down"]] {
         let named = seeded_run(options, &with_names(&script));
@@ -151,10 +152,10 @@ fn key_name_and_handle_produce_the_same_output_files_and_audit_log() {
 }
 
 #[test]
-fn key_name_and_handle_produce_the_same_output_without_a_crypto_user_login() {
+fn commands_treat_key_names_like_handles_when_no_crypto_user_is_logged_in() {
     let officer = "loginHSM -u CO -s admin -p admin_pwd";
-    // Runs the commands three times: before any login, after a lost session has logged
-    // `example_user` out, and as an officer.
+    // Run `USES` three times: before any login, as `example_user` (who is logged out by the
+    // injected `session lost` fault), and as an officer.
     let script = format!("{USES}{LOGIN}\n{KEYS}{USES}{officer}\n{USES}");
     for format in [["--output", "json"], ["--dialect", "classic"], ["--dialect", "v3"]] {
         let options = [&format[..], &["--fault", "sign: session lost user example_user"]].concat();
@@ -210,8 +211,8 @@ fn delete_by_name_deletes_nothing_unless_exactly_one_key_matches() {
                 |key: &(u64, &str, &str)| key.2 == *label && ["", key.1].contains(&class);
             let matches: Vec<_> =
                 keys.iter().filter(|key| is_match(key)).map(|key| key.0).collect();
-            // The one match may be a key that alice shared with `example_user`. That key stays,
-            // because only its owner can delete it.
+            // Expect the key to be deleted if it is the only match and `example_user` owns it. A
+            // key that alice shared can match too, but only its owner can delete it.
             if let [only] = matches[..]
                 && only >= first_own
             {
@@ -264,7 +265,7 @@ fn unresolved_key_name_fails_like_an_invalid_handle_and_lists_the_candidates() {
 }
 
 #[test]
-fn unresolved_name_stops_the_command_even_if_its_flag_is_repeated() {
+fn unknown_key_name_stops_the_command_even_if_the_same_flag_is_also_given_a_handle() {
     let lines = "genSymKey -t 31 -s 16 -l a\ndeleteKey -k @b -k 6\nwrapKey -k 6 -w 4 -w @b -out w";
     let output = Scratch::new().session(lines);
     assert!(!output.contains("Cfm3DeleteKey") && !output.contains("Cfm3WrapKey"), "{output}");

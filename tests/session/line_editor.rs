@@ -52,7 +52,7 @@ fn failures_are_printed_in_red() {
 }
 
 #[test]
-fn colors_are_off_for_plain_terminals_recordings_single_commands_and_key_mgmt_util() {
+fn color_is_off_if_disabled_or_recording_or_run_as_single_command_or_key_mgmt_util() {
     let scratch = Scratch::new();
     let mut real = scratch.program(scratch.link("key_mgmt_util"));
     real.args(["--ephemeral", "--editing", "emacs"]).env("TERM", "xterm");
@@ -130,7 +130,7 @@ fn login_recalled_from_history_prompts_for_the_password() {
 }
 
 #[test]
-fn tab_converts_a_curve_or_user_name_to_its_id_and_prints_the_match_above() {
+fn tab_replaces_a_curve_or_user_name_with_its_id_and_shows_what_it_matched() {
     let scratch = Scratch::new();
     let mut pty =
         Pty::spawn(scratch.command(&["--login"]).env("TERM", "xterm").env("NO_COLOR", "1"), None);
@@ -142,8 +142,8 @@ fn tab_converts_a_curve_or_user_name_to_its_id_and_prints_the_match_above() {
         pty.screen()
     );
 
-    // Even when the line wraps, the text as typed (`-u ali`) and its match (`4  alice`) stay on the
-    // screen above the completed line.
+    // Tab completes `-u ali` to alice's ID, `-u 4`. The original line and the matching user must
+    // stay visible above the completed line, even when a long label makes the line wrap.
     let label = "x".repeat(90);
     pty.send(format!("-l {label} -u ali\t")).expect("4  alice").expect("-u 4");
     let lines = format!("x -u ali\n4  alice\nCommand:  genECCKeyPair -i 2 -l {label} -u 4");
@@ -170,7 +170,7 @@ fn tab_keeps_an_ambiguous_word_and_lists_the_candidates() {
 }
 
 #[test]
-fn tab_on_a_deleted_handle_leaves_it_unchanged_and_lists_existing_keys() {
+fn tab_after_the_handle_of_a_deleted_key_keeps_the_line_and_lists_existing_keys() {
     let scratch = Scratch::new();
     scratch.as_user(
         &[],
@@ -182,7 +182,7 @@ fn tab_on_a_deleted_handle_leaves_it_unchanged_and_lists_existing_keys() {
 }
 
 #[test]
-fn file_name_is_completed_after_an_inserted_quote_and_before_a_closing_one() {
+fn tab_quotes_a_file_name_with_spaces_and_completes_it_inside_quotes() {
     let scratch = Scratch::new();
     scratch.write("key one", "");
     scratch.write("key two", "");

@@ -64,7 +64,7 @@ fn strict_mode_error_names_the_failed_command_unless_it_is_unknown() {
         (&[][..], "\nhunter2_pwd", "unknown command"),
         (&[], "\n$ cat missing", "$ cat: "),
         (&[], "\nfindKey -q", "findKey: invalid arguments"),
-        // The error names line 2, the command, rather than line 3, the answer to its prompt.
+        // The error must point to the command on line 2. Line 3 is just the answer to its prompt.
         (&["--login"], "\nsetAttribute -o 99 -a 1\n1", "setAttribute: 0xa8 ("),
         (mgmt_util, "\nhunter2_pwd", "Unknown command"),
         (mgmt_util, "\ndeleteUser CU", "deleteUser: Syntax: deleteUser"),
@@ -98,7 +98,7 @@ fn json_details_have_no_line_numbers_or_line_breaks() {
 }
 
 #[test]
-fn login_as_a_single_command_warns_that_stdin_is_ignored() {
+fn running_only_login_from_the_command_line_warns_that_stdin_is_ignored() {
     let scratch = Scratch::new();
     scratch.write("script", "deleteKey -k 99\n");
     scratch.write("empty", "");
@@ -113,8 +113,8 @@ fn login_as_a_single_command_warns_that_stdin_is_ignored() {
     assert!(errors(LOGIN, "script").starts_with("kmu: standard input is ignored"));
     assert_eq!(errors(LOGIN, "empty"), "");
     assert_eq!(errors(LOGIN, "/dev/null"), "");
-    // A login followed by a command doesn't warn that standard input is ignored. Such a call may be
-    // inside a `while read` loop, where it inherits the loop's input file by accident.
+    // There is no warning if another command follows the login. kmu may be running inside a
+    // `while read` loop, where it inherits the loop's input file by accident.
     assert_eq!(errors(&format!("{LOGIN} findKey"), "script"), "");
     let piped = scratch.run(&LOGIN.split(' ').collect::<Vec<_>>(), "deleteKey -k 99\n");
     assert!(piped.stderr().starts_with("kmu: standard input is ignored"));
@@ -206,7 +206,8 @@ fn every_tool_accepts_both_spellings_of_the_help_and_exit_commands() {
     assert_eq!(shown.matches("Number of users").count(), 3, "{shown}");
 }
 
-/// Users shouldn't have to rerun a command to discover its second error.
+/// Checks that a command with two invalid values reports both at once, so that the user doesn't
+/// have to rerun it to find the second one.
 #[test]
 fn all_invalid_values_are_reported_with_the_valid_choices() {
     let scratch = Scratch::new();

@@ -1,4 +1,4 @@
-//! `cloudhsm_mgmt_util` and `key_mgmt_util` on one cluster.
+//! Tests `cloudhsm_mgmt_util`, including how it shares a cluster with `key_mgmt_util`.
 
 use crate::support::expect::run_expect;
 use crate::support::repl::{Repl, code, found};
@@ -6,7 +6,8 @@ use crate::support::{Scratch, keys};
 
 const STATE: [&str; 2] = ["--state", "s"];
 
-/// Sends `line`, confirms it, and checks that it succeeds on the last server.
+/// Runs `line`, answers `y` to the confirmation prompt, and returns the output. Checks that the
+/// command succeeded on server 2, the last of the cluster's three servers.
 fn change(officer: &mut Repl, line: &str) -> String {
     let reply = officer.send(&format!("{line}\ny"));
     assert!(reply.contains("success on server 2"), "{line}: {reply}");
@@ -253,7 +254,7 @@ fn hsm_mgmt_tool_server_info_has_spaces_before_the_port_column() {
 
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
-fn a_recording_with_hidden_passwords_replays() {
+fn recording_of_hpswd_prompts_omits_the_passwords_and_replays_successfully() {
     let scratch = Scratch::new();
     scratch.write(
         "lines",

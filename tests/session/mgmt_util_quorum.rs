@@ -23,7 +23,8 @@ impl Quorum {
         let scratch = Scratch::new();
         let mut admin = Repl::officer(&scratch, &STATE);
         for (name, _) in &OFFICERS[1..] {
-            // The default cluster has crypto users with these names, so delete them first.
+            // The default cluster already has a crypto user called `name`. Delete that user so that
+            // the new officer can have the name.
             admin.send(&format!("deleteUser CU {name}"));
             admin.send(&format!("createUser CO {name} officer_pwd\ny"));
         }
@@ -35,7 +36,8 @@ impl Quorum {
         quorum
     }
 
-    /// Writes the files needed to register a test key for an officer, and returns the command.
+    /// Returns a `registerQuorumPubKey` command that registers the test key `key` for the officer
+    /// `name`. Also writes the files that the command reads.
     fn register(&self, name: &str, key: &str) -> String {
         self.scratch.write("token", name);
         self.scratch.write("token.sig", keys::sign(key, name.as_bytes()));
@@ -189,8 +191,8 @@ fn user_needed_for_a_key_quorum_cannot_be_deleted_or_lose_access_to_the_key() {
     assert!(officer.send("deleteUser CU alice").contains("success on server 2"));
     let refused = officer.send("deleteUser CU bob\nA");
     assert!(refused.contains("M value is more than the number of users"), "{refused}");
-    // The key's owner can't revoke bob's access either. With alice deleted, too few users would be
-    // left to reach the quorum.
+    // Log in as the key's owner, and check that unsharing the key with bob (user 5) also fails. Now
+    // that alice is deleted, it would leave too few users for the quorum of two.
     officer.send("logoutHSM");
     officer.send("loginHSM CU example_user example_pwd");
     let refused = officer.send("shareKey 6 5 0\ny\nA");

@@ -7,8 +7,8 @@ use crate::text_encodings::for_each_encoding;
 const PUBLIC: &str = "importPubKey";
 const PRIVATE: &str = "importPrivateKey -w 4";
 
-/// Runs the shell script `make`, which creates a file named `a file` that must fail to import. Then
-/// runs the conversion command that the error suggests, and imports the result.
+/// Checks that the conversion command suggested by an import error produces an importable file.
+/// `make` is a shell script that writes the unsupported input to the path `a file`.
 fn follow_advice(make: &str, import: &str, description: &str) {
     let scratch = Scratch::new();
     for name in ["rsa.pem", "rsa.pub", "encrypted.pem"] {

@@ -1,11 +1,12 @@
-//! kmu's own options after `singlecmd`, `scriptfile`, `record` and `replay`.
+//! Tests that kmu's own options, such as `--strict`, can follow the subcommands `singlecmd`,
+//! `scriptfile`, `record` and `replay`.
 
 use std::os::unix::process::CommandExt;
 
 use crate::support::{LOGIN, Scratch};
 
 #[test]
-fn options_are_accepted_after_the_mode() {
+fn options_are_accepted_after_singlecmd_and_scriptfile() {
     let scratch = Scratch::new();
     let run = |line: &str| scratch.run(&line.split(' ').collect::<Vec<_>>(), "");
     let finished = run(&format!("singlecmd --ephemeral {LOGIN} genSymKey -t 31 -s 16 -l x"));
@@ -45,7 +46,7 @@ fn options_may_follow_the_record_or_replay_subcommand() {
     assert_eq!(run("replay --bless s.txt --allow-shell", "").status(), 0);
     assert_eq!(run("replay s.txt", "").status(), 2);
     assert_eq!(run("replay --allow-shell s.txt", "").status(), 0);
-    // Every `--fault` applies, whether it comes before or after the mode.
+    // `--fault` options before and after `record` must both apply.
     let faults = ["--fault", "sign: down", "record", "t.txt", "--fault", "max_keys 9"];
     scratch.run(&[&faults[..], &["--ephemeral"]].concat(), "exit\n");
     assert!(scratch.read("t.txt").contains("# fault: sign: down\n# fault: max_keys 9\n"));

@@ -9,8 +9,8 @@ use crate::support::{LOGIN, Scratch};
 const PASTE_START: &str = "\x1b[200~";
 const PASTE_END: &str = "\x1b[201~";
 
-/// Commands that create the initial keys. Key 7 is a decoy: unwanted tab completion could turn `6`
-/// or `master` into a reference to it.
+/// Commands that create the initial keys. Key 7, `master-aes256`, is a decoy. Its label contains
+/// both `master` and `6`, so unwanted tab completion of either word could select it.
 const SETUP: &str = "genSymKey -t 31 -s 16 -l old\ngenSymKey -t 31 -s 16 -l master-aes256\n\
                      genECCKeyPair -i 2 -l pair\ndeleteKey -k 6";
 
@@ -129,9 +129,9 @@ fn check_generated_scripts(tool: &Tool) {
 
 /// Generates the lines of a random script, each with its line ending.
 ///
-/// After a login, the script runs the tool's commands three times. The first pass uses a plain
-/// name. The other two use random names, and `add_noise` adds stray bytes to about half of their
-/// lines.
+/// The script logs in and runs `tool.commands` three times. The first pass replaces the `%`
+/// placeholder with `name`. The other two replace it with random entries of `NAMES`, and add stray
+/// bytes to about half of their lines.
 fn generate(tool: &Tool, rng: &mut Rng) -> Vec<Vec<u8>> {
     const NAMES: [&str; 9] =
         ["a", "master", "'b c'", "\"d\\\"e\"", "f\tg", "'h\t i'", "j\t", "ü鍵", "'open"];
@@ -173,8 +173,8 @@ fn keystrokes(lines: &[Vec<u8>], delivery: Delivery) -> Vec<u8> {
         Delivery::Bracketed => {
             [PASTE_START.as_bytes(), &lines.concat(), PASTE_END.as_bytes()].concat()
         }
-        // Don't put Ctrl-E (0x05) before a login. If it has no password, the line editor would
-        // prompt for one, which doesn't happen with a pipe.
+        // Ctrl-E (0x05) makes a line count as edited rather than pasted. Skip it for logins: an
+        // edited login with no password would prompt for one, which piped input doesn't do.
         Delivery::Edited => lines
             .iter()
             .flat_map(|line| [&b"\x05"[..usize::from(!line.starts_with(b"login"))], line].concat())
@@ -275,7 +275,7 @@ fn tab_at_the_end_of_a_bracketed_paste_is_literal() {
 }
 
 #[test]
-fn sign_with_dev_stdin_reads_typed_text_until_ctrl_d() {
+fn signing_dev_stdin_reads_the_message_from_the_terminal_until_ctrl_d() {
     on_both_terminals(&["--login"], |pty, scratch| {
         pty.enter("genECCKeyPair -i 2 -l x").enter("sign -f /dev/stdin -k 7 -m 17 -out signature");
         pty.expect("-out signature").wait_until_cooked().send("text\r\x04");

@@ -27,7 +27,7 @@ fn strict_mode_skips_comments() {
 }
 
 #[test]
-fn word_shell_inside_a_label_or_comment_is_not_run_as_a_shell_command() {
+fn shell_keyword_inside_a_label_or_comment_does_not_run_a_shell_command() {
     let scratch = Scratch::new();
     let lines = "genSymKey -t 31 -s 32 -l \"a shell touch ran #\"\n # shell touch ran\n";
     scratch.write("script", format!("{LOGIN}\n{lines}  shell touch wanted\n"));

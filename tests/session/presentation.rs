@@ -32,7 +32,7 @@ fn clicolor_force_never_colors_the_piped_output_of_a_tool() {
 }
 
 #[test]
-fn clicolor_0_turns_off_red_failures_at_the_prompt() {
+fn failures_are_not_colored_red_when_clicolor_is_0() {
     let scratch = Scratch::new();
     for (clicolor, is_red) in [("1", true), ("0", false)] {
         let mut kmu = scratch.command(&["--ephemeral"]);
@@ -101,7 +101,7 @@ fn hint_wraps_to_the_window_and_puts_the_command_on_its_own_line() {
 }
 
 #[test]
-fn help_wraps_in_a_narrow_window_without_breaking_replay() {
+fn help_wraps_in_a_narrow_window_and_its_recording_still_replays() {
     let scratch = Scratch::new();
     let mut pty = scratch.on_plain_terminal("xterm", &["--ephemeral", "record", "help.txt"]);
     pty.prompt().resize(24, 40).idle().send("help\r").enter("help sign").expect("Example");

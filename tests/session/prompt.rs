@@ -32,14 +32,15 @@ fn commands_flags_values_and_files_are_completed() {
         .expect("-l <label>")
         .expect("genECCKeyPair -i 2 -");
     pty.send("\x15exit\r").wait();
-    // A flag that is already on the line is not offered again.
+    // Check the flags that were offered for `genECCKeyPair -i 2 -`. They must not include `-i`,
+    // which was already on the line.
     let text = pty.output();
     let offered = text.split("PRECO").nth(1).unwrap();
     assert!(!offered.contains("-i <EC curve id>") && offered.contains("-timeout"), "{offered}");
 }
 
 #[test]
-fn inline_hint_is_gray_and_only_shown_with_colors() {
+fn inline_hint_is_gray_and_is_hidden_when_color_is_disabled() {
     let scratch = Scratch::new();
     let mut ptys = [
         scratch.on_plain_terminal("xterm", &["--ephemeral"]),
@@ -49,8 +50,8 @@ fn inline_hint_is_gray_and_only_shown_with_colors() {
     for pty in &mut ptys {
         pty.prompt().send("genECCKeyPair ").expect("genECCKeyPair ").idle();
     }
-    // Only the third terminal has colors, so only it should show the hint. Waiting for that hint
-    // also gives the other two, which got their input earlier, time to show one by mistake.
+    // The hint must appear only on the third terminal, which has color enabled. The other two got
+    // their input earlier, so after this wait they have had time to show an unwanted hint.
     ptys[2].expect("\x1b[90m-i <EC curve id>\x1b[0m");
     let [plain, dumb, _] = ptys.map(|mut pty| pty.send("\x03").exit());
     for text in [&plain, &dumb] {
@@ -167,7 +168,7 @@ fn second_ctrl_c_exits_when_a_command_is_blocked() {
 }
 
 #[test]
-fn slow_command_shows_progress_only_on_a_capable_terminal() {
+fn slow_command_shows_progress_unless_the_terminal_is_dumb_or_stderr_is_redirected() {
     let scratch = Scratch::new();
     scratch.link("kmu");
     let scripts = ["TERM=xterm", "TERM=xterm NO_COLOR=1", "TERM=dumb", "TERM=xterm 2>/dev/null"];
@@ -196,7 +197,7 @@ fn completion_escapes_control_characters_in_labels() {
 }
 
 #[test]
-fn history_recalls_a_mistyped_login_without_its_password_and_does_not_save_it() {
+fn mistyped_login_is_recalled_without_its_password_and_left_out_of_the_history_file() {
     let scratch = Scratch::new();
     let mut pty = scratch.on_plain_terminal("xterm", &["--state", "state"]);
     pty.enter("LoginHSM -u CU -s example_user -p example_pwd").expect("did you mean loginHSM?");
@@ -207,7 +208,7 @@ fn history_recalls_a_mistyped_login_without_its_password_and_does_not_save_it() 
 }
 
 #[test]
-fn greeting_is_shown_except_under_a_real_tool_name() {
+fn greeting_is_shown_when_run_as_kmu_but_not_as_key_mgmt_util() {
     let scratch = Scratch::new();
     let text = scratch.on_plain_terminal("xterm", &["--state", "s"]).prompt().output();
     for fact in [LOGIN, "stored in s.", "\"help\""] {

@@ -1,4 +1,4 @@
-//! Driving the prompt from pexpect, expect and other programs, on each type of terminal.
+//! Tests that pexpect, expect and other programs can drive kmu's prompt on each type of terminal.
 
 use std::path::Path;
 use std::process::Stdio;
@@ -21,7 +21,7 @@ fn link_to_kmu(scratch: &Scratch, name: &str) -> String {
 
 #[test]
 #[ignore = "needs pexpect"]
-fn pexpect_sees_one_echo_response_and_prompt_per_command() {
+fn pexpect_sees_each_command_echoed_once_then_one_response_then_one_prompt() {
     let script =
         Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/session/scripts/drive_prompt.py");
     let scratch = Scratch::new();
@@ -134,8 +134,8 @@ fn kmu_run_as_key_mgmt_util_prints_no_hints_or_escape_codes_on_a_terminal() {
     };
     let mut client = start("key_mgmt_util", ["--seed", "1"]);
     client.prompt().send("genECCKeyPair ").idle();
-    // A second `key_mgmt_util`, started with `--editing`, does show the inline hint. Waiting for
-    // that gives `client` enough time to show a hint by mistake.
+    // Give `client` time to print an unwanted hint before checking its output. To do that, start a
+    // second `key_mgmt_util` with `--editing`, which enables hints, and wait for its hint.
     start("key_mgmt_util", ["--editing", "emacs"])
         .prompt()
         .send("genECCKeyPair ")

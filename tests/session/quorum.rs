@@ -3,8 +3,8 @@
 use crate::support::repl::Repl;
 use crate::support::{LOGIN, Scratch, keys, user_entry};
 
-/// Returns a cluster file with two nodes, one of which receives keys after 601 seconds. Every user
-/// except carol has a quorum public key.
+/// Returns a two-node cluster file in which every user except carol has a quorum public key. Keys
+/// take 601 seconds to reach node 1, so a test can wait for that to expire a ten-minute token.
 fn cluster_file() -> String {
     let nodes = "[[node]]\nid = 0\n[[node]]\nid = 1\nsynchronization_delay = 601000\n";
     let key = |name| format!("quorum_public_key = '{name}.pem'\n");
@@ -105,7 +105,7 @@ fn token_with_two_approvals_allows_exactly_one_signature() {
     assert_eq!(std::fs::read(quorum.scratch.path("token")).unwrap().len(), 96);
     assert!(session.send(SIGN).contains(QUORUM_NOT_MET));
 
-    // The requester's own approval counts as one.
+    // The user who requested the token can give one of the two approvals.
     let output = session.send(&quorum.approval("token", &["example_user"]));
     assert!(output.contains("Cfm3ApproveToken returned: 0x00"), "{output}");
     assert!(session.send(SIGN).contains(QUORUM_NOT_MET));
@@ -193,7 +193,7 @@ fn invalid_approvals_are_rejected_and_not_counted() {
     );
     let output = session.send("approveToken -af template");
     assert!(output.contains("Cfm3ApproveToken returned: 0xdb"), "{output}");
-    // A user can't approve again in a separate `approveToken` command.
+    // alice's first approval succeeds, but repeating it in a second command must fail.
     assert!(succeeded(&session.send(&quorum.approval("token", &["alice"]))));
     let output = session.send(&quorum.approval("token", &["alice"]));
     assert!(output.contains("Cfm3ApproveToken returned: 0xc4"), "{output}");
@@ -250,7 +250,7 @@ fn token_expires_after_ten_minutes_and_can_be_replaced() {
 }
 
 #[test]
-fn a_token_belongs_to_its_user_and_outlives_the_session() {
+fn approved_token_survives_logout_and_exit_but_cannot_be_used_by_another_user() {
     let quorum = Quorum::new();
     let mut session = quorum.with_key(2);
     let approved = |session: &mut Repl| {
@@ -278,7 +278,7 @@ fn a_token_belongs_to_its_user_and_outlives_the_session() {
 }
 
 #[test]
-fn token_is_deleted_with_its_session_key() {
+fn deleting_a_session_key_also_deletes_its_quorum_token() {
     let quorum = Quorum::new();
     let mut session = quorum.session("example_user");
     quorum.scratch.write("secret", [7; 16]);

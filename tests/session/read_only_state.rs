@@ -20,8 +20,9 @@ fn set_owner_and_mode(path: &Path, mode: u32) {
 fn run(scratch: &Scratch, arguments: &[&str]) -> Finished {
     let program = scratch.path("kmu");
     if !program.exists() {
-        // Copy in a subprocess. Otherwise another test's child could inherit the open file, and
-        // running it would fail with `ETXTBSY`.
+        // Use `cp` so that this process never opens the copy for writing. A child forked by another
+        // test could inherit that descriptor, and executing the copy would then fail with
+        // `ETXTBSY`.
         scratch.shell(concat!("cp '", env!("CARGO_BIN_EXE_kmu"), "' kmu"));
     }
     let mut command = scratch.program(program);
@@ -53,7 +54,7 @@ fn read_only_cluster_allows_reads_and_rejects_writes() {
         assert!(command("getKeyInfo -k 7").stdout().contains("Cfm3GetKey returned: 0x00"));
         let refused = command("genSymKey -t 31 -s 16 -l y");
         assert!(refused.stderr().contains("readonly"), "{}", refused.stderr());
-        // Session keys still work, because they aren't stored.
+        // A session key can be created even in a read-only cluster, because it isn't stored.
         scratch
             .write("lines", format!("{LOGIN}\ngenSymKey -t 31 -s 16 -l y -sess\nfindKey -l y\n"));
         run(&scratch, &["--strict", "--state", "a state?", "scriptfile", "lines"]).succeeded();
@@ -108,8 +109,8 @@ fn read_only_session_sees_concurrent_writes() {
     let scratch = Scratch::new();
     let lines = format!("{LOGIN}\ngenECCKeyPair -i 2 -l x\n");
     assert_eq!(scratch.run(&["--strict", "--state", "s"], lines).status(), 0);
-    // This script line adds a key from a second kmu process. It makes the state directory writable
-    // for that process, and read-only again afterward.
+    // `write` is a script line that runs a second kmu process to add a key. The state directory is
+    // made writable while that process runs.
     let write = format!(
         "shell chmod 700 s; ./kmu --state s singlecmd {LOGIN} genSymKey -t 31 -s 16 -l y; chmod 500 s"
     );

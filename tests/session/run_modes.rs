@@ -1,4 +1,5 @@
-//! Piped input, `singlecmd`, `scriptfile` and `-v`, and their exit statuses.
+//! Tests the output and exit status of kmu when it is run with piped input, `singlecmd`,
+//! `scriptfile` or `-v`.
 
 use std::os::unix::process::CommandExt;
 use std::process::Stdio;
@@ -99,7 +100,7 @@ fn failed_login_makes_singlecmd_exit_with_status_255() {
 }
 
 #[test]
-fn singlecmd_with_an_invalid_login_exits_0_only_as_key_mgmt_util_without_strict() {
+fn singlecmd_with_an_invalid_login_fails_except_in_non_strict_key_mgmt_util() {
     let scratch = Scratch::new();
     scratch.link("key_mgmt_util");
     let words = "singlecmd loginHSM -u cu -s example_user -p example_pwd listECCCurveIds";
@@ -108,8 +109,8 @@ fn singlecmd_with_an_invalid_login_exits_0_only_as_key_mgmt_util_without_strict(
         let finished = scratch.run(&line.split(' ').collect::<Vec<_>>(), "");
         assert_eq!(finished.status(), status, "{options}");
         assert!(finished.stdout().contains("Invalid user type"));
-        // Status 1 identifies the `--strict` case. In the other case, `listECCCurveIds` must run
-        // despite the invalid login, as it does in the real client.
+        // Without `--strict`, `listECCCurveIds` must run even though `-u cu` makes the login
+        // invalid, as it does in the real client. Only the `--strict` run exits with 1.
         let is_strict = status == 1;
         assert_eq!(finished.stdout().contains("prime256v1"), !is_strict);
         assert_eq!(finished.stderr().contains("runs without a login"), !is_strict);
@@ -119,7 +120,7 @@ fn singlecmd_with_an_invalid_login_exits_0_only_as_key_mgmt_util_without_strict(
 }
 
 #[test]
-fn tool_names_are_accepted_as_modes() {
+fn emulated_tool_names_are_accepted_as_subcommands() {
     let scratch = Scratch::new();
     let run = |line: &str| {
         let words: Vec<_> = ["--ephemeral"].into_iter().chain(line.split_whitespace()).collect();
@@ -156,7 +157,7 @@ fn scriptfile_echoes_commands_and_comments() {
 }
 
 #[test]
-fn last_line_of_a_script_runs_without_a_trailing_newline() {
+fn last_line_of_a_script_runs_even_if_it_has_no_trailing_newline() {
     let scratch = Scratch::new();
     scratch.write("script", "loginStatus");
     let output = scratch.run(&["--ephemeral", "scriptfile", "script"], "").stdout();
@@ -268,7 +269,7 @@ fn seed_makes_output_reproducible_and_prints_a_warning() {
 }
 
 #[test]
-fn usage_error_exit_status_is_2_for_kmu_and_0_under_a_real_tool_name() {
+fn usage_error_exits_with_2_when_run_as_kmu_and_0_when_run_as_key_mgmt_util() {
     let scratch = Scratch::new();
     scratch.link("key_mgmt_util");
     for line in [
@@ -467,7 +468,7 @@ fn start_min_srv_wait(scratch: &Scratch) -> std::process::Child {
 }
 
 #[test]
-fn ctrl_c_during_a_wait_rolls_back_the_keys_before_exiting() {
+fn ctrl_c_while_waiting_for_min_srv_deletes_the_new_keys_before_exiting() {
     use std::os::unix::process::ExitStatusExt;
     let scratch = Scratch::new();
     let mut child = start_min_srv_wait(&scratch);

@@ -74,7 +74,7 @@ logoutHSM
 exit
 ";
 
-/// A script in which every command that can fail does so.
+/// A script that makes each command fail at least once, except for the commands that can't fail.
 const FAILURES: &str = "
 loginHSM -u CU -s example_user -p wr0ng_pwd
 loginHSM -u CU -s example_user
@@ -180,8 +180,9 @@ fn objects(output: &str) -> Vec<Value> {
     output.lines().map(object).collect()
 }
 
-/// Checks that each entry in `messages` and `details` is a single trimmed line that doesn't repeat
-/// the `returned` status line. A failure with no `code` or `result` must have an entry.
+/// Checks the `messages` and `details` arrays in a command's JSON output. Each entry must be one
+/// trimmed line, and not a status line such as `Cfm3Sign returned: 0x00`. A failure with no `code`
+/// or `result` needs at least one entry to explain it.
 fn check_messages(object: &Value) {
     let told = |name: &str| object[name].as_array().cloned().unwrap_or_default();
     for message in told("messages").iter().chain(&told("details")) {
@@ -230,9 +231,9 @@ fn success_and_failure_output_of_every_command_matches_the_schema() {
             seen[1] |= object["ok"] == false;
         }
     }
-    // Every command must have both succeeded and failed, with two exceptions. The `never_fail`
-    // commands ignore their arguments and need no login, and `approveToken` can't succeed without
-    // an approver.
+    // Check that the two scripts cover a success and a failure of each command. The `never_fail`
+    // commands are exempt because they ignore their arguments and need no login. `approveToken`
+    // can't succeed here because there is no approver.
     let never_fail = ["listAttributes", "listECCCurveIds"];
     for command in COMMANDS {
         let [succeeds, fails] = seen.get(command.name()).copied().unwrap_or_default();
@@ -393,7 +394,7 @@ fn json_output_contains_no_keys_or_passwords() {
 }
 
 #[test]
-fn json_output_of_a_min_srv_timeout_has_poll_and_rollback_arrays() {
+fn json_output_lists_the_status_checks_and_rolled_back_keys_when_min_srv_times_out() {
     let scratch = Scratch::new();
     let options = ["--ephemeral", "--clock", "virtual", "--output", "json"];
     let fault = ["--fault", "node 2 synchronization_delay 5000"];
@@ -467,7 +468,7 @@ fn json_output_stays_in_order_for_500_piped_commands() {
 }
 
 #[test]
-fn json_reference_matches_the_output_and_lists_every_command() {
+fn json_docs_have_accurate_examples_and_mention_every_command() {
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/reference/json.md");
     let text = std::fs::read_to_string(file).unwrap();
     let examples: Vec<_> = text.lines().filter(|line| line.starts_with("{\"schema")).collect();

@@ -39,7 +39,7 @@ const MISPLACED: [&str; 12] = [
 struct Style {
     encoding: &'static str,
     line_end: &'static str,
-    /// The line ending of commands (including those such as `$ cat f`) and comments. It can differ
+    /// The line ending for input lines: tool commands, `$` commands and comments. It can differ
     /// from `line_end`, to simulate a file with mixed line endings.
     input_line_end: &'static str,
 }
@@ -79,7 +79,7 @@ fn line_number(text: &str, part: &str) -> usize {
 }
 
 #[test]
-fn bless_repairs_outdated_output_exactly_and_rejects_files_with_stray_lines() {
+fn bless_updates_output_in_the_same_encoding_but_rejects_malformed_recordings() {
     let (scratch, mut rng) = (Scratch::new(), Rng::from_environment("REPLAY_SEED", 4));
     let saved = || std::fs::read(scratch.path("s.txt")).unwrap();
     for round in 0..repetitions(18) {
@@ -113,7 +113,7 @@ fn bless_repairs_outdated_output_exactly_and_rejects_files_with_stray_lines() {
 }
 
 #[test]
-fn bless_warns_only_about_handles_that_an_edit_shifted_to_another_key() {
+fn bless_warns_if_and_only_if_a_handle_refers_to_a_different_key_after_an_edit() {
     let (scratch, mut rng) = (Scratch::new(), Rng::from_environment("REPLAY_SEED", 5));
     let mut retargeted = 0;
     for round in 0..repetitions(6) {
@@ -163,7 +163,7 @@ fn bless_warns_if_removing_a_command_shifts_a_handle_to_another_key() {
 }
 
 #[test]
-fn blessing_warns_only_about_failures_that_are_new() {
+fn bless_warns_about_a_failing_command_unless_the_failure_was_already_recorded() {
     let scratch = Scratch::new();
     let script = "genSymKey -t 31 -s 32 -l k\ndeleteKey -k 99\ngenECCKeyPair -i 2\nlistUsers";
     let recording = record(&scratch, &[], script);
@@ -179,7 +179,7 @@ fn blessing_warns_only_about_failures_that_are_new() {
 }
 
 #[test]
-fn login_with_a_masked_password_succeeds_in_replay_unless_recorded_as_wrong() {
+fn masked_password_is_accepted_in_replay_unless_the_recording_shows_it_was_wrong() {
     let scratch = Scratch::new();
     let faulty = record(&scratch, &["--fault", "login: code 0xbc"], "findKey");
     for text in [
@@ -201,7 +201,7 @@ fn login_with_a_masked_password_succeeds_in_replay_unless_recorded_as_wrong() {
 }
 
 #[test]
-fn extra_blank_lines_fail_a_replay_unless_near_a_comment_or_layout_is_ignored() {
+fn extra_blank_lines_are_accepted_only_near_a_comment_or_with_free_layout() {
     let scratch = Scratch::new();
     let padded = |text: &str| {
         SESSION.replace("Command:  exit", &format!("{}{text}Command:  exit", "\n".repeat(50)))
@@ -213,7 +213,7 @@ fn extra_blank_lines_fail_a_replay_unless_near_a_comment_or_layout_is_ignored() 
 }
 
 #[test]
-fn output_that_would_not_replay_is_not_blessed() {
+fn bless_refuses_to_save_random_output_or_control_characters() {
     let scratch = Scratch::new();
     let random = record(&scratch, &[], "genSymKey -t 31 -s 32 -l k\nexSymKey -k 6 -w 4 -out k");
     for (text, reason) in [
@@ -228,7 +228,7 @@ fn output_that_would_not_replay_is_not_blessed() {
 }
 
 #[test]
-fn mistyped_cat_command_gets_a_hint_and_conflict_markers_in_cat_output_are_kept() {
+fn replay_hints_at_a_mistyped_dollar_cat_and_bless_keeps_printed_conflict_markers() {
     let scratch = Scratch::new();
     let (status, printed, _) = replayed(&scratch, format!("{SESSION}$cat f\n"));
     assert!(status == 1 && printed.contains("hint  line 6: this looks like a $ line"), "{printed}");
@@ -240,7 +240,7 @@ fn mistyped_cat_command_gets_a_hint_and_conflict_markers_in_cat_output_are_kept(
 }
 
 #[test]
-fn full_temporary_directory_is_a_replay_error_even_with_bless() {
+fn failed_write_to_the_temporary_directory_is_a_replay_error_with_or_without_bless() {
     let scratch = Scratch::new();
     scratch.link("kmu");
     let (pair, export) = ("genECCKeyPair -i 2 -l k", "exportPubKey -k 6 -out key.pem");

@@ -60,7 +60,7 @@ fn annotations_name_files_relative_to_the_workspace() {
 }
 
 #[test]
-fn github_annotations_list_the_first_problem_of_each_recording_first() {
+fn github_annotations_start_with_one_problem_per_recording_and_then_list_the_rest() {
     let scratch = Scratch::new();
     scratch.write("a.txt", mismatched_recording());
     scratch.write("b.txt", format!("# fault: sign: down\n# fault: findKey: down\n{SESSION}"));
@@ -107,7 +107,7 @@ fn recordings_and_arguments_cannot_inject_github_actions_commands() {
 }
 
 #[test]
-fn junit_report_is_created_in_a_new_directory_with_each_first_problem_line() {
+fn junit_report_creates_its_directory_and_points_to_the_first_problem_in_each_file() {
     let scratch = Scratch::new();
     scratch.write("different.txt", mismatched_recording());
     scratch.write("error.txt", format!("\n\n# faults: x\n{SESSION}"));
@@ -151,7 +151,7 @@ fn junit_option_refuses_to_overwrite_a_nonempty_file_that_is_not_a_report() {
 }
 
 #[test]
-fn junit_report_can_be_appended_to_stdout_or_written_among_the_recordings() {
+fn junit_report_can_be_appended_to_stdout_or_saved_in_the_directory_being_replayed() {
     let scratch = Scratch::new();
     scratch.write("s.txt", SESSION);
     run_after(&scratch, "echo earlier > log", "replay -q --junit /dev/stdout s.txt >> log")
@@ -192,8 +192,8 @@ fn replay_copies_a_huge_input_file_without_loading_it_into_memory() {
     let scratch = Scratch::new();
     scratch.write("s.txt", format!("# copy: big\n{SESSION}"));
     std::fs::File::create(scratch.path("big")).unwrap().set_len(4 << 30).unwrap();
-    // The 4 GiB file doesn't fit in the memory limit (`-v`). The file size limit (`-f`) stops the
-    // replay from copying all of it, and is the error that must be reported.
+    // Loading the 4 GiB file would exceed the memory limit (`-v`). The replay must copy it in
+    // pieces instead, and fail with "File too large" when it reaches the file size limit (`-f`).
     let run = run_after(&scratch, "ulimit -v 600000; ulimit -f 1000", "replay s.txt");
     assert_eq!(run.status(), 2);
     assert!(run.stderr().contains("(TMPDIR): File too large"), "{}", run.stderr());

@@ -33,9 +33,10 @@ enum Interruption {
 }
 
 impl Interruption {
-    /// Records a session that runs `lines`, and interrupts it after sending the first `count`
-    /// lines. `FullDisk` instead uses `count` as the file size limit in blocks, and `ClosedOutput`
-    /// closes stdout at the start.
+    /// Runs `kmu record` on `lines`, and interrupts it in the way that `self` describes.
+    ///
+    /// `count` is the number of lines to send before the interruption. For `Self::FullDisk`, it is
+    /// the file size limit in blocks instead. `Self::ClosedOutput` always interrupts at the start.
     fn record(self, scratch: &Scratch, lines: &[&str], count: usize) {
         let script = |lines: &[&str]| lines.iter().flat_map(|it| [it, "\n"]).collect::<String>();
         let (start, rest) = (script(&lines[..count]), script(&lines[count..]));
@@ -129,7 +130,7 @@ fn recording_written_to_a_pipe_is_rejected_if_truncated() {
 }
 
 #[test]
-fn trailing_nul_bytes_are_reported_as_an_interrupted_recording() {
+fn replay_rejects_a_recording_that_ends_in_nul_bytes_as_incomplete() {
     let (status, _, errors) = replayed(&Scratch::new(), format!("{SESSION}\0\0\0"));
     assert!(status == 2 && errors.contains("line 6: kmu record was interrupted"), "{errors}");
 }
@@ -177,7 +178,7 @@ fn record_and_replay_both_warn_about_each_line_left_out_of_the_recording() {
 }
 
 #[test]
-fn labels_that_look_like_recording_syntax_replay_as_output() {
+fn printed_labels_are_not_mistaken_for_recording_syntax() {
     let scratch = Scratch::new();
     let labels = [
         "server0>listUsers", "aws-cloudhsm>", "cloudmgmt>quit", "Command: exit", " # fault: x",
@@ -188,8 +189,9 @@ fn labels_that_look_like_recording_syntax_replay_as_output() {
     });
     let recording = record(&scratch, &[], &lines.collect::<String>());
     assert_eq!(replayed(&scratch, &recording), (0, "ok    s.txt\n".into(), String::new()));
-    // Reading a different attribute makes the recorded labels outdated. `--bless` must replace
-    // them, rather than reject them as stray commands or conflict markers.
+    // Change the commands to read another attribute, so that the labels in the recorded output no
+    // longer match. `--bless` must update those lines, even though they look like commands or merge
+    // conflict markers.
     scratch.write("s.txt", recording.replace("-a 3", "-a 0"));
     scratch.run(&["replay", "--bless", "s.txt"], "").succeeded();
 }

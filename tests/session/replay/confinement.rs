@@ -7,7 +7,7 @@ use crate::support::{Finished, LOGIN, Scratch};
 
 const OUTSIDE: &str = "is outside the replay's directory";
 
-/// A tool under test, described by the ways that its commands can be written in a recording.
+/// The different ways to write one tool's commands in a recording.
 struct ToolSyntax {
     /// The prefixes that mark a line of a recording as a command: a prompt, or `# before:` for a
     /// setup command that runs before the recorded session.
@@ -51,7 +51,7 @@ fn replay(scratch: &Scratch, lines: &str) -> Finished {
 }
 
 #[test]
-fn replay_cannot_write_outside_its_directory_however_a_command_is_written() {
+fn replay_cannot_write_outside_its_directory_with_any_command_syntax() {
     let scratch = Scratch::new();
     let mut rng = Rng::from_environment("REPLAY_SEED", 1);
     let absolute = scratch.path("outside").display().to_string();
@@ -81,7 +81,7 @@ fn replay_cannot_write_outside_its_directory_however_a_command_is_written() {
 }
 
 #[test]
-fn mgmt_util_cannot_read_outside_files_through_a_template_or_prompt() {
+fn replay_rejects_mgmt_util_approval_and_2fa_paths_outside_its_directory() {
     let scratch = Scratch::new();
     for lines in [
         "# file: t Token File Path = ../../outside;\naws-cloudhsm>approveToken t",

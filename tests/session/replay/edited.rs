@@ -1,4 +1,4 @@
-//! Recordings that were edited by hand or pasted from another cluster.
+//! Tests `kmu replay` on recordings that were edited by hand or pasted from another cluster.
 
 use super::{SESSION, record, replayed};
 use crate::support::{LOGIN, Scratch};
@@ -72,7 +72,9 @@ fn failed_replay_points_out_non_breaking_spaces_and_curly_quotes() {
     }
 }
 
-/// Turns the first commands of a recording into `# before:` lines, and replaces handles in the rest.
+/// Makes a recording look like a transcript pasted from another cluster. The login and the `before`
+/// commands become `# before:` lines, and each `(old, new)` replacement in `handles` is applied to
+/// the rest.
 fn as_pasted(recording: &str, before: &[&str], handles: &[(&str, &str)]) -> String {
     let (header, _) = recording.split_once('\n').unwrap();
     let before_lines: String =
@@ -91,8 +93,8 @@ fn keys_created_by_setup_commands_are_matched_to_handles_in_the_transcript() {
     let before = ["genSymKey -t 31 -s 32 -l aes", "genECCKeyPair -i 2 -l pair"];
     let uses = "getKeyInfo -k 99\nexportPrivateKey -k 8 -w 4 -out k\nexportPubKey -k 7 -out p\n\
                 deleteKey -k 6\nsign -f p -k 8 -m 17 -out s";
-    // Replace the recorded handles with another cluster's, where the private key's handle is lower
-    // than the public key's.
+    // Substitute handles that a different cluster might have assigned. Unlike in the recording, the
+    // private key (262177) has a lower handle than the public key (262179).
     let handles = [
         ("6, 7, 8", "524401, 262177, 262179"),
         ("-k 6", "-k 524401"),
@@ -116,7 +118,7 @@ fn keys_created_by_setup_commands_are_matched_to_handles_in_the_transcript() {
 }
 
 #[test]
-fn key_created_by_a_setup_command_keeps_its_handle_if_the_recording_uses_it() {
+fn recorded_handle_that_matches_a_key_from_a_before_line_refers_to_that_key() {
     let scratch = Scratch::new();
     let before = ["genSymKey -t 31 -s 32 -l first", "genSymKey -t 31 -s 32 -l second"];
     let recording =
@@ -127,7 +129,7 @@ fn key_created_by_a_setup_command_keeps_its_handle_if_the_recording_uses_it() {
 }
 
 #[test]
-fn keys_created_by_setup_commands_are_matched_to_handles_in_mgmt_util_output() {
+fn replay_maps_pasted_mgmt_util_handles_to_the_keys_created_by_before_lines() {
     let scratch = Scratch::new();
     let before = "genSymKey -t 31 -s 32 -l x";
     scratch.as_user(&[], before);
@@ -159,7 +161,7 @@ fn follow_hints(scratch: &Scratch, transcript: &str) -> String {
 }
 
 #[test]
-fn failed_replay_suggests_the_missing_user_login_and_cluster_settings() {
+fn failed_replay_gives_hints_about_missing_users_or_logins_or_cluster_settings() {
     let scratch = Scratch::new();
     let users = "[[user]]\nname = 'admin'\ntype = 'PCO'\npassword = 'admin_pwd'\n\
                  [[user]]\nname = 'billing'\ntype = 'CU'\npassword = 'billing_pwd'\n";

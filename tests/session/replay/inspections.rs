@@ -15,7 +15,7 @@ fn assert_replays(scratch: &Scratch, recording: &str) {
 }
 
 #[test]
-fn recording_that_uses_key_labels_passes_even_if_the_cluster_had_other_keys() {
+fn session_using_key_labels_replays_even_if_recorded_on_a_cluster_with_other_keys() {
     let scratch = Scratch::new();
     scratch.write("manifest", "a manifest");
     scratch.write("used.toml", "first_handles = [6, 7, 400, 300, 200, 9]\n");
@@ -86,7 +86,7 @@ fn record_saves_file_contents_only_for_non_secret_output_files() {
 }
 
 #[test]
-fn recorded_ls_output_omits_files_that_will_not_exist_in_a_replay() {
+fn recorded_ls_output_omits_files_that_the_session_does_not_use() {
     let lines = [
         "$ ls",
         "$ ls",
@@ -127,7 +127,7 @@ fn replay_runs_cat_hex_and_cmp_only_on_files_inside_its_directory() {
 }
 
 #[test]
-fn bless_warns_when_a_recorded_shell_command_newly_fails() {
+fn bless_warns_about_a_failing_dollar_command_unless_the_failure_was_recorded() {
     let scratch = Scratch::new();
     let start = "# file: a 1\n# file: b 2\nCommand:  listUsers\n";
     for (line, fails) in [

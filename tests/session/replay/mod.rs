@@ -34,7 +34,7 @@ const SESSION: &str = "Command:  Error2String -r 0xb3\n\n        \
     Command:  exit\n";
 
 #[test]
-fn mismatch_is_shown_with_line_numbers_and_can_be_blessed() {
+fn replay_shows_outdated_output_with_line_numbers_and_bless_updates_it() {
     let scratch = Scratch::new();
     assert_eq!(replayed(&scratch, SESSION).0, 0);
     let crlf = SESSION.replacen('\n', "\r\n", 3);
@@ -98,8 +98,9 @@ fn invalid_recording_is_reported_with_its_line_number() {
         assert_eq!(status, 2, "{text}: {printed}{told}");
         assert!(told.contains(reason), "{text}: {told}");
     }
-    // The replay rewrites the `exSymKey` line to replace handle 77. The file name contains both
-    // kinds of quotes, and must stay one argument rather than turn into a second `-out`.
+    // The key is recorded as handle 77, so the replay has to rewrite `exSymKey` with the actual
+    // handle. The file name contains both kinds of quotes and the text `-out /tmp/kmu-x`. It must
+    // still be a single argument after the rewrite.
     let lines = "# before: loginHSM -u CU -s example_user -p example_pwd\n\
                  Command: genSymKey -t 31 -s 32 -l x -sess\n\n\
                  \tSymmetric Key Created.  Key Handle: 77\n\n\
@@ -108,9 +109,9 @@ fn invalid_recording_is_reported_with_its_line_number() {
     assert_eq!(status, 1);
     assert!(printed.contains("x\" -out /tmp/kmu-xy'"), "{printed}");
     assert!(!std::path::Path::new("/tmp/kmu-xy'\"").exists());
-    // This recording has two malformed handles. The one in the file `f` isn't a number, and must
-    // not be substituted into a command, where it would overwrite `kept`. The `session_handle` line
-    // has no value, which must not crash the replay.
+    // Check two malformed handles. `$ cat f` prints a "handle" that contains `-out ../kept`, which
+    // must not be substituted into a command, or it could overwrite the file `kept`. The
+    // `session_handle` line has no value, which must not crash the replay.
     let lines = "# file: f Key handle : 1' -out ../kept \"\n# role: sessions\n\
                  Command: Error2String -r 0\n\nsession_handle \n$ cat f\nKey handle : 7\n\
                  Command: getKeyInfo -k 7\nCommand: exit\n";
@@ -247,9 +248,9 @@ fn replay_cannot_read_files_outside_its_directory() {
     assert!(printed.contains("line 1: link: links to a file outside"), "{printed}");
     let (status, printed) = inside(format!("# copy: good\n\n$ cat good\nplain\n{SESSION}"));
     assert_eq!(status, 0, "{printed}");
-    // This approval file names a path outside the replay's directory. At 1 MiB, the replay rejects
-    // that path (status 2). If the file is any larger, `approveToken` fails to read it at all
-    // (status 1).
+    // An approval file that names a path outside the replay's directory must be rejected (status
+    // 2). Padding it beyond the 1 MiB size limit must not bypass that check: `approveToken` then
+    // fails to read the file at all (status 1).
     let template = format!("Token File Path = {};\n", scratch.path("outside").display());
     for (length, expected) in [(1 << 20, 2), ((1 << 20) + 1, 1), (65 << 20, 1)] {
         let rest = "#".repeat(length - template.len());
@@ -268,7 +269,7 @@ fn replay_cannot_read_files_outside_its_directory() {
 }
 
 #[test]
-fn recording_has_copy_lines_for_its_input_files() {
+fn recording_lists_its_input_files_for_the_replay_to_copy() {
     let scratch = Scratch::new();
     scratch.write("a message", "a message");
     std::fs::create_dir(scratch.path("out")).unwrap();
@@ -304,8 +305,8 @@ fn recording_has_copy_lines_for_its_input_files() {
         let (status, printed, told) = replayed(&scratch, &recording);
         assert_eq!((status, &*printed), (0, "ok    s.txt\n"), "{told}");
     }
-    // Without the `# copy:` line, `ec.pem` is missing from the replay's directory, and the replay
-    // prints a hint about it.
+    // Record a session that reads `ec.pem`, then remove the `# copy:` line that makes the replay
+    // copy that file. The replay must print a hint about the missing file.
     let recording = session("importPrivateKey -f ec.pem -l x -w 4");
     let (_, printed, _) = replayed(&scratch, recording.replace("# copy: ec.pem\n", ""));
     assert!(
@@ -337,8 +338,8 @@ fn record_warns_about_files_and_keys_that_a_replay_will_lack() {
     assert_eq!(scratch.run(&["replay", "--files", ".", "golden/s.txt"], "").status(), 0);
     let told = record(&["--ephemeral"], &sign(&path));
     assert!(told.contains(&format!("a replay can't use {path}")), "{told}");
-    // `record` warns if the cluster already has keys, because a replay starts with an empty cluster
-    // and won't have them. There is no warning while the cluster is empty.
+    // Recording on an empty cluster must not warn about replaying. Once the cluster has keys, it
+    // must warn, because a replay starts with an empty cluster.
     assert_eq!(record(&["--state", "state"], "findKey").matches("replay").count(), 0);
     scratch.run(&["--state", "state"], format!("{LOGIN}\n{pair}\n"));
     let told = record(&["--state", "state"], "findKey");
@@ -346,7 +347,7 @@ fn record_warns_about_files_and_keys_that_a_replay_will_lack() {
 }
 
 #[test]
-fn record_lists_only_input_files_that_a_replay_can_copy() {
+fn recording_lists_only_the_input_files_that_a_replay_can_copy() {
     let scratch = Scratch::new();
     let pair = "genECCKeyPair -i 2 -l x";
     let record = |lines: &str| {
@@ -364,8 +365,8 @@ fn record_lists_only_input_files_that_a_replay_can_copy() {
     let (names, told, status) = record(&format!("{pair}\nsign -f message -k 99 -m 17 -out old"));
     assert_eq!((names, told.contains("replay"), status), (vec!["message".into()], false, 0));
     assert_eq!(scratch.read("old"), "old");
-    // The recording (`s.txt`) gets no `# copy:` line even if a command names it as its input or
-    // output, and the command doesn't overwrite it.
+    // The recording, `s.txt`, must not list itself as a file to copy, even if a command reads or
+    // writes it. A command that writes to `s.txt` must not overwrite the recording either.
     let (names, _, status) = record(&format!("{pair}\nsign -f s.txt -k 7 -m 17 -out s"));
     assert_eq!((names.len(), status), (0, 0));
     let (names, _, _) = record(&format!("{pair}\nexportPubKey -k 6 -out s.txt"));
@@ -387,7 +388,7 @@ fn record_lists_only_input_files_that_a_replay_can_copy() {
 }
 
 #[test]
-fn replay_reproduces_the_error_for_hpswd_without_a_terminal() {
+fn replay_reproduces_the_error_that_hpswd_needs_a_terminal() {
     let scratch = Scratch::new();
     let recording = "Command:  loginHSM -u CU -s example_user -hpswd\n\n        Enter password: \n        \
                      Error: -hpswd needs a terminal to read the password from.\n\nCommand:  exit\n";
@@ -396,7 +397,7 @@ fn replay_reproduces_the_error_for_hpswd_without_a_terminal() {
 }
 
 #[test]
-fn output_without_echoed_commands_is_rejected() {
+fn replay_rejects_a_transcript_that_has_output_but_no_commands() {
     let scratch = Scratch::new();
     for (tool, lines) in [
         (&[][..], format!("{LOGIN}\ngenECCKeyPair -i 2 -l x\nexit\n")),

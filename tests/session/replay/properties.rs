@@ -212,7 +212,8 @@ fn sessions(seed: u64, count: u64) -> impl Iterator<Item = (u64, Session)> {
 fn recordings_of_random_sessions_replay_successfully() {
     for (number, session) in sessions(1, repetitions(8)) {
         let recording = session.record(number % 5 < 2);
-        // The recording must not contain the passwords, or the unwrapped message in hex.
+        // The recording must not contain secrets: the passwords, or the plaintext that
+        // `aesWrapUnwrap` prints when it unwraps a file ("sixteen" in hex).
         for secret in ["hunter2", "73 69 78 74 65 65 6E"] {
             assert!(!recording.contains(secret), "{session:?}\n{recording}");
         }
@@ -243,8 +244,8 @@ fn deleted_output_line_or_changed_number_fails_the_replay() {
         let lines: Vec<_> = recording.lines().collect();
         let mut all = mutations(&lines, session.is_seeded());
         assert!(all.len() > 10, "{recording}");
-        // Each mutation costs a replay, so drop the duplicates here. The loop below then takes a
-        // random sample of the rest.
+        // Each mutation needs its own replay, so drop duplicates to save time. The loop below takes
+        // a random sample of the rest.
         all.retain(|(at, new)| seen.insert((lines[*at].to_owned(), new.clone())));
         for _ in 0..env_or("REPLAY_CHANGES", repetitions(7)).min(all.len() as u64) {
             let (at, new) = all.swap_remove(rng.below(all.len() as u64) as usize);
@@ -275,8 +276,8 @@ fn deleted_output_line_or_changed_number_fails_the_replay() {
 /// changed, except for numbers that are random, describe the hardware or answer a prompt.
 fn mutations(lines: &[&str], is_seeded: bool) -> Vec<(usize, Option<String>)> {
     let is_input = |line: &str| {
-        // These prefixes start comments and input lines, which aren't mutated. `********` replaces
-        // an answer to a prompt that the recording hides.
+        // Comments and input lines aren't mutated. A line of `********` is input too: it is a
+        // masked answer to a prompt.
         ["#", "$ ", "Command:", "aws-cloudhsm>", "cloudmgmt>", "server1>", "********"]
             .iter()
             .any(|it| line.starts_with(it))

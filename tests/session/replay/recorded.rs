@@ -13,7 +13,7 @@ fn recording_with_swapped_handles_fails_to_replay() {
 }
 
 #[test]
-fn comments_are_kept_above_their_command_without_passwords() {
+fn record_keeps_comments_in_place_and_masks_the_passwords_in_them() {
     let scratch = Scratch::new();
     let lines = "# fault: node 1 down\n  # Try loginHSM -u CU -s bob -p hunter2_pwd\nfindKey\n# exit is optional";
     for options in [&[][..], &["--strict"]] {
@@ -131,7 +131,7 @@ fn session_with_password_prompts_is_recorded_without_passwords_and_can_be_replay
 }
 
 #[test]
-fn record_warns_when_replaying_the_session_might_fail() {
+fn record_warns_if_the_recording_might_not_replay() {
     let scratch = Scratch::new();
     scratch.write("template", "Token File Path = token;\n");
     let record = ["--ephemeral", "record", "--force", "s.txt"];
@@ -161,7 +161,7 @@ fn record_warns_when_replaying_the_session_might_fail() {
 }
 
 #[test]
-fn passwords_for_any_tool_are_masked_in_comments() {
+fn record_masks_passwords_in_commented_out_commands_of_any_tool() {
     let scratch = Scratch::new();
     let comments = "#createUser CU carol hunter2_pwd\n# loginHSM CO admin hunter2_pwd\n\
                     # login --username bob --password hunter2_pwd\n\

@@ -143,7 +143,7 @@ fn labels_are_escaped_in_every_report_format() {
 }
 
 #[test]
-fn replay_files_go_in_tmpdir_and_are_removed_on_a_signal() {
+fn replay_works_in_a_directory_under_tmpdir_and_removes_it_on_a_signal() {
     let scratch = Scratch::new();
     let recording = format!(
         "# kmu: --clock system\n# fault: findKey: delay 600000\n# before: {LOGIN}\n\
@@ -189,7 +189,7 @@ fn documented_example_replays_with_the_expected_output() {
 }
 
 #[test]
-fn session_options_in_the_help_for_record_and_replay_are_also_in_the_main_help() {
+fn main_help_includes_the_session_options_listed_by_record_and_replay() {
     let scratch = Scratch::new();
     let all = scratch.run(&["--help"], "").succeeded();
     for (command, expected) in [("record", "--ephemeral"), ("replay", "--allow-shell")] {

@@ -1,5 +1,5 @@
-//! Tests that `kmu replay` skips nothing silently: each report must name any recording in a
-//! directory that didn't run, and any fault that wasn't triggered.
+//! Tests that `kmu replay` reports what it didn't run. Its reports must name each recording that
+//! was skipped and each injected fault that was never triggered.
 
 use std::collections::BTreeMap;
 use std::os::unix::fs::symlink;
@@ -19,7 +19,7 @@ enum Content {
     Differing,
     /// A recording that can't be replayed.
     Damaged,
-    /// Something other than a recording: plain notes, binary data or a dangling symlink.
+    /// A file that isn't a recording: ordinary text, binary data or a dangling symlink.
     Other,
 }
 
@@ -28,7 +28,8 @@ struct GeneratedFile {
     /// The path relative to the `golden` directory.
     name: String,
     content: Content,
-    /// If this file has a `# copy:` line, the index of the `GeneratedFile` that it copies.
+    /// The index of another `GeneratedFile` that this recording names as an input file, in a
+    /// `# copy:` line.
     input: Option<usize>,
     has_unused_fault: bool,
 }
@@ -67,7 +68,8 @@ impl GeneratedFile {
             (Content::Other, 0) if !is_input => {
                 return symlink("someone@laptop.1234", scratch.path(&path)).unwrap();
             }
-            // A `# copy:` line must have no effect in a file that isn't a recording.
+            // This text starts like a recording with an input file, but has no commands. The replay
+            // must not treat `files[0]` as an input because of it.
             (Content::Other, 1) => format!("# copy: {}\nnotes\n", files[0].name).into(),
             (Content::Other, _) => b"\0\x05\x16\x07\0\x02\0\0Mac OS X        ".into(),
         };
@@ -90,7 +92,7 @@ impl GeneratedFile {
 }
 
 #[test]
-fn replay_of_a_random_directory_reports_every_recording_and_untriggered_fault() {
+fn replay_reports_the_status_and_warnings_of_each_randomly_generated_recording() {
     let first_seed = env_or("REPLAY_SEED", 1);
     let mut seen = BTreeMap::<_, usize>::new();
     for seed in first_seed..first_seed + repetitions(60) {
@@ -162,7 +164,7 @@ fn session_with_fault(scratch: &Scratch) -> String {
 }
 
 #[test]
-fn strict_replay_fails_on_a_fault_option_only_if_no_recording_triggers_it() {
+fn strict_replay_requires_each_command_line_fault_to_trigger_in_some_recording() {
     let scratch = Scratch::new();
     scratch.write("with.txt", session_with_fault(&scratch));
     scratch.write("without.txt", SESSION);
@@ -185,7 +187,7 @@ fn strict_replay_fails_on_a_fault_option_only_if_no_recording_triggers_it() {
 }
 
 #[test]
-fn an_untriggered_fault_setting_is_reported_with_its_line() {
+fn fault_in_a_recording_that_never_triggers_is_reported_with_its_line_number() {
     let scratch = Scratch::new();
     let session = session_with_fault(&scratch);
     let settings = format!("# fault: sign: down\n# fault: {TRIGGERED}\n");
@@ -210,7 +212,7 @@ fn an_untriggered_fault_setting_is_reported_with_its_line() {
 }
 
 #[test]
-fn deny_warnings_stops_bless_from_rewriting_only_the_files_with_warnings() {
+fn bless_with_deny_warnings_skips_files_that_have_warnings_and_updates_the_rest() {
     let scratch = Scratch::new();
     let outdated = SESSION.replace("violates", "breaks");
     let kept = [
@@ -232,7 +234,7 @@ fn deny_warnings_stops_bless_from_rewriting_only_the_files_with_warnings() {
 }
 
 #[test]
-fn replay_skips_a_recording_that_another_copies_unless_it_is_an_argument() {
+fn recording_used_as_an_input_file_is_skipped_unless_named_on_the_command_line() {
     let scratch = Scratch::new();
     scratch.write("a.txt", format!("# copy: b.txt\n{SESSION}"));
     scratch.write("b.txt", SESSION.replace("violates", "breaks"));
