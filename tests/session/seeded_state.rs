@@ -8,7 +8,7 @@ fn run(scratch: &Scratch, state: &str, seed: &str, lines: &str) -> String {
 }
 
 #[test]
-fn seed_is_rejected_for_an_unseeded_cluster() {
+fn seed_option_is_rejected_if_the_cluster_was_created_without_it() {
     let scratch = Scratch::new();
     let keep = format!("{LOGIN}\ngenECCKeyPair -i 2 -l real\n");
     assert_eq!(scratch.run(&["--state", "state"], &keep).status(), 0);
@@ -21,10 +21,11 @@ fn seed_is_rejected_for_an_unseeded_cluster() {
     assert!(found.stdout().contains("keys present 2\n"), "{}", found.stdout());
 }
 
-/// Reusing an ECDSA nonce reveals the private key. The nonce determines `r`, so reuse would show as
-/// two signatures with the same `r`.
+/// Checks that successive runs on one seeded cluster use different ECDSA nonces, because reusing a
+/// nonce reveals the private key. Repeating those runs on a new cluster must give the same nonces.
+/// The test compares each signature's `r`, which the nonce determines.
 #[test]
-fn seeded_nonces_differ_between_runs_but_repeat_on_a_fresh_cluster() {
+fn seeded_nonces_are_reproducible_but_not_reused_within_a_cluster() {
     let r_of =
         |scratch: &Scratch, file: &str| std::fs::read(scratch.path(file)).unwrap()[4..36].to_vec();
     let runs = |scratch: &Scratch, state: &str| {
@@ -53,6 +54,7 @@ fn masked_objects_from_separate_seeded_runs_use_different_nonces() {
     let read = |name| std::fs::read(scratch.path(name)).unwrap();
     let (one, two) = (read("one"), read("two"));
     let same = one.iter().zip(&two).take_while(|(a, b)| a == b).count();
-    // The two files must differ right after the format header, where the nonce starts.
+    // The two masked objects must have only the format header in common at the start. The nonce
+    // comes right after it.
     assert_eq!(same, b"kmu masked object 1\n".len());
 }

@@ -11,8 +11,9 @@ const STUBS: [&str; 4] = ["service", "start", "systemctl", "yum"];
 
 const SUDO: &str = "#!/bin/sh\n[ \"$1\" = -E ] && shift\nexec \"$@\"\n";
 
-/// Creates a scratch directory in which to follow a guide. It has a cluster from
-/// `kmu cluster init --factory`, the files from `kmu install` in `root`, and the stub programs.
+/// Creates a scratch directory to run a setup guide in. It has a cluster from
+/// `kmu cluster init --factory`, the files from `kmu install` in `root/`, and stubs for `sudo` and
+/// the `STUBS` programs in `bin/`.
 fn new_machine() -> Scratch {
     let scratch = crate::new_scratch();
     for words in [&["cluster", "init", "--factory"][..], &["install", "--root", "root"]] {

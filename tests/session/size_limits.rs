@@ -46,9 +46,8 @@ fn single_wrapped_block_is_rejected_with_the_wrong_iv() {
 #[test]
 fn shortest_and_longest_secrets_round_trip_with_every_mechanism() {
     let bare = "-noheader -l copy -kc 4 -kt 16";
-    // The columns are the wrapping key, the unwrapping key, the mechanism and two pairs of limits.
-    // Each pair is the shortest and longest secret in bytes. The first applies with `-noheader`,
-    // and the second without it.
+    // Each row is (wrapping key, unwrapping key, mechanism, limits with `-noheader`, limits with a
+    // header). The limits are the shortest and longest secret, in bytes.
     let mechanisms = [
         (6, 6, "4", [1, 3584], [1, 3584]),
         (6, 6, "5", [16, 3584], [8, 3584]),

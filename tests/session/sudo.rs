@@ -7,7 +7,7 @@ use std::process::{Command, Output};
 
 use crate::support::Scratch;
 
-/// The user who calls `sudo`.
+/// The UID of the unprivileged user who calls `sudo` in these tests.
 const USER: u32 = 65_534;
 
 /// Creates a scratch directory that belongs to root, with a copy of kmu that `USER` can run.
@@ -40,7 +40,8 @@ fn output_files_are_written_as_root_but_the_cluster_belongs_to_the_user() {
         "shell echo home $HOME\nloginHSM -u CU -s example_user -p example_pwd\n\
          genSymKey -t 31 -s 32 -l mine\n",
     );
-    // Only root can write the output file, because the working directory belongs to root.
+    // Run `getCertReq` as if under `sudo`. It must write `P1.csr` as root, because the working
+    // directory belongs to root.
     let lines = std::fs::File::open(scratch.path("lines")).unwrap();
     let officer = command(&scratch, "--state a/state cloudhsm_mgmt_util")
         .env("SUDO_UID", USER.to_string())
@@ -63,9 +64,9 @@ fn output_files_are_written_as_root_but_the_cluster_belongs_to_the_user() {
 
 #[test]
 #[ignore = "needs root"]
-fn sudo_does_not_fall_back_to_roots_cluster() {
+fn sudo_by_a_user_without_a_home_does_not_use_the_cluster_of_the_root_user() {
     let scratch = scratch();
-    // The user who calls `sudo` has no home directory, so kmu must ask for `--state`.
+    // The user who calls `sudo` has no home directory, so kmu must fail and suggest `--state`.
     let refused = with_sudo(&scratch, "cluster init");
     assert!(String::from_utf8_lossy(&refused.stderr).contains("--state"), "{refused:?}");
     assert!(!scratch.path(".local").exists());

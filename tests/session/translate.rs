@@ -39,8 +39,8 @@ impl Clusters {
         self.new.write(name, content);
     }
 
-    /// Runs `lines` in an SDK 3 tool, runs the translated session on the other cluster, and
-    /// compares the keys. Returns the translation.
+    /// Runs `lines` in an SDK 3 tool on the `old` cluster, and the translated session on the `new`
+    /// cluster. Checks that both end up with the same keys, and returns the translated script.
     fn compare_session(&self, tool: &[&str], lines: &str) -> String {
         let session =
             self.old.run(&[&["--echo"], tool].concat(), format!("{lines}\nexit\n")).stdout();
@@ -52,15 +52,15 @@ impl Clusters {
 
     fn translate(&self, script: &str) -> Finished {
         self.new.write("old", script);
-        // Without `--cluster`, `translate` adds a `# TODO` comment where it has to turn a user ID
-        // into a name. An empty cluster file is enough, because it stands for the default users.
+        // `translate` needs `--cluster` to turn user IDs into names, or it leaves `# TODO`
+        // comments. An empty cluster file gives it the default users.
         self.new.write("cluster.toml", "");
         let finished = self.new.run(&["--cluster", "cluster.toml", "translate", "old"], "");
         assert!(finished.status() < 2, "{}", finished.stderr());
         finished
     }
 
-    /// Runs a translation with `set -e`, so every command must succeed.
+    /// Runs a translated script on the `new` cluster. Uses `set -e`, so every command must succeed.
     fn run(&self, translation: &str) -> String {
         shell(&self.new, &format!("set -e\n{translation}"))
     }
@@ -104,8 +104,8 @@ pub fn keys_in(cluster: &Scratch, state: &str, user: &str) -> Vec<String> {
         let attributes = &key["attributes"];
         let mut attributes = attributes.clone();
         if attributes["class"] == "public-key" && attributes["key-type"] == "rsa" {
-            // `key_mgmt_util` can wrap with an RSA public key whose `wrap` attribute is false, so
-            // the two clusters may differ here. Overwrite the attribute to ignore that.
+            // Ignore the `wrap` attribute of RSA public keys. The original and translated scripts
+            // may set it differently, because `key_mgmt_util` can wrap even when it is false.
             attributes["wrap"] = true.into();
         }
         let values = COMPARED.map(|name| format!("{name}={}", attributes[name]));
@@ -130,7 +130,7 @@ pub fn keys_in(cluster: &Scratch, state: &str, user: &str) -> Vec<String> {
 }
 
 #[test]
-fn translation_generates_keys_with_the_same_attributes() {
+fn original_and_translated_scripts_create_keys_with_the_same_attributes() {
     let clusters = Clusters::new();
     for (name, algorithm) in [("rsa.pem", "RSA"), ("ec.pem", "EC")] {
         let options =
@@ -358,7 +358,7 @@ fn instructions_in_plain_text_markdown_or_html_are_translated_to_a_shell_script(
 }
 
 #[test]
-fn prose_in_notes_is_commented_out_and_shell_commands_are_kept() {
+fn prose_between_commands_is_commented_out_and_shell_commands_are_kept() {
     let clusters = Clusters::new();
     let translated = |line: &str, between: &str| {
         let session = format!("key_mgmt_util\n{between}{LOGIN}\n{between}findKey\nexit\n");
@@ -384,7 +384,7 @@ fn prose_in_notes_is_commented_out_and_shell_commands_are_kept() {
 /// When `translate` can't convert a command, such as one run through `ssh`, it must not suggest
 /// deleting it. Following that advice would drop a step from the script.
 #[test]
-fn translation_never_advises_removing_a_tool_call() {
+fn translate_does_not_suggest_deleting_a_command_that_it_cannot_convert() {
     let clusters = Clusters::new();
     let call = "/opt/cloudhsm/bin/cloudhsm_mgmt_util /opt/cloudhsm/etc/cloudhsm_mgmt_util.cfg";
     for line in [
@@ -407,7 +407,7 @@ fn translation_never_advises_removing_a_tool_call() {
 
 /// A translation must not run commands that the original session skipped.
 #[test]
-fn declined_commands_and_commands_after_quit_are_omitted() {
+fn commands_canceled_at_the_confirmation_prompt_or_sent_after_quit_are_omitted() {
     let clusters = Clusters::new();
     let lines = "loginHSM CO admin admin_pwd\ncreateUser CU carol example_pwd\nn\n\
         createUser CU dave example_pwd\ny\nquit\ndeleteUser CU bob\n";
@@ -520,7 +520,8 @@ fn archive_appended_to_a_script_is_preserved() {
     let translation = scratch.run(&["translate", "old"], "").0.stdout;
     let text = String::from_utf8_lossy(&translation);
     assert!(text.contains("cloudhsm-cli user list") && translation.ends_with(archive), "{text}");
-    // Appended data must be preserved even if it takes the file over the size limit for scripts.
+    // The archive at the end must also be preserved if 17 MiB of padding takes the file over the
+    // size limit for scripts.
     scratch.write("long", [script, &vec![0; 17 << 20][..], archive].concat());
     let translation = scratch.run(&["translate", "long"], "").0.stdout;
     assert!(translation.len() > 17 << 20 && translation.ends_with(archive));
@@ -542,7 +543,7 @@ fn configure_is_translated_to_configure_cli_with_the_same_hsm_address() {
 /// In Client SDK 3, one `configure` call set up both the tools and the libraries. The translation
 /// needs a separate call for each library.
 #[test]
-fn translated_configure_also_configures_the_libraries_that_the_script_uses() {
+fn translation_adds_a_configure_call_for_each_library_that_the_script_uses() {
     let clusters = Clusters::new();
     for (program, tool) in [
         ("exec signer --module /opt/cloudhsm/lib/libcloudhsm_pkcs11.so", "configure-pkcs11"),
@@ -631,7 +632,7 @@ fn command_without_an_equivalent_gets_a_todo_with_advice() {
 }
 
 #[test]
-fn translated_find_key_lists_more_than_ten_keys() {
+fn translated_find_key_lists_more_keys_than_the_default_limit_of_ten() {
     let clusters = Clusters::new();
     let keys: String = (0..12).map(|at| format!("genSymKey -t 31 -s 16 -l {at}\n")).collect();
     let translation = clusters.translate(&format!("{LOGIN}\n{keys}findKey\n"));
@@ -639,7 +640,7 @@ fn translated_find_key_lists_more_than_ten_keys() {
     assert!(printed.contains("\"returned_key_count\": 12"), "{printed}");
 }
 
-/// Translates a script that logs in as carol once with each of `passwords`.
+/// Translates a script that has one login as carol for each entry in `passwords`.
 fn translate_logins(clusters: &Clusters, passwords: &[String]) -> String {
     let call =
         |word| format!("key_mgmt_util singlecmd loginHSM -u CU -s carol -p {word} findKey\n");
@@ -648,7 +649,7 @@ fn translate_logins(clusters: &Clusters, passwords: &[String]) -> String {
 }
 
 #[test]
-fn literal_default_of_a_password_is_replaced_without_changing_the_expansion() {
+fn password_used_as_a_shell_variable_default_is_removed_without_changing_behavior() {
     let clusters = Clusters::new();
     // `shell` sets CAROL_PASSWORD to this password.
     let defaults = ["sesame-sesame", "\"sesame-sesame\""];
@@ -670,7 +671,7 @@ fn literal_default_of_a_password_is_replaced_without_changing_the_expansion() {
 }
 
 #[test]
-fn different_default_passwords_get_different_variables() {
+fn translation_replaces_each_distinct_password_with_its_own_variable() {
     let words = ["${A:-hunter2_a}", r"${B:-hunter2\}b}", "hunter2_a"].map(String::from);
     let translation = translate_logins(&Clusters::new(), &words);
     for expected in [
@@ -683,7 +684,7 @@ fn different_default_passwords_get_different_variables() {
 }
 
 #[test]
-fn password_expansion_without_a_literal_default_is_copied() {
+fn shell_variable_used_as_a_password_is_kept_unchanged_if_it_reveals_no_secret() {
     let words = ["${A:-}", "${A:-$B}", "${A:-$(cat pin)}", "${A:?unset}", "${A:-example_pwd}"];
     let words = words.map(|word| format!("\"{word}\""));
     let translation = translate_logins(&Clusters::new(), &words);
@@ -693,7 +694,7 @@ fn password_expansion_without_a_literal_default_is_copied() {
 }
 
 #[test]
-fn filter_that_adds_printf_syntax_or_digits_to_a_handle_is_kept() {
+fn sed_filter_is_kept_if_it_prefixes_a_handle_with_a_digit_or_quote_or_percent_sign() {
     let clusters = Clusters::new();
     for (text, is_kept) in [("key-", false), ("%", true), ("1", true), ("'", true)] {
         let script = format!(
@@ -706,7 +707,7 @@ fn filter_that_adds_printf_syntax_or_digits_to_a_handle_is_kept() {
 }
 
 #[test]
-fn passwords_in_the_comments_of_a_command_list_are_masked() {
+fn translation_masks_passwords_in_commented_out_commands() {
     let lines = "# loginHSM -u CU -s bob -p hunter2_a\n  #createUser CU eve hunter2_b\nlistUsers\n";
     let translation = Clusters::new().translate(lines).stdout();
     assert!(translation.contains("# loginHSM -u CU -s bob -p ********\n"), "{translation}");

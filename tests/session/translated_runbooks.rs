@@ -1,5 +1,7 @@
-//! Tests `kmu translate` on runbooks, which mix prose and commands. If it exits with 0, the script
-//! must keep the runbook's content, and must run once the variables that it requires are set.
+//! Tests `kmu translate` on runbooks, which are documents that mix prose and commands.
+//!
+//! When `translate` exits with 0, the shell script that it prints must keep the runbook's content.
+//! The script must also run successfully once its required variables are set.
 
 use crate::support::rng::{Rng, env_or, repetitions};
 use crate::support::{Finished, LOGIN, Scratch};
@@ -16,7 +18,8 @@ const PROSE: [&str; 7] = [
     "Ask <the owner> about @ && don't continue",
 ];
 
-/// Lines that could be mistaken for commands, but would fail if run.
+/// Lines that `translate` could mistake for commands. The translated script would fail if it ran
+/// them.
 const UNCLEAR: [&str; 13] = [
     "rotate keys quarterly @",
     "=========== @",
@@ -33,8 +36,8 @@ const UNCLEAR: [&str; 13] = [
     "Command: genSymKy -t 31 -s 32 -l @",
 ];
 
-/// Shell commands that create a file named by the placeholder `@`. These start with a `$` prompt,
-/// and those in `BARE` don't.
+/// Shell commands that start with a `$` prompt, unlike those in `BARE`. Each creates a file or
+/// directory, with `@` as a placeholder for its name.
 const PROMPTED: [&str; 6] = [
     "$ mkdir @",
     "$ touch \\\n    @",
@@ -50,7 +53,8 @@ const USER_NAMES: [&str; 5] =
 const PASSWORDS: [&str; 4] = ["example_pwd", "<pwd>", "<password>", "********"];
 const LABELS: [&str; 6] = ["@", "@", "@-<path>", "<home>_@", "@-<key.name>", "@-<label>"];
 
-/// A runbook, and what its translation must contain and do.
+/// A randomly generated runbook, with the words that its translation must contain and the files,
+/// keys and users that it must create.
 struct Runbook {
     rng: Rng,
     is_markdown: bool,
@@ -257,7 +261,7 @@ fn translation_of_a_random_runbook_runs_to_the_end_unless_it_has_a_todo_comment(
 }
 
 #[test]
-fn translation_keeps_the_order_of_commands_and_their_output_and_prose() {
+fn translation_keeps_commands_and_output_and_prose_in_their_original_order() {
     let runbook = format!(
         "Start here.\n```\n$ mkdir out\n$ ls\nout\n$ key_mgmt_util\nCommand: {LOGIN}\n```\n\
          Two custodians must witness this; it costs $5.\n```\nCommand: listUsers\nCommand: exit\n```\n"
@@ -269,7 +273,7 @@ fn translation_keeps_the_order_of_commands_and_their_output_and_prose() {
 }
 
 #[test]
-fn confirmations_are_implied_in_a_runbook_but_required_in_piped_input() {
+fn missing_yes_no_answers_are_assumed_yes_in_a_runbook_but_not_in_piped_input() {
     let commands =
         "loginHSM CO admin admin_pwd\ncreateUser CU a example_pwd\nchangePswd CU a <new>\nquit\n";
     let (status, script) = translate(&Scratch::new(), &format!("cloudhsm_mgmt_util\n{commands}"));
@@ -337,7 +341,7 @@ fn translation_omits_a_password_that_is_quoted_in_prose() {
 }
 
 #[test]
-fn kmu_dollar_commands_are_marked_todo_in_the_translation() {
+fn kmu_builtins_such_as_dollar_cat_are_marked_todo_in_the_translation() {
     for line in ["$ cat f", "$ hex f", "$ cmp a b", "$ ls", "$ keys", "$ keys root"] {
         for source in [
             format!("{LOGIN}\n{line}\n"),
@@ -353,7 +357,7 @@ fn kmu_dollar_commands_are_marked_todo_in_the_translation() {
 }
 
 #[test]
-fn key_given_by_label_is_marked_todo_but_a_label_containing_an_at_sign_is_not() {
+fn at_sign_is_marked_todo_in_a_key_reference_but_not_in_the_label_of_a_new_key() {
     let sources = |command: &str| {
         [
             format!("{LOGIN}\n{command}\n"),

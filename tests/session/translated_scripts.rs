@@ -80,8 +80,8 @@ fn translate(file: &Path) -> Finished {
 fn translate_text(script: &[u8]) -> Finished {
     let scratch = Scratch::new();
     let file = scratch.write("script", script);
-    // Without `--cluster`, `translate` adds a `# TODO` comment where it has to turn a user ID into
-    // a name. An empty cluster file is enough, because it stands for the default users.
+    // `translate` needs `--cluster` to turn user IDs into names, or it leaves `# TODO` comments. An
+    // empty cluster file gives it the default users.
     let cluster = scratch.write("cluster.toml", "");
     let cluster = cluster.to_str().unwrap();
     scratch.run(&["--cluster", cluster, "translate", file.to_str().unwrap()], "")
@@ -108,7 +108,8 @@ fn run(script: &[u8]) -> Effects {
     PROGRAMS.iter().for_each(|(name, text)| program("bin", name, text));
     for directory in ["bin", "opt/cloudhsm/bin"] {
         tools[..4].iter().for_each(|name| program(directory, name, TOOL));
-        // Stub the configure tools, which would look for the package's files next to kmu itself.
+        // Replace the configure tools with no-ops. They would look for the installed package's
+        // files next to the kmu binary, which is outside the scratch directory.
         tools[4..].iter().for_each(|name| program(directory, name, "#!/bin/sh\n"));
     }
     // Redirect /opt/cloudhsm into the scratch directory.
@@ -193,7 +194,7 @@ fn translated_scripts_have_the_same_effects_as_the_originals() {
 
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
-fn unfinished_translations_print_a_notice_and_do_nothing() {
+fn script_with_todo_comments_prints_not_finished_and_creates_no_files() {
     check("todo", |file| {
         let translation = translate(file);
         let text = String::from_utf8_lossy(&translation.0.stdout).into_owned();
@@ -204,7 +205,8 @@ fn unfinished_translations_print_a_notice_and_do_nothing() {
         scratch.write("script", &translation.0.stdout);
         let output = scratch.shell("sh script; ls -A");
         let says_so = String::from_utf8_lossy(&output.stderr).contains("Not finished");
-        // `ls` must list nothing but the script, which shows that the script created no files.
+        // The script must print its "Not finished" notice and create no files, so the `ls -A` above
+        // must list only `script`.
         if says_so && output.stdout == b"script\n" { Ok(()) } else { Err(format!("{output:?}")) }
     });
 }

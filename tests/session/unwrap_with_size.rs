@@ -1,4 +1,4 @@
-//! `unWrapKeyWithSize` on keys that OpenSSL wrapped.
+//! Tests that `unWrapKeyWithSize` can unwrap keys that were wrapped by OpenSSL.
 
 use crate::support::{Scratch, keys};
 

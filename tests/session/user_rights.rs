@@ -3,7 +3,7 @@
 use crate::support::{LOGIN, Scratch, keys, user_entry};
 
 /// Commands that create or use keys and print a return code. The test creates their input files, so
-/// that they fail because of the user type rather than a missing file.
+/// that a missing file can't hide whether the user type is allowed to run the command.
 const KEY_COMMANDS: [&str; 30] = [
     "genRSAKeyPair -m 2048 -e 65537 -l x",
     "genDSAKeyPair -m 2048 -l x",

@@ -23,7 +23,7 @@ fn run_without_proc(scratch: &Scratch, script: &str) -> Finished {
     Finished(unshare.env("KMU", kmu()).env("LIBRARY", library_path()).output().unwrap())
 }
 
-/// Writes the file `export`, a script that exports a known key to `out`.
+/// Writes a kmu script named `export`, which imports `KEY` and then exports it to the path `out`.
 fn write_export(scratch: &Scratch, out: &str) {
     scratch.write("key", KEY);
     let export = format!("imSymKey -f key -t 31 -l x -w 4\nexSymKey -k 6 -w 4 -out {out}");
@@ -34,7 +34,7 @@ const KEY: &str = "0123456789abcdef";
 
 #[test]
 #[ignore = "needs root"]
-fn export_to_a_descriptor_works_as_root() {
+fn key_exported_to_dev_stdout_or_dev_fd_is_written_to_that_descriptor_as_root() {
     // These paths must work even though `SETUP` leaves `/dev/stdout` and `/dev/fd` as dangling
     // links and doesn't create `/dev/stderr`.
     for (out, descriptor) in [("/dev/stdout", 1), ("/dev/stderr", 2), ("/dev/fd/3", 3)] {
@@ -110,7 +110,7 @@ fn kmu_can_write_state_and_keys_to_dev_shm_when_run_as_root() {
 
 #[test]
 #[ignore = "needs root and python3"]
-fn second_library_copy_fails_to_initialize_and_no_dev_log_is_created_as_root() {
+fn second_pkcs11_library_copy_fails_and_logging_creates_no_file_in_dev_as_root() {
     let script = r#"cp "$LIBRARY" one.so; cp "$LIBRARY" two.so
 KMU_PKCS11_LOG=/dev/log python3 -c '
 import ctypes
@@ -123,7 +123,7 @@ find /dev -type f"#;
 
 #[test]
 #[ignore = "needs root"]
-fn ignored_sigint_stays_ignored_as_root() {
+fn kmu_survives_sigint_if_started_with_it_ignored_as_root() {
     let scratch = Scratch::new();
     scratch.write("script", "shell kill -INT $PPID\nloginStatus\n");
     let run = "trap '' INT; exec \"$KMU\" --ephemeral --allow-shell scriptfile script";

@@ -3,7 +3,7 @@
 
 use crate::support::{LOGIN, Scratch};
 
-/// The wrapping keys' handles: AES, DES3, RSA public, RSA private.
+/// The handle of the AES wrapping key. The next three constants are the other wrapping keys.
 const AES: u64 = 6;
 const DES3: u64 = 7;
 const RSA_PUBLIC: u64 = 8;
@@ -185,7 +185,7 @@ fn cause_of_err_arguments_bad_is_explained_on_stderr() {
 }
 
 #[test]
-fn wrap_mechanism_has_a_default_in_aws_classic_but_not_in_aws_3() {
+fn wrap_mechanism_is_optional_in_profile_aws_classic_and_required_in_profile_aws_3() {
     let lines = format!(
         "{LOGIN}\ngenSymKey -t 31 -s 32 -l wrapping\ngenSymKey -t 31 -s 32 -l key\n\
          wrapKey -k 7 -w 6 -out default\nwrapKey -k 7 -w 6 -m 4 -out file\n\
@@ -202,7 +202,7 @@ fn wrap_mechanism_has_a_default_in_aws_classic_but_not_in_aws_3() {
 }
 
 #[test]
-fn private_key_import_and_export_check_the_wrapping_keys_usage_attributes() {
+fn private_key_import_and_export_fail_if_the_wrapping_key_lacks_a_needed_attribute() {
     let import = "importPrivateKey -f key.pem -l copy -w 8";
     let export = "exportPrivateKey -k 7 -out copy.pem -w 8";
     for (attributes, imports, exports) in [
@@ -240,7 +240,7 @@ fn four_byte_gcm_tag_is_accepted_only_for_unwrapping() {
 }
 
 #[test]
-fn azure_key_pairs_default_to_wrap_with_trusted_unless_disabled() {
+fn azure_profile_sets_wrap_with_trusted_on_new_private_keys_by_default() {
     for generate in
         ["genECCKeyPair -i 2", "genRSAKeyPair -m 2048 -e 65537", "genDSAKeyPair -m 2048"]
     {

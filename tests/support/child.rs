@@ -20,7 +20,8 @@ pub struct Program {
     pub run: fn(),
 }
 
-/// Defines `PROGRAMS`, the functions of a module that run in child processes.
+/// Defines a `PROGRAMS` constant that lists the given functions, so that a test can run them in a
+/// child process.
 #[macro_export]
 macro_rules! programs {
     ($($function:ident),* $(,)?) => {
@@ -76,8 +77,11 @@ pub fn run(program: impl Fn(), home: &Path, behavior: &str) -> String {
     text.lines().filter_map(|line| line.strip_prefix("host: ")).collect::<Vec<_>>().join("\n")
 }
 
-/// In the parent process, checks that a child's output and failure are reported. In a child
-/// process, runs the requested function instead, which must be in one of `lists`.
+/// Runs a child process's function, or tests the mechanism for doing so.
+///
+/// In a child process, this finds the function named on the command line in `lists` (the `PROGRAMS`
+/// of each module) and calls it. Otherwise, it starts a few children and checks that their output
+/// and panics reach the parent.
 pub fn self_test(lists: &[&[Program]]) {
     if let Some(name) = std::env::args().find_map(|it| Some(it.strip_prefix(PREFIX)?.to_owned())) {
         let mut programs = lists.iter().copied().flatten().chain(PROGRAMS);

@@ -128,14 +128,18 @@ impl Scratch {
             .unwrap()
     }
 
-    /// Copies kmu into the scratch directory. This uses `cp` because children forked by other tests
-    /// would inherit our descriptor, and a file that is open for writing can't be executed.
+    /// Copies kmu into the scratch directory.
+    ///
+    /// This runs `cp` so that the test process never opens the copy for writing. A child forked by
+    /// another test could inherit that descriptor, and a file can't be executed while it is open
+    /// for writing.
     pub fn copy_program(&self) {
         let copied = Command::new("cp").arg(kmu()).arg(self.path("")).status();
         assert!(copied.unwrap().success());
     }
 
-    /// Writes an executable script. As in [`Scratch::copy_program`], a child process writes it.
+    /// Writes an executable script. A child process does the writing, so that other tests can't
+    /// inherit the open file and stop it from being executed. See [`Scratch::copy_program`].
     pub fn write_script(&self, name: &str, text: &str) {
         let write = r#"printf %s "$1" > "$2" && chmod 755 "$2""#;
         let written =

@@ -8,13 +8,14 @@ use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
-/// Creates a temporary directory. When standard input closes, stops the servers in it and removes
-/// it.
+/// A shell script that creates a temporary directory and prints its path. When standard input
+/// closes, the script stops the PostgreSQL servers that keep their data there and removes the
+/// directory.
 const WATCHDOG: &str = "umask 022; d=$(mktemp -d) && echo $d && read line
 for file in $d/*/postmaster.pid; do [ -e $file ] && kill -QUIT $(head -1 $file); done
 rm -rf $d";
 
-/// The parent of all servers' data directories.
+/// The temporary directory that holds the data directory of each PostgreSQL test server.
 struct ServerDir {
     programs: PathBuf,
     directory: PathBuf,

@@ -11,7 +11,7 @@ use std::time::Duration;
 /// Part of the SQL that ends a write transaction. The proxy looks for it to recognize a commit.
 const COMMIT_MARKER: &[u8] = b"INSERT INTO writers";
 
-/// A proxy that runs until the test process exits.
+/// A TCP proxy in front of a PostgreSQL server. It runs until the test process exits.
 pub struct Proxy {
     pub port: u16,
     state: Arc<State>,
@@ -20,7 +20,7 @@ pub struct Proxy {
 /// The point at which the connection breaks during a commit.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Commit {
-    /// The connection breaks before the server receives the commit.
+    /// The connection breaks before the server receives the request to commit the transaction.
     NeverArrives,
     /// The server receives the commit, but the connection breaks before the client gets the
     /// response.
@@ -32,7 +32,7 @@ struct State {
     /// The number of round trips to the server. The proxy counts a client's first message, and each
     /// client message that follows a server response.
     trips: AtomicU64,
-    /// How to break the next commit, if at all.
+    /// The connection failure to inject when a client next commits a write transaction, if any.
     commit: Mutex<Option<Commit>>,
     open: Mutex<Vec<TcpStream>>,
     /// New connections wait while this is locked.
@@ -81,7 +81,8 @@ impl Proxy {
         self.state.trips.swap(0, Ordering::SeqCst)
     }
 
-    /// Breaks the next connection that commits a write transaction.
+    /// Schedules a connection failure for the next commit of a write transaction. `commit` selects
+    /// whether the request or the response is lost.
     pub fn lose(&self, commit: Commit) {
         *self.state.commit.lock().unwrap() = Some(commit);
     }
@@ -91,7 +92,7 @@ impl Proxy {
         self.state.gate.lock().unwrap()
     }
 
-    /// True once the failure that [`Proxy::lose`] scheduled has been triggered.
+    /// Returns true once the connection failure scheduled by [`Proxy::lose`] has happened.
     pub fn has_lost(&self) -> bool {
         self.state.commit.lock().unwrap().is_none()
     }

@@ -51,8 +51,8 @@ pub fn repetitions(usual: u64) -> u64 {
     usual * env_or("KMU_TEST_EFFORT", 1)
 }
 
-/// Returns N such that a slow test should run every Nth of its cases. N is 5 by default, and 1 if
-/// `KMU_TEST_EFFORT` is above 1.
+/// Returns the step size for sampling a slow test's cases. It is 5 (every fifth case) by default,
+/// and 1 (every case) if `KMU_TEST_EFFORT` is above 1.
 pub fn stride() -> usize {
     if repetitions(1) > 1 { 1 } else { 5 }
 }

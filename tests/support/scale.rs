@@ -35,8 +35,8 @@ pub enum Case {
     /// attribute's name and its `CKA_` constant.
     Pkcs11(&'static str, CK_ATTRIBUTE_TYPE),
     /// A direct call to a `Session`, like those made for tab completion or the Java provider. The
-    /// fields are the name of the case, the user to log in as, and the function that makes the
-    /// call.
+    /// fields are a name for this measurement, the user to log in as, and the function that makes
+    /// the call.
     Request(&'static str, &'static str, fn(&mut Session, &Keys)),
 }
 
@@ -116,7 +116,7 @@ const OWNER: &str = "example_user";
 pub struct Keys {
     /// The private key of the cluster's only RSA key pair.
     rsa: Key,
-    /// The public key of one of the cluster's EC key pairs, used for searches by EC point.
+    /// An EC public key. The searches by EC point look for this key.
     ec: Key,
 }
 
@@ -143,8 +143,8 @@ impl Case {
 }
 
 impl FullCluster {
-    /// Creates a cluster and fills it with keys. `keys` is roughly how many, and a tenth of them
-    /// are in EC pairs. `deleted` is how many other keys to create and delete first.
+    /// Creates a cluster with about `keys` keys, a tenth of which belong to EC key pairs. Before
+    /// adding them, it creates and deletes `deleted` throwaway keys.
     ///
     /// The cluster is stored in the database at `url`, or in a temporary directory if that is
     /// `None`.
@@ -277,7 +277,7 @@ fn log_in(state: &str, user: &str) -> Session {
     session
 }
 
-/// Runs a search that must find exactly two keys, the halves of a pair, and returns them.
+/// Returns the details of the key pair that `request` finds. Panics unless exactly two keys match.
 fn describe(session: &mut Session, request: &FindKey) -> Vec<Key> {
     let keys = session.begin(Operation::Find).describe_keys(request).into_result().unwrap();
     assert_eq!(keys.len(), 2);

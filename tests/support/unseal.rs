@@ -13,7 +13,7 @@ use zeroize::Zeroizing;
 /// The decrypted secrets of a state directory, recovered with one user's password.
 pub struct Unsealed {
     pub cluster_key: SealingKey,
-    /// The password-derived key that encrypts this user's key slot.
+    /// The key derived from the user's password. It encrypts that user's copy of the cluster key.
     pub slot_key: SealingKey,
     /// Every key in the cluster, with its decrypted key material.
     pub keys: Vec<(Key, Zeroizing<Vec<u8>>)>,

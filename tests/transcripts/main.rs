@@ -18,7 +18,7 @@ use libtest_mimic::{Arguments, Failed, Trial};
 const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/transcripts");
 const KEYS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/support/keys");
 
-/// The pages of AWS's guide that must have a transcript.
+/// The pages of the AWS CloudHSM user guide that are tested. Each needs a file `guide/PAGE.txt`.
 const GUIDE_PAGES: &str = "aesWrapUnwrap deleteKey Error2String exSymKey findKey findSingleKey \
     genDSAKeyPair genECCKeyPair genRSAKeyPair genSymKey getKeyInfo getting-started imSymKey \
     listAttributes setAttribute unwrapKey exportPrivateKey exportPubKey extractMaskedObject \

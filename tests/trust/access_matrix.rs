@@ -30,7 +30,8 @@ const COLUMNS: [Column; 6] = [
     ("nobody", None),
 ];
 
-/// A console that answers setAttribute's question with 1 and keeps the output.
+/// A console that captures the output and answers prompts with `1`. This supplies the new attribute
+/// value when `setAttribute` prompts for it.
 #[derive(Default)]
 struct CapturingConsole(String);
 
@@ -100,14 +101,13 @@ fn run_ok(hsm: &mut Session, line: &str) -> Vec<u64> {
     handles
 }
 
-/// Values for the placeholders in the command lines of the access table in access.md.
+/// Values for the placeholders, such as `SECRET`, that the commands in access.md use.
 struct Placeholders {
     names: Vec<(&'static str, String)>,
 }
 
 impl Placeholders {
-    /// Creates the keys and files that last for the whole test, and are shared by the commands in
-    /// access.md.
+    /// Creates the keys and input files that are reused throughout the test.
     fn shared(owner: &mut Session, directory: &Path) -> Self {
         for (name, content) in [
             ("private.pem", keys::file("ec.pem")),
@@ -123,7 +123,8 @@ impl Placeholders {
         Self { names: vec![("MODULUS", modulus)] }
     }
 
-    /// Creates new keys, and files derived from them, for one run of the command `line` as `user`.
+    /// Creates fresh keys for testing `line` as `user`, along with input files such as a wrapped
+    /// key and a signature. Returns the placeholder values for that one run.
     fn fresh(&self, owner: &mut Session, line: &str, user: &str) -> Self {
         let pair = run_ok(owner, "genECCKeyPair -i 2 -l pair -u 4");
         let secret = run_ok(owner, "genSymKey -t 31 -s 32 -l secret -u 4")[0];
@@ -165,13 +166,13 @@ impl Placeholders {
     }
 }
 
-/// Parses the table that has these columns. Each row is a command line and one return code per
-/// column.
+/// Parses the Markdown table in `text` whose headings, after the first, are `columns`. Returns each
+/// row's command line and its expected return codes, one per column.
 pub fn table(text: &str, columns: &[&str]) -> Vec<(String, Vec<u32>)> {
     let cells = |row: &str| -> Vec<String> {
         row.trim_matches('|').split('|').map(|cell| cell.trim().to_owned()).collect()
     };
-    // Skip the heading and its separator line.
+    // Find the table's heading row. The data starts two lines later, after the separator.
     let heading = |line: &&str| line.starts_with('|') && cells(line)[1..] == *columns;
     let rows = text.lines().skip_while(|line| !heading(line)).skip(2);
     rows.take_while(|line| line.starts_with('|'))
@@ -197,8 +198,8 @@ fn key_mgmt_util_permissions_match_the_access_table() {
     );
 
     let scratch = Scratch::new();
-    // The access table's commands use relative paths. Changing the working directory is safe,
-    // because no other test in this binary depends on it.
+    // The commands in access.md use relative paths. Changing the working directory is safe, because
+    // no other test in this binary depends on it.
     std::env::set_current_dir(scratch.path("")).unwrap();
     std::fs::write("alice.pem", keys::file("alice.pub")).unwrap();
     let template = "Token File Path = token;\nMulti Token File Path = token;\n\

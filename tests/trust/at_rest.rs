@@ -52,7 +52,8 @@ fn base64(bytes: &[u8]) -> String {
 }
 
 impl Secrets {
-    /// Adds a secret, except for the parts that also appear in `public`.
+    /// Adds `secret` to the patterns to search for. Byte sequences that also appear in `public` are
+    /// left out, because they aren't secret.
     fn add(&mut self, secret: &[u8], public: &[&[u8]]) {
         self.count += 1;
         let known: HashSet<[u8; WINDOW]> = public.iter().flat_map(|part| windows(part)).collect();
@@ -123,7 +124,8 @@ fn content(directory: &Path) -> Vec<(String, Vec<u8>)> {
     entries.filter_map(file).collect()
 }
 
-/// Writes key files of several kinds, and returns each secret with its public key, if it has one.
+/// Writes the key files that the tests import. Returns a `(key material, public key)` pair for each
+/// file, with an empty public key for symmetric keys.
 fn make_files(scratch: &Scratch) -> Vec<(Vec<u8>, Vec<u8>)> {
     let [ec, rsa, binary] = ["ec", "rsa", "sect571r1"].map(|name| {
         scratch.write(&format!("{name}.pem"), keys::file(&format!("{name}.pem")));
@@ -139,7 +141,8 @@ fn make_files(scratch: &Scratch) -> Vec<(Vec<u8>, Vec<u8>)> {
     [ec, rsa, binary].into_iter().chain(symmetric).collect()
 }
 
-/// Covers the main kinds of `key_mgmt_util` commands that handle a secret.
+/// The `key_mgmt_util` commands to run while looking for leaked secrets. They cover the main ways
+/// in which keys and passwords are handled.
 const COMMANDS: &[&str] = &[
     "genECCKeyPair -i 2 -l ec",
     "genECCKeyPair -i 9 -l binary -nex",
@@ -219,8 +222,8 @@ fn state_directory_has_no_plaintext_secrets_during_or_after_a_session() {
         assert_eq!(code(&reply), expected, "{line}: {reply}");
         seen.push((*line, content(&state)));
     }
-    // The snapshots in `seen` must include a nonempty write-ahead log. It holds data while kmu is
-    // running, so it has to be searched for secrets too.
+    // Check that the snapshots captured a nonempty write-ahead log. SQLite keeps recent writes
+    // there while kmu is running, so the search below has to cover the log too.
     assert!(seen.iter().any(|(_, files)| {
         files.iter().any(|(name, content)| name.ends_with("-wal") && !content.is_empty())
     }));
@@ -342,9 +345,9 @@ fn stored_check_value_does_not_reveal_a_short_secret() {
     let check_value = |state: &str| -> Vec<u8> {
         let lines = format!("{LOGIN}\nimSymKey -f pin -t 16 -l pin -w 4\nfindKey -kcv 7c4a8d\n");
         let output = scratch.run(&["--state", state], lines).stdout();
-        // The key is the PIN 123456, and its check value is the start of its SHA-1 hash: 7c4a8d. If
-        // the database held that value as is, an attacker could find the PIN by hashing every
-        // candidate.
+        // `findKey` must find the key by its check value, 7c4a8d, the start of the SHA-1 hash of
+        // the PIN. The database must not store that value as is (checked below), or an attacker
+        // could find the PIN by hashing every candidate.
         assert!(output.contains("Total number of keys present 1"), "{output}");
         let file = scratch.path(&format!("{state}/cluster.sqlite"));
         let connection = rusqlite::Connection::open(file).unwrap();

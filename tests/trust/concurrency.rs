@@ -54,7 +54,7 @@ impl Key {
 /// The expected state and the statistics, shared by all workers.
 #[derive(Default)]
 struct Shared {
-    /// Every token key that must exist.
+    /// The token keys that the workers have created and not deleted, by handle.
     keys: BTreeMap<u64, Key>,
     /// Handles whose deletion was acknowledged.
     deleted: Vec<u64>,
@@ -71,8 +71,8 @@ struct Shared {
 }
 
 impl Shared {
-    /// Adds a token key to the keys that must exist. Key IDs must be unique except within a pair,
-    /// so a clash increments `duplicates`.
+    /// Records that the cluster should now contain the token key `key`. Increments `duplicates` if
+    /// another key has the same ID, unless the two are a key pair.
     fn expect_key(&mut self, key: Key) {
         let same_id = |other: &&Key| other.id.is_some() && other.id == key.id;
         let others = self.keys.values().filter(same_id);
@@ -100,8 +100,8 @@ impl Worker<'_> {
         self.shared.lock().unwrap()
     }
 
-    /// Runs and counts a command. The return code is `None` after a lock timeout, which isn't a
-    /// test failure.
+    /// Runs `line`, adds it to the statistics under `kind`, and returns its return code and reply.
+    /// The code is `None` after a lock timeout, which isn't a test failure.
     fn run(&mut self, kind: &'static str, line: &str) -> (Option<u32>, String) {
         let reply = self.repl.send(line);
         self.commands += 1;
@@ -178,8 +178,8 @@ impl Worker<'_> {
         }
     }
 
-    /// Runs `findKey`, and checks that it lists every key that existed both before and after the
-    /// search.
+    /// Runs `findKey`, and counts a key as lost if this user should see it but it isn't listed.
+    /// Keys that other workers create or delete during the search are ignored.
     fn find(&mut self) {
         let before = self.shared().visible_to(self.user);
         let (code, reply) = self.run("find", "findKey");
@@ -279,7 +279,7 @@ fn all_at_once<T: Send>(action: impl Fn(usize) -> T + Sync) -> Vec<T> {
 }
 
 #[test]
-fn eight_concurrent_processes_lose_and_duplicate_no_keys() {
+fn no_keys_are_lost_or_duplicated_by_eight_concurrent_processes() {
     let commands = mix(&crate::new_scratch(), PROCESSES, |commands| commands == COMMANDS);
     assert_eq!(commands, PROCESSES * COMMANDS);
 }
@@ -289,7 +289,8 @@ fn eight_concurrent_processes_lose_and_duplicate_no_keys() {
 pub fn mix(scratch: &Scratch, processes: usize, is_enough: impl Fn(usize) -> bool + Sync) -> usize {
     scratch.write("cluster.toml", "max_keys = 1000000\n");
     let options = ["--cluster", "cluster.toml"];
-    // Create the cluster first, because that may print warnings.
+    // Create the cluster before starting the workers. Creating it may print warnings, which would
+    // count as errors on a worker's stderr.
     scratch.run(&options, "");
     let seed = env_or("KMU_CONCURRENCY_SEED", 1);
     let shared = Mutex::new(Shared::default());
@@ -366,7 +367,7 @@ fn eight_processes_racing_to_initialize_create_one_cluster() {
 }
 
 #[test]
-fn only_one_of_eight_racing_processes_gets_a_key_id() {
+fn only_one_of_eight_processes_racing_to_use_the_same_key_id_succeeds() {
     let scratch = crate::new_scratch();
     drop(Repl::start(&scratch, &[]));
     let repl = all_at_once(|number| Mutex::new(Repl::logged_in(&scratch, &[], USERS[number].0)));

@@ -25,13 +25,13 @@ const COMMANDS: usize = 3_000;
 /// Uses a cluster file, so that a test can raise `max_keys`.
 const OPTIONS: [&str; 4] = ["--state", "s", "--cluster", "cluster.toml"];
 
-/// What the test expects a state directory to contain.
+/// The test's own record of the keys and handles that kmu has created, to compare with the cluster.
 #[derive(Default)]
 struct Ledger {
     /// The keys that have been created and not deleted, as a map from handle to label. They must
     /// all survive a kill.
     kept: BTreeMap<u64, String>,
-    /// Every handle that any process has assigned.
+    /// Every handle that has been given to a key so far. Used to detect a reused handle.
     given: BTreeSet<u64>,
     stats: Stats,
 }
@@ -40,11 +40,12 @@ struct Ledger {
 #[derive(Default, Debug)]
 struct Stats {
     kills: u64,
-    /// Children that were killed before they echoed their first command after the login.
+    /// The number of kmu processes that were killed before echoing any command after the login.
     early: u64,
     acknowledged_keys: u64,
     acknowledged_deletions: u64,
-    /// The number of commands that took effect but weren't acknowledged before the kill.
+    /// The number of commands that took effect although kmu was killed before printing their
+    /// result.
     done_unacknowledged: u64,
     lost: u64,
     resurrected: u64,
@@ -163,9 +164,9 @@ fn run_and_kill(scratch: &Scratch, lines: String, rng: &mut Rng) -> Vec<Exchange
 
 /// Returns the commands that may have taken effect although kmu didn't print their results.
 ///
-/// The first command without a result is one of them. If it creates keys, so are the following
-/// commands up to the next `deleteKey`, because kmu commits consecutive key creations together
-/// before it prints any of their results.
+/// The list starts with the first command that has no result. If that command creates keys, the
+/// list continues up to the next `deleteKey`, because kmu commits consecutive key creations
+/// together before it prints any of their results.
 fn unacknowledged(lines: &str, exchanges: &[Exchange]) -> Vec<Exchange> {
     if exchanges.len() < 2 {
         return Vec::new();
@@ -185,8 +186,8 @@ fn unacknowledged(lines: &str, exchanges: &[Exchange]) -> Vec<Exchange> {
 }
 
 impl Ledger {
-    /// Records a child's acknowledged commands, and returns the new handles. See [`unacknowledged`]
-    /// for the unacknowledged ones.
+    /// Updates the ledger with the commands whose results kmu printed, and returns the handles that
+    /// they created. See [`unacknowledged`] for the other commands.
     fn record_acknowledged(&mut self, exchanges: &[Exchange]) -> Vec<u64> {
         let mut new = Vec::new();
         if exchanges.get(1).is_none() {
@@ -217,8 +218,8 @@ impl Ledger {
         self.kept.insert(handle, label.to_owned());
     }
 
-    /// Compares the keys in the cluster with the expected ones in `kept`, and counts any
-    /// differences in `stats`.
+    /// Compares the cluster's keys with `self.kept`, and counts the differences in `self.stats`.
+    /// The `unacknowledged` commands printed no result, so they may or may not have taken effect.
     fn check(&mut self, scratch: &Scratch, unacknowledged: &[Exchange], new: &[u64]) {
         let mut lines = format!("{LOGIN}\nfindKey\n");
         for command in unacknowledged {
@@ -240,8 +241,8 @@ impl Ledger {
         for command in unacknowledged {
             let labelled = found(replies.next().unwrap());
             let done = self.resolve(command, &there, &labelled);
-            // Consecutive key creations are committed together. If this one took effect but an
-            // earlier one didn't, part of that commit was lost.
+            // Consecutive key creations are committed together. If this command took effect but an
+            // earlier command didn't, then part of the transaction was lost.
             self.stats.lost += u64::from(done && !all_done);
             all_done &= done;
         }
@@ -254,7 +255,9 @@ impl Ledger {
         }
     }
 
-    /// Returns whether an unacknowledged command took effect, and checks that it did so atomically.
+    /// Returns whether `last`, a command that printed no result, took effect. Updates the ledger if
+    /// so, and counts a half-created key pair as an error. `there` holds the handles in the
+    /// cluster, and `labelled` holds those with the command's label.
     fn resolve(&mut self, last: &Exchange, there: &BTreeSet<u64>, labelled: &[u64]) -> bool {
         if let Some(deleted) = last.deletes() {
             let done = !there.contains(&deleted);
@@ -321,7 +324,8 @@ fn killed_processes_lose_nothing_and_leave_no_partial_changes() {
     }
 }
 
-/// Starts a child, logs it in, and sends it a command whose reply blocks forever.
+/// Starts kmu, logs in and sends `line`. kmu's output buffer is filled beforehand, so kmu blocks
+/// when it prints the reply.
 fn start_with_blocked_output(scratch: &Scratch, line: &str) -> (Child, UnixStream) {
     let (mut reader, mut writer) = UnixStream::pair().unwrap();
     let output = OwnedFd::from(writer.try_clone().unwrap());
@@ -335,7 +339,8 @@ fn start_with_blocked_output(scratch: &Scratch, line: &str) -> (Child, UnixStrea
         reader.read_exact(&mut byte).unwrap();
         text.push(char::from(byte[0]));
     }
-    // The child is waiting for input, so it doesn't notice that its output is briefly nonblocking.
+    // Fill the socket's buffer with nonblocking writes. kmu's stdout shares the nonblocking flag,
+    // but kmu isn't affected because it is waiting for input.
     writer.set_nonblocking(true).unwrap();
     let full = std::iter::repeat_with(|| writer.write(b" ")).find_map(Result::err).unwrap();
     assert_eq!(full.kind(), ErrorKind::WouldBlock);
@@ -368,7 +373,8 @@ fn committed_but_unacknowledged_change_is_fully_applied() {
 fn next_process_recovers_from_a_kill_during_cluster_setup() {
     let kills = env_or("KMU_CRASH_KILLS", 200).div_ceil(10);
     let mut rng = Rng::from_environment("KMU_CRASH_SEED", 20_261_125);
-    // The longest delay before a kill, in microseconds. It adapts to the speed of the machine.
+    // kmu is killed after a random delay of up to `window` microseconds. The window shrinks when
+    // kmu finishes first, and grows when it doesn't.
     let mut window = 50_000;
     let mut interrupted = 0;
     while interrupted < kills {

@@ -9,7 +9,8 @@ use std::path::Path;
 
 use crate::support::rng::{Rng, env_or, repetitions, stride};
 
-/// A fuzz target's name, entry point, seed inputs, and number of mutated inputs before scaling.
+/// A fuzz target: its name, its entry point, a function that returns its seed inputs, and a base
+/// number of mutated inputs to try. `run` scales that number up or down.
 type Target = (&'static str, fn(&[u8]), fn() -> Vec<Vec<u8>>, u64);
 
 const TARGETS: [Target; 15] = [
@@ -80,7 +81,7 @@ fn mutate(seeds: &[Vec<u8>], rng: &mut Rng) -> Vec<u8> {
     input
 }
 
-/// Reports the input if an entry point panics.
+/// A guard that prints the fuzz target's name and current input if the target panics.
 struct Reporter<'a> {
     target: &'a str,
     input: &'a [u8],

@@ -18,8 +18,8 @@ mod tampering;
 
 use kmu_test_support as support;
 
-/// Creates a scratch directory for the test modules that are shared with the `postgres` test
-/// binary, which defines its own version of this function.
+/// Creates a scratch directory for a test. Some test modules are also compiled into the `postgres`
+/// test binary, where this function uses PostgreSQL for storage instead.
 fn new_scratch() -> support::Scratch {
     support::Scratch::new()
 }

@@ -67,8 +67,8 @@ fn secrets_are_wiped_from_memory_after_logout() {
     let mut repl = Repl::start(&scratch, &arguments);
     let wrong = format!("loginHSM -u CU -s user -p {WRONG_PASSWORD}");
     assert_eq!(code(&repl.send(&wrong)), 0xa3);
-    // Keep the lines after the last login shorter than the login line. A longer one could overwrite
-    // a password left in memory, and the test would miss the leak.
+    // Any line that follows the last login must be shorter than the login line. A longer one could
+    // overwrite a password left in memory, and the test would miss the leak.
     for line in [
         login.as_str(),
         "importPrivateKey -f ec.pem -l x -w 4",

@@ -110,9 +110,9 @@ fn cloudhsm_mgmt_util_permissions_match_the_access_table() {
                 "token" | "signature" | "key" | "certificate" | "new" => path(word),
                 word => word.to_owned(),
             };
-            // Skip the word substitution in `createUser CU` and `deleteUser CU` lines, where `new`
-            // is a user name rather than a file. Such a line goes entirely into `head`, and any
-            // other line into `rest`.
+            // `word` turns `new` into a file path, but in `createUser CU` and `deleteUser CU` lines
+            // it is a user name. Put those lines in `head`, which isn't passed through `word`, and
+            // all other lines in `rest`.
             let (head, rest) = line.split_at(line.find("User CU ").map_or(0, |_| line.len()));
             let line = head.to_owned() + &rest.split(' ').map(word).collect::<Vec<_>>().join(" ");
             let line = line.replace("CU NAME", &format!("CU {user}"));

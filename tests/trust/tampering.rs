@@ -113,7 +113,7 @@ fn tampering_with_any_key_column_is_detected() {
             let codes = clusters.codes_after(&sql, &lines);
             // If the key now belongs to another user, the lookup fails with 0xa8 (invalid handle).
             let expected = if sql.contains("owner = 4 ") { 0xa8 } else { RECORD_DAMAGED };
-            // A damaged key can still be deleted, unless its owner was changed.
+            // A damaged key can still be deleted, unless the damage is in the `owner` column.
             let deleted = if column == "owner" { expected } else { 0 };
             assert_eq!(codes, [0, expected, deleted], "{sql}");
             assert!(!clusters.scratch.path("never").exists(), "{sql}");
@@ -124,7 +124,7 @@ fn tampering_with_any_key_column_is_detected() {
 }
 
 #[test]
-fn swapped_and_foreign_key_records_are_detected() {
+fn key_records_that_were_swapped_or_copied_from_another_cluster_are_detected() {
     let clusters = Clusters::new();
     let look = format!("{LOGIN}\ngetKeyInfo -k 7");
     for sql in [
@@ -157,7 +157,7 @@ fn swapped_and_foreign_key_records_are_detected() {
 const WITHOUT_DIGEST: &str = "DELETE FROM blobs WHERE name = 'users digest'";
 
 #[test]
-fn tampering_with_users_is_detected_at_any_login() {
+fn tampering_with_one_user_record_is_detected_when_other_users_log_in() {
     let clusters = Clusters::new();
     for sql in [
         "UPDATE users SET name = 'mallory' WHERE id = 6; DELETE FROM users WHERE id = 99",
@@ -177,8 +177,8 @@ fn tampering_with_users_is_detected_at_any_login() {
         clusters.restore();
         clusters.tamper(sql);
         clusters.tamper(WITHOUT_DIGEST);
-        // `sql` may have renamed one of the default users, so use a cluster file that lists only
-        // the two users who log in below.
+        // The tampering may have renamed one of the default users. Write a cluster file that lists
+        // only the two users who log in below.
         let names = [("admin", "PCO", "admin_pwd"), ("example_user", "CU", "example_pwd")];
         let users = names.map(|(name, user_type, password)| {
             format!("[[user]]\nname = '{name}'\ntype = '{user_type}'\npassword = '{password}'\n")
@@ -190,7 +190,8 @@ fn tampering_with_users_is_detected_at_any_login() {
             assert_eq!(code(&output), RECORD_DAMAGED, "{sql}: {output}");
         }
     }
-    // The user can't log in if their own key slot or type was changed.
+    // Tampering with a user's own row, such as their user type or their encrypted copy of the
+    // cluster key, must stop that user from logging in.
     for (sql, expected) in [
         ("UPDATE users SET user_type = 2 WHERE id = 3", 0x9d),
         ("UPDATE users SET salt = zeroblob(16) WHERE id = 3", 0xa3),
@@ -262,8 +263,9 @@ fn damaged_key_slot_fails_login_as_a_damaged_record() {
     ] {
         assert_eq!(clusters.codes_after(sql, LOGIN), [code], "{sql}");
     }
-    // A key slot is the user's copy of the cluster key, encrypted with their password. Without the
-    // users table's digest, kmu can't tell a damaged slot from a wrong password (0xa3).
+    // Damage the user's key slot (their password-encrypted copy of the cluster key), and also
+    // delete the digest that detects damage to the `users` table. kmu then can't tell the damage
+    // from a wrong password (0xa3).
     let sql = format!("UPDATE users SET sealed = x'00' WHERE id = 3; {WITHOUT_DIGEST}");
     assert_eq!(clusters.codes_after(&sql, LOGIN), [0xa3]);
     // kmu doesn't start if a user's row can't be parsed.
@@ -275,7 +277,7 @@ fn damaged_key_slot_fails_login_as_a_damaged_record() {
 }
 
 #[test]
-fn damaged_key_slot_does_not_count_as_a_failed_login() {
+fn login_with_a_damaged_user_record_does_not_increase_the_failure_count() {
     let clusters = Clusters::new();
     let logins = [LOGIN; 7].join("\n");
     for change in [
@@ -306,13 +308,13 @@ fn database_without_users_is_rejected_instead_of_reinitialized() {
     assert_eq!(std::fs::read(clusters.scratch.path(FILE)).unwrap(), before);
 }
 
-/// Checks that kmu doesn't detect deleted key rows, or old key rows or files that are put back.
-/// docs/reference/security.md documents this limitation.
+/// Checks that kmu doesn't detect the deletion of a key's row, or the rollback of a row or of the
+/// whole database to an older copy. docs/reference/security.md documents this limitation.
 #[test]
 fn row_deletion_and_rollback_go_undetected_as_documented() {
     let clusters = Clusters::new();
     let look = format!("{LOGIN}\ngetKeyInfo -k 7\ngetKeyInfo -k 10");
-    // If key 7's row is deleted, kmu reports an invalid handle (0xa8) rather than damage.
+    // If key 7's row is deleted, kmu reports an invalid handle (0xa8), not a damaged record.
     assert_eq!(clusters.codes_after("DELETE FROM keys WHERE handle = 7", &look), [0, 0xa8, 0]);
     // Save key 7's row, delete the key, and insert the row again. The key must come back.
     clusters.restore();
@@ -321,7 +323,7 @@ fn row_deletion_and_rollback_go_undetected_as_documented() {
     assert_eq!(clusters.codes(&look), [0, 0xa8, 0]);
     clusters.tamper("INSERT INTO keys SELECT * FROM other.kept");
     assert_eq!(clusters.codes(&look), [0, 0, 0]);
-    // Restoring an older copy of the whole file isn't detected.
+    // Delete key 10, then restore an older copy of the database file. The key must come back.
     assert_eq!(clusters.codes(&format!("{LOGIN}\ndeleteKey -k 10")), [0, 0]);
     clusters.restore();
     assert_eq!(clusters.codes(&look), [0, 0, 0]);

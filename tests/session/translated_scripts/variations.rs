@@ -21,7 +21,7 @@ const BEFORE: [&str; 10] = [
     "cd .. && ",
 ];
 
-/// More prefixes for the tool's name, which are tested only with `singlecmd`.
+/// Like `BEFORE`, but these prefixes are tested only with `singlecmd`.
 const BEFORE_SINGLECMD: [&str; 5] = [
     "time ",
     "time -p timeout 60 ",
@@ -30,12 +30,13 @@ const BEFORE_SINGLECMD: [&str; 5] = [
     "env -i HOME=$HOME PATH=$PATH TOOLS=$TOOLS SHOWN=$SHOWN KMU_STATE=$HOME/other ",
 ];
 
-/// Shell text to put after a tool invocation, whether it uses `singlecmd` or runs a session.
+/// Shell text to put after a call to a tool, such as a redirection. These suffixes are tested with
+/// both `singlecmd` and sessions.
 const AFTER: [&str; 5] =
     [" > /dev/null 2>&1", " 2> errors", " # one key", " & wait", "; echo over"];
 
-/// Shell text to put after a session to use its exit status, such as `&& echo yes`. `translate` can
-/// predict the exit status of a session, but not that of `singlecmd`.
+/// Suffixes that depend on the tool's exit status, such as `&& echo yes`. They are separate from
+/// `AFTER` because `translate` can predict the exit status of a session, but not of `singlecmd`.
 const AFTER_SESSION: [&str; 4] =
     [" && echo yes", " || echo no", " > /dev/null && echo yes", "; echo $?"];
 
@@ -80,8 +81,8 @@ fn scripts() -> Vec<String> {
         add("sh", single(before, ""));
     }
     AFTER.iter().for_each(|after| add("sh", single("", after)));
-    // Test each entry of `BEFORE`, `AFTER` and `AFTER_SESSION` in one session. The portable
-    // `INPUTS` templates take turns, instead of being tried in every combination.
+    // Generate one session script for each entry of `BEFORE`, `AFTER` and `AFTER_SESSION`. Cycle
+    // through the POSIX templates in `INPUTS` rather than trying every combination.
     let around = BEFORE.iter().map(|before| (*before, ""));
     let around = around.chain(AFTER.iter().chain(&AFTER_SESSION).map(|after| ("", *after)));
     for ((before, after), input) in around.zip(INPUTS[..PORTABLE].iter().cycle()) {
@@ -116,8 +117,8 @@ fn translation_preserves_the_shell_context_of_a_call() {
     });
 }
 
-/// These scripts can't be fully translated, because they depend on output or exit statuses that
-/// differ in `cloudhsm-cli`.
+/// Checks that `translate` exits with 1 but still prints valid shell syntax when it can't finish.
+/// These scripts depend on output or exit statuses that differ in `cloudhsm-cli`.
 #[test]
 fn unfinished_translations_are_valid_scripts() {
     let single_after = ["> file", "| grep -c Node", "&& echo yes", "|| exit 1", "; echo $?"];
