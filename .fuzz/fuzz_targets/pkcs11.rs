@@ -107,7 +107,8 @@ fn keys(library: Library, session: CK_SESSION_HANDLE) -> Vec<CK_OBJECT_HANDLE> {
     for kind in [CKM_AES_KEY_GEN, CKM_GENERIC_SECRET_KEY_GEN] {
         let mut how = CK_MECHANISM { mechanism: kind, ..CK_MECHANISM::default() };
         let (mut template, mut key) = (attributes(&secret), 0);
-        // Generic secrets only sign and verify, so pass just the length and those attributes.
+        // A generic secret only signs and verifies, so cut its template down to `CKA_VALUE_LEN`,
+        // `CKA_SIGN` and `CKA_VERIFY`.
         let from = if kind == CKM_AES_KEY_GEN {
             0
         } else {
@@ -155,7 +156,8 @@ fn run(program: &Program, data: &[u8]) {
     while !input.0.is_empty() {
         let (what, number) = (input.byte() % 8, input.pick(mechanisms));
         let place = usize::from(input.byte()) % keys.len();
-        // The first two keys are secret keys. The rest are pairs: public key, then private key.
+        // Find both halves of the key at index `place`. The first two keys are secret keys, which
+        // serve as both. The rest are pairs, with the public key at the even index.
         let (public, private) = if place < 2 { (place, place) } else { (place & !1, place | 1) };
         let (public, private) = (keys[public], keys[private]);
         let (mut vector, mut gcm_vector) = ([0_u8; 16], [0_u8; 12]);

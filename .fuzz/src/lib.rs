@@ -141,8 +141,8 @@ fn how(mechanism: Mechanism) -> WrapMechanism {
     }
 }
 
-/// Unwraps the input as a wrapped key. The first byte selects the mechanism, and whether the key
-/// type comes from the wrapped key's header or from the request.
+/// Fuzzes key unwrapping. The first byte of `data` selects the mechanism, and whether the key type
+/// comes from the wrapped key's header or from the request. The rest is the wrapped key.
 pub fn wrapped_key(data: &[u8]) {
     let Some((selector, wrapped)) = data.split_first() else { return };
     let Some(mechanism) = Mechanism::from_number(u32::from(selector % 9) + 4) else { return };
@@ -197,7 +197,8 @@ pub fn wrapped_key_seeds() -> Vec<Vec<u8>> {
     })
 }
 
-/// A cluster whose sealing keys are known, so that the fuzzer can forge masked objects and tokens.
+/// A session, plus the keys that its cluster uses to encrypt masked objects and to authenticate
+/// quorum tokens. With these keys, the fuzzer can forge both.
 struct Masker {
     hsm: Session,
     masking_key: SealingKey,
@@ -239,7 +240,7 @@ pub fn masked_object(data: &[u8]) {
             .begin_without_fault()
             .insert_masked_object(&[MASKED_FORMAT, &sealed].concat(), 0);
         if let Some(key) = inserted.value {
-            // If the insert succeeded, using the key must not panic either.
+            // If the forged object was accepted as a key, check that using the key doesn't panic.
             let _ = masker.hsm.begin_without_fault().get_key_info(key);
             masker.hsm.begin_without_fault().sign(key, None, b"");
             masker.hsm.begin_without_fault().export_key(key, KEY_ENCRYPTION_KEY, None);
@@ -269,8 +270,9 @@ pub fn masked_object_seeds() -> Vec<Vec<u8>> {
     })
 }
 
-/// Fuzzes approving and deleting quorum tokens, with `data` as the token file. A second attempt
-/// cuts `data` down to at most one token and appends a valid MAC, to get past the MAC check.
+/// Fuzzes approving and deleting quorum tokens, with `data` as the token file. `data` is tried as
+/// is, and then truncated to fit in one token and given a valid MAC, so that it passes the MAC
+/// check.
 pub fn token_file(data: &[u8]) {
     let approval = Approval {
         user_type: UserType::CryptoUser,

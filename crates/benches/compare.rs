@@ -33,7 +33,7 @@ const TIME: Duration = Duration::from_millis(200);
 const BULK: [(&str, usize); 2] =
     [("genECCKeyPair -i 2 -l x", 1_600), ("genSymKey -t 31 -s 32 -l x", 16_000)];
 
-/// The number of keys that SoftHSM2 generates for one measurement.
+/// How many keys or key pairs SoftHSM2 generates in each run of the bulk key generation benchmark.
 const PEER_BULK: usize = 200;
 
 /// The argument that makes a child process of this benchmark generate EC key pairs in SoftHSM2.
@@ -240,7 +240,8 @@ fn bulk(runs: usize) {
     }
 }
 
-/// Generates token keys through PKCS#11 in the SoftHSM2 token that the environment selects.
+/// Runs SoftHSM2's side of the bulk key generation benchmark. It generates `PEER_BULK` keys or key
+/// pairs in the token that `SOFTHSM2_CONF` points to.
 fn peer_bulk(kind: &str) {
     let pkcs11 = Pkcs11::new(SOFTHSM).unwrap();
     pkcs11.initialize(CInitializeArgs::new(CInitializeFlags::OS_LOCKING_OK)).unwrap();

@@ -1,8 +1,9 @@
-//! Compares Java signing rates of the CloudHSM provider on kmu with SunPKCS11 on kmu and on
-//! SoftHSM2: `cargo bench --profile dist -p kmu-benches --bench java`.
+//! Compares signing rates in Java for three setups: the CloudHSM provider on kmu, SunPKCS11 on kmu,
+//! and SunPKCS11 on SoftHSM2.
 //!
-//! It needs `java`. Run `cargo build --profile dist --workspace` first. Nothing is asserted,
-//! because machines differ. `KMU_COMPARE_RUNS` sets the number of measurements for each figure (5).
+//! Run `cargo build --profile dist --workspace`, then
+//! `cargo bench --profile dist -p kmu-benches --bench java`. It needs `java`. Nothing is asserted,
+//! because machines differ. `KMU_COMPARE_RUNS` sets the number of runs, which defaults to 5.
 #![allow(missing_docs, clippy::unwrap_used, clippy::expect_used)]
 
 use std::path::Path;

@@ -32,8 +32,8 @@ const TIME: Duration = Duration::from_millis(300);
 /// The number of keys in the token for the search benchmark.
 const KEYS: usize = 3_000;
 
-/// The labels of the reported figures, in the order in which they are measured. All are rates per
-/// second. The last one counts whole processes.
+/// The row labels of the results table, in the order of measurement. Each row is a rate per second.
+/// The last row times a whole process, from start to exit.
 const FIGURES: [&str; 17] = [
     "P-256 signatures",
     "the same on 2 threads",
@@ -105,7 +105,8 @@ fn main() {
     }
 }
 
-/// Sets up the libraries that are available on this machine. kmu's comes first.
+/// Sets up the PKCS#11 libraries to benchmark: first kmu, then SoftHSM2 and NSS if they are
+/// installed.
 fn peers(scratch: &Path) -> Vec<Peer> {
     let path = |name: &str| scratch.join(name).display().to_string();
     std::fs::write(path("cluster.toml"), "max_keys = 10000000\n").unwrap();
@@ -115,8 +116,8 @@ fn peers(scratch: &Path) -> Vec<Peer> {
         file: ours,
         pin: "example_user:example_pwd",
         reserved: String::new(),
-        // Emulate a standard PKCS#11 library, which lets the caller choose the AES-GCM IV as the
-        // other benchmarked libraries do.
+        // The other libraries let the caller choose the AES-GCM IV. `KMU_PKCS11=standard` makes kmu
+        // do the same.
         environment: vec![("KMU_STATE", path("state")), ("KMU_PKCS11", String::from("standard"))],
         keygen_environment: vec![("KMU_CLUSTER", path("cluster.toml"))],
     }];
@@ -303,7 +304,8 @@ fn use_secret_keys(session: &Session) {
     );
 }
 
-/// Measures key derivation and key pair generation.
+/// Prints how many keys per second a library derives with ECDH, and how many P-256 key pairs it
+/// generates, as session keys and as token keys.
 fn make_keys(file: &str, pin: &str, reserved: &str) {
     let (library, slot) = load(file, reserved);
     let session = log_in(&library, slot, pin);

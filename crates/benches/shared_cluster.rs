@@ -1,6 +1,6 @@
-//! Compares a cluster in PostgreSQL with one in a directory: command latency at several network
-//! delays, and key generation throughput with several clients. Each client syncs a key to disk
-//! before it generates the next.
+//! Compares a cluster in PostgreSQL with one in a directory. It measures command latency at several
+//! network delays, and key generation throughput with several clients. The times include syncing
+//! each new key to disk.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
 
 use std::thread;

@@ -65,8 +65,8 @@ pub(super) struct Curve<const WORDS: usize> {
     pub(super) generator: Point<WORDS>,
     order_words: [u64; WORDS],
     order: OnceLock<Order>,
-    /// Precomputed multiples of the generator, built after [`MULTIPLES_WITHOUT_TABLE`]
-    /// multiplications.
+    /// Precomputed multiples of the generator. Building the table is slow, so the first
+    /// [`MULTIPLES_WITHOUT_TABLE`] multiplications do without it.
     table: OnceLock<Table<WORDS>>,
     /// How many times the generator has been multiplied without `table`. This determines when
     /// `table` is built.

@@ -11,8 +11,8 @@ use crate::field::Element;
 use crate::point::{Equation, Point};
 use crate::projective::Projective;
 
-/// The number x₀ + x₁τ. Coefficients are in two's complement, 896 bits wide for intermediate
-/// products and 320 bits wide for a reduced scalar.
+/// An element x₀ + x₁τ of the ring `Z[τ]`, where τ is the Frobenius map. The coefficients are in
+/// two's complement: 896 bits wide for intermediate products, and 320 for a reduced scalar.
 type Integer<T> = [T; 2];
 
 /// The Frobenius map τ on a Koblitz curve's prime-order subgroup.
@@ -26,7 +26,8 @@ pub(super) struct Frobenius {
 }
 
 impl Frobenius {
-    /// Returns `None` unless `equation` is a Koblitz curve.
+    /// Computes the constants of the Frobenius map for a curve. Returns `None` if it isn't a
+    /// Koblitz curve.
     pub(super) fn new<const WORDS: usize>(equation: &Equation<WORDS>) -> Option<Self> {
         if equation.b != Element::ONE {
             return None;
@@ -152,7 +153,7 @@ mod tests {
             let frobenius = Frobenius::new(&equation).unwrap();
             let x = ["2", "3", "4", "5", "6", "7", "8", "9"].map(Element::from_hex);
             let point = x.into_iter().find_map(|x| equation.lift(x, false));
-            // The cofactor is 2 or 4, so multiplying by 4 gives a point in the subgroup.
+            // Double the point twice. The cofactor is 2 or 4, so the result is in the subgroup.
             let twice = equation.add(point, point);
             let point = equation.add(twice, twice).unwrap();
             let order = frobenius.order.to_be_bytes();

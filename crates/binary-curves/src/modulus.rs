@@ -4,7 +4,7 @@
 pub(super) struct Modulus {
     /// The degree m, as in GF(2^m).
     pub(super) degree: usize,
-    /// The exponents of the terms below x^m.
+    /// The exponents of the polynomial's other terms, e.g. `[0, 74]` for x^233 + x^74 + 1.
     pub(super) terms: &'static [usize],
 }
 

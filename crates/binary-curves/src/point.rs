@@ -70,8 +70,10 @@ impl<const WORDS: usize> Equation<WORDS> {
         self.a != Element::ZERO || half_square.solve_quadratic().is_some()
     }
 
-    /// Decompresses a point from a nonzero `x` and the lowest `bit` of y / x, if there is such a
-    /// point. It solves y = xz, z² + z = x + a + b / x² (SEC 1 section 2.3.4).
+    /// Decompresses a point, given its `x` coordinate and the lowest bit of y / x. Returns `None`
+    /// if `x` is zero or there is no such point.
+    ///
+    /// As in SEC 1 section 2.3.4, y = xz, where z is a solution of z² + z = x + a + b / x².
     pub(super) fn lift(&self, x: Element<WORDS>, bit: bool) -> Option<Point<WORDS>> {
         let z = (x + self.a + self.b * x.square().invert()).solve_quadratic()?;
         let z = if z.is_odd() == bit { z } else { z + Element::ONE };
@@ -92,7 +94,8 @@ impl<const WORDS: usize> Equation<WORDS> {
             return None;
         }
         let slope = if left == right {
-            // The point isn't its own negative, so x is nonzero.
+            // The tangent's slope is x + y / x. A point with x = 0 is its own negative and was
+            // handled above, so the division is safe.
             left.x + left.y * left.x.invert()
         } else {
             (left.y + right.y) * (left.x + right.x).invert()

@@ -61,12 +61,12 @@ impl<const WORDS: usize> Table<WORDS> {
         Self { positions: (0..firsts.len()).map(position).collect() }
     }
 
-    /// Multiplies the table's point by a big-endian scalar, which must fit in the number of bits
-    /// passed to `new`.
+    /// Multiplies the fixed point by a big-endian scalar, which must fit in the number of bits
+    /// passed to `new`. Returns `None` if the result is infinity.
     ///
-    /// Returns `None` if the result is infinity, or if the last addition is of two equal points.
-    /// The chance of that is negligible for a random scalar. An earlier addition of equal points
-    /// would go undetected, but can't happen if the scalar is less than the point's order.
+    /// The addition formula can't add a point to itself. If that happens at the last digit, which
+    /// is negligibly rare for a random scalar, the result is also `None`. At an earlier digit it
+    /// would go undetected, but that can't happen if the scalar is less than the point's order.
     pub(super) fn multiply(
         &self,
         equation: &Equation<WORDS>,
@@ -92,7 +92,8 @@ struct Digit {
     negative: Choice,
 }
 
-/// Extracts the window at `position` from a big-endian scalar.
+/// Returns the unsigned 5-bit digit at `position` in a big-endian scalar. Position 0 is the least
+/// significant.
 fn raw_digit(scalar: &[u8], position: usize) -> u32 {
     let bit = position * WIDTH;
     let byte = |i: usize| scalar.len().checked_sub(i + 1).map_or(0, |at| u32::from(scalar[at]));
@@ -100,7 +101,8 @@ fn raw_digit(scalar: &[u8], position: usize) -> u32 {
     (bits >> (bit % 8)) & (2 * ENTRIES as u32 - 1)
 }
 
-/// Recodes a value of up to 32 as a signed digit and a carry into the next position.
+/// Converts a number from 0 to 32 into a signed digit and a carry into the next position. For
+/// example, 20 becomes -12 with a carry of 1.
 fn signed_digit(number: u32) -> (Digit, u32) {
     let entries = ENTRIES as u32;
     let carry = (number + entries - 1) >> WIDTH;
@@ -140,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn table_multiplication_matches_ladder_for_small_scalars_and_digit_carries() {
+    fn precomputed_table_and_ladder_give_the_same_product_for_edge_case_scalars() {
         for scalar in 0..=100u8 {
             agrees::<3>(&[scalar]);
             agrees::<4>(&[0xff, 0xff, 0xff, scalar]);
@@ -149,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn recoding_as_signed_digit_and_carry_preserves_the_value() {
+    fn signed_digit_plus_carry_equals_the_original_number() {
         for number in 0..=2 * ENTRIES as u32 {
             let (digit, carry) = signed_digit(number);
             let magnitude = i64::from(digit.magnitude);

@@ -20,7 +20,8 @@ fn generate_sign_and_verify_work_on_every_curve() -> Result<(), Error> {
         let Signature { r, s } = signature;
         assert_eq!((r.len(), s.len()), (secret.len(), secret.len()));
 
-        // One of the two compressed points with this x is the public key.
+        // Two points share the public key's x coordinate. Decompress both, and check that one is
+        // the public key.
         let x = &public[1..=curve.field_length()];
         let points = [2, 3].map(|form| curve.decompress(&[&[form], x].concat()));
         assert!(points.contains(&Ok(public)), "{curve:?}");

@@ -45,8 +45,8 @@ pub struct Client {
     pub cluster_id: Option<String>,
     /// The open cluster, shared by all of this client's sessions.
     pub cluster: Arc<Cluster>,
-    /// The client options from the cluster file and the client's configuration file. The cluster
-    /// file takes precedence.
+    /// The client options, such as whether to check key availability. An option in kmu's cluster
+    /// file overrides the same one in the client's own file, such as `cloudhsm-pkcs11.cfg`.
     pub rules: Clients,
     /// The options that the client's configuration file can set but a cluster file can't.
     pub behaviour: Behaviour,
@@ -297,7 +297,8 @@ struct ConnectionPermit<'a> {
 }
 
 impl ConnectionPermit<'_> {
-    /// Returns the connection to the pool, unless enough are already idle or the login has changed.
+    /// Returns the connection to the pool. Closes it instead if the pool has enough idle
+    /// connections, or if the client has logged in or out since the permit was acquired.
     fn release(self, session: Box<Session>) {
         let mut connections = lock(&self.client.connections);
         let enough = IDLE_CONNECTIONS.max(connections.busy);
@@ -337,7 +338,8 @@ impl LoginGuard<'_> {
         password: &str,
     ) -> Result<(), Status> {
         let answer = self.begin(login_request(command, name)).log_in(role, name, password);
-        // Do this even on error: the login may have succeeded and only its response been lost.
+        // Discard the pooled connections even on error, because the login may have succeeded even
+        // though its response was lost.
         self.invalidate_connections();
         answer.into_result()
     }
@@ -379,7 +381,7 @@ pub fn update<T, E: From<Error>>(
     Ok(changed)
 }
 
-/// Builds the description of a request that injected faults are matched against. `command` is the
+/// Describes a request so that injected faults can be matched against it. `command` is the
 /// request's name, e.g. `C_Sign`.
 #[must_use]
 pub fn request(command: &str, operation: Operation) -> RequestInfo<'_> {

@@ -45,8 +45,9 @@ impl Frontend {
     /// Returns the configuration of each cluster that the host program uses. `library` is the path
     /// that kmu's shared library was loaded from.
     ///
-    /// Each call reads the configuration again, except the first call after a fork. That one
-    /// returns the parent's result, because some programs clear the child's environment.
+    /// Each call reads the configuration again, except the first call in a forked child. Some
+    /// programs clear the child's environment, and with it kmu's variables, so that call reuses the
+    /// parent's configuration.
     pub fn clusters(
         &self,
         library: Option<&Path>,
@@ -62,11 +63,11 @@ impl Frontend {
         Ok(clusters)
     }
 
-    /// Handles an injected fault whose target, `command`, isn't one that this library supports.
-    /// Logs that the fault is ignored, and returns a placeholder name that matches no request.
+    /// Logs that an injected fault is ignored because this library has no request named `command`.
+    /// Returns a dummy command name, so that the fault never triggers.
     ///
     /// This isn't an error, because `command` may be valid for the command-line tools. `supported`
-    /// is a hint for the log, such as "PKCS#11 faults can target functions such as `C_Sign`".
+    /// is a phrase for the log message that lists what this library's faults can target.
     pub fn ignore_command(&self, command: &str, supported: &str) -> Option<&'static str> {
         let ignored = format!("the fault for {command} is");
         match misspelled_target(command) {
@@ -91,8 +92,8 @@ impl Frontend {
         self.log.reset();
     }
 
-    /// Returns true if this process was forked and still has its parent's cached cluster
-    /// configurations, because it hasn't called `clusters` yet.
+    /// Returns true if the cached cluster configurations were inherited from a parent process. That
+    /// is the case from a fork until the child first calls `Frontend::clusters`.
     pub fn is_inherited(&self) -> bool {
         self.cached_clusters().as_ref().is_some_and(|(owner, _)| *owner != forks::process())
     }
@@ -129,13 +130,13 @@ impl Frontend {
 /// Why the configuration can't be used.
 #[derive(Debug, thiserror::Error)]
 pub enum ConfigurationError {
-    /// The file still contains the placeholder HSM address that it shipped with.
+    /// The client's configuration file still has the placeholder HSM address that it shipped with.
     #[error("{}: {reason}", file.display())]
     NoAddress {
         /// The path of the configuration file.
         file: PathBuf,
-        /// The real client's error message, followed by the command that sets the HSM's IP address,
-        /// such as `configure-pkcs11 -a 10.0.0.1`.
+        /// The real client's error message, plus a hint on how to set an address, such as by
+        /// running `configure-pkcs11 -a 10.0.0.1`.
         reason: String,
     },
     /// Any other error, such as an unreadable file or an invalid environment variable.
@@ -186,7 +187,8 @@ fn is_sdk_3(library: &Path) -> bool {
 pub struct ClusterConfig {
     /// The options for opening the cluster.
     pub options: Options,
-    /// The options that the client's configuration file can set but a cluster file can't.
+    /// The options that come only from the client's configuration file, such as whether to retry a
+    /// busy HSM.
     pub behaviour: Behaviour,
     /// The configured HSM addresses.
     pub servers: Vec<Server>,

@@ -12,8 +12,8 @@ pub enum Error {
     OpenFailed(String),
     /// The HSMs require mutual TLS, and the client has no certificate that they trust.
     MutualTls(String),
-    /// Syncing a change to disk failed, so the change was made but might not survive a power
-    /// failure. Other database errors outside a request also use this variant.
+    /// A database operation failed outside of any HSM request. If it was the sync to disk after a
+    /// change, the change was made but might not survive a power failure.
     SyncFailed(String),
     /// One of the client's own checks rejected the request.
     Forbidden(String),

@@ -2,9 +2,9 @@
 
 use kmu_hsm::return_code::ReturnCode;
 
-/// Whether `code` means that the HSM denied a key export: the key's attributes forbid it, another
-/// user owns the key, or quorum approval is missing. Programs expect such a key to be reported as
-/// sensitive.
+/// Returns true if `code` means that the HSM denied a key export: the key's attributes forbid it,
+/// another user owns the key, or quorum approval is missing. The PKCS#11 library and the Java
+/// provider then treat the key's value as unavailable instead of failing.
 #[must_use]
 pub fn is_withheld(code: ReturnCode) -> bool {
     matches!(

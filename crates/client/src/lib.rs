@@ -37,8 +37,9 @@ pub use process::{PerProcess, call, lock, read_lock, write_lock};
 pub use rules::MIN_HSMS;
 
 /// The maximum input length in bytes that Client SDK 5 accepts for AES-GCM and Ed25519.
-/// `cloudhsm-cli` and the Java provider assume the same for ML-DSA, whose limit is unknown. The
-/// PKCS#11 library uses it only for Ed25519.
+///
+/// The real limit for ML-DSA is unknown, so kmu's `cloudhsm-cli` and Java provider use this one for
+/// it too. kmu's PKCS#11 library uses this constant only for Ed25519.
 pub const MAX_SINGLE_PART: usize = 16_000;
 
 /// Splits `user:password` at the first colon, so a password can contain colons.

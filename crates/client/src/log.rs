@@ -1,8 +1,9 @@
-//! A library's log: one line per call, with the result and the cause of any error. It never
-//! contains passwords, keys or data.
+//! Logging for kmu's client libraries: one line per call, with the result and the cause of any
+//! error. The log never contains passwords, keys or data.
 //!
-//! If the library's log variable is set, every line goes to that file. Otherwise, the client's
-//! configuration file sets the destination and level, and lines use the real client's format.
+//! If an environment variable such as `KMU_PKCS11_LOG` names a file, every line goes there.
+//! Otherwise, the client's configuration file sets the destination and level, and lines use the
+//! real client's format.
 
 use std::fmt::Display;
 use std::fs::{self, File, Permissions};
@@ -26,8 +27,9 @@ pub struct Logger {
     /// The environment variable that selects the log file.
     variable: &'static str,
     initial: Destination,
-    /// The destination that replaces `initial` after a [`Logger::reset`]. It is leaked so that
-    /// lines can be written without holding a lock, because the process may fork during a write.
+    /// The log file and settings that replace `initial` after a [`Logger::reset`]. They are leaked
+    /// so that a writer needn't hold this lock, which a child would inherit if the process forked
+    /// during the write.
     current: RwLock<Option<&'static Destination>>,
 }
 
@@ -89,8 +91,8 @@ impl Logger {
         let _ = self.destination().configured.set(logging);
     }
 
-    /// Whether messages at this level are logged. Check this before expensive work, because most
-    /// programs have no log.
+    /// Returns true if messages at `level` are logged. Logging is usually off, so check this before
+    /// building an expensive message.
     pub fn is_enabled(&self, level: Level) -> bool {
         self.file().is_some()
             || self.destination().configured.get().is_some_and(|log| level <= log.log_level)
@@ -132,8 +134,9 @@ impl Logger {
         self.write(Level::Warn, &format_args!("warning: {text}"));
     }
 
-    /// Logs the location of the library's panics instead of printing them. The host program's
-    /// panics aren't affected, because a Rust program has its own copy of the standard library.
+    /// Installs a panic hook that logs where a panic happened instead of printing it. If the host
+    /// program is written in Rust, its own panics aren't affected, because it links a separate copy
+    /// of the standard library.
     pub fn capture_panics(&'static self) {
         std::panic::set_hook(Box::new(|panic| {
             if let Some(location) = panic.location() {
@@ -168,8 +171,8 @@ fn append(name: &Path, is_shared: bool, line: &str) -> io::Result<()> {
     file?.write_all(line.as_bytes())
 }
 
-/// Creates a log file. A shared log in a world-writable directory is made world-writable too,
-/// because otherwise only the user who created it could write to it.
+/// Creates a log file. If `is_shared` is true and the directory is world-writable, the file is made
+/// world-writable too, so that other users can log to it.
 fn create(name: &Path, is_shared: bool) -> io::Result<File> {
     kmu_cluster_setup::own::check_outside_dev(name)?;
     let directory = name.parent().unwrap_or(Path::new("."));

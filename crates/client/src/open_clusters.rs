@@ -14,13 +14,14 @@ use crate::error::Error;
 use crate::posix;
 use crate::process::{PerProcess, lock};
 
-/// For each cluster that this process has opened, how many times each injected fault has triggered.
+/// The clusters that this process has opened, each with the trigger counts of its injected faults.
 ///
-/// `open` holds this lock while it opens a cluster. Otherwise, it could mistake another thread's
-/// half-opened database for one held by a second copy of the library.
+/// `open` holds this lock throughout. Otherwise, it could find a database that another thread is
+/// still opening, and wrongly report that the library was loaded twice.
 static OPENED: PerProcess<Mutex<HashMap<ClusterIdentity, LostSessions>>> = PerProcess::new();
 
-/// Identifies a cluster together with its fault configuration.
+/// The key of `OPENED`. It includes the paths of the files that list faults, so a cluster that is
+/// opened with other files gets separate trigger counts.
 #[derive(PartialEq, Eq, Hash)]
 struct ClusterIdentity {
     location: Option<String>,

@@ -25,8 +25,9 @@ pub struct Policy {
     /// Whether generated RSA keys can have as few as 512 bits, or a small exponent, outside FIPS
     /// mode.
     pub has_weak_rsa: bool,
-    /// Whether the HSM, rather than the client, rejects short RSA keys in FIPS mode, so that
-    /// programs get the HSM's return code. Applies if the client otherwise allows short RSA keys.
+    /// Whether the client skips its FIPS mode check for short RSA keys, so that programs get the
+    /// HSM's return code instead. This has no effect if the client also rejects short keys outside
+    /// FIPS mode.
     pub hsm_rejects_short_rsa: bool,
     /// The minimum size of an imported RSA public key, in bits.
     pub min_public_modulus: u32,

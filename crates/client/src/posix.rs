@@ -16,7 +16,8 @@ pub fn is_ignored(signal: c_int) -> bool {
     let mut action = MaybeUninit::<libc::sigaction>::zeroed();
     // SAFETY: the new action is null, so the call changes nothing and only writes to `action`.
     let result = unsafe { libc::sigaction(signal, std::ptr::null(), action.as_mut_ptr()) };
-    // SAFETY: an all-zero `sigaction` is valid.
+    // SAFETY: `action` started out zeroed, which is a valid `sigaction`, so it is initialized even
+    // if the call failed.
     result == 0 && unsafe { action.assume_init() }.sa_sigaction == libc::SIG_IGN
 }
 
@@ -25,8 +26,8 @@ pub fn is_ignored(signal: c_int) -> bool {
 #[must_use]
 pub fn inherited_output(descriptor: RawFd) -> Option<File> {
     let fcntl = |command| {
-        // SAFETY: the three commands below take an integer at most, and leave the descriptor
-        // unchanged. They fail if it is closed.
+        // SAFETY: none of the three commands used below takes a pointer or modifies the descriptor.
+        // They fail if it is closed.
         let result = unsafe { libc::fcntl(descriptor, command, 0) };
         (result >= 0).then_some(result)
     };

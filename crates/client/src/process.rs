@@ -9,18 +9,20 @@ use kmu_hsm::forks::{self, Work};
 
 use crate::error::Error;
 
-/// Runs one call from the host program. A `fork` in another thread waits until the call has
-/// finished or is blocked. A panic fails only this call, and
-/// [`Logger::capture_panics`](crate::Logger::capture_panics), if used, logs its location.
+/// Runs one call from the host program, guarding against forks and panics.
+///
+/// A `fork` in another thread waits until `run` returns or blocks, e.g. in `lock`. A panic becomes
+/// `Error::Panicked`, and [`Logger::capture_panics`](crate::Logger::capture_panics) can log its
+/// location.
 pub fn call<T, E: From<Error>>(run: impl FnOnce() -> Result<T, E>) -> Result<T, E> {
     static WATCHED: Once = Once::new();
     WATCHED.call_once(|| {
-        // SAFETY: the handlers stay valid because the library is never unloaded, and they only
-        // update counters and wait.
+        // SAFETY: the handlers stay valid because the library is never unloaded. They only update
+        // counters and wait for other threads' calls to finish.
         let failure =
             unsafe { libc::pthread_atfork(Some(before_fork), Some(in_parent), Some(in_child)) };
-        // `pthread_atfork` fails only if memory runs out. Without the handlers, `fork` won't wait
-        // for other threads' calls to finish, but this call can still go ahead.
+        // `pthread_atfork` fails only if memory runs out. Carry on in that case, although `fork`
+        // then won't wait for other threads' calls to finish.
         if failure == 0 {
             forks::watch();
         }
@@ -42,8 +44,7 @@ extern "C" fn in_child() {
     forks::in_child();
 }
 
-/// Locks a mutex. While this thread is blocked on it, a `fork` in another thread doesn't have to
-/// wait for this thread's call to finish.
+/// Locks a mutex, and lets other threads fork while this one is blocked on it.
 ///
 /// Poisoning is ignored: the cluster changes its state in transactions, so a panic leaves no change
 /// half done.
@@ -56,7 +57,8 @@ pub fn read_lock<T>(lock: &RwLock<T>) -> RwLockReadGuard<'_, T> {
     forks::guard(lock.try_read(), || lock.read())
 }
 
-/// Like [`lock`], for a write lock.
+/// Locks an `RwLock` for writing. Like [`lock`], it ignores poisoning and lets other threads fork
+/// while it is blocked.
 pub fn write_lock<T>(lock: &RwLock<T>) -> RwLockWriteGuard<'_, T> {
     forks::guard(lock.try_write(), || lock.write())
 }
@@ -94,8 +96,8 @@ impl<T: Default + Sync> PerProcess<T> {
         match self.value.compare_exchange(found, new, Ordering::AcqRel, Ordering::Acquire) {
             // SAFETY: the value was just leaked.
             Ok(_) => unsafe { &(*new).value },
-            // SAFETY: another thread won the race, so `new` was never shared, and `first` was
-            // leaked.
+            // SAFETY: another thread stored its pointer first. `new` was never shared, so it can be
+            // freed. `first` is never freed, so it is valid for `'static`.
             Err(first) => unsafe {
                 drop(Box::from_raw(new));
                 &(*first).value

@@ -11,8 +11,8 @@ use zeroize::Zeroizing;
 use crate::read_whole::{MAX_TEXT_LENGTH, read_whole};
 use crate::{own, text, typography};
 
-/// The default `hsm_ca_file` in a fresh configuration. It needn't exist, because an installation
-/// under another root directory doesn't have this path.
+/// The default `hsm_ca_file` in a fresh configuration. This file is allowed to be missing, because
+/// the client may be installed somewhere other than `/opt/cloudhsm`.
 const PACKAGED_CA_FILE: &str = "/opt/cloudhsm/etc/customerCA.crt";
 
 /// The configured paths of the client certificate, its private key and the HSMs' CA certificate.

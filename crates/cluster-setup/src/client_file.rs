@@ -182,8 +182,8 @@ impl ClientFile {
     /// If the text is invalid.
     pub fn from_text(text: &str) -> Result<Self, String> {
         let mut content = Self::parse(text)?;
-        // Ignore the CA file, because applications' tests pass arbitrary paths to Java's
-        // `withHsmCAFilePath`.
+        // Test suites pass arbitrary paths to Java's `withHsmCAFilePath`. Drop the path, so that a
+        // missing CA file isn't an error.
         content.clusters.iter_mut().for_each(|entry| entry.cluster.certificate.hsm_ca_file = None);
         Ok(content)
     }
@@ -234,6 +234,11 @@ impl ClientFile {
 
     /// Returns the options for opening each configured cluster, in file order.
     ///
+    /// A cluster that is already stored under its ID (see [`Options::location`]) stays there,
+    /// wherever it is in the list. Of the others, the first uses the user's default location, and
+    /// the rest are stored under their IDs. The default location isn't tied to an ID, so a new
+    /// cluster that is listed first takes it over.
+    ///
     /// A cluster can be stored in the user's default location, or in one named after its ID (see
     /// [`Options::location`]). If the location named after its ID already exists, that is used. The
     /// first of the remaining clusters gets the default location, and the rest get their own. Once
@@ -265,8 +270,9 @@ impl ClientFile {
                 certificate: certificate.clone(),
                 ..options.clone()
             };
-            // `location` fails if the cluster ID is invalid. Ignore that here: the default cluster
-            // needs no ID, and any other cluster fails with the same error when it is opened.
+            // Check whether the cluster is already stored under its ID. An invalid ID isn't an
+            // error yet: the default cluster needs no ID, and the others report it when they are
+            // opened.
             let is_kept = match further.location() {
                 Ok(place) if !options.ephemeral => place.exists(options.lock_timeout),
                 _ => Ok(false),
@@ -300,7 +306,7 @@ mod tests {
     }
 
     #[test]
-    fn existing_cluster_keeps_its_directory_when_the_file_is_reordered() {
+    fn existing_cluster_keeps_its_directory_when_the_cluster_list_is_reordered() {
         let directory = tempfile::tempdir().unwrap();
         let state = directory.path();
         assert_eq!(places(state, &["a"]), [""]);

@@ -153,7 +153,7 @@ pub struct Description {
 pub(crate) struct Extras {
     /// Whether the cluster keeps an audit log.
     pub keeps_log: bool,
-    /// Whether the users come from the file rather than the profile.
+    /// Whether the cluster file defines its own users, which replace the default ones.
     pub has_users: bool,
 }
 

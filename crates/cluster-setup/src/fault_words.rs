@@ -16,11 +16,12 @@ pub const JAVA_CLASSES: [&str; 10] = [
     "KeyStore", "Mac", "SecretKeyFactory", "Signature",
 ];
 
-/// The name by which an injected fault targets Java's `SecureRandom`. Faults with a general target,
-/// such as `any` or `read`, don't apply to that class.
+/// The fault target for Java's `SecureRandom`, as in `SecureRandom: down`. General targets, such as
+/// `any` or `read`, don't match that class.
 pub const SECURE_RANDOM: &str = "SecureRandom";
 
-/// Applies one fault line to `settings`. Blank lines and `#` comments are ignored.
+/// Parses one line of fault injection syntax, such as `sign: down` or `node 1 down`, and applies it
+/// to `settings`. Blank lines and `#` comments are ignored.
 ///
 /// # Errors
 /// If the line is invalid, in which case `settings` is unchanged.
@@ -71,8 +72,8 @@ fn apply_trimmed(
 /// Suggests a correction if `word` looks like a misspelled fault target: a PKCS#11 function, a Java
 /// class, or a request category such as `login`.
 ///
-/// kmu's libraries warn about an unknown target only if there is a suggestion, because it could
-/// otherwise be a valid command of the command-line tools.
+/// kmu's libraries warn about an unknown target only if there is a suggestion. A word without one
+/// may be a valid command of the command-line tools.
 #[must_use]
 pub fn misspelled_target(word: &str) -> Option<&'static str> {
     let groups = OPERATIONS.map(|(name, _)| name).into_iter().chain(["any"]);
@@ -193,8 +194,8 @@ pub(super) fn fault(on: &str, words: &str, find_command: FindCommand) -> Result<
     Ok(if lost { fault.losing_session() } else { fault })
 }
 
-/// Parses the word after the `code` keyword, as in `sign: code 0xbc`. It is a PKCS#11 error if
-/// `on`, the fault's target, is a PKCS#11 function, and an HSM return code otherwise.
+/// Parses the return code in a fault such as `sign: code 0xbc`. If the target `on` is a PKCS#11
+/// function, this expects a PKCS#11 error. Otherwise, it expects an HSM return code.
 fn code_for<'a>(on: &str, words: &mut impl Iterator<Item = &'a str>) -> Result<ReturnCode, String> {
     if !cryptoki::is_function(on) {
         return Ok(ReturnCode(number("code", words)?));

@@ -10,8 +10,8 @@ use crate::read_whole::read_text;
 /// A hash of a file's contents, or `None` if the file is missing or isn't a regular file.
 pub type Fingerprint = Option<u64>;
 
-/// The fingerprint of an unreadable file. It differs from `None`, so that deleting the file counts
-/// as a change. The read error is reported when the settings are reloaded.
+/// The fingerprint of a file that exists but can't be read. A missing file has a different one, so
+/// deleting the file counts as a change. The read error is reported when the settings are reloaded.
 const UNREADABLE: u64 = 0;
 
 /// Caches a file's fingerprint until its metadata changes.
@@ -54,7 +54,8 @@ fn stamp(found: &Metadata) -> Option<Stamp> {
     // Use ctime as the time of the last change: unlike mtime, it can't be set arbitrarily.
     let changed =
         Duration::new(found.ctime().try_into().ok()?, found.ctime_nsec().try_into().ok()?);
-    // Some file systems have a timestamp granularity of one or two seconds.
+    // Estimate the file system's timestamp granularity. A timestamp in whole seconds suggests that
+    // it could be as coarse as two seconds.
     let step = Duration::from_millis(if changed.subsec_nanos() == 0 { 2000 } else { 100 });
     let now = SystemTime::UNIX_EPOCH.elapsed().ok()?;
     let file = [found.dev(), found.ino(), found.size()];
@@ -70,7 +71,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn rapid_successive_writes_are_all_detected() {
+    fn file_fingerprint_changes_after_each_of_many_rapid_writes() {
         let directory = tempfile::tempdir().unwrap();
         let file = directory.path().join("faults");
         let mut fingerprints = Fingerprints::default();

@@ -9,8 +9,8 @@ use kmu_hsm::store::{self, Store};
 
 use crate::{environment, typography};
 
-/// A cluster file setting that applies only when a cluster is created, and is ignored because the
-/// existing cluster was created without it.
+/// A setting in the cluster file that has no effect because the cluster already exists. Users and
+/// `first_handles` are applied only when a cluster is created.
 pub enum Ignored<'a> {
     User(&'a str),
     FirstHandles,
@@ -34,8 +34,8 @@ impl Ignored<'_> {
 
 /// Lists the cluster file's settings that have no effect because the cluster already exists.
 ///
-/// These are the first of `users` that the cluster has never had, and `first_handles` if the
-/// cluster was created without them. A user who was deleted later isn't reported.
+/// If some of `users` were never in the cluster, the first such user is listed. Deleted users don't
+/// count. `first_handles` is listed if the cluster was created without those handles.
 pub fn in_stored_cluster<'a>(
     store: &Store,
     users: &'a [InitialUser],
@@ -50,8 +50,8 @@ pub fn in_stored_cluster<'a>(
     Ok(user.into_iter().chain(differ.then_some(Ignored::FirstHandles)).collect())
 }
 
-/// Checks the users and nodes that injected faults are limited to, as in `sign: user alice down`.
-/// Returns a warning for each one that doesn't exist. A deleted user isn't reported.
+/// Returns a warning for each nonexistent user or node that an injected fault refers to, such as
+/// `alice` in `sign: user alice down`. A deleted user isn't reported.
 pub fn faults(store: &Store, settings: &Settings) -> Result<Vec<String>, store::Error> {
     let mut warnings = Vec::new();
     for fault in &settings.faults {

@@ -121,16 +121,18 @@ pub fn open(options: Options) -> Result<Opened, Error> {
     Ok(Opened { cluster, settings, location, clients: clients.or(options.clients) })
 }
 
-/// The directory for local files: the cluster's own, or the user's default one if the cluster is on
-/// a database server.
+/// Returns the directory for local files such as the command history. This is the cluster's
+/// directory, or the default cluster directory if the cluster is on a database server.
 fn local_directory(location: &Location) -> Option<PathBuf> {
     location.directory().map(Path::to_owned).or_else(sudo::state_directory)
 }
 
 impl Opened {
-    /// The path of the history file `name`, creating its directory if necessary. Returns `None` if
-    /// the cluster is in memory, if the directory can't be created, or if root is acting for
-    /// another user, who couldn't read the file.
+    /// Returns the path of the command history file `name`, creating its directory if necessary.
+    ///
+    /// Returns `None` if the cluster is in memory or the directory can't be created. Also returns
+    /// `None` under `sudo`, or for root in another user's directory, because that user couldn't
+    /// read the file.
     #[must_use]
     pub fn history(&self, name: &str) -> Option<PathBuf> {
         let directory = local_directory(self.location.as_ref()?)?;

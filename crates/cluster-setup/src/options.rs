@@ -15,7 +15,8 @@ use crate::environment::{self, variable};
 use crate::profile::{DIALECTS, LIBRARIES, Library, PROFILES, Profile, ProfileChoice, Word};
 use crate::sudo;
 
-/// Maps a command name or alias in a fault line to its canonical name, or `None` if it is unknown.
+/// Looks up the command that an injected fault targets, such as `sign` in `sign: down`. Returns the
+/// canonical name for a command name or alias, or `None` if it is unknown.
 pub type FindCommand = fn(&str) -> Option<&'static str>;
 
 /// Where a cluster is stored, how it is configured and which faults to inject.
@@ -35,7 +36,8 @@ pub struct Options {
     pub cluster_file: Option<PathBuf>,
     /// The vendor profile to emulate. Overrides the cluster file.
     pub profile: Option<Profile>,
-    /// Overrides the profile's firmware.
+    /// The firmware generation to emulate, which determines the output format. Overrides the
+    /// default of the vendor profile.
     pub firmware: Option<Firmware>,
     /// The vendor profile (which vendor's cluster and client to emulate) that the program's name
     /// implies. A profile in the cluster file overrides it.
@@ -62,8 +64,8 @@ pub struct Options {
 }
 
 impl Default for Options {
-    /// Returns options that select the user's default cluster and discard warnings. `find_command`
-    /// recognizes no names, so a fault that targets a command such as `sign` is rejected.
+    /// Returns options that select the user's default cluster and discard warnings. To accept
+    /// faults that target a command, such as `sign: down`, the caller must also set `find_command`.
     fn default() -> Self {
         Self {
             state: None,
@@ -116,9 +118,11 @@ impl Options {
         })
     }
 
-    /// Picks a profile and returns its settings. Explicit options take precedence over the cluster
-    /// file, which takes precedence over the program name. The profile determines the firmware,
-    /// unless a source of equal or higher precedence specifies a dialect.
+    /// Chooses which vendor profile to emulate, and returns its settings. Explicit options take
+    /// precedence over the cluster file, which takes precedence over the program name.
+    ///
+    /// Each profile has a default firmware generation. A `dialect` setting overrides it, unless the
+    /// profile comes from a source of higher precedence.
     pub(crate) fn resolve(&self, file: ProfileChoice) -> Settings {
         let options = ProfileChoice { profile: self.profile, firmware: self.firmware };
         let program = ProfileChoice { profile: self.program, firmware: None };
@@ -132,12 +136,12 @@ impl Options {
 
     /// Returns where the cluster is stored, assuming that it isn't in memory.
     ///
-    /// An additional cluster is stored with the default one: in the subdirectory `clusters/ID`, or,
-    /// with PostgreSQL, as the cluster named `ID` in the default cluster's database.
+    /// If `is_further` is set, this is the subdirectory `clusters/ID` of the default cluster's
+    /// directory. With PostgreSQL, it is the cluster named `ID` in the same database.
     ///
     /// # Errors
-    /// If `state` is invalid, an additional cluster has no valid ID, or the user has no home
-    /// directory.
+    /// If `state` is invalid, `is_further` is set without a valid `cluster_id`, or the user has no
+    /// home directory.
     pub fn location(&self) -> Result<Location, String> {
         let default = self.default_location()?;
         if !self.is_further {
@@ -165,7 +169,8 @@ impl Options {
     /// that later changes to the current directory or the environment don't affect them.
     ///
     /// # Errors
-    /// As [`Options::location`] for the default cluster, and if the current directory is gone.
+    /// If `state` is invalid, if it is unset and the user has no home directory, or if the current
+    /// directory no longer exists.
     pub fn lasting(self) -> Result<Self, String> {
         let absolute = |path: PathBuf| {
             std::path::absolute(&path).map_err(|error| format!("{}: {error}", path.display()))

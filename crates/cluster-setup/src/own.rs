@@ -1,5 +1,6 @@
-//! Stops commands from reading or writing kmu's own files, such as the cluster's database, whatever
-//! path they use. Even opening one is unsafe, because closing it would release SQLite's locks.
+//! Stops commands from accessing kmu's own files, such as the cluster's database, under any path. A
+//! command must not even open the database, because closing the file again would release SQLite's
+//! locks on it.
 
 use std::fs::File;
 use std::io;

@@ -71,7 +71,7 @@ mod tests {
     }
 
     #[test]
-    fn pipe_is_read_whole_or_rejected_if_over_the_limit() {
+    fn pipe_is_read_to_the_end_unless_it_exceeds_the_size_limit() {
         let pipe = |length: usize| {
             let (reader, mut writer) = io::pipe().unwrap();
             writer.write_all(&vec![7; length]).unwrap();

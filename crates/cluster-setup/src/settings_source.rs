@@ -24,7 +24,7 @@ pub fn read_settings(options: &Options) -> Result<Settings, String> {
     SettingsSource::new(options.clone()).read()
 }
 
-/// Like [`read_settings`], but also returns the HSM type and the client options.
+/// Reads a cluster's settings, HSM type and client options without opening the cluster.
 ///
 /// # Errors
 /// As [`read_settings`].
@@ -88,8 +88,8 @@ impl SettingsSource {
                 let (read, extras) = cluster_file::read_all(file, &self.options)
                     .map_err(|error| format!("cluster file {}: {error}", file.display()))?;
                 self.extras = extras;
-                // Cache a file that can't be read again. Leave out the users, which only the first
-                // read needs, so that their passwords don't stay in memory.
+                // A pipe can be read only once, so cache the result. Drop the user accounts, which
+                // only the first read needs, so that their passwords don't stay in memory.
                 if once {
                     let mut cached = read.clone();
                     cached.settings.users.clear();
@@ -141,7 +141,8 @@ impl SettingsSource {
 
     /// Warns that opening a named pipe blocks until another program writes to it.
     fn warn_if_named_pipe(&self, file: &Path) {
-        // Anonymous pipes, such as `/dev/fd/3`, can't be canonicalized, so they get no warning.
+        // `canonicalize` fails for an anonymous pipe such as `/dev/fd/3`, which tells it apart from
+        // a named one.
         let named = file.canonicalize().and_then(|named| named.metadata());
         if named.is_ok_and(|found| found.file_type().is_fifo()) {
             let file = file.display();
@@ -229,7 +230,7 @@ mod tests {
     }
 
     #[test]
-    fn invalid_fault_line_error_names_its_file_or_option() {
+    fn error_for_an_invalid_fault_says_which_file_or_option_it_came_from() {
         let directory = tempfile::tempdir().unwrap();
         let file = directory.path().join("faults");
         std::fs::write(&file, "\nnode 9 down\n").unwrap();

@@ -36,10 +36,12 @@ pub fn state_directory() -> Option<PathBuf> {
     Some(data.join("kmu"))
 }
 
-/// Looks up the home directory in the user database, because `HOME` may be root's.
+/// Looks up a user's home directory in the system's user database. Under `sudo`, `HOME` may point
+/// to root's instead.
 fn home(user: u32) -> Option<PathBuf> {
     let user = nix::unistd::User::from_uid(user.into()).ok()??;
-    // A home directory may be missing on purpose, so don't let root create it.
+    // Some accounts deliberately have no home directory. Return `None` for them, or kmu would
+    // create one as root.
     Some(user.dir).filter(|home| home.is_dir())
 }
 

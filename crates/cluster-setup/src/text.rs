@@ -43,7 +43,7 @@ const INVALID: u8 = 0xff;
 /// first line ends with a bare CR, it also converts CR to LF. Other input is unchanged.
 pub struct Utf8<R> {
     source: R,
-    /// `None` until the beginning of the text has been read.
+    /// The detected encoding, or `None` until the beginning of the text has been read.
     encoding: Option<Encoding>,
     /// `None` until the first line break has been read.
     line_end: Option<LineEnd>,

@@ -1,8 +1,8 @@
 //! Constant-time field multiplication with PCLMULQDQ (Intel, "Intel Carry-Less Multiplication
 //! Instruction and its Usage for Computing the GCM Mode", 2010).
 //!
-//! This is the crate's only unsafe code. Each unsafe block calls a function that requires CPU
-//! support for these instructions, which a [`Processor`] value guarantees.
+//! This is the crate's only unsafe code. Each unsafe block calls a function that needs a CPU with
+//! PCLMULQDQ and SSE4.1. Holding a [`Processor`] proves that the CPU has both.
 #![allow(unsafe_code)]
 
 use std::arch::x86_64::{
@@ -93,7 +93,7 @@ fn reduce<const WORDS: usize>(product: [[u64; WORDS]; 2], low: u64) -> [u64; WOR
         remainder[i] ^= product ^ carry;
         carry = next;
     }
-    // Multiplying by `low` can overflow x^m again by a few bits, so reduce once more.
+    // The first pass can leave a few bits at or above position m, so reduce those too.
     let excess = remainder[WORDS - 1] >> top_bits | carry << (64 - top_bits);
     remainder[WORDS - 1] &= below;
     remainder[0] ^= multiply_words(excess, low)[0];

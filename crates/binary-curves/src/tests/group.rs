@@ -1,5 +1,5 @@
-//! Tests each curve's group law: scalar multiplication against its definition, and points of every
-//! order.
+//! Tests point arithmetic on each curve, such as scalar multiplication and the check that a point
+//! is in the prime-order subgroup.
 
 use crypto_bigint::BoxedUint;
 use crypto_primes::{Flavor, is_prime};
@@ -212,7 +212,7 @@ fn is_wiped<const WORDS: usize>(curve: &Curve<WORDS>) {
     point.zeroize();
     assert!(point == Point { x: Element::ZERO, y: Element::ZERO });
     projective.zeroize();
-    // Z is zeroed too, which makes it the point at infinity.
+    // Zeroizing clears the Z coordinate, and a point with Z = 0 is the point at infinity.
     assert!(projective.is_infinite().to_bool());
     assert!(projective.to_affine().into_option().is_none());
 }

@@ -130,7 +130,8 @@ fn decompress_matches_openssl_and_rejects_invalid_input() {
         assert_eq!(curve.decompress(&[]), Err(Error::PointForm));
         assert_eq!(decompress(2, &vec![0xff; x.len()]), Err(Error::CoordinateTooLarge));
         assert_eq!(decompress(2, &vec![0; x.len()]), Err(Error::NotOnCurve));
-        // About half of all x values have no point on the curve.
+        // Vary the last byte of x until it is rejected. About half of all x values have no point on
+        // the curve.
         let mut other = x.clone();
         let found = (0..=255).any(|last| {
             *other.last_mut().unwrap() = last;
@@ -194,7 +195,8 @@ fn private_keys_must_be_nonzero_and_below_the_order() {
         let mut one = zero.clone();
         *one.last_mut().unwrap() = 1;
 
-        // The keys 1 and n - 1 give the base point and its negative.
+        // The private scalars 1 and n - 1 give the base point and its negative, which have the same
+        // x coordinate.
         let base = curve.public_point(&one).unwrap();
         let negative = curve.public_point(&highest).unwrap();
         let length = curve.field_length();
@@ -217,7 +219,7 @@ fn private_keys_must_be_nonzero_and_below_the_order() {
 }
 
 #[test]
-fn generate_secret_masks_bits_above_the_order() {
+fn generate_secret_clears_bits_beyond_the_bit_length_of_the_order() {
     for curve in BinaryCurve::ALL {
         // The RNG supplies two values. The first is all ones, which exceeds the curve's order and
         // is rejected. The second is 5 with the unused high bits set, so masking must turn it into

@@ -17,12 +17,11 @@ use messages::{certificate, message, steps};
 
 const ROWS_PER_QUERY: u64 = 1000;
 
-/// The longest plausible wait for the database lock, in milliseconds. A timestamp that is further
-/// out of order is attributed to a wrong clock.
+/// The longest plausible wait for the database lock, in milliseconds. Such a wait can give a row an
+/// earlier timestamp than the row before it. A larger step back is attributed to a wrong clock.
 const LONGEST_WAIT: u64 = 60_000;
 
-/// The index in `Reader::counts` that counts cluster-level events (`Stream::Cluster`). The lower
-/// indexes count each HSM's events, by node ID.
+/// The index of `Stream::Cluster` in `Reader::counts`. The lower indexes are the HSMs' node IDs.
 const CLUSTER_STREAM: usize = MAX_CLUSTER_SIZE as usize;
 
 /// The log stream that an event belongs to.
@@ -31,7 +30,7 @@ const CLUSTER_STREAM: usize = MAX_CLUSTER_SIZE as usize;
 pub enum Stream {
     /// Events logged by the HSM with this node ID.
     Hsm(NodeId),
-    /// Cluster-level events, which record certificate operations.
+    /// Operations on stored certificates, which are logged for the cluster as a whole.
     Cluster,
 }
 
@@ -50,7 +49,7 @@ impl fmt::Display for Stream {
 pub struct LogEvent {
     /// The HSM or cluster that logged the event.
     pub stream: Stream,
-    /// The event's zero-based position in its stream.
+    /// The event's sequence number. Each HSM, and the cluster, numbers its own events from 0.
     pub sequence: u64,
     /// Microseconds since the Unix epoch.
     pub time: u64,
@@ -141,8 +140,9 @@ impl Reader {
         }
     }
 
-    /// Returns a timestamp and a summary row that can replace the rows read so far. It records each
-    /// stream's event count, so that sequence numbers continue after the log is trimmed.
+    /// Summarizes the log rows that this reader has passed, and returns a timestamp and a row to
+    /// store in their place. The row holds each log stream's event count, so that sequence numbers
+    /// continue after old rows are deleted.
     pub(crate) fn summary(&self) -> (u64, Event) {
         let counts: Vec<_> = self.counts.iter().map(u64::to_string).collect();
         let event = Event {
@@ -160,9 +160,9 @@ impl Reader {
     /// Expands one stored log row into its log events, and passes each to `emit`.
     fn expand_row(&mut self, at: u64, event: &Event, mut emit: impl FnMut(LogEvent)) {
         if event.action == Action::Removed {
-            // This row was written by `summary` in place of trimmed rows. It reuses the `name`
-            // field for the number of events in each log stream so far. If a number doesn't parse,
-            // that stream's sequence numbers restart at 0.
+            // This row stands in for old rows that were deleted (see `Self::summary`). Its `name`
+            // field lists each stream's event count. If a count doesn't parse, that stream's
+            // sequence numbers restart at 0.
             let counts = event.name.split(' ').map(|count| count.parse().unwrap_or(0));
             self.times = [at, event.numbers[0]];
             self.counts.iter_mut().zip(counts).for_each(|(current, count)| *current = count);
@@ -198,7 +198,7 @@ mod tests {
     use crate::types::Handle;
 
     #[test]
-    fn wrong_clock_does_not_shift_timestamps_of_later_events() {
+    fn event_with_a_wrong_timestamp_does_not_shift_the_events_after_it() {
         const YEAR: u64 = 31_536_000_000;
         let event = Event {
             action: Action::LogOut,
@@ -212,8 +212,8 @@ mod tests {
         let now = 1_800_000_000_000;
         let mut reader = Reader::default();
         let mut times = Vec::new();
-        // The fourth timestamp is out of order, as if its request had waited for the database lock.
-        // `now + YEAR` and 0 come from wrong clocks (0 from one set before 1970).
+        // `now + 2` is slightly out of order, as if its request had waited for the database lock.
+        // `now + YEAR` simulates a clock that is a year ahead, and 0 a clock set before 1970.
         for at in [now, now + YEAR, now + 5, now + 2, now + 5, 0, now + 6] {
             reader.expand_row(at, &event, |event| times.push(event.time));
         }

@@ -27,7 +27,7 @@ pub enum Operation {
     Logout,
     /// Requests, approves, deletes or lists quorum tokens.
     Token,
-    /// Any other read-only request.
+    /// Makes a read-only request that fits none of the kinds above.
     Read,
 }
 
@@ -50,8 +50,8 @@ impl Operation {
         !matches!(self, Self::Use | Self::Read)
     }
 
-    /// Whether the operation modifies the cluster. If not, `Stop::After` is the same as
-    /// `Stop::Before`.
+    /// Returns true if the operation modifies the cluster. If it doesn't, aborting the request
+    /// after it takes effect is the same as aborting it before.
     pub(crate) fn changes_something(self) -> bool {
         !matches!(self, Self::Find | Self::Use | Self::Read)
     }
@@ -60,16 +60,16 @@ impl Operation {
 /// The requests that a fault applies to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Target {
-    /// Any request. The exceptions are pings and similar requests, which only `Target::Command`
-    /// matches.
+    /// Matches any request except `Session::ping` and `Session::generate_random`. Only
+    /// `Target::Command` matches those two.
     Any,
-    /// Requests of this kind, regardless of which command sends them.
+    /// Matches requests of this kind, such as logins, regardless of which command sends them.
     Operation(Operation),
     /// Requests sent by the named command.
     Command(&'static str),
 }
 
-/// The point at which a request is aborted.
+/// When an injected fault aborts a request: before or after it takes effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stop {
     /// The request is aborted before it has any effect.
@@ -93,10 +93,10 @@ pub struct Fault {
     pub code: Option<ReturnCode>,
     /// How long the response is delayed.
     pub delay: Milliseconds,
-    /// Whether the node or cluster acts as if it were down, so that the request gets no response.
+    /// Whether to simulate an outage of the node or cluster, so that the request gets no response.
     ///
-    /// As a special case, setting both this and `stop: Some(Stop::Before)` ends the session
-    /// instead. See `losing_session`.
+    /// Combined with `Stop::Before`, this means that the session is lost instead. Use
+    /// `losing_session` to set that combination.
     pub down: bool,
     /// The point at which the request is aborted.
     pub stop: Option<Stop>,
@@ -106,8 +106,8 @@ impl Fault {
     /// Makes the fault also end the session, which discards its login and session keys.
     #[must_use]
     pub fn losing_session(self) -> Self {
-        // Adding a field for this would break programs that construct a `Fault`. Instead, it is
-        // represented by a combination of the `down` and `stop` fields that has no other meaning.
+        // A lost session is encoded as `down` plus `Stop::Before`, which has no other meaning. A
+        // separate field would break programs that construct a `Fault`.
         Self { down: true, stop: Some(Stop::Before), ..self }
     }
 
@@ -135,8 +135,8 @@ impl Fault {
         }
     }
 
-    /// Returns the error code if the fault fails the whole request, and whether the request fails
-    /// before or after taking effect.
+    /// Returns the error code that the request fails with, and whether it fails before or after
+    /// taking effect. Returns `None` if the fault doesn't fail the request as a whole.
     ///
     /// The code defaults to `DAEMON_UNREACHABLE`, or to `INVALID_SESSION` if the session is lost.
     pub(crate) fn refusal(&self, session_node: NodeId) -> Option<(ReturnCode, Stop)> {
@@ -193,12 +193,12 @@ impl Fault {
 /// The nodes that a session talks to.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Recipients {
-    /// Requests go to the given node, which forwards cluster-wide ones to the other nodes.
+    /// Requests go to this node first. Some, such as creating a key, then go on to the other nodes.
     First(NodeId),
     /// Requests go only to the given node.
     Only(NodeId),
-    /// Requests go only to the given node, and trigger only faults that target their command by
-    /// name. This keeps a ping from using up a fault meant for `any` or `read` requests.
+    /// Like `Only`, but a fault triggers only if it names the request's command. This keeps a ping
+    /// from using up a fault meant for `any` or `read` requests.
     ByName(NodeId),
 }
 
@@ -212,17 +212,17 @@ pub(crate) struct FaultQueue {
     shared: LostSessions,
 }
 
-/// A shared record of how many times each of a cluster's faults has triggered. It covers all
-/// faults, not just those that end a session.
+/// A shared record of how many times each of a cluster's faults has triggered. Despite the name, it
+/// covers all faults, not just those that end a session.
 ///
-/// A program may recover from a fault by reopening the cluster. Keeping this record stops the fault
-/// from starting over when it does.
+/// A program may recover from a fault by reopening the cluster. The record outlives the cluster, so
+/// a fault that was used up doesn't trigger again.
 #[derive(Clone, Debug, Default)]
 pub struct LostSessions(Arc<Mutex<Vec<CountedFault>>>);
 
 impl FaultQueue {
-    /// Replaces the list. Faults that were in the old list keep their counts, so that adding a
-    /// fault doesn't reset the others.
+    /// Replaces the queued faults with `faults`. A fault that was already queued keeps its trigger
+    /// count, so adding a fault doesn't reset the others.
     pub fn replace(&mut self, faults: Vec<Fault>) {
         let mut shared = locked(&self.shared.0);
         let mut old = VecDeque::from(std::mem::take(&mut *shared));
@@ -234,8 +234,8 @@ impl FaultQueue {
         shared.clone_from(&self.entries);
     }
 
-    /// Switches to `shared` as the record of how many times each fault has triggered, so that
-    /// reopening the cluster doesn't reset the counts.
+    /// Keeps the faults' trigger counts in `shared` from now on, so that reopening the cluster
+    /// doesn't reset them.
     pub fn share_counts(&mut self, shared: LostSessions) {
         self.shared = shared;
         self.replace(self.entries.iter().map(|(fault, _)| fault.clone()).collect());

@@ -33,9 +33,12 @@ enum LoggedOn {
     SessionNode,
     /// Every HSM logs the request, except those that returned a different code from `Event::code`.
     Everywhere,
-    /// The session's HSM logs the request, and then copies these keys to the other HSMs (0 means no
-    /// key). A copy is logged as an extraction on the session's HSM and an insertion on each other
-    /// HSM that reported success. No copy is logged if the request failed or there is no such HSM.
+    /// The session's HSM logs the request, and then copies the keys with these handles to the other
+    /// HSMs. A handle of 0 is skipped.
+    ///
+    /// Each copy is logged as an extraction on the session's HSM and an insertion on the receiving
+    /// one. Copies are logged only if the request succeeded, and only for HSMs that reported
+    /// success.
     Copied([u64; 2]),
 }
 
@@ -81,8 +84,8 @@ pub fn steps(event: &Event) -> Vec<(Option<NodeId>, LoggedOperation)> {
         }
         Action::WrapBytes => (vec![wrapping(first)], LoggedOn::SessionNode),
         Action::Extract => (vec![on(EXTRACT, [first, 0])], LoggedOn::SessionNode),
-        // When a session key becomes a token key, the event records its handle twice. That change
-        // is logged as copying the key to the other HSMs.
+        // Two equal handles mean that a session key became a token key, so the log also shows the
+        // key being copied to the other HSMs.
         Action::Modify if first == second => (vec![on("CN_MODIFY_OBJECT", [first, 0])], copied),
         Action::Modify => (vec![on("CN_MODIFY_OBJECT", [first, 0])], LoggedOn::Everywhere),
         Action::Share => {
