@@ -1,5 +1,5 @@
-//! Deprecated methods, kept for compatibility. The deprecated types stay in the `chosen` module,
-//! because their paths are part of the public API.
+//! Deprecated methods, kept for compatibility. Deprecated types aren't here: moving them out of
+//! their module, `chosen`, would change their public paths.
 #![allow(deprecated)]
 
 use crate::crypto::mac::MacScheme;
@@ -122,7 +122,7 @@ mod tests {
     use crate::types::{ChosenAttributes, ChosenHalf, KeyId, Label};
     use crate::{GenerateEccKeyPair, GenerateRsaKeyPair, GenerateSymmetricKey, KeyOptions};
 
-    /// Key generation options for a signing key pair. Both keys have the ID `same`.
+    /// Returns options for generating a signing key pair whose two keys share an ID.
     fn options() -> KeyOptions {
         let half = |label, usage| ChosenHalf {
             label: Label::new(label).unwrap(),
@@ -136,7 +136,7 @@ mod tests {
     }
 
     #[test]
-    fn deprecated_items_still_work() {
+    fn deprecated_sign_verify_and_mac_methods_still_work() {
         let settings = crate::settings::Settings { fips_mode: false, ..Default::default() };
         let mut session = logged_in(&cluster_with(settings), "alice");
         session.allow_same_ids();

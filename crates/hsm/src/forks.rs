@@ -22,8 +22,8 @@ static FORKING: AtomicUsize = AtomicUsize::new(0);
 /// The process ID, cached to save a system call. It is 0 if it hasn't been cached yet.
 static CACHED_PID: AtomicU32 = AtomicU32::new(0);
 
-/// Whether it is safe to cache the process ID, which changes in a forked child. `watch` sets this
-/// once the fork handler that clears the cache is registered, or if none is needed.
+/// Whether it is safe to cache the process ID. It is safe if a fork handler clears the cache in the
+/// child, or if the program never forks without `exec`. Set by `watch`.
 static HAS_FORK_HANDLERS: AtomicBool = AtomicBool::new(false);
 
 /// Whether this process was forked in the middle of a cluster operation, by the thread that was
@@ -44,7 +44,8 @@ thread_local! {
     static THREAD: Cell<ThreadState> = const { Cell::new(ThreadState::Idle) };
 }
 
-/// A guard that marks this thread as using a cluster. Forks wait until it is dropped.
+/// A guard that marks this thread as working with a cluster. A `fork` in another thread waits until
+/// the guard is dropped.
 pub struct Work {
     /// The thread's state before this guard was created. If that was already `Working`, this guard
     /// is nested in another, and leaves the `WORKING_THREADS` count alone.
@@ -74,9 +75,9 @@ impl Drop for Work {
 
 /// Waits until no fork is in progress, then adds this thread to the `WORKING_THREADS` count.
 ///
-/// `THREAD` must be `Working` whenever the count includes this thread. Otherwise, a signal handler
-/// that forks on this thread would wait in `prepare` forever. That is why `THREAD` is set first
-/// here, and last in [`leave`].
+/// This sets `THREAD` before incrementing the count, and [`leave`] resets it after decrementing. If
+/// the thread were counted without being `Working`, a signal handler that forks on it would wait
+/// for itself in `prepare` forever.
 fn enter() {
     THREAD.set(ThreadState::Working);
     loop {
@@ -97,7 +98,7 @@ fn leave(state: ThreadState) {
 /// Runs the blocking call `wait`, and lets other threads fork meanwhile. The thread must not be
 /// inside a database call or hold a lock that a child needs.
 pub fn waiting<T>(wait: impl FnOnce() -> T) -> T {
-    /// A guard that marks the thread as working again when dropped, even if `wait` panics.
+    /// Adds the thread back to `WORKING_THREADS` when dropped, even if `wait` panics.
     struct Resume;
     impl Drop for Resume {
         fn drop(&mut self) {
@@ -112,16 +113,16 @@ pub fn waiting<T>(wait: impl FnOnce() -> T) -> T {
     wait()
 }
 
-/// Locks a mutex, and lets other threads fork while this one is blocked. Otherwise, a fork could
-/// deadlock: the mutex's holder may be paused until that fork finishes.
+/// Locks a mutex, and lets other threads fork while this one is blocked. Otherwise, there could be
+/// a deadlock: the fork would wait for this thread, while the mutex's holder waits for the fork.
 ///
 /// Poisoning is ignored, because no code leaves the value in an inconsistent state.
 pub fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     guard(mutex.try_lock(), || mutex.lock())
 }
 
-/// Like [`lock`], for any kind of lock. Returns the guard from `attempt`, the result of a
-/// non-blocking call such as `try_lock`, or blocks in `wait` if the lock was held.
+/// Like [`lock`], for any kind of lock. `attempt` is the result of a non-blocking call such as
+/// `try_lock`. If the lock was busy, this calls `wait` to block until it is acquired.
 pub fn guard<G>(attempt: TryLockResult<G>, wait: impl FnOnce() -> LockResult<G>) -> G {
     match attempt {
         Ok(guard) => guard,
@@ -132,8 +133,8 @@ pub fn guard<G>(attempt: TryLockResult<G>, wait: impl FnOnce() -> LockResult<G>)
 
 /// The handler to run before a fork. It blocks until no other thread is using a cluster.
 ///
-/// If the forking thread is itself using a cluster, which happens when a signal handler forks, it
-/// returns immediately, and [`is_torn`] is true in the child.
+/// A signal handler may fork while its own thread is using a cluster. In that case, this function
+/// doesn't block, and [`is_torn`] is true in the child.
 pub fn prepare() {
     if THREAD.get() != ThreadState::Working {
         FORKING.fetch_add(1, Ordering::SeqCst);
@@ -194,7 +195,7 @@ mod tests {
 
     /// These scenarios share one test, because the fork state is global to the process.
     #[test]
-    fn fork_does_not_wait_for_blocked_threads_and_new_work_waits_for_fork() {
+    fn fork_skips_blocked_threads_and_pauses_threads_that_start_using_a_cluster() {
         let (wake, sleeper) = mpsc::channel::<()>();
         let (ready, is_waiting) = mpsc::channel();
         let waiter = thread::spawn(move || {
@@ -203,7 +204,7 @@ mod tests {
                 ready.send(()).unwrap();
                 sleeper.recv().unwrap();
             });
-            // `waiting` must not return during the fork, so the main thread expects a count of 0.
+            // `waiting` must not return until the fork is over, so `FORKING` must be 0 by now.
             FORKING.load(Ordering::SeqCst)
         });
         is_waiting.recv().unwrap();
@@ -216,7 +217,8 @@ mod tests {
         assert_eq!(waiter.join().unwrap(), 0);
         worker.join().unwrap();
 
-        // A signal handler forks while its own thread holds a guard.
+        // Simulate a signal handler that forks while its thread holds a `Work` guard. `prepare`
+        // must not block, and the thread must still be counted afterward.
         let work = Work::begin();
         prepare();
         in_parent();

@@ -1,5 +1,6 @@
-//! Allocates key handles. The allocator is stored with the cluster and advances with every key, so
-//! it never reuses a handle. Session keys bypass it if the database is read-only.
+//! Allocates key handles from a counter that is stored with the cluster, so that a handle is never
+//! reused. If the database is read-only, session keys get their handles from
+//! `Cluster::read_only_handles` instead.
 
 use crate::cluster::record_mac::MacKey;
 use crate::crypto::mac::MAC_LENGTH;
@@ -14,7 +15,8 @@ const RECORD_NAME: &str = "handles";
 /// The handle allocator: preset handles first, then consecutive serial numbers.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HandlePlan {
-    /// The serial number for the next key handle, once `planned` is empty.
+    /// The next serial number. After the preset handles run out, each new handle is built from this
+    /// number and a node ID.
     next_serial: u64,
     /// The preset handles (`first_handles` in the cluster file) that haven't been assigned yet.
     planned: Vec<Handle>,
@@ -24,14 +26,15 @@ impl HandlePlan {
     /// The queries that [`HandlePlan::load`] runs, for prefetching.
     pub(crate) const QUERIES: &[Query<'static>] = &[Query::Blob(RECORD_NAME), Query::HighestSerial];
 
-    /// Creates an allocator that assigns the `planned` handles first.
+    /// Creates a handle allocator. It assigns the preset handles in `planned` first, in order, and
+    /// then continues after their highest serial number.
     pub fn new(planned: &[Handle]) -> Self {
         let after = planned.iter().map(|handle| handle.serial() + 1).max();
         Self { next_serial: after.unwrap_or(0).max(FIRST_SERIAL), planned: planned.to_vec() }
     }
 
-    /// Loads the allocator and verifies its MAC. Fails if it was rolled back, that is, if an
-    /// existing key has a serial number that the allocator hasn't reached.
+    /// Loads the handle allocator from the database and verifies its MAC. Fails if an existing key
+    /// has a serial number that the counter hasn't reached, which means that it was rolled back.
     pub fn load(view: &View<'_>, mac_key: &MacKey) -> Outcome<Self> {
         let blob = view.blob(RECORD_NAME)?.unwrap_or_default();
         let (tag, text) = blob.split_at_checked(MAC_LENGTH).ok_or(ReturnCode::RECORD_DAMAGED)?;
@@ -61,18 +64,18 @@ impl HandlePlan {
         }
     }
 
-    /// Allocates `count` handles in advance for session keys on `node`. Returns an empty list if
-    /// some of the cluster file's `first_handles` haven't been assigned yet.
+    /// Allocates `count` handles in advance for session keys on `node`. Returns an empty list while
+    /// any preset handles remain, because those must go to the next keys that are created.
     pub fn reserve(&mut self, node: NodeId, count: u64) -> Vec<Handle> {
         let count = if self.planned.is_empty() { count } else { 0 };
         (0..count).map(|_| self.take(node)).collect()
     }
 
-    /// Returns true if this state is consistent with a cluster that was created with `first` as its
-    /// `first_handles`.
+    /// Returns true if an allocator that started with the preset handles `first` could have reached
+    /// this state.
     ///
-    /// `keys` are the handles of existing keys. Leave out those with a higher serial number than
-    /// any in `first`, because they were assigned after `first` ran out.
+    /// `keys` are the handles of existing keys. The caller must omit keys whose serial number is
+    /// above all those in `first`, because they didn't get preset handles.
     fn is_consistent_with(&self, first: &[Handle], keys: &[Handle]) -> bool {
         let start = Self::new(first).next_serial;
         let Some(assigned) = first.strip_suffix(self.planned.as_slice()) else { return false };
@@ -99,15 +102,15 @@ impl HandlePlan {
     }
 }
 
-/// Returns true if `first` can't be the `first_handles` list that the cluster was created with.
-/// Returns false if it could be, or if the database can't be read.
+/// Returns true if the cluster was evidently created with a `first_handles` setting (its preset key
+/// handles) other than `first`. Returns false if `first` fits, or the database can't be read.
 ///
-/// The original list isn't stored, so this is inferred from the stored `HandlePlan` and the
-/// existing keys. Their MACs aren't checked, so use the result only for warnings.
+/// The original setting isn't stored, so this is inferred from the handle allocator and the
+/// existing keys. No MACs are checked, so use the result only for warnings.
 #[must_use]
 pub fn contradicts_first_handles(state: &View<'_>, first: &[Handle]) -> bool {
-    // Read the keys before the `HandlePlan`. In the other order, a key created between the two
-    // reads would have a handle that still appears to be unassigned.
+    // Query the keys first and the allocator's record second. In the other order, a key created
+    // between the two queries would have a handle that still appears to be unassigned.
     let Ok(keys) = state.keys_before(HandlePlan::new(first).next_serial) else { return false };
     let keys: Vec<_> = keys.into_iter().map(Handle).collect();
     let blob = state.blob(RECORD_NAME).ok().flatten().unwrap_or_default();
@@ -115,8 +118,8 @@ pub fn contradicts_first_handles(state: &View<'_>, first: &[Handle]) -> bool {
     text.and_then(HandlePlan::parse).is_some_and(|plan| !plan.is_consistent_with(first, &keys))
 }
 
-/// Migrates the allocator from database format 1, which stored it as a setting and kept its MAC in
-/// a separate record.
+/// Migrates the key handle allocator from database format 1, which stored it as a setting and kept
+/// its MAC in a separate record.
 pub fn upgrade(change: &Change<'_>) -> Result<(), store::Error> {
     let view = change.read();
     let tag = store::unless_damaged(view.blob(RECORD_NAME))?.flatten();
@@ -156,7 +159,7 @@ mod tests {
     }
 
     #[test]
-    fn reserve_returns_no_handles_until_configured_first_handles_are_assigned() {
+    fn handles_cannot_be_reserved_while_preset_handles_remain() {
         let mut plan = HandlePlan::new(&[Handle(7)]);
         assert_eq!(plan.reserve(0, 2), []);
         plan.take(0);
@@ -165,21 +168,21 @@ mod tests {
     }
 
     #[test]
-    fn malformed_allocator_record_fails_to_parse() {
+    fn malformed_handle_allocator_state_fails_to_parse() {
         for text in ["", "6", "x ", "6 7,x", "-6 ", "18446744073709551615 "] {
             assert_eq!(HandlePlan::parse(text), None, "{text}");
         }
     }
 
     #[test]
-    fn upgrade_fails_if_the_allocator_record_cannot_be_read() {
+    fn upgrade_fails_if_reading_the_handle_allocator_hits_a_database_error() {
         let mut store = Store::in_memory().unwrap();
         let change = store.change().unwrap();
         for table in ["FROM blobs", "FROM settings"] {
             races::fail_query(table, 0);
             assert!(matches!(upgrade(&change), Err(store::Error::Database(_))), "{table}");
         }
-        // A missing allocator record isn't an error.
+        // Without a database error, the upgrade succeeds even though this store is empty.
         upgrade(&change).unwrap();
     }
 }

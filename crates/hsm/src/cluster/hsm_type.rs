@@ -7,7 +7,8 @@ use crate::types::HsmType;
 /// The name of the database setting that stores the HSM type. Older databases don't have it.
 const SETTING: &str = "hsm_type";
 
-/// The query that [`read`] and [`is_hsm1`] run, for prefetching.
+/// The database query for the HSM type. Callers can prefetch it before calling [`read`] or
+/// [`is_hsm1`].
 pub(crate) const QUERY: Query<'static> = Query::Setting(SETTING);
 
 /// Reads the HSM type. Defaults to hsm1.medium for older databases that don't record it.
@@ -15,7 +16,7 @@ pub fn read(state: &View<'_>) -> Result<HsmType, store::Error> {
     Ok(stored(state)?.unwrap_or(HsmType::Hsm1))
 }
 
-/// The recorded HSM type, or `None` if it is missing or unknown.
+/// Returns the HSM type that is stored in the database, or `None` if it is missing or unknown.
 fn stored(state: &View<'_>) -> Result<Option<HsmType>, store::Error> {
     let name = state.setting(SETTING)?;
     let types = [HsmType::Hsm1, HsmType::Hsm2m];
@@ -24,9 +25,9 @@ fn stored(state: &View<'_>) -> Result<Option<HsmType>, store::Error> {
 
 /// Returns true if the database explicitly records the HSM type as hsm1.medium.
 ///
-/// An older database may record no type. This function then returns false, so restrictions such as
-/// the ban on storing certificates don't apply. `read` defaults to hsm1.medium instead, so such a
-/// cluster still has that type's key quota and can't use mutual TLS.
+/// An older database with no type counts as hsm1.medium for `read`, but not here. Such a cluster
+/// has that type's key quota and can't use mutual TLS, but it escapes other restrictions, such as
+/// the ban on storing certificates.
 pub fn is_hsm1(state: &View<'_>) -> Result<bool, store::Error> {
     Ok(stored(state)? == Some(HsmType::Hsm1))
 }

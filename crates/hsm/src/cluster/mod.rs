@@ -63,12 +63,13 @@ const FIRST_READ_ONLY_SERIAL: u64 = 1 << 38;
 pub struct Cluster {
     clock: Clock,
     seeded: bool,
-    /// The random number generator that the next session will get. `generator` hands it out and
-    /// puts a new one in its place.
+    /// The random number generator for the next session. `Cluster::generator` replaces it each time
+    /// it is handed out.
     random: Mutex<Random>,
     endpoint: Endpoint,
-    /// The initial database connection. The first session takes it over, unless the database is in
-    /// memory: an in-memory database disappears when its last connection closes.
+    /// The connection that the database was opened with. The first session takes it over. For an
+    /// in-memory database it stays here, because closing the last connection would destroy the
+    /// data.
     pub(crate) initial_store: Mutex<Option<Store>>,
     live: Mutex<LiveState>,
     pub(crate) log: AuditStatus,
@@ -178,7 +179,7 @@ impl Cluster {
         self.snapshot().settings.fips_state()
     }
 
-    /// The last snapshot, without polling for changed settings.
+    /// Returns the cached snapshot. Unlike `current_snapshot`, this doesn't check for new settings.
     pub(crate) fn snapshot(&self) -> Arc<Snapshot> {
         Arc::clone(&locked(&self.live).snapshot)
     }

@@ -59,7 +59,8 @@ impl Nodes {
         self.cluster.clock().now()
     }
 
-    /// The session's node: the one used last if it responds, or else the next one that does.
+    /// Returns the node that serves the session's requests. This is the node that it used last. If
+    /// that node doesn't respond, the session fails over to the next one that does.
     pub fn session_node(&self) -> NodeId {
         let nodes = &self.settings().nodes;
         let from = nodes.iter().position(|node| node.id == self.last).unwrap_or(0);
@@ -80,8 +81,9 @@ impl Nodes {
         tampered.any(|node| node.id == self.session_node() || self.responds(node))
     }
 
-    /// The fault's return code and the point at which it aborts the request. Read-only operations
-    /// always use `Stop::Before`.
+    /// Returns the injected fault's error code, and whether the request fails before or after
+    /// taking effect (always before, for a read-only operation). Returns `None` if no fault fails
+    /// the request.
     pub fn fault_refusal(&self, operation: Operation) -> Option<(ReturnCode, Stop)> {
         let (code, stop) = self.fault.as_ref()?.refusal(self.session_node())?;
         Some((code, if operation.changes_something() { stop } else { Stop::Before }))
@@ -93,11 +95,12 @@ impl Nodes {
         self.statuses(|_| code)
     }
 
-    /// Returns the per-node statuses for a request that failed with `code`.
+    /// Returns the per-node statuses for a request that failed with `code`. Most errors list all
+    /// nodes.
     ///
-    /// Most errors list all nodes. `WRITE_REFUSED`, or an error injected on the session's node,
-    /// lists just that node. Otherwise, `ACCESS_DENIED` gives an empty list, because no node was
-    /// contacted, and `POLICY_VIOLATION` lists the first node as unavailable.
+    /// An error injected on the session's node lists just that node, whatever its code. So does
+    /// `WRITE_REFUSED`. `ACCESS_DENIED` lists none, because no node was contacted.
+    /// `POLICY_VIOLATION` lists the first node as unavailable.
     pub fn refused_on(&self, code: ReturnCode) -> Vec<NodeStatus> {
         let node = self.session_node();
         match code {
@@ -114,8 +117,8 @@ impl Nodes {
         }
     }
 
-    /// Reports success for nodes that hold the key, and `absent` for other nodes that are up. For a
-    /// session key, lists only the node that created it.
+    /// Returns a status for each node: success if it holds `key`, or the code `absent` if it is up
+    /// but doesn't. For a session key, only the node that created it is listed.
     pub fn held_on(&self, key: &Key, absent: ReturnCode) -> Vec<NodeStatus> {
         self.key_statuses(key, |_| absent)
     }
@@ -174,7 +177,8 @@ impl Nodes {
         timeline.is_some_and(|timeline| timeline.went_down_since(key.created, self.now()))
     }
 
-    /// The time until all nodes are in sync, assuming no further changes to the cluster.
+    /// Returns how long it takes for all scheduled outages and recoveries to happen, plus the
+    /// longest key synchronization delay.
     pub fn time_to_settle(&self) -> Milliseconds {
         let now = self.now();
         let timelines = &self.snapshot.timelines;
@@ -200,7 +204,7 @@ impl Nodes {
             && (!self.is_pinned || node.id == self.last)
     }
 
-    /// The node that returns an injected code for this request, and that code.
+    /// Returns the node ID and error code of the injected fault, if it specifies both.
     fn faulty_node(&self) -> Option<(NodeId, ReturnCode)> {
         let fault = self.fault.as_ref()?;
         Some((fault.node?, fault.code?))
@@ -233,8 +237,8 @@ impl Nodes {
         self.snapshot.timelines.get(at)
     }
 
-    /// Reports success for nodes that hold the key, and the result of `absent` for the others. For
-    /// a session key, lists only the node that created it.
+    /// Returns a status for each node: success if it holds `key`, or the code `absent(node)` if it
+    /// is up but doesn't. For a session key, only the node that created it is listed.
     fn key_statuses(&self, key: &Key, absent: impl Fn(&Node) -> ReturnCode) -> Vec<NodeStatus> {
         let mut statuses = self.statuses(|node| {
             if self.holds(node, key.into()) { ReturnCode::SUCCESS } else { absent(node) }

@@ -38,16 +38,16 @@ pub fn set_up(
     if let Some(seed) = seed
         && !first
     {
-        // Another process won the race to initialize the database. With the same seed, both would
-        // now generate the same keys, so switch to an unused random stream.
+        // Another process initialized the database first. If it has the same seed, the two
+        // processes would generate the same keys, so take a new run number to get different output.
         random = next_run(state, seed)?;
     }
     Ok((random, first))
 }
 
-/// The name of a database setting that is present if the cluster was created with a precrypto
-/// officer (PRECO), like a newly delivered HSM that awaits activation. Such a cluster gets its
-/// users later, so they needn't match the cluster file.
+/// The database setting that marks a cluster as created unactivated, with a precrypto officer
+/// (PRECO). Such a cluster gets its users later, so opening it doesn't fail if a user from the
+/// cluster file is missing.
 pub const DELIVERED: &str = "delivered";
 
 fn from_system() -> Result<Random, StartError> {
@@ -57,9 +57,9 @@ fn from_system() -> Result<Random, StartError> {
 /// The setting that counts how many times the cluster has been opened with a seed.
 const SEEDED_RUNS: &str = "seeded_runs";
 
-/// Counts one more run (an opening of the cluster with a seed), and returns its random number
-/// generator. The output depends on `seed` and the run number, so it is reproducible but differs
-/// from run to run.
+/// Increments the count of times that the cluster was opened with a seed, and returns a random
+/// number generator derived from `seed` and that count. Its output is reproducible, but differs
+/// each time the cluster is opened.
 ///
 /// Fails if the cluster was created without a seed, because predictable random numbers would expose
 /// its secret keys.
@@ -132,8 +132,8 @@ fn new_row(
     Ok(row)
 }
 
-/// Chooses the Argon2 cost. Uses the minimum for in-memory databases and for documented default
-/// passwords, where the hash protects nothing.
+/// Chooses the Argon2 cost for hashing `password`. Uses the minimum where the hash protects
+/// nothing: for an in-memory database, or for one of kmu's publicly known default passwords.
 pub fn cost(password: &str, on_disk: bool) -> Cost {
     if on_disk && !is_published(password) { Cost::AT_REST } else { Cost::LOWEST }
 }

@@ -28,7 +28,7 @@ pub struct Node {
     /// Whether the node responds, but refuses to create, change or delete keys, users or
     /// certificates.
     pub read_only: bool,
-    /// How long a key created on another node takes to arrive here.
+    /// How long a key created on another node takes to reach this node.
     pub synchronization_delay: Milliseconds,
     /// Whether the firmware was tampered with, so that attestations fail.
     pub tampered: bool,

@@ -17,8 +17,8 @@ impl Period {
     }
 }
 
-/// The periods during which a node is down, or those during which it is read-only, in chronological
-/// order. The last one may be ongoing or in the future.
+/// A list of periods in chronological order. The last one may be ongoing or in the future.
+/// `Timeline` has one list for a node's outages and one for its read-only periods.
 #[derive(Clone, Debug, Default)]
 struct Periods(Vec<Period>);
 
@@ -27,10 +27,10 @@ impl Periods {
         self.0.iter().any(|period| period.covers(time))
     }
 
-    /// Replaces the current and future periods with `wanted`, and keeps the past ones.
+    /// Replaces the schedule from `now` on with `wanted`, and keeps the past periods.
     ///
-    /// A period in progress ends at `now`. If `wanted` is also in progress, the two merge instead,
-    /// and end when `wanted` does.
+    /// If a period is in progress and `wanted` also covers `now`, that period continues until
+    /// `wanted` ends. Otherwise, it ends at `now`.
     fn apply(&mut self, wanted: Option<Period>, now: Milliseconds) {
         self.0.retain(|period| period.from <= now);
         let current = self.0.last_mut().filter(|period| period.covers(now));
@@ -46,8 +46,8 @@ impl Periods {
     }
 }
 
-/// The periods when a node was, or is scheduled to be, down or read-only, since this process opened
-/// the cluster.
+/// A node's past and scheduled periods of being down or read-only. The history starts when this
+/// process opens the cluster.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Timeline {
     down: Periods,
@@ -86,13 +86,13 @@ impl Timeline {
         self.read_only.cover(now)
     }
 
-    /// Returns true if the node has never been down or read-only, and isn't scheduled to be.
+    /// Returns true if there are no down or read-only periods, whether past, current or scheduled.
     pub fn is_empty(&self) -> bool {
         self.down.0.is_empty() && self.read_only.0.is_empty()
     }
 
-    /// Returns true if, by `now`, this node has a copy of a key that another node created at time
-    /// `created`.
+    /// Returns true if a key that another node created at time `created` has reached this node by
+    /// `now`.
     ///
     /// Synchronization takes `delay`. If this node is down or read-only during that time, the delay
     /// starts over when it recovers.
@@ -119,7 +119,8 @@ impl Timeline {
         Some(arrival)
     }
 
-    /// The time of the last scheduled change after `now`, if there is one.
+    /// Returns the latest time after `now` at which a down or read-only period starts or ends, if
+    /// any.
     pub fn last_change(&self, now: Milliseconds) -> Option<Milliseconds> {
         let periods = self.down.0.iter().chain(&self.read_only.0);
         let times = periods.flat_map(|period| [Some(period.from), period.until]).flatten();
@@ -155,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn key_created_during_outage_is_synced_after_recovery_plus_delay() {
+    fn key_created_during_an_outage_arrives_one_sync_delay_after_recovery() {
         let history = timeline(&[(100, down()), (200, Node::new(1))]);
         assert!(history.is_up(99) && !history.is_up(100) && history.is_up(200));
         let arrival = |created| history.arrival(created, 10);
@@ -171,7 +172,7 @@ mod tests {
     }
 
     #[test]
-    fn read_only_node_stays_up_but_misses_keys() {
+    fn read_only_node_stays_up_but_receives_no_new_keys_until_it_is_writable() {
         let mut history = timeline(&[(100, node(|node| node.read_only = true))]);
         assert!(history.is_up(150) && history.is_read_only(150));
         assert!(history.has_received(99, 0, 150) && !history.has_received(100, 0, 150));
@@ -205,7 +206,7 @@ mod tests {
     }
 
     #[test]
-    fn new_node_settings_replace_scheduled_outages() {
+    fn changing_the_settings_of_a_node_replaces_its_scheduled_outages() {
         let later = node(|node| node.down_after = Some(50));
         let history = timeline(&[(100, later), (120, Node::new(1))]);
         assert!(history.is_up(150) && history.is_empty());

@@ -23,7 +23,8 @@ const MAXIMUM_COST: Cost = Cost { memory: 1 << 20, passes: 64 };
 /// the database is locked.
 pub struct HashedPassword {
     cost: Cost,
-    /// Unique per password, so it also tells whether a node already has this password.
+    /// A random salt. No two hashes share one, so it also identifies the rows that have this
+    /// password.
     salt: [u8; SALT_LENGTH],
     key: Box<Zeroizing<[u8; 32]>>,
 }
@@ -36,13 +37,14 @@ impl HashedPassword {
         Ok(Self { cost, salt, key: password::derive_key(password, &salt, cost)? })
     }
 
-    /// Returns true if `user` was built from this password hash. Each hash has a unique salt, so
+    /// Returns true if the password stored in `user` is this one. Each hash has a unique salt, so
     /// comparing the salts is enough.
     pub fn matches_row(&self, user: &UserRow) -> bool {
         user.salt == self.salt
     }
 
-    /// Builds a user row whose key slot holds the cluster key, encrypted under this password.
+    /// Builds the database row for a user who logs in with this password. The row holds a copy of
+    /// `cluster_key`, encrypted under the key derived from the password.
     pub fn row(
         &self,
         id: UserId,
@@ -79,9 +81,9 @@ pub fn put_on(
     let rows = change.read().user_rows()?;
     let row_of = |node| rows.iter().find(|row| row.id == new.id && row.node == node);
     let latest = row_of(None);
-    // The change is applied to each node in turn, and the first application stores it as the user's
-    // latest version. Compare salts to see whether that has happened yet: each new password has a
-    // new salt, and a deleted user has none.
+    // The row with no node holds the user's latest version. This function runs once per node, and
+    // only the first run should update that row. The salt shows whether it is up to date, because
+    // each new password has a new salt and a deleted user has none.
     if latest.is_none_or(|latest| latest.salt != new.salt) {
         for other in others.filter(|other| *other != node && row_of(Some(*other)).is_none()) {
             let kept = latest.cloned().unwrap_or_else(|| deleted(new));
@@ -92,8 +94,8 @@ pub fn put_on(
     change.delete_user_row(new.id, Some(node))
 }
 
-/// Whether `new` is already the user's latest version, because another node received the same
-/// change first. Compares salts: every new password has a new salt, and a deleted user has none.
+/// Returns true if the change to a user in `new` has already been stored for another node.
+/// Comparing salts is enough, because each new password has a new salt and a deleted user has none.
 pub fn is_latest(view: &View<'_>, new: &UserRow) -> Result<bool, store::Error> {
     let rows = view.user_rows()?;
     let latest = rows.iter().find(|row| row.id == new.id && row.node.is_none());
@@ -124,7 +126,8 @@ pub fn open_slot(user: &UserRow, password: &str) -> Outcome<Option<Box<SealingKe
     if opened.len() != KEY_LENGTH {
         return Err(ReturnCode::RECORD_DAMAGED.into());
     }
-    // Copy straight to the heap, because moving the key would leave copies on the stack.
+    // Write the cluster key directly into its box. Building it on the stack and then moving it
+    // would leave the secret behind in stack memory.
     let mut cluster_key: Box<SealingKey> = Box::default();
     cluster_key.copy_from_slice(&opened);
     Ok(Some(cluster_key))
@@ -219,10 +222,11 @@ pub fn update_mac(change: &Change<'_>, cluster_key: &SealingKey) -> Result<(), s
     change.set_blob(USERS_MAC, &MacKey::new(cluster_key).compute(&content))
 }
 
-/// Returns the users on `node`. The cluster key isn't available before login, so the list is
-/// checked against its digest instead of its MAC. This detects accidental corruption, which would
-/// otherwise look like a wrong password. An attacker could rewrite the digest; [`check`] protects
-/// against that.
+/// Returns the users on `node`, after checking the user list against its SHA-256 digest. This
+/// detects accidental corruption, which would otherwise look like a wrong password.
+///
+/// It doesn't detect tampering, because anyone can recompute the digest. [`check`] does, but it
+/// needs the cluster key, which isn't available before login.
 pub fn intact_rows(list: &UserList, node: NodeId) -> Outcome<Vec<UserRow>> {
     let [digest, _] = &list.records;
     // A missing digest is accepted. This check is for accidental corruption, which wouldn't delete
@@ -260,9 +264,9 @@ fn users_content(users: &[UserRow]) -> Vec<u8> {
             content.extend_from_slice(&(part.len() as u64).to_be_bytes());
             content.extend_from_slice(part);
         }
-        // Append the `n` (node) and `s` (second factor) tags only when set, so that other rows
-        // serialize as in database format 1. A tag can't be mistaken for the next user's length
-        // prefix, which begins with a zero byte.
+        // Add `n` (node) and `s` (second factor) only if those fields are set, so that a row
+        // without them serializes as in database format 1. This is unambiguous, because the next
+        // row starts with a zero byte, the top byte of a length.
         if let Some(node) = user.node {
             content.extend_from_slice(&[b'n', node]);
         }

@@ -54,14 +54,13 @@ pub struct PrivateKey {
 }
 
 impl PublicKey {
-    /// Parses and validates a SubjectPublicKeyInfo. Rejects points that aren't on their curve,
-    /// unsupported modulus sizes, and DSA parameters that aren't prime. A point may use any SEC 1
-    /// encoding.
+    /// Parses and validates a SubjectPublicKeyInfo. An EC point may use any SEC 1 encoding, and
+    /// must be on its curve. The modulus size must be supported, and DSA's p and q must be prime.
     ///
     /// # Errors
-    /// [`Error::UnknownAlgorithm`] for anything but an RSA, DSA or EC key,
-    /// [`Error::ExplicitCurve`], [`Error::UnknownCurve`], [`Error::InvalidPoint`],
-    /// and [`Error::InvalidKey`] for anything else.
+    /// [`Error::UnknownAlgorithm`] if it isn't an RSA, DSA, EC or Ed25519 key.
+    /// [`Error::ExplicitCurve`], [`Error::UnknownCurve`] or [`Error::InvalidPoint`] for a bad curve
+    /// or point. [`Error::InvalidKey`] for other problems.
     pub fn from_der(bytes: &[u8]) -> Result<Self, Error> {
         let info = SubjectPublicKeyInfoRef::from_der(bytes).map_err(|_| Error::InvalidKey)?;
         let key = info.subject_public_key.as_bytes().ok_or(Error::InvalidKey)?;

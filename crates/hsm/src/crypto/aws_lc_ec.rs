@@ -37,7 +37,7 @@ impl<T> OwnedPtr<T> {
     ///
     /// # Safety
     /// `value` must be null, or point to a live object that `free` releases. Nothing else may free
-    /// the object, unless the result is forgotten.
+    /// the object, unless the `OwnedPtr` is given up with `mem::forget`.
     unsafe fn new(value: *mut T, free: unsafe extern "C" fn(*mut T)) -> Option<Self> {
         NonNull::new(value).map(|value| Self(value, free))
     }

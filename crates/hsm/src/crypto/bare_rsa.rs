@@ -66,7 +66,7 @@ mod tests {
     use crate::crypto::{engine::Engine, random, rsa, signature::Hash};
 
     #[test]
-    fn both_engines_produce_the_same_raw_rsa_signature() {
+    fn aws_lc_and_portable_code_produce_the_same_raw_rsa_signature() {
         let mut random = random::from_system().unwrap();
         let private = rsa::generate(2048, 65_537, &mut random).unwrap();
         let [fast, portable] =

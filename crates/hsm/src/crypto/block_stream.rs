@@ -63,8 +63,9 @@ impl BlockStream {
         Ok(Self { run, direction, is_padded, block, buffer: Zeroizing::default(), left })
     }
 
-    /// The output length for `more` bytes of input. It is exact, except for the last part of a
-    /// padded decryption, where it is an upper bound.
+    /// Returns the output length for the next part of the input, whose length in bytes is `more`.
+    /// The result is exact, except for the last part of a padded decryption, where it is an upper
+    /// bound.
     pub fn max_output(&self, more: usize, is_last: bool) -> usize {
         let all = self.buffer.len() + more;
         let whole = all - all % self.block;
@@ -159,7 +160,8 @@ fn as_blocks<C: BlockCipherEncrypt>(data: &mut [u8]) -> &mut [Block<C>] {
     Array::slice_as_chunks_mut(data).0
 }
 
-/// Like [`convert`], but also supports ECB, CBC and CTR.
+/// Encrypts or decrypts `data` in one step, with any scheme. ECB, CBC and CTR go through a
+/// `BlockStream`, and the others through [`convert`].
 pub(crate) fn convert_all(
     scheme: &CipherScheme,
     key: WrappingKey<'_>,
@@ -269,7 +271,8 @@ mod tests {
         assert!(stream(&CipherScheme::Cbc(vec![1; 12]), Direction::Encrypt).is_err());
         assert!(stream(&CipherScheme::RsaPkcs1, Direction::Encrypt).is_err());
 
-        // The counter is only 8 bits wide and at its maximum, so only one block fits.
+        // Start an 8-bit counter at 0xff. One block can be encrypted, but any more data would make
+        // the counter wrap around, and must be rejected.
         let mut end = BLOCK;
         end[15] = 0xff;
         let counter = CipherScheme::Counter { block: end.into(), bits: 8 };

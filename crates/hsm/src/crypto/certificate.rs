@@ -43,8 +43,7 @@ const SIGNATURES: [(&str, Hash, Scheme); 6] = [
     ("1.2.840.10045.4.3.4", Hash::Sha512, Scheme::Ecdsa),
 ];
 
-/// What a certificate states about its subject: the name, the public key and whether it is a CA.
-/// This is the input to `issue`.
+/// The subject of a certificate to be issued: its name, its public key and whether it is a CA.
 pub struct Statement<'a> {
     /// The subject's distinguished name (RFC 4514), such as `CN=root,O=kmu`.
     pub subject: &'a str,

@@ -89,8 +89,8 @@ impl CipherScheme {
         }
     }
 
-    /// Whether the scheme is ECB, CBC or CTR, which process data block by block. False for AES-GCM,
-    /// whose multi-part operations are implemented separately.
+    /// Returns true for ECB, CBC and CTR, whose input `BlockStream` can process in parts. Returns
+    /// false for AES-GCM, which uses `GcmStream` for that.
     #[must_use]
     pub fn takes_parts(&self) -> bool {
         matches!(self, Self::Ecb | Self::Cbc(_) | Self::CbcPadded(_) | Self::Counter { .. })

@@ -141,12 +141,13 @@ impl Curve {
         fixed_length(number, length).map(Zeroizing::new).ok_or(Error::InvalidSecret)
     }
 
-    /// Converts a point to uncompressed form. It may be compressed (2 or 3, x), uncompressed (4, x,
-    /// y) as in SEC 1 section 2.3.3, or hybrid (6 or 7, x, y) as in X9.62. An uncompressed point is
-    /// not checked.
+    /// Converts a point to uncompressed form (`04 || x || y`). The input may be compressed (prefix
+    /// `02` or `03`, SEC 1 section 2.3.3) or hybrid (prefix `06` or `07`, X9.62). A point that is
+    /// already uncompressed is returned without validation.
     ///
     /// # Errors
-    /// [`Error::InvalidPoint`] if the point has another form, or isn't on the curve.
+    /// [`Error::InvalidPoint`] if the prefix is unknown, or a compressed or hybrid point isn't on
+    /// the curve.
     pub fn uncompressed(&self, point: &[u8]) -> Result<Vec<u8>, Error> {
         match point {
             // An Ed25519 point has no compressed or uncompressed variants.
@@ -268,7 +269,8 @@ fn fixed_length(number: &[u8], length: usize) -> Option<Vec<u8>> {
     let leading = number.len().saturating_sub(length);
     let (zeros, rest) = number.split_at(leading);
     let fits = zeros.iter().all(|byte| *byte == 0);
-    // Allocate once, because reallocating could leave copies of a secret in memory.
+    // Chain the padding and the number so that `collect` allocates just once. Growing a vector
+    // could leave copies of a secret in memory.
     let padding = std::iter::repeat_n(&0, length - rest.len());
     fits.then(|| padding.chain(rest).copied().collect())
 }

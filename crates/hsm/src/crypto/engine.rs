@@ -1,7 +1,9 @@
 //! Selects the cryptographic back end: AWS-LC or the portable Rust crates.
 
-/// The preferred library for generating key pairs, signing and verifying. Some deterministic steps
-/// always use AWS-LC, and algorithms that AWS-LC lacks always use the portable crates.
+/// The preferred library for generating key pairs, signing and verifying.
+///
+/// Algorithms that AWS-LC lacks always use the pure Rust crates. Some steps that need no
+/// randomness, such as computing an EC public point, use AWS-LC with either engine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Engine {

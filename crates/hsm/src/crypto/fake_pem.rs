@@ -7,19 +7,20 @@ use pkcs8::PrivateKeyInfoRef;
 use super::curve::Curve;
 use super::{Error, numbers, pem};
 
-/// The 32-bit pattern that fills a fake private value. It is stored little-endian.
+/// The filler that replaces the private exponent or scalar in a fake PEM file. It is repeated in
+/// little-endian order.
 const FILL: u32 = 0xeefc_fcea;
 
-/// An alternative to `FILL` that identifies a private value as fake. It appears next to the handle
-/// in the fake PEM files of imported keys. kmu accepts it, but never writes it.
+/// A second pattern that marks a PEM file as fake, found next to the handle if the HSM key was
+/// imported. kmu accepts it in place of `FILL`, but never writes it.
 const IMPORTED_MARKER: u32 = 0xcafe_feed;
 
-/// The byte offset at which the key handle is embedded in a fake private value: the private
-/// exponent for RSA, and the private scalar for EC.
+/// The byte offset of the key handle in a fake RSA key's private exponent. `EC_OFFSET` is the same
+/// for a fake EC key's private scalar.
 const RSA_OFFSET: usize = 8;
 const EC_OFFSET: usize = 4;
 
-/// Whether an RSA private key file is fake or real.
+/// What an RSA private key file contains: a reference to an HSM key, or a real key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Examined {
     /// A fake key that refers to the HSM key with this handle.
@@ -79,8 +80,8 @@ pub fn examine(text: &[u8]) -> Result<Examined, Error> {
     Ok(rsa_handle(&exponent).map_or(Examined::RealKey, Examined::Handle))
 }
 
-/// Returns the number that stands in for the private exponent in a fake RSA key: filler with
-/// `handle` embedded in it. `length` is the size of the modulus in bytes.
+/// Returns the dummy private exponent for a fake RSA key: a repeating pattern with `handle`
+/// embedded in it. `length` is the size of the modulus in bytes.
 ///
 /// # Errors
 /// [`Error::Encoding`] for a modulus that is too short to hold a handle.
@@ -104,9 +105,9 @@ pub fn ec_handle(scalar: &[u8]) -> Option<u64> {
 /// Returns the key handle embedded at `offset` in a private exponent or scalar, or `None` if
 /// `number` belongs to a real key.
 ///
-/// A fake key has `FILL` or `IMPORTED_MARKER` in its first four bytes and in the four after the
-/// handle. One match is enough, so that a slightly corrupted fake isn't mistaken for a real key
-/// that OpenSSL could sign with.
+/// This looks for `FILL` or `IMPORTED_MARKER` in two places: the first four bytes, and the four
+/// after the handle. Either one is enough. Otherwise, a slightly corrupted fake PEM file would pass
+/// for a real key, and OpenSSL would sign with it.
 fn extract_handle(number: &[u8], offset: usize) -> Option<u64> {
     let (first, behind) = (number.first_chunk()?, number.get(offset..)?);
     let (handle, behind) = behind.split_first_chunk()?;
@@ -138,7 +139,7 @@ mod tests {
     }
 
     #[test]
-    fn handle_is_extracted_from_fake_exponent_with_one_corrupted_filler_byte() {
+    fn fake_rsa_key_with_one_corrupted_byte_still_yields_its_handle() {
         let number = fake_value(256, RSA_OFFSET, 0x40019).unwrap();
         for at in [0, 3, 16, 19] {
             let mut damaged = number.clone();

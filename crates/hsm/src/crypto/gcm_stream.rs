@@ -23,15 +23,16 @@ pub struct GcmStream {
 }
 
 impl GcmStream {
-    /// Returns `None` unless `scheme` is AES-GCM with a caller-supplied IV.
+    /// Starts a multi-part encryption or decryption. Returns `None` unless `scheme` is AES-GCM with
+    /// a caller-supplied IV.
     pub fn new(scheme: &CipherScheme, direction: Direction) -> Option<Self> {
         let CipherScheme::Gcm { tag_length, .. } = *scheme else { return None };
         let (data, keystream) = Default::default();
         Some(Self { scheme: scheme.clone(), direction, tag_length, data, keystream })
     }
 
-    /// Returns the maximum output length for a part of `more` bytes. `is_last` selects `finish`
-    /// instead of `update`.
+    /// Returns the maximum output length of the next call to `update`, or to `finish` if `is_last`
+    /// is true. `more` is the length of that call's input.
     pub fn max_output(&self, more: usize, is_last: bool) -> usize {
         match (self.direction, is_last) {
             (Direction::Encrypt, false) => more,
@@ -59,7 +60,8 @@ impl GcmStream {
             // total work linear in the message length.
             let zeros = vec![0; end.next_power_of_two()];
             self.keystream = convert(&self.scheme, key, Direction::Encrypt, &zeros, random)?;
-            // Drop the tag: revealing two tags for the same IV would allow forgeries.
+            // The output ends with a GCM tag, which isn't part of the keystream. Cut it off,
+            // because revealing two tags for the same IV would allow forgeries.
             self.keystream.truncate(zeros.len());
         }
         let encrypted = part.iter().zip(&self.keystream[start..]).map(|(byte, mask)| byte ^ mask);

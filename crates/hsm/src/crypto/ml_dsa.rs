@@ -1,5 +1,7 @@
-//! ML-DSA (FIPS 204) with an empty context string. Keys are stored as DSA keys: the modulus field
-//! holds the public key, and the modulus size holds the parameter set (44, 65 or 87).
+//! ML-DSA (FIPS 204) with an empty context string.
+//!
+//! ML-DSA keys reuse the representation of DSA keys. The `modulus` field holds the public key, and
+//! `modulus_bits` holds the parameter set (44, 65 or 87).
 
 use ::ml_dsa::{MlDsa44, MlDsa65, MlDsa87, MlDsaParams, Signature, SigningKey, VerifyingKey};
 use der::AnyRef;
@@ -140,8 +142,7 @@ where
     P: MlDsaParams + AssociatedAlgorithmIdentifier<Params = AnyRef<'static>>,
 {
     let key = SigningKey::<P>::from_pkcs8_der(private_key).map_err(|_| Error::InvalidKey)?;
-    // The `ml_dsa` crate deprecates expanded keys, but PKCS#11 exposes both the seed and the
-    // expanded key.
+    // PKCS#11 exposes the expanded key as well as the seed, so this deprecated method is needed.
     #[allow(deprecated)]
     let expanded = Zeroizing::new(key.expanded_key().to_expanded());
     Ok([key.as_seed().to_vec(), expanded.to_vec()].map(Zeroizing::new))

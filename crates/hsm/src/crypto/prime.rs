@@ -152,8 +152,8 @@ fn sign_prehash<C: PrimeOrder>(
         if bool::from(r.is_zero() | s.is_zero()) {
             continue;
         }
-        // Both (r, s) and (r, -s) are valid. `NORMALIZE_S` is set for secp256k1, where the `ecdsa`
-        // crate requires the lower s. Don't normalize: pick the high or low form at random.
+        // Both (r, s) and (r, -s) are valid signatures. On secp256k1, which sets `NORMALIZE_S`, the
+        // `ecdsa` crate requires the lower s. kmu's signatures can have either, chosen at random.
         if C::NORMALIZE_S && bool::from(s.is_high()) != (random.next_u32() & 1 == 1) {
             s = -s;
         }

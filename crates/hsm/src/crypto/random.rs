@@ -38,8 +38,8 @@ pub fn erase_past(random: &mut Random) {
 #[must_use]
 pub fn beside(random: &Random) -> Random {
     let mut other = Random::from_seed(*Zeroizing::new(random.get_seed()));
-    // Pick a new stream by incrementing the high 32 bits of the stream number. `from_seed` uses the
-    // low 32 bits to give each run of a seeded cluster its own stream.
+    // ChaCha20 gives independent output for each 64-bit stream number. Increment the high half,
+    // because the low half holds the `position` that was passed to `from_seed`.
     other.set_stream(random.get_stream().wrapping_add(1 << 32));
     other
 }

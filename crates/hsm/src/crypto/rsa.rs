@@ -128,7 +128,8 @@ pub(crate) fn secret_numbers(private_key: &[u8]) -> Result<[numbers::Number; 6],
     Ok(secret)
 }
 
-/// Parses a SubjectPublicKeyInfo for verification, accepting the short keys of [`generate_weak`].
+/// Parses a SubjectPublicKeyInfo for verifying signatures. The modulus can be as short as 512 bits,
+/// so that keys from [`generate_weak`] work.
 pub(super) fn verifying_key(public_key: &[u8]) -> Result<PublicKey, Error> {
     let weak = || {
         let info = SubjectPublicKeyInfoRef::from_der(public_key).ok()?;

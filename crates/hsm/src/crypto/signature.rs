@@ -169,8 +169,8 @@ pub enum Verdict {
     /// The signature has valid PKCS#1 v1.5 padding for this key, but covers a different message or
     /// uses a different hash function.
     OtherDigest,
-    /// The ECDSA signature isn't a DER sequence of two integers that are no longer than the curve's
-    /// order, or has invalid padding.
+    /// The ECDSA signature is badly encoded or padded. It must be a DER sequence of two integers,
+    /// each at most as long as the curve's order.
     Malformed,
     /// The signature is well-formed, but doesn't match the message and the key.
     Mismatch,

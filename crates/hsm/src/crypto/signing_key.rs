@@ -17,9 +17,8 @@ use super::signature::{Mechanism, Scheme, padded_length, with_hash};
 use super::signed_hash::HashScheme;
 use super::{Error, aws_lc_ec, aws_lc_rsa, bare_rsa, ed25519, fast_rsa, numbers};
 
-/// The limit on signing attempts in [`EcSigner::advance_generator`], which signs repeatedly until a
-/// signature has the maximum length. Each attempt succeeds about one time in four or better, so in
-/// practice the limit isn't reached.
+/// The maximum number of signatures that [`EcSigner::advance_generator`] tries. Roughly a quarter
+/// or more of all signatures have the length that ends its loop, so in practice this isn't reached.
 const MAX_ATTEMPTS: usize = 256;
 
 /// A private key that has been parsed for signing.

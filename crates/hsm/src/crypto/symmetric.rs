@@ -229,7 +229,8 @@ mod tests {
         }
     }
 
-    /// A generator that returns weak keys first, and counts the requests.
+    /// A random number generator whose first three outputs are weak triple DES keys. The field
+    /// counts the calls to `try_fill_bytes`.
     struct WeakKeysFirstRng(u32);
 
     impl TryRng for WeakKeysFirstRng {
@@ -267,7 +268,7 @@ mod tests {
     }
 
     #[test]
-    fn has_strong_parts_requires_24_bytes() {
+    fn triple_des_key_strength_check_rejects_lengths_other_than_24_bytes() {
         for length in [0, 7, 8, 16, 23, 25, 32] {
             let key: Vec<u8> = (1..=length).collect();
             assert!(!has_strong_parts(&key), "{length}");
@@ -277,10 +278,10 @@ mod tests {
 
     #[test]
     fn check_values_match_published_test_vectors() {
-        // An AES check value is the first three bytes of an encrypted zero block. GCM calls that
-        // block H, so the expected value comes from its test case 1 (McGrew and Viega).
+        // An AES check value is the first three bytes of an encrypted zero block. The GCM paper
+        // (McGrew and Viega) lists that block as H in its test vectors. This is test case 1.
         assert_eq!(check_value(Kind::Aes, &[0; 16]), Ok([0x66, 0xe9, 0x4b]));
-        // The values for AES-192 and AES-256 come from H in test cases 7 and 13.
+        // These are from test cases 7 (AES-192) and 13 (AES-256) of the same paper.
         assert_eq!(check_value(Kind::Aes, &[0; 24]), Ok([0xaa, 0xe0, 0x69]));
         assert_eq!(check_value(Kind::Aes, &[0; 32]), Ok([0xdc, 0x95, 0xc0]));
         // Single DES with a zero key and block. DES3 with three equal subkeys is the same as DES.

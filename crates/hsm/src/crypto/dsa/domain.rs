@@ -12,7 +12,7 @@ use super::Error;
 
 /// One set of DSA domain parameters, with p, q and g as hexadecimal strings.
 pub struct DomainParameters {
-    /// The length of the prime in bits.
+    /// The length of the prime modulus p in bits.
     pub prime_bits: u32,
     /// The ASCII seed that p, q and g were generated from.
     pub seed: &'static str,

@@ -30,7 +30,7 @@ use zeroize::Zeroizing;
 /// counters of all mechanisms far from overflowing.
 pub const MAXIMUM_LENGTH: usize = 1 << 20;
 
-/// The key to wrap or unwrap with, in its canonical form.
+/// The key to wrap or unwrap with, as raw bytes or DER.
 #[derive(Clone, Copy)]
 pub enum WrappingKey<'a> {
     /// An AES key of 16, 24 or 32 bytes.

@@ -205,7 +205,8 @@ fn oaep_with_separate_mgf1_hash_and_label_interoperates_with_openssl() {
     }
 }
 
-/// Key wrapping uses the same hash for OAEP and MGF1.
+/// kmu's key wrapping uses one hash for both OAEP and MGF1, so it can't unwrap a blob that was made
+/// with two different ones.
 #[test]
 #[ignore = "needs openssl"]
 fn oaep_unwrap_rejects_mismatched_mgf1_hash() {
@@ -282,7 +283,7 @@ fn bad_pkcs1_padding_is_rejected() {
         (&[0, 2], Some(2)),
         (&[0, 2], Some(9)),
         (&[0, 2, 3, 0], Some(20)),
-        // The zero byte that ends the padding comes last, so the unwrapped key would be empty.
+        // The zero separator is the block's last byte, which leaves no room for a key.
         (&[0, 2], Some(255)),
     ] {
         assert_eq!(open(start, separator), Err(Error::Unwrap), "{start:?} {separator:?}");
@@ -365,8 +366,8 @@ fn ec_and_short_rsa_wrapping_keys_are_rejected() {
     }
 }
 
-/// The reference follows TW as written in SP 800-38F (section 7, algorithm 5), shifting the
-/// semiblocks at each step. It calls `openssl` once per block.
+/// Checks triple DES key wrap (TKW) against a step-by-step implementation of its wrapping function
+/// TW (SP 800-38F section 7, algorithm 5), which calls `openssl` to encrypt each block.
 #[test]
 #[ignore = "needs openssl"]
 fn tkw_matches_reference_built_on_openssl_triple_des() {

@@ -37,7 +37,8 @@ impl From<Hash> for OaepParameters<'_> {
     }
 }
 
-/// Evaluates `$use` with `$function` as an alias for the digest type of `$hash`.
+/// Evaluates `$use` with a type alias for the digest that `$hash` selects. For example, in
+/// `with_hash!(Hash::Sha256, D => ...)`, `D` is `Sha256`.
 macro_rules! with_hash {
     ($hash:expr, $function:ident => $use:expr) => {
         match $hash {

@@ -133,11 +133,10 @@ fn authenticated_mechanisms_detect_a_bit_flip_in_any_byte() {
     }
 }
 
-/// Checks that unwrapping fails if any byte of a PKCS#1 v1.5 ciphertext is changed. A corrupted
-/// ciphertext decrypts to valid padding by chance about once in 100,000 tries, but none does with
-/// this test's seed.
+/// PKCS#1 v1.5 has no integrity check: about one corrupted ciphertext in 100,000 still decrypts to
+/// valid padding. With this test's fixed seed, that doesn't happen.
 #[test]
-fn a_changed_byte_breaks_pkcs1_padding() {
+fn pkcs1_unwrap_fails_if_any_ciphertext_byte_is_changed() {
     let blob = simple_wrap(Mechanism::RsaPkcs, SECRET).unwrap();
     for index in 0..blob.len() {
         let mut changed = blob.clone();

@@ -59,7 +59,7 @@ fn aes_key_wrap_with_padding_matches_rfc_5649_test_vectors() {
 /// Builds RFC 5649 blobs by hand with unpadded RFC 3394, so that the length field, prefix or zero
 /// padding can be wrong.
 #[test]
-fn rfc_5649_blob_with_bad_length_prefix_or_padding_is_rejected() {
+fn rfc_5649_blob_with_bad_prefix_or_bad_length_or_bad_padding_is_rejected() {
     let key = [1; 32];
     let open = |vector: [u8; 8], plaintext: &[u8]| {
         let mut random = random::from_seed(1, 0);
@@ -124,8 +124,8 @@ fn aes_gcm_matches_published_test_vectors() {
         let key = WrappingKey::Aes(&key[..key_length]);
         let blob = ciphertext.clone() + tag;
         check(Mechanism::AesGcm, &parameters, key, &plaintext, &blob);
-        // Check the test case with additional data, truncating its tag to various lengths. That
-        // case uses just the first 60 bytes (120 hex digits) of the plaintext.
+        // Each key also has a test vector with additional authenticated data, which uses the first
+        // 60 bytes (120 hex digits) of the plaintext. Check it with the tag cut to various lengths.
         for tag_length in [4, 8, 12, 13, 14, 15, 16] {
             let parameters =
                 Parameters { additional_data: &additional_data, tag_length, ..parameters };

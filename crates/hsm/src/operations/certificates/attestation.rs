@@ -36,8 +36,9 @@ impl Admitted<'_> {
         Some(self.attest(&handle.0.to_be_bytes()).unwrap_or(false))
     }
 
-    /// Verifies the attestation of the size of `dump`'s attribute data, and then that of the data
-    /// itself. Returns one result per check made: `[false]`, `[true, false]` or `[true, true]`.
+    /// Verifies two attestations for `dump`: first for the size of its attribute data, then for the
+    /// data. Stops at the first failure, so it returns `[false]`, `[true, false]` or
+    /// `[true, true]`.
     pub fn attest_attributes(&mut self, dump: &AttributeDump) -> Vec<bool> {
         let value = dump.attested_bytes();
         let mut verdicts = Vec::new();
@@ -72,7 +73,8 @@ impl Admitted<'_> {
     }
 }
 
-/// Verifies an attestation as the client does.
+/// Performs the client's side of an attestation: checks that unmodified firmware signed the
+/// response bytes in `answer`.
 ///
 /// `signature` must cover `MEASUREMENT` followed by `answer`, and be made with the key of the last
 /// certificate in `chain`. Each certificate must be signed by the previous one, except the first,
@@ -86,7 +88,8 @@ fn is_valid_attestation(chain: &[Vec<u8>], answer: &[u8], signature: &[u8]) -> b
 }
 
 impl Answer<KeyPair> {
-    /// The bytes of the response that the node signs.
+    /// Returns the bytes that the attestation covers: the public key's handle, then the private
+    /// key's.
     pub(crate) fn attested_bytes(&self) -> Vec<u8> {
         let handles = self.value.map(|pair| [pair.public, pair.private]);
         handles.iter().flatten().flat_map(|handle| handle.0.to_be_bytes()).collect()

@@ -16,15 +16,15 @@ use crate::store::UserRow;
 use crate::types::information::serial_number;
 use crate::types::{Answer, NodeId, Outcome, Refusal, ReturnCode, UserType};
 
-/// The size of all identity keys in bits, as in the real HSM.
+/// The size in bits of each RSA key in the certificate hierarchy, as in the real HSM.
 const KEY_BITS: usize = 2048;
 
-/// A party in the certificate hierarchy that has its own identity key.
+/// The subject or issuer of a certificate. Each has its own RSA key pair, called its identity key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Holder {
     /// The manufacturer of the HSMs.
     Manufacturer,
-    /// The owner of the cluster.
+    /// The customer who owns the cluster.
     Customer,
     /// One of the HSMs.
     Node(NodeId),
@@ -33,7 +33,7 @@ pub(crate) enum Holder {
 }
 
 impl Holder {
-    /// The name of the record that stores the key.
+    /// Returns the name of the database record that stores this holder's private key.
     fn record(self) -> String {
         match self {
             Self::Manufacturer => String::from("manufacturer_key"),
@@ -43,7 +43,7 @@ impl Holder {
         }
     }
 
-    /// The holder's distinguished name (RFC 4514).
+    /// Returns the distinguished name (RFC 4514) that identifies this holder in certificates.
     fn name(self) -> String {
         match self {
             Self::Manufacturer => String::from("CN=kmu manufacturer root,OU=emulated HSMs,O=kmu"),
@@ -65,7 +65,8 @@ impl Holder {
     }
 }
 
-/// The name of the record that stores a customer certificate.
+/// Returns the name of the database record for a certificate that the customer issued. `subject` is
+/// 4 for the customer's root certificate, or 8 for the cluster's certificate.
 fn stored_certificate(subject: u32) -> String {
     format!("certificate {subject}")
 }
@@ -74,8 +75,8 @@ fn stored_certificate(subject: u32) -> String {
 type Certified = (Holder, Holder);
 
 impl Admitted<'_> {
-    /// Maps a `getCert -s` number to the certificate's subject and issuer, or `None` if the number
-    /// is unknown. Where either party is a node, it is the session's node.
+    /// Returns the subject and issuer of the certificate that `getCert -s` selects with this
+    /// number, or `None` if the number is unknown. Numbers 2 and 16 involve the session's node.
     fn certified(&self, subject: u32) -> Option<Certified> {
         let node = Holder::Node(self.nodes.session_node());
         Some(match subject {
@@ -131,7 +132,7 @@ impl Admitted<'_> {
                 hsm.officer()?;
             }
             let belongs = match subject {
-                // The root is trusted as is, so check that it parses, but not who signed it.
+                // The customer's root certificate is a trust anchor, so it only has to parse.
                 4 => certificate::public_key(der).is_ok(),
                 8 => {
                     let root = hsm.certificate((Holder::Customer, Holder::Customer))?;
@@ -195,9 +196,9 @@ impl Admitted<'_> {
         let record = holder.record();
         let engine = self.session.engine();
         if let Some(stored) = self.session.state().read().blob(&record)? {
-            // `stored` may be encrypted if it dates from database format 1, or was written by an
-            // older kmu that still has the database open. Decrypting it takes the cluster key, so
-            // without a login it is usable only if it is plaintext.
+            // The stored key may be encrypted under the cluster key, if it dates from database
+            // format 1 or was written by an older kmu that still has the database open. The cluster
+            // key needs a login, so without one, only a plaintext key can be used.
             return match self.session.login() {
                 Ok(login) => Ok(open_identity(&record, stored, &login.cluster_key)),
                 Err(_) if rsa::public_key_of(&stored).is_ok() => Ok(Zeroizing::new(stored)),
