@@ -15,14 +15,14 @@ use crate::types::{
 
 /// A request in progress. Cluster operations are methods of this type.
 ///
-/// Create one with [`Session::begin`] or a similar method, such as `begin_on_each`. That is where
-/// injected faults are applied, so no operation can skip them by accident. Several operations on
-/// the same `Admitted` count as one request, and get the same fault.
+/// Create one with [`Session::begin`] or a similar method, such as `begin_on_each`. Those methods
+/// apply injected faults, so an operation can't skip a fault by accident. Several operations on the
+/// same `Admitted` count as one request, and get the same fault.
 pub struct Admitted<'s> {
     pub(crate) session: &'s mut Session,
     pub(crate) nodes: Nodes,
-    /// The error that the request's operations fail with, for example because of an injected fault
-    /// or because no node is reachable.
+    /// Why the request was rejected, if it was, such as an injected fault or no reachable node. Its
+    /// operations return this error.
     refusal: Option<Refusal>,
     /// The error code that an injected fault returns after the request has taken effect.
     fault_after: Option<ReturnCode>,
@@ -59,8 +59,8 @@ impl Session {
         Answer::local(self.begin_with(request, Recipients::ByName, &mut None).check())
     }
 
-    /// Begins one request on several nodes, with one session for each. A fault applies to all of
-    /// them, unless it is limited to one node.
+    /// Begins the same request on several nodes, given one session per node. An injected fault
+    /// affects all of those nodes, unless it targets a single node.
     pub fn begin_on_each<'s, 'r>(
         sessions: &'s mut [Self],
         request: impl Into<RequestInfo<'r>>,
@@ -71,9 +71,8 @@ impl Session {
         sessions.iter_mut().map(begin).collect()
     }
 
-    /// Returns a function that maps the session's node to the recipients of a request. A session
-    /// that is pinned to one node reaches just that node. Other sessions also reach the rest of the
-    /// cluster through it.
+    /// Returns the `Recipients` variant for this session's requests. A pinned session reaches just
+    /// its own node, while other sessions reach the whole cluster through theirs.
     fn recipients(&self) -> fn(NodeId) -> Recipients {
         if self.is_pinned { Recipients::Only } else { Recipients::First }
     }
@@ -97,11 +96,11 @@ impl Session {
         let mut delay = fault.as_ref().map_or(0, |fault| fault.delay);
         let refusal = fault.as_ref().and_then(|fault| fault.refusal(node));
         if refusal == Some((ReturnCode::IN_PROGRESS, Stop::Before)) {
-            // The HSM stays busy, so the client keeps retrying until it times out.
+            // Simulate a client that retries the busy HSM until it times out, by waiting that long.
             delay = delay.saturating_add(self.retry_limit);
         }
-        // Save the fault for the request's remaining nodes. Clear its delay, because nodes respond
-        // in parallel and the client should wait only once.
+        // Store the fault in `common`, so that the request's other nodes get it too. Clear its
+        // delay, because nodes respond in parallel and the client should wait only once.
         let others = fault.clone().filter(|fault| fault.node.is_none());
         *common = others.map(|fault| Fault { delay: 0, ..fault });
         let mut waited = self.wait("the cluster's response", delay);
@@ -149,7 +148,8 @@ impl Session {
         self.node = nodes.session_node();
         self.forget_lost_keys(&nodes);
         self.trim_log();
-        // Other sessions may have changed the rows that were prefetched for the last request.
+        // Discard the rows prefetched for the previous request, because other sessions may have
+        // changed them.
         self.state().forget();
         nodes
     }
@@ -212,8 +212,8 @@ impl Admitted<'_> {
         self.nodes.settings().fips_mode
     }
 
-    /// Builds the response to a request that involves all nodes. On success, the per-node statuses
-    /// come from `outcome`; on failure, they are what the client shows for that error code.
+    /// Builds the response to a request that involves all nodes. On success, `outcome` supplies the
+    /// per-node statuses. On failure, they are derived from the error code.
     pub(crate) fn answer<T>(&self, outcome: Outcome<(T, Vec<NodeStatus>)>) -> Answer<T> {
         self.end_event(|| match &outcome {
             Ok((_, nodes)) => nodes.clone(),
@@ -235,8 +235,8 @@ impl Admitted<'_> {
         }
     }
 
-    /// Runs `operation` and builds the response from its result, which includes each node's status.
-    /// See [`Admitted::answer`].
+    /// Runs `operation`, which returns a value and per-node statuses, and builds the response with
+    /// [`Admitted::answer`].
     pub(crate) fn answering<T>(
         &mut self,
         operation: impl FnOnce(&mut Self) -> Outcome<(T, Vec<NodeStatus>)>,
@@ -245,8 +245,8 @@ impl Admitted<'_> {
         self.answer(outcome)
     }
 
-    /// Runs `operation` and builds the response for a request that has the same result on all
-    /// nodes. See [`Admitted::answer_everywhere`].
+    /// Runs `operation`, and builds a response that reports its result for the whole cluster. See
+    /// [`Admitted::answer_everywhere`].
     pub(crate) fn answering_everywhere<T>(
         &mut self,
         operation: impl FnOnce(&mut Self) -> Outcome<T>,
@@ -255,8 +255,8 @@ impl Admitted<'_> {
         self.answer_everywhere(outcome)
     }
 
-    /// Like [`Admitted::answer`], but fills in the per-node statuses itself. If `outcome` is `Ok`,
-    /// each node reports success, unless it doesn't respond or has an injected error.
+    /// Builds the response to a request that has the same result on all nodes. If `outcome` is
+    /// `Ok`, the nodes report success, except those that don't respond or have an injected error.
     pub(crate) fn answer_everywhere<T>(&self, outcome: Outcome<T>) -> Answer<T> {
         let nodes = self.nodes.everywhere(ReturnCode::SUCCESS);
         self.answer(outcome.map(|value| (value, nodes)))

@@ -41,7 +41,7 @@ impl Cluster {
         let Some(state) = first.as_mut().filter(|state| state.is_writable()) else { return Ok(()) };
         if !state.read().has_log()? {
             let change = match state.change() {
-                // Don't fail just because the database is locked. The next process retries.
+                // Run without a log rather than fail. The next process will try to create it again.
                 Err(store::Error::Locked) => return Ok(()),
                 change => change?,
             };
@@ -55,8 +55,9 @@ impl Cluster {
     }
 }
 
-/// Removes the oldest events once the log is well over `limit`. One summary row replaces them, so
-/// that the remaining events keep their sequence numbers.
+/// Trims the log to the newest `limit` events, once it exceeds that by more than `TRIM_INTERVAL`.
+/// The removed events are replaced by a summary row, from which readers continue the sequence
+/// numbers.
 fn trim(state: &mut Store, limit: u32) -> Result<(), store::Error> {
     let is_long =
         |(first, last): (i64, i64)| last - first > i64::from(limit) + i64::from(TRIM_INTERVAL);
@@ -88,7 +89,7 @@ pub(crate) struct AuditSession {
 }
 
 impl AuditSession {
-    /// Assigns a session ID if the cluster has an audit log.
+    /// Creates the logging state for a new session, with a random session ID if logging is enabled.
     pub fn new(cluster: &Cluster) -> Result<Self, getrandom::Error> {
         let is_kept = cluster.log.is_kept.load(Ordering::Relaxed);
         // Session IDs aren't secret. They come from the OS, even if the cluster has a seed.
@@ -125,8 +126,8 @@ impl Admitted<'_> {
         }
     }
 
-    /// Prepares an audit log entry with `name` as it is. For a name that a user supplied, call
-    /// [`Admitted::prepare_user_event`] instead.
+    /// Prepares an audit log entry without sanitizing `name`. For a name that a user supplied, call
+    /// [`Admitted::prepare_user_event`] instead, which replaces control characters.
     pub(crate) fn prepare_event_with(&self, action: Action, numbers: [u64; 2], name: &str) {
         let Some(session) = self.session.audit.number else { return };
         self.pending_event.is_written.set(false);
@@ -147,7 +148,8 @@ impl Admitted<'_> {
         Answer::local(outcome)
     }
 
-    /// Runs `operation` and passes its result to [`Admitted::answer_locally`].
+    /// Runs `operation`, logs its event and builds the response, for a request that only the
+    /// session's node handles.
     pub(crate) fn answering_locally<T>(
         &mut self,
         operation: impl FnOnce(&mut Self) -> Outcome<T>,
@@ -173,12 +175,11 @@ impl Admitted<'_> {
         let mut codes: Vec<_> = nodes.iter().map(|status| status.code).collect();
         codes.sort_unstable_by_key(|code| code.0);
         codes.dedup();
-        // A request that stores a new key has already been logged, and returned above. If a request
-        // to create a key gets here and succeeded, the key already existed, so there is nothing to
-        // log.
+        // New keys are logged in the transaction that stores them. So a successful key creation
+        // gets this far only if the key already existed, and then there is nothing to log.
         let is_event = |code: ReturnCode| !(code.is_success() && event.action.makes_keys());
         for code in codes.into_iter().filter(|code| is_logged_by_hsm(*code) && is_event(*code)) {
-            // A logging failure must not fail the request.
+            // Ignore any error from writing the event, because logging must not fail the request.
             let event = event.answered(code, &nodes).encode();
             let _ = self.session.state().add_event_autocommit(self.nodes.now(), &event);
         }

@@ -1,6 +1,5 @@
-//! A per-session cache of decrypted keys and other query results. It saves a program that signs
-//! repeatedly from reading and decrypting the same key each time. The cache is cleared when the
-//! stored data changes.
+//! A per-session cache of decrypted keys and other query results. With it, repeated signing doesn't
+//! read and decrypt the same key each time. The cache is cleared when the stored data changes.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -12,7 +11,8 @@ use crate::types::{Handle, NodeId, OpenKey};
 /// The maximum number of cached keys.
 const LIMIT: usize = 256;
 
-/// The data versions of the cluster's database and the session key store, in that order.
+/// The `Store::version` of the cluster's database and of the session key store, in that order. Each
+/// number changes when that store's data does.
 pub(crate) type Versions = (u64, u64);
 
 /// Cached query results, valid until the cluster's database or the session key store changes.
@@ -37,7 +37,8 @@ impl ReadCache {
         }
     }
 
-    /// Drops the cached keys and certificates. The rest of the cache isn't secret, and is kept.
+    /// Drops the cached keys and the certificate record, which may hold a user's private objects.
+    /// Keeps the versions and the node list, which aren't secret.
     pub fn forget_secrets(&mut self) {
         *self = Self {
             versions: self.versions,
@@ -69,15 +70,15 @@ impl ReadCache {
         self.keys.insert(key.key.handle, key);
     }
 
-    /// Returns the cached certificate record if it is the one identified by `start`. A record holds
-    /// several certificates, and `start` is the handle just before that of its first one.
+    /// Returns the certificate record with the base handle `start`, if it is cached. A record holds
+    /// several objects, whose handles count up from `start + 1`.
     pub fn certificates(&self, start: Handle) -> Option<CertificateRecord> {
         let (known, record) = self.certificates.as_ref()?;
         (*known == start).then(|| Arc::clone(record))
     }
 
-    /// Caches the certificate record identified by `start`. The cache holds one record at a time,
-    /// so this evicts any other.
+    /// Caches `record` under its base handle, `start`. The cache holds one certificate record at a
+    /// time, so this evicts any other.
     pub fn set_certificates(&mut self, start: Handle, record: &CertificateRecord) {
         self.certificates = Some((start, Arc::clone(record)));
     }

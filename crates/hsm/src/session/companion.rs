@@ -8,20 +8,20 @@ use crate::store::Store;
 use crate::types::{Handle, NodeId};
 
 impl Session {
-    /// Opens a session for the same user, pinned to `node`, with its own session keys. This is for
-    /// clients that send the same request to all nodes.
+    /// Opens a session that shares this session's login, but is pinned to `node` and has its own
+    /// session keys. This is for clients that send the same request to all nodes.
     ///
     /// # Errors
-    /// If the state can't be opened again.
+    /// If the cluster's database can't be reopened.
     pub fn companion(&self, node: NodeId) -> Result<Self, StartError> {
         self.with_login(self.cluster.session_on(node)?)
     }
 
-    /// Opens another connection for the same login, with the same session keys. Each thread of a
-    /// program can have its own, so that they needn't wait for each other.
+    /// Opens a session that shares this session's login and session keys. Give each thread its own
+    /// session, so that the threads needn't wait for each other.
     ///
     /// # Errors
-    /// If the state can't be opened again.
+    /// If the cluster's database or the session key store can't be reopened.
     pub fn another(&self) -> Result<Self, StartError> {
         let mut session = self.cluster.session_with(self.node, self.is_pinned)?;
         *session.stores.session_keys_mut() = self.session_keys().reconnect()?;

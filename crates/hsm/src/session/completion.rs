@@ -32,7 +32,8 @@ impl Session {
         CompletionData { keys, users: self.user_names() }
     }
 
-    /// Like [`CompletionData::keys`], but without other users' public keys.
+    /// Returns the most recent keys that are owned by or shared with the user. Unlike
+    /// [`CompletionData::keys`], this omits other users' public keys.
     #[must_use]
     pub fn newest_own_keys(&self) -> Vec<(Handle, Class, String)> {
         self.newest_keys(owned_or_shared).unwrap_or_default()

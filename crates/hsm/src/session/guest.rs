@@ -16,8 +16,9 @@ use crate::session::login::{GUEST, Login};
 use crate::store::{Store, UserRow};
 use crate::types::{Handle, UserType};
 
-/// Keys created without a login get serial numbers above this value. No cluster has this many keys,
-/// so their handles are still unique if a user logs in and the keys move to that user's session.
+/// The serial number that a guest session treats as the last one used, so its keys are numbered
+/// above it. No cluster has this many keys, so the handles stay unique if the keys move to a user's
+/// session at login.
 const LAST_SERIAL: u64 = 1 << 39;
 
 impl Session {

@@ -16,7 +16,7 @@ use crate::types::{Class, Handle, Key, KeyId, OpenKey, Outcome, ReturnCode, User
 /// The encryption context for key records.
 const CONTEXT: &[u8] = b"kmu key 1";
 
-/// The context for deriving the check value MAC key from the cluster key.
+/// The context for deriving the MAC key of `check_value_mac` from the cluster key.
 const CHECK_VALUE_CONTEXT: &[u8] = b"kmu check values 1";
 
 /// The length in bytes of the truncated MAC that `check_value_mac` returns.
@@ -33,7 +33,7 @@ pub(crate) fn to_row(
     to_row_with(kcv_mac, key, material, cluster_key, random)
 }
 
-/// Like [`to_row`], for a caller that already has the key's [`check_value_mac`].
+/// Builds a key's database row like [`to_row`], using a precomputed [`check_value_mac`].
 pub(crate) fn to_row_with(
     kcv_mac: Vec<u8>,
     key: &Key,
@@ -93,8 +93,8 @@ pub(crate) fn id_is_taken(view: &View<'_>, key: &Key) -> Outcome<bool> {
 }
 
 impl Session {
-    /// Looks up a key among the session keys, then among the token keys. Returns its row, along
-    /// with true if it is a token key.
+    /// Looks up a key among the session keys, then among the token keys. Returns
+    /// `(row, is_token_key)`.
     pub(crate) fn key_row(&self, handle: Handle) -> Result<Option<(KeyRow, bool)>, store::Error> {
         let in_session = self.session_keys().read().key(handle.0)?.map(|row| (row, false));
         let stored = || Ok(self.state().read().key(handle.0)?.map(|row| (row, true)));
@@ -119,8 +119,8 @@ impl Session {
         if let Some(login) = &mut self.login {
             lost.iter().for_each(|handle| login.signing_keys.forget(Handle(*handle)));
         }
-        // Storage errors in this function are harmless. A lost key can't be used even if its row
-        // remains, and the next request tries to delete it again.
+        // Storage errors in this function are harmless. A session key whose node went down can't be
+        // used even if its row remains, and the next request tries to delete it again.
         if let Ok(change) = self.stores.session_keys_mut().change()
             && lost.into_iter().all(|handle| change.delete_key(handle).is_ok())
         {

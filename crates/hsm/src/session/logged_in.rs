@@ -9,14 +9,16 @@ use crate::session::stores::Stores;
 use crate::store::{Change, Store};
 use crate::types::{Handle, NodeId, Outcome, ReturnCode};
 
-/// The parts of a logged-in session that a write needs, borrowed together.
+/// Mutable borrows of a session's login, stores and random generator, so that an operation can use
+/// all three at once.
 pub(crate) struct LoggedIn<'s> {
     pub login: &'s mut Login,
     pub stores: &'s mut Stores,
     pub random: &'s mut Random,
 }
 
-/// A transaction on the cluster's database, in which the logged-in user is known to exist.
+/// A transaction on behalf of the logged-in user. `change_as_user` has checked, under the database
+/// lock, that the user hasn't been deleted.
 pub(crate) struct UserChange<'s> {
     pub change: Change<'s>,
     pub login: &'s Login,
@@ -33,8 +35,8 @@ impl Session {
         require(self.login.as_ref())
     }
 
-    /// Returns the current login, unless an injected fault has ended the session since its last
-    /// request. Use this outside a request, where such a login may not have been cleared yet.
+    /// Returns the current login, unless an injected fault has ended the session. Use this outside
+    /// a request, because a fault may not clear the login until the session's next request begins.
     pub(super) fn login_unless_lost(&self) -> Outcome<&Login> {
         require(self.login.as_ref().filter(|_| !self.is_lost()))
     }
@@ -46,8 +48,8 @@ impl Session {
         Ok(LoggedIn { login: require(login.as_mut())?, stores, random })
     }
 
-    /// Borrows the login (if any), the database and the random generator for a write that needs no
-    /// login.
+    /// Borrows the login, the database and the random generator. Unlike `logged_in`, this also
+    /// works if nobody is logged in, and then returns `None` for the login.
     pub(crate) fn with_optional_login(&mut self) -> (Option<&Login>, &mut Store, &mut Random) {
         (self.login.as_ref(), self.stores.state_mut(), &mut self.random)
     }

@@ -69,8 +69,8 @@ impl Login {
     /// Also detects that another session has promoted the PRECO to a CO.
     pub fn check(&self, view: &View<'_>, node: NodeId) -> Outcome<()> {
         let found = view.type_of_user(node, self.user)?.ok_or(ReturnCode::NOT_LOGGED_IN)?;
-        // The stored role is read without an integrity check, so it may have been tampered with.
-        // Adopt it only for the one legitimate role change, from PRECO to CO.
+        // The role in the database is read without an integrity check, so it may have been tampered
+        // with. Copy it to this login only for the one legitimate role change, from PRECO to CO.
         if (self.user_type(), UserType::from_number(found))
             == (UserType::PrecryptoOfficer, Some(UserType::CryptoOfficer))
         {
@@ -101,7 +101,8 @@ impl Login {
         CryptoUser { id: self.user, cluster_key: &self.cluster_key }
     }
 
-    /// The session ID for quorum tokens, generated on first use.
+    /// Returns the ID that identifies this session in the quorum tokens that it requests. The first
+    /// call generates a random ID, with `node` as its last byte.
     pub fn session_id(&mut self, node: NodeId, random: &mut Random) -> SessionId {
         *self.session.get_or_insert_with(|| {
             let mut session = SessionId::default();
@@ -122,8 +123,8 @@ pub(crate) struct CryptoUser<'a> {
 /// Details of a login attempt besides the password.
 #[derive(Clone, Copy, Default)]
 pub struct Attempt<'a> {
-    /// Whether another node has just rejected the same password. If so, a failure doesn't count
-    /// toward lockout a second time.
+    /// Whether the client has just tried this password on another node, and it was rejected. If so,
+    /// a failure doesn't count toward lockout a second time.
     pub is_repeated: bool,
     /// The user's second factor: a message and its signature.
     pub factor: Option<(&'a [u8], &'a [u8])>,
@@ -145,10 +146,10 @@ impl Session {
         Ok((login, users))
     }
 
-    /// Checks a user's password, and returns the login along with all user rows.
+    /// Checks a user's password, and returns a new `Login` along with all user rows.
     ///
-    /// A wrong password normally counts toward lockout. It doesn't if `is_repeated` is set, if the
-    /// database is read-only, or if the password has an invalid length or a line break.
+    /// A wrong password counts toward lockout, except if it has an invalid length or a line break,
+    /// the database is read-only, or another node has already counted it (`is_repeated`).
     fn check_password(
         &mut self,
         login_type: LoginType,
@@ -165,7 +166,8 @@ impl Session {
         if user.login_failures >= MAX_LOGIN_FAILURES {
             return Err(Reason::AccountLocked(user.name).into());
         }
-        // An invalid length doesn't count toward lockout. The cause is often an unset variable.
+        // A password of invalid length doesn't count toward lockout. It is often just empty,
+        // because an environment variable wasn't set.
         if !PASSWORD_LENGTH.contains(&password.len()) {
             return Err(ReturnCode::LOGIN_FAILURE.into());
         }
@@ -186,14 +188,16 @@ impl Session {
         Ok((login, list.rows))
     }
 
-    /// Updates the failed login count. The count is reread under the lock, so that concurrent
-    /// attempts all add up. If the database is read-only, wrong passwords can't lock an account.
+    /// Increments the user's failed login count, or resets it on `success`. The count is reread
+    /// under the database lock, so that concurrent attempts all add up.
+    ///
+    /// Does nothing if the database is read-only, so wrong passwords can't lock an account there.
     fn count_login(&mut self, user: &UserRow, success: bool) -> Outcome<()> {
         let failures = |rows: Vec<UserRow>| {
             rows.into_iter().find(|row| row.id == user.id).map_or(0, |row| row.login_failures)
         };
-        // Skip the write after a successful login if the count is already 0. Reread it, because
-        // other attempts may have failed while this password was being hashed.
+        // A successful login has nothing to reset if the failure count is already 0. Reread the
+        // count, because other attempts may have failed while this password was being hashed.
         if success && failures(self.state().read().users()?) == 0 || !self.state().is_writable() {
             return Ok(());
         }
@@ -208,8 +212,8 @@ impl Session {
     }
 }
 
-/// Verifies the user's second factor, if one is required. A user's settings can differ between
-/// nodes, so it is required if either the latest settings or those on `node` enable it.
+/// Verifies the user's second factor, if one is required. An account can differ between nodes, so a
+/// factor is required if either the newest version of the account or the version on `node` has one.
 fn check_factor(
     login: &Login,
     users: &[UserRow],

@@ -11,8 +11,8 @@ use crate::session::login::GUEST;
 #[derive(Clone, Default)]
 pub(super) struct LossCount {
     all: Arc<AtomicU64>,
-    /// The value of `all` at this session's last request. If `all` is higher now, a fault has ended
-    /// the client's sessions since then.
+    /// The value of the client's shared counter, `all`, at this session's last request. If the
+    /// counter is higher now, a fault has ended the client's sessions since then.
     noticed: u64,
 }
 
@@ -23,7 +23,7 @@ impl Session {
         self.losses = LossCount { all: Arc::clone(&other.losses.all), noticed: other.losses() };
     }
 
-    /// The number of times that a fault has ended the sessions of this client.
+    /// Returns how many times an injected fault has logged this client out.
     #[must_use]
     pub fn losses(&self) -> u64 {
         self.losses.all.load(Ordering::Relaxed)
@@ -40,15 +40,15 @@ impl Session {
         self.notice_loss();
     }
 
-    /// Ends the login if the session was lost.
+    /// Logs the user out if an injected fault has ended the client's sessions since the last check.
     pub(super) fn notice_loss(&mut self) {
         let losses = self.losses();
         let is_new = std::mem::replace(&mut self.losses.noticed, losses) != losses;
-        // A session from `guest_session` has a dummy login and no password to log in again with, so
-        // don't log it out.
+        // Don't log out a session from `guest_session`. It has no password, so it couldn't restore
+        // its dummy login.
         if is_new && self.login.as_ref().is_some_and(|login| login.user != GUEST) {
             self.log_end();
-            // The user is logged out even if allocating a new session key store fails.
+            // Ignore errors, because `end_login` logs the user out even if its cleanup fails.
             let _ = self.end_login();
         }
     }

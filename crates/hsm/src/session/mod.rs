@@ -1,5 +1,6 @@
-//! A user's session. It holds the login and session keys, and runs the checks that precede a
-//! request, including quorum checks. The requests themselves are implemented in `operations`.
+//! A user's session. It tracks who is logged in, holds the session keys, and runs the checks that
+//! precede a request, including quorum checks. The requests themselves are implemented in
+//! `operations`.
 
 mod admitted;
 pub(crate) mod audit;
@@ -60,7 +61,7 @@ pub struct Session {
     public_keys: Option<Store>,
     random: Random,
     login: Option<Login>,
-    /// The node that receives this session's requests, for as long as it responds.
+    /// The node that receives this session's requests. It changes if the session fails over.
     node: NodeId,
     /// If true, the session doesn't fail over when its node goes down.
     is_pinned: bool,
@@ -121,7 +122,7 @@ impl Cluster {
 }
 
 impl Session {
-    /// The clock shared by all of the cluster's sessions, which may be real or simulated.
+    /// Returns the cluster's real or simulated clock, which all of its sessions share.
     #[must_use]
     pub fn clock(&self) -> &Clock {
         self.cluster.clock()
@@ -244,9 +245,10 @@ impl Session {
         self.client
     }
 
-    /// Whether the IDs of `keys` must be unique when the keys are created or become token keys.
-    /// Client SDK 3 requires that by default, and Client SDK 5 only if the cluster's stored HSM
-    /// type is hsm1.medium.
+    /// Returns true if `keys` must have unique IDs when they are created or become token keys.
+    ///
+    /// Client SDK 3 requires unique IDs by default. Client SDK 5 requires them only if the
+    /// cluster's HSM type was explicitly set to hsm1.medium.
     pub(crate) fn needs_unique_ids<'k>(
         &self,
         keys: impl IntoIterator<Item = &'k Key>,
@@ -324,7 +326,7 @@ fn overwrite_stack() {
 
 impl Drop for Session {
     fn drop(&mut self) {
-        // A token that can't be deleted expires by itself.
+        // Ignore errors, because any quorum tokens that are left behind will expire.
         let _ = self.end_session_tokens();
         self.log_end();
         // `drop` can't report errors. Callers that need them call `sync` first.
@@ -381,12 +383,12 @@ mod tests {
     }
 
     #[test]
-    fn key_shared_by_user_on_another_thread_is_visible_with_in_memory_store() {
+    fn threads_see_each_others_shared_keys_in_an_in_memory_store() {
         users_on_two_threads(Store::in_memory().unwrap());
     }
 
     #[test]
-    fn key_shared_by_user_on_another_thread_is_visible_with_on_disk_store() {
+    fn threads_see_each_others_shared_keys_in_an_on_disk_store() {
         let directory = tempfile::tempdir().unwrap();
         let state = Store::open(&directory.path().join("s"), std::time::Duration::from_secs(10));
         users_on_two_threads(state.unwrap());
@@ -445,7 +447,7 @@ mod tests {
     }
 
     #[test]
-    fn one_shot_fault_applies_to_one_request_across_sessions() {
+    fn one_shot_fault_fails_only_the_first_request_even_with_several_sessions() {
         let once = Fault {
             target: Target::Operation(Operation::Find),
             node: None,
@@ -461,7 +463,7 @@ mod tests {
         let mut sessions = [logged_in(&cluster, "alice"), logged_in(&cluster, "bob")];
         let codes = [0, 1, 0].map(|at| {
             let request = sessions[at].begin(Operation::Find);
-            // All operations of one request share the same fault.
+            // Two searches within one request must get the same result.
             let codes = [0; 2].map(|_| request.find_key(&FindKey::default()).status.code);
             assert_eq!(codes[0], codes[1]);
             codes[0]

@@ -1,5 +1,6 @@
 //! Lists a user's own and shared keys for kmu's extensions, such as referring to a key by label.
-//! This isn't a request: it triggers no fault, writes no audit event and uses no randomness.
+//! This bypasses the emulated HSM, so it triggers no injected fault, writes no audit event and uses
+//! no randomness.
 
 use crate::cluster::nodes::KeyPlacement;
 use crate::session::Session;
@@ -30,7 +31,7 @@ impl Session {
     fn read_own_keys(&self, label: Option<&str>) -> Outcome<Vec<OwnKey>> {
         let login = self.login_unless_lost()?;
         let nodes = self.nodes();
-        // Rows that were prefetched for the last request may be stale.
+        // Discard the rows prefetched for the previous request, which may be stale.
         self.state().forget();
         login.check(&self.state().read(), nodes.session_node())?;
         if login.user_type() != UserType::CryptoUser {

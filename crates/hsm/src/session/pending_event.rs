@@ -14,7 +14,8 @@ pub(crate) struct PendingEvent {
 }
 
 impl PendingEvent {
-    /// Writes the event in the request's transaction. Call this right before the commit.
+    /// Adds the pending event, if any, to the audit log as part of the transaction `change`. Call
+    /// this right before the commit.
     pub fn write(
         &self,
         change: &Change<'_>,
@@ -28,8 +29,9 @@ impl PendingEvent {
         Ok(())
     }
 
-    /// Records the new keys' handles in the event. `keys` holds `(handle, is_token_key)` pairs, and
-    /// a session key is recorded as 0. For a key pair, pass the public key first.
+    /// Fills in the pending audit event's key handles, once the new keys have them. `keys` holds
+    /// `(handle, is_token_key)` pairs, and a session key is recorded as 0. For a key pair, pass the
+    /// public key first.
     pub fn name_keys(&self, keys: &[(Handle, bool)]) {
         if let Some(event) = &mut *self.event.borrow_mut() {
             let number = |(handle, token): &(Handle, bool)| if *token { handle.0 } else { 0 };

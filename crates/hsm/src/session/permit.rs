@@ -13,20 +13,21 @@ use crate::types::{
 
 /// The quorum approvals that one request needs.
 ///
-/// A request needs one approved quorum token for each key and service (the kind of operation being
-/// approved). That holds even if the request uses the key in several steps.
+/// Each combination of key and service (the kind of operation) needs its own approved quorum token.
+/// One token is enough even if the request uses the key that way in several steps.
 #[derive(Clone)]
 pub(crate) struct QuorumPermit {
     client: ClientSdk,
-    /// The node that handles the request. A quorum token counts only if it is valid on this node,
-    /// and officers have a separate token for each node.
+    /// The node that handles the request. Officers have a separate quorum token for each node, and
+    /// only the one for this node counts.
     node: NodeId,
     needed: Vec<Requirement>,
     redeemed: Vec<(Service, Handle)>,
 }
 
-/// One quorum that a request must satisfy: `m_value` of `users` must approve `service` for `key`.
-/// For officer services, `key` is a placeholder.
+/// A quorum that a request must satisfy: at least `m_value` members of `users` must approve the
+/// operation `service` on `key`. Officer operations, such as user management, involve no key, so
+/// `key` is a fixed value for them.
 #[derive(Clone)]
 struct Requirement {
     service: Service,
@@ -48,7 +49,8 @@ impl QuorumPermit {
         }
     }
 
-    /// Requires approval by `m_value` of the officers in `users`.
+    /// Adds a requirement that `m_value` of the officers in `users` approve the kind of change
+    /// identified by `(service, key)`. Does nothing unless `m_value` is above 1.
     pub(crate) fn require_officers(
         &mut self,
         (service, key): (Service, Handle),
@@ -90,8 +92,8 @@ impl QuorumPermit {
             if given < usize::from(needed) {
                 return Err(Reason::TooFewApprovals { given, needed }.into());
             }
-            // An officer who requests approval gets one token per node. The whole set authorizes a
-            // single change, so delete the other nodes' tokens too.
+            // Officers get a separate quorum token for each node, but together these authorize a
+            // single change. Delete the other nodes' tokens along with the one that is used.
             let is_used_up = |other: &&StoredToken| {
                 other.row == best.row
                     || required.service.is_officers()
@@ -108,7 +110,7 @@ impl QuorumPermit {
 }
 
 impl Admitted<'_> {
-    /// Returns an empty list of the quorum approvals that this request needs.
+    /// Creates an empty `QuorumPermit`, in which to collect the approvals that this request needs.
     pub(crate) fn permit(&self) -> QuorumPermit {
         let (client, node) = (self.session.client, self.nodes.session_node());
         QuorumPermit { client, node, needed: Vec::new(), redeemed: Vec::new() }

@@ -15,7 +15,8 @@ pub type ProgressHook = Box<dyn Fn(Option<&str>) -> bool + Send>;
 const TICK: Duration = Duration::from_millis(50);
 
 impl Session {
-    /// Sets the hook that is called during waits.
+    /// Sets the hook that is called while waiting for a delayed response or a slow computation,
+    /// such as RSA key generation.
     pub fn on_progress(&mut self, hook: ProgressHook) {
         self.progress = Some(hook);
     }

@@ -24,9 +24,11 @@ use crate::types::{Answer, Attribute, Class, Handle, Key, OpenKey, Outcome, reco
 const DIGEST_LENGTH: usize = 32;
 
 impl Session {
-    /// Updates the unencrypted copies of public keys, which sessions without a login read, to match
-    /// the encrypted originals. This repairs altered copies, and picks up keys that an older kmu
-    /// created or changed. Does nothing if the database is read-only.
+    /// Brings the unencrypted copies of public keys up to date with the encrypted originals. These
+    /// copies are what a session sees before login.
+    ///
+    /// This repairs altered copies, and picks up keys that an older kmu created or changed. Does
+    /// nothing if the database is read-only.
     ///
     /// Fails with 0xa0 (not logged in) if there is no login.
     pub fn refresh_public_keys(&mut self) -> Answer<()> {
@@ -36,12 +38,11 @@ impl Session {
         })
     }
 
-    /// Stores unencrypted copies of the existing public keys, unless that has already been done for
-    /// this database. The copies are written in one transaction.
+    /// Makes the existing public keys readable without a login, by storing unencrypted copies of
+    /// them in one transaction. Does nothing if this database has already been migrated.
     pub(super) fn migrate_public_keys(&mut self) {
         if let Ok(false) = self.state().read().has_copies() {
-            // Ignore errors, because the login works without this migration and the next login
-            // retries it.
+            // Ignore errors. The login works without the copies, and the next login tries again.
             let _ = self.refresh_public_keys();
         }
     }
@@ -60,7 +61,7 @@ impl Admitted<'_> {
     /// false. Finds nothing unless the session comes from `guest_session`.
     ///
     /// `check_value` is compared here rather than in SQL. The database stores a MAC of each check
-    /// value, and computing that MAC takes a login.
+    /// value, and the MAC's key isn't available without a login.
     pub(crate) fn public_keys_of_guest(
         &self,
         search: &KeySearch,
@@ -96,8 +97,8 @@ pub(crate) fn copy(key: &Key, material: &[u8], row: &KeyRow) -> Option<Vec<u8>> 
     })
 }
 
-/// Rewrites the unencrypted copy that sessions without a login read, after `key` has changed.
-/// Deletes the copy instead if reading the key now requires a login.
+/// Updates the unencrypted copy of `key` after the key has changed. Deletes the copy instead if the
+/// key must not be readable without a login.
 pub(crate) fn update(
     change: &Change<'_>,
     key: &Key,
@@ -143,7 +144,7 @@ fn corrections(view: &View<'_>, cluster_key: &SealingKey) -> Outcome<Vec<(u64, O
     let mut stored: BTreeMap<_, _> = view.copies()?.into_iter().collect();
     let mut corrections = Vec::new();
     for row in view.readable_keys(Class::Public.number())? {
-        // If the record is damaged, `expected` is `None`, so any stored copy of the key is deleted.
+        // A damaged key shouldn't have an unencrypted copy, so treat a decryption error as `None`.
         let open = keys::open_row(&row, true, cluster_key).ok();
         let expected = open.and_then(|open| copy(&open.key, &open.material, &row));
         if stored.remove(&row.index.handle) != expected {

@@ -7,7 +7,7 @@ use crate::types::{Handle, NodeId};
 /// Preallocated handles for session keys.
 #[derive(Default)]
 pub(super) struct Reserve {
-    /// How many handles to allocate at a time.
+    /// How many session key handles to preallocate in each batch.
     pub size: u64,
     handles: Vec<Handle>,
 }
@@ -36,8 +36,9 @@ impl Session {
         (count <= handles.len()).then(|| handles.drain(..count).collect())
     }
 
-    /// Returns `count` session key handles if the database is read-only, and `None` otherwise. A
-    /// read-only database can't record allocations, so the handles come from a separate range.
+    /// Allocates `count` session key handles if the database is read-only, and returns `None`
+    /// otherwise. A read-only database can't record the allocation, so these handles come from a
+    /// range separate from that of ordinary keys.
     pub(crate) fn read_only_handles(&self, node: NodeId, count: usize) -> Option<Vec<Handle>> {
         (!self.state().is_writable()).then(|| self.cluster.read_only_handles(node, count))
     }

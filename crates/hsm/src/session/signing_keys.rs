@@ -45,7 +45,7 @@ mod tests {
     use crate::crypto::signed_hash::{self, HashScheme};
 
     #[test]
-    fn cached_key_is_replaced_when_its_handle_is_opened_with_another_key() {
+    fn cache_entry_is_replaced_if_its_handle_is_reused_for_a_different_key() {
         let mut random = random::from_seed(1, 0);
         let mut keys = SigningKeys::default();
         let curve = curve::by_id(2).unwrap();

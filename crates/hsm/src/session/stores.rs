@@ -6,9 +6,9 @@ use crate::types::Outcome;
 
 /// The cluster's database and the session key store.
 ///
-/// Threads can share both, so they would deadlock if they locked them in different orders. A lock
-/// on either store borrows this whole value, which leaves [`Stores::transact`] as the only way to
-/// hold both.
+/// Threads can share both stores, and would deadlock if they locked them in different orders. The
+/// borrow checker prevents that: locking either store mutably borrows `Stores`, so the only way to
+/// lock both is [`Stores::transact`].
 pub(crate) struct Stores {
     state: Store,
     session_keys: Store,

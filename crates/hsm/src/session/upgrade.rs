@@ -10,9 +10,9 @@ use crate::types::format_1;
 use zeroize::Zeroizing;
 
 impl Session {
-    /// Migrates the keys, the identity keys and the handle allocator to the current format in one
-    /// transaction. On error, nothing changes, and the next login tries again. A damaged key
-    /// doesn't affect the others.
+    /// Migrates the token keys, the private keys of the cluster's certificates and the handle
+    /// allocator to the current format, in one transaction. On error, nothing changes, and the next
+    /// login tries again. A damaged key doesn't affect the others.
     pub(super) fn upgrade(&mut self, cluster_key: &SealingKey) -> Result<(), store::Error> {
         let Some(change) = self.stores.state_mut().begin_upgrade()? else { return Ok(()) };
         // Use a separate random number generator, so that migrating doesn't change the keys that a
@@ -44,9 +44,10 @@ fn open_identities(change: &Change<'_>, cluster_key: &SealingKey) -> Result<(), 
     Ok(())
 }
 
-/// Decrypts an identity key, the private key for one of the cluster's certificates. Storage format
-/// 1 encrypts these keys and the current format doesn't, so `stored` is returned unchanged if it
-/// can't be decrypted.
+/// Returns the plaintext of an identity key, the private key for one of the cluster's certificates.
+///
+/// Only storage format 1 encrypts these keys. If `stored` can't be decrypted, it is assumed to be
+/// plaintext already and is returned unchanged.
 pub(crate) fn open_identity(
     name: &str,
     stored: Vec<u8>,
@@ -80,7 +81,7 @@ mod tests {
     use crate::store::{Store, races};
 
     #[test]
-    fn upgrade_fails_if_the_identity_keys_cannot_be_read() {
+    fn upgrade_fails_if_the_cluster_certificate_keys_cannot_be_read() {
         let mut store = Store::in_memory().unwrap();
         races::fail_query("FROM blobs", 0);
         let opened = open_identities(&store.change().unwrap(), &Zeroizing::new([1; 32]));

@@ -58,30 +58,32 @@ pub trait Backend: Send {
     /// Discards the transaction's writes and releases the write lock.
     fn roll_back(&self);
 
-    /// Returns whether the last transaction failed because of a conflict, so that a retry may
-    /// succeed. A conflict occurs when a broken connection releases the write lock, and another
-    /// writer then changes data that the transaction had read.
+    /// Returns true if the last transaction failed because of a conflict, so that a retry may
+    /// succeed.
+    ///
+    /// If the connection breaks during a transaction, the write lock is lost. A conflict means that
+    /// another writer then changed data that the transaction had read.
     fn had_conflict(&self) -> bool {
         false
     }
 
     /// Fetches query results ahead of time, to save round trips. A local backend does nothing.
     ///
-    /// A remote backend calls `queries` and records the queries that it makes, which return no
-    /// rows. It sends them with the next real query, and caches the results until the next write,
-    /// transaction or call to `forget`.
+    /// A remote backend calls the `queries` closure as a dry run, in which each query is recorded
+    /// and returns no rows. The recorded queries are sent along with the next real one. Their
+    /// results are cached until the next write, transaction or call to `forget`.
     fn prefetch(&self, _queries: &dyn Fn()) {}
 
     /// Discards the prefetched rows and the cached data version.
     fn forget(&self) {}
 
-    /// The database server's time in milliseconds since 1970, or `None` if it shares this machine's
-    /// clock.
+    /// Returns the database server's time in milliseconds since 1970, or `None` if the database
+    /// uses this machine's clock.
     fn time(&self) -> Result<Option<u64>, Error> {
         Ok(None)
     }
 
-    /// Whether the keys are still in format 1.
+    /// Returns true if the keys have yet to be migrated from version 1 of the storage format.
     fn is_upgrading(&self) -> Result<bool, Error> {
         Ok(false)
     }

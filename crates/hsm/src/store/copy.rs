@@ -32,8 +32,8 @@ impl Store {
         }
         outcome?;
         if target.backend.is_upgrading()? {
-            // Reconnect, because the `keys` table was replaced and the connection still expects its
-            // indexes.
+            // The copy replaced the `keys` table with an old-format one. Reconnect, because the
+            // connection still assumes that the search indexes exist.
             target.backend = target.endpoint.connect()?;
         }
         target.mark_set_up();

@@ -1,4 +1,5 @@
-//! Keeps state directories and output files out of `/dev`.
+//! A check that stops kmu from accidentally creating or replacing a file in `/dev`, as could happen
+//! when root mistypes a device name.
 
 use std::io;
 use std::path::{Component, Path, PathBuf};
@@ -17,8 +18,8 @@ pub fn check_outside_dev(path: &Path) -> io::Result<()> {
     }
     let dev = Path::new("/dev").canonicalize().unwrap_or_else(|_| PathBuf::from("/dev"));
     let mut resolved = PathBuf::new();
-    // This fails only for an empty path or a missing working directory. Any error is left to the
-    // caller's own attempt to create the file.
+    // `absolute` fails only for an empty path or a missing working directory. Skip the check in
+    // that case, and let the caller get the error when it tries to create the file.
     for component in std::path::absolute(path).unwrap_or_default().components() {
         if component == Component::ParentDir {
             resolved.pop();
@@ -29,7 +30,8 @@ pub fn check_outside_dev(path: &Path) -> io::Result<()> {
             (Ok(real), _) => resolved = real,
             // The path exists but can't be resolved, as with a `/dev/fd` link to a deleted file.
             (Err(_), _) if resolved.exists() => return Ok(()),
-            // Writing through a dangling symlink creates its target, so check the target, too.
+            // Writing through a dangling symlink creates its target, so the target must be outside
+            // `/dev`, too.
             (Err(error), Ok(target)) if error.kind() == io::ErrorKind::NotFound => {
                 check_outside_dev(&resolved.parent().unwrap_or(&resolved).join(target))?;
             }

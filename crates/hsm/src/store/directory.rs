@@ -39,7 +39,7 @@ impl Store {
                 .map_err(|cause| Error::Directory { path: directory.to_owned(), cause })
                 .and_then(|()| permissions::check(directory, &file));
             match made {
-                // Another process may have deleted the newly created directory.
+                // Try again, because another process may have deleted the newly created directory.
                 Err(Error::Directory { cause, .. })
                     if cause.kind() == ErrorKind::NotFound && attempts < ATTEMPTS =>
                 {
@@ -136,20 +136,23 @@ fn count(file: &Path) -> Result<Contents, Error> {
     if format == 0 {
         return Err(Error::UnknownFormat(format));
     }
-    // These two tables identify a kmu database. Later formats are expected to keep them.
+    // This query fails unless `users` and `keys` both have a `sealed` column, which identifies a
+    // kmu database. Future storage formats are expected to keep those columns.
     let counts = "SELECT (SELECT count(sealed) FROM users), (SELECT count(sealed) FROM keys)";
     let counts = connection
         .query_row(counts, [], |row| Ok(Contents { users: row.get(0)?, keys: row.get(1)? }))?;
     Ok(counts)
 }
 
-/// Locks a database until the connection is dropped. Fails if another process has it open in WAL
-/// mode, because SQLite can leave WAL mode only with exclusive access.
+/// Locks a database exclusively until the returned connection is dropped.
+///
+/// Fails if another process has the database open in WAL mode. This is detected by switching out of
+/// WAL mode, which SQLite allows only if there are no other connections.
 fn claim(file: &Path) -> Result<Connection, Error> {
     let flags = OpenFlags::SQLITE_OPEN_READ_WRITE | OpenFlags::SQLITE_OPEN_NO_MUTEX;
     let connection = Connection::open_with_flags(file, flags)?;
-    // Fail at once if the database is busy. Leaving WAL mode requires other processes to close it,
-    // and they usually keep it open for a long time.
+    // Don't wait if the database is busy. Other processes would have to close the database, and
+    // they usually keep it open for a long time.
     connection.busy_timeout(Duration::ZERO)?;
     let check = |row: &rusqlite::Row<'_>| row.get::<_, String>(0);
     let mode = connection.pragma_update_and_check(None, "journal_mode", "DELETE", check);

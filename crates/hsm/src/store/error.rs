@@ -37,7 +37,7 @@ pub enum Error {
     /// The connection broke during the commit, so the transaction may or may not have taken effect.
     #[error("the connection to the database broke, and the change may have happened or not: {0}")]
     Uncertain(String),
-    /// Other users may write to the directory or the file.
+    /// The state directory or its database file is writable by users other than its owner.
     #[error("{} can be written by other users: take that right away first (chmod go-w)", .0.display())]
     Unprotected(PathBuf),
     /// The directory isn't a kmu state directory: its database file is unreadable or not kmu's.
@@ -69,7 +69,7 @@ pub enum Error {
     /// The database has keys or settings, but no users.
     #[error("the cluster state is damaged: its users are missing")]
     NoUsers,
-    /// Committed changes can't be written to disk.
+    /// Changes were committed, but syncing them to disk failed, so a power failure could lose them.
     #[error("the cluster state is not safe from a power failure: {0}")]
     Unsynced(std::io::Error),
     /// A row is damaged: it has values that kmu never writes.
@@ -81,8 +81,9 @@ pub enum Error {
 }
 
 impl Error {
-    /// The error for a corrupt SQLite database. The usual cause is restoring only the main file
-    /// from a backup, after which SQLite applies the replaced file's WAL to it.
+    /// Returns the error for a corrupt SQLite database. The usual cause is restoring
+    /// `cluster.sqlite` from a backup without deleting the old write-ahead log, which SQLite then
+    /// applies to the restored file.
     pub(super) fn damaged(reason: &str) -> Self {
         Self::Database(format!(
             "{reason}. If you have restored cluster.sqlite from a backup, delete cluster.sqlite-wal \

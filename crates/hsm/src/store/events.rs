@@ -24,7 +24,7 @@ pub(crate) struct EventRow {
     pub id: i64,
     /// The time in milliseconds since 1970.
     pub at: u64,
-    /// The output of `Event::encode`.
+    /// The audit event, serialized as text by `Event::encode`.
     pub event: String,
 }
 
@@ -76,7 +76,8 @@ impl Change<'_> {
         self.backend.execute(ADD, &values(self.backend.identity(), at, event))
     }
 
-    /// Replaces all rows up to and including ID `last` with a single event.
+    /// Deletes the audit log's rows up to and including ID `last`, and stores `event` under that
+    /// ID. This is used to replace old events with a summary when the log is trimmed.
     pub(crate) fn replace_events(&self, last: i64, at: u64, event: &str) -> Result<(), Error> {
         self.backend.execute("DELETE FROM audit_log WHERE id <= ?1", &[last.into()])?;
         let sql = "INSERT INTO audit_log (id, cluster, at, event) VALUES (?4, ?1, ?2, ?3)";

@@ -1,7 +1,9 @@
-//! Creates the SQLite schema in an empty database, and migrates format 1.
+//! Creates the SQLite schema in an empty database, and migrates databases from version 1 of the
+//! storage format.
 //!
-//! The migration has two steps, because decrypting keys takes a password. Opening the database
-//! migrates the users, and the first login migrates the keys in one transaction (`old_keys.rs`).
+//! The migration has two steps, because the keys can't be decrypted until a user logs in. Opening
+//! the database migrates the users, and the first login migrates the keys in one transaction
+//! (`old_keys.rs`).
 
 use rusqlite::{Connection, TransactionBehavior};
 
@@ -17,8 +19,8 @@ const CONVERT_USERS: [&str; 3] = [
      DROP TABLE old_users",
 ];
 
-/// Detects format 1 keys. That format encrypted only the key material, with all columns as the
-/// encryption context.
+/// SQL that detects a format 1 `keys` table by its `m_value` column. That format kept attributes in
+/// columns and encrypted only the key material.
 pub const HAS_OLD_KEYS: &str =
     "SELECT count(*) FROM pragma_table_info('keys') WHERE name = 'm_value'";
 
@@ -67,8 +69,8 @@ fn has_old_keys(connection: &Connection) -> Result<bool, Error> {
 /// transaction, because its queries must see a consistent state.
 fn next_step(connection: &Connection) -> Result<Option<(&[&str], i64)>, Error> {
     let count = |sql| connection.query_row(sql, [], |row| row.get::<_, i64>(0));
-    // Tests whether the `keys` table has the expected columns. If it doesn't, a format 1 database
-    // isn't migrated, and `prepare` rejects it as an unknown format.
+    // Migrate a format 1 database only if its `keys` table has the expected columns. Otherwise,
+    // `prepare` rejects the database as an unknown format.
     let has_keys = || connection.prepare(&format!("SELECT {} FROM keys", keys::COLUMNS)).is_ok();
     let step: (&[&str], _) = match number(connection)? {
         0 if count("SELECT count(*) FROM sqlite_schema")? > 0 => return Err(Error::OtherProgram),

@@ -1,14 +1,15 @@
 //! Indexes that keep key searches and counts fast, however many keys are stored.
 //!
-//! Class, type, owner and sharing have few distinct values, so keys that agree in all four form a
-//! *group*. Triggers keep the size of each group in the table `key_groups`. A count adds up the
-//! matching groups, and a search reads only their keys, through the index `keys_by_group`.
+//! Keys with the same class, type, owner and sharing list form a *group*. These columns have few
+//! distinct values, so there are few groups. Triggers keep the size of each group in the table
+//! `key_groups`. A count adds up the matching groups, and a search reads only their keys, through
+//! the index `keys_by_group`.
 //!
-//! None of this is part of the storage format. Older versions of kmu don't know about it, but their
-//! writes fire the triggers, too. A backend adds the indexes when it opens a database for writing;
-//! without them, queries scan the keys and return the same results.
+//! None of this is part of the storage format. Older versions of kmu don't use the indexes, but
+//! their writes fire the triggers, too. A backend adds the indexes when it opens a database for
+//! writing; without them, queries scan the keys and return the same results.
 
-/// The columns of `keys` that define a group: keys with the same values in them form one group.
+/// The columns by which keys are grouped and counted in the `key_groups` table.
 pub const GROUP: &str = "owner, shared_with, class, key_type";
 
 /// The SQL expression for the indexed part of a modulus: its first 8 bytes.
@@ -56,8 +57,8 @@ pub fn count_new() -> String {
     )
 }
 
-/// Returns trigger SQL that decrements the `key_groups` count for the deleted or replaced key,
-/// `old`. A count that reaches zero is deleted.
+/// Returns trigger SQL that subtracts a deleted or updated key (the trigger's `old` row) from its
+/// group's size in `key_groups`. A group that becomes empty is deleted.
 pub fn uncount_old() -> String {
     let group = format!("({GROUP}) = (old.owner, old.shared_with, old.class, old.key_type)");
     format!(

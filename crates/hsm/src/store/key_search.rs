@@ -35,9 +35,8 @@ pub struct KeyFilter {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct KeySearch {
     pub filter: KeyFilter,
-    /// Additional `(user, class)` conditions, all of which must hold. As in
-    /// [`KeyFilter::visible_to`], the key must be owned by `user`, shared with `user`, or of
-    /// `class`.
+    /// More conditions of the same form as [`KeyFilter::visible_to`], for finding keys that several
+    /// users can see. A key must satisfy all of them.
     pub also_visible_to: Vec<(u16, u8)>,
     /// The numeric codes of the key types to exclude.
     pub hidden_types: Vec<u8>,
@@ -47,9 +46,9 @@ pub(crate) struct KeySearch {
 /// Which of the matching keys a query returns.
 #[derive(Clone, Copy)]
 pub(super) enum Take {
-    /// All matching keys, in any order.
+    /// Return all matches, in any order.
     Unordered,
-    /// All matching keys, in ascending order of serial number.
+    /// Return all matches, in ascending order of `KeyIndex::serial`.
     All,
     Oldest(usize),
     Newest(usize),
@@ -82,16 +81,16 @@ impl KeySearch {
         .into_iter()
         .filter_map(|(column, value)| Some((column, value?)))
         .collect();
-        // Only the first term uses an index, so put the most selective one first. Empty values
-        // match many keys and go last. If all values are empty, prefer the label: unlike the ID and
-        // modulus indexes, the label index includes empty values.
+        // Only the first column in `by_value` is looked up by index, so it should be the most
+        // selective. Empty values match many keys, so they go last. Among them the label goes
+        // first, because its index includes empty values, unlike the ID and modulus indexes.
         by_value.sort_by_key(|(column, value)| {
             (value.is_empty(), value.is_empty() && *column != "label")
         });
         for (number, (column, value)) in (1..).zip(&by_value) {
             terms.push(match *column {
-                // Make the database use the first term's index. Wrapping the other terms in
-                // `IS TRUE` keeps both SQLite and PostgreSQL from choosing theirs.
+                // Wrapping a comparison in `IS TRUE` keeps SQLite and PostgreSQL from using that
+                // column's index. Do this for all columns but the first.
                 _ if number > 1 => format!("({column} = ?{number}) IS TRUE"),
                 "modulus" if !value.is_empty() => {
                     let [stored, wanted] = ["modulus", "?1"].map(modulus_prefix);
@@ -106,8 +105,8 @@ impl KeySearch {
         Condition { sql: terms.join(" AND "), values, selects_groups }
     }
 
-    /// The `WHERE` terms for the group columns. Their values are all numbers, so they are safe to
-    /// inline in the SQL.
+    /// Returns the `WHERE` conditions on class, key type, owner and sharing. Their values are all
+    /// numbers, so they are safe to inline in the SQL.
     fn group_terms(&self) -> Vec<String> {
         let filter = &self.filter;
         let shared_with = |user: &u16| format!("shared_with LIKE '%,{user},%'");
@@ -247,9 +246,8 @@ impl View<'_> {
         self.backend.query(&format!("SELECT {columns} FROM {source} {order}"), &values)
     }
 
-    /// Returns a `FROM` clause that joins the `key_groups` rows that satisfy `condition` with their
-    /// keys. Any limit in `take` applies to each group, so that large groups aren't read to the
-    /// end.
+    /// Returns a `FROM` clause that selects the keys of each group that satisfies `condition`. If
+    /// `take` has a limit, it applies to each group, so that large groups aren't read to the end.
     fn keys_of_groups(&self, condition: &str, take: Take) -> String {
         let groups = format!(
             "(SELECT owner AS g_owner, shared_with AS g_shared_with, class AS g_class,
@@ -257,9 +255,9 @@ impl View<'_> {
         );
         let mostly = "owner = g_owner AND shared_with = g_shared_with AND class = g_class";
         if self.backend.has_lateral_joins() {
-            // Sort even if the caller needs no order. Sorting by `key_type` and using `BETWEEN`
-            // below make PostgreSQL choose the `keys_by_group` index. With `=`, it would expect
-            // large groups and scan the table or `keys_by_serial`.
+            // To make PostgreSQL choose the `keys_by_group` index, always sort by `key_type`, and
+            // compare that column with `BETWEEN`. With `=`, PostgreSQL would expect large groups,
+            // and scan the table or `keys_by_serial` instead.
             let take = if matches!(take, Take::Unordered) { Take::All } else { take };
             let order = take.clauses(["key_type", "serial"]);
             return format!(
@@ -267,8 +265,8 @@ impl View<'_> {
                      WHERE {mostly} AND key_type BETWEEN g_key_type AND g_key_type {order}) AS keys"
             );
         }
-        // The queries below use `CROSS JOIN`, which SQLite doesn't reorder. It therefore loops over
-        // `key_groups` and looks up the keys for each row.
+        // Use `CROSS JOIN` below, because SQLite doesn't reorder it. That forces SQLite to loop
+        // over the groups and look up the keys of each.
         let in_group = format!("{mostly} AND key_type = g_key_type");
         match take {
             Take::Unordered | Take::All => format!("{groups} CROSS JOIN keys ON {in_group}"),

@@ -18,7 +18,8 @@ pub struct KeyRow {
 pub struct KeyIndex {
     /// The key handle, which is the table's primary key.
     pub handle: u64,
-    /// The serial number part of `handle`. Search results are sorted by it.
+    /// The key's position in the order of listings and search results. It is derived from `handle`
+    /// by `Handle::serial`.
     pub serial: u64,
     /// The PKCS#11 object class, such as 4 for `CKO_SECRET_KEY`.
     pub class: u8,
@@ -48,8 +49,10 @@ fn encode_user_ids(users: &[u16]) -> String {
     users.iter().fold(String::from(","), |list, user| format!("{list}{user},"))
 }
 
-/// Decodes a list of user IDs. If the list is malformed, appends the nonexistent user 0, so that
-/// the tampering is detected when the record is decrypted.
+/// Decodes a list of user IDs such as `,4,5,`.
+///
+/// A malformed list gets the nonexistent user 0 appended. It then differs from the list in the
+/// key's encrypted record, so the key is reported as damaged.
 pub(super) fn decode_user_ids(list: &str) -> Vec<u16> {
     let mut users = list.split(',').filter_map(|user| user.parse().ok()).collect::<Vec<_>>();
     if encode_user_ids(&users) != list {

@@ -218,7 +218,7 @@ mod tests {
     }
 
     #[test]
-    fn named_cluster_is_stored_under_the_same_directory_or_database() {
+    fn named_cluster_location_is_a_subdirectory_or_a_url_parameter() {
         assert_eq!(further("state", "b").unwrap(), "state/clusters/b");
         #[cfg(feature = "postgres")]
         assert_eq!(

@@ -125,8 +125,8 @@ impl Store {
 
     /// Opens another connection to the same database.
     ///
-    /// The new connection inherits `is_new`. `connect` rejects a database that has keys but no
-    /// users, which is normal for a session key store.
+    /// This copies `is_new` instead of calling `Store::connect` to recompute it. That function
+    /// rejects a database with keys but no users, which is normal for a session key store.
     pub(crate) fn reconnect(&self) -> Result<Self, Error> {
         let backend = self.endpoint.connect()?;
         Ok(Self {
@@ -157,7 +157,8 @@ impl Store {
         self.backend.is_writable()
     }
 
-    /// Whether the database was empty when it was opened, and `mark_set_up` hasn't been called.
+    /// Returns true if the database still needs a cluster set up in it. That is, it was empty when
+    /// it was opened and `mark_set_up` hasn't been called since.
     #[must_use]
     pub fn is_new(&self) -> bool {
         self.is_new
@@ -200,7 +201,8 @@ impl Store {
     /// broken connection releases the write lock, and another writer then changes data that `body`
     /// had read.
     ///
-    /// Use this when the writes depend on shared values, such as the next handle.
+    /// Use this when `body` writes something based on a value that other processes also update,
+    /// such as the next free handle.
     pub(crate) fn transact<T>(
         &mut self,
         mut body: impl FnMut(Change<'_>) -> Outcome<T>,
@@ -269,9 +271,10 @@ pub struct Change<'a> {
     backend: &'a dyn Backend,
     is_open: bool,
     is_audited: bool,
-    /// Whether keys or users were modified and the audit event has yet to be added.
+    /// Whether this transaction has modified keys or users without adding an audit log event yet.
     owes_event: Cell<bool>,
-    /// Must be the last field, so that it is dropped after the transaction has ended.
+    /// Tells the `watch_changes` callback that the transaction is over when dropped. This must be
+    /// the last field, so that it is dropped after the transaction has ended.
     _watched: Option<Watched>,
 }
 
@@ -356,10 +359,10 @@ mod tests {
         );
     }
 
-    /// An open database can't be deleted, and opening one while it is being deleted creates a new
-    /// one.
+    /// Races `Store::open` against `Store::delete`. Either the deletion must fail, or `open` must
+    /// create a new database. In both cases, a later write must persist.
     #[test]
-    fn open_racing_with_delete_never_loses_writes() {
+    fn store_opened_during_its_deletion_does_not_lose_writes() {
         let scratch = tempfile::tempdir().unwrap();
         let directory = &scratch.path().join("state");
         let open = || Store::open(directory, Duration::from_secs(10)).unwrap();

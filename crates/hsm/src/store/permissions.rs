@@ -68,7 +68,8 @@ pub fn sync_directory(directory: &std::fs::File) -> io::Result<()> {
 pub fn check(directory: &Path, file: &Path) -> Result<(), Error> {
     use std::os::unix::fs::MetadataExt;
     let failed = |cause| Error::Directory { path: directory.to_owned(), cause };
-    // A symlink could point to a file that others can write. The directory itself may be a symlink.
+    // Reject a database file that is a symlink, because it could point to a file that others can
+    // write. A symlinked directory is allowed.
     if !file.symlink_metadata().map_err(failed)?.is_file() {
         return Err(Error::NotAFile(file.to_owned()));
     }
@@ -110,7 +111,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn another_users_files_are_rejected_unless_owner_or_caller_is_root() {
+    fn another_users_file_may_be_used_only_if_one_of_the_two_users_is_root() {
         assert!(may_use(1000, 1000));
         assert!(may_use(0, 1000));
         assert!(may_use(1000, 0));

@@ -87,7 +87,8 @@ fn matches(search: &KeySearch, key: &KeyIndex) -> bool {
         && search.owner.is_none_or(|owner| owner == key.owner)
 }
 
-/// Applies the same random inserts and deletes to `store` and `keys`.
+/// Inserts and deletes random keys in `store`, and updates `keys`, the list of expected contents,
+/// to match.
 fn churn(rng: &mut Rng, store: &mut Store, keys: &mut Vec<KeyIndex>) {
     let change = store.change().unwrap();
     for _ in 0..100 {
