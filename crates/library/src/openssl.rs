@@ -1,6 +1,8 @@
-//! CloudHSM's OpenSSL engine and provider. A program loads a reference PEM, which is a key file
-//! that contains the real public key and the handle of the private key. Signing and decryption with
-//! such RSA and EC keys run in the cluster. OpenSSL handles all other keys itself.
+//! CloudHSM's OpenSSL engine and provider.
+//!
+//! A program loads a reference PEM: an RSA or EC key file that contains the real public key and the
+//! handle of the private key. When the program signs or decrypts with such a key, the operation
+//! runs in the cluster. OpenSSL handles all other keys itself.
 //!
 //! An OpenSSL key object holds the handle in place of the private key.
 
@@ -42,7 +44,8 @@ use crate::pkcs11::error::{Error, Result};
 use crate::pkcs11::ffi::library_path;
 use libcrypto::LoadError;
 
-/// One of the emulated OpenSSL engines or providers.
+/// The settings that distinguish the emulated products: AWS's engine, AWS's provider and Azure's
+/// engine.
 struct Product {
     frontend: Frontend,
     /// The supported curves, as `(OpenSSL NID, name)` pairs.
@@ -121,15 +124,16 @@ fn load(product: &'static Product) {
         cluster()
     });
     if let Err(error) = read {
-        // Log the error instead of failing; it is reported again when a key is used. Some programs
-        // carry on without a library that fails to load. They would then sign with the fake key in
-        // the reference PEM, the file that stands in for the HSM's private key.
+        // Log the error instead of failing; it is reported again when a key is used. If loading
+        // failed, some programs would carry on without this library, and sign with the fake private
+        // key in their PEM file instead of the HSM's key.
         loaded().frontend.log.write(Level::Error, &error.reason);
     }
 }
 
 /// Converts a load result to OpenSSL's 1 or 0. Errors go to the log, or to standard error if
-/// logging is off, because libcrypto's own error functions may be missing.
+/// logging is off. OpenSSL's error queue isn't used, because loading may have failed to find its
+/// functions.
 fn report_loading(result: Result<(), LoadError>) -> c_int {
     let Err(error) = result else { return 1 };
     let log = &loaded().frontend.log;
@@ -168,7 +172,7 @@ fn lock_cluster() -> MutexGuard<'static, Option<ClusterConfig>> {
     CLUSTER.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Drops this process's login and discards the cached configuration.
+/// Discards this process's logged-in client and the cached configuration.
 pub fn reset() {
     let mut login = lock(LOGIN.get());
     *login = ProcessLogin::default();
@@ -257,13 +261,13 @@ fn log_in() -> Result<Arc<Client>> {
 /// A private key in the cluster.
 struct KeyReference {
     handle: Handle,
-    /// The modulus or uncompressed point from the reference PEM.
+    /// The public key from the program's PEM file: the RSA modulus or the uncompressed EC point.
     public: Vec<u8>,
 }
 
 impl KeyReference {
-    /// Checks that the key exists, matches the reference PEM's public key and passes the key
-    /// availability check.
+    /// Looks up the key in the cluster. Fails if it doesn't match the public key from the PEM file,
+    /// or doesn't pass the key availability check.
     fn check(&self, client: &Client, admitted: &Admitted<'_>) -> Result<Key> {
         let answer = admitted.describe_key(self.handle);
         let status = answer.status.clone();
@@ -362,7 +366,7 @@ fn sign_ec(key: &KeyReference, hash: &[u8]) -> Result<Vec<u8>, String> {
     })
 }
 
-/// Logs an attempt at ECDH with a key in the cluster, and returns the error message.
+/// Logs and returns the error message for ECDH with a key in the cluster, which isn't supported.
 fn reject_ecdh() -> String {
     let reason = "with OpenSSL, ECDH doesn't work with a key in the HSM: use a software key, or \
                   derive the secret with the PKCS#11 library";

@@ -16,8 +16,9 @@ unsafe extern "system" fn Java_com_amazonaws_cloudhsm_jce_jni_Core_call(
     _class: jclass,
     request: jbyteArray,
 ) -> jbyteArray {
-    // SAFETY: the JVM passes a valid function table and an array that stays alive during the call.
-    // Each copy has the length of its array. Every Java version has the JNI 1.1 functions.
+    // SAFETY: the JVM passes a valid function table, and `request` stays alive during the call. The
+    // table's `v1_1` functions exist in every Java version. `bytes` and `response` are each as long
+    // as the Java array that they are copied from or to.
     unsafe {
         let functions = &(**java).v1_1;
         let length = (functions.GetArrayLength)(java, request);

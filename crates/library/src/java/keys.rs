@@ -15,7 +15,7 @@ use super::error::{Error, ErrorKind, Result};
 use super::template::{AttributeList, EC_PARAMS, EC_POINT, PARAMETER_SET, VALUE, size};
 use super::wire::{Decoder, Encoder, malformed};
 
-/// The public exponent of a new RSA key, unless the program chooses one.
+/// The default public exponent for a new RSA key, 65537.
 const DEFAULT_EXPONENT: &[u8] = &[1, 0, 1];
 
 /// Decodes a key type from its number in the wire format.
@@ -24,7 +24,7 @@ fn key_type(number: u8) -> Result<KeyType> {
     KeyType::from_number(number).ok_or_else(malformed)
 }
 
-/// Serializes a key's properties for Java. Only a public key includes its encoding.
+/// Serializes a key's properties for Java. For a public key, this includes the exported key itself.
 fn write(
     client: &OpenCluster,
     admitted: &Admitted<'_>,
@@ -63,8 +63,8 @@ pub fn write_by_handle(
     write(client, admitted, &key, output)
 }
 
-/// Runs a key search or lookup as a `KeyStore` request. For Client SDK 5, a "not logged in" error
-/// becomes a lost-connection error.
+/// Runs a key search or lookup, which injected faults can target as `KeyStore`. For Client SDK 5, a
+/// "not logged in" error becomes a lost-connection error, as in the real provider.
 fn search<T>(client: &Client, run: impl FnOnce(&mut Admitted<'_>) -> Result<T>) -> Result<T> {
     let found = client.send(request("KeyStore", Operation::Find), run);
     found.map_err(|error| error.for_search(client.sdk()))
@@ -110,15 +110,16 @@ pub fn list_labels(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> 
     Ok(())
 }
 
-/// Turns an expected failure into an empty response, which Java maps to null or false. Applies if
-/// the request's "optional" flag is set, `is_expected` accepts the error's return code, and the
-/// error doesn't end the session.
+/// Turns an expected error into an empty response, which Java maps to null or false. `is_expected`
+/// selects the return codes that this applies to.
+///
+/// The error is kept if the request's "optional" flag isn't set, or if the error ended the session.
 fn allow_absence(
     input: &mut Decoder<'_>,
     is_expected: fn(ReturnCode) -> bool,
     result: Result<()>,
 ) -> Result<()> {
-    // Java omits the "optional" flag when the key is required, so the flag defaults to false.
+    // The flag may be missing from the request, which means that the key is required.
     let is_optional = input.flag().unwrap_or(false);
     match result {
         Err(Error { code: Some(code), ends_session: false, .. })

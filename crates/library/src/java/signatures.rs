@@ -41,7 +41,7 @@ fn read(input: &mut Decoder<'_>) -> Result<SignatureCall> {
     let mut data = input.bytes()?.to_vec();
     let scheme = match (scheme, hash) {
         (0, hash) => {
-            // Without a hash function, the data is signed as is.
+            // If the data is a digest, wrap it in a DigestInfo. Otherwise, it is signed as is.
             if let Some(hash) = hash {
                 data = HashScheme::Pkcs1.signed(hash, &data);
             }

@@ -10,8 +10,8 @@ use kmu_hsm::{ClientSdk, KeyTemplate};
 use super::error::{Error, Result};
 use super::wire::Decoder;
 
-/// The attribute number of `CKA_VALUE`. This and the following PKCS#11 attributes need constants
-/// because no `Attribute` variant has their number.
+/// The attribute number of `CKA_VALUE`. Like the PKCS#11 attributes below, it has no variant in
+/// `Attribute`.
 pub const VALUE: AttributeNumber = 17;
 const PRIVATE_EXPONENT: AttributeNumber = 291;
 const PRIMES: [AttributeNumber; 2] = [292, 293];

@@ -72,8 +72,8 @@ impl Encoder {
     }
 
     pub fn length(&mut self, length: usize) {
-        // Java arrays hold at most 2^31 bytes, so a length that saturates here would be too large
-        // for Java anyway.
+        // Clamping to `u32::MAX` is harmless, because a response that long wouldn't fit in a Java
+        // array anyway.
         self.number(u32::try_from(length).unwrap_or(u32::MAX));
     }
 

@@ -30,7 +30,7 @@ unsafe impl Sync for Builtin {}
 
 static BUILTIN: OnceLock<Result<Builtin, LoadError>> = OnceLock::new();
 
-/// Registers the built-in digests and key methods with `engine`.
+/// Registers OpenSSL's own digests and key methods with `engine`.
 ///
 /// # Safety
 /// `library` must be libcrypto, and `engine` must be a live `ENGINE` that it created.
@@ -61,12 +61,15 @@ unsafe fn load(library: &SharedObject) -> Result<Builtin, LoadError> {
                 !copy.is_null() && (functions.EVP_MD_meth_set_app_datasize)(copy, STATE_SIZE) == 1;
             is_ready.then_some((number, copy.cast_const()))
         };
-        // Skip any digest that can't be copied. OpenSSL reports an error if a program requests it.
+        // Leave out any digest for which `copy` fails. OpenSSL reports an error if a program
+        // requests that digest.
         let digests = DIGESTS.into_iter().filter_map(copy).collect();
         Ok(Builtin { functions, digests })
     }
 }
 
+/// The engine callback that looks up a digest by its NID, `number`.
+///
 /// # Safety
 /// As for [`look_up`].
 unsafe extern "C" fn digest(
@@ -83,6 +86,8 @@ unsafe extern "C" fn digest(
     unsafe { look_up(out, list, find) }
 }
 
+/// The engine callback that looks up an `EVP_PKEY` method by its NID, `number`.
+///
 /// # Safety
 /// As for [`look_up`].
 unsafe extern "C" fn key_method(
@@ -99,7 +104,7 @@ unsafe extern "C" fn key_method(
 /// instead, returns an empty list.
 ///
 /// # Safety
-/// `out` must be writable, or else be NULL while `list` is writable.
+/// `out` must be NULL or writable. If it is NULL, `list` must be writable.
 unsafe fn look_up(
     out: *mut *const c_void,
     list: *mut *const c_int,

@@ -29,7 +29,8 @@ pub type SignHash = unsafe extern "C" fn(
     *const BigNum,
     *mut EcKey,
 ) -> *mut EcdsaSig;
-/// An ECDH callback. Takes the outputs for the secret and its length, the peer's point and the key.
+/// An ECDH callback. It returns the shared secret and its length through the first two arguments.
+/// The other two are the peer's point and the private key.
 pub type Derive =
     unsafe extern "C" fn(*mut *mut u8, *mut usize, *const EcPoint, *const EcKey) -> c_int;
 
@@ -79,8 +80,8 @@ macro_rules! functions {
             pub unsafe fn find(library: &SharedObject) -> Result<Self, LoadError> {
                 Ok(Self {
                     // SAFETY: the caller guarantees that `library` is libcrypto. Each declared type
-                    // matches the C function of that name, whose prototype is the same in every
-                    // version from 1.1.1 on that exports it.
+                    // matches the C function of that name, and those prototypes are the same in
+                    // OpenSSL 1.1.1 and later.
                     $($name: unsafe {
                         let found = library.find(concat!(stringify!($name), "\0"));
                         let found = found.ok_or(LoadError::Missing(stringify!($name)))?;
@@ -148,8 +149,7 @@ pub type Lookup =
     unsafe extern "C" fn(*mut Engine, *mut *const c_void, *mut *const c_int, c_int) -> c_int;
 
 functions! {
-    /// The libcrypto functions for looking up OpenSSL's own digests and `EVP_PKEY` methods, and
-    /// registering them with an engine.
+    /// The functions that let an engine offer OpenSSL's own digests and `EVP_PKEY` methods.
     BuiltinFunctions
     ENGINE_set_digests(*mut Engine, Lookup) -> c_int;
     ENGINE_set_pkey_meths(*mut Engine, Lookup) -> c_int;
@@ -176,7 +176,7 @@ functions! {
 }
 
 functions! {
-    /// The error API before OpenSSL 3.
+    /// The function that OpenSSL versions before 3 use to add an error to the error queue.
     OldErrors
     ERR_put_error(c_int, c_int, c_int, *const c_char, c_int);
 }
@@ -196,7 +196,7 @@ impl SharedObject {
     /// is none.
     ///
     /// # Safety
-    /// The address must be in a file that the program has loaded, and won't unload.
+    /// `address` must point into a loaded library or executable, which must stay loaded.
     pub unsafe fn containing(address: *const c_void) -> Self {
         // SAFETY: all zeros is a valid `Dl_info`, and `dli_fname` lives as long as its library.
         // That library is already loaded, so `dlopen` runs none of its code.
@@ -249,8 +249,8 @@ impl Libcrypto {
     /// The library must be libcrypto.
     pub unsafe fn load(library: &SharedObject) -> Result<&'static Self, LoadError> {
         let find = || {
-            // SAFETY: the caller guarantees that `library` is libcrypto. It modifies and keeps the
-            // error string tables, so they are leaked.
+            // SAFETY: the caller guarantees that `library` is libcrypto. The error string tables
+            // are leaked on purpose, because libcrypto modifies them and keeps pointers to them.
             unsafe {
                 let functions = Functions::find(library)?;
                 // OpenSSL 1.1.1 lacks the new error API, and stores the library number at a
@@ -283,8 +283,8 @@ impl Libcrypto {
     pub fn report(&self, text: &str) {
         let name = c"kmu".as_ptr();
         let text = CString::new(text.replace('\0', " ")).unwrap_or_default();
-        // SAFETY: libcrypto keeps `name`, which is static, and copies `text`, which is the only
-        // variadic argument.
+        // SAFETY: `name` is static, so libcrypto can keep the pointer. `ERR_add_error_data` is told
+        // to expect one variadic argument, `text`, and copies it.
         unsafe {
             match &self.errors {
                 ErrorQueue::New(errors) => {

@@ -1,5 +1,5 @@
-//! The RSA and EC key methods. They override only signing, decryption, ECDH and, in the engine, RSA
-//! key generation.
+//! kmu's `RSA_METHOD` and `EC_KEY_METHOD`. They are copies of OpenSSL's own, with signing,
+//! decryption and ECDH replaced. The engine also replaces RSA key generation.
 
 use std::ffi::c_int;
 use std::ptr::{null, null_mut};
@@ -29,16 +29,16 @@ pub struct Methods {
 
 // SAFETY: the methods are never modified after they are created.
 unsafe impl Send for Methods {}
-// SAFETY: as above.
+// SAFETY: the methods are never modified, so threads can share them.
 unsafe impl Sync for Methods {}
 
 static METHODS: OnceLock<Result<Methods, LoadError>> = OnceLock::new();
 
-/// Copies OpenSSL's built-in methods and overrides the private key operations. Later calls return
-/// the same methods, whatever `generates_keys` is.
+/// Copies OpenSSL's built-in methods and overrides the private key operations. If `generates_keys`
+/// is true, also overrides RSA key generation. Later calls return the first call's result.
 ///
 /// # Safety
-/// The library must be libcrypto.
+/// `library` must be libcrypto.
 pub unsafe fn load(
     library: &SharedObject,
     generates_keys: bool,
@@ -320,8 +320,10 @@ unsafe extern "C" fn sign_ec(
     }
 }
 
-/// Performs ECDH with a software key, and fails if `key` is a reference. CloudHSM's engine and
-/// provider only sign with EC keys, and OpenSSL would compute a wrong secret from the fake scalar.
+/// Performs ECDH with a software key, and fails if `key` refers to a key in the HSM.
+///
+/// CloudHSM's engine and provider don't support ECDH. Such a key holds a handle in place of the
+/// private scalar, so passing it to OpenSSL would give a wrong secret.
 ///
 /// # Safety
 /// `key` and `peer` must be a live `EC_KEY` and `EC_POINT` of the loaded libcrypto, and `secret`

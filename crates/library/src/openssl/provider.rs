@@ -1,8 +1,8 @@
 //! The OpenSSL 3 provider. It replaces the RSA and EC private-key methods that OpenSSL's default
 //! provider calls, and registers no algorithms of its own.
 //!
-//! Registering algorithms would be unreliable. The default provider can also load a reference PEM
-//! (a key file that refers to a key in the HSM), and some OpenSSL versions would try it first.
+//! Registered algorithms could be bypassed: some OpenSSL versions try the default provider first,
+//! and it can also load a reference PEM (a key file that refers to a key in the HSM).
 
 use std::ffi::{CStr, c_int, c_void};
 use std::ptr::null;

@@ -33,7 +33,7 @@ pub enum Access {
     Unwrap,
     /// The attribute is in a template for `C_DeriveKey`.
     Derive,
-    /// The attribute is being read from an existing key.
+    /// The attribute is read with `C_GetAttributeValue`, or compared in a search.
     Read,
 }
 
@@ -119,8 +119,8 @@ pub const SDK_3_AND_AZURE: &[KeyAttributeRow] = rows! {
     CKA_VERIFY_RECOVER b"---+-----" b"---+-----" b"---------" b"---------" b"---v-----"
 };
 
-/// The key attribute rules specific to Client SDK 3, which take precedence over the shared tables.
-/// See the module docs for how to read the rows.
+/// Client SDK 3's own rules for key attributes. They take precedence over `SDK_3_AND_AZURE`, `AWS`
+/// and `COMMON`. See the module docs for how to read the rows.
 #[rustfmt::skip]
 pub const SDK_3: &[KeyAttributeRow] = rows! {
     //                    generate     create       unwrap       derive       read
@@ -134,7 +134,8 @@ pub const SDK_3: &[KeyAttributeRow] = rows! {
     CKA_NEVER_EXTRACTABLE b"r-r-rrr--" b"r-r-rrr--" b"r-r-rrr--" b"----rrr--" b"v-v-vvvv-"
 };
 
-/// Ignores `CKA_MODIFIABLE` in templates, so that any value is accepted and keys stay modifiable.
+/// A rule that accepts any value for `CKA_MODIFIABLE` in a template but ignores it, so keys stay
+/// modifiable.
 #[rustfmt::skip]
 pub const ANY_MODIFIABLE: &[KeyAttributeRow] = rows! {
     //                 generate     create       unwrap       derive       read

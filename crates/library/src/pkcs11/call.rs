@@ -49,8 +49,8 @@ impl Call<'_> {
     /// Sends a request to the cluster and syncs its changes to disk. Used for certificates, data
     /// objects and a crypto officer's requests.
     ///
-    /// Unlike [`Call::update`], this never uses the separate HSM session for keys that need no
-    /// login.
+    /// In standard mode (`KMU_PKCS11=standard`), [`Call::update`] switches to a separate HSM
+    /// session when no crypto user is logged in. This method doesn't.
     pub fn on_cluster<T>(
         self,
         operation: Operation,
@@ -140,9 +140,9 @@ pub fn end<T>(operation: &mut Option<T>) -> Result<T> {
     operation.take().ok_or(Error::CKR_OPERATION_NOT_INITIALIZED)
 }
 
-/// Rejects a single-part call, such as `C_Digest`, made in the middle of a multi-part operation.
-/// The caller detects that case and passes it as `is_wrong`. The real library returns an incorrect
-/// result instead of failing.
+/// Fails with `CKR_OPERATION_ACTIVE` if `is_wrong` is true, meaning that a single-part call such as
+/// `C_Digest` was made in the middle of a multi-part operation. The real library returns an
+/// incorrect result instead of failing.
 pub fn check_order(is_wrong: bool) -> Result<()> {
     let reason =
         "a multi-part operation is in progress: finish it with the matching Final function";

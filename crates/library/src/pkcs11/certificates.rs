@@ -18,10 +18,10 @@ pub type ObjectAttributeRow = (CK_ATTRIBUTE_TYPE, u8, usize);
 
 /// The attributes that a certificate can have.
 ///
-/// A row marked `1` must be true, and a row marked `0` must be false or zero. In standard mode
-/// (`KMU_PKCS11=standard`) and Azure's library, those are just defaults, which the `defaults`
-/// module or a template can override. The exception is `CKA_PRIVATE`, which must still be false in
-/// Azure's library.
+/// In AWS's libraries, an attribute marked `1` must be true, and one marked `0` must be false or
+/// zero. In standard mode (`KMU_PKCS11=standard`) and in Azure's library, the `defaults` module or
+/// a template can override these values. However, Azure's library still requires `CKA_PRIVATE` to
+/// be false.
 const CERTIFICATE: [ObjectAttributeRow; 19] = [
     (CKA_CLASS, b'!', 8),
     (CKA_CERTIFICATE_TYPE, b'!', 8),

@@ -137,7 +137,7 @@ pub fn without_parameters(mechanism: Wrapping) -> WrapMechanism {
 }
 
 /// Returns the IV, additional data and tag length for AES-GCM. When encrypting, the HSM generates
-/// the IV unless the library accepts one from the caller.
+/// the IV, unless `Rules::accepts_ivs` lets the program choose it.
 fn gcm_with_iv(
     token: &Token,
     mechanism: &RequestedMechanism<'_>,

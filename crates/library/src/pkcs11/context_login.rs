@@ -17,8 +17,9 @@ pub struct ContextLogin {
 }
 
 impl ContextLogin {
-    /// Determines whether an operation that is starting with `key` must wait for the PIN. `ability`
-    /// identifies the operation, such as `Attribute::Sign` for signing.
+    /// Creates the state for a new operation, which needs the PIN if it signs or decrypts with a
+    /// `CKA_ALWAYS_AUTHENTICATE` key in standard mode. `ability` identifies the operation, such as
+    /// `Attribute::Sign`.
     pub fn new(rules: &Rules, key: &Key, ability: Attribute) -> Self {
         let is_private = matches!(ability, Attribute::Sign | Attribute::Decrypt);
         Self { is_pending: rules.is_standard && is_private && extra_attributes::needs_pin(key) }
@@ -32,7 +33,7 @@ impl ContextLogin {
     }
 }
 
-/// Verifies the PIN and unblocks the session's operations that are waiting for it.
+/// Verifies the PIN and marks `operations` as authenticated. Fails if none of them needs the PIN.
 pub fn log_in<'a>(
     call: Call<'_>,
     operations: impl Iterator<Item = &'a mut ContextLogin>,

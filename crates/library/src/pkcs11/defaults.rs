@@ -30,7 +30,7 @@ pub const STANDARD: Defaults = Defaults(&[&[
     (CKA_COPYABLE,    b"11111"),
     (CKA_DESTROYABLE, b"11111"),
     (CKA_DERIVE,      b"000--"),
-    // The remaining defaults are mostly kmu's choice, because PKCS#11 leaves them to the token. It
+    // PKCS#11 leaves most of the defaults below to the token, so kmu chooses them. The standard
     // does specify that secret keys are non-sensitive and unwrapped keys are extractable.
     (CKA_SENSITIVE,   b"-10--"),
     (CKA_EXTRACTABLE, b"1uu--"),
@@ -64,8 +64,8 @@ const CLOUDHSM_KEYS: &[DefaultsRow] = &[
 ];
 
 impl Defaults {
-    /// Returns the default boolean attributes for a new object of this class. Some attributes
-    /// default to true if the key can have them (`+` in the tables), which `can_have` decides.
+    /// Returns the default boolean attributes for a new object of this class. An attribute whose
+    /// default is `+` (see the module docs) is true if `can_have` returns true for it.
     pub fn for_class(
         &self,
         class: CK_OBJECT_CLASS,

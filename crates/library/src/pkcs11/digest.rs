@@ -46,8 +46,8 @@ impl DigestOperation {
         Ok(())
     }
 
-    /// Returns the digest length in bytes. Fails if a single-part call (`is_all`) is made after the
-    /// operation has become multi-part.
+    /// Returns the digest length in bytes. `is_all` is true for the single-part `C_Digest`, which
+    /// fails here if data has already been added with `update`.
     pub fn length(&self, is_all: bool) -> Result<usize> {
         check_order(is_all && self.has_parts)?;
         Ok(self.hash.length())

@@ -2,8 +2,9 @@
 //! point in a DER OCTET STRING.
 //!
 //! CloudHSM exposes the same keys as `CKK_EC`, with a SubjectPublicKeyInfo as the point. A key must
-//! read back in the form that it was created in, so one created as `CKK_EC_EDWARDS` is tagged with
-//! a stored `CKA_EC_PARAMS`. The tag takes effect only in standard mode (`KMU_PKCS11=standard`).
+//! read back in the form that it was created in, so kmu stores `CKA_EC_PARAMS` with a key to record
+//! that it was created as `CKK_EC_EDWARDS`. Outside standard mode (`KMU_PKCS11=standard`), such a
+//! key still appears as `CKK_EC`.
 
 use cryptoki_sys::*;
 use kmu_client::{Client, curve_oid};
@@ -28,8 +29,8 @@ pub fn has_standard_form(key: &Key) -> bool {
     key.is_edwards() && extra_attributes::get(key, CKA_EC_PARAMS).is_some()
 }
 
-/// Makes a new key an Ed25519 key of the standard type, `CKK_EC_EDWARDS`. This stores
-/// `CKA_EC_PARAMS` with the key, which is what `has_standard_form` looks for.
+/// Marks a new key as an Ed25519 key of type `CKK_EC_EDWARDS`, by storing `CKA_EC_PARAMS` with it.
+/// Fails if `template` names another curve.
 pub fn set_standard_form(key: &mut KeyTemplate, template: &[TemplateAttribute<'_>]) -> Result<()> {
     let identifier = curve_oid(&ED25519);
     let name = match find(template, CKA_EC_PARAMS) {

@@ -137,9 +137,9 @@ pub fn run(
     check_order(running.has_parts && matches!(data, Chunk::All(_)))?;
     let max_output = running.max_output(data);
     let Some(capacity) = capacity else {
-        // In standard mode (`KMU_PKCS11=standard`), report a size of at least 1 byte if an `Update`
-        // call has input. Given a size of 0, some programs pass a NULL buffer next. That would look
-        // like another length query, and the input would be lost.
+        // In standard mode (`KMU_PKCS11=standard`), ask for a buffer of at least 1 byte if an
+        // `Update` call has input. If the required length is 0, some programs pass a NULL buffer in
+        // the real call. That would look like another length query, and the input would be lost.
         let needs_buffer = call.token.rules.is_standard && matches!(data, Chunk::Part([_, ..]));
         return Ok(BufferOutput::RequiredLength(max_output.max(needs_buffer.into())));
     };
@@ -147,13 +147,14 @@ pub fn run(
     if running.pending.is_none() && is_known && capacity < max_output {
         return Ok(BufferOutput::RequiredLength(max_output));
     }
-    // The final plaintext length is known only after decryption, so the output may not fit. If so,
-    // it is saved with a hash of the input, which identifies the caller's retry with a larger
-    // buffer.
+    // The plaintext's exact length is known only after decryption. If the buffer turns out to be
+    // too small, the plaintext is kept in `pending` until the program retries with a larger one. A
+    // hash of the input confirms that the retry is for the same data.
     let digest = || signature::Hash::Sha256.of(data.bytes());
     let mut pending = match running.pending.take() {
         Some((pending, of)) if !matches!(data, Chunk::Part(_)) && of == digest() => {
-            // Check the key again: the user may have lost access since the output was computed.
+            // Check the key again before returning the saved output, because the user may have lost
+            // access to it since the first call.
             call.token.with(|session| {
                 let request = session.begin_without_fault();
                 key_check::check_key(call.token, &request, running.key, running.usage)

@@ -13,8 +13,8 @@ pub struct Error {
     pub code: CK_RV,
     /// The cause and how to fix it, for the log.
     pub reason: Cow<'static, str>,
-    /// Whether `code` comes from an injected fault that either names a PKCS#11 code or closes the
-    /// sessions. This is false if the fault just injects an HSM return code.
+    /// Whether an injected fault set `code` directly, by naming a PKCS#11 code or by closing the
+    /// sessions. This is false if `code` was translated from an injected HSM return code.
     pub is_injected: bool,
     /// The HSM's own return code, if it rejected the request.
     pub hsm_code: Option<ReturnCode>,

@@ -16,7 +16,8 @@ pub const ALL: [CK_ATTRIBUTE_TYPE; 9] = [
     CKA_VERIFY_RECOVER, CKA_START_DATE, CKA_END_DATE, CKA_SUBJECT, CKA_PUBLIC_KEY_INFO,
 ];
 
-/// The maximum length of a value in bytes, the same as for a certificate's subject.
+/// The maximum length of an extra attribute's value in bytes. Certificates have the same limit for
+/// `CKA_SUBJECT`.
 const MAX_LENGTH: usize = 32 << 10;
 
 /// Returns the stored value of an attribute, if any.
@@ -36,9 +37,8 @@ pub fn set(key: &mut KeyTemplate, attribute: CK_ATTRIBUTE_TYPE, value: &[u8]) {
 pub fn apply(key: &mut KeyTemplate, entry: &TemplateAttribute<'_>) -> Result<()> {
     let TemplateAttribute { attribute, value, .. } = *entry;
     match attribute {
-        // Keys are copyable and need no extra PIN by default, so these two values needn't be
-        // stored. There is no earlier value to overwrite, because `check_change` forbids going back
-        // to the default.
+        // The next two arms match the default values, which needn't be stored. The key can't have
+        // another value stored, because `check_change` forbids going back to the default.
         CKA_COPYABLE if entry.boolean()? => {}
         CKA_ALWAYS_AUTHENTICATE if !entry.boolean()? => {}
         CKA_ALWAYS_AUTHENTICATE | CKA_COPYABLE | CKA_SIGN_RECOVER | CKA_VERIFY_RECOVER => {
@@ -55,7 +55,8 @@ pub fn apply(key: &mut KeyTemplate, entry: &TemplateAttribute<'_>) -> Result<()>
     Ok(())
 }
 
-/// Rejects a new value that would make a key or its copy less restricted.
+/// Checks that changing an extra attribute doesn't lift a restriction on `key`, e.g. by turning off
+/// `CKA_ALWAYS_AUTHENTICATE`. This applies both to modifying a key and to copying it.
 pub fn check_change(key: &Key, entry: &TemplateAttribute<'_>) -> Result<()> {
     let loses = match entry.attribute {
         CKA_COPYABLE => !is_copyable(key) && entry.boolean()?,

@@ -1,6 +1,6 @@
-//! Attributes that are derived from the key material: `CKA_VALUE_LEN` and `CKA_PUBLIC_KEY_INFO`. In
-//! standard mode (`KMU_PKCS11=standard`), a template can include them as long as they match the
-//! key.
+//! Attributes that are derived from the key material: `CKA_VALUE_LEN` and `CKA_PUBLIC_KEY_INFO`.
+//! With `KMU_PKCS11=standard`, a template can include these attributes, but their values must match
+//! the key.
 
 use cryptoki_sys::*;
 use kmu_hsm::KeyMaterial;

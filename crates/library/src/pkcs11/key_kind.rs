@@ -20,14 +20,18 @@ pub enum KeyKind {
     Generic,
     MlPrivate,
     MlPublic,
-    /// Ed25519 as `CKK_EC_EDWARDS`. CloudHSM treats these keys as `CKK_EC`.
+    /// An Ed25519 private key of type `CKK_EC_EDWARDS`. CloudHSM gives Ed25519 keys the type
+    /// `CKK_EC` instead.
     EdPrivate,
     EdPublic,
 }
 
 impl KeyKind {
-    /// Returns the kind of key with this class and type, or `None` if the library doesn't support
-    /// it, as with DSA and RC4. ML-DSA keys are stored as DSA, so use `from_key` to recognize them.
+    /// Returns the kind of key with this class and type, or `None` for an unsupported type such as
+    /// DSA or RC4.
+    ///
+    /// This also returns `None` for ML-DSA keys, because the HSM stores them with the type DSA. Use
+    /// `from_key` to recognize them.
     pub fn from_class_and_type(class: Class, key_type: KeyType) -> Option<Self> {
         Some(match (class, key_type) {
             (Class::Private, KeyType::Ec) => Self::EcPrivate,

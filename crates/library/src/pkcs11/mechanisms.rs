@@ -23,7 +23,7 @@ pub const MAX_DATA: usize = 1 << 30;
 pub struct MechanismKeys {
     /// The kind of the private or secret key.
     pub private: KeyKind,
-    /// The kind of the public key. Equal to `private` for a symmetric mechanism.
+    /// The kind of the public key. A symmetric mechanism has none, so this repeats `private`.
     pub public: KeyKind,
     /// The minimum and maximum key size, in bits for RSA and EC and in bytes otherwise.
     pub sizes: (CK_ULONG, CK_ULONG),
@@ -88,10 +88,11 @@ pub enum CipherMode {
 #[derive(Clone, Copy)]
 pub enum WrapMethod {
     With(Wrapping),
-    /// Uses the wrap mechanism at this index in `Token::key_wraps`.
+    /// The wrap algorithm depends on the emulated library and its settings. Holds an index into
+    /// `Token::key_wraps`.
     Mapped(usize),
-    /// Wraps a key by encrypting it like ordinary data, e.g. with AES-CBC. FIPS mode allows only
-    /// unwrapping.
+    /// The key is encrypted like ordinary data, e.g. with AES-CBC. In FIPS mode, such a mechanism
+    /// can unwrap keys but not wrap them.
     Cipher,
 }
 
@@ -276,7 +277,8 @@ pub static MECHANISMS: &[Mechanism] = &[
     row(CKM_EC_EDWARDS_KEY_PAIR_GEN, EDWARDS).generates().only_standard(),
     row(CKM_EDDSA, ED25519).signs(Edwards).only_standard(),
     row(vendor::ML_DSA_KEY_PAIR_GEN, ML_DSA).generates(),
-    // No message limit is known for this mechanism. `MAX_SINGLE_PART` is known only for Ed25519.
+    // CloudHSM's message limit for ML-DSA is unknown, so this row doesn't use `MAX_SINGLE_PART` as
+    // Ed25519 does.
     row(vendor::ML_DSA, ML_DSA).signs(Data(Plain(MessageScheme::MlDsa))),
     row(vendor::EXT_MU_ML_DSA, ML_DSA).signs(Data(Plain(MessageScheme::MlDsaMu))),
     row(CKM_GENERIC_SECRET_KEY_GEN, GENERIC).generates(),

@@ -192,8 +192,8 @@ fn pair_kind(token: &Token, public: &[TemplateAttribute<'_>]) -> Result<PairKind
     Ok(token.client.rsa_pair(modulus_bits, exponent)?)
 }
 
-/// Checks that the library can copy keys if the call is `C_CopyObject`, or modify them if it is
-/// `C_SetAttributeValue`.
+/// Checks that the emulated library supports the current function, `C_CopyObject` or
+/// `C_SetAttributeValue`, for keys.
 pub fn check_edits(call: Call<'_>) -> Result<()> {
     let (function, rules) = (call.function, call.token.rules);
     let is_copy = function == "C_CopyObject";
@@ -206,8 +206,8 @@ pub fn check_edits(call: Call<'_>) -> Result<()> {
         "CloudHSM doesn't support {function} for keys: set all attributes in the template when \
          you create the key, or change them with {how}"
     );
-    // With certificate storage, `C_SetAttributeValue` does work on certificates. In that case,
-    // report the key as read-only rather than the function as unsupported.
+    // If certificate storage is enabled, `C_SetAttributeValue` is supported for certificates.
+    // `CKR_FUNCTION_NOT_SUPPORTED` would then be wrong, so report the key as read-only.
     let exists = call.token.stores_certificates && !is_copy;
     let code = if exists { CKR_ATTRIBUTE_READ_ONLY } else { CKR_FUNCTION_NOT_SUPPORTED };
     Err(Error::new(code, reason))

@@ -28,13 +28,13 @@ pub struct ObjectHandles {
     handles: HashMap<CK_OBJECT_HANDLE, Handle>,
     numbers: HashMap<Handle, CK_OBJECT_HANDLE>,
     last: CK_OBJECT_HANDLE,
-    /// If true, programs see the HSM's own handles, and the maps stay empty.
+    /// If true, programs see the HSM's own handles, and `handles` and `numbers` stay empty.
     uses_hsm_handles: bool,
 }
 
 impl ObjectHandles {
-    /// Creates an empty table. Object handles start above `last`, unless `uses_hsm_handles` is
-    /// true.
+    /// Creates an empty table, whose first object handle will be `last + 1`. If `uses_hsm_handles`
+    /// is true, the HSM's handles are passed through instead.
     pub fn new(last: CK_OBJECT_HANDLE, uses_hsm_handles: bool) -> Self {
         Self { handles: HashMap::new(), numbers: HashMap::new(), last, uses_hsm_handles }
     }
@@ -114,8 +114,9 @@ pub fn read(
     let kind = rules.kind_of(key).ok_or(CKR_ATTRIBUTE_TYPE_INVALID)?;
     let stored = || extra_attributes::get(key, attribute).filter(|_| rules.is_standard);
     match rules.symbol(Access::Read, kind, attribute) {
-        // In this library, every key has `CKA_PRIVATE` true. Ignore the stored value, which can be
-        // false for a public key from a tool that doesn't support the attribute.
+        // If the emulated library makes all keys private, report true regardless of the stored
+        // value. That value can be false for a public key from a tool that doesn't support the
+        // attribute.
         b'v' if attribute == CKA_PRIVATE && rules.forces_private => {
             Ok(AttributeData::Known(vec![CK_TRUE]))
         }
@@ -136,8 +137,8 @@ fn template(key: &Key, which: Attribute) -> AttributeData {
 }
 
 /// Encodes an attribute's value from the fields of `Key`, such as `label` for `CKA_LABEL`. For an
-/// attribute that `extra_attributes` handles, returns the default, which the caller uses if no
-/// value is stored.
+/// attribute that is stored separately, such as `CKA_COPYABLE` (see `extra_attributes`), returns
+/// its default value.
 fn bytes(key: &Key, kind: KeyKind, attribute: CK_ATTRIBUTE_TYPE) -> Vec<u8> {
     let number = |number: u32| CK_ULONG::from(number).to_ne_bytes().to_vec();
     let boolean = |value: bool| vec![CK_BBOOL::from(value)];
@@ -159,7 +160,8 @@ fn bytes(key: &Key, kind: KeyKind, attribute: CK_ATTRIBUTE_TYPE) -> Vec<u8> {
         CKA_MODULUS_BITS => number(key.modulus_bits),
         CKA_PUBLIC_EXPONENT => key.public_exponent.clone(),
         CKA_EC_PARAMS => curve_of(key).map_or_else(Vec::new, curve_oid),
-        // For Ed25519, CloudHSM returns the whole SubjectPublicKeyInfo as the point.
+        // For an Ed25519 key that appears as `CKK_EC` rather than `CKK_EC_EDWARDS`, return the
+        // whole SubjectPublicKeyInfo as the point, as CloudHSM does.
         CKA_EC_POINT if key.is_edwards() && !kind.is_edwards() => {
             PublicKey::from_point(&ED25519, &key.modulus).map_or_else(|_| Vec::new(), |key| key.der)
         }

@@ -21,8 +21,9 @@ pub enum Parameter<'a> {
     /// A parameter that is plain bytes, such as an IV or a structure without pointers. Empty if the
     /// mechanism was given no parameter.
     Bytes(&'a [u8]),
-    /// `CK_GCM_PARAMS`. The data is copied rather than borrowed, because kmu writes the IV that the
-    /// HSM generates into the caller's IV buffer. That buffer may overlap the additional data.
+    /// `CK_GCM_PARAMS`. The IV and additional data are copied rather than borrowed, because kmu may
+    /// overwrite the caller's IV buffer with a generated IV. That buffer may overlap the additional
+    /// data.
     Gcm {
         /// The IV, or `None` for a NULL pointer.
         iv: Option<Vec<u8>>,

@@ -26,7 +26,7 @@ pub struct Rules {
     tables: &'static [&'static [KeyAttributeRow]],
     /// The mechanisms that the library doesn't support.
     without: &'static [CK_MECHANISM_TYPE],
-    /// The mechanisms whose operations or key sizes differ from the common table.
+    /// Replacements for rows of `MECHANISMS`, where this library has other operations or key sizes.
     overrides: &'static [Mechanism],
     /// The mechanisms that `C_GetMechanismList` omits in FIPS mode.
     unlisted: &'static [CK_MECHANISM_TYPE],
@@ -80,17 +80,18 @@ pub struct Rules {
     pub opens_sessions_on_hsm: bool,
     /// Overrides for the default mapping from HSM return codes to PKCS#11 codes.
     codes: &'static [(ReturnCode, CK_RV)],
-    /// Troubleshooting hints that refer to this library's tools.
+    /// Troubleshooting hints for the log. They name the tools that come with this library, such as
+    /// `cloudhsm-cli`.
     pub hints: Hints,
     /// Whether the caller can choose the IV for `CKM_AES_KEY_WRAP`.
     pub accepts_key_wrap_ivs: bool,
-    /// Whether the caller can choose the IV for AES-GCM.
+    /// Whether a program can choose the IV for AES-GCM encryption. If not, the HSM generates it.
     pub accepts_ivs: bool,
     /// The wrap algorithms that implement `CKM_AES_KEY_WRAP` and `CKM_AES_KEY_WRAP_PAD`, in that
     /// order. If `None`, those two mechanisms work only with the `key_wrap_mapping` setting.
     pub key_wraps: Option<[Wrapping; 2]>,
-    /// Whether this is the plain token (`KMU_PKCS11=standard`), which follows PKCS#11 without
-    /// CloudHSM's restrictions.
+    /// Whether these are the rules for standard mode (`KMU_PKCS11=standard`), which follows PKCS#11
+    /// without CloudHSM's restrictions.
     pub is_standard: bool,
     /// Whether this emulates Azure Cloud HSM's PKCS#11 library.
     pub is_azure: bool,
@@ -186,8 +187,8 @@ const AWS_3: Rules = Rules {
     ..CAVIUM
 };
 
-/// Client SDK 3 with `CLOUDHSM_IGNORE_CKA_MODIFIABLE_FALSE`, which Oracle Database needs because it
-/// creates master keys with `CKA_MODIFIABLE` false.
+/// The rules for Client SDK 3 when `CLOUDHSM_IGNORE_CKA_MODIFIABLE_FALSE` is `true`. Oracle
+/// Database needs this, because it sets `CKA_MODIFIABLE` to false when it creates master keys.
 const AWS_3_FOR_ORACLE: Rules =
     Rules { tables: &[ANY_MODIFIABLE, SDK_3, SDK_3_AND_AZURE, AWS, COMMON], ..AWS_3 };
 
@@ -219,7 +220,8 @@ const STANDARD: Rules = Rules {
     tables: &[STANDARD_MODE, COMMON],
     unlisted: &[CKM_EC_EDWARDS_KEY_PAIR_GEN, CKM_EDDSA, vendor::EDDSA],
     reports_sdk_5_mechanism_info: false,
-    // NSS logs in only if `CKF_USER_PIN_INITIALIZED` is set. CloudHSM's library doesn't set it.
+    // Add `CKF_USER_PIN_INITIALIZED`, which CloudHSM's library omits, because NSS doesn't log in
+    // without it.
     flags: AWS_5.flags | CKF_USER_PIN_INITIALIZED,
     allows_read_only_session_keys: true,
     immutable: &[CKA_CLASS, CKA_KEY_TYPE, CKA_TOKEN, CKA_PRIVATE],
@@ -250,7 +252,7 @@ impl Rules {
         }
     }
 
-    /// Whether this emulates Client SDK 3 or Client SDK 5.
+    /// Returns true if this emulates one of AWS's libraries (Client SDK 3 or 5).
     pub fn is_aws(&self) -> bool {
         !self.is_standard && !self.is_azure
     }
@@ -302,8 +304,8 @@ impl Rules {
         (self.is_standard || !row.is_only_standard) && !self.without.contains(&row.number)
     }
 
-    /// Returns this library's version of a row from `MECHANISMS`: its override if it has one, or
-    /// else `common`. Returns `None` if the library doesn't support the mechanism.
+    /// Returns this library's version of `common`, a row from `MECHANISMS`. A matching row in
+    /// `overrides` takes precedence. Returns `None` if the library doesn't support the mechanism.
     pub fn row(&self, common: Option<&'static Mechanism>) -> Option<&'static Mechanism> {
         let common = common.filter(|row| self.has(row))?;
         Some(self.overrides.iter().find(|row| row.number == common.number).unwrap_or(common))

@@ -70,7 +70,8 @@ fn find_keys(
     let mut filter = FindKey::default();
     let mut others = Vec::new();
     for (at, entry) in template.iter().enumerate() {
-        // A template with two different values for one attribute can't match any key.
+        // Look for an earlier entry that gives this attribute a different value. No key can match
+        // both.
         let other = |before: &TemplateAttribute<'_>| {
             before.attribute == entry.attribute && before.value != entry.value
         };
@@ -83,8 +84,9 @@ fn find_keys(
             CKA_KEY_TYPE if number() == Some(vendor::ML_DSA_KEY as u32) => {
                 filter.key_type = Some(kmu_hsm::key::ML_DSA.into());
             }
-            // The cluster stores `CKK_EC` and `CKK_EC_EDWARDS` keys as the same type, so its filter
-            // returns both. Add the entry to `others` to tell them apart below.
+            // The cluster stores `CKK_EC` and `CKK_EC_EDWARDS` keys as the same type, so `filter`
+            // finds both. Also add the attribute to `others`, which is compared with each key
+            // below.
             CKA_KEY_TYPE
                 if rules.is_standard && matches!(entry.number(), Ok(CKK_EC | CKK_EC_EDWARDS)) =>
             {
@@ -106,11 +108,11 @@ fn find_keys(
             }
             CKA_LABEL => match std::str::from_utf8(entry.value) {
                 Ok(label) => filter.label = Some(label.to_owned()),
-                // Stored labels are always UTF-8, so a label that isn't can't match any key.
+                // No key can match, because stored labels are valid UTF-8.
                 Err(_) => return Ok(Vec::new()),
             },
-            // The cluster's filter narrows the search, but the attribute must still be compared,
-            // because not every kind of key exposes it.
+            // For the next three attributes, `filter` narrows the search. It can also find keys
+            // that don't have the attribute in PKCS#11, so compare each result too.
             CKA_MODULUS => {
                 filter.modulus = Some(entry.value.to_vec());
                 others.push(entry);
@@ -155,7 +157,8 @@ fn find_keys(
     Ok(found)
 }
 
-/// Whether `C_GetAttributeValue` would return the value in each of `entries` for `key`.
+/// Returns whether `key` matches all of `entries`. Values are compared as `C_GetAttributeValue`
+/// would report them.
 fn has_all(
     rules: &Rules,
     request: &mut Admitted<'_>,
@@ -172,7 +175,7 @@ fn has_all(
             _ => return Ok(false),
         }
     }
-    // Compare key material last, because that exports the key.
+    // Compare secret values last, because reading them means exporting the key from the HSM.
     let mut secrets = SecretValues::new(key);
     for entry in secret_entries {
         if !secrets.matches(request, entry.attribute, entry.value)? {

@@ -36,8 +36,9 @@ impl<'k> SecretValues<'k> {
         Ok(self.export(request, attribute)?.map(Vec::from))
     }
 
-    /// Whether an attribute can be read and equals `value`. A key with a quorum never matches,
-    /// because exporting it would use up an approval that was given for something else.
+    /// Returns whether an attribute can be read and equals `value`. Comparing requires exporting
+    /// the key. A key that needs quorum approval never matches, because the export would use up an
+    /// approval that was given for something else.
     pub fn matches(
         &mut self,
         request: &mut Admitted<'_>,
@@ -45,7 +46,7 @@ impl<'k> SecretValues<'k> {
         value: &[u8],
     ) -> Result<bool> {
         let has_quorum = self.key.m_value.max(self.key.m_value_for(Service::ManageKey)) > 1;
-        // Exports are audited, so rule out as many keys as possible without one.
+        // An export shows up in the audit log, so do the other checks first.
         Ok(!has_quorum
             && self.key.can_leave_in_clear()
             && self.length(request, attribute)? == Some(value.len())
@@ -66,7 +67,8 @@ impl<'k> SecretValues<'k> {
         })
     }
 
-    /// Returns an attribute's value, exporting the key if it hasn't been exported yet.
+    /// Returns a secret attribute's value. The first call exports the key from the HSM and caches
+    /// its values.
     fn export(
         &mut self,
         request: &mut Admitted<'_>,

@@ -1,4 +1,4 @@
-//! A slot: one cluster's token, its sessions and the login that they share.
+//! A slot, which holds one cluster's token and its sessions. The sessions share one login.
 
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -39,8 +39,8 @@ pub struct Slot {
     last_session: AtomicU64,
     /// The number of times that an injected fault has closed all sessions.
     losses: AtomicU64,
-    /// Most calls in a session hold this for reading, so that the login can't change under them.
-    /// Login and logout hold it for writing, and take it before any other lock.
+    /// A lock that keeps the login from changing during a call. Most calls in a session take the
+    /// read lock. Login and logout take the write lock, before any other lock.
     login: RwLock<()>,
 }
 
@@ -168,8 +168,8 @@ impl Slot {
             self.token.client.abandon_login()?;
         }
         match ended {
-            // Logout fails with this code if the user was deleted. Treat that as success, and
-            // return just the result of destroying the session keys that need no login.
+            // Logout fails with this code if the user was deleted, which counts as success here.
+            // `guests_ended` is the result of destroying the non-private session keys.
             Err(error) if error.code == CKR_USER_NOT_LOGGED_IN => guests_ended,
             ended => ended.and(guests_ended),
         }
@@ -182,10 +182,10 @@ impl Slot {
 
     /// Looks up a session and runs a PKCS#11 call in it.
     ///
-    /// An injected fault on any thread can close all sessions while the call is running. The call
-    /// then fails even if `run` succeeded, because losing the login midway can make a result wrong,
-    /// such as that of a search. The exception is a successful change such as `C_CreateObject`,
-    /// which the cluster has already applied.
+    /// If an injected fault on any thread closes all sessions during the call, the call fails even
+    /// if `run` succeeded. Losing the login midway could have made a search result wrong, for
+    /// example. A successful change, such as `C_CreateObject`, still succeeds, because the cluster
+    /// has already applied it.
     pub fn run(
         &self,
         function: &'static str,
@@ -234,7 +234,7 @@ impl Slot {
         guests_ended
     }
 
-    /// Ends the login of a user who was deleted.
+    /// Logs out if the logged-in user has been deleted.
     fn end_login_of_deleted_user(&self) -> Result<()> {
         if !self.token.has_deleted_user() {
             return Ok(());
@@ -246,8 +246,8 @@ impl Slot {
     /// Logs out, and clears whatever could leak to the next user: active operations, pending output
     /// and key handles.
     ///
-    /// `function` is the PKCS#11 function that caused the logout. Pass `None` to log out only if
-    /// the logged-in user has been deleted.
+    /// For an ordinary logout, `function` is the PKCS#11 function that caused it. `None` is for
+    /// cleaning up after a deleted user, and does nothing if the user still exists.
     fn end_login(&self, function: Option<&'static str>) -> Result<()> {
         let public = if function.is_some() { self.public_keys() } else { Vec::new() };
         self.token.log_out(function, || {
@@ -278,8 +278,8 @@ impl Slot {
             keys.retain(|key| request.describe_key(*key).value.is_some_and(is_public));
             Ok(keys)
         });
-        // A failed lookup must not prevent the logout, so fall back to keeping no keys. At worst,
-        // the non-private keys lose their handles too.
+        // A failed lookup must not prevent the logout. With an empty list, the logout just
+        // invalidates the handles of non-private keys along with the others.
         public.unwrap_or_default()
     }
 
@@ -393,7 +393,8 @@ impl Slot {
     }
 }
 
-/// Like `name_and_password`, but fails with `CKR_PIN_INVALID`.
+/// Splits a `user:password` PIN when changing a password. A malformed PIN fails with
+/// `CKR_PIN_INVALID` instead of `CKR_PIN_INCORRECT`.
 fn new_pin(pin: &[u8]) -> Result<(&str, &str)> {
     name_and_password(pin).map_err(|error| Error { code: CKR_PIN_INVALID, ..error })
 }

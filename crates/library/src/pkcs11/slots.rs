@@ -28,9 +28,9 @@ impl Slots {
         &self.slots
     }
 
-    /// Returns the largest number of session handles that any one slot has used up, including those
-    /// from before a `kmu_reset`. Slots reopened after a reset skip that many, so old handles stay
-    /// invalid.
+    /// Returns how many session handles the slots must skip after a `kmu_reset`, so that old
+    /// handles stay invalid. This is the highest count that any slot has reached, including skipped
+    /// handles.
     pub fn opened_sessions(&self) -> CK_ULONG {
         self.slots.iter().map(|slot| slot.last_session() % HANDLES_PER_SLOT).max().unwrap_or(0)
     }

@@ -1,6 +1,8 @@
-//! Creates, finds, modifies and destroys certificates, which are readable without a login unless
-//! they are private. Standard mode (`KMU_PKCS11=standard`) also supports data objects, and both it
-//! and Azure's library support certificates as session objects.
+//! Creates, finds, modifies and destroys certificates and data objects. These are readable without
+//! a login unless they are private.
+//!
+//! Data objects require standard mode (`KMU_PKCS11=standard`). A certificate can be a session
+//! object in standard mode and in Azure's library.
 
 use cryptoki_sys::*;
 use kmu_client::lock;
@@ -64,8 +66,8 @@ fn find_object(token: &Token, request: &Admitted<'_>, handle: Handle) -> Result<
         true => lock(&token.certificates).find(handle)?.clone(),
         false => request.find_certificate(handle).into_result()?,
     };
-    // An object that isn't shared belongs to a single user. Such objects are available only with
-    // `KMU_PKCS11=standard`.
+    // Besides being visible, the object must be shared by all users. Objects that belong to a
+    // single user are available only with `KMU_PKCS11=standard`.
     let is_available = is_visible(token, &found, is_logged_in(token))
         && (found.is_shared() || token.rules.is_standard);
     if is_available { Ok(found) } else { Err(Error::CKR_KEY_HANDLE_INVALID) }

@@ -98,7 +98,8 @@ impl<T: 'static, const MAX: usize> Argument for InOut<T, MAX> {
     }
 }
 
-/// The maximum number of attributes in a template. Fewer than 200 attribute types exist.
+/// The maximum number of attributes in a template. This is far more than a real template needs,
+/// since fewer than 200 attribute types exist.
 pub const MAX_ATTRIBUTES: usize = 4096;
 
 /// An input array of `CK_ATTRIBUTE`.
@@ -131,7 +132,8 @@ impl Argument for TemplateArgument {
             Ok(TemplateAttribute { attribute: it.type_, value: &[], inner })
         };
         let limit = Limit::new(MAX_ATTRIBUTES, CKR_ARGUMENTS_BAD);
-        // SAFETY: `Argument::read` requires `length` attributes at `raw`.
+        // SAFETY: the caller of `Argument::read` guarantees that `raw` points to `length`
+        // attributes.
         unsafe { slice(raw, length, limit) }?.iter().map(attribute).collect()
     }
 }
@@ -207,9 +209,9 @@ impl<T: Copy> Buffer<T> {
 }
 
 impl Buffer<u8> {
-    /// Writes `output` to the buffer, or reports the required length if that is what `output`
-    /// holds. Unlike with [`Buffer::put`], the caller must already have checked that the data fits
-    /// the buffer's [capacity](Self::capacity).
+    /// Writes the data in `output` to the buffer. For `BufferOutput::RequiredLength`, reports that
+    /// length instead. Unlike with [`Buffer::put`], the caller must already have checked that the
+    /// data fits the buffer's [capacity](Self::capacity).
     pub fn put_output(&self, output: BufferOutput) -> Result<()> {
         match output {
             BufferOutput::Data(data) => self.fill(&data),
@@ -357,7 +359,7 @@ mod tests {
     }
 
     #[test]
-    fn partial_buffer_rejects_more_than_max_count_elements() {
+    fn writing_more_search_results_than_the_buffer_holds_fails() {
         let mut memory = [0; 4];
         let batch = PartialBuffer { buffer: memory.as_mut_ptr(), max_count: 2 };
         assert_eq!(batch.fill(&[7; 3]).unwrap_err().code, CKR_GENERAL_ERROR);

@@ -39,7 +39,8 @@ unsafe fn fill(entry: &mut CK_ATTRIBUTE, value: &AttributeData) -> Result<CK_ULO
         AttributeData::Template(attributes) => size_of::<CK_ATTRIBUTE>() * attributes.len(),
         AttributeData::Secret => return Err(CKR_ATTRIBUTE_SENSITIVE),
     };
-    // An empty value needs no buffer, so don't rely on the pointer's alignment for one.
+    // Return early for an empty value too: there is nothing to write, and the pointer may be
+    // misaligned.
     if entry.pValue.is_null() || length == 0 {
         return Ok(number(length));
     }

@@ -25,7 +25,7 @@ pub fn with_slots(name: &str, run: impl FnOnce(&Slots) -> Result<()>) -> CK_RV {
     call(name, |()| run(&*slots()?))
 }
 
-/// Runs a function that takes a slot ID.
+/// Looks up the slot with this ID and passes it to `run`.
 pub fn with_slot(name: &str, id: CK_SLOT_ID, run: impl FnOnce(&Slot) -> Result<()>) -> CK_RV {
     with_slots(name, |slots| {
         let slot = slots.find_by_id(id)?;
@@ -48,8 +48,8 @@ fn run_in_session(
     })
 }
 
-/// Runs a function without locking its session or the login, so that it can take those locks itself
-/// to close sessions or change the login.
+/// Looks up a session and calls `run` without locking the session or the login. This is for
+/// functions that close sessions or change the login, which take those locks themselves.
 pub fn with_all_sessions(
     name: &'static str,
     number: CK_SESSION_HANDLE,
@@ -58,7 +58,7 @@ pub fn with_all_sessions(
     run_in_session(name, number, |slot, call, _| run((slot, call)))
 }
 
-/// Runs a function with exclusive access to its session.
+/// Looks up and locks the session with handle `number`, and passes its state to `run`.
 pub fn with_session(
     name: &'static str,
     number: CK_SESSION_HANDLE,

@@ -57,9 +57,11 @@ macro_rules! function {
 /// programs use that list, but some look the functions up by name.
 ///
 /// An entry looks like `C_DigestInit(call, digest; mechanism: MechanismArgument) { ... }`. The C
-/// arguments come after the semicolon. The names before it are variables for the body, and depend
-/// on the entry's section: the slots, one slot, the [`Call`], or the `SessionState` field of that
-/// name (here, `digest`).
+/// arguments come after the semicolon. The names before it are variables for the body.
+///
+/// Which variables are available depends on the section that the entry is in. For example,
+/// `of a slot` provides the `Slot`. `of a session` provides the [`Call`] and optionally a field of
+/// `SessionState` (here, `digest`).
 ///
 /// [`Call`]: crate::pkcs11::call::Call
 macro_rules! functions {
@@ -389,8 +391,8 @@ functions! {
             key.put(deriving::derive_key(call, keys, &mechanism, base, &template)?)
         }
         C_SeedRandom(call; seed: *mut u8, _length: CK_ULONG) {
-            // AWS's libraries reject `C_SeedRandom`. The others accept it but ignore the seed,
-            // because the system RNG doesn't need one.
+            // AWS's libraries reject `C_SeedRandom`. Azure's library and standard mode accept it,
+            // but the seed is ignored because the system RNG doesn't need one.
             let is_accepted = !call.token.rules.is_aws();
             if is_accepted { required(seed) } else { Err(Error::CKR_RANDOM_SEED_NOT_SUPPORTED) }
         }

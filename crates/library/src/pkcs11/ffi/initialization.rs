@@ -20,9 +20,9 @@ enum LibraryState {
     /// The library is initialized. The slots are in an `Arc` because calls in progress can outlive
     /// `C_Finalize`.
     Open(Arc<Slots>),
-    /// The slots were closed by `kmu_reset`. The program can continue with or without calling
-    /// `C_Initialize` again. `sessions` is the largest number of session handles that any slot had
-    /// assigned before the reset.
+    /// `kmu_reset` has closed the slots. The program can continue with or without calling
+    /// `C_Initialize` again. Reopened slots skip `sessions` handles, so that old session handles
+    /// stay invalid.
     Reset { sessions: CK_ULONG },
 }
 
@@ -38,7 +38,8 @@ pub fn slots() -> Result<Arc<Slots>> {
     }
 }
 
-/// Returns the slots, or `None` if a [`reset`] has closed them.
+/// Returns the slots if they are open, or `None` after a [`reset`]. Unlike `slots`, this doesn't
+/// reopen them.
 pub fn open_slots() -> Result<Option<Arc<Slots>>> {
     match &*lock(STATE.get()) {
         LibraryState::Uninitialized => Err(uninitialized()),
@@ -87,8 +88,8 @@ pub fn initialize() -> Result<()> {
     }
 }
 
-/// Opens a slot for each configured cluster, and marks the library as initialized. The first
-/// `sessions` session handles are skipped, so that handles from before a reset stay invalid.
+/// Opens a slot for each configured cluster, and marks the library as initialized. `sessions` is
+/// the number of session handles to skip, so that handles from before a `kmu_reset` stay invalid.
 fn open(state: &mut LibraryState, sessions: CK_ULONG) -> Result<Arc<Slots>> {
     let clusters = FRONTEND.clusters(library_path().as_deref(), |options| Options {
         warn: |text| FRONTEND.log.warn(text),
@@ -112,9 +113,9 @@ fn open(state: &mut LibraryState, sessions: CK_ULONG) -> Result<Arc<Slots>> {
     Ok(slots)
 }
 
-/// Returns which library to emulate, according to the environment, the cluster file or this
-/// library's file name. Errors are ignored, because `open` uses the result only to word its "no HSM
-/// is configured" message.
+/// Returns the vendor library to emulate, according to the environment, the cluster file or this
+/// library's file name. Errors are ignored, because the result only affects an error message in
+/// `open`.
 fn configured_library() -> Option<Library> {
     let options = options_of(library_path().as_deref()).ok()?;
     let in_cluster_file = || read_description(&options).ok()?.clients.library;

@@ -18,8 +18,8 @@ const FIELD: Limit = Limit::new(1 << 20, CKR_MECHANISM_PARAM_INVALID);
 /// The limit on the number of data parameters for the counter KDF.
 const PARTS: Limit = Limit::new(64, CKR_MECHANISM_PARAM_INVALID);
 
-/// `CK_SP800_108_KDF_PARAMS` as CloudHSM's header defines it. The standard's has more fields after
-/// these.
+/// `CK_SP800_108_KDF_PARAMS` as CloudHSM's header defines it. In the PKCS#11 standard, the
+/// structure has more fields at the end.
 #[repr(C)]
 struct CounterParameters {
     function: CK_MECHANISM_TYPE,
@@ -71,6 +71,8 @@ impl MechanismArgument<'_> {
     }
 }
 
+/// Looks up the mechanism in `raw` and parses its parameter.
+///
 /// # Safety
 /// `raw.pParameter` must be NULL or valid for reads of `raw.ulParameterLen` bytes. If the
 /// mechanism's parameter is a structure, each pointer in it must be NULL, or aligned and valid for
@@ -149,6 +151,8 @@ unsafe fn gcm(raw: CK_GCM_PARAMS) -> Result<Parameter<'static>> {
     }
 }
 
+/// Converts `CK_RSA_PKCS_OAEP_PARAMS` to `OaepParameters`, which borrows the label.
+///
 /// # Safety
 /// `pSourceData` must be NULL or valid for reads of `ulSourceDataLen` bytes during `'a`.
 unsafe fn oaep<'a>(raw: CK_RSA_PKCS_OAEP_PARAMS) -> Result<OaepParameters<'a>> {
@@ -163,7 +167,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn put_iv_writes_only_to_a_gcm_iv_buffer_of_matching_length() {
+    fn generated_iv_is_written_only_if_mechanism_is_gcm_and_buffer_length_matches() {
         for (mechanism, length, is_written) in
             [(CKM_AES_GCM, 12, true), (CKM_AES_GCM, 8, false), (CKM_AES_CBC, 12, false)]
         {
@@ -183,7 +187,7 @@ mod tests {
     }
 
     #[test]
-    fn writing_the_generated_iv_leaves_the_parsed_parameter_unchanged() {
+    fn writing_generated_iv_to_callers_buffer_does_not_change_parsed_iv_or_aad() {
         let mut buffer = [0; 12];
         let shared = buffer.as_mut_ptr();
         let mut gcm = CK_GCM_PARAMS {
