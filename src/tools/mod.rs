@@ -20,8 +20,9 @@ mod value_names;
 
 pub use start::configuration_directory;
 
-/// Returns the canonical name of a command in any of the three tools, or `None` if there is no such
-/// command. Used to resolve the command named in an injected fault, as with `--fault`.
+/// Returns the canonical name of a command in any of the three tools, or `None` if an injected
+/// fault can't name it. A `cloudhsm-cli` command resolves to its SDK 3 equivalent, if it has one.
+/// Used to resolve the command named in a fault, as with `--fault`.
 pub fn find_command(name: &str) -> Option<&'static str> {
     let command = key_mgmt_util::commands::find(name).map(|command| command.name());
     command

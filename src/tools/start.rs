@@ -95,7 +95,7 @@ pub fn unused_faults(lines: &[String], cluster: &Cluster) -> Vec<usize> {
         let nodes = cluster.nodes().into_iter().map(Node::new).collect();
         let mut described = Settings { nodes, ..Settings::default() };
         // Parse the line into temporary settings to find out which fault it describes. The line was
-        // validated at startup, so the result isn't checked. At worst, no fault would match.
+        // validated earlier, so the result isn't checked. At worst, no fault would match.
         let _ = fault_words::apply(&lines[*index], &mut described, super::find_command);
         let position = unused.iter().position(|fault| described.faults.contains(fault));
         position.map(|position| unused.remove(position)).is_some()

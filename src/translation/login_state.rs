@@ -61,7 +61,8 @@ impl LoginState {
     }
 
     /// Returns the `export` command to write before `command`, if the previous command changed the
-    /// logged-in user's own password.
+    /// logged-in user's own password. If `command` sets or clears the credentials itself, the
+    /// `export` is dropped. Otherwise it waits for a command that runs `cloudhsm-cli`.
     pub fn login_before(&mut self, command: &str) -> Option<String> {
         let is_replaced = ["export ", "unset "].iter().any(|it| command.starts_with(it));
         if !is_replaced && !command.contains("cloudhsm-cli ") {

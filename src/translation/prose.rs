@@ -1,7 +1,7 @@
 //! Distinguishes prose from commands in handwritten text, such as a runbook.
 //!
-//! When in doubt, both `is_prose` and `is_shell_command` return false. The translated script then
-//! flags the line with a TODO.
+//! When in doubt, both `is_prose` and `is_shell_command` return false. In a runbook, the line then
+//! gets a TODO, unless it appears to be a command's output.
 
 use super::{command_names, prompts};
 use crate::shell::input::secrets::MASK;
@@ -142,8 +142,9 @@ pub fn comment(line: &str) -> String {
     if line.starts_with('#') { line } else { format!("# {line}") }
 }
 
-/// Masks the passwords of any SDK 3 commands in `line`, such as `secret` in "Run createUser CU bob
-/// secret". A word that starts with `<`, `$` or `-` is left as is.
+/// Masks the passwords of `loginHSM`, `genPBEKey`, `createUser` and `changePswd` in `line`, such as
+/// `secret` in "Run createUser CU bob secret". A word that starts with `<`, `$` or `-` is left as
+/// is.
 pub fn masked(line: &str) -> String {
     let mut words: Vec<_> = line.split(' ').collect();
     let positions: Vec<_> = (0..words.len()).filter(|at| !words[*at].is_empty()).collect();

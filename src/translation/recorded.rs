@@ -70,8 +70,8 @@ pub fn translate(script: &mut ScriptWriter<'_>, source: &Recording) {
     }
 }
 
-/// Splits a transcript into steps. If it came from `kmu record` (`is_recording`), lines without a
-/// prompt are output and are left out. Otherwise they may be prose, so they are kept as comments.
+/// Splits a transcript into steps. If it came from `kmu record` (`is_recording`), the output lines
+/// are left out. Otherwise they may be prose or commands, so `text_step` classifies them.
 fn steps(source: &Recording, is_recording: bool) -> Vec<Step> {
     let mut steps = Vec::new();
     // The index of the most recent command.

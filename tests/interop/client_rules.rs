@@ -67,8 +67,8 @@ const RULES: [Rule; 6] = [
         ],
         unrestricted_cluster: None,
     },
-    // In FIPS mode, new secret keys need at least 112 bits. `measured/answers.toml` tests this rule
-    // for PKCS#11.
+    // In FIPS mode, generated secret keys need at least 112 bits. `measured/answers.toml` tests
+    // this rule for PKCS#11.
     Rule {
         cluster: "",
         reason: "14 bytes or more",

@@ -70,9 +70,10 @@ fn methods() -> Vec<Method> {
     methods
 }
 
-/// Returns whether to test `algorithm` on a key of `length` bytes. For RSA, the key must fit in one
-/// block (RFC 8017 sections 7.1.1 and 7.2.1). Long keys are skipped for TKW, because the test's
-/// implementation starts an `openssl` process for each step.
+/// Returns whether to test `algorithm` on a key of `length` bytes. Algorithms without padding need
+/// an aligned length. For OAEP and PKCS#1 v1.5, the key must fit in one block (RFC 8017 sections
+/// 7.1.1 and 7.2.1). Long keys are skipped for TKW, because the test's implementation starts an
+/// `openssl` process for each step.
 fn can_wrap(algorithm: Algorithm, length: usize) -> bool {
     let modulus = |bits: &str| bits.parse::<usize>().unwrap() / 8;
     match algorithm {

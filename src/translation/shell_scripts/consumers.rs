@@ -24,7 +24,7 @@ pub enum StatusConsumer {
     Nothing,
     /// It becomes the exit status of the whole script.
     Caller,
-    /// A failure stops the script, because of `set -e`.
+    /// A failure stops the script, because of `set -e`. An `ERR` trap counts too.
     Shell,
     Command,
 }
@@ -248,8 +248,8 @@ impl<'a> DataFlow<'a> {
             return known.clone();
         }
         let tree = self.tree;
-        // Detect indirect calls, where the function's name is an argument to another command, as in
-        // `retry make_key`.
+        // Detect indirect calls, where the function's name is an argument to one of `RUNNERS` or to
+        // a function in the script, as in `retry make_key`.
         let is_run = |word: usize| {
             let command = tree.name(tree.parent(word));
             tree.kind(tree.parent(word)) == "command"

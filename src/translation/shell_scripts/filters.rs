@@ -52,8 +52,8 @@ pub struct ToolOutput {
 /// Translates a pipeline that filters `key_mgmt_util` output into one that filters JSON.
 /// `is_status_used` is true if the script depends on the pipeline's exit status.
 ///
-/// Returns `None` if a filter is unsupported, or if no translation gives the same result for the
-/// sample output.
+/// Returns `None` if the command isn't in `SAMPLES`, if a filter is unsupported, or if no
+/// translation gives the same result for the sample output.
 pub fn translate(
     output: &ToolOutput,
     filters: &[Vec<String>],

@@ -12,9 +12,9 @@ pub struct Line {
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Place {
-    /// A line outside any here-document, in a file without Markdown or HTML code blocks.
+    /// A line outside any here-document, in a file that isn't treated as Markdown or HTML.
     Plain,
-    /// A line in the body of a here-document, in a file without Markdown or HTML code blocks.
+    /// A line in the body of a here-document, in a file that isn't treated as Markdown or HTML.
     Heredoc,
     Code,
     /// A line of prose outside the file's Markdown or HTML code blocks, or a code fence. A fence's

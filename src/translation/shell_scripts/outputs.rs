@@ -99,7 +99,8 @@ impl<'a> OutputTracker<'a> {
     }
 
     /// Returns the output that a variable contains when the command at node `at` runs, or `None` if
-    /// that is ambiguous. `held` lists the assignments to the variable.
+    /// that is ambiguous. `held` lists the assignments that store a tool's output in the variable.
+    /// Other assignments to it are ignored.
     fn find<'h>(&self, at: usize, held: &'h [(usize, ToolOutput)]) -> Option<&'h ToolOutput> {
         let (_, first) = held.first()?;
         if held.iter().all(|(_, output)| output == first) {

@@ -34,8 +34,8 @@ fn has_tool_output(text: &str) -> bool {
 pub struct Runbook {
     pub text: String,
     pub variables: Variables,
-    /// Whether the input was converted from a runbook. If false, it was already a shell script, and
-    /// `text` is a copy of it.
+    /// Whether the input was converted from a runbook, or from a script with an interactive tool
+    /// session. If false, `text` is a copy of the input.
     pub is_converted: bool,
     pub has_todo: bool,
 }

@@ -9,7 +9,7 @@ use kmu_hsm::return_code::ReturnCode;
 pub enum Item {
     Handles,
     CheckValues,
-    /// The values of `OBJ_ATTR_MODULUS`, which holds an RSA modulus or an EC point.
+    /// The values of `OBJ_ATTR_MODULUS`, such as an RSA modulus or an EC point.
     Moduli,
     /// The nonce that identifies a quorum token.
     Tokens,
