@@ -32,8 +32,9 @@ impl Exit {
     /// subcommand failed. For example, a replay's output differs from the recording, or a
     /// translation is incomplete. An I/O error also gives 1.
     ///
-    /// Status 2 means an invalid command line, or a file that can't be replayed or translated.
-    /// Under `--strict`, an unknown mode or command gives 1 instead.
+    /// Status 2 means an invalid command line, or a file that can't be replayed or translated. An
+    /// unknown mode or command gives 1 under `--strict`, and otherwise 0 if kmu was invoked under
+    /// an SDK 3 tool's name.
     pub fn status(self) -> u8 {
         match self {
             Self::Shell(Ended::Normally)

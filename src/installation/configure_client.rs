@@ -48,8 +48,8 @@ const OPENSSL_PROVIDER: ConfigureTool = tool(
     "Configure the OpenSSL provider",
 );
 const JCE: ConfigureTool = ConfigureTool {
-    // Although `configure-jce` configures a library, it doesn't accept library options such as
-    // `--aes-key-wrap-mapping`.
+    // Although `configure-jce` configures a library, it doesn't accept most library options, such
+    // as `--aes-key-wrap-mapping`.
     is_for_libraries: false,
     extra_fields: &[CLEAR_EXTRACTION, RAW_ECDH],
     ..tool("configure-jce", "cloudhsm-jce", "Configure the Java provider")

@@ -22,8 +22,8 @@ pub enum Hunk {
     Same(Vec<usize>),
     /// Indexes of expected lines that weren't printed.
     Missing(Vec<usize>),
-    /// Lines that were printed but not expected. Values such as key handles are rewritten to the
-    /// numbers that the recording uses.
+    /// Lines that were printed but not expected. Values such as key handles are usually rewritten
+    /// to the numbers that the recording uses (see `with_recorded_values`).
     Added(Vec<String>),
 }
 
@@ -51,7 +51,8 @@ pub fn compare_step(
     let is_trimmed = modes.mode_for(Item::Layout) == MatchMode::Trimmed;
     let empty = printed.iter().rev().take_while(|line| line.trim().is_empty()).count();
     // If the recording has more empty lines in a row than the command printed in total, the extra
-    // ones can't match. Leave them out of the diff, and collect their indexes in `surplus`.
+    // ones can't match. Leave all but one of them out of the diff, and collect their indexes in
+    // `surplus`.
     let (expected, mut surplus) = shorten_empty_runs(step.trimmed(empty), printed.len() + 1);
     let (lines, texts): (Vec<usize>, Vec<String>) = expected.into_iter().unzip();
     if is_trimmed && step.is_last() {
@@ -160,7 +161,8 @@ fn bind_loosely(wanted: &[Segment], got: &[Segment], roles: &mut Roles) {
 }
 
 /// Returns the lines of `printed` that `segment` was built from. If there is just one, values such
-/// as key handles in it are rewritten to the numbers that the recording uses.
+/// as key handles in it are rewritten to the numbers that the recording uses. Values that must
+/// match exactly are left as they are.
 fn with_recorded_values(
     segment: &Segment,
     printed: &[String],

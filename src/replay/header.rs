@@ -163,8 +163,8 @@ fn cluster_lines(mut table: Table, directory: &Path) -> String {
 }
 
 /// Reads a public key file and re-encodes the key as PEM, so that the file's other contents stay
-/// out of the recording. Returns `None` for an invalid key, which is reported when the cluster is
-/// opened.
+/// out of the recording. Returns `None` for an unreadable file or an invalid key, which is reported
+/// when the cluster is opened. Also returns `None` if `file` isn't a regular file.
 fn public_key(file: &Path) -> Option<String> {
     let key = read_public_key(file, read_regular(file)?.as_bytes()).ok()?;
     pem::write_public_key(&key.der).ok()

@@ -217,8 +217,8 @@ impl Parsed {
     /// Returns the password to send for this command. Recordings hide passwords as `********`, so
     /// it is looked up in `users`; if it isn't there, the asterisks themselves are sent.
     fn password(&self, step: Option<&ReplayStep>, users: &[InitialUser]) -> Word {
-        // If this login failed in the recording, send a wrong password so that it fails again.
-        // Errors from some nodes don't count if the login as a whole succeeded.
+        // If the password was rejected in the recording, send a wrong one so that the login fails
+        // again. Errors from some nodes don't count if the login as a whole succeeded.
         if self.is_login()
             && step.is_some_and(|it| it.shows_refused_login() && !it.expects(SUCCEEDED))
         {

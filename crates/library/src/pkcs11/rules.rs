@@ -85,7 +85,8 @@ pub struct Rules {
     pub hints: Hints,
     /// Whether the caller can choose the IV for `CKM_AES_KEY_WRAP`.
     pub accepts_key_wrap_ivs: bool,
-    /// Whether a program can choose the IV for AES-GCM encryption. If not, the HSM generates it.
+    /// Whether a program can choose the IV when it encrypts or wraps with `CKM_AES_GCM`. If not,
+    /// the HSM generates it.
     pub accepts_ivs: bool,
     /// The wrap algorithms that implement `CKM_AES_KEY_WRAP` and `CKM_AES_KEY_WRAP_PAD`, in that
     /// order. If `None`, those two mechanisms work only with the `key_wrap_mapping` setting.

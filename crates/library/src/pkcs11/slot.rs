@@ -393,7 +393,7 @@ impl Slot {
     }
 }
 
-/// Splits a `user:password` PIN when changing a password. A malformed PIN fails with
+/// Splits the new `user:password` PIN when setting a password. A malformed PIN fails with
 /// `CKR_PIN_INVALID` instead of `CKR_PIN_INCORRECT`.
 fn new_pin(pin: &[u8]) -> Result<(&str, &str)> {
     name_and_password(pin).map_err(|error| Error { code: CKR_PIN_INVALID, ..error })

@@ -66,8 +66,8 @@ fn find_object(token: &Token, request: &Admitted<'_>, handle: Handle) -> Result<
         true => lock(&token.certificates).find(handle)?.clone(),
         false => request.find_certificate(handle).into_result()?,
     };
-    // Besides being visible, the object must be shared by all users. Objects that belong to a
-    // single user are available only with `KMU_PKCS11=standard`.
+    // The object must be visible. Objects that belong to a single user are available only with
+    // `KMU_PKCS11=standard`.
     let is_available = is_visible(token, &found, is_logged_in(token))
         && (found.is_shared() || token.rules.is_standard);
     if is_available { Ok(found) } else { Err(Error::CKR_KEY_HANDLE_INVALID) }

@@ -188,8 +188,8 @@ fn resolve_mechanism(
     if mechanism.bytes()?.len() != CBC_IV_LENGTH {
         return Err(invalid("the parameter must be a 16-byte IV"));
     }
-    // For AES-CBC, callers use the returned cipher and ignore the wrap parameters, so any value
-    // will do for those.
+    // For AES-CBC, callers wrap and unwrap with the returned cipher, so the wrap parameters are
+    // just a placeholder.
     let unused = without_parameters(Wrapping::NistAesWrapPad);
     Ok((row, unused, Some(cipher_scheme(token, mechanism, row, direction)?)))
 }
