@@ -8,8 +8,9 @@ use crate::tools::key_mgmt_util::output::Item;
 pub enum MatchMode {
     /// Must match byte for byte.
     Exact,
-    /// Must match, except for trailing whitespace and the empty lines around comments. This is the
-    /// default for whitespace (`Item::Layout`), and isn't used for anything else.
+    /// Must match, except for trailing whitespace, the empty lines around comments, and empty lines
+    /// missing at the end of the file. This is the default for whitespace (`Item::Layout`), and
+    /// isn't used for anything else.
     Trimmed,
     /// May differ from the recording, as long as recorded and actual values map one-to-one. For
     /// example, once recorded handle 7 has matched actual handle 6, it must always match 6.

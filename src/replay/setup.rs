@@ -51,8 +51,8 @@ struct RecordedOptions {
 /// `directory`.
 ///
 /// `session` is the set of options, such as `--seed`, from kmu's command line. The recording's own
-/// settings override them. Files named in the recording's `# copy:` lines are copied from the
-/// directory `files`.
+/// settings override them, except that faults are combined. Files named in the recording's
+/// `# copy:` lines are copied from the directory `files`.
 pub fn start(
     plan: &Plan,
     session: SessionOptions,

@@ -95,7 +95,8 @@ pub fn has_varying_values(lines: &[String]) -> bool {
 }
 
 /// Tokenizes the table of keys that the built-in `$ keys` command prints. The column widths and row
-/// order depend on the key handles, which vary between runs, so both are normalized.
+/// order depend on the key handles, which vary between runs, so both are normalized. The row order
+/// is kept if handles must match exactly.
 fn key_rows(lines: &[String], modes: &MatchModes) -> Vec<Segment> {
     let row = |(at, line): (usize, &String)| {
         let handle = Some((Item::Handles, 0..digits(line))).filter(|(_, span)| !span.is_empty());

@@ -65,7 +65,8 @@ pub enum Echo {
     Off,
     Verbatim,
     /// Echoes input with its passwords masked, and prints a newline after the last prompt. This is
-    /// the default when the output of `kmu` goes to a terminal.
+    /// the default when the output of `kmu` goes to a terminal, except with `singlecmd` or a script
+    /// file.
     Masked,
 }
 
@@ -84,9 +85,9 @@ pub enum Screen {
 /// are printed at every level.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Verbosity {
-    /// Shows no progress indicators and no warnings from `Presentation::warn`. This is used when
-    /// kmu runs on a terminal under a real tool's name. A program such as `expect` may be parsing
-    /// the output, and would see standard error mixed into it.
+    /// Shows no progress indicators and no warnings from `Presentation::warn`. This is used in
+    /// replays, and when kmu runs on a terminal under a real tool's name. A program such as
+    /// `expect` may be parsing the output, and would see standard error mixed into it.
     Silent,
     #[default]
     Warnings,
@@ -205,7 +206,7 @@ impl Presentation {
     }
 
     /// Whether this is an interactive session that was started as `kmu` rather than under a real
-    /// tool's name. Such a session shows kmu's banner and shorter help.
+    /// tool's name. Such a session shows kmu's banner and, in `key_mgmt_util`, shorter help.
     pub fn is_own_prompt(self) -> bool {
         self.persona == Persona::Kmu && self.is_interactive()
     }

@@ -152,7 +152,8 @@ impl<'a> Reporter<'a> {
     }
 
     /// Prints the summary and writes the JUnit report, if requested. Returns the overall result,
-    /// which is the worst of any recording: `Unreadable`, then `Different`, then `Same`.
+    /// which is the worst of any recording: `Unreadable`, then `Different`, then `Same`. With
+    /// `--strict`, a `--fault` that no recording triggered also counts as `Different`.
     pub fn finish(mut self) -> Result<ReplayResult, ReplayError> {
         let failures = self.run_failures();
         let results = self.reports.iter().map(ReplayReport::result);

@@ -35,8 +35,8 @@ fn layout(message: &str, width: Option<usize>) -> String {
 
 /// Masks the passwords in any URLs in `text`, in both `://user:password@` and `?password=` form.
 ///
-/// A password before the `@` may contain spaces and quotes. The exception is one that could be
-/// mistaken for a port, as in `host:5432/db`: then the URL ends at the first space.
+/// A password before the `@` may contain spaces and quotes. But if it starts with a space or could
+/// be mistaken for a port, as in `host:5432/db`, the URL ends at the first space.
 pub fn without_passwords(text: &str) -> String {
     let mut parts = text.split("://");
     let start = parts.next().unwrap_or_default().to_owned();

@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 
 use rustix::io::Errno;
 
-/// The maximum number of input lines to run after standard output is closed. A script keeps running
+/// Roughly how many input lines may run after standard output is closed. A script keeps running
 /// without output, so endless input would otherwise never stop.
 const MAX_UNSEEN_LINES: u32 = 100_000;
 
@@ -31,7 +31,7 @@ impl StandardOutput {
     /// line, so that endless input can't keep kmu running.
     ///
     /// # Errors
-    /// If the count exceeds `MAX_UNSEEN_LINES`.
+    /// If more than `MAX_UNSEEN_LINES` lines have already been counted.
     pub(crate) fn count_line() -> io::Result<()> {
         if IS_CLOSED.load(Ordering::Relaxed)
             && UNSEEN_LINES.fetch_add(1, Ordering::Relaxed) > MAX_UNSEEN_LINES

@@ -2,9 +2,9 @@
 //! label, for a workflow command.
 //!
 //! The runner looks for commands on both output streams: `::name::` at the start of a line, and
-//! `##[name]` anywhere. Replay results on standard output use [`fence_commands`], which turns
-//! commands off with `::stop-commands::`. Standard error can't do that too, because the runner
-//! reads the two streams in no fixed order, so it uses [`escape_commands`].
+//! `##[name]` anywhere. Plain-text replay results on standard output use [`fence_commands`], which
+//! turns commands off with `::stop-commands::`. Standard error can't do that too, because the
+//! runner reads the two streams in no fixed order, so it uses [`escape_commands`].
 
 use sha2::{Digest, Sha256};
 

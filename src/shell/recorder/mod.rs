@@ -51,8 +51,8 @@ impl Header {
 pub struct Recorder {
     file: RecordingFile,
     is_seeded: bool,
-    /// Whether standard input is a terminal. If so, the recording is made replayable each time the
-    /// shell waits for input, not just at the end of the session. See `note_idle`.
+    /// Whether standard input is a terminal. If so, a recording in a new file is made replayable
+    /// each time the shell waits for input, not just at the end of the session. See `note_idle`.
     is_typed: bool,
     /// The empty line, if any, that the tool prints before its prompt.
     spacing: String,
@@ -256,9 +256,9 @@ impl Recorder {
         self.flush_output()
     }
 
-    /// Called when the shell is about to wait for input. On a terminal, this marks the recording as
-    /// complete, so that it can be replayed even if the process is killed at the prompt. With piped
-    /// input it does nothing, because the rest of the script may still arrive.
+    /// Called when the shell is about to wait for input. On a terminal, this marks a recording in a
+    /// new file as complete, so that it can be replayed even if the process is killed at the
+    /// prompt. With piped input it does nothing, because the rest of the script may still arrive.
     pub fn note_idle(&self) -> io::Result<()> {
         if self.is_typed { self.file.mark_complete() } else { Ok(()) }
     }

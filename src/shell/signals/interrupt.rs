@@ -20,8 +20,8 @@ use super::default_action::{register_default_action, take_default_action};
 #[derive(Clone, Default)]
 pub struct Interrupts {
     pressed: Arc<AtomicBool>,
-    /// Whether Ctrl-C was pressed in an interactive session since the last call to `pressed`. If
-    /// so, a second Ctrl-C terminates the process.
+    /// Whether Ctrl-C was pressed in an interactive session since the last call to `pressed` or
+    /// `clear`. If so, a second Ctrl-C terminates the process.
     unchecked: Arc<AtomicBool>,
     /// Whether the command has reacted to Ctrl-C.
     handled: Arc<AtomicBool>,
