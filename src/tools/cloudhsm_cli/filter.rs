@@ -14,8 +14,8 @@ use kmu_hsm::names::Handle;
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::{FindKey, Status};
 
-/// The number of search results that `select` fetches. It needs just one key, but the results may
-/// include damaged keys, which are skipped afterward.
+/// The number of search results that `select` asks `find` for. It needs just one key, but the
+/// results may include damaged keys, which are skipped afterward.
 const SELECTION_LIMIT: usize = 10;
 
 /// The conditions that a key must meet.

@@ -185,8 +185,8 @@ pub fn reference(handle: Handle) -> String {
     format!("{:#018x}", handle.0)
 }
 
-/// Returns `cloudhsm-cli`'s error message for `reason`. `None` means that the message for the
-/// return code is used instead.
+/// Returns `cloudhsm-cli`'s error message for `reason`. `None` means that the message is built from
+/// the status's return code and detail instead.
 fn explain(reason: Reason) -> Option<String> {
     Some(match reason {
         Reason::AccountLocked(user) => format!(

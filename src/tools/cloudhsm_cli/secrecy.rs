@@ -26,9 +26,9 @@ pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
     for word in rest {
         let option = option_of(command, word);
         let is_secret = |option: &Arg| option.get_long().is_some_and(|name| SECRET.contains(&name));
-        // A word that starts with `-` ends the previous option, unless that option takes a
-        // password. The word may be a misspelled option, so any values after it count as possible
-        // passwords.
+        // A word that starts with `-` ends the previous option, unless that option takes a password
+        // and the word isn't a known option. The word may be a misspelled option, in which case any
+        // values after it count as possible passwords.
         expected = expected.filter(|option| is_secret(option) || !word.starts_with('-'));
         found.push(match (option, expected) {
             (Some(_), _) => Secrecy::Plain,

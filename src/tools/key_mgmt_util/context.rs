@@ -78,8 +78,8 @@ impl Context<'_> {
         self.show(&Reply::Warn(template, values.iter().map(ToString::to_string).collect()));
     }
 
-    /// Shows a command's final reply and returns its code. A reply without a status counts as
-    /// `SUCCESS`.
+    /// Shows a command's final reply and returns its code. If `Reply::status` returns `None`, the
+    /// code is `SUCCESS`.
     pub fn end(&mut self, reply: &Reply) -> Result<ReturnCode, Usage> {
         self.show(reply);
         Ok(reply.status().map_or(ReturnCode::SUCCESS, |status| status.code))

@@ -14,13 +14,14 @@ pub struct AttributeFormat {
     /// that first-generation firmware lacks, such as `OBJ_ATTR_TRUSTED`.
     pub has_newer_attributes: bool,
     /// The number of bytes that the label and ID together add to the total size that
-    /// `getAttribute -a 512` prints. It doesn't depend on their values.
+    /// `getAttribute -a 512` prints, not counting their headers. It doesn't depend on their values.
     pub label_and_id_size: usize,
     /// The prefix printed before an RSA modulus or EC point.
     pub bytes_prefix: &'static str,
 }
 
-/// The attributes that are left out of the output for first-generation firmware.
+/// The attributes that `getAttribute -a 512` and `listAttributes` leave out for first-generation
+/// firmware.
 const NEWER_ATTRIBUTES: [Attribute; 6] = [
     Attribute::Trusted,
     Attribute::WrapWithTrusted,
