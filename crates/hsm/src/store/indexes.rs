@@ -3,7 +3,7 @@
 //! Keys with the same class, type, owner and sharing list form a *group*. These columns have few
 //! distinct values, so there are few groups. Triggers keep the size of each group in the table
 //! `key_groups`. A count adds up the matching groups, and a search reads only their keys, through
-//! the index `keys_by_group`.
+//! the index `keys_by_group`. Queries by ID, modulus, check value or label don't use the groups.
 //!
 //! None of this is part of the storage format. Older versions of kmu don't use the indexes, but
 //! their writes fire the triggers, too. A backend adds the indexes when it opens a database for

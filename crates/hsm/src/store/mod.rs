@@ -271,10 +271,11 @@ pub struct Change<'a> {
     backend: &'a dyn Backend,
     is_open: bool,
     is_audited: bool,
-    /// Whether this transaction has modified keys or users without adding an audit log event yet.
+    /// Whether this transaction has modified keys or called `put_user` without adding an audit log
+    /// event afterward.
     owes_event: Cell<bool>,
-    /// Tells the `watch_changes` callback that the transaction is over when dropped. This must be
-    /// the last field, so that it is dropped after the transaction has ended.
+    /// Tells the `watch_changes` callback that the transaction is over when dropped. That happens
+    /// after `Change::drop` has rolled back an uncommitted transaction.
     _watched: Option<Watched>,
 }
 

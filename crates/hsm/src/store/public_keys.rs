@@ -14,7 +14,8 @@ const MIGRATED: &str = "public keys copied";
 
 impl View<'_> {
     /// Returns whether the one-time migration of public keys is done. It stores an unencrypted copy
-    /// of each existing public key, so that sessions can read it without a login.
+    /// of each existing public key with `CKA_PRIVATE` false, so that sessions can read it without a
+    /// login.
     pub(crate) fn has_copies(&self) -> Result<bool, Error> {
         Ok(self.setting(MIGRATED)?.is_some())
     }

@@ -303,7 +303,7 @@ impl ToSql for Value {
 }
 
 /// Builds the number that `Backend::version` returns, from the WAL index header's sequence number
-/// and this process's change counter.
+/// and the endpoint's change counter.
 fn version(header: u32, changes: u32) -> u64 {
     u64::from(header) << 32 | u64::from(changes)
 }

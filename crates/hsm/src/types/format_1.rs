@@ -8,8 +8,8 @@ use crate::types::attribute::Booleans;
 use crate::types::key::{Class, Key, KeyType, OpenKey};
 use crate::types::names::{Handle, KeyId, Label, UserId};
 
-/// The first four bytes of every masked object in the old storage format 1: the length of its first
-/// field. Masked objects in the current format begin differently.
+/// The first four bytes of a decrypted masked object in the old storage format 1: the length of its
+/// first field. Masked objects in the current format begin differently.
 pub const BEGINNING: &[u8] = &[0, 0, 0, 4];
 
 /// Decodes a masked object, which is a sequence of fields, each prefixed with its length (4 bytes,

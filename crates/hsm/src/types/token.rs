@@ -44,7 +44,8 @@ pub enum Service {
     ManageUsers,
     /// Changing the number of officers who must approve, or a cluster setting such as mutual TLS.
     ManageQuorum,
-    /// Using a key in a cryptographic operation.
+    /// Using a key in a cryptographic operation. Wrapping and unwrapping can fall under `ManageKey`
+    /// instead (see `ClientSdk::wrapping_service`).
     UseKey,
     /// Managing the key, for example changing or copying it.
     ManageKey,

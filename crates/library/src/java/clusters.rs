@@ -31,8 +31,7 @@ pub static FRONTEND: Frontend = Frontend::new("jce", Logger::new("cloudhsm_jce",
 pub struct OpenCluster {
     client: Client,
     config: ClusterConfig,
-    /// Whether this is the default cluster, which is used when the Java application passes no
-    /// configuration of its own.
+    /// Whether the Java application opened this cluster without passing a configuration of its own.
     is_default: bool,
     /// The database file's identity, if there is a file. Used to detect that the cluster was
     /// deleted.

@@ -43,7 +43,7 @@ pub struct Error {
     pub reason: String,
     /// The HSM's return code, if the HSM rejected the request.
     pub code: Option<ReturnCode>,
-    /// Whether `reason` differs from the HSM's own message, e.g. because it uses Client SDK 5's
+    /// Whether `reason` replaces the HSM's own message, e.g. because it uses Client SDK 5's
     /// wording. If so, Client SDK 3 reports the standard message for `code` instead.
     pub is_reworded: bool,
     /// Whether this request triggered a `session lost` fault that specifies a return code. Java

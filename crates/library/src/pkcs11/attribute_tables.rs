@@ -135,7 +135,7 @@ pub const SDK_3: &[KeyAttributeRow] = rows! {
 };
 
 /// A rule that accepts any value for `CKA_MODIFIABLE` in a template but ignores it, so keys stay
-/// modifiable.
+/// modifiable. ML-DSA keys are the exception: their value isn't ignored.
 #[rustfmt::skip]
 pub const ANY_MODIFIABLE: &[KeyAttributeRow] = rows! {
     //                 generate     create       unwrap       derive       read

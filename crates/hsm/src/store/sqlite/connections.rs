@@ -118,9 +118,9 @@ pub fn close_inherited() -> Result<(), Error> {
     GENERATION.fetch_add(1, Ordering::Relaxed);
     for (RawHandle(connection), _) in open.connections.drain(..) {
         // SAFETY: the process forked while no thread was inside SQLite (see `forks`), so the
-        // child's copy of the connection is consistent. The threads that used it don't exist in the
-        // child. `GENERATION` was incremented above, so `Registered` will neither hand out nor drop
-        // this connection.
+        // child's copy of the connection is consistent. No thread in the child is using it.
+        // `GENERATION` was incremented above, so `Registered` will neither hand out nor drop this
+        // connection.
         unsafe {
             // Closing the last connection would checkpoint and delete the WAL, which the parent
             // still uses.

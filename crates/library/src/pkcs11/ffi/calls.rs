@@ -49,7 +49,8 @@ fn run_in_session(
 }
 
 /// Looks up a session and calls `run` without locking the session or the login. This is for
-/// functions that close sessions or change the login, which take those locks themselves.
+/// functions such as `C_CloseSession` and `C_Login`, which take the locks that they need
+/// themselves.
 pub fn with_all_sessions(
     name: &'static str,
     number: CK_SESSION_HANDLE,
