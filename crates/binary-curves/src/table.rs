@@ -64,9 +64,9 @@ impl<const WORDS: usize> Table<WORDS> {
     /// Multiplies the fixed point by a big-endian scalar, which must fit in the number of bits
     /// passed to `new`. Returns `None` if the result is infinity.
     ///
-    /// The addition formula can't add a point to itself. If that happens at the last digit, which
-    /// is negligibly rare for a random scalar, the result is also `None`. At an earlier digit it
-    /// would go undetected, but that can't happen if the scalar is less than the point's order.
+    /// The addition formula can't add a point to itself. If that happens at the last nonzero digit,
+    /// which is negligibly rare for a random scalar, the result is also `None`. At an earlier digit
+    /// it would go undetected, but that can't happen if the scalar is less than the point's order.
     pub(super) fn multiply(
         &self,
         equation: &Equation<WORDS>,

@@ -10,8 +10,8 @@ use binary_curves::{BinaryCurve, Error, Signature};
 use rand_core::UnwrapErr;
 use tempfile::TempDir;
 
-/// The digest lengths of SHA-1, SHA-256 and SHA-512 in bytes. They cover hashes both shorter and
-/// longer than a curve's order.
+/// The digest lengths of SHA-1, SHA-256 and SHA-512 in bytes. Except on the 571-bit curves, they
+/// cover hashes both shorter and longer than the curve's order.
 const HASH_LENGTHS: [usize; 3] = [20, 32, 64];
 
 fn system() -> UnwrapErr<getrandom::SysRng> {

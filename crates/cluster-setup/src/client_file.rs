@@ -239,12 +239,6 @@ impl ClientFile {
     /// the rest are stored under their IDs. The default location isn't tied to an ID, so a new
     /// cluster that is listed first takes it over.
     ///
-    /// A cluster can be stored in the user's default location, or in one named after its ID (see
-    /// [`Options::location`]). If the location named after its ID already exists, that is used. The
-    /// first of the remaining clusters gets the default location, and the rest get their own. Once
-    /// a cluster has its own location, it keeps it however the list changes. The default location
-    /// isn't tied to an ID, so a new cluster that is listed first takes it over.
-    ///
     /// # Errors
     /// If the file lists no cluster, or a database can't be reached.
     pub fn clusters(&self, options: &Options) -> Result<Vec<Options>, String> {

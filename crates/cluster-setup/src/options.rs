@@ -140,8 +140,8 @@ impl Options {
     /// directory. With PostgreSQL, it is the cluster named `ID` in the same database.
     ///
     /// # Errors
-    /// If `state` is invalid, `is_further` is set without a valid `cluster_id`, or the user has no
-    /// home directory.
+    /// If `state` is invalid, if it is unset and the user has no home directory, or if `is_further`
+    /// is set without a valid `cluster_id`.
     pub fn location(&self) -> Result<Location, String> {
         let default = self.default_location()?;
         if !self.is_further {

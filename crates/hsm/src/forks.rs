@@ -45,7 +45,7 @@ thread_local! {
 }
 
 /// A guard that marks this thread as working with a cluster. A `fork` in another thread waits until
-/// the guard is dropped.
+/// the guard is dropped, or until this thread blocks in `waiting`.
 pub struct Work {
     /// The thread's state before this guard was created. If that was already `Working`, this guard
     /// is nested in another, and leaves the `WORKING_THREADS` count alone.
@@ -131,7 +131,8 @@ pub fn guard<G>(attempt: TryLockResult<G>, wait: impl FnOnce() -> LockResult<G>)
     }
 }
 
-/// The handler to run before a fork. It blocks until no other thread is using a cluster.
+/// The handler to run before a fork. It blocks until no other thread is using a cluster. Threads
+/// that are blocked in `waiting` don't count.
 ///
 /// A signal handler may fork while its own thread is using a cluster. In that case, this function
 /// doesn't block, and [`is_torn`] is true in the child.

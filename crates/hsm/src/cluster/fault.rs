@@ -50,8 +50,8 @@ impl Operation {
         !matches!(self, Self::Use | Self::Read)
     }
 
-    /// Returns true if the operation modifies the cluster. If it doesn't, aborting the request
-    /// after it takes effect is the same as aborting it before.
+    /// Returns true if the operation modifies the cluster or the session's login. If it doesn't,
+    /// aborting the request after it takes effect is the same as aborting it before.
     pub(crate) fn changes_something(self) -> bool {
         !matches!(self, Self::Find | Self::Use | Self::Read)
     }

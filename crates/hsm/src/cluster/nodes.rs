@@ -117,8 +117,9 @@ impl Nodes {
         }
     }
 
-    /// Returns a status for each node: success if it holds `key`, or the code `absent` if it is up
-    /// but doesn't. For a session key, only the node that created it is listed.
+    /// Returns a status for each node: success if it holds `key`, or the code `absent` if it
+    /// doesn't. A node that is down or has an injected error reports that instead. For a session
+    /// key, only the node that created it is listed.
     pub fn held_on(&self, key: &Key, absent: ReturnCode) -> Vec<NodeStatus> {
         self.key_statuses(key, |_| absent)
     }
@@ -238,7 +239,8 @@ impl Nodes {
     }
 
     /// Returns a status for each node: success if it holds `key`, or the code `absent(node)` if it
-    /// is up but doesn't. For a session key, only the node that created it is listed.
+    /// doesn't. A node that is down or has an injected error reports that instead. For a session
+    /// key, only the node that created it is listed.
     fn key_statuses(&self, key: &Key, absent: impl Fn(&Node) -> ReturnCode) -> Vec<NodeStatus> {
         let mut statuses = self.statuses(|node| {
             if self.holds(node, key.into()) { ReturnCode::SUCCESS } else { absent(node) }

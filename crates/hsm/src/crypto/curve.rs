@@ -143,7 +143,7 @@ impl Curve {
 
     /// Converts a point to uncompressed form (`04 || x || y`). The input may be compressed (prefix
     /// `02` or `03`, SEC 1 section 2.3.3) or hybrid (prefix `06` or `07`, X9.62). A point that is
-    /// already uncompressed is returned without validation.
+    /// already uncompressed is returned without validation, as is any Ed25519 point.
     ///
     /// # Errors
     /// [`Error::InvalidPoint`] if the prefix is unknown, or a compressed or hybrid point isn't on

@@ -15,8 +15,8 @@ const FILL: u32 = 0xeefc_fcea;
 /// imported. kmu accepts it in place of `FILL`, but never writes it.
 const IMPORTED_MARKER: u32 = 0xcafe_feed;
 
-/// The byte offset of the key handle in a fake RSA key's private exponent. `EC_OFFSET` is the same
-/// for a fake EC key's private scalar.
+/// The byte offset of the key handle in a fake RSA key's private exponent. `EC_OFFSET` is the
+/// equivalent for a fake EC key's private scalar.
 const RSA_OFFSET: usize = 8;
 const EC_OFFSET: usize = 4;
 

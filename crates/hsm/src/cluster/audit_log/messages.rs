@@ -36,9 +36,9 @@ enum LoggedOn {
     /// The session's HSM logs the request, and then copies the keys with these handles to the other
     /// HSMs. A handle of 0 is skipped.
     ///
-    /// Each copy is logged as an extraction on the session's HSM and an insertion on the receiving
-    /// one. Copies are logged only if the request succeeded, and only for HSMs that reported
-    /// success.
+    /// Each key is logged as one extraction on the session's HSM, and an insertion on each
+    /// receiving HSM. Copies are logged only if the request succeeded, and only for HSMs that
+    /// reported success.
     Copied([u64; 2]),
 }
 
