@@ -29,7 +29,8 @@ const FORMAT_2: Cluster = ("format-2", "cluster.sqlite");
 
 const BASELINE: Cluster = ("by-1cda412", "cluster.sqlite");
 
-/// The fixtures that contain objects created by the PKCS#11 library with `pkcs11 = "standard"`.
+/// Fixtures with objects created by the PKCS#11 library with `pkcs11 = "standard"`. `BASELINE`
+/// contains PKCS#11 objects too.
 const STANDARD_MODE: [Cluster; 2] =
     [("by-7c10a27", "cluster.sqlite"), ("by-a7d4a53", "cluster.sqlite")];
 

@@ -1,5 +1,5 @@
-//! Tests for key names, which refer to a key by its label (`@LABEL`) instead of its handle. A
-//! command doesn't run unless the name matches exactly one key.
+//! Tests for key names, which refer to a key by its label (`@LABEL`) instead of its handle. When
+//! a crypto user is logged in, a command doesn't run unless the name identifies a single key.
 
 use crate::support::rng::{Rng, repetitions};
 use crate::support::{LOGIN, Scratch, handle};

@@ -5,8 +5,8 @@ use std::fs::File;
 
 use crate::support::{Finished, LOGIN, Scratch};
 
-/// Returns a `(name, arguments, input)` tuple for each tool name that kmu can run under. Running
-/// the tool that way creates a key or user called `throwaway`.
+/// Returns a `(name, arguments, input)` tuple for each name of the key and user management tools.
+/// Running the tool that way creates a key or user called `throwaway`.
 fn tools() -> Vec<(&'static str, &'static str, String)> {
     let key = format!("{LOGIN}\ngenSymKey -t 31 -s 32 -l throwaway\n");
     let user = "loginHSM CO admin admin_pwd\ncreateUser CU throwaway some_pwd1\ny\nquit\n";

@@ -165,8 +165,7 @@ fn run_and_kill(scratch: &Scratch, lines: String, rng: &mut Rng) -> Vec<Exchange
 /// Returns the commands that may have taken effect although kmu didn't print their results.
 ///
 /// The list starts with the first command that has no result. If that command creates keys, the
-/// list continues up to the next `deleteKey`, because kmu commits consecutive key creations
-/// together before it prints any of their results.
+/// list continues up to the next `deleteKey`.
 fn unacknowledged(lines: &str, exchanges: &[Exchange]) -> Vec<Exchange> {
     if exchanges.len() < 2 {
         return Vec::new();
@@ -241,8 +240,8 @@ impl Ledger {
         for command in unacknowledged {
             let labelled = found(replies.next().unwrap());
             let done = self.resolve(command, &there, &labelled);
-            // Consecutive key creations are committed together. If this command took effect but an
-            // earlier command didn't, then part of the transaction was lost.
+            // Commands are committed in order. If this command took effect but an earlier command
+            // didn't, then the earlier change was lost.
             self.stats.lost += u64::from(done && !all_done);
             all_done &= done;
         }

@@ -30,7 +30,8 @@ fn lock_timeout_is_reported_and_the_session_continues() {
         assert!(reply.contains("Key storage is not available, nothing was changed"), "{reply}");
     }
     // Read-only commands don't need the write lock. Nor does a successful login, unless it has to
-    // reset the user's failure count. A wrong password does need it, to count the failure.
+    // reset the user's failure count or migrate older data. A wrong password does need it, to count
+    // the failure.
     assert_eq!(found(&repl.send("findKey")), [first, session]);
     assert_eq!(code(&repl.send(&format!("getKeyInfo -k {first}"))), 0);
     let mut late = Repl::start(&scratch, &["--lock-timeout", "50"]);

@@ -117,6 +117,7 @@ pub fn cloudhsm_mgmt_util() -> Names {
 }
 
 /// Lists the cluster file's keys, and the valid values of `profile`, `dialect` and `user.type`.
+/// The keys of `[[fault]]` tables aren't included.
 ///
 /// Most are taken from the parser's "expected …" message for an invalid key or value. For
 /// `user.type`, each of `USER_TYPES` is parsed to see if it is accepted.
