@@ -15,9 +15,10 @@ use crate::types::{
 
 /// A request in progress. Cluster operations are methods of this type.
 ///
-/// Create one with [`Session::begin`] or a similar method, such as `begin_on_each`. Those methods
-/// apply injected faults, so an operation can't skip a fault by accident. Several operations on the
-/// same `Admitted` count as one request, and get the same fault.
+/// Create one with [`Session::begin`] or a similar method, such as `begin_on_each`. Except for
+/// `begin_without_fault`, these apply injected faults, so an operation can't skip a fault by
+/// accident. Several operations on the same `Admitted` count as one request, and get the same
+/// fault.
 pub struct Admitted<'s> {
     pub(crate) session: &'s mut Session,
     pub(crate) nodes: Nodes,

@@ -12,7 +12,8 @@ impl Session {
     /// session keys. This is for clients that send the same request to all nodes.
     ///
     /// # Errors
-    /// If the cluster's database can't be reopened.
+    /// If the cluster's database can't be reopened or migrated, or the system's random number
+    /// generator fails.
     pub fn companion(&self, node: NodeId) -> Result<Self, StartError> {
         self.with_login(self.cluster.session_on(node)?)
     }
@@ -21,7 +22,7 @@ impl Session {
     /// session, so that the threads needn't wait for each other.
     ///
     /// # Errors
-    /// If the cluster's database or the session key store can't be reopened.
+    /// If the session key store can't be reopened, and otherwise like `companion`.
     pub fn another(&self) -> Result<Self, StartError> {
         let mut session = self.cluster.session_with(self.node, self.is_pinned)?;
         *session.stores.session_keys_mut() = self.session_keys().reconnect()?;

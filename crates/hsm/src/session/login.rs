@@ -189,7 +189,8 @@ impl Session {
     }
 
     /// Increments the user's failed login count, or resets it on `success`. The count is reread
-    /// under the database lock, so that concurrent attempts all add up.
+    /// under the database lock, so that concurrent attempts all add up. Fails if they have locked
+    /// the account in the meantime.
     ///
     /// Does nothing if the database is read-only, so wrong passwords can't lock an account there.
     fn count_login(&mut self, user: &UserRow, success: bool) -> Outcome<()> {

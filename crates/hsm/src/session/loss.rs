@@ -23,7 +23,8 @@ impl Session {
         self.losses = LossCount { all: Arc::clone(&other.losses.all), noticed: other.losses() };
     }
 
-    /// Returns how many times an injected fault has logged this client out.
+    /// Returns a counter that increases whenever an injected fault logs this client out. A request
+    /// to several nodes can increase it once per node.
     #[must_use]
     pub fn losses(&self) -> u64 {
         self.losses.all.load(Ordering::Relaxed)

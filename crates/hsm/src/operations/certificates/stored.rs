@@ -298,7 +298,8 @@ impl Admitted<'_> {
     /// Deletes a certificate, or a private object that the user stored with `add_private_object`.
     ///
     /// Fails with 0xa8 (invalid handle) if there is no such object or another user owns it, or 0xb8
-    /// (use not permitted) if its DESTROYABLE attribute is false.
+    /// (use not permitted) if its DESTROYABLE attribute is false. Deleting a private object
+    /// requires a logged-in crypto user.
     pub fn delete_certificate(&mut self, handle: Handle) -> Answer<()> {
         if let Collection::Public = Collection::of(handle) {
             self.prepare_audit_event(Action::DeleteCertificate, [handle, Handle(0)]);

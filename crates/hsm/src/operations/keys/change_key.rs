@@ -20,7 +20,7 @@ impl Admitted<'_> {
     /// Fails with 0xa8 (invalid handle) if the caller can't see the key, or 0xc6 (access denied) if
     /// the caller doesn't own it. Fails with 0xce (unknown user) if `user` doesn't exist, 0xdb
     /// (invalid user type) if `user` isn't a crypto user, or 0xb6 (shared with owner) if `user` is
-    /// the owner.
+    /// the owner. Fails with 0x82 (invalid state) for a session key.
     ///
     /// Fails with 0x84 (invalid parameters) if the key is a public key, would be shared with too
     /// many users, or would be left with fewer users than the number of approvals that it needs.

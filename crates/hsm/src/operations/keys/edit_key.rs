@@ -1,5 +1,5 @@
-//! Modifying and copying keys for PKCS#11 clients. These clients can change more attributes than
-//! CloudHSM's command-line tools can.
+//! Modifying and copying keys for PKCS#11 and JCE clients. These clients can change more attributes
+//! than CloudHSM's command-line tools can.
 
 use std::cell::Cell;
 

@@ -158,7 +158,8 @@ impl Admitted<'_> {
     /// Builds the response to a request that creates keys, including each node's status.
     ///
     /// If the keys were stored on fewer than `minimum_servers` nodes, the return code is
-    /// RET_CLUSTER_OPERATION_INCOMPLETE. A minimum larger than the cluster is ignored.
+    /// RET_CLUSTER_OPERATION_INCOMPLETE. A minimum larger than the cluster is ignored. So is any
+    /// minimum above 1 for a session key, which is stored on just one node.
     pub(crate) fn answer_created<T>(
         &self,
         outcome: Outcome<(T, Vec<NodeStatus>)>,

@@ -181,9 +181,9 @@ impl Admitted<'_> {
         Ok(change.commit()?)
     }
 
-    /// Checks that enough officers remain to approve changes to users and quorums. Otherwise, the
-    /// users could never be managed again. The mutual TLS quorum isn't checked, because a shortage
-    /// there can be fixed by adding officers.
+    /// Checks that enough officers remain to approve changes to users and quorums. Otherwise, it
+    /// could become impossible to manage the users. The mutual TLS quorum isn't checked, because a
+    /// shortage there can be fixed by adding officers.
     pub(crate) fn check_quorums(change: &Change<'_>, cluster_key: &SealingKey) -> Outcome<()> {
         let values = m_values(&change.read(), cluster_key)?;
         let highest =

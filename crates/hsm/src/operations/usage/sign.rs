@@ -104,7 +104,7 @@ impl Admitted<'_> {
     }
 
     /// Loads a signing key, consumes any quorum approvals that it needs, and calls `sign`. `check`
-    /// validates the key first, so that an unsuitable key doesn't use up approvals.
+    /// validates the key first, so that a key that it rejects doesn't use up approvals.
     fn sign_with_permit(
         &mut self,
         handle: Handle,

@@ -17,7 +17,8 @@ pub enum SignatureScheme {
     Hash(HashScheme),
     /// Raw RSA: a block that the caller has padded, which must be less than the modulus.
     Block,
-    /// A signature scheme whose input is the whole message rather than a digest.
+    /// A signature scheme whose input is the whole message rather than a digest. The exception is
+    /// `MlDsaMu`, which takes a precomputed hash.
     Message(MessageScheme),
     /// A message authentication code (MAC), computed with a secret key.
     Mac(MacScheme),

@@ -71,7 +71,9 @@ impl Admitted<'_> {
     }
 
     /// Loads and decrypts a key that is to be exported under `wrapping_key`. The key must belong to
-    /// the user and be extractable. If it needs quorum approval, that is recorded in `permit`.
+    /// the user and be extractable. It must also match any wrap template of `wrapping_key`, which
+    /// must be trusted if the key has WRAP_WITH_TRUSTED. If the key needs quorum approval, that is
+    /// recorded in `permit`.
     pub(crate) fn key_to_export(
         &self,
         handle: Handle,
