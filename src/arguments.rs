@@ -68,7 +68,7 @@ impl Cli {
         if cli.words().first().is_some_and(|word| word == mode::AZURE_NAME) {
             cli.session.profile.get_or_insert(Profile::Azure);
         }
-        cli.session.name = name;
+        cli.session.program_profile = name;
         cli
     }
 

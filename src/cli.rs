@@ -313,7 +313,8 @@ impl Cli {
             RunMode::CloudhsmCli(_) => Format::Json,
             _ => self.output,
         };
-        let persona = if self.session.name.is_some() { Persona::RealTool } else { Persona::Kmu };
+        let persona =
+            if self.session.program_profile.is_some() { Persona::RealTool } else { Persona::Kmu };
         Presentation::for_process(Preferences {
             format,
             persona,
@@ -340,7 +341,7 @@ impl Cli {
     /// real tool's name. Oracle's manual passes such a file to `key_mgmt_util`. kmu ignores its
     /// contents.
     pub fn configuration(&self) -> Option<&Path> {
-        self.session.name?;
+        self.session.program_profile?;
         let file = Path::new(self.mode.first()?);
         file.extension().is_some_and(|extension| extension == "cfg").then_some(file)
     }

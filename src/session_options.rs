@@ -64,7 +64,7 @@ pub struct SessionOptions {
     /// The vendor and version to emulate according to the program's name. Set if kmu was invoked
     /// under a real tool's name, such as `key_mgmt_util`.
     #[arg(skip)]
-    pub name: Option<Profile>,
+    pub program_profile: Option<Profile>,
 }
 
 /// Returns a clap parser that accepts the names in `words` and lists their descriptions in the
@@ -93,7 +93,7 @@ impl SessionOptions {
             cluster_file: self.cluster.clone(),
             profile: self.profile,
             firmware: self.dialect,
-            program: self.name,
+            program: self.program_profile,
             seed: self.seed,
             virtual_clock: self.clock.map(|clock| clock == ClockChoice::Virtual),
             faults: self.fault.clone(),

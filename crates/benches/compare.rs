@@ -34,7 +34,7 @@ const BULK: [(&str, usize); 2] =
     [("genECCKeyPair -i 2 -l x", 1_600), ("genSymKey -t 31 -s 32 -l x", 16_000)];
 
 /// How many keys or key pairs SoftHSM2 generates in each run of the bulk key generation benchmark.
-const PEER_BULK: usize = 200;
+const SOFTHSM_KEYS_PER_RUN: usize = 200;
 
 /// The argument that makes a child process of this benchmark generate EC key pairs in SoftHSM2.
 /// `SOFTHSM_AES_KEYS_ARG` does the same for AES keys.
@@ -43,7 +43,7 @@ const SOFTHSM_AES_KEYS_ARG: &str = "softhsm2-keys";
 
 fn main() {
     if let Some(kind) = std::env::args().nth(1).filter(|kind| kind.starts_with("softhsm2-")) {
-        return peer_bulk(&kind);
+        return generate_softhsm_keys(&kind);
     }
     let runs = std::env::var("KMU_COMPARE_RUNS").map_or(9, |runs| runs.parse().unwrap());
     let mut random = random::from_system().unwrap();
@@ -198,8 +198,8 @@ fn single_command(runs: usize) {
 
 fn bulk(runs: usize) {
     println!(
-        "\nkeys by a piped script into the default cluster, and {PEER_BULK} by one process \
-         through PKCS#11 into a token; keys per second: kmu / SoftHSM2 = ratio"
+        "\nkeys by a piped script into the default cluster, and {SOFTHSM_KEYS_PER_RUN} by one \
+         process through PKCS#11 into a token; keys per second: kmu / SoftHSM2 = ratio"
     );
     let scratch = tempfile::tempdir().unwrap();
     let softhsm = softhsm_token(scratch.path());
@@ -213,7 +213,7 @@ fn bulk(runs: usize) {
             };
             let rates = (0..runs).filter_map(|_| {
                 let seconds = run(program.to_str()?, &[kind], &[("SOFTHSM2_CONF", configuration)])?;
-                Some(PEER_BULK as f64 / seconds.as_secs_f64())
+                Some(SOFTHSM_KEYS_PER_RUN as f64 / seconds.as_secs_f64())
             });
             median(rates.collect())
         });
@@ -240,9 +240,9 @@ fn bulk(runs: usize) {
     }
 }
 
-/// Runs SoftHSM2's side of the bulk key generation benchmark. It generates `PEER_BULK` keys or key
-/// pairs in the token that `SOFTHSM2_CONF` points to.
-fn peer_bulk(kind: &str) {
+/// Runs SoftHSM2's side of the bulk key generation benchmark. It generates `SOFTHSM_KEYS_PER_RUN`
+/// keys or key pairs in the token that `SOFTHSM2_CONF` points to.
+fn generate_softhsm_keys(kind: &str) {
     let pkcs11 = Pkcs11::new(SOFTHSM).unwrap();
     pkcs11.initialize(CInitializeArgs::new(CInitializeFlags::OS_LOCKING_OK)).unwrap();
     let slot = pkcs11.get_slots_with_initialized_token().unwrap()[0];
@@ -254,7 +254,7 @@ fn peer_bulk(kind: &str) {
     let public = [Attribute::Token(true), label(), Attribute::EcParams(curve)];
     let private = [Attribute::Token(true), label()];
     let secret = [Attribute::Token(true), label(), Attribute::ValueLen(32.into())];
-    for _ in 0..PEER_BULK {
+    for _ in 0..SOFTHSM_KEYS_PER_RUN {
         if kind == SOFTHSM_KEY_PAIRS_ARG {
             session.generate_key_pair(&Mechanism::EccKeyPairGen, &public, &private).unwrap();
         } else {

@@ -179,8 +179,8 @@ impl Recording {
             // If the original file had no final line ending, don't add one here. An empty last line
             // is the exception, because nothing would be left of it. A line that already has an
             // ending keeps it.
-            let stays_open = self.lacks_end() && lines.peek().is_none() && !text.is_empty();
-            if end.is_some() || !stays_open {
+            let omits_line_end = self.lacks_end() && lines.peek().is_none() && !text.is_empty();
+            if end.is_some() || !omits_line_end {
                 self.encoding.encode(end.unwrap_or(last_end).as_str(), &mut bytes);
             }
         }

@@ -6,7 +6,7 @@ use similar::{Algorithm, DiffTag, capture_diff_slices_deadline};
 
 use super::corrections;
 use super::match_mode::{MatchMode, MatchModes};
-use super::roles::Roles;
+use super::roles::RoleMap;
 use super::step::{ReplayStep, shorten_empty_runs};
 use super::tokenize::{Segment, tokenize};
 use crate::tools::key_mgmt_util::output::Item;
@@ -46,7 +46,7 @@ pub fn compare_step(
     step: &ReplayStep,
     mut printed: &[String],
     modes: &MatchModes,
-    roles: &mut Roles,
+    roles: &mut RoleMap,
 ) -> Vec<Hunk> {
     let is_trimmed = modes.mode_for(Item::Layout) == MatchMode::Trimmed;
     let empty = printed.iter().rev().take_while(|line| line.trim().is_empty()).count();
@@ -83,7 +83,7 @@ fn compare(
     expected: &[String],
     printed: &[String],
     modes: &MatchModes,
-    roles: &mut Roles,
+    roles: &mut RoleMap,
 ) -> Vec<Hunk> {
     let printed = &corrections::undo(printed, expected);
     let wanted = tokenize(expected, modes);
@@ -127,7 +127,7 @@ fn skeletons(segments: &[Segment]) -> Vec<&str> {
 /// Maps each value in `wanted`, such as a key handle, to the value at the same position in `got`,
 /// and stores the pairs in `roles`. Returns false if a value that must map one-to-one is already
 /// paired with a different one.
-fn bind(wanted: &Segment, got: &Segment, roles: &mut Roles) -> bool {
+fn bind(wanted: &Segment, got: &Segment, roles: &mut RoleMap) -> bool {
     let pairs = || wanted.values.iter().zip(&got.values);
     let text =
         |(wanted, got): (&'_ super::tokenize::VaryingValue, &'_ super::tokenize::VaryingValue)| {
@@ -143,7 +143,7 @@ fn bind(wanted: &Segment, got: &Segment, roles: &mut Roles) -> bool {
 /// Maps recorded values to actual ones by position, for lines whose text doesn't match. Does
 /// nothing unless both sides have the same kinds of values in the same order. A value that is
 /// already mapped keeps its mapping.
-fn bind_loosely(wanted: &[Segment], got: &[Segment], roles: &mut Roles) {
+fn bind_loosely(wanted: &[Segment], got: &[Segment], roles: &mut RoleMap) {
     let values = |segments: &[Segment]| -> Vec<_> {
         segments
             .iter()
@@ -167,7 +167,7 @@ fn with_recorded_values(
     segment: &Segment,
     printed: &[String],
     modes: &MatchModes,
-    roles: &mut Roles,
+    roles: &mut RoleMap,
 ) -> Vec<String> {
     let mut lines: Vec<String> =
         segment.lines.iter().filter_map(|at| printed.get(*at)).cloned().collect();
@@ -192,13 +192,13 @@ mod tests {
         text.lines().map(str::to_owned).collect()
     }
 
-    fn compared(expected: &str, printed: &str, roles: &mut Roles) -> Vec<Hunk> {
+    fn compared(expected: &str, printed: &str, roles: &mut RoleMap) -> Vec<Hunk> {
         compare(&lines(expected), &lines(printed), &MatchModes::default(), roles)
     }
 
     #[test]
     fn recorded_handle_must_match_the_same_actual_handle_every_time() {
-        let mut roles = Roles::default();
+        let mut roles = RoleMap::default();
         assert!(!has_differences(&compared("Key Handle: 262177", "Key Handle: 6", &mut roles)));
         assert!(!has_differences(&compared("Key Handle: 262177", "Key Handle: 6", &mut roles)));
         assert!(has_differences(&compared("Key Handle: 262177", "Key Handle: 7", &mut roles)));
@@ -207,7 +207,7 @@ mod tests {
 
     #[test]
     fn unexpected_output_is_shown_in_the_diff_with_recorded_handles() {
-        let mut roles = Roles::default();
+        let mut roles = RoleMap::default();
         compared("Key Handle: 7", "Key Handle: 6", &mut roles);
         let expected = [
             Hunk::Missing(vec![0]),
@@ -219,7 +219,7 @@ mod tests {
 
     #[test]
     fn handle_mapping_is_learned_even_from_a_line_that_does_not_match() {
-        let mut roles = Roles::default();
+        let mut roles = RoleMap::default();
         assert!(has_differences(&compared(
             "Made. Key Handle: 21", "Made!  Key Handle: 6", &mut roles
         )));

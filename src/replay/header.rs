@@ -49,7 +49,7 @@ pub fn header(session: &SessionOptions, cluster: &mut Options, is_new: bool) -> 
     // select another one at replay time. The exception is a cluster file that couldn't be parsed,
     // since it may set the profile itself.
     if description.is_some() || cluster_file.is_none() {
-        session.profile = Some(session.profile.or(session.name).unwrap_or_default());
+        session.profile = Some(session.profile.or(session.program_profile).unwrap_or_default());
     }
     let mut text = String::new();
     let options = option_words(&session);

@@ -7,7 +7,7 @@ use super::input::{self, RecordedLogin};
 use super::match_mode::MatchMode;
 use super::mgmt_input;
 use super::plan::Plan;
-use super::roles::Roles;
+use super::roles::RoleMap;
 use super::run::{MGMT_UTIL, RunResult, StepResult};
 use super::step::{ReplayStep, StepAction};
 use crate::recording::lookalike::{Lookalike, conflict_markers};
@@ -16,7 +16,7 @@ use crate::shell::input::secrets::MASK;
 use crate::shell::input::words::quoted;
 use crate::shell::tool::Outcome;
 use crate::tools::command_names;
-use crate::tools::key_mgmt_util::commands::OTHER_NAMES;
+use crate::tools::key_mgmt_util::commands::BUILT_IN_COMMANDS;
 use crate::tools::key_mgmt_util::output::OutputFormat;
 use kmu_cluster_setup::typography;
 use kmu_hsm::return_code::ReturnCode;
@@ -84,7 +84,7 @@ pub fn misplaced_line(recording: &Recording, ran: &RunResult) -> Option<Diagnost
 fn is_command_without_prompt(line: &str) -> bool {
     let mut words = line.split_whitespace().peekable();
     words.next_if(|word| word.eq_ignore_ascii_case("command"));
-    let is_name = |word: &str| command_names::is_known(word) || OTHER_NAMES.contains(&word);
+    let is_name = |word: &str| command_names::is_known(word) || BUILT_IN_COMMANDS.contains(&word);
     let is_argument = |word: &str| word.starts_with('-') || !word.contains(char::is_lowercase);
     !line.starts_with(char::is_whitespace)
         && words.next().is_some_and(is_name)
@@ -241,7 +241,12 @@ fn suggest_free_setting((step, result): Failure<'_>) -> Option<String> {
     let passes = |items: &&str| {
         let mut modes = step.modes.clone();
         modes.set(items, MatchMode::Free).is_ok()
-            && !has_differences(&compare_step(step, &result.printed, &modes, &mut Roles::default()))
+            && !has_differences(&compare_step(
+                step,
+                &result.printed,
+                &modes,
+                &mut RoleMap::default(),
+            ))
     };
     // `passes` starts with an empty handle mapping, which by itself can make the step match. Give
     // no hint in that case, i.e. if the step passes without ignoring anything (`""`).

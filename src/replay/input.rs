@@ -3,7 +3,7 @@
 
 use std::path::Path;
 
-use super::roles::Roles;
+use super::roles::RoleMap;
 use super::step::ReplayStep;
 use crate::shell::input::secrets::{MASK, SHORT_MASK};
 use crate::shell::input::words::{self, Word};
@@ -93,7 +93,7 @@ pub fn command_input(
     line: &str,
     step: Option<&ReplayStep>,
     users: &[InitialUser],
-    roles: &mut Roles,
+    roles: &mut RoleMap,
 ) -> Result<CommandInput, String> {
     // Leave it to the shell to report a line that isn't a command.
     let Some(parsed) = Parsed::parse(line) else { return Ok(CommandInput::unchanged(line)) };
@@ -110,7 +110,7 @@ pub fn command_input(
             masked = Some(at);
         } else if declaration.name == "-kcv" {
             let recorded = format!("0x{:0>6}", value.to_lowercase().trim_start_matches("0x"));
-            let run = roles.run(Item::CheckValues, &recorded).filter(|run| *run != recorded);
+            let run = roles.actual(Item::CheckValues, &recorded).filter(|run| *run != recorded);
             words[at] = run.map_or_else(|| value.clone(), |run| word(run.trim_start_matches("0x")));
         }
     }
@@ -236,8 +236,8 @@ impl Parsed {
 /// A handle with no mapping is returned unchanged, unless its number belongs to another key in this
 /// run. Suppose that recorded handle 262177 maps to 6. Passing a recorded 6 through would select
 /// that key by accident, so an unused number is returned instead.
-pub fn handle(recorded: &str, roles: &mut Roles) -> String {
-    if let Some(run) = roles.run(Item::Handles, recorded) {
+pub fn handle(recorded: &str, roles: &mut RoleMap) -> String {
+    if let Some(run) = roles.actual(Item::Handles, recorded) {
         return run.to_owned();
     }
     let free = |run: &String| roles.recorded(Item::Handles, run).is_none();
@@ -285,7 +285,7 @@ mod tests {
     use crate::replay::step::StepAction;
     use kmu_hsm::settings::Settings;
 
-    fn line(line: &str, expected: &str, roles: &mut Roles) -> Result<String, String> {
+    fn line(line: &str, expected: &str, roles: &mut RoleMap) -> Result<String, String> {
         let mut step = ReplayStep::new(1, StepAction::Begin, MatchModes::default());
         step.expected.push((1, expected.to_owned()));
         command_input(line, Some(&step), &Settings::default().users, roles)
@@ -294,7 +294,7 @@ mod tests {
 
     #[test]
     fn recorded_handles_are_mapped_to_the_current_run() {
-        let mut roles = Roles::default();
+        let mut roles = RoleMap::default();
         roles.bind(Item::Handles, "262177", "6");
         let mut typed = |recorded: &str| line(recorded, "", &mut roles).unwrap();
         assert_eq!(typed("getKeyInfo -k 262177"), "getKeyInfo -k 6");
@@ -315,7 +315,7 @@ mod tests {
     #[test]
     fn masked_password_becomes_the_real_one_or_a_wrong_one_if_the_login_had_failed() {
         let login = |expected: &str| {
-            line("loginHSM -u CU -s Alice -p ********", expected, &mut Roles::default()).unwrap()
+            line("loginHSM -u CU -s Alice -p ********", expected, &mut RoleMap::default()).unwrap()
         };
         assert!(login("Cfm3LoginHSM returned: 0x00 : x").ends_with("-p example_pwd"));
         assert!(login("").ends_with("-p example_pwd"));

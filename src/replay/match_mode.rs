@@ -39,7 +39,7 @@ const ITEMS: [(Item, &str, MatchMode); 11] = [
     (Item::Tokens, "tokens", ByRole),
     (Item::Times, "times", Free),
     (Item::Data, "data", Free),
-    (Item::Machine, "machine", Free),
+    (Item::HsmProperties, "machine", Free),
     (Item::Sessions, "sessions", Free),
     (Item::NodeOrder, "node-order", Exact),
     (Item::NodeCount, "node-count", Exact),

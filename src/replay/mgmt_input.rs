@@ -4,7 +4,7 @@
 use std::path::Path;
 
 use super::input::{CommandInput, RecordedLogin, WRONG_PASSWORD, check_path, handle, word};
-use super::roles::Roles;
+use super::roles::RoleMap;
 use super::step::ReplayStep;
 use crate::shell::input::secrets::{MASK, SHORT_MASK};
 use crate::shell::input::words::{self, Word};
@@ -46,7 +46,7 @@ impl Passwords {
         &mut self,
         line: &str,
         step: &ReplayStep,
-        roles: &mut Roles,
+        roles: &mut RoleMap,
     ) -> Result<CommandInput, String> {
         let Ok(recorded) = words::split(line) else { return Ok(CommandInput::unchanged(line)) };
         let Some(Lookup::Command(command)) = recorded.first().map(|name| find(name)) else {

@@ -5,7 +5,7 @@
 //! first appears in output, that output identifies the key. If it first appears as an argument, the
 //! replay tries one key, and starts over with another if the output doesn't match.
 
-use super::roles::Roles;
+use super::roles::RoleMap;
 use crate::tools::key_mgmt_util::output::Item::Handles;
 use kmu_hsm::names::FIRST_SERIAL;
 
@@ -57,8 +57,8 @@ impl PreparedKeys {
 
     /// Picks a key for the handle `recorded`, and stores the mapping in `roles`. Call this before
     /// running the command on `line` that takes the handle as an argument.
-    pub fn note_use(&mut self, recorded: &str, line: usize, roles: &mut Roles) {
-        let current = roles.run(Handles, recorded).map(str::to_owned);
+    pub fn choose_key_for(&mut self, recorded: &str, line: usize, roles: &mut RoleMap) {
+        let current = roles.actual(Handles, recorded).map(str::to_owned);
         let listed_at = match &current {
             // Handles below `FIRST_SERIAL` are reserved by the HSM and are the same on every
             // cluster.
@@ -92,7 +92,7 @@ impl PreparedKeys {
     ///
     /// Once a key has been printed twice, its mapping is considered final and it is removed from
     /// the list.
-    pub fn note_output(&mut self, recorded: &[String], line: usize, roles: &Roles) {
+    pub fn note_output(&mut self, recorded: &[String], line: usize, roles: &RoleMap) {
         self.keys.retain_mut(|key| {
             let name = roles.recorded(Handles, &key.handle);
             let is_printed = name.is_some_and(|name| recorded.iter().any(|it| it == name));

@@ -8,50 +8,50 @@ use crate::tools::key_mgmt_util::output::Item;
 /// example, a key may have handle 262177 in the recording and 6 in the replay. Handles, tokens and
 /// so on are mapped separately.
 #[derive(Clone, Debug, Default)]
-pub struct Roles {
-    run: HashMap<(Item, String), String>,
+pub struct RoleMap {
+    actual: HashMap<(Item, String), String>,
     recorded: HashMap<(Item, String), String>,
     /// The values that appear in the expected output. `recorded_or_assign` doesn't assign these
     /// numbers to new values.
     reserved: HashSet<(Item, String)>,
 }
 
-impl Roles {
-    /// Marks a value as taken by the recording, so that [`Roles::recorded_or_assign`] doesn't
+impl RoleMap {
+    /// Marks a value as taken by the recording, so that [`RoleMap::recorded_or_assign`] doesn't
     /// assign it to a new value, such as a new key's handle. This works only for numeric values.
     pub fn reserve(&mut self, item: Item, recorded: String) {
         self.reserved.insert((item, recorded));
     }
 
-    /// Pairs a value in the recording (`recorded`) with its counterpart in the replay (`run`).
+    /// Pairs a value in the recording (`recorded`) with its counterpart in the replay (`actual`).
     /// Returns false, and changes nothing, if either is already paired with a different value.
-    pub fn bind(&mut self, item: Item, recorded: &str, run: &str) -> bool {
-        let keys = ((item, recorded.to_owned()), (item, run.to_owned()));
-        match (self.run.get(&keys.0), self.recorded.get(&keys.1)) {
-            (Some(known), _) => known == run,
+    pub fn bind(&mut self, item: Item, recorded: &str, actual: &str) -> bool {
+        let keys = ((item, recorded.to_owned()), (item, actual.to_owned()));
+        match (self.actual.get(&keys.0), self.recorded.get(&keys.1)) {
+            (Some(known), _) => known == actual,
             (None, Some(_)) => false,
             (None, None) => {
-                self.run.insert(keys.0, run.to_owned());
+                self.actual.insert(keys.0, actual.to_owned());
                 self.recorded.insert(keys.1, recorded.to_owned());
                 true
             }
         }
     }
 
-    /// Like [`Roles::bind`] for several pairs, but binds none of them if any conflicts.
+    /// Like [`RoleMap::bind`] for several pairs, but binds none of them if any conflicts.
     pub fn bind_all<'a>(&mut self, pairs: impl Iterator<Item = (Item, &'a str, &'a str)>) -> bool {
         let mut bound = Vec::new();
-        for (item, recorded, run) in pairs {
-            let new = self.run(item, recorded).is_none();
-            if !self.bind(item, recorded, run) {
-                for (item, recorded, run) in bound {
-                    self.run.remove(&(item, recorded));
-                    self.recorded.remove(&(item, run));
+        for (item, recorded, actual) in pairs {
+            let new = self.actual(item, recorded).is_none();
+            if !self.bind(item, recorded, actual) {
+                for (item, recorded, actual) in bound {
+                    self.actual.remove(&(item, recorded));
+                    self.recorded.remove(&(item, actual));
                 }
                 return false;
             }
             if new {
-                bound.push((item, recorded.to_owned(), run.to_owned()));
+                bound.push((item, recorded.to_owned(), actual.to_owned()));
             }
         }
         true
@@ -59,40 +59,40 @@ impl Roles {
 
     /// Removes a recorded value's mapping.
     pub fn unbind(&mut self, item: Item, recorded: &str) {
-        if let Some(run) = self.run.remove(&(item, recorded.to_owned())) {
-            self.recorded.remove(&(item, run));
+        if let Some(actual) = self.actual.remove(&(item, recorded.to_owned())) {
+            self.recorded.remove(&(item, actual));
         }
     }
 
     /// Translates a value from the recording, such as a key handle, to its counterpart in this run.
-    pub fn run(&self, item: Item, recorded: &str) -> Option<&str> {
-        self.run.get(&(item, recorded.to_owned())).map(String::as_str)
+    pub fn actual(&self, item: Item, recorded: &str) -> Option<&str> {
+        self.actual.get(&(item, recorded.to_owned())).map(String::as_str)
     }
 
     /// Translates a value from this run, such as a key handle, to its counterpart in the recording.
-    pub fn recorded(&self, item: Item, run: &str) -> Option<&str> {
-        self.recorded.get(&(item, run.to_owned())).map(String::as_str)
+    pub fn recorded(&self, item: Item, actual: &str) -> Option<&str> {
+        self.recorded.get(&(item, actual.to_owned())).map(String::as_str)
     }
 
-    /// Translates the value `run` from this run to its counterpart in the recording, assigning one
-    /// if it has none.
+    /// Translates the value `actual` from this run to its counterpart in the recording, assigning
+    /// one if it has none.
     ///
     /// A new value keeps its number unless the recording already uses it, in which case it gets an
     /// unused one. Only numeric values, such as handles, can be renumbered.
-    pub fn recorded_or_assign(&mut self, item: Item, run: &str) -> String {
-        if let Some(recorded) = self.recorded(item, run) {
+    pub fn recorded_or_assign(&mut self, item: Item, actual: &str) -> String {
+        if let Some(recorded) = self.recorded(item, actual) {
             return recorded.to_owned();
         }
-        let mut name = run.to_owned();
-        if self.run(item, run).is_some() || self.reserved.contains(&(item, name.clone())) {
-            let numbers = self.run.keys().chain(&self.reserved);
+        let mut name = actual.to_owned();
+        if self.actual(item, actual).is_some() || self.reserved.contains(&(item, name.clone())) {
+            let numbers = self.actual.keys().chain(&self.reserved);
             let numbers = numbers.filter(|(known, _)| *known == item);
             let highest = numbers.filter_map(|(_, name)| name.parse::<u64>().ok()).max();
             if let Some(highest) = highest {
                 name = highest.saturating_add(1).to_string();
             }
         }
-        self.bind(item, &name, run);
+        self.bind(item, &name, actual);
         name
     }
 }
@@ -105,31 +105,31 @@ mod tests {
 
     #[test]
     fn bind_rejects_a_value_that_is_already_mapped_to_a_different_one() {
-        let mut roles = Roles::default();
+        let mut roles = RoleMap::default();
         assert!(roles.bind(HANDLES, "262177", "6") && roles.bind(HANDLES, "262177", "6"));
         assert!(!roles.bind(HANDLES, "262177", "7") && !roles.bind(HANDLES, "262179", "6"));
         assert!(roles.bind(Item::Tokens, "262177", "9"));
-        assert_eq!(roles.run(HANDLES, "262177"), Some("6"));
+        assert_eq!(roles.actual(HANDLES, "262177"), Some("6"));
         assert_eq!(roles.recorded(HANDLES, "7"), None);
     }
 
     #[test]
     fn bind_all_changes_nothing_if_two_recorded_handles_map_to_one_actual_handle() {
-        let mut roles = Roles::default();
+        let mut roles = RoleMap::default();
         let pairs = [(HANDLES, "1", "11"), (HANDLES, "2", "11")];
         assert!(!roles.bind_all(pairs.into_iter()));
-        assert_eq!((roles.run(HANDLES, "1"), roles.recorded(HANDLES, "11")), (None, None));
+        assert_eq!((roles.actual(HANDLES, "1"), roles.recorded(HANDLES, "11")), (None, None));
         assert!(roles.bind_all([(HANDLES, "1", "11"), (HANDLES, "2", "12")].into_iter()));
     }
 
     #[test]
     fn unmapped_handle_keeps_its_number_unless_the_recording_already_uses_it() {
-        let mut roles = Roles::default();
+        let mut roles = RoleMap::default();
         roles.bind(HANDLES, "7", "6");
         assert_eq!(roles.recorded_or_assign(HANDLES, "6"), "7");
         assert_eq!(roles.recorded_or_assign(HANDLES, "7"), "8");
         assert_eq!(roles.recorded_or_assign(HANDLES, "9"), "9");
-        assert_eq!(roles.run(HANDLES, "8"), Some("7"));
+        assert_eq!(roles.actual(HANDLES, "8"), Some("7"));
         roles.reserve(HANDLES, String::from("20"));
         assert_eq!(roles.recorded_or_assign(HANDLES, "20"), "21");
         assert_eq!(roles.recorded_or_assign(HANDLES, "30"), "30");

@@ -10,7 +10,7 @@ use super::match_mode::MatchMode;
 use super::mgmt_input::{self, Passwords};
 use super::plan::Plan;
 use super::prepared_keys::{Guesses, PreparedKeys};
-use super::roles::Roles;
+use super::roles::RoleMap;
 use super::scratch_dir::ScratchDir;
 use super::setup::{self, Setup, cluster_start_error};
 use super::step::{ReplayStep, StepAction};
@@ -202,7 +202,7 @@ struct Run {
     inactive: Option<ConfinedShell>,
     memory: MemoryIo,
     output: OutputFormat,
-    roles: Roles,
+    roles: RoleMap,
     prepared: PreparedKeys,
     users: Vec<InitialUser>,
     /// The users' current passwords, for replaying masked logins. `None` unless this is a
@@ -235,7 +235,7 @@ impl Run {
             let shell = Shell::in_memory(tool, options, &memory);
             inactive = Some(ConfinedShell { shell, check_paths: mgmt_input::check_paths });
         }
-        let mut roles = Roles::default();
+        let mut roles = RoleMap::default();
         for step in &plan.steps {
             for value in tokenize(&step.texts(), &step.modes).into_iter().flat_map(|it| it.values) {
                 roles.reserve(value.item, value.text);
@@ -363,7 +363,7 @@ impl Run {
         let recorded_handles = self.handles_used_by(line);
         if !self.prepared.is_empty() {
             for handle in &recorded_handles {
-                self.prepared.note_use(handle, step.line, &mut self.roles);
+                self.prepared.choose_key_for(handle, step.line, &mut self.roles);
             }
         }
         let roles = &mut self.roles;

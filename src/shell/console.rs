@@ -143,7 +143,7 @@ impl ShellConsole {
         let text = without_prompt(text, tool);
         if let Some(command) = tool.whole_command(&text) {
             remember(terminal, &command, tool);
-            terminal.lend_to(&command);
+            terminal.leave_raw_mode_if_named_in(&command);
         }
         Ok(Line::Text(if terminal.may_be_recalled() {
             asking_for_password(text, tool)

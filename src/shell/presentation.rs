@@ -207,7 +207,7 @@ impl Presentation {
 
     /// Whether this is an interactive session that was started as `kmu` rather than under a real
     /// tool's name. Such a session shows kmu's banner and, in `key_mgmt_util`, shorter help.
-    pub fn is_own_prompt(self) -> bool {
+    pub fn is_interactive_kmu(self) -> bool {
         self.persona == Persona::Kmu && self.is_interactive()
     }
 
@@ -219,7 +219,7 @@ impl Presentation {
 
     pub(super) fn has_red_failures(self) -> bool {
         let is_edited = matches!(self.input, Input::Editor(_));
-        self.is_own_prompt() && is_edited && self.screen == Screen::Color && !self.is_json()
+        self.is_interactive_kmu() && is_edited && self.screen == Screen::Color && !self.is_json()
     }
 
     /// Whether a typed password is shown as asterisks. The real tools show nothing.

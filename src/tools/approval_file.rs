@@ -47,7 +47,7 @@ pub struct ApprovalTemplate {
     pub multi_token_file: PathBuf,
     /// The template's `Number of Approvals` field, which may differ from the number actually
     /// listed.
-    pub claimed: usize,
+    pub declared_approval_count: usize,
     /// The approvals listed in the template, up to its `Number of Approvals` and at most
     /// `MAX_APPROVALS`.
     pub approvals: Vec<ApproverEntry>,
@@ -73,11 +73,12 @@ impl ApprovalTemplate {
         let mut template = Self { typography: typography::in_text(content), ..Self::default() };
         let mut lines = content.lines().map(str::trim_start);
         let header = read_fields(&HEADER, &mut lines, &mut template.incompatible);
-        let [token_file, multi_token_file, claimed] = header.0;
+        let [token_file, multi_token_file, declared_approval_count] = header.0;
         template.token_file = token_file.into();
         template.multi_token_file = multi_token_file.into();
-        template.claimed = to_number(&claimed).and_then(|n| n.try_into().ok()).unwrap_or(0);
-        while template.approvals.len() < template.claimed.min(MAX_APPROVALS) {
+        template.declared_approval_count =
+            to_number(&declared_approval_count).and_then(|n| n.try_into().ok()).unwrap_or(0);
+        while template.approvals.len() < template.declared_approval_count.min(MAX_APPROVALS) {
             let (values, complete) = read_fields(&APPROVAL, &mut lines, &mut template.incompatible);
             if !complete {
                 break;
@@ -149,7 +150,7 @@ mod tests {
         );
         assert_eq!(template.token_file, PathBuf::from("token"));
         assert_eq!(template.multi_token_file, PathBuf::new());
-        assert_eq!(template.claimed, 2);
+        assert_eq!(template.declared_approval_count, 2);
         assert_eq!(
             template.approvals,
             [approval(1, "alice", "alice.sig"), approval(1, "bob", "bob.sig")]
@@ -165,7 +166,7 @@ mod tests {
              Number of Approvals: many\nNumber of Approvals: 1\n Approver Type: 1\n"
         ));
         assert_eq!(template.incompatible, [("Token File Path", 300), ("Number of Approvals", 4)]);
-        assert_eq!((template.claimed, template.approvals.len()), (1, 0));
+        assert_eq!((template.declared_approval_count, template.approvals.len()), (1, 0));
     }
 
     #[test]
@@ -174,7 +175,10 @@ mod tests {
             "Token File Path:\nMulti Token File Path: m\nNumber of Approvals: 4000000000\n";
         let approval = "Approver Type: 1\nApprover Name: a\nApproval File: f\n";
         let template = ApprovalTemplate::parse(&(header.to_owned() + &approval.repeat(30)));
-        assert_eq!((template.claimed, template.approvals.len()), (4_000_000_000, MAX_APPROVALS));
+        assert_eq!(
+            (template.declared_approval_count, template.approvals.len()),
+            (4_000_000_000, MAX_APPROVALS)
+        );
     }
 
     proptest! {

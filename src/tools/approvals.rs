@@ -129,7 +129,7 @@ fn load_tokens(template: &ApprovalTemplate) -> Result<Vec<u8>, ApprovalError> {
     if multi.is_empty() || !multi.len().is_multiple_of(TOKEN_LENGTH) {
         return Err(ApprovalError::TokenSize(multi.len()));
     }
-    if template.claimed > MAX_APPROVALS {
+    if template.declared_approval_count > MAX_APPROVALS {
         return Err(ApprovalError::TooManyApprovals);
     }
     match multi.len() / TOKEN_LENGTH {
@@ -141,8 +141,8 @@ fn load_tokens(template: &ApprovalTemplate) -> Result<Vec<u8>, ApprovalError> {
 
 fn load_approvals(template: &ApprovalTemplate) -> Result<Vec<Approval>, ApprovalError> {
     let approvals = template.approvals.iter().map(load_approval).collect::<Result<Vec<_>, _>>()?;
-    if approvals.len() < template.claimed {
-        let (found, expected) = (approvals.len(), template.claimed);
+    if approvals.len() < template.declared_approval_count {
+        let (found, expected) = (approvals.len(), template.declared_approval_count);
         return Err(ApprovalError::TooFewApprovers { found, expected });
     }
     Ok(approvals)

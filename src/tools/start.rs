@@ -50,7 +50,7 @@ impl Start {
     ) -> Result<(T, Opened), Error> {
         let mut opened = open(self.cluster.clone())?;
         let connected = connect(&opened)?;
-        if let Some(login) = prompt.filter(|_| self.shell.presentation.is_own_prompt()) {
+        if let Some(login) = prompt.filter(|_| self.shell.presentation.is_interactive_kmu()) {
             let first_line = match self.login {
                 true => format!("logged in as {}", *user_name().map_err(Error::Invalid)?).into(),
                 false => login.first_step(&opened)?,

@@ -58,16 +58,18 @@ fn user_command(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord]) 
         }
         "loginHSM" => {
             let role = role(value(words, 0))?;
-            let login = variables(script, role, &words[1], typed_password(words))?;
+            let login = variables(script, role, &words[1], password_argument(words))?;
             script.login_state.begin(role, &words[1]);
             format!("export {login}")
         }
         "createUser" => {
-            let password = password(script, &words[1], typed_password(words), "PASSWORD");
+            let password = password(script, &words[1], password_argument(words), "PASSWORD");
             let user = user(value(words, 0), written(words, 1))?;
             format!("cloudhsm-cli user create {user} --password {password}")
         }
-        "changePswd" => change_password(script, value(words, 0), &words[1], typed_password(words))?,
+        "changePswd" => {
+            change_password(script, value(words, 0), &words[1], password_argument(words))?
+        }
         "deleteUser" => {
             format!("cloudhsm-cli user delete {}", user(value(words, 0), written(words, 1))?)
         }
@@ -203,6 +205,6 @@ fn user(user_type: &str, name: &str) -> Result<String, String> {
 }
 
 /// Returns the password given on the command line, or `None` if it's omitted or `-hpswd`.
-fn typed_password(words: &[ShellWord]) -> Option<&ShellWord> {
+fn password_argument(words: &[ShellWord]) -> Option<&ShellWord> {
     words.get(2).filter(|word| !word.is("-hpswd"))
 }

@@ -18,9 +18,9 @@ const CLIENTS: usize = 4;
 
 /// Checks that no acknowledged key pair is lost when the database is disrupted.
 ///
-/// Calls `happens()` to cause the disruption while several clients generate key pairs. `last` is
+/// Calls `disrupt()` to cause the disruption while several clients generate key pairs. `last` is
 /// the server that must hold the keys at the end.
-pub fn check(url: &str, schema: &str, last: &Server, happens: impl FnOnce() + Send) {
+pub fn check(url: &str, schema: &str, last: &Server, disrupt: impl FnOnce() + Send) {
     let (is_over, pairs) = (AtomicBool::new(false), AtomicUsize::new(0));
     let wait_for_pairs = || {
         let before = pairs.load(Ordering::Relaxed);
@@ -54,7 +54,7 @@ pub fn check(url: &str, schema: &str, last: &Server, happens: impl FnOnce() + Se
             .collect();
         let driver = scope.spawn(|| {
             wait_for_pairs();
-            happens();
+            disrupt();
             wait_for_pairs();
         });
         // Set `is_over` to stop the client threads before propagating a panic from `driver`.

@@ -56,14 +56,14 @@ fn nothing_is_removed_from_the_public_interface() {
     let (mut missing, mut new) = (String::new(), Names::new());
     for (list, find) in LISTS {
         let file = format!("{list}.txt");
-        let promised = read(&file);
-        assert!(!promised.is_empty(), "{file} is empty");
-        let found = find(&promised);
-        missing.extend(promised.difference(&found).map(|name| format!("{name}\n")));
+        let baseline = read(&file);
+        assert!(!baseline.is_empty(), "{file} is empty");
+        let found = find(&baseline);
+        missing.extend(baseline.difference(&found).map(|name| format!("{name}\n")));
         if update == "baseline" {
-            write(&file, &promised.union(&found).cloned().collect());
+            write(&file, &baseline.union(&found).cloned().collect());
         } else {
-            new.extend(found.difference(&promised).cloned());
+            new.extend(found.difference(&baseline).cloned());
         }
     }
     if !update.is_empty() {

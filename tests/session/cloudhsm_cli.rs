@@ -140,12 +140,12 @@ impl Response {
     }
 
     /// Asserts that the response matches the sample output `published` line by line, ignoring the
-    /// values of the JSON fields named in `own`.
-    fn assert_matches(&self, published: &str, own: &[&str]) {
+    /// values of the JSON fields named in `ignored_fields`.
+    fn assert_matches(&self, published: &str, ignored_fields: &[&str]) {
         let lines = |text: &str| -> Vec<String> {
             let line = |line: &str| match line.split_once("\": ") {
                 Some((name, value))
-                    if own.iter().any(|own| name.ends_with(&format!("\"{own}"))) =>
+                    if ignored_fields.iter().any(|own| name.ends_with(&format!("\"{own}"))) =>
                 {
                     let comma = if value.ends_with(',') { "," } else { "" };
                     format!("{name}\": …{comma}")

@@ -33,7 +33,7 @@ impl Machine {
     }
 
     /// Runs an installed program, asserts that it fails, and returns its exit status and stderr.
-    fn refuse(&self, line: &str) -> (Option<i32>, String) {
+    fn run_expecting_failure(&self, line: &str) -> (Option<i32>, String) {
         let output = self.output(line);
         assert!(!output.status.success(), "{line}");
         (output.status.code(), String::from_utf8(output.stderr).unwrap())
@@ -154,7 +154,7 @@ fn invalid_arguments_leave_the_config_unchanged() {
         ("add-cluster --cluster-id ../x", 2, "can't be the name of a cluster"),
         ("remove-cluster --cluster-id cluster-1", 1, "no cluster with this ID"),
     ] {
-        let (found, told) = machine.refuse(&format!("configure-cli {line}"));
+        let (found, told) = machine.run_expecting_failure(&format!("configure-cli {line}"));
         assert!(found == Some(status) && told.contains(reason), "{line}: {told}");
     }
     assert_eq!(machine.file("cloudhsm-cli"), before);
@@ -189,7 +189,7 @@ fn added_clusters_have_separate_keys() {
         ("configure-cli -a 10.0.0.7", "several clusters are configured"),
         ("configure-cli add-cluster --cluster-id cluster-2", "already configured"),
     ] {
-        let (status, told) = machine.refuse(line);
+        let (status, told) = machine.run_expecting_failure(line);
         assert!(status == Some(1) && told.contains(reason), "{line}: {told}");
     }
     for id in ["cluster-1", "cluster-3"] {

@@ -100,10 +100,10 @@ pub const CASES: &[Case] = &[
     Request("Tab after @", OWNER, |session, _| assert_eq!(session.newest_own_keys().len(), 200)),
     Request("Tab after @", "alice", |session, _| assert_eq!(session.newest_own_keys().len(), 2)),
     Request("Java: find by label", OWNER, |session, _| {
-        describe(session, &FindKey { label: Some("rsa".into()), ..FindKey::default() });
+        find_key_pair(session, &FindKey { label: Some("rsa".into()), ..FindKey::default() });
     }),
     Request("Java: find by modulus", OWNER, |session, keys| {
-        describe(
+        find_key_pair(
             session,
             &FindKey { modulus: Some(keys.rsa.modulus.clone()), ..FindKey::default() },
         );
@@ -176,7 +176,7 @@ impl FullCluster {
 
         let mut session = log_in(&state, OWNER);
         let mut with_id = |id: &str| {
-            describe(&mut session, &FindKey { id: Some(id.into()), ..FindKey::default() })
+            find_key_pair(&mut session, &FindKey { id: Some(id.into()), ..FindKey::default() })
         };
         let keys = Keys { rsa: with_id("rsa").remove(1), ec: with_id("pair7").remove(0) };
         scratch.write("modulus", hex(&keys.rsa.modulus));
@@ -278,7 +278,7 @@ fn log_in(state: &str, user: &str) -> Session {
 }
 
 /// Returns the details of the key pair that `request` finds. Panics unless exactly two keys match.
-fn describe(session: &mut Session, request: &FindKey) -> Vec<Key> {
+fn find_key_pair(session: &mut Session, request: &FindKey) -> Vec<Key> {
     let keys = session.begin(Operation::Find).describe_keys(request).into_result().unwrap();
     assert_eq!(keys.len(), 2);
     keys

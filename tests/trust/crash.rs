@@ -235,31 +235,38 @@ impl Ledger {
             return;
         }
         let mut replies = output.split("\nCommand:  ").skip(2);
-        let there: BTreeSet<u64> = found(replies.next().unwrap()).into_iter().collect();
+        let existing_handles: BTreeSet<u64> = found(replies.next().unwrap()).into_iter().collect();
         let mut all_done = true;
         for command in unacknowledged {
             let labelled = found(replies.next().unwrap());
-            let done = self.resolve(command, &there, &labelled);
+            let done = self.resolve(command, &existing_handles, &labelled);
             // Commands are committed in order. If this command took effect but an earlier command
             // didn't, then the earlier change was lost.
             self.stats.lost += u64::from(done && !all_done);
             all_done &= done;
         }
-        self.stats.lost += self.kept.keys().filter(|handle| !there.contains(handle)).count() as u64;
+        self.stats.lost +=
+            self.kept.keys().filter(|handle| !existing_handles.contains(handle)).count() as u64;
         let known = |handle: &&u64| self.kept.contains_key(handle);
-        self.stats.resurrected += there.iter().filter(|handle| !known(handle)).count() as u64;
+        self.stats.resurrected +=
+            existing_handles.iter().filter(|handle| !known(handle)).count() as u64;
         for (handle, reply) in new.iter().zip(replies) {
             let opened = code(reply) == 0 && reply.contains("Owned by user 3");
-            self.stats.lost += u64::from(!opened && there.contains(handle));
+            self.stats.lost += u64::from(!opened && existing_handles.contains(handle));
         }
     }
 
     /// Returns whether `last`, a command that printed no result, took effect. Updates the ledger if
-    /// so, and counts a half-created key pair as an error. `there` holds the handles in the
-    /// cluster, and `labelled` holds those with the command's label.
-    fn resolve(&mut self, last: &Exchange, there: &BTreeSet<u64>, labelled: &[u64]) -> bool {
+    /// so, and counts a half-created key pair as an error. `existing_handles` holds the handles in
+    /// the cluster, and `labelled` holds those with the command's label.
+    fn resolve(
+        &mut self,
+        last: &Exchange,
+        existing_handles: &BTreeSet<u64>,
+        labelled: &[u64],
+    ) -> bool {
         if let Some(deleted) = last.deletes() {
-            let done = !there.contains(&deleted);
+            let done = !existing_handles.contains(&deleted);
             if done {
                 self.kept.remove(&deleted);
                 self.stats.done_unacknowledged += 1;

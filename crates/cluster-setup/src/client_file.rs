@@ -267,12 +267,12 @@ impl ClientFile {
             // Check whether the cluster is already stored under its ID. An invalid ID isn't an
             // error yet: the default cluster needs no ID, and the others report it when they are
             // opened.
-            let is_kept = match further.location() {
+            let is_stored_under_id = match further.location() {
                 Ok(place) if !options.ephemeral => place.exists(options.lock_timeout),
                 _ => Ok(false),
             };
-            let is_kept = is_kept.map_err(|error| error.to_string())?;
-            let is_further = is_kept || default_is_taken;
+            let is_stored_under_id = is_stored_under_id.map_err(|error| error.to_string())?;
+            let is_further = is_stored_under_id || default_is_taken;
             default_is_taken |= !is_further;
             clusters.push(Options { is_further, ..further });
         }

@@ -76,7 +76,7 @@ pub fn faults(store: &Store, settings: &Settings) -> Result<Vec<String>, store::
 }
 
 /// Returns warnings about environment variables that look like misspelled `KMU_*` names.
-pub fn variables() -> impl Iterator<Item = String> {
+pub fn misspelled_variable_warnings() -> impl Iterator<Item = String> {
     std::env::vars_os().filter(|(_, value)| !value.is_empty()).filter_map(|(name, _)| {
         let name = name.into_string().ok().filter(|name| !environment::NAMES.contains(&&**name))?;
         let stem = name.strip_suffix("_FILE").or_else(|| name.strip_suffix("_DIR"));

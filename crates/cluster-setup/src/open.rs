@@ -60,7 +60,7 @@ pub const SEED_WARNING: &str =
 pub fn open(options: Options) -> Result<Opened, Error> {
     static HAS_CHECKED_VARIABLES: AtomicBool = AtomicBool::new(false);
     if !HAS_CHECKED_VARIABLES.swap(true, Ordering::Relaxed) {
-        ineffective::variables().for_each(|warning| (options.warn)(&warning));
+        ineffective::misspelled_variable_warnings().for_each(|warning| (options.warn)(&warning));
     }
     let mut source = SettingsSource::new(options.clone());
     let Description { settings, hsm_type, clients } = source.describe().map_err(Error::Invalid)?;

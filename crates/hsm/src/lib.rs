@@ -12,7 +12,7 @@ pub mod store;
 mod test_support;
 mod types;
 
-pub use cluster::handle_plan::contradicts_first_handles;
+pub use cluster::handle_allocator::contradicts_first_handles;
 pub use cluster::{Cluster, StartError, Watch, audit_log, fault, set_up, settings};
 pub use operations::certificates::attestation;
 pub use operations::certificates::mutual_tls::{ClientCertificate, TrustAnchor};

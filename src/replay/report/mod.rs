@@ -196,7 +196,7 @@ impl<'a> Reporter<'a> {
 
     fn print(&mut self, text: &str) -> io::Result<()> {
         let text = match self.options.style.is_json {
-            true => workflow_commands::defused_json(text),
+            true => workflow_commands::escape_commands_in_json(text),
             false => workflow_commands::fence_commands(text),
         };
         self.sink.write_all(text.as_bytes())

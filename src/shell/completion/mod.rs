@@ -58,7 +58,7 @@ pub struct Completions {
     /// Explanatory lines to print below the input. If Tab replaced an alias, such as a key's label
     /// with its handle, they describe the inserted value. If Tab found matches but must not insert
     /// them, they list the matches.
-    pub meanings: Vec<String>,
+    pub notes: Vec<String>,
 }
 
 struct Candidate {
@@ -77,7 +77,7 @@ pub fn candidates(line: &str, completer: &Completer) -> Completions {
     let mut completions =
         of_value.filter(|it| !it.pairs.is_empty()).unwrap_or_else(|| complete(line, completer));
     let displays = completions.pairs.iter_mut().map(|pair| &mut pair.display);
-    for text in displays.chain(&mut completions.meanings) {
+    for text in displays.chain(&mut completions.notes) {
         *text = escape_controls(text);
     }
     completions
@@ -160,8 +160,8 @@ fn values(mut choices: Vec<Choice>, typed: &str, suffix: &'static str) -> Comple
     match by_name.pairs.as_slice() {
         [] => by_name,
         [only] => {
-            let meanings = vec![only.display.clone()];
-            keep_number(typed, Completions { meanings, ..by_name })
+            let notes = vec![only.display.clone()];
+            keep_number(typed, Completions { notes, ..by_name })
         }
         _ => list_without_inserting(typed, by_name),
     }
@@ -222,7 +222,7 @@ fn list_without_inserting(typed: &str, completions: Completions) -> Completions 
         start: 0,
         pairs: vec![Pair { replacement: typed.to_owned(), display: String::new() }],
         inserted: typed.to_owned(),
-        meanings: completions.pairs.into_iter().map(|pair| pair.display).collect(),
+        notes: completions.pairs.into_iter().map(|pair| pair.display).collect(),
     }
 }
 

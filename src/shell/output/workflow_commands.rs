@@ -32,7 +32,7 @@ pub fn escape_commands(text: &str) -> String {
 
 /// Under GitHub Actions, replaces `##[` in `json` with `#\u0023[`. The JSON parses to the same
 /// value, but the runner no longer sees a workflow command in it.
-pub fn defused_json(json: &str) -> String {
+pub fn escape_commands_in_json(json: &str) -> String {
     if is_github_actions() { json.replace(LEGACY_PREFIX, "#\\u0023[") } else { json.to_owned() }
 }
 

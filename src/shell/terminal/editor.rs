@@ -166,8 +166,8 @@ impl rustyline_completion::Completer for EditorHelper {
         let Some(completer) = &self.completer else { return Ok((0, Vec::new())) };
         let before_cursor = line.get(..position).unwrap_or(line);
         let mut found = completion::candidates(before_cursor, completer);
-        if !found.meanings.is_empty() {
-            self.screen.print_below(line, before_cursor, &found.meanings.join("\n"));
+        if !found.notes.is_empty() {
+            self.screen.print_below(line, before_cursor, &found.notes.join("\n"));
         }
         // rustyline inserts the longest common prefix of the replacements, which could get the
         // quoting wrong. Make them all equal to `found.inserted`, so that it inserts exactly that.
@@ -199,7 +199,7 @@ impl Hinter for EditorHelper {
 
 impl Highlighter for EditorHelper {
     fn highlight_prompt<'b, 's: 'b, 'p: 'b>(&'s self, prompt: &'p str, _: bool) -> Cow<'b, str> {
-        Cow::Owned(self.screen.draw_prompt(prompt))
+        Cow::Owned(self.screen.prepare_prompt(prompt))
     }
 }
 

@@ -131,7 +131,7 @@ impl Keyboard {
 
     /// Turns raw mode off if `command` names the terminal as a file, as in `-f /dev/stdin`. Ctrl-D
     /// wouldn't signal end of file in raw mode. Reading the next line turns it back on.
-    pub fn lend_to(&self, command: &str) {
+    pub fn leave_raw_mode_if_named_in(&self, command: &str) {
         let device = |file: io::Result<Metadata>| file.ok().map(|file| file.rdev());
         let is_terminal = |path: &str| {
             path == "/dev/tty"

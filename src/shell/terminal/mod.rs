@@ -69,9 +69,9 @@ impl Terminal {
     }
 
     /// Turns raw mode off if `command` names the terminal as a file, as in `-f /dev/stdin`. See
-    /// `Keyboard::lend_to`.
-    pub fn lend_to(&self, command: &str) {
-        self.keyboard.lend_to(command);
+    /// `Keyboard::leave_raw_mode_if_named_in`.
+    pub fn leave_raw_mode_if_named_in(&self, command: &str) {
+        self.keyboard.leave_raw_mode_if_named_in(command);
     }
 
     pub fn read_command(

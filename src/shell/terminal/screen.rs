@@ -78,7 +78,7 @@ impl Screen {
 
     /// Returns the text that rustyline should draw as the prompt. The first call for each line also
     /// redirects standard output to `/dev/null`, because the prompt is already on screen.
-    pub fn draw_prompt(&self, prompt: &str) -> String {
+    pub fn prepare_prompt(&self, prompt: &str) -> String {
         let mut state = self.shared.state();
         state.prompt_width = prompt.chars().count();
         if state.shown == LastLine::Output {

@@ -54,7 +54,7 @@ impl TypedInput {
             Line::End => return Ok(Vec::new()),
             Line::Interrupted => Vec::new(),
             Line::Text(text) => {
-                keyboard.lend_to(&text);
+                keyboard.leave_raw_mode_if_named_in(&text);
                 text.as_bytes().to_vec()
             }
             Line::Unreadable(Unreadable::Nul) => vec![0],

@@ -74,7 +74,7 @@ struct ParsedLine {
 
 /// Parses a command typed at the prompt. `words` doesn't include the program name.
 fn parse(words: &[Word], client: &Client) -> Result<ParsedLine, clap::Error> {
-    let mut words = joined(words);
+    let mut words = rejoin_quoted_filters(words);
     if words.pop_if(|word| word == "?").is_some() {
         // A trailing `?` is short for `--help`. On its own, it lists the commands like `help`.
         words.push(String::from(if words.is_empty() { "help" } else { "--help" }));
@@ -114,7 +114,7 @@ fn strip_cluster_prompt(line: &str) -> Option<&str> {
 
 /// Rejoins filters such as `attr.label="my key"` that were split at a space inside the quotes.
 /// Lines are split as in the SDK 3 tools, which only recognize quotes around whole words.
-fn joined(words: &[Word]) -> Vec<String> {
+fn rejoin_quoted_filters(words: &[Word]) -> Vec<String> {
     let mut joined: Vec<String> = Vec::new();
     let mut is_open = false;
     for word in words {

@@ -1,6 +1,6 @@
 //! Tab completion of commands, flags and values.
 
-use super::commands::{self, COMMANDS, OTHER_NAMES};
+use super::commands::{self, BUILT_IN_COMMANDS, COMMANDS};
 use super::language::{Declaration, KeyName, ValueHint};
 use crate::shell::completion::{Choice, Expected, NextWord};
 use crate::shell::input::words::Word;
@@ -10,7 +10,7 @@ use kmu_hsm::settings::Vendor;
 
 /// Completes the word that follows `words`. `known` supplies the cluster's keys and users.
 pub fn next(words: &[Word], known: &CompletionSource, vendor: Vendor) -> NextWord {
-    let Some((name, rest)) = words.split_first() else { return names(&OTHER_NAMES) };
+    let Some((name, rest)) = words.split_first() else { return names(&BUILT_IN_COMMANDS) };
     if name.as_str() == "help" && rest.is_empty() {
         return names(&[]);
     }

@@ -125,7 +125,7 @@ pub enum Reply {
     TokenIssued(Answer<IssuedToken>),
     /// The output file for a quorum token couldn't be opened or written. The fields are its path
     /// and the error message.
-    TokenFileNotOpened(PathBuf, String),
+    TokenFileNotWritten(PathBuf, String),
     TokensListed(Answer<Vec<TokenInfo>>),
 
     ErrorText(ReturnCode),
@@ -280,7 +280,7 @@ impl Reply {
             | Self::UnreadableFile(_)
             | Self::UnreadableInput
             | Self::RollingBack(_)
-            | Self::TokenFileNotOpened(..) => true,
+            | Self::TokenFileNotWritten(..) => true,
             reply => reply.status().is_some_and(|status| !status.code.is_success()),
         }
     }
@@ -322,7 +322,7 @@ impl Reply {
     fn detail(&self) -> Option<String> {
         match self {
             Self::UnknownCommand(hint) => Some(hint.clone()),
-            Self::TokenFileNotOpened(_, reason)
+            Self::TokenFileNotWritten(_, reason)
             | Self::FakePemWritten(FakePem::NotOpened(reason)) => Some(reason.clone()),
             Self::UnreadableFile(file) => Some(file.detail()),
             Self::Cancelled => Some("canceled; nothing was changed".into()),

@@ -11,7 +11,7 @@ use super::reply::Reply;
 use super::tool::KeyMgmtUtil;
 use crate::shell::input::words::quoted;
 use crate::shell::output::messages::report_error;
-use crate::shell::output::workflow_commands::defused_json;
+use crate::shell::output::workflow_commands::escape_commands_in_json;
 use crate::shell::presentation::{Format, Persona};
 use crate::shell::{self, Ended, Shell, SilentCommand, print};
 use crate::tools::environment_login::{self, CompletedLogin};
@@ -73,7 +73,7 @@ pub fn run(start: &Start, input: InputMode, indent: Option<Indent>) -> io::Resul
         }
     };
     let Settings { firmware, vendor, .. } = opened.settings;
-    let is_at_prompt = matches!(input, InputMode::Lines) && presentation.is_own_prompt();
+    let is_at_prompt = matches!(input, InputMode::Lines) && presentation.is_interactive_kmu();
     let output =
         OutputFormat::new(firmware, vendor, indent).with_brief_help(is_at_prompt).with_program(
             std::env::args_os()
@@ -156,7 +156,7 @@ pub fn reject_arguments(start: &Start, indent: Option<Indent>, reason: &str) -> 
 pub fn fail(format: Format, reason: &dyn Display) {
     if format == Format::Json {
         // Ignore write errors: kmu is already failing.
-        let _ = print(&defused_json(&json::failure(None, &reason.to_string())));
+        let _ = print(&escape_commands_in_json(&json::failure(None, &reason.to_string())));
     }
     report_error(reason);
 }

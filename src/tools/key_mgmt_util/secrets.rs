@@ -11,7 +11,7 @@ use kmu_hsm::user::PASSWORD_LENGTH;
 pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
     let (name, rest) = words.split_first()?;
     let mut found = vec![Secrecy::Plain];
-    if commands::is_other_name(name) {
+    if commands::is_built_in_command(name) {
         let known = |word: &Word| commands::find(word).is_some();
         let secrecy = |word| if known(word) { Secrecy::Plain } else { Secrecy::Suspect };
         found.extend(rest.iter().map(secrecy));

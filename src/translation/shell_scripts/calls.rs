@@ -209,7 +209,7 @@ impl CallTranslator<'_, '_, '_> {
         {
             let new = format!("{}{} {}", start.login, start.program, last.written);
             self.replace_command(command, &new, None);
-            self.explain(command);
+            self.insert_pending_comments(command);
             self.aliases.insert(tree.name(at).to_owned(), start.kind);
             self.is_done[command] = true;
         }
@@ -270,7 +270,7 @@ impl CallTranslator<'_, '_, '_> {
         let prints = !writes && new != "true";
         let new = command_lines(&new, self.tree.indent(self.tree.start(at)));
         self.replace_command(at, &new, None);
-        self.explain(at);
+        self.insert_pending_comments(at);
         let consumers = self.flow.consumers(at);
         let command = words.first().and_then(|word| commands::find(word.value.as_deref()?));
         let command = command.map_or("", |command| command.name());
@@ -392,7 +392,7 @@ impl CallTranslator<'_, '_, '_> {
     }
 
     /// Inserts the pending comments from `self.script` above the command at node `at`.
-    fn explain(&mut self, at: usize) {
+    fn insert_pending_comments(&mut self, at: usize) {
         self.edits.explain(self.tree.start(at), self.script.take_comments());
     }
 

@@ -96,15 +96,15 @@ pub fn read(
         None => words[at].written.clone(),
     };
     let mut length = at + 1;
-    let mut follows = |text| {
+    let mut consume_if_next = |text| {
         let is_next = words.get(length).is_some_and(|word| word.is(text));
         length += usize::from(is_next);
         is_next
     };
     // Consume the next word if it is `Cfm3Util`, another name for `key_mgmt_util`. AWS's guide uses
     // both together: `key_mgmt_util Cfm3Util singlecmd`.
-    follows("Cfm3Util");
-    if kind == InvocationKind::Program(LegacyTool::Keys) && follows("singlecmd") {
+    consume_if_next("Cfm3Util");
+    if kind == InvocationKind::Program(LegacyTool::Keys) && consume_if_next("singlecmd") {
         kind = InvocationKind::Single(false);
     }
     let mut login = String::new();

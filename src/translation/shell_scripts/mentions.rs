@@ -69,7 +69,7 @@ pub fn mark(tree: &Tree<'_>, flow: &DataFlow<'_>, edits: &mut Edits<'_>) {
                 || edits.has(position)
                 || edits.has_todo(position)
                 || is_shown(tree, flow, position)
-                || advice == OUTPUT && is_written(tree, position)
+                || advice == OUTPUT && is_in_print_command(tree, position)
             {
                 continue;
             }
@@ -104,7 +104,7 @@ fn is_shown(tree: &Tree<'_>, flow: &DataFlow<'_>, position: usize) -> bool {
 
 /// Returns whether `position` is in a command that prints text, such as `echo "Key Handle: $h"`.
 /// This tells it apart from one that parses SDK 3 output, such as `grep "Key Handle"`.
-fn is_written(tree: &Tree<'_>, position: usize) -> bool {
+fn is_in_print_command(tree: &Tree<'_>, position: usize) -> bool {
     tree.nearest_ancestor(tree.node_at(position), &["command"]).is_some_and(|command| {
         let words: Vec<_> = tree.words(command).map(|word| tree.text(word)).collect();
         PRINTERS.contains(&words[0]) || words[0] == "xargs" && words.contains(&"printf")

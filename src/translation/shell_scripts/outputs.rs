@@ -21,7 +21,7 @@ pub struct OutputTracker<'a> {
     flow: &'a DataFlow<'a>,
     /// The assignments that capture output, such as `answer=$(key_mgmt_util …)`, keyed by variable
     /// name. Each has its index in the syntax tree and a description of the output.
-    held: HashMap<&'a str, Vec<(usize, ToolOutput)>>,
+    assignments: HashMap<&'a str, Vec<(usize, ToolOutput)>>,
     /// The node indexes of the commands that `translate_command` has rewritten, such as the `echo`
     /// in `echo "$answer" | grep …`.
     translated: HashSet<usize>,
@@ -29,7 +29,7 @@ pub struct OutputTracker<'a> {
 
 impl<'a> OutputTracker<'a> {
     pub fn new(tree: &'a Tree<'a>, flow: &'a DataFlow<'a>) -> Self {
-        Self { tree, flow, held: HashMap::new(), translated: HashSet::new() }
+        Self { tree, flow, assignments: HashMap::new(), translated: HashSet::new() }
     }
 
     /// Translates the commands, such as `grep`, that `output` is piped into. If it is stored in a
@@ -60,7 +60,7 @@ impl<'a> OutputTracker<'a> {
             }
             Consumer::Variable(assignment) => {
                 let variable = self.tree.name(*assignment);
-                self.held.entry(variable).or_default().push((*assignment, output));
+                self.assignments.entry(variable).or_default().push((*assignment, output));
                 true
             }
             Consumer::Other => false,
@@ -82,7 +82,11 @@ impl<'a> OutputTracker<'a> {
             _ => return,
         };
         let Some(variable) = word.variable() else { return };
-        let output = self.held.get(variable).and_then(|held| self.find(at, held)).cloned();
+        let output = self
+            .assignments
+            .get(variable)
+            .and_then(|assignments| self.find(at, assignments))
+            .cloned();
         let Some(output) = output else { return };
         let mut filters = Vec::from_iter(text.map(|_| at));
         if let Consumer::Filters(others) = self.flow.consumers(at).output {
@@ -99,16 +103,20 @@ impl<'a> OutputTracker<'a> {
     }
 
     /// Returns the output that a variable contains when the command at node `at` runs, or `None` if
-    /// that is ambiguous. `held` lists the assignments that store a tool's output in the variable.
-    /// Other assignments to it are ignored.
-    fn find<'h>(&self, at: usize, held: &'h [(usize, ToolOutput)]) -> Option<&'h ToolOutput> {
-        let (_, first) = held.first()?;
-        if held.iter().all(|(_, output)| output == first) {
+    /// that is ambiguous. `assignments` lists the commands that store a tool's output in the
+    /// variable. Other assignments to it are ignored.
+    fn find<'h>(
+        &self,
+        at: usize,
+        assignments: &'h [(usize, ToolOutput)],
+    ) -> Option<&'h ToolOutput> {
+        let (_, first) = assignments.first()?;
+        if assignments.iter().all(|(_, output)| output == first) {
             return Some(first);
         }
         // The variable is reused for different kinds of output. The last assignment before `at`
         // applies, but that is certain only if it is in the same block as `at`.
-        let (assignment, output) = held.iter().rfind(|(assignment, _)| *assignment < at)?;
+        let (assignment, output) = assignments.iter().rfind(|(assignment, _)| *assignment < at)?;
         (self.tree.block(*assignment) == self.tree.block(at)).then_some(output)
     }
 
@@ -140,7 +148,9 @@ impl<'a> OutputTracker<'a> {
     /// uses that have been translated or that just print the variable.
     pub fn mark(&self, edits: &mut Edits<'_>, request: &str) {
         let tree = self.tree;
-        for at in tree.all("variable_name").filter(|at| self.held.contains_key(tree.text(*at))) {
+        for at in
+            tree.all("variable_name").filter(|at| self.assignments.contains_key(tree.text(*at)))
+        {
             let is_read = tree.kind(tree.parent(at)).ends_with("expansion");
             let command = tree.nearest_ancestor(at, &["command", "test_command", "file_redirect"]);
             let is_known = command.is_some_and(|command| {

@@ -9,7 +9,7 @@ use kmu::installation::configure_client::TOOLS;
 use kmu::tools::cloudhsm_cli::attributes;
 use kmu::tools::cloudhsm_cli::commands::CommandLine;
 use kmu::tools::cloudhsm_mgmt_util;
-use kmu::tools::key_mgmt_util::commands::{COMMANDS, OTHER_NAMES};
+use kmu::tools::key_mgmt_util::commands::{BUILT_IN_COMMANDS, COMMANDS};
 use kmu::tools::key_mgmt_util::language::AnyFlag;
 use kmu_cluster_setup::{Options as ClusterOptions, cluster_file};
 
@@ -77,8 +77,8 @@ fn add_command(names: &mut Names, path: &str, command: &Command) {
     names.extend(aliases.map(|alias| format!("{path} {alias}")));
 }
 
-pub fn key_mgmt_util(promised: &Names) -> Names {
-    let mut names: Names = OTHER_NAMES.map(|name| format!("key_mgmt_util {name}")).into();
+pub fn key_mgmt_util(baseline: &Names) -> Names {
+    let mut names: Names = BUILT_IN_COMMANDS.map(|name| format!("key_mgmt_util {name}")).into();
     for command in COMMANDS {
         names.extend(command.names.iter().map(|name| format!("key_mgmt_util {name}")));
         for flag in command.flags {
@@ -89,7 +89,7 @@ pub fn key_mgmt_util(promised: &Names) -> Names {
             // takes free text or a wide range, so record just the values that are already in the
             // baseline.
             let are_few = values.len() < 20;
-            names.extend(values.into_iter().filter(|value| are_few || promised.contains(value)));
+            names.extend(values.into_iter().filter(|value| are_few || baseline.contains(value)));
             names.insert(name);
         }
     }

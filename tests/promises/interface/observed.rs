@@ -20,10 +20,10 @@ const EXTRA_COMMANDS: &str = include_str!("sessions/others");
 /// Input for an interactive `cloudhsm-cli` session, with crypto user and admin commands.
 const CLOUDHSM_CLI: &str = include_str!("sessions/cloudhsm-cli");
 
-/// Returns the entries of `exit-status.txt` (passed as `promised`) that still hold. Each has the
+/// Returns the entries of `exit-status.txt` (passed as `baseline`) that still hold. Each has the
 /// form `exit status N: COMMAND`, and is checked by running the command with the programs from
 /// `kmu install` on the `PATH`.
-pub fn exit_statuses(promised: &Names) -> Names {
+pub fn exit_statuses(baseline: &Names) -> Names {
     let machine = Scratch::new();
     for vendor in ["aws", "azure"] {
         assert_eq!(machine.run(&["install", "--root", ".", "--vendor", vendor], "").status(), 0);
@@ -45,7 +45,7 @@ pub fn exit_statuses(promised: &Names) -> Names {
             .output();
         status == format!("exit status {}", Finished(run.unwrap()).status())
     };
-    promised.iter().filter(ends_so).cloned().collect()
+    baseline.iter().filter(ends_so).cloned().collect()
 }
 
 /// The files that `kmu install` creates, except for those under `/usr`.

@@ -7,8 +7,10 @@ use crate::support::keys;
 fn key_generation_prints_the_same_json_as_the_published_aws_examples() {
     let cluster = Cluster::new();
     let line = "key generate-symmetric aes --label example-aes --key-length-bytes 24";
-    let own = ["key-reference", "username", "check-value"];
-    cluster.succeed(OWNER, line).assert_matches(include_str!("answers/aes-key.json"), &own);
+    let ignored_fields = ["key-reference", "username", "check-value"];
+    cluster
+        .succeed(OWNER, line)
+        .assert_matches(include_str!("answers/aes-key.json"), &ignored_fields);
     let pair = cluster.succeed(
         OWNER,
         "key generate-asymmetric-pair rsa --public-exponent 65537 --modulus-size-bits 2048 \
@@ -16,8 +18,9 @@ fn key_generation_prints_the_same_json_as_the_published_aws_examples() {
     );
     // These fields may differ from AWS's example. They include `key-length-bytes`, because an RSA
     // private key's encoded length varies slightly.
-    let own = ["key-reference", "username", "check-value", "modulus", "key-length-bytes"];
-    pair.assert_matches(include_str!("answers/rsa-pair.json"), &own);
+    let ignored_fields =
+        ["key-reference", "username", "check-value", "modulus", "key-length-bytes"];
+    pair.assert_matches(include_str!("answers/rsa-pair.json"), &ignored_fields);
     assert_eq!(pair.json["data"]["public_key"]["attributes"]["key-length-bytes"], 512);
     let secret = cluster.succeed(
         OWNER,

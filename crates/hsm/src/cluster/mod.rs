@@ -3,7 +3,7 @@
 
 pub mod audit_log;
 pub mod fault;
-pub(crate) mod handle_plan;
+pub(crate) mod handle_allocator;
 pub(crate) mod hsm_type;
 pub(crate) mod nodes;
 pub(crate) mod record_mac;

@@ -3,7 +3,7 @@
 use rand_core::Rng;
 use zeroize::Zeroizing;
 
-use crate::cluster::handle_plan::HandlePlan;
+use crate::cluster::handle_allocator::HandleAllocator;
 use crate::cluster::record_mac::MacKey;
 use crate::cluster::settings::{InitialUser, Settings, is_published};
 use crate::cluster::users::{self, HashedPassword};
@@ -103,7 +103,7 @@ fn write_initial_state(
             change.put_user(row)?;
         }
         users::update_mac(&change, &cluster_key)?;
-        HandlePlan::new(&settings.first_handles).save(&change, &MacKey::new(&cluster_key))?;
+        HandleAllocator::new(&settings.first_handles).save(&change, &MacKey::new(&cluster_key))?;
         change.commit()?;
     } else {
         drop(change);

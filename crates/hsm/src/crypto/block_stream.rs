@@ -162,7 +162,7 @@ fn as_blocks<C: BlockCipherEncrypt>(data: &mut [u8]) -> &mut [Block<C>] {
 
 /// Encrypts or decrypts `data` in one step, with any scheme. ECB, CBC and CTR go through a
 /// `BlockStream`, and the others through [`convert`].
-pub(crate) fn convert_all(
+pub(crate) fn encrypt_or_decrypt(
     scheme: &CipherScheme,
     key: WrappingKey<'_>,
     direction: Direction,

@@ -144,7 +144,7 @@ impl Session {
     /// that node's session keys and, unless it is pinned, fails over to another node and stays
     /// there.
     fn find_nodes(&mut self) -> Nodes {
-        self.notice_loss();
+        self.log_out_if_session_lost();
         let nodes = self.nodes();
         self.node = nodes.session_node();
         self.forget_lost_keys(&nodes);

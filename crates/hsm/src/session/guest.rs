@@ -6,7 +6,7 @@ use std::sync::Arc;
 use rand_core::Rng;
 use zeroize::Zeroizing;
 
-use crate::cluster::handle_plan::HandlePlan;
+use crate::cluster::handle_allocator::HandleAllocator;
 use crate::cluster::record_mac::MacKey;
 use crate::cluster::{Cluster, StartError};
 use crate::crypto::seal::{KEY_LENGTH, SealingKey};
@@ -56,9 +56,9 @@ impl Cluster {
             quorum_key: None,
             second_factor: false,
         })?;
-        let mut plan = HandlePlan::new(&[Handle::new(0, LAST_SERIAL)]);
-        plan.take(0);
-        plan.save(&change, &MacKey::new(&key))?;
+        let mut allocator = HandleAllocator::new(&[Handle::new(0, LAST_SERIAL)]);
+        allocator.take(0);
+        allocator.save(&change, &MacKey::new(&key))?;
         change.commit()?;
         session.login = Some(Login::new(GUEST, UserType::CryptoUser, String::new(), key));
         Ok(session)

@@ -38,11 +38,11 @@ impl Session {
     /// Logs out all of this client's sessions: this one now, and the rest at their next request.
     pub(super) fn end_client_sessions(&mut self) {
         self.losses.all.fetch_add(1, Ordering::Relaxed);
-        self.notice_loss();
+        self.log_out_if_session_lost();
     }
 
     /// Logs the user out if an injected fault has ended the client's sessions since the last check.
-    pub(super) fn notice_loss(&mut self) {
+    pub(super) fn log_out_if_session_lost(&mut self) {
         let losses = self.losses();
         let is_new = std::mem::replace(&mut self.losses.noticed, losses) != losses;
         // Don't log out a session from `guest_session`. It has no password, so it couldn't restore

@@ -32,7 +32,7 @@ impl PendingEvent {
     /// Fills in the pending audit event's key handles, once the new keys have them. `keys` holds
     /// `(handle, is_token_key)` pairs, and a session key is recorded as 0. For a key pair, pass the
     /// public key first.
-    pub fn name_keys(&self, keys: &[(Handle, bool)]) {
+    pub fn set_key_handles(&self, keys: &[(Handle, bool)]) {
         if let Some(event) = &mut *self.event.borrow_mut() {
             let number = |(handle, token): &(Handle, bool)| if *token { handle.0 } else { 0 };
             match keys {

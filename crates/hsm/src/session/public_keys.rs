@@ -41,7 +41,7 @@ impl Session {
     /// Makes the existing public keys readable without a login, by storing unencrypted copies of
     /// them in one transaction. Does nothing if this database has already been migrated.
     pub(super) fn migrate_public_keys(&mut self) {
-        if let Ok(false) = self.state().read().has_copies() {
+        if let Ok(false) = self.state().read().has_migrated_public_keys() {
             // Ignore errors. The login works without the copies, and the next login tries again.
             let _ = self.refresh_public_keys();
         }
@@ -121,7 +121,7 @@ fn digest(row: &KeyRow, record: &[u8]) -> [u8; DIGEST_LENGTH] {
 
 fn refresh(state: &mut Store, cluster_key: &SealingKey) -> Outcome<()> {
     let is_current = |view: View<'_>| -> Outcome<bool> {
-        Ok(view.has_copies()? && corrections(&view, cluster_key)?.is_empty())
+        Ok(view.has_migrated_public_keys()? && corrections(&view, cluster_key)?.is_empty())
     };
     if !state.is_writable() || is_current(state.read())? {
         return Ok(());

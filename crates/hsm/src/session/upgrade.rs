@@ -1,7 +1,7 @@
 //! Migrates a cluster from storage format 1. This happens at the first login, because the keys
 //! can't be decrypted without a password.
 
-use crate::cluster::handle_plan;
+use crate::cluster::handle_allocator;
 use crate::crypto::random::{self, Random};
 use crate::crypto::seal::{self, SealingKey};
 use crate::session::{Session, keys};
@@ -18,7 +18,7 @@ impl Session {
         // Use a separate random number generator, so that migrating doesn't change the keys that a
         // seeded run generates.
         let random = &mut random::beside(&self.random);
-        handle_plan::upgrade(&change)?;
+        handle_allocator::upgrade(&change)?;
         open_identities(&change, cluster_key)?;
         let mut damaged = Vec::new();
         for handle in change.replace_keys_table()? {

@@ -72,7 +72,7 @@ impl Change<'_> {
 
     /// Adds an event as part of this transaction.
     pub(crate) fn add_event(&self, at: u64, event: &str) -> Result<(), Error> {
-        self.owes_event.set(false);
+        self.needs_audit_event.set(false);
         self.backend.execute(ADD, &values(self.backend.identity(), at, event))
     }
 

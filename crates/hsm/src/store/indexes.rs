@@ -50,7 +50,7 @@ pub fn count_all() -> String {
 
 /// Returns trigger SQL that increments the `key_groups` count for the inserted or updated key,
 /// `new`.
-pub fn count_new() -> String {
+pub fn increment_group_size() -> String {
     format!(
         "INSERT INTO key_groups VALUES (new.owner, new.shared_with, new.class, new.key_type, 1)
          ON CONFLICT ({GROUP}) DO UPDATE SET size = key_groups.size + 1;"
@@ -59,7 +59,7 @@ pub fn count_new() -> String {
 
 /// Returns trigger SQL that subtracts a deleted or updated key (the trigger's `old` row) from its
 /// group's size in `key_groups`. A group that becomes empty is deleted.
-pub fn uncount_old() -> String {
+pub fn decrement_group_size() -> String {
     let group = format!("({GROUP}) = (old.owner, old.shared_with, old.class, old.key_type)");
     format!(
         "UPDATE key_groups SET size = size - 1 WHERE {group};

@@ -144,7 +144,7 @@ impl Change<'_> {
         const FIRST: &str = "(?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12)";
         const SECOND: &str = ", (?13, ?14, ?15, ?16, ?17, ?18, ?19, ?20, ?21, ?22, ?23, ?24)";
         for keys in keys.chunks(2) {
-            self.owes_event.set(true);
+            self.needs_audit_event.set(true);
             let second = if keys.len() == 2 { SECOND } else { "" };
             let sql = ["INSERT INTO keys (", COLUMNS, ") VALUES ", FIRST, second].concat();
             self.backend
@@ -158,7 +158,7 @@ impl Change<'_> {
     /// # Errors
     /// When the state cannot be written.
     pub fn delete_key(&self, handle: u64) -> Result<(), Error> {
-        self.owes_event.set(true);
+        self.needs_audit_event.set(true);
         self.backend.execute("DELETE FROM keys WHERE handle = ?1", &[handle.into()])
     }
 }

@@ -273,7 +273,7 @@ pub struct Change<'a> {
     is_audited: bool,
     /// Whether this transaction has modified keys or called `put_user` without adding an audit log
     /// event afterward.
-    owes_event: Cell<bool>,
+    needs_audit_event: Cell<bool>,
     /// Tells the `watch_changes` callback that the transaction is over when dropped. That happens
     /// after `Change::drop` has rolled back an uncommitted transaction.
     _watched: Option<Watched>,
@@ -298,8 +298,8 @@ impl Drop for Watched {
 
 impl<'a> Change<'a> {
     fn new(backend: &'a dyn Backend, watched: Option<Watched>) -> Self {
-        let owes_event = Cell::new(false);
-        Self { backend, is_open: true, is_audited: false, owes_event, _watched: watched }
+        let needs_audit_event = Cell::new(false);
+        Self { backend, is_open: true, is_audited: false, needs_audit_event, _watched: watched }
     }
 
     /// Returns a view that includes this transaction's uncommitted writes.
@@ -325,7 +325,7 @@ impl<'a> Change<'a> {
 
     fn end(mut self, is_durable: bool) -> Result<(), Error> {
         debug_assert!(
-            !(self.is_audited && self.owes_event.get()),
+            !(self.is_audited && self.needs_audit_event.get()),
             "an operation announces no event"
         );
         self.backend.commit(is_durable)?;

@@ -29,7 +29,7 @@ impl Query<'_> {
             Self::FindMatches(search, limit) => drop(view.find_matches(search, limit)),
             Self::KeysByClass => drop(view.keys_by_class()),
             Self::HighestSerial => drop(view.highest_serial()),
-            Self::HasCopies => drop(view.has_copies()),
+            Self::HasCopies => drop(view.has_migrated_public_keys()),
             Self::Tokens => drop(view.tokens()),
             Self::Setting(name) => drop(view.setting(name)),
             Self::Blob(name) => drop(view.blob(name)),

@@ -16,7 +16,7 @@ impl View<'_> {
     /// Returns whether the one-time migration of public keys is done. It stores an unencrypted copy
     /// of each existing public key with `CKA_PRIVATE` false, so that sessions can read it without a
     /// login.
-    pub(crate) fn has_copies(&self) -> Result<bool, Error> {
+    pub(crate) fn has_migrated_public_keys(&self) -> Result<bool, Error> {
         Ok(self.setting(MIGRATED)?.is_some())
     }
 
@@ -65,7 +65,7 @@ impl View<'_> {
 
 impl Change<'_> {
     /// Records that the existing public keys now have unencrypted copies, so that the migration
-    /// doesn't run again. See `has_copies`.
+    /// doesn't run again. See `has_migrated_public_keys`.
     pub(crate) fn mark_copied(&self) -> Result<(), Error> {
         self.set_setting(MIGRATED, "1")
     }

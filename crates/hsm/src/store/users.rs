@@ -196,7 +196,7 @@ impl Change<'_> {
     /// # Errors
     /// When the state cannot be written.
     pub fn put_user(&self, user: &UserRow) -> Result<(), Error> {
-        self.owes_event.set(true);
+        self.needs_audit_event.set(true);
         self.delete_user_row(user.id, user.node)?;
         let sql = format!(
             "INSERT INTO users ({COLUMNS}) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11)"

@@ -192,7 +192,7 @@ impl OpenClusters {
         }
         client.max_calls = SESSIONS;
         self.last_generation += 1;
-        let file = database(&config);
+        let file = database_file_identity(&config);
         let (generation, implicit) = (self.last_generation, Mutex::default());
         Ok(Arc::new(OpenCluster { client, config, is_default, file, generation, implicit }))
     }
@@ -229,7 +229,7 @@ impl OpenCluster {
     /// after deletion, so this checks which file is now at its path.
     fn is_deleted(&self) -> bool {
         match self.file {
-            Some(_) => database(&self.config) != self.file,
+            Some(_) => database_file_identity(&self.config) != self.file,
             None => {
                 matches!(self.cluster.session(), Err(StartError::Store(store::Error::Deleted(_))))
             }
@@ -246,7 +246,7 @@ impl Deref for OpenCluster {
 }
 
 /// Returns the device and inode numbers of the cluster's database file, if there is one.
-fn database(config: &ClusterConfig) -> Option<(u64, u64)> {
+fn database_file_identity(config: &ClusterConfig) -> Option<(u64, u64)> {
     let location = config.options.location().ok()?;
     kmu_cluster_setup::own::identity(Store::files(location.directory()?).first()?)
 }

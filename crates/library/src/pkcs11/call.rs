@@ -140,11 +140,11 @@ pub fn end<T>(operation: &mut Option<T>) -> Result<T> {
     operation.take().ok_or(Error::CKR_OPERATION_NOT_INITIALIZED)
 }
 
-/// Fails with `CKR_OPERATION_ACTIVE` if `is_wrong` is true, meaning that a single-part call such as
-/// `C_Digest` was made in the middle of a multi-part operation. The real library returns an
-/// incorrect result instead of failing.
-pub fn check_order(is_wrong: bool) -> Result<()> {
+/// Fails with `CKR_OPERATION_ACTIVE` if `interrupts_multi_part` is true, meaning that a single-part
+/// call such as `C_Digest` was made in the middle of a multi-part operation. The real library
+/// returns an incorrect result instead of failing.
+pub fn check_order(interrupts_multi_part: bool) -> Result<()> {
     let reason =
         "a multi-part operation is in progress: finish it with the matching Final function";
-    if is_wrong { Err(Error::new(CKR_OPERATION_ACTIVE, reason)) } else { Ok(()) }
+    if interrupts_multi_part { Err(Error::new(CKR_OPERATION_ACTIVE, reason)) } else { Ok(()) }
 }

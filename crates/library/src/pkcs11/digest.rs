@@ -46,10 +46,10 @@ impl DigestOperation {
         Ok(())
     }
 
-    /// Returns the digest length in bytes. `is_all` is true for the single-part `C_Digest`, which
-    /// fails here if data has already been added with `update`.
-    pub fn length(&self, is_all: bool) -> Result<usize> {
-        check_order(is_all && self.has_parts)?;
+    /// Returns the digest length in bytes. `is_single_part` is true for the single-part `C_Digest`,
+    /// which fails here if data has already been added with `update`.
+    pub fn length(&self, is_single_part: bool) -> Result<usize> {
+        check_order(is_single_part && self.has_parts)?;
         Ok(self.hash.length())
     }
 

@@ -208,8 +208,9 @@ pub fn check_edits(call: Call<'_>) -> Result<()> {
     );
     // If certificate storage is enabled, `C_SetAttributeValue` is supported for certificates.
     // `CKR_FUNCTION_NOT_SUPPORTED` would then be wrong, so report the key as read-only.
-    let exists = call.token.stores_certificates && !is_copy;
-    let code = if exists { CKR_ATTRIBUTE_READ_ONLY } else { CKR_FUNCTION_NOT_SUPPORTED };
+    let is_function_supported = call.token.stores_certificates && !is_copy;
+    let code =
+        if is_function_supported { CKR_ATTRIBUTE_READ_ONLY } else { CKR_FUNCTION_NOT_SUPPORTED };
     Err(Error::new(code, reason))
 }
 

@@ -124,16 +124,16 @@ impl SignOperation {
         })
     }
 
-    /// The signature length in bytes. `is_all` is true for a single-part call.
-    pub fn length(&self, is_all: bool) -> Result<usize> {
-        check_order(is_all && self.has_parts)?;
+    /// The signature length in bytes.
+    pub fn length(&self, is_single_part: bool) -> Result<usize> {
+        check_order(is_single_part && self.has_parts)?;
         Ok(self.length)
     }
 
-    /// Appends input. `is_all` is true for a single-part call.
-    pub fn update(&mut self, part: &[u8], is_all: bool) -> Result<()> {
+    /// Appends input.
+    pub fn update(&mut self, part: &[u8], is_single_part: bool) -> Result<()> {
         let takes_parts = self.hasher.is_some() || matches!(self.scheme, SignatureScheme::Mac(_));
-        if !is_all && !takes_parts {
+        if !is_single_part && !takes_parts {
             let reason = "this mechanism is single-part only: use C_Sign or C_Verify";
             return Err(Error::new(CKR_FUNCTION_NOT_SUPPORTED, reason));
         }

@@ -99,7 +99,7 @@ pub fn read(
             return Err(Error::new(CKR_TEMPLATE_INCONSISTENT, reason));
         }
     }
-    check_context_login(&key, false, template)?;
+    check_always_authenticate(&key, false, template)?;
     Ok(key)
 }
 
@@ -147,7 +147,7 @@ pub fn change(
             "CKA_MODIFIABLE can't be changed back to CK_TRUE",
         ));
     }
-    check_context_login(&changed, extra_attributes::needs_pin(key), template)?;
+    check_always_authenticate(&changed, extra_attributes::needs_pin(key), template)?;
     Ok(changed)
 }
 
@@ -160,7 +160,7 @@ fn can_change(attribute: CK_ATTRIBUTE_TYPE) -> bool {
 }
 
 /// Checks that a key with `CKA_ALWAYS_AUTHENTICATE` also has `CKA_PRIVATE`.
-fn check_context_login(
+fn check_always_authenticate(
     key: &KeyTemplate,
     was_required: bool,
     template: &[TemplateAttribute<'_>],

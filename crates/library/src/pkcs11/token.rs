@@ -43,7 +43,7 @@ pub struct Token {
     /// token keys whose `CKA_PRIVATE` is false.
     ///
     /// If you need both this lock and the one from `client.login()`, take this one first.
-    guests: Option<Mutex<Session>>,
+    guest_session: Option<Mutex<Session>>,
 }
 
 impl Token {
@@ -57,7 +57,7 @@ impl Token {
         let client = client.map_err(|error| failed(error.to_string()))?;
         let (settings, rules) = (client.rules, Rules::for_library(client.emulated));
         let id = client.cluster_id.as_deref().unwrap_or("kmu");
-        let guests = rules.is_standard.then(|| open_guest_session(&client)).transpose()?;
+        let guest_session = rules.is_standard.then(|| open_guest_session(&client)).transpose()?;
         let mapped = (settings.key_wrap_mapping == Some(true)).then_some(SDK_3_KEY_WRAPS);
         let has_azure_storage = || rules.is_azure && azure::has_certificate_storage();
         Ok(Self {
@@ -72,7 +72,7 @@ impl Token {
             objects: Mutex::new(ObjectHandles::new(last, rules.uses_hsm_handles)),
             certificates: Mutex::default(),
             client,
-            guests: guests.map(Mutex::new),
+            guest_session: guest_session.map(Mutex::new),
         })
     }
 
@@ -114,23 +114,23 @@ impl Token {
 
     /// Locks the HSM session that is used while no crypto user is logged in. Returns `None` unless
     /// `KMU_PKCS11=standard` is in effect.
-    fn guests(&self) -> Option<MutexGuard<'_, Session>> {
-        self.guests.as_ref().map(lock)
+    fn guest_session(&self) -> Option<MutexGuard<'_, Session>> {
+        self.guest_session.as_ref().map(lock)
     }
 
     pub fn allows_keys_without_login(&self) -> bool {
-        self.guests.is_some()
+        self.guest_session.is_some()
     }
 
     /// Destroys the session keys that are usable without a login.
     pub fn destroy_guest_keys(&self) -> Result<()> {
-        let Some(mut guests) = self.guests() else { return Ok(()) };
+        let Some(mut guest_session) = self.guest_session() else { return Ok(()) };
         let session_keys = FindKey { session: Some(true), ..FindKey::default() };
-        match guests.begin_without_fault().find_key(&session_keys).value {
-            Some(keys) => guests.end_session_keys(&keys),
+        match guest_session.begin_without_fault().find_key(&session_keys).value {
+            Some(keys) => guest_session.end_session_keys(&keys),
             // The search fails during an outage. Replace the whole HSM session instead, since
             // dropping it destroys its session keys.
-            None => *guests = open_guest_session(&self.client)?,
+            None => *guest_session = open_guest_session(&self.client)?,
         }
         Ok(())
     }
@@ -158,11 +158,11 @@ impl Token {
         name: &str,
         password: &str,
     ) -> Result<()> {
-        let mut guests = self.guests();
+        let mut guest_session = self.guest_session();
         let mut login = self.client.login();
         let answer = login.log_in(function, role, name, password);
-        if let Some(guests) = &mut guests {
-            move_non_private_session_keys(&mut login, guests)?;
+        if let Some(guest_session) = &mut guest_session {
+            move_non_private_session_keys(&mut login, guest_session)?;
             if answer.is_ok()
                 && let Err(status) = login.refresh_public_keys().into_result()
             {
@@ -190,13 +190,13 @@ impl Token {
     /// `forget` lets the caller discard state that belonged to the login. It runs after a logout,
     /// before another thread can log in.
     pub fn log_out(&self, function: Option<&'static str>, forget: impl FnOnce()) -> Result<()> {
-        let mut guests = self.guests();
+        let mut guest_session = self.guest_session();
         let mut login = self.client.login();
         let was_logged_in = login.user().is_some();
         let answer = match function {
             Some(function) => {
-                if let Some(guests) = &mut guests {
-                    move_non_private_session_keys(guests, &mut login)?;
+                if let Some(guest_session) = &mut guest_session {
+                    move_non_private_session_keys(guest_session, &mut login)?;
                 }
                 login.begin(request(function, Operation::Logout)).log_out()
             }
@@ -211,8 +211,8 @@ impl Token {
         if was_logged_in && login.user().is_none() {
             login.invalidate_connections();
             forget();
-        } else if let Some(guests) = &mut guests {
-            move_non_private_session_keys(&mut login, guests)?;
+        } else if let Some(guest_session) = &mut guest_session {
+            move_non_private_session_keys(&mut login, guest_session)?;
         }
         if function.is_some() { Ok(answer.into_result()?) } else { Ok(()) }
     }
@@ -222,16 +222,17 @@ impl Token {
     /// With `KMU_PKCS11=standard`, `work` runs even if no crypto user is logged in. It is then
     /// limited to session keys and public keys whose `CKA_PRIVATE` is false.
     pub fn with<T>(&self, work: impl FnOnce(&mut Session) -> Result<T>) -> Result<T> {
-        match &self.guests {
-            Some(guests) if self.role() != Some(LoginType::CryptoUser) => work(&mut lock(guests))
-                .map_err(|error| match error.code {
+        match &self.guest_session {
+            Some(guest_session) if self.role() != Some(LoginType::CryptoUser) => {
+                work(&mut lock(guest_session)).map_err(|error| match error.code {
                     CKR_KEY_HANDLE_INVALID => {
                         let reason = "without a login, only public keys with CKA_PRIVATE = \
                              CK_FALSE are available";
                         Error::new(CKR_USER_NOT_LOGGED_IN, reason)
                     }
                     _ => error,
-                }),
+                })
+            }
             _ => self.client.with(work),
         }
     }
@@ -284,11 +285,12 @@ impl Token {
 /// Opens the HSM session for keys that need no login. An injected `session lost` fault ends this
 /// session together with the client's other sessions.
 fn open_guest_session(client: &Client) -> Result<Session> {
-    let guests = client.cluster.guest_session();
-    let mut guests = guests.map_err(|error| Error::new(CKR_GENERAL_ERROR, error.to_string()))?;
-    guests.set_client(client.sdk());
-    guests.join(&client.login());
-    Ok(guests)
+    let guest_session = client.cluster.guest_session();
+    let mut guest_session =
+        guest_session.map_err(|error| Error::new(CKR_GENERAL_ERROR, error.to_string()))?;
+    guest_session.set_client(client.sdk());
+    guest_session.join(&client.login());
+    Ok(guest_session)
 }
 
 /// Whether the session's logged-in user has been deleted.

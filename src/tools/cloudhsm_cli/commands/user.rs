@@ -110,16 +110,16 @@ impl CredentialArgs {
             Role::Admin => UserType::CryptoOfficer,
         };
         let mut lacks_user = roles.iter().map(Option::is_none);
-        let mut is_late = false;
+        let mut is_created_concurrently = false;
         context.connection.on_each_node(Operation::Create, |request| {
             let lacked_user = lacks_user.next() == Some(true);
-            if is_late {
+            if is_created_concurrently {
                 return Answer { status: Status::local(ReturnCode::USER_EXISTS), value: None };
             }
             let answer = request.create_user(user_type, &name, &credentials);
             // The user was missing from this node earlier but exists now, so another admin is
             // creating it at the same time. Leave the remaining nodes to that admin.
-            is_late = lacked_user && answer.status.code == ReturnCode::USER_EXISTS;
+            is_created_concurrently = lacked_user && answer.status.code == ReturnCode::USER_EXISTS;
             answer
         })?;
         success(NamedUser::new(&name, role))

@@ -116,12 +116,13 @@ pub fn find(name: &str) -> Option<&'static Command> {
 }
 
 /// The names of the built-in commands, which aren't in `COMMANDS`.
-pub const OTHER_NAMES: [&str; 3] = ["exit", "help", "quit"];
+pub const BUILT_IN_COMMANDS: [&str; 3] = ["exit", "help", "quit"];
 
 /// Returns true if `word` names a built-in command: `exit`, `quit`, `help` or an alias of `help`.
-pub fn is_other_name(word: &str) -> bool {
-    // Aliases such as `?` are kept out of `OTHER_NAMES` so that tab completion doesn't offer them.
-    OTHER_NAMES.contains(&word) || asks_for_help(word)
+pub fn is_built_in_command(word: &str) -> bool {
+    // Aliases such as `?` are kept out of `BUILT_IN_COMMANDS` so that tab completion doesn't offer
+    // them.
+    BUILT_IN_COMMANDS.contains(&word) || asks_for_help(word)
 }
 
 /// Runs a tokenized line. An empty line shows the help. `is_extended` enables kmu's own syntax,
@@ -250,7 +251,7 @@ fn failure_hints(session: &mut Session, arguments: &Arguments, code: ReturnCode)
 fn help_reply(word: Option<&str>, vendor: Vendor) -> Reply {
     match word {
         None => Reply::HelpTable,
-        Some(name) if is_other_name(name) => Reply::HelpTable,
+        Some(name) if is_built_in_command(name) => Reply::HelpTable,
         Some(name) => find(name).map_or_else(
             || unknown_or_unsupported(name, vendor),
             |command| Reply::ExtendedHelp(command.name()),

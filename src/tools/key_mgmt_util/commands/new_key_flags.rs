@@ -24,11 +24,11 @@ pub static SYMMETRIC_KEY_TYPE: Flag<u32> = Flag::required(
     &["Type of the key:"],
     read::integer,
 )
-.choices(KEY_TYPES.split_at(3).1, |value, name| listed(value, name, &["16"], "\n"));
+.choices(KEY_TYPES.split_at(3).1, |value, name| format_choice(value, name, &["16"], "\n"));
 
 /// Formats one choice for a comma-separated list in the help, such as `31 = AES,`. The choice is
 /// preceded by `line` (a newline and indent) if `value` is in `breaks`, and by a space otherwise.
-pub fn listed(value: &str, name: &str, breaks: &[&str], line: &str) -> String {
+pub fn format_choice(value: &str, name: &str, breaks: &[&str], line: &str) -> String {
     format!("{}{value} = {name},", if breaks.contains(&value) { line } else { " " })
 }
 

@@ -159,7 +159,7 @@ fn get(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
 
 fn file_not_opened(context: &mut Context<'_>, file: PathBuf, error: &io::Error) -> ReturnCode {
     let reason = format!("{}: {error}", file.display());
-    context.show(&Reply::TokenFileNotOpened(file, reason));
+    context.show(&Reply::TokenFileNotWritten(file, reason));
     ReturnCode::OPEN_FILE
 }
 

@@ -3,7 +3,7 @@
 use super::new_key_flags::{
     self, ATTEST_ONCE, ID, M_VALUE, MINIMUM_SERVERS, NON_EXTRACTABLE, SESSION,
 };
-use super::new_key_flags::{KEY_TYPES, TIMEOUT, USERS, listed};
+use super::new_key_flags::{KEY_TYPES, TIMEOUT, USERS, format_choice};
 use super::prelude::*;
 use super::wrap_key::{
     self, ADDITIONAL_DATA, HASH, IV, MECHANISMS, NO_HEADER, check_mechanism, default_mark,
@@ -52,12 +52,14 @@ static TAG_LENGTH: Flag<u8> = wrap_key::TAG_LENGTH
 
 static CLASS: Flag<u32> =
     Flag::optional("-kc", "<key class>", &["Class of a key without header:"], read::integer)
-        .choices(&[("3", "private"), ("4", "secret")], |value, name| listed(value, name, &[], ""))
+        .choices(&[("3", "private"), ("4", "secret")], |value, name| {
+            format_choice(value, name, &[], "")
+        })
         .default("the header's");
 
 static KEY_TYPE: Flag<u32> =
     Flag::optional("-kt", "<key type>", &["Type of a key without header:"], read::integer)
-        .choices(KEY_TYPES, |value, name| listed(value, name, &["18"], "\n"))
+        .choices(KEY_TYPES, |value, name| format_choice(value, name, &["18"], "\n"))
         .default("the header's");
 
 /// `-l`, the new key's label. It defaults to the label in the header of the wrapped key file, so

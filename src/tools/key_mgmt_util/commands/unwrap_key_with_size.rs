@@ -1,7 +1,7 @@
 //! `unWrapKeyWithSize` imports a key wrapped by another tool, using flags to describe the key.
 
 use super::key_flags;
-use super::new_key_flags::{self, KEY_TYPES, LABEL, SESSION, listed};
+use super::new_key_flags::{self, KEY_TYPES, LABEL, SESSION, format_choice};
 use super::prelude::*;
 use super::unwrap_key::FILE;
 use crate::tools::key_mgmt_util::language::{Message, WRAPPING_KEY};
@@ -16,7 +16,7 @@ static KEY: Flag<Handle> =
     key_flags::IMPORT_KEY.explained(&["Handle of the AES key that unwraps it; 4 is the HSM's own"]);
 
 static KEY_TYPE: Flag<u32> = new_key_flags::SYMMETRIC_KEY_TYPE
-    .choices(KEY_TYPES, |value, name| listed(value, name, &["0", "18"], "\n\t\t "));
+    .choices(KEY_TYPES, |value, name| format_choice(value, name, &["0", "18"], "\n\t\t "));
 
 static SIZE: Flag<u32> = Flag::required(
     "-s",

@@ -77,7 +77,7 @@ fn signed(s: Style, status: &Status, file: &Path) -> String {
     unsupported_mechanism(i, status, "signature")
         + &s.returned("Cfm3Sign", status.code)
         + &message
-        + &s.cluster(status)
+        + &s.node_statuses(status)
 }
 
 fn verified(s: Style, answer: &Answer<Verdict>) -> String {

@@ -19,7 +19,7 @@ pub fn parts(s: Style, answer: &Answer<Vec<Handle>>) -> impl Iterator<Item = Str
     let lines =
         (0..handles.len()).step_by(HANDLES_PER_CHUNK).map(move |first| lines(s, handles, first));
     let result = s.returned("Cfm3FindKey", answer.status.code);
-    let end = s.cluster(&answer.status) + &result;
+    let end = s.node_statuses(&answer.status) + &result;
     counted.into_iter().chain(heading).chain(lines).chain([end])
 }
 

@@ -26,7 +26,7 @@ pub fn key_pair(
     let result = s.returned(name, answer.status.code);
     let handles = answer.value.map_or_else(String::new, |pair| key_pair_handles(i, pair));
     let attestation = attestation.map_or_else(String::new, |passed| attested(i, passed));
-    result + &handles + &attestation + &s.cluster(&answer.status)
+    result + &handles + &attestation + &s.node_statuses(&answer.status)
 }
 
 pub fn key_pair_handles(i: &str, pair: KeyPair) -> String {
@@ -134,11 +134,11 @@ pub fn key_created(s: Style, created: &KeyCreated) -> String {
     match created.origin {
         KeyOrigin::CreatePublic => {
             let result = s.returned("Cfm3CreateRSAPublicKey", code);
-            handle_when_complete(s, created) + &result + &s.cluster(&created.answer.status)
+            handle_when_complete(s, created) + &result + &s.node_statuses(&created.answer.status)
         }
         KeyOrigin::ImportPublic => {
             let result = s.returned("Cfm3CreatePublicKey", code);
-            result + &handle_when_complete(s, created) + &s.cluster(&created.answer.status)
+            result + &handle_when_complete(s, created) + &s.node_statuses(&created.answer.status)
         }
         KeyOrigin::GeneratePasswordBased => {
             s.returned("Cfm3GeneratePBEKey", code) + &handle_and_rest(s, created)
@@ -169,7 +169,7 @@ fn handle_line(s: Style, created: &KeyCreated) -> String {
 /// Renders the new key's handle, followed by the attestation result and the cluster status.
 fn handle_and_rest(s: Style, created: &KeyCreated) -> String {
     let attestation = created.attested.map(|it| attested(s.indent, it)).unwrap_or_default();
-    handle_line(s, created) + &attestation + &s.cluster(&created.answer.status)
+    handle_line(s, created) + &attestation + &s.node_statuses(&created.answer.status)
 }
 
 pub fn attested(i: &str, passed: bool) -> String {

@@ -36,7 +36,7 @@ pub fn render(s: Style, reply: &Reply) -> String {
             let values: Vec<_> = values.iter().map(|value| value as &dyn Display).collect();
             s.fill(template, &values)
         }
-        Reply::Returned(name, status) => s.returned(name, status.code) + &s.cluster(status),
+        Reply::Returned(name, status) => s.returned(name, status.code) + &s.node_statuses(status),
 
         Reply::LoginReturned(name, status) => {
             s.returned(name, status.code) + &s.login_cluster(status)
@@ -115,7 +115,7 @@ pub fn render(s: Style, reply: &Reply) -> String {
                 ReturnCode::INVALID_HANDLE => s.templates.calls.delete_unknown_key,
                 _ => "Cfm3DeleteKey returned",
             };
-            s.result(words, status.code) + &s.cluster(status)
+            s.result(words, status.code) + &s.node_statuses(status)
         }
 
         Reply::UnreadableFile(file) => unreadable_file(i, file),
@@ -136,7 +136,7 @@ pub fn render(s: Style, reply: &Reply) -> String {
         Reply::CertificateRead(status, file) => certificate_read(i, status, file),
         Reply::KeysFound(answer) => key_list::parts(s, answer).collect(),
         Reply::SingleKeyFound(status) => {
-            s.result(s.templates.calls.find_single_key, status.code) + &s.cluster(status)
+            s.result(s.templates.calls.find_single_key, status.code) + &s.node_statuses(status)
         }
         Reply::KeyInfo(answer) => {
             let info = answer.value.as_ref();
@@ -157,14 +157,18 @@ pub fn render(s: Style, reply: &Reply) -> String {
                 .value
                 .as_ref()
                 .map_or_else(String::new, |issued| tokens::token(i, &issued.info));
-            s.returned("Cfm3GetToken", answer.status.code) + &token + &s.cluster(&answer.status)
+            s.returned("Cfm3GetToken", answer.status.code)
+                + &token
+                + &s.node_statuses(&answer.status)
         }
-        Reply::TokenFileNotOpened(file, _) => {
+        Reply::TokenFileNotWritten(file, _) => {
             format!("failed to open the file {}\n", file.display())
         }
         Reply::TokensListed(answer) => {
             let list = answer.value.as_ref().map_or_else(String::new, |list| tokens::list(i, list));
-            s.returned("Cfm3ListTokens", answer.status.code) + &list + &s.cluster(&answer.status)
+            s.returned("Cfm3ListTokens", answer.status.code)
+                + &list
+                + &s.node_statuses(&answer.status)
         }
 
         Reply::ErrorText(code) => format!("\n{i}Error Code {:x} maps to {}\n", code.0, code.text()),
@@ -241,7 +245,7 @@ fn polled_key(s: Style, polled: &Polled) -> String {
     let Status { code, nodes, .. } = &polled.status;
     checking
         + &match nodes {
-            Some(_) => s.cluster(&polled.status),
+            Some(_) => s.node_statuses(&polled.status),
             None => format!(
                 "\n{i}Checking key status failed\n\n{i}Cfm3FindSingleKey returned : 0x{:02x} : {}\n",
                 code.0,

@@ -139,7 +139,7 @@ impl Style {
     }
 
     /// Renders the per-node status block. Empty if `status` has no node results.
-    pub fn cluster(self, status: &Status) -> String {
+    pub fn node_statuses(self, status: &Status) -> String {
         self.block(status, self.templates.highest_node_first)
     }
 

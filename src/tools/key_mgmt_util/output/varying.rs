@@ -19,7 +19,7 @@ pub enum Item {
     /// covers lengths that vary from key to key.
     Data,
     /// Properties of the HSM, such as its serial number, memory and firmware.
-    Machine,
+    HsmProperties,
     /// The numbers that identify a session in the startup output: the application ID and the
     /// session handle.
     Sessions,
@@ -45,17 +45,17 @@ pub const ROWS: [(&str, Item); 16] = [
     ("Token", Item::Tokens),
     ("Time left", Item::Times),
     ("Token Validity", Item::Times),
-    ("Label", Item::Machine),
-    ("Model", Item::Machine),
-    ("Serial Number", Item::Machine),
-    ("TotalPublicMemory", Item::Machine),
-    ("FreePublicMemory", Item::Machine),
-    ("TotalPrivateMemory", Item::Machine),
-    ("FreePrivateMemory", Item::Machine),
-    ("Firmware Major", Item::Machine),
-    ("Firmware Minor", Item::Machine),
-    ("Firmware ID", Item::Machine),
-    ("Build Number", Item::Machine),
+    ("Label", Item::HsmProperties),
+    ("Model", Item::HsmProperties),
+    ("Serial Number", Item::HsmProperties),
+    ("TotalPublicMemory", Item::HsmProperties),
+    ("FreePublicMemory", Item::HsmProperties),
+    ("TotalPrivateMemory", Item::HsmProperties),
+    ("FreePrivateMemory", Item::HsmProperties),
+    ("Firmware Major", Item::HsmProperties),
+    ("Firmware Minor", Item::HsmProperties),
+    ("Firmware ID", Item::HsmProperties),
+    ("Build Number", Item::HsmProperties),
     ("Cfm3Initialize() returned app id", Item::Sessions),
 ];
 

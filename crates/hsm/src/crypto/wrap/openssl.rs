@@ -23,8 +23,7 @@ fn ours(
     wrap(mechanism, parameters, key, plaintext, &mut random::from_seed(30, 0)).unwrap()
 }
 
-/// Unwraps with kmu's implementation.
-fn opened(
+fn unwrap_with_kmu(
     mechanism: Mechanism,
     parameters: &Parameters<'_>,
     key: WrappingKey<'_>,
@@ -74,7 +73,7 @@ fn pkcs5_padded_key_wrap_interoperates_with_openssl() {
         let padded = [plaintext.clone(), vec![count as u8; count]].concat();
         let theirs = enc("-e", "wrap", KEY, &vector, &padded).unwrap();
         assert_eq!(ours(mechanism, &defaults, key, &plaintext), theirs);
-        assert_eq!(*opened(mechanism, &defaults, key, &theirs).unwrap(), plaintext);
+        assert_eq!(*unwrap_with_kmu(mechanism, &defaults, key, &theirs).unwrap(), plaintext);
         assert_eq!(enc("-d", "wrap", KEY, &vector, &theirs), Some(padded));
     }
 }
@@ -89,7 +88,10 @@ fn pkcs5_key_wrap_encrypts_iv_and_short_plaintext_as_one_aes_block() {
         let block = [vec![0xa6; 8], plaintext.clone(), vec![count as u8; count]].concat();
         let theirs = openssl(&ecb, &block).unwrap();
         assert_eq!(ours(mechanism, &Parameters::default(), key, &plaintext), theirs);
-        assert_eq!(*opened(mechanism, &Parameters::default(), key, &theirs).unwrap(), plaintext);
+        assert_eq!(
+            *unwrap_with_kmu(mechanism, &Parameters::default(), key, &theirs).unwrap(),
+            plaintext
+        );
     }
 }
 
@@ -104,7 +106,7 @@ fn rfc_5649_key_wrap_interoperates_with_openssl() {
             let plaintext = vec![0xaa; length];
             let blob = ours(mechanism, &defaults, WrappingKey::Aes(key), &plaintext);
             assert_eq!(enc("-e", "wrap-pad", key, &vector, &plaintext), Some(blob.clone()));
-            let back = opened(mechanism, &defaults, WrappingKey::Aes(key), &blob).unwrap();
+            let back = unwrap_with_kmu(mechanism, &defaults, WrappingKey::Aes(key), &blob).unwrap();
             assert_eq!(*back, plaintext);
             assert_eq!(enc("-d", "wrap-pad", key, &vector, &blob), Some(plaintext));
         }
@@ -127,7 +129,7 @@ fn kmu_and_openssl_both_reject_bad_lengths_and_corrupted_blobs() {
     for index in 0..blob.len() {
         let mut changed = blob.clone();
         changed[index] ^= 4;
-        assert_eq!(opened(mechanism, &defaults, key, &changed), Err(Error::Unwrap));
+        assert_eq!(unwrap_with_kmu(mechanism, &defaults, key, &changed), Err(Error::Unwrap));
         assert_eq!(enc("-d", "wrap", KEY, &vector, &changed), None);
     }
 }
@@ -176,7 +178,7 @@ fn oaep_interoperates_with_openssl_for_every_hash() {
             let blob = ours(Mechanism::RsaOaep, &with, public, &plaintext);
             assert_eq!(pkeyutl("-decrypt", &oaep(hash), &blob).unwrap(), plaintext);
             let theirs = pkeyutl("-encrypt", &oaep(hash), &plaintext).unwrap();
-            let back = opened(Mechanism::RsaOaep, &with, private, &theirs).unwrap();
+            let back = unwrap_with_kmu(Mechanism::RsaOaep, &with, private, &theirs).unwrap();
             assert_eq!(*back, plaintext);
         }
         let long = vec![0x77; longest + 1];
@@ -215,7 +217,10 @@ fn oaep_unwrap_rejects_mismatched_mgf1_hash() {
     let theirs = pkeyutl("-encrypt", &[mode, hash, "rsa_mgf1_md:SHA1".into()], b"key").unwrap();
     for hash in Hash::all() {
         let with = Parameters { hash, ..Parameters::default() };
-        assert_eq!(opened(Mechanism::RsaOaep, &with, private, &theirs), Err(Error::Unwrap));
+        assert_eq!(
+            unwrap_with_kmu(Mechanism::RsaOaep, &with, private, &theirs),
+            Err(Error::Unwrap)
+        );
     }
 }
 
@@ -233,7 +238,7 @@ fn oaep_with_nonzero_first_octet_is_rejected() {
         let mut message = pkeyutl("-decrypt", &raw, first).unwrap();
         message[0] ^= change;
         let first = pkeyutl("-encrypt", &raw, &message).unwrap();
-        opened(mechanism, &defaults, private, &[&first[..], rest].concat())
+        unwrap_with_kmu(mechanism, &defaults, private, &[&first[..], rest].concat())
     };
     for mechanism in [Mechanism::RsaOaep, Mechanism::RsaAes] {
         assert_eq!(open(mechanism, 0).unwrap().as_slice(), KEY);
@@ -254,7 +259,7 @@ fn pkcs1_wrap_interoperates_with_openssl() {
         let blob = ours(Mechanism::RsaPkcs, &defaults, public, &plaintext);
         assert_eq!(pkeyutl("-decrypt", &mode, &blob).unwrap(), plaintext);
         let theirs = pkeyutl("-encrypt", &mode, &plaintext).unwrap();
-        let back = opened(Mechanism::RsaPkcs, &defaults, private, &theirs).unwrap();
+        let back = unwrap_with_kmu(Mechanism::RsaPkcs, &defaults, private, &theirs).unwrap();
         assert_eq!(*back, plaintext);
     }
 }
@@ -271,7 +276,7 @@ fn bad_pkcs1_padding_is_rejected() {
             message[index] = 0;
         }
         let blob = pkeyutl("-encrypt", &["rsa_padding_mode:none".to_owned()], &message).unwrap();
-        opened(Mechanism::RsaPkcs, &Parameters::default(), private, &blob)
+        unwrap_with_kmu(Mechanism::RsaPkcs, &Parameters::default(), private, &blob)
     };
     assert_eq!(open(&[0, 2], Some(10)).unwrap().as_slice(), &[0x11; 245]);
     assert_eq!(open(&[0, 2], Some(254)).unwrap().as_slice(), &[0x11]);
@@ -309,13 +314,13 @@ fn rsa_aes_wrap_interoperates_with_openssl() {
             let first = pkeyutl("-encrypt", &oaep(hash), transport_key).unwrap();
             let second = enc("-e", "wrap-pad", transport_key, &vector, &plaintext).unwrap();
             let blob = [first, second].concat();
-            let back = opened(Mechanism::RsaAes, &with, private, &blob).unwrap();
+            let back = unwrap_with_kmu(Mechanism::RsaAes, &with, private, &blob).unwrap();
             assert_eq!(*back, plaintext);
         }
         // A blob must be rejected if its temporary AES key has an invalid length, here 31 bytes.
         let first = pkeyutl("-encrypt", &oaep(hash), &KEY[..31]).unwrap();
         let blob = [first, second.to_vec()].concat();
-        assert_eq!(opened(Mechanism::RsaAes, &with, private, &blob), Err(Error::Unwrap));
+        assert_eq!(unwrap_with_kmu(Mechanism::RsaAes, &with, private, &blob), Err(Error::Unwrap));
     }
 }
 
@@ -340,7 +345,7 @@ fn rsa_keys_generated_by_openssl_can_wrap_and_unwrap() {
             let defaults = Parameters::default();
             let blob = ours(mechanism, &defaults, WrappingKey::RsaPublic(&public), KEY);
             let key = WrappingKey::RsaPrivate(&private);
-            let back = opened(mechanism, &defaults, key, &blob).unwrap();
+            let back = unwrap_with_kmu(mechanism, &defaults, key, &blob).unwrap();
             assert_eq!(back.as_slice(), KEY, "{bits} {exponent} {mechanism:?}");
         }
     }
@@ -361,7 +366,10 @@ fn ec_and_short_rsa_wrapping_keys_are_rejected() {
             let wrapped = wrap(mechanism, &defaults, key, b"key", &mut random);
             assert_eq!(wrapped, Err(Error::WrappingKey));
             let key = WrappingKey::RsaPrivate(&private);
-            assert_eq!(opened(mechanism, &defaults, key, &[1; 64]), Err(Error::WrappingKey));
+            assert_eq!(
+                unwrap_with_kmu(mechanism, &defaults, key, &[1; 64]),
+                Err(Error::WrappingKey)
+            );
         }
     }
 }
@@ -389,7 +397,7 @@ fn tkw_matches_reference_built_on_openssl_triple_des() {
     let defaults = parameters(mechanism);
     let blob = ours(mechanism, &defaults, WrappingKey::Des3(key), plaintext);
     assert_eq!(blob, registers.concat());
-    let back = opened(mechanism, &defaults, WrappingKey::Des3(key), &blob).unwrap();
+    let back = unwrap_with_kmu(mechanism, &defaults, WrappingKey::Des3(key), &blob).unwrap();
     assert_eq!(back.as_slice(), plaintext);
 }
 

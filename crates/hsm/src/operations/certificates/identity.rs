@@ -71,13 +71,12 @@ fn stored_certificate(subject: u32) -> String {
     format!("certificate {subject}")
 }
 
-/// A certificate's subject and issuer.
-type Certified = (Holder, Holder);
+type SubjectAndIssuer = (Holder, Holder);
 
 impl Admitted<'_> {
     /// Returns the subject and issuer of the certificate that `getCert -s` selects with this
     /// number, or `None` if the number is unknown. Numbers 2 and 16 involve the session's node.
-    fn certified(&self, subject: u32) -> Option<Certified> {
+    fn certified(&self, subject: u32) -> Option<SubjectAndIssuer> {
         let node = Holder::Node(self.nodes.session_node());
         Some(match subject {
             1 => (Holder::Manufacturer, Holder::Manufacturer),
@@ -173,7 +172,7 @@ impl Admitted<'_> {
         ])
     }
 
-    fn certificate(&mut self, (holder, signer): Certified) -> Outcome<Vec<u8>> {
+    fn certificate(&mut self, (holder, signer): SubjectAndIssuer) -> Outcome<Vec<u8>> {
         let subject = if holder == Holder::Customer { 4 } else { 8 };
         let stored = self.session.state().read().blob(&stored_certificate(subject))?;
         if let Some(stored) = stored.filter(|_| signer == Holder::Customer) {

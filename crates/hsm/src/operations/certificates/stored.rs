@@ -344,7 +344,7 @@ impl Admitted<'_> {
             let mut certificates = collection.load(&change.read(), key)?;
             let handle = edit(&mut certificates)?;
             change.set_blob(&collection.name(), &collection.encode(&certificates, key, random)?)?;
-            self.pending_event.name_keys(&[(handle, true)]);
+            self.pending_event.set_key_handles(&[(handle, true)]);
             self.pending_event.write(&change, now, &nodes)?;
             change.commit()?;
             Ok(handle)

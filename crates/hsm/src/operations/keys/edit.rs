@@ -112,7 +112,7 @@ impl Admitted<'_> {
                     }
                     // The key is becoming a token key, so it is copied to the other HSMs. The audit
                     // log shows this by having the handle in both of the event's handle fields.
-                    self.pending_event.name_keys(&[(handle, true); 2]);
+                    self.pending_event.set_key_handles(&[(handle, true); 2]);
                 }
                 if key.shared_with != before.shared_with && !tokens::has_approvers(&state, key)? {
                     return Err(ReturnCode::INVALID_PARAMETERS.into());

@@ -1,7 +1,7 @@
 //! Stores new keys and key pairs atomically: checks them, assigns their handles, encrypts them, and
 //! reports which nodes hold them.
 
-use crate::cluster::handle_plan::HandlePlan;
+use crate::cluster::handle_allocator::HandleAllocator;
 use crate::cluster::record_mac::MacKey;
 use crate::cluster::{hsm_type, users};
 use crate::crypto::random::Random;
@@ -97,7 +97,7 @@ impl NewKeys {
 
     /// Prefetches the queries that [`NewKeys::plan`] runs.
     fn prefetch_plan(&self, state: &Store, login: &Login) {
-        state.prefetch(HandlePlan::QUERIES);
+        state.prefetch(HandleAllocator::QUERIES);
         state.prefetch(&[login.query(self.node), hsm_type::QUERY]);
         if !self.are_session_keys() {
             state.prefetch(&[Query::KeysByClass]);
@@ -121,7 +121,7 @@ impl NewKeys {
         login: &Login,
         mac_key: &MacKey,
         check: StateCheck<'_>,
-    ) -> Outcome<HandlePlan> {
+    ) -> Outcome<HandleAllocator> {
         check_capacity(state, state, self.keys_by_persistence(true), self.max_keys)?;
         self.check_ids(state)?;
         self.check_ids(session_keys)?;
@@ -134,7 +134,7 @@ impl NewKeys {
         }
         check(state)?;
         login.check(state, self.node)?;
-        HandlePlan::load(state, mac_key)
+        HandleAllocator::load(state, mac_key)
     }
 
     /// Assigns handles to the keys, and encrypts them under the cluster key.
@@ -296,19 +296,20 @@ impl Admitted<'_> {
         let mac_key = MacKey::new(&login.cluster_key);
         new.prefetch_plan(stores.state(), login);
         let (keys, reserved) = stores.transact(|change, session_keys| {
-            let mut plan =
+            let mut allocator =
                 new.plan(&change.read(), &session_keys.read(), login, &mac_key, check)?;
-            let handles = new.keys.iter().map(|_| plan.take(new.node)).collect();
+            let handles = new.keys.iter().map(|_| allocator.take(new.node)).collect();
             let Sealed { keys, token_rows, session_rows, copies } =
                 new.seal(handles, login, random)?;
-            let reserved = new.can_use_reserve().then(|| plan.reserve(new.node, reserve_size));
-            plan.save(&change, &mac_key)?;
+            let reserved = new.can_use_reserve().then(|| allocator.reserve(new.node, reserve_size));
+            allocator.save(&change, &mac_key)?;
 
             change.insert_keys(&token_rows)?;
             copies.iter().try_for_each(|(handle, copy)| change.set_copy(handle.0, copy))?;
             if let Some(last) = keys.iter().rfind(|key| key.token) {
-                self.pending_event
-                    .name_keys(&keys.iter().map(|it| (it.handle, it.token)).collect::<Vec<_>>());
+                self.pending_event.set_key_handles(
+                    &keys.iter().map(|it| (it.handle, it.token)).collect::<Vec<_>>(),
+                );
                 self.pending_event.write(&change, new.now, &self.nodes.stored_on(last))?;
             }
             let in_session =

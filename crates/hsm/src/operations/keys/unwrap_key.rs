@@ -147,7 +147,7 @@ impl Admitted<'_> {
             Some(scheme) => {
                 self.check_cipher(scheme)?;
                 let (key, random) = (unwrapping.as_key(), self.session.random());
-                block_stream::convert_all(
+                block_stream::encrypt_or_decrypt(
                     scheme,
                     key,
                     Direction::Decrypt,
@@ -159,18 +159,20 @@ impl Admitted<'_> {
         };
         // Some modes, such as AES-CBC and RFC 3394 key wrap, don't pad their input, so zeros may
         // have been appended to the key to fill the last block.
-        let is_filled = scheme.map_or(
+        let may_have_zero_padding = scheme.map_or(
             request.how.mechanism == Mechanism::NistAesWrapNoPad,
             CipherScheme::takes_parts,
         );
-        if request.class == Class::Private && is_filled {
+        if request.class == Class::Private && may_have_zero_padding {
             let length = asymmetric::der_length(&bytes).ok_or(ReturnCode::UNWRAP_FAILED)?;
             bytes.truncate(length);
         }
         if let Some(length) = template.value_length
             && bytes.len() != length as usize
         {
-            let cut = is_filled.then(|| strip_zero_padding(bytes, Some(length)).ok()).flatten();
+            let cut = may_have_zero_padding
+                .then(|| strip_zero_padding(bytes, Some(length)).ok())
+                .flatten();
             bytes = cut.ok_or(Reason::OtherLength)?;
         }
         let mut template = template.clone();

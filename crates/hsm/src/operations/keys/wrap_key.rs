@@ -93,10 +93,10 @@ impl Admitted<'_> {
             plaintext.extend_from_slice(&open.material);
             // This mechanism needs whole blocks and adds no padding, so pad a private key with
             // zeros. The zeros are harmless, because DER encodes its own length.
-            let is_filled = how.mechanism == Mechanism::NistAesWrapNoPad
+            let needs_zero_padding = how.mechanism == Mechanism::NistAesWrapNoPad
                 && open.key.class == Class::Private
                 && hsm.session.client() == ClientSdk::Five;
-            if is_filled {
+            if needs_zero_padding {
                 let length = plaintext.len().next_multiple_of(BLOCK_LENGTH);
                 plaintext.resize(length, 0);
             }
@@ -156,7 +156,7 @@ impl Admitted<'_> {
             let mut padded = Zeroizing::new(vec![0; open.material.len().next_multiple_of(block)]);
             padded[..open.material.len()].copy_from_slice(&open.material);
             let (key, random) = (wrapping.as_key(), hsm.session.random());
-            Ok(block_stream::convert_all(scheme, key, Direction::Encrypt, &padded, random)?
+            Ok(block_stream::encrypt_or_decrypt(scheme, key, Direction::Encrypt, &padded, random)?
                 .to_vec())
         })
     }

@@ -58,6 +58,6 @@ pub fn weakness(key: &Key, material: &[u8]) -> Option<Reason> {
 /// Returns true if the key usage `attribute` counts as protecting data, and so requires a strong
 /// key. All usages except verification do.
 #[must_use]
-pub fn protects(attribute: Attribute) -> bool {
+pub fn needs_strong_key(attribute: Attribute) -> bool {
     attribute != Attribute::Verify
 }

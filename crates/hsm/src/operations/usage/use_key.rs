@@ -57,7 +57,7 @@ impl Admitted<'_> {
         if !open.key.booleans.has(attribute) {
             return Err(ReturnCode::USE_NOT_PERMITTED.into());
         }
-        if strength::protects(attribute) {
+        if strength::needs_strong_key(attribute) {
             self.check_strength(&open.key, &open.material)?;
         }
         let service = match attribute {

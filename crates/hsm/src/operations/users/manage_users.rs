@@ -150,10 +150,10 @@ impl Admitted<'_> {
             let rows = hsm.session.state().read().users_on(node)?;
             // There is nothing to do if this node already has the new password. That happens for
             // the precrypto officer, whose request to the first node updates all nodes.
-            let is_done = |row: &UserRow| {
+            let has_new_password = |row: &UserRow| {
                 row.name.eq_ignore_ascii_case(name) && credentials.password.matches_row(row)
             };
-            if rows.iter().any(is_done) {
+            if rows.iter().any(has_new_password) {
                 return Ok(());
             }
             let UserRow { id, user_type, .. } = find_user_by_name(&rows, login_type, name)?;

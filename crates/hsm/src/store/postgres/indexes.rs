@@ -67,8 +67,8 @@ fn add(schema: &str, timeout: u128) -> String {
          REVOKE ALL ON FUNCTION count_keys FROM PUBLIC;
          {create}",
         lock = layout::LOCK,
-        uncount = indexes::uncount_old(),
-        count = indexes::count_new(),
+        uncount = indexes::decrement_group_size(),
+        count = indexes::increment_group_size(),
         create = layout::translate(&indexes::create()),
     )
 }

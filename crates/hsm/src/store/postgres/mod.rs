@@ -58,11 +58,11 @@ impl Endpoint {
     /// Connects. The first connection creates the tables if they don't exist.
     pub fn connect(&self) -> Result<Postgres, Error> {
         let mut connection = PgConnection::new(&self.url, self.lock_timeout)?;
-        let mut name = [0; 16];
-        getrandom::fill(&mut name).map_err(|error| Error::Database(error.to_string()))?;
-        let name: String = name.iter().map(|byte| format!("{byte:02x}")).collect();
+        let mut writer_id = [0; 16];
+        getrandom::fill(&mut writer_id).map_err(|error| Error::Database(error.to_string()))?;
+        let writer_id: String = writer_id.iter().map(|byte| format!("{byte:02x}")).collect();
         let identity = match &self.identity {
-            None => layout::prepare(&mut connection, &self.url, &name).map_err(store_error)?,
+            None => layout::prepare(&mut connection, &self.url, &writer_id).map_err(store_error)?,
             Some(first) => layout::identity(&mut connection, &self.url)
                 .map_err(store_error)?
                 .filter(|found| found == first)
@@ -77,7 +77,7 @@ impl Endpoint {
             endpoint: self.clone(),
             connection: RefCell::new(connection),
             identity,
-            name,
+            writer_id,
             transaction_number: Cell::new(0),
             has_conflict: Cell::new(false),
             transaction: RefCell::default(),
@@ -126,7 +126,7 @@ pub struct Postgres {
     identity: String,
     /// A random ID for this connection. It identifies the connection's row in the `writers` table,
     /// which records each connection's last commit.
-    name: String,
+    writer_id: String,
     /// The sequence number of this connection's latest transaction. `begin` increments it, and a
     /// commit stores it in the `changes` column of the `writers` table.
     transaction_number: Cell<u64>,

@@ -61,7 +61,7 @@ impl Postgres {
             let last = "SELECT changes FROM writers WHERE id = ?1";
             statements.push(self.connection.borrow().begin());
             statements.push(Statement::new(layout::LOCK, &[]));
-            statements.push(Statement::new(last, &[self.name.as_str().into()]));
+            statements.push(Statement::new(last, &[self.writer_id.as_str().into()]));
         }
         // If the response to `COMMIT` was lost, the transaction may have committed. Don't send its
         // statements again until the query above has shown that it didn't.
@@ -128,7 +128,7 @@ impl Postgres {
     pub(super) fn end(&self) -> Vec<Statement> {
         let number = "INSERT INTO writers (id, changes) VALUES (?1, ?2)
                       ON CONFLICT (id) DO UPDATE SET changes = excluded.changes, at = now()";
-        let values = [self.name.as_str().into(), self.transaction_number.get().into()];
+        let values = [self.writer_id.as_str().into(), self.transaction_number.get().into()];
         let mut end = vec![Statement::new(number, &values)];
         if self.transaction_number.get() == 1 {
             let old = "DELETE FROM writers WHERE at < now() - INTERVAL '1 day'";

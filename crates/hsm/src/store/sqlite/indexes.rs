@@ -39,7 +39,7 @@ fn add(connection: &mut Connection) -> rusqlite::Result<()> {
     // Another process may have added the indexes while we waited for the lock.
     if !exist(&transaction)? {
         transaction.execute_batch(&indexes::create())?;
-        let (count, uncount) = (indexes::count_new(), indexes::uncount_old());
+        let (count, uncount) = (indexes::increment_group_size(), indexes::decrement_group_size());
         let recount = format!("{uncount} {count}");
         for (event, body) in [("insert", count), ("delete", uncount), ("update", recount)] {
             transaction.execute_batch(&format!(

@@ -61,7 +61,7 @@ fn invalid_dsa_domain_parameters_are_rejected() {
 }
 
 /// Returns a random prime of `bits` bits that is one more than a multiple of `divisor`.
-fn prime_above(divisor: &BoxedUint, bits: u32, random: &mut random::Random) -> BoxedUint {
+fn prime_one_mod(divisor: &BoxedUint, bits: u32, random: &mut random::Random) -> BoxedUint {
     let divisor = divisor.resize(bits);
     loop {
         let candidate = BoxedUint::random_bits(random, bits);
@@ -100,14 +100,14 @@ fn dsa_parameters_with_composite_p_or_q_are_rejected() {
             break q;
         }
     };
-    let p = prime_above(&q, 1024, &mut random);
+    let p = prime_one_mod(&q, 1024, &mut random);
     let g = of_order(&q, &(&p - &one), &p);
     refuse_domain(&[bytes(&p), bytes(&q), bytes(&g)], &[5], &bytes(&g), "a composite q");
 
     let q = prime(160, &mut random);
     let (p, group) = loop {
-        let first = prime_above(&q, 512, &mut random);
-        let second = prime_above(&q, 512, &mut random);
+        let first = prime_one_mod(&q, 512, &mut random);
+        let second = prime_one_mod(&q, 512, &mut random);
         let p = first.concatenating_mul(&second);
         if numbers::bits(&bytes(&p)) == 1024 {
             break (p, (&first - &one).concatenating_mul(&(&second - &one)));
@@ -118,7 +118,7 @@ fn dsa_parameters_with_composite_p_or_q_are_rejected() {
 
     // As a control, check that parameters built like those above are accepted when both p and q are
     // prime.
-    let p = prime_above(&q, 1024, &mut random);
+    let p = prime_one_mod(&q, 1024, &mut random);
     let g = of_order(&q, &(&p - &one), &p);
     let parameters = sequence(&[bytes(&p), bytes(&q), bytes(&g)]);
     assert!(PrivateKey::from_der(&pkcs8(DSA, Some(&parameters), &integer(&[5]), None)).is_ok());

@@ -3,7 +3,7 @@
 use cryptoki_sys::*;
 use kmu_client::lock;
 
-use super::initialization::{open_slots, slots};
+use super::initialization::{slots, slots_if_open};
 use crate::pkcs11::call::Call;
 use crate::pkcs11::error::{Error, Result};
 use crate::pkcs11::log;
@@ -41,7 +41,7 @@ fn run_in_session(
     run: impl FnOnce(&Slot, Call<'_>, &OpenSession) -> Result<()>,
 ) -> CK_RV {
     call(name, |()| {
-        let slots = open_slots()?.ok_or(Error::CKR_SESSION_HANDLE_INVALID)?;
+        let slots = slots_if_open()?.ok_or(Error::CKR_SESSION_HANDLE_INVALID)?;
         let slot = slots.find_by_session(number)?;
         let result = slot.run(name, number, |call, session| run(slot, call, session));
         result.map_err(|error| slot.token.rules.translate(error))

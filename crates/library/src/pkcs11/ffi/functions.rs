@@ -9,7 +9,7 @@ use kmu_hsm::crypto::cipher::Direction;
 use super::arguments::*;
 use super::attributes::fill_all;
 use super::calls::{call, with_all_sessions, with_operation, with_session, with_slot, with_slots};
-use super::initialization::{check_arguments, finalize, initialize, open_slots};
+use super::initialization::{check_arguments, finalize, initialize, slots_if_open};
 use super::parameters::MechanismArgument;
 use crate::pkcs11::call::{begin, end, running};
 use crate::pkcs11::digest::DigestOperation;
@@ -151,7 +151,7 @@ function! {
 function! {
     C_Finalize(; reserved: *mut c_void) call() () => {
         // `CKR_CRYPTOKI_NOT_INITIALIZED` takes precedence over a bad argument.
-        open_slots()?;
+        slots_if_open()?;
         if reserved.is_null() { finalize() } else { Err(Error::CKR_ARGUMENTS_BAD) }
     }
 }

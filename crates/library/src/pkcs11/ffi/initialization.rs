@@ -40,7 +40,7 @@ pub fn slots() -> Result<Arc<Slots>> {
 
 /// Returns the slots if they are open, or `None` after a [`reset`]. Unlike `slots`, this doesn't
 /// reopen them.
-pub fn open_slots() -> Result<Option<Arc<Slots>>> {
+pub fn slots_if_open() -> Result<Option<Arc<Slots>>> {
     match &*lock(STATE.get()) {
         LibraryState::Uninitialized => Err(uninitialized()),
         LibraryState::Open(slots) => Ok(Some(Arc::clone(slots))),
@@ -123,7 +123,7 @@ fn configured_library() -> Option<Library> {
 }
 
 pub fn finalize() -> Result<()> {
-    if let Some(slots) = open_slots()? {
+    if let Some(slots) = slots_if_open()? {
         // Skip slots whose login lock is held by a call in progress. `C_Finalize` may be running
         // from a signal handler that interrupted that call, in which case waiting would deadlock.
         // Errors from closing the sessions don't matter, because the slots are about to be dropped.

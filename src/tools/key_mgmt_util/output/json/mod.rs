@@ -95,7 +95,7 @@ impl JsonRecord {
     pub fn finish(self, name: Option<&Word>, outcome: Outcome) -> String {
         let name = name.map(|word| word.as_str());
         let command = name.and_then(|name| {
-            let other = || commands::is_other_name(name).then_some(name);
+            let other = || commands::is_built_in_command(name).then_some(name);
             commands::find(name)
                 .map(crate::tools::key_mgmt_util::language::Command::name)
                 .or_else(other)

@@ -213,7 +213,7 @@ impl JsonRecord {
             | Reply::FakePemWritten(_)
             | Reply::UnreadableFile(_)
             | Reply::UnreadableInput
-            | Reply::TokenFileNotOpened(..) => self.add_text(style, reply),
+            | Reply::TokenFileNotWritten(..) => self.add_text(style, reply),
         }
         self.details.extend(reply.details().iter().map(ToString::to_string));
     }

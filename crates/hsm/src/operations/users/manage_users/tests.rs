@@ -13,7 +13,7 @@ use crate::types::{Class, Clock, KeyTemplate, KeyType, Service};
 use std::sync::Arc;
 
 /// Returns a three-node cluster and one session per node, each logged in as `admin`.
-fn officer() -> (Arc<Cluster>, Vec<Session>) {
+fn cluster_with_officer_sessions() -> (Arc<Cluster>, Vec<Session>) {
     let store = Store::in_memory().unwrap();
     let cluster = Cluster::open(Settings::default(), store, Clock::new_virtual(), Some(1));
     let cluster = cluster.unwrap();
@@ -50,7 +50,7 @@ fn rows(session: &Session) -> Vec<(UserId, Option<NodeId>)> {
 
 #[test]
 fn node_that_missed_a_user_change_keeps_the_old_version() {
-    let (cluster, mut officer) = officer();
+    let (cluster, mut officer) = cluster_with_officer_sessions();
     let first = credentials(&mut officer[0], "first_pwd");
     for node in [0, 2] {
         assert_eq!(create(&mut officer[node], "Carol", &first), ReturnCode::SUCCESS);
@@ -103,7 +103,7 @@ fn password_change_promotes_preco_to_co_in_all_sessions() {
 
 #[test]
 fn user_deletion_removes_private_objects_only_on_the_last_node() {
-    let (cluster, mut officer) = officer();
+    let (cluster, mut officer) = cluster_with_officer_sessions();
     let mut alice = cluster.session().unwrap();
     let mut request = alice.begin(Operation::Login);
     request.log_in(LoginType::CryptoUser, "alice", "example_pwd").into_result().unwrap();
@@ -120,7 +120,7 @@ fn user_deletion_removes_private_objects_only_on_the_last_node() {
 
 #[test]
 fn deleted_user_is_logged_out_and_id_is_not_reused() {
-    let (cluster, mut officer) = officer();
+    let (cluster, mut officer) = cluster_with_officer_sessions();
     let password = credentials(&mut officer[0], "first_pwd");
     for session in &mut officer {
         assert_eq!(create(session, "carol", &password), ReturnCode::SUCCESS);
@@ -146,7 +146,7 @@ fn deleted_user_is_logged_out_and_id_is_not_reused() {
 
 #[test]
 fn password_alone_cannot_replace_or_bypass_a_second_factor() {
-    let (cluster, mut officer) = officer();
+    let (cluster, mut officer) = cluster_with_officer_sessions();
     let key = |seed| {
         let private = rsa::generate(2048, 65_537, &mut random::from_seed(seed, 0)).unwrap();
         let public = PublicKey::from_der(&rsa::public_key_of(&private).unwrap()).unwrap();
@@ -304,7 +304,7 @@ fn concurrent_user_deletion_cannot_leave_key_below_quorum() {
 
 #[test]
 fn officer_cannot_delete_self_or_set_quorum_above_number_of_approvers() {
-    let (_, mut officer) = officer();
+    let (_, mut officer) = cluster_with_officer_sessions();
     let mut request = officer[0].begin(Operation::Delete);
     let own = request.delete_user(LoginType::CryptoOfficer, "admin").status.code;
     assert_eq!(own, ReturnCode::INVALID_STATE);
@@ -315,7 +315,7 @@ fn officer_cannot_delete_self_or_set_quorum_above_number_of_approvers() {
 
 #[test]
 fn user_deletion_fails_if_a_shared_key_cannot_be_read() {
-    let (cluster, mut officer) = officer();
+    let (cluster, mut officer) = cluster_with_officer_sessions();
     let mut alice = session(&cluster, LoginType::CryptoUser, "alice");
     let mut template = KeyTemplate::initial(Class::Secret, KeyType::Aes);
     (template.m_value, template.shared_with) = (2, vec![5]);

@@ -14,7 +14,7 @@ const RECORD_NAME: &str = "handles";
 
 /// The handle allocator: preset handles first, then consecutive serial numbers.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct HandlePlan {
+pub struct HandleAllocator {
     /// The next serial number. After the preset handles run out, each new handle is built from this
     /// number and a node ID.
     next_serial: u64,
@@ -22,8 +22,8 @@ pub struct HandlePlan {
     planned: Vec<Handle>,
 }
 
-impl HandlePlan {
-    /// The queries that [`HandlePlan::load`] runs, for prefetching.
+impl HandleAllocator {
+    /// The queries that [`HandleAllocator::load`] runs, for prefetching.
     pub(crate) const QUERIES: &[Query<'static>] = &[Query::Blob(RECORD_NAME), Query::HighestSerial];
 
     /// Creates a handle allocator. It assigns the preset handles in `planned` first, in order, and
@@ -39,12 +39,12 @@ impl HandlePlan {
         let blob = view.blob(RECORD_NAME)?.unwrap_or_default();
         let (tag, text) = blob.split_at_checked(MAC_LENGTH).ok_or(ReturnCode::RECORD_DAMAGED)?;
         mac_key.verify(&mac_input(text), Some(tag))?;
-        let plan = std::str::from_utf8(text).ok().and_then(Self::parse);
-        let plan = plan.ok_or(ReturnCode::RECORD_DAMAGED)?;
-        if view.highest_serial()? >= plan.next_serial {
+        let allocator = std::str::from_utf8(text).ok().and_then(Self::parse);
+        let allocator = allocator.ok_or(ReturnCode::RECORD_DAMAGED)?;
+        if view.highest_serial()? >= allocator.next_serial {
             return Err(ReturnCode::RECORD_DAMAGED.into());
         }
-        Ok(plan)
+        Ok(allocator)
     }
 
     /// Saves the state of key handle allocation, with a MAC, as part of the transaction `change`.
@@ -111,11 +111,12 @@ impl HandlePlan {
 pub fn contradicts_first_handles(state: &View<'_>, first: &[Handle]) -> bool {
     // Query the keys first and the allocator's record second. In the other order, a key created
     // between the two queries would have a handle that still appears to be unassigned.
-    let Ok(keys) = state.keys_before(HandlePlan::new(first).next_serial) else { return false };
+    let Ok(keys) = state.keys_before(HandleAllocator::new(first).next_serial) else { return false };
     let keys: Vec<_> = keys.into_iter().map(Handle).collect();
     let blob = state.blob(RECORD_NAME).ok().flatten().unwrap_or_default();
     let text = blob.get(MAC_LENGTH..).and_then(|text| std::str::from_utf8(text).ok());
-    text.and_then(HandlePlan::parse).is_some_and(|plan| !plan.is_consistent_with(first, &keys))
+    text.and_then(HandleAllocator::parse)
+        .is_some_and(|allocator| !allocator.is_consistent_with(first, &keys))
 }
 
 /// Migrates the key handle allocator from database format 1, which stored it as a setting and kept
@@ -128,8 +129,8 @@ pub fn upgrade(change: &Change<'_>) -> Result<(), store::Error> {
         (Some(tag), Some(text)) if tag.len() == MAC_LENGTH => {
             change.set_blob(RECORD_NAME, &[&tag, text.as_bytes()].concat())
         }
-        // Let the upgrade succeed even if the `HandlePlan` record is missing or damaged. Existing
-        // keys still work, although no new ones can be created.
+        // Let the upgrade succeed even if the `HandleAllocator` record is missing or damaged.
+        // Existing keys still work, although no new ones can be created.
         _ => Ok(()),
     }
 }
@@ -145,32 +146,32 @@ mod tests {
 
     #[test]
     fn preset_handles_are_assigned_before_sequential_ones() {
-        let mut plan = HandlePlan::new(&[Handle(262_179), Handle(262_177)]);
-        assert_eq!(plan.take(0), Handle(262_179));
-        let mut plan = HandlePlan::parse(&plan.to_text()).unwrap();
-        assert_eq!(plan.take(0), Handle(262_177));
-        assert_eq!(plan.take(0), Handle(36));
-        assert_eq!(plan.take(1), Handle::new(1, 37));
+        let mut allocator = HandleAllocator::new(&[Handle(262_179), Handle(262_177)]);
+        assert_eq!(allocator.take(0), Handle(262_179));
+        let mut allocator = HandleAllocator::parse(&allocator.to_text()).unwrap();
+        assert_eq!(allocator.take(0), Handle(262_177));
+        assert_eq!(allocator.take(0), Handle(36));
+        assert_eq!(allocator.take(1), Handle::new(1, 37));
     }
 
     #[test]
     fn first_key_handle_is_6_by_default() {
-        assert_eq!(HandlePlan::new(&[]).take(0), Handle(6));
+        assert_eq!(HandleAllocator::new(&[]).take(0), Handle(6));
     }
 
     #[test]
     fn handles_cannot_be_reserved_while_preset_handles_remain() {
-        let mut plan = HandlePlan::new(&[Handle(7)]);
-        assert_eq!(plan.reserve(0, 2), []);
-        plan.take(0);
-        assert_eq!(plan.reserve(0, 2), [Handle(8), Handle(9)]);
-        assert_eq!(plan.take(0), Handle(10));
+        let mut allocator = HandleAllocator::new(&[Handle(7)]);
+        assert_eq!(allocator.reserve(0, 2), []);
+        allocator.take(0);
+        assert_eq!(allocator.reserve(0, 2), [Handle(8), Handle(9)]);
+        assert_eq!(allocator.take(0), Handle(10));
     }
 
     #[test]
     fn malformed_handle_allocator_state_fails_to_parse() {
         for text in ["", "6", "x ", "6 7,x", "-6 ", "18446744073709551615 "] {
-            assert_eq!(HandlePlan::parse(text), None, "{text}");
+            assert_eq!(HandleAllocator::parse(text), None, "{text}");
         }
     }
 
