@@ -162,31 +162,20 @@ fn run_and_kill(scratch: &Scratch, lines: String, rng: &mut Rng) -> Vec<Exchange
         .collect()
 }
 
-/// Returns the commands that may have taken effect although kmu didn't print their results.
-///
-/// The list starts with the first command that has no result. If that command creates keys, the
-/// list continues up to the next `deleteKey`.
-fn unacknowledged(lines: &str, exchanges: &[Exchange]) -> Vec<Exchange> {
+/// Returns the command that was running when kmu was killed, which is the first one without a
+/// result. kmu prints each result before it reads the next line, so no later command has started.
+fn unacknowledged(lines: &str, exchanges: &[Exchange]) -> Option<Exchange> {
     if exchanges.len() < 2 {
-        return Vec::new();
+        return None;
     }
     let acknowledged = exchanges.iter().skip(1).filter(|command| command.is_acknowledged()).count();
-    let rest = lines.lines().skip(1 + acknowledged);
-    let rest = rest.map(|line| Exchange { line: line.to_owned(), reply: String::new() });
-    let mut unacknowledged: Vec<Exchange> = Vec::new();
-    for command in rest {
-        let alone = unacknowledged.first().is_some_and(|first| first.deletes().is_some());
-        if alone || !unacknowledged.is_empty() && command.deletes().is_some() {
-            break;
-        }
-        unacknowledged.push(command);
-    }
-    unacknowledged
+    let line = lines.lines().nth(1 + acknowledged)?;
+    Some(Exchange { line: line.to_owned(), reply: String::new() })
 }
 
 impl Ledger {
     /// Updates the ledger with the commands whose results kmu printed, and returns the handles that
-    /// they created. See [`unacknowledged`] for the other commands.
+    /// they created. See [`unacknowledged`] for the command that was running.
     fn record_acknowledged(&mut self, exchanges: &[Exchange]) -> Vec<u64> {
         let mut new = Vec::new();
         if exchanges.get(1).is_none() {
@@ -218,10 +207,10 @@ impl Ledger {
     }
 
     /// Compares the cluster's keys with `self.kept`, and counts the differences in `self.stats`.
-    /// The `unacknowledged` commands printed no result, so they may or may not have taken effect.
-    fn check(&mut self, scratch: &Scratch, unacknowledged: &[Exchange], new: &[u64]) {
+    /// The `unacknowledged` command printed no result, so it may or may not have taken effect.
+    fn check(&mut self, scratch: &Scratch, unacknowledged: Option<Exchange>, new: &[u64]) {
         let mut lines = format!("{LOGIN}\nfindKey\n");
-        for command in unacknowledged {
+        if let Some(command) = &unacknowledged {
             lines += &format!("findKey -l '{}'\n", command.label());
         }
         for handle in new {
@@ -236,14 +225,8 @@ impl Ledger {
         }
         let mut replies = output.split("\nCommand:  ").skip(2);
         let existing_handles: BTreeSet<u64> = found(replies.next().unwrap()).into_iter().collect();
-        let mut all_done = true;
-        for command in unacknowledged {
-            let labelled = found(replies.next().unwrap());
-            let done = self.resolve(command, &existing_handles, &labelled);
-            // Commands are committed in order. If this command took effect but an earlier command
-            // didn't, then the earlier change was lost.
-            self.stats.lost += u64::from(done && !all_done);
-            all_done &= done;
+        if let Some(command) = &unacknowledged {
+            self.resolve(command, &existing_handles, &found(replies.next().unwrap()));
         }
         self.stats.lost +=
             self.kept.keys().filter(|handle| !existing_handles.contains(handle)).count() as u64;
@@ -256,24 +239,16 @@ impl Ledger {
         }
     }
 
-    /// Returns whether `last`, a command that printed no result, took effect. Updates the ledger if
-    /// so, and counts a half-created key pair as an error. `existing_handles` holds the handles in
-    /// the cluster, and `labelled` holds those with the command's label.
-    fn resolve(
-        &mut self,
-        last: &Exchange,
-        existing_handles: &BTreeSet<u64>,
-        labelled: &[u64],
-    ) -> bool {
+    /// Updates the ledger if `last`, a command that printed no result, took effect. A half-created
+    /// key pair counts as an error. `existing_handles` holds the handles in the cluster, and
+    /// `labelled` holds those with the command's label.
+    fn resolve(&mut self, last: &Exchange, existing_handles: &BTreeSet<u64>, labelled: &[u64]) {
         if let Some(deleted) = last.deletes() {
-            let done = !existing_handles.contains(&deleted);
-            if done {
+            if !existing_handles.contains(&deleted) {
                 self.kept.remove(&deleted);
                 self.stats.done_unacknowledged += 1;
             }
-            return done;
-        }
-        if !labelled.is_empty() {
+        } else if !labelled.is_empty() {
             let whole = if last.is_pair() { 2 } else { 1 };
             self.stats.half_pairs += u64::from(labelled.len() != whole);
             self.stats.done_unacknowledged += 1;
@@ -281,7 +256,6 @@ impl Ledger {
                 self.record_key(*handle, last.label());
             }
         }
-        !labelled.is_empty()
     }
 
     /// Checks that every key's record can be decrypted.
@@ -306,7 +280,7 @@ fn kill_often(seed: u64, kills: u64) -> Stats {
         let exchanges = run_and_kill(&scratch, lines.clone(), &mut rng);
         ledger.stats.kills += 1;
         let new = ledger.record_acknowledged(&exchanges);
-        ledger.check(&scratch, &unacknowledged(&lines, &exchanges), &new);
+        ledger.check(&scratch, unacknowledged(&lines, &exchanges), &new);
     }
     ledger.open_all(&scratch);
     ledger.stats
@@ -368,7 +342,7 @@ fn committed_but_unacknowledged_change_is_fully_applied() {
         wait_until(|| found(&scratch.as_user(&OPTIONS, "findKey")).len() != ledger.kept.len());
         child.kill().unwrap();
         child.wait().unwrap();
-        ledger.check(&scratch, &[Exchange { line: line.to_owned(), reply: String::new() }], &[]);
+        ledger.check(&scratch, Some(Exchange { line: line.to_owned(), reply: String::new() }), &[]);
     }
     ledger.stats.assert_no_damage();
     assert_eq!(ledger.stats.done_unacknowledged, 3);
