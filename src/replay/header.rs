@@ -154,6 +154,12 @@ fn cluster_lines(mut table: Table, directory: &Path) -> String {
             *file = format!("quorum-key-{id}.pem");
             if let Some(key) = public_key(&path) {
                 keys += &setting("hex", &format!("{file} {}", hexadecimal::encode(key.as_bytes())));
+            } else if path.exists() && !path.is_file() {
+                warn_of_replay(&format_args!(
+                    "the quorum_public_key {} isn't a regular file; save the key to one and record \
+                     again",
+                    path.display()
+                ));
             }
         }
     }

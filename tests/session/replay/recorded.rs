@@ -2,7 +2,7 @@
 
 use super::{record, replayed};
 use crate::support::repl::{Repl, wait_until};
-use crate::support::{Finished, LOGIN, Scratch};
+use crate::support::{Finished, LOGIN, Scratch, user_entry};
 
 #[test]
 fn recording_with_swapped_handles_fails_to_replay() {
@@ -134,6 +134,8 @@ fn session_with_password_prompts_is_recorded_without_passwords_and_can_be_replay
 fn record_warns_if_the_recording_might_not_replay() {
     let scratch = Scratch::new();
     scratch.write("template", "Token File Path = token;\n");
+    let admin = user_entry("admin", "CO") + "quorum_public_key = '/dev/null'\n";
+    scratch.write("device.toml", admin);
     let record = ["--ephemeral", "record", "--force", "s.txt"];
     for (options, line, reason) in [
         (&[][..], "genSymKey -t 31 -s 32 -l a\u{7}b", "this command ran but wasn't recorded"),
@@ -141,6 +143,7 @@ fn record_warns_if_the_recording_might_not_replay() {
         (&[], "approveToken -af template", "record with --seed"),
         (&["--clock", "system", "--fault", "node 1 down_after 9000"], "", "change with time"),
         (&["--faults", "/dev/null"], "", "--faults isn't a regular file"),
+        (&["--cluster", "device.toml"], "", "quorum_public_key /dev/null isn't a regular file"),
     ] {
         let told = scratch.run(&[options, &record].concat(), format!("{LOGIN}\n{line}\n")).stderr();
         assert!(told.contains(reason), "{line}: {told}");
