@@ -3,8 +3,11 @@
 //! When in doubt, both `is_prose` and `is_shell_command` return false. In a runbook, the line then
 //! gets a TODO, unless it appears to be a command's output.
 
+use std::ops::Range;
+
 use super::{command_names, prompts};
 use crate::shell::input::secrets::MASK;
+use crate::tools::cloudhsm_mgmt_util::commands::{Lookup, find};
 
 /// The TODO message for lines that may or may not be commands.
 pub const UNCLEAR: &str = "kmu can't tell whether the following lines are commands for the shell, \
@@ -143,38 +146,59 @@ pub fn comment(line: &str) -> String {
 }
 
 /// Masks the passwords of `loginHSM`, `genPBEKey`, `createUser` and `changePswd` in `line`, such as
-/// `secret` in "Run createUser CU bob secret". A word that starts with `<`, `$` or `-` is left as
-/// is.
+/// `secret` in "Run createUser CU bob secret". Abbreviations that `cloudhsm_mgmt_util` accepts count
+/// too. A word that starts with `<`, `$` or `-` is left as is.
 pub fn masked(line: &str) -> String {
-    let mut words: Vec<_> = line.split(' ').collect();
-    let positions: Vec<_> = (0..words.len()).filter(|at| !words[*at].is_empty()).collect();
-    let visible: Vec<_> = positions.iter().map(|at| words[*at]).collect();
-    for (at, word) in visible.iter().enumerate() {
-        let offset = match visible.get(at + 1) {
-            _ if !["loginHSM", "genPBEKey", "createUser", "changePswd"]
-                .iter()
-                .any(|it| word.ends_with(it)) =>
-            {
-                None
-            }
-            Some(next) if is_user_type(next) => Some(3),
-            Some(next) if is_option(next) => {
-                visible[at..].iter().position(|it| *it == "-p").map(|flag| flag + 1)
-            }
-            _ => None,
-        };
-        if let Some(position) = offset.and_then(|offset| positions.get(at + offset))
-            && !words[*position].starts_with(['<', '$', '-'])
-        {
-            words[*position] = MASK;
+    let ends = line.match_indices(char::is_whitespace);
+    let mut passwords: Vec<_> = ends.filter_map(|(end, _)| password_after(line, end)).collect();
+    passwords.sort_by_key(|password| password.start);
+    let (mut text, mut copied) = (String::new(), 0);
+    for password in passwords {
+        if password.start >= copied && !line[password.clone()].starts_with(['<', '$', '-']) {
+            text = text + &line[copied..password.start] + MASK;
+            copied = password.end;
         }
     }
-    words.join(" ")
+    text + &line[copied..]
 }
 
 pub fn is_variable_name(text: &str) -> bool {
     text.starts_with(|it: char| it.is_ascii_alphabetic() || it == '_')
         && text.chars().all(|it| it.is_ascii_alphanumeric() || it == '_')
+}
+
+/// Returns the range of the password in `line`, if the word that ends at offset `end` is a command
+/// that takes one.
+fn password_after(line: &str, end: usize) -> Option<Range<usize>> {
+    let name = line[..end].rsplit(|it: char| !it.is_ascii_alphabetic()).next()?;
+    let takes_password = matches!(find(name), Lookup::Command(it) if it.password.is_some())
+        || ["loginHSM", "genPBEKey", "createUser", "changePswd"]
+            .iter()
+            .any(|it| name.ends_with(it));
+    let first = next_argument(line, end).filter(|_| takes_password)?;
+    let kind = &line[first.clone()];
+    let mut arguments = std::iter::successors(Some(first), |it| next_argument(line, it.end));
+    if is_option(kind) {
+        return arguments.skip_while(|it| &line[it.clone()] != "-p").nth(1);
+    }
+    let is_type = is_user_type(&kind.trim_matches(['"', '\'']).to_uppercase())
+        || kind.starts_with(['<', '$']);
+    arguments.nth(2).filter(|_| is_type)
+}
+
+/// Returns the range of the first argument after offset `from`. A quoted argument or a placeholder
+/// can contain spaces. Unlike the tools' parser, this accepts the stray quotes found in prose.
+fn next_argument(line: &str, from: usize) -> Option<Range<usize>> {
+    let start = from + line[from..].find(|it: char| !it.is_whitespace())?;
+    let text = &line[start..];
+    let is_unescaped = |at: &usize| !text[..*at].ends_with('\\');
+    let pairs = [("\"", "\""), ("'", "'"), ("\\\"", "\\\""), ("“", "”"), ("‘", "’"), ("<", ">")];
+    let closed = pairs.iter().find(|(open, _)| text.starts_with(open)).and_then(|(_, close)| {
+        text.match_indices(close).map(|(at, _)| at).find(|at| *at > 0 && is_unescaped(at))
+    });
+    let mut spaces = text.match_indices(char::is_whitespace).map(|(at, _)| at);
+    let length = spaces.find(|at| *at > closed.unwrap_or(0) && is_unescaped(at));
+    Some(start..start + length.unwrap_or(text.len()))
 }
 
 /// Returns whether a line is an SDK 3 tool's prompt, such as `Command:`, followed by input. Unlike
@@ -233,6 +257,23 @@ mod tests {
             ("Run createUser for each team", "# Run createUser for each team"),
         ] {
             assert_eq!(comment(line), expected);
+        }
+    }
+
+    #[test]
+    fn whole_password_is_masked_after_abbreviations_and_in_quotes() {
+        for (before, password, after) in [
+            ("createU CU bob ", "secret", ""),
+            ("aws-cloudhsm>changeP cu bob ", "secret", " next"),
+            ("login\tCO\tadmin\t", "secret", ""),
+            ("Don't run createUser CU bob ", "'top secret'", " if it's late"),
+            ("loginHSM -u CU -s bob -p ", r#""top \" secret""#, " findKey"),
+            ("echo \"loginHSM CO admin ", r#"\"top secret\""#, " | tool"),
+            ("createUser CU \"bob smith\" ", r"top\ secret", ""),
+            ("createUser $TYPE <user name> ", "“top secret”", ""),
+        ] {
+            let line = format!("{before}{password}{after}");
+            assert_eq!(masked(&line), format!("{before}{MASK}{after}"));
         }
     }
 }
