@@ -1,6 +1,7 @@
 //! Splits a runbook into lines, and finds its code blocks if it is Markdown or HTML.
 
 use super::encoding::CARRIAGE_RETURN;
+use super::runbooks::is_complete;
 use crate::translation::heredocs::Flattened;
 use crate::translation::prose;
 
@@ -44,8 +45,15 @@ pub fn script_lines(source: &str) -> Vec<Line> {
 pub fn lines(source: &str) -> Vec<Line> {
     let mut lines =
         script_lines(&source.trim_start_matches('\u{feff}').replace(CARRIAGE_RETURN, ""));
-    let mut fences = lines.iter().filter(|it| is_fence(&it.text) || it.text.contains("<pre>"));
-    if fences.next().is_none_or(|first| first.place == Place::Heredoc) || fences.next().is_none() {
+    let mut fences = lines.iter().filter(|it| is_fence(&it.text));
+    let is_markdown =
+        fences.next().is_some_and(|first| first.place != Place::Heredoc) && fences.next().is_some();
+    // A script that prints HTML contains `<pre>` too, but HTML itself isn't valid shell syntax.
+    let opens_block = |line: &Line| {
+        let before = line.text.split_once("<pre>").map(|(before, _)| before);
+        line.place != Place::Heredoc && before.is_some_and(|it| !prose::is_shell_command(it))
+    };
+    if !is_markdown && (!lines.iter().any(opens_block) || is_complete(source)) {
         return lines;
     }
     let (mut is_fenced, mut is_html) = (false, false);
