@@ -320,9 +320,4 @@ impl<'a> Tree<'a> {
         }
         at
     }
-
-    /// The nearest enclosing block.
-    pub fn block(&self, at: usize) -> usize {
-        self.nearest_ancestor(at, &BLOCKS).unwrap_or_default()
-    }
 }

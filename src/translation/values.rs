@@ -12,21 +12,6 @@ const MAX_VALUE_LENGTH: usize = 4096;
 impl Tree<'_> {
     /// The values of the variables that are assigned exactly once, unconditionally.
     pub fn constants(&self) -> HashMap<String, String> {
-        let sets_variable = |at: &usize| {
-            let holder = self.parent(*at);
-            let keeps = |word| self.text(holder).starts_with(word);
-            match self.kind(*at) {
-                "variable_name" if self.kind(holder).ends_with("expansion") => false,
-                "variable_name" => !keeps("export") && !keeps("readonly"),
-                // A bare word may name a variable that is being set, as in `read x` or an
-                // arithmetic expression, so count it as a change to that variable.
-                kind => kind == "word",
-            }
-        };
-        let mut changes: HashMap<&str, usize> = HashMap::new();
-        for at in (0..self.nodes.len()).filter(sets_variable) {
-            *changes.entry(self.text(at)).or_default() += 1;
-        }
         let mut known = HashMap::new();
         for at in self.all("variable_assignment") {
             let (name, holder) = (self.name(at), self.parent(at));
@@ -38,13 +23,25 @@ impl Tree<'_> {
             if let Some(value) = value
                 && is_always_run
                 && is_whole
-                && changes.get(name) == Some(&1)
+                && self.changes(name).take(2).count() == 1
                 && value.len() <= MAX_VALUE_LENGTH
             {
                 known.insert(name.to_owned(), value);
             }
         }
         known
+    }
+
+    /// The nodes that name `variable` in a place where its value may change.
+    pub fn changes(&self, variable: &str) -> impl Iterator<Item = usize> {
+        let is_set = |at: &usize| {
+            let holder = self.parent(*at);
+            let keeps = |word| self.text(holder).starts_with(word);
+            !self.kind(holder).ends_with("expansion") && !keeps("export ") && !keeps("readonly ")
+        };
+        // A bare word may name a variable that is being set, as in `read x` or an arithmetic
+        // expression, so count it as a change to that variable.
+        self.named("variable_name", variable).filter(is_set).chain(self.named("word", variable))
     }
 
     pub fn word(&self, at: usize) -> ShellWord {

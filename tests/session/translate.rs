@@ -358,6 +358,52 @@ fn instructions_in_plain_text_markdown_or_html_are_translated_to_a_shell_script(
 }
 
 #[test]
+fn single_html_block_is_code_but_a_script_that_prints_html_stays_a_script() {
+    let clusters = Clusters::new();
+    let call = format!("key_mgmt_util singlecmd {LOGIN} findKey");
+    for source in [
+        format!("Keys\n<pre>\nkey_mgmt_util\n{LOGIN}\nfindKey\nexit\n</pre>\n"),
+        format!("<pre>{call}</pre>\n"),
+        format!("echo '<pre>'\necho '</pre><pre>'\necho '</pre>'\n{call}\n"),
+        format!("echo '\n<pre>\n</pre>'\n{call}\n"),
+    ] {
+        let translation = clusters.translate(&source);
+        let text = translation.stdout();
+        assert!(translation.status() == 0 && text.contains("cloudhsm-cli key list"), "{text}");
+        assert_eq!(text.contains("<pre>"), source.starts_with("echo"), "{text}");
+    }
+}
+
+#[test]
+fn filter_gets_a_todo_if_its_variable_may_have_been_reassigned() {
+    let clusters = Clusters::new();
+    let set = format!("out=$(key_mgmt_util singlecmd {LOGIN} genSymKey -t 31 -s 32 -l a)");
+    let filter = "echo \"$out\" | grep 'Key Handle' | awk '{print $NF}'";
+    for (script, is_translated) in [
+        ("SET; out=$(cat old); FILTER", false),
+        ("SET; out+=more; FILTER", false),
+        ("SET; read -r out; FILTER", false),
+        ("SET; for out in a b; do FILTER; done", false),
+        ("SET; for n in 1 2; do FILTER; out=$(cat old); done", false),
+        ("load() { out=$(cat old); }; SET; load; FILTER", false),
+        ("SET; show() { FILTER; }; out=$(cat old); show", false),
+        ("out=$(cat old); [ -s old ] || SET; FILTER", false),
+        ("out=$(cat old); if [ -s old ]; then SET; else FILTER; fi", false),
+        ("out=$(cat old); SET; if true; then FILTER; fi; out=$(cat old)", true),
+        ("for n in 1 2; do SET; FILTER; out=$(cat old); done", true),
+        ("load() { local out=1; }; run() { local out; SET; load; FILTER; }; run", true),
+        ("out=''; if true; then SET; fi; FILTER", true),
+        ("SET; out=$(FILTER)", true),
+    ] {
+        let source = script.replace("SET", &set).replace("FILTER", filter);
+        let translation = clusters.translate(&format!("#!/bin/bash\n{source}\n"));
+        let text = translation.stdout();
+        assert_eq!(translation.status() == 0, is_translated, "{script}\n{text}");
+        assert_eq!(text.contains(filter), !is_translated, "{script}\n{text}");
+    }
+}
+
+#[test]
 fn prose_between_commands_is_commented_out_and_shell_commands_are_kept() {
     let clusters = Clusters::new();
     let translated = |line: &str, between: &str| {

@@ -15,6 +15,10 @@ const MAX_FILTERS: usize = 8;
 /// The length at which a generated `jq` command is moved to its own line.
 const OWN_LINE_LENGTH: usize = 60;
 
+/// The kinds of node whose commands can run more than once.
+const REPEATED: [&str; 4] =
+    ["for_statement", "c_style_for_statement", "while_statement", "function_definition"];
+
 /// Tracks which variables hold a tool's output.
 pub struct OutputTracker<'a> {
     tree: &'a Tree<'a>,
@@ -82,12 +86,7 @@ impl<'a> OutputTracker<'a> {
             _ => return,
         };
         let Some(variable) = word.variable() else { return };
-        let output = self
-            .assignments
-            .get(variable)
-            .and_then(|assignments| self.find(at, assignments))
-            .cloned();
-        let Some(output) = output else { return };
+        let Some(output) = self.find(at, variable).cloned() else { return };
         let mut filters = Vec::from_iter(text.map(|_| at));
         if let Consumer::Filters(others) = self.flow.consumers(at).output {
             filters.extend(others);
@@ -102,22 +101,59 @@ impl<'a> OutputTracker<'a> {
         }
     }
 
-    /// Returns the output that a variable contains when the command at node `at` runs, or `None` if
-    /// that is ambiguous. `assignments` lists the commands that store a tool's output in the
-    /// variable. Other assignments to it are ignored.
-    fn find<'h>(
-        &self,
-        at: usize,
-        assignments: &'h [(usize, ToolOutput)],
-    ) -> Option<&'h ToolOutput> {
-        let (_, first) = assignments.first()?;
-        if assignments.iter().all(|(_, output)| output == first) {
-            return Some(first);
+    /// Returns the output that `variable` contains when the command at node `at` runs, or `None` if
+    /// it may contain something else.
+    fn find(&self, at: usize, variable: &str) -> Option<&ToolOutput> {
+        let tree = self.tree;
+        let assignments = self.assignments.get(variable)?;
+        let (last, output) = assignments.iter().rfind(|(assignment, _)| *assignment < at)?;
+        let is_certain = self.always_precedes(*last, at);
+        // A change below `at` can still run first if `at` is in a loop or a function, unless `last`
+        // then runs again too.
+        let repeated = |it: &usize| tree.nearest_ancestor(*it, &REPEATED);
+        let repeated = std::iter::successors(repeated(&at), repeated);
+        let ends = repeated.filter(|it| !is_certain || it > last).map(|it| match tree.kind(it) {
+            "function_definition" => usize::MAX,
+            _ => tree.nodes[it].end,
+        });
+        let end = ends.max().unwrap_or(at);
+        let function = |it| tree.nearest_ancestor(it, &["function_definition"]);
+        let is_harmless = |change: usize| {
+            let holder = tree.parent(change);
+            if assignments.iter().any(|(it, other)| *it == holder && other == output) {
+                return true;
+            }
+            // Another function may be called at any time, so it must have its own variable.
+            if function(change).is_some() && function(change) != function(at) {
+                return tree.changes(variable).any(|it| {
+                    let declaration = tree.nearest_ancestor(it, &["declaration_command"]);
+                    function(it) == function(change)
+                        && declaration.is_some_and(|it| tree.text(it).starts_with("local "))
+                });
+            }
+            // An assignment takes effect after the commands in its value have run.
+            let is_assignment = tree.kind(holder) == "variable_assignment";
+            let done = if is_assignment { tree.nodes[holder].end } else { change + 1 };
+            let is_empty = tree.kind(holder) == "declaration_command"
+                || tree.text(holder).trim_end_matches(['"', '\'']) == format!("{variable}=");
+            done > end || done <= tree.nodes[*last].end && (is_certain || is_empty)
+        };
+        tree.changes(variable).all(is_harmless).then_some(output)
+    }
+
+    /// Whether the script can reach node `at` only by way of `assignment`.
+    fn always_precedes(&self, assignment: usize, at: usize) -> bool {
+        let tree = self.tree;
+        let mut statement = assignment;
+        while tree.kind(tree.parent(statement)) == "declaration_command"
+            || tree.kind(tree.parent(statement)) == "list"
+                && tree.parent(statement) + 1 == statement
+        {
+            statement = tree.parent(statement);
         }
-        // The variable is reused for different kinds of output. The last assignment before `at`
-        // applies, but that is certain only if it is in the same block as `at`.
-        let (assignment, output) = assignments.iter().rfind(|(assignment, _)| *assignment < at)?;
-        (self.tree.block(*assignment) == self.tree.block(at)).then_some(output)
+        let rest = tree.following_siblings(statement);
+        let rest = rest.filter(|it| !["elif_clause", "else_clause"].contains(&tree.kind(*it)));
+        rest.chain([statement]).any(|it| (it..tree.nodes[it].end).contains(&at))
     }
 
     /// Translates the pipeline stages in `nodes`, such as `grep … | awk …`. Returns the source
