@@ -22,7 +22,10 @@ def build_wheel(
     config_settings: dict[str, str] | None = None,
     metadata_directory: str | None = None,  # noqa: ARG001 (PEP 517 sets the signature)
 ) -> str:
-    """Build the wheel with the `profile` setting's Cargo profile; return its name."""
+    """Build the wheel and return its file name.
+
+    The `profile` config setting selects the Cargo profile (default: `release`).
+    """
     if shutil.which("cargo") is None:
         message = "cargo is not on the PATH; install Rust from https://rustup.rs"
         raise SystemExit(message)

@@ -15,7 +15,8 @@ mkdir "$folder/$name"
 for file in "$configuration" "$log"*; do
     if [ -f "$file" ]; then cp "$file" "$folder/$name"; fi
 done
-# Record errors instead of failing, because some systems, such as macOS, have no /etc/os-release.
+# Write the kmu and system versions to a file. Errors go into that file too instead of stopping the
+# script, because some systems, such as macOS, have no /etc/os-release.
 {
     "$home/bin/kmu" --version
     uname -a

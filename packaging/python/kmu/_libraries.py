@@ -28,7 +28,10 @@ class _ObjectInfo(ctypes.Structure):
 
 
 def reset_all() -> None:
-    """Make every copy close its clusters and reread the environment on next use."""
+    """Reset every copy of kmu's library that this process has loaded.
+
+    Each copy closes its clusters, and rereads the environment on next use.
+    """
     failures = [name for name in _loaded_files() if not _reset(name)]
     if failures:
         message = (

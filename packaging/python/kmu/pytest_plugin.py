@@ -74,8 +74,10 @@ class Cluster:
     def fault(self, line: str) -> None:
         """Inject a fault, such as `C_Sign: down`.
 
-        It applies separately to every process, whether running or started later.
-        kmu's warnings about it, such as an unknown user, become a `FaultWarning`.
+        The fault affects running processes and those started later. Each process tracks
+        it separately, so a one-time fault fires once in each. If kmu warns about the
+        fault, for example because it names an unknown user, this issues a
+        `FaultWarning`.
         """
         if os.environ.get("KMU_FAULTS") != str(self._faults):
             message = "the test changed KMU_FAULTS, so this fault would have no effect"
@@ -104,9 +106,11 @@ class Cluster:
     def _warnings(self, faults: str) -> list[str]:
         """Return the warnings that kmu prints when it starts with these faults."""
         state = self.environment["KMU_STATE"]
-        # The test may have added users. If it has no cluster yet, don't create one.
+        # The warnings depend on which users exist, so use the test's cluster. If it
+        # doesn't exist yet, use a temporary one rather than creating it.
         args = ["--state", state] if Path(state).exists() else ["--ephemeral"]
-        # `unreachable` makes kmu exit after its warnings, before any request.
+        # Only the startup warnings are needed. The extra `unreachable` fault makes kmu
+        # exit after printing them, before it sends any request.
         with _faults_file(faults + "unreachable\n") as file:
             return _run_unchecked(
                 args, "", {"KMU_FAULTS": str(file)}
@@ -125,18 +129,23 @@ def _faults_file(text: str) -> Generator[Path, None, None]:
 def _check_faults(text: str) -> None:
     """Validate a faults file against the test's cluster file and profile."""
     with _faults_file(text) as file:
-        # Unlike the shell, `cluster init` works even if faults take the cluster down.
+        # Validate by running `cluster init` on a scratch cluster. Unlike kmu's
+        # interactive shell, it works even if the faults take the cluster down.
         variables = {"KMU_FAULTS": str(file), "KMU_STATE": str(file.with_name("state"))}
         _run(["cluster", "init"], "", variables)
 
 
 def _delayed(line: str, milliseconds: int) -> str:
-    """Add a delay, so that a fault isn't mistaken for one that has already fired."""
+    """Return the fault with `milliseconds` added to its delay.
+
+    This makes it differ from the same fault injected before `mend`, which a running
+    process may remember as already fired.
+    """
     if milliseconds == 0 or ":" not in line:
         return line
     match = re.search(r"[:\s]delay\s+(0x)?([0-9a-fA-F]+)", line)
     delay = (int(match[2], 16 if match[1] else 10) if match else 0) + milliseconds
-    # A delay on its own already implies `pass`.
+    # Remove the `pass` action (run normally), which a delay on its own implies.
     return re.sub(r"(?<=[:\s])(?<!user )pass(?!\S)", "", line) + f" delay {delay}"
 
 

@@ -1,4 +1,7 @@
-"""Simulate a developer's machine, with existing clusters and preloaded libraries."""
+"""Simulate a developer's machine, to test that the plugin isolates tests from it.
+
+Before any test runs, kmu's library is already loaded and using another cluster.
+"""
 
 from __future__ import annotations
 
@@ -22,7 +25,10 @@ pytest_plugins = ["pytester"]
 def modules(
     tmp_path_factory: pytest.TempPathFactory,
 ) -> Generator[dict[str, Module], None, None]:
-    """Initialize the wheel's library and a copy, each on a cluster with three keys."""
+    """Load and initialize the wheel's PKCS#11 library and a copy of that file.
+
+    Each gets its own cluster, which holds three keys.
+    """
     folder = tmp_path_factory.mktemp("developer")
     paths = {"wheel": kmu.library(), "copy": str(folder / "libcloudhsm_pkcs11.so")}
     shutil.copy(paths["wheel"], paths["copy"])
@@ -41,5 +47,5 @@ def modules(
 
 @pytest.fixture(params=["wheel", "copy"])
 def module(request: pytest.FixtureRequest, modules: dict[str, Module]) -> Module:
-    """Return each copy of the library."""
+    """Run the test twice: with the wheel's PKCS#11 library, and with its copy."""
     return modules[request.param]

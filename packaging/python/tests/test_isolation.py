@@ -47,7 +47,10 @@ def test_developer_cluster_is_used_without_the_fixture(
 
 @pytest.fixture
 def application(module: Module) -> Generator[Module, None, None]:
-    """Use the library without depending on the `kmu` fixture."""
+    """Stand in for a user's fixture that uses the library but doesn't request `kmu`.
+
+    It must see the test's cluster during both setup and teardown.
+    """
     assert module.count_keys() == 0
     yield module
     assert module.count_keys() == 1

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Signs a file with a new key, and checks that a missing key is reported (pexpect)."""
+"""Uses pexpect to sign a file with a new key, and checks that a missing key is reported."""
 import os
 import re
 

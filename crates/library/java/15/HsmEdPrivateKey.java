@@ -6,7 +6,10 @@ import java.security.interfaces.EdECPrivateKey;
 import java.security.spec.NamedParameterSpec;
 import java.util.Optional;
 
-/** A private Ed25519 key on Java 15 and later, where keytool and jarsigner query its curve. */
+/**
+ * A private Ed25519 key. This version of the class is used on Java 15 and later, and implements
+ * {@code EdECPrivateKey} because keytool and jarsigner query the key's curve.
+ */
 final class HsmEdPrivateKey extends HsmPrivateKey implements EdECPrivateKey {
     private static final long serialVersionUID = 1;
 

@@ -40,7 +40,8 @@ public class Again extends Checks {
         mac.update(MESSAGE);
         require(Arrays.equals(mac.doFinal(), code), "a code");
 
-        // Passing the last part again must fail rather than silently drop the first part.
+        // After a two-part message fails in doFinal(lastPart), repeating that call must throw
+        // rather than return the MAC of the last part alone.
         mac.update(MESSAGE, 0, 10);
         assertBusy(() -> mac.doFinal(Arrays.copyOfRange(MESSAGE, 10, 40)));
         try {

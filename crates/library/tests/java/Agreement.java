@@ -16,7 +16,10 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.bouncycastle.jce.provider.BouncyCastleProvider;
 
-/** Tests ECDH without a KDF. With an argument, the configuration is expected to allow it. */
+/**
+ * Tests ECDH without a KDF, which the configuration must enable. With any command-line argument,
+ * this expects ECDH to work. With none, it expects the algorithm to be missing.
+ */
 public class Agreement extends Checks {
     public static void main(String[] arguments) throws Exception {
         Security.addProvider(new CloudHsmProvider());

@@ -50,7 +50,8 @@ public class Anew extends Checks {
             key(first);
         }
 
-        // An existing login must not let a wrong password through, and must survive the attempt.
+        // A wrong password must be rejected even though the user is already logged in. The existing
+        // login must stay valid, so the session key generated here must still exist afterward.
         Key kept = key(first);
         System.setProperty("HSM_PASSWORD", "wrong-password");
         if (isOld) {

@@ -33,7 +33,7 @@ public class Certificates {
                         name, BigInteger.ONE, start, end, name, pair.getPublic());
                 X509Certificate certificate =
                         new JcaX509CertificateConverter().getCertificate(builder.build(signer));
-                // The JCA selects the provider for the certificate's public key.
+                // No provider is specified, so the JCA must find one that accepts the public key.
                 certificate.verify(certificate.getPublicKey());
             }
         }

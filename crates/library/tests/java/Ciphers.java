@@ -202,7 +202,7 @@ public class Ciphers extends Checks {
         }
     }
 
-    /** Tests misplaced additional data and the HSM's limits on data length. */
+    /** Tests that invalid calls to {@code updateAAD} and oversized inputs are rejected. */
     private static void limits() throws Exception {
         SecretKey key = imported(new SecretKeySpec(random(32), "AES"));
         // updateAAD must fail in modes other than GCM, and in GCM after update.

@@ -175,7 +175,8 @@ public class Client3 extends Checks {
                 CFM2Exception.class, "object handle", () -> Util.getKeyAttributes(handles[0]));
         require(gone.getStatus() == 0xa8, "the code of key_mgmt_util");
 
-        // key_mgmt_util gives both keys of a pair the same label. Programs expect the private key.
+        // If both keys of a pair have the same label, as they do when key_mgmt_util generates them,
+        // getKey must return the private key.
         KeyPair pair = rsa("pair", "pair", false);
         require(store.getKey("pair", null).equals(pair.getPrivate()), "the private key");
     }
@@ -216,7 +217,7 @@ public class Client3 extends Checks {
                     isGcm ? new GCMParameterSpec(128, vector) : new IvParameterSpec(vector));
             require(Arrays.equals(java.doFinal(encrypted), message), name);
             if (isGcm) {
-                // Some programs append a counter to the IV.
+                // Some applications append a 4-byte counter to the IV. Decryption must ignore it.
                 cipher.init(Cipher.DECRYPT_MODE, key,
                         new GCMParameterSpec(128, Arrays.copyOf(vector, 16)));
                 require(Arrays.equals(cipher.doFinal(encrypted), message), "16 bytes");
@@ -368,7 +369,8 @@ public class Client3 extends Checks {
         char[] password = "secret1".toCharArray();
         KeyStore store = KeyStore.getInstance("LSKS", "Cavium");
         store.load(null, null);
-        // The key is relabeled with its alias, which keytool needs for EC key pairs.
+        // setKeyEntry must change the key's label to the alias. keytool relies on this, because it
+        // generates EC key pairs without a label.
         store.setKeyEntry("web", pair.getPrivate(), password, new Certificate[] {certificate});
         ByteArrayOutputStream file = new ByteArrayOutputStream();
         store.store(file, password);

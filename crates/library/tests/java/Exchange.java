@@ -172,7 +172,10 @@ public class Exchange extends Checks {
         compare(key, Arrays.copyOf(expected.toByteArray(), length), "AES-CMAC " + counterBits);
     }
 
-    /** Exchanges a random key that the cipher can wrap between the HSM and another provider. */
+    /**
+     * Tests key wrapping against another provider, using a random key that suits the cipher. Each
+     * side unwraps what the other wrapped, except that the HSM can't wrap with AES-CBC.
+     */
     private static void wrap(String name) throws Exception {
         boolean isDirect = name.startsWith("RSA/");
         boolean isWhole = name.equals("AESWrap/ECB/NoPadding") || name.startsWith("AES/CBC");

@@ -6,7 +6,7 @@ import java.security.PublicKey;
 import java.security.spec.ECGenParameterSpec;
 import java.security.spec.X509EncodedKeySpec;
 
-/** Tests that a public key and its copy in the JDK's provider are the same key in a hash table. */
+/** Tests that an HSM public key and the JDK's copy of it are equal and have the same hash code. */
 public class HashCodes extends Checks {
     public static void main(String[] arguments) throws Exception {
         Provider provider = new CloudHsmProvider();

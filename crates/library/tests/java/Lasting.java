@@ -49,13 +49,17 @@ public class Lasting extends Checks {
         for (int count = 0; count < 60; count++) {
             key(configured());
         }
-        // Each provider that isn't closed holds several file descriptors.
+        // The 60 discarded providers would exceed this limit if their file descriptors leaked,
+        // because each one holds several.
         require(openFiles() - before < 100, openFiles() - before);
         key(kept);
         alone.destroy();
     }
 
-    /** Passes messages that are larger than the heap that the test allows. */
+    /**
+     * Tests that oversized messages are rejected without being buffered in full. The messages are
+     * larger than this JVM's heap.
+     */
     private static void passLongMessages() throws Exception {
         Provider provider = new CloudHsmProvider();
         Mac mac = Mac.getInstance("HmacSHA256", provider);
@@ -74,7 +78,8 @@ public class Lasting extends Checks {
         assertThrows(SignatureException.class, "at most 16000 bytes", signature::sign);
         require(Arrays.equals(mac.doFinal(new byte[1]), code), "the next message begins anew");
 
-        // Copying all additional data for each part would allocate 5 GB.
+        // If each updateAAD call copied all the data buffered so far, this loop would allocate
+        // 5 GB. It must stay under 20 MiB.
         Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding", provider);
         cipher.init(Cipher.ENCRYPT_MODE, key(provider));
         long before = allocated();
@@ -96,7 +101,8 @@ public class Lasting extends Checks {
                 + "\u00e4".repeat(12))
                              .toCharArray();
         Arrays.fill(pin, 10, 18, 'Z');
-        // Collect now, because a collection during the login could leave copies of the password.
+        // Run the garbage collector now, so that it doesn't run during the login. It moves objects,
+        // which could leave stale copies of the password in the heap.
         System.gc();
         assertThrows(AccountAlreadyLoggedInException.class,
                 ()

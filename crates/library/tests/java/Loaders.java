@@ -7,7 +7,10 @@ import java.security.KeyStore;
 import java.security.Provider;
 import java.security.Security;
 
-/** Tests several class loaders, and the PKCS#11 library, in the same process. */
+/**
+ * Loads kmu's library repeatedly in one JVM, through separate class loaders or through SunPKCS11.
+ * Each argument is a step. The outcome of each step is printed for the Rust test to check.
+ */
 public class Loaders {
     public static void main(String[] arguments) throws Exception {
         for (String step : arguments) {

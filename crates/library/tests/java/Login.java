@@ -76,7 +76,7 @@ public class Login extends Checks {
             new CloudHsmProvider();
             throw new AssertionError("a wrong password");
         } catch (FailedLoginException expected) {
-            // Expected.
+            // The implicit login must reject the wrong password.
         }
         System.setProperty("HSM_PASSWORD", "example_pwd");
         provider = new CloudHsmProvider();

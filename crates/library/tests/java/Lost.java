@@ -13,8 +13,8 @@ import javax.security.auth.callback.CallbackHandler;
 import javax.security.auth.callback.PasswordCallback;
 
 /**
- * Tests a session that is lost during the second key generation. The session keys must be gone, and
- * a new login must succeed.
+ * Tests recovery from a lost session, which an injected fault causes in the second call to
+ * {@code generateKey}. Afterward, the session keys must be gone and a new login must succeed.
  */
 public class Lost extends Checks {
     public static void main(String[] arguments) throws Exception {

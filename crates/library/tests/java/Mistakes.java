@@ -96,14 +96,16 @@ public class Mistakes extends Checks {
         gcm.updateAAD(new byte[] {7});
         require(gcm.doFinal(encrypted).length == 40, "the right tag");
 
-        // CipherOutputStream.close swallows checked exceptions, which would leave the file empty.
+        // If the key is destroyed before the stream is closed, close() must throw an unchecked
+        // exception. CipherOutputStream would swallow a checked one and leave the output empty.
         gcm.init(Cipher.ENCRYPT_MODE, key);
         OutputStream stream = new CipherOutputStream(new ByteArrayOutputStream(), gcm);
         stream.write(new byte[40]);
         ((Destroyable) key).destroy();
         assertThrows(InternalException.class, stream::close);
 
-        // This takes several requests. The last bytes stay zero if the final one is skipped.
+        // A request returns at most 1 MiB of random bytes, so filling this array takes three. The
+        // last 16 bytes would stay zero if the third request were skipped.
         byte[] random = new byte[(2 << 20) + 16];
         SecureRandom.getInstance("AES-CTR-DRBG", "CloudHSM").nextBytes(random);
         int last = 0;

@@ -32,7 +32,10 @@ import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
 import org.bouncycastle.jce.provider.BouncyCastleProvider;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
-/** Tests the classes and names of EC, Ed25519 and ML-DSA keys, which vary by Java version. */
+/**
+ * Tests the Java interfaces and algorithm names of EC, Ed25519 and ML-DSA keys, which vary by Java
+ * version.
+ */
 public class Pairs extends Checks {
     private static final Provider OTHER = new BouncyCastleProvider();
     private static final int JAVA = Runtime.version().feature();
@@ -91,7 +94,8 @@ public class Pairs extends Checks {
         assertThrows(
                 InvalidKeySpecException.class, "can't import", () -> keys.generatePublic(encoded));
 
-        // The key store must accept the certificate even if this JDK doesn't support ML-DSA.
+        // Build a certificate for the ML-DSA key. The key store must accept it even if this JDK
+        // doesn't support ML-DSA.
         X500Name name = new X500Name("CN=lattice");
         X509v3CertificateBuilder builder =
                 new X509v3CertificateBuilder(name, BigInteger.ONE, new Date(), new Date(), name,

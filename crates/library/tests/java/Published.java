@@ -19,8 +19,9 @@ import javax.crypto.KeyGenerator;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * Tests behavior that users have published for AWS's provider. With an argument, the configuration
- * is expected to have a placeholder instead of an HSM address.
+ * Tests that the provider matches what users have reported about AWS's provider, such as its error
+ * messages. With any command-line argument, this instead tests the error for a configuration that
+ * has a placeholder as its HSM address.
  */
 public class Published extends Checks {
     @SuppressWarnings("deprecation")

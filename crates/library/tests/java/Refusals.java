@@ -17,8 +17,9 @@ import java.security.spec.ECGenParameterSpec;
 import javax.crypto.KeyGenerator;
 
 /**
- * Tests that a method returns null or false for a deleted key, but throws an exception for a fault.
- * The configuration must allow clear key extraction.
+ * Tests that methods such as {@code getKey} and {@code getEncoded} return null or false for a
+ * deleted key, but throw an exception when an injected fault makes the request fail. The
+ * configuration must allow clear key extraction.
  */
 public class Refusals extends Checks {
     public static void main(String[] arguments) throws Exception {
@@ -38,7 +39,8 @@ public class Refusals extends Checks {
         assertReportsFault(InternalException.class, temporary::isPersistent);
         assertReportsFault(InternalException.class, temporary::getEncoded);
         assertReportsFault(InternalException.class, ec::getS);
-        // A comparison must not export the other key, which would trigger the fault.
+        // equals must not export the private key. The one-time fault must fire in getEncoded, not
+        // in the comparison before it.
         assertReportsFault(InternalException.class, () -> {
             require(!pair.getPublic().equals(ec), "different keys");
             ec.getEncoded();

@@ -10,9 +10,9 @@ import java.util.Collections;
 import javax.crypto.KeyGenerator;
 
 /**
- * For each argument, creates a provider, generates a key with that label if there is none, and
- * prints the cluster's aliases. An argument is {@code ID}, {@code ID@ADDRESS}, or {@code file} for
- * the default constructor.
+ * Creates a provider for each argument and prints the aliases in its cluster. An argument is
+ * {@code ID}, {@code ID@ADDRESS}, or {@code file} for the default constructor. Before printing,
+ * this generates a key with the argument as its label, unless the cluster already has one.
  */
 public class Several {
     public static void main(String[] arguments) throws Exception {

@@ -14,7 +14,10 @@ import java.security.spec.PKCS8EncodedKeySpec;
 import java.security.spec.PSSParameterSpec;
 import java.security.spec.X509EncodedKeySpec;
 
-/** Tests the signature algorithms, and verifies with the JDK's providers where they can. */
+/**
+ * Tests the signature algorithms. If the JDK supports an algorithm, its own provider verifies the
+ * HSM's signatures.
+ */
 public class Signatures extends Checks {
     private static final byte[] MESSAGE = new byte[1000];
 
@@ -39,7 +42,7 @@ public class Signatures extends Checks {
         check(rsa, "RSASSA-PSS", pss("SHA256"));
         KeyPair edwards = pair("Ed25519", null);
         sign(edwards, "Ed25519ph", null);
-        // The JDK supports Ed25519 since Java 15.
+        // A second provider means that the JDK supports Ed25519 too (Java 15 and later).
         if (Security.getProviders("Signature.Ed25519").length > 1) {
             check(edwards, "Ed25519", null);
             KeyPair software = KeyPairGenerator.getInstance("Ed25519", "SunEC").generateKeyPair();
@@ -48,7 +51,7 @@ public class Signatures extends Checks {
             sign(edwards, "Ed25519", null);
         }
         KeyPair lattice = pair("ML-DSA", null);
-        // The JDK supports ML-DSA since Java 24.
+        // A second provider means that the JDK supports ML-DSA too (Java 24 and later).
         if (Security.getProviders("Signature.ML-DSA").length > 1) {
             check(lattice, "ML-DSA", null);
         } else {

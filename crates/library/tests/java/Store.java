@@ -82,7 +82,8 @@ public class Store extends Checks {
         sign((PrivateKey) store.getKey("kept", null), chain[0]);
         require(!before.isDestroyed(), "it stays");
 
-        // An alias written by another program that happens to be valid hex.
+        // The provider hex-encodes its aliases. An entry that another program wrote must still be
+        // found, even if its plain alias, such as "2024", looks like hex.
         other.setCertificateEntry("2024", chain[0]);
         ByteArrayOutputStream foreign = new ByteArrayOutputStream();
         other.store(foreign, PASSWORD);
@@ -90,7 +91,7 @@ public class Store extends Checks {
         opened.load(new ByteArrayInputStream(foreign.toByteArray()), PASSWORD);
         require(chain[0].equals(opened.getCertificate("2024")), "its certificate");
 
-        // Duplicate labels.
+        // If two keys share a label, it must be listed once, and getKey must fail for it.
         pair("gone", "twice");
         pair("gone:public", "twice");
         List<String> aliases = Collections.list(store.aliases());
@@ -141,7 +142,10 @@ public class Store extends Checks {
         System.out.println("done");
     }
 
-    /** Tests that a key is stored even if another was destroyed and a third one's entry deleted. */
+    /**
+     * Adds three keys, then destroys the first and deletes the second one's entry. Tests that
+     * {@code store} still succeeds and that the third key remains usable.
+     */
     private static void storeAfterDeletions(KeyStore store) throws Exception {
         KeyGenerator generator = KeyGenerator.getInstance("AES", "CloudHSM");
         for (String alias : new String[] {"destroyed", "deleted", "stored"}) {

@@ -20,7 +20,7 @@ static void read_all(CK_SESSION_HANDLE session, CK_OBJECT_HANDLE key, int least)
             continue;
         }
         readable++;
-        /* An oversized buffer isn't an error. */
+        /* With a buffer 8 bytes too large, the call must succeed and report the real length. */
         CK_ULONG length = asked.ulValueLen;
         asked.ulValueLen += 8;
         asked.pValue = calloc(1, asked.ulValueLen);
@@ -60,7 +60,7 @@ int main(int count, char **arguments) {
     CHECK(got == 7);
     OK(C_FindObjectsFinal, session);
 
-    /* Both keys of a pair match its modulus. */
+    /* A search by modulus must find both the public and the private key. */
     CK_BYTE modulus[256];
     CK_ATTRIBUTE by_modulus[] = {ATTRIBUTE(CKA_MODULUS, modulus)};
     OK(C_GetAttributeValue, session, pair[0], by_modulus, N(1));

@@ -4,7 +4,8 @@ sudo yum install -y ./cloudhsm-cli-latest.amzn2023.x86_64.rpm
 sudo cp customerCA.crt /opt/cloudhsm/etc/customerCA.crt
 sudo /opt/cloudhsm/bin/configure-cli -a 10.0.1.12
 
-# The guide types these commands interactively, and the password prompts need a terminal.
+# In the guide, the user types these commands. Use expect, because the password prompts need a
+# terminal.
 expect <<'END'
 set timeout 60
 proc type {line} { expect "aws-cloudhsm > "; send "$line\r" }

@@ -1,4 +1,5 @@
-# danidoo's notes on signatures (sign_and_verify): OpenSSL signs with a fake PEM file for an existing key.
+# Follows the GitHub user danidoo's notes on signatures (sign_and_verify). Exports a reference to an
+# HSM key as a fake PEM file, then signs with that file through OpenSSL.
 sudo /opt/cloudhsm/bin/configure -a 10.0.1.12
 /opt/cloudhsm/bin/cloudhsm_mgmt_util /opt/cloudhsm/etc/cloudhsm_mgmt_util.cfg <<END
 loginHSM PRECO admin password

@@ -1,5 +1,6 @@
-# AWS's workshop (aws-samples, cloudhsm-base): exports the admin's credentials before activating the
-# cluster, runs its setup twice to check that it is idempotent, and signs through PKCS#11.
+# Follows AWS's workshop (aws-samples, cloudhsm-base). Exports the admin's credentials, then
+# activates the cluster and creates a user, twice, to check that these steps can be repeated.
+# Finally, signs through PKCS#11.
 cluster_id=cluster-1234567abcd officer=admin officer_password=first_pwd user=crypto user_password=users_pwd
 sudo /opt/cloudhsm/bin/configure-cli --cluster-id "$cluster_id"
 export CLOUDHSM_ROLE=admin CLOUDHSM_PIN="$officer:$officer_password"

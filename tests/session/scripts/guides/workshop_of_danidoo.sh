@@ -1,5 +1,5 @@
-# danidoo's workshop (github.com/danidoo/cloudhsm-workshop): activates the cluster and creates a user
-# in the same session, then generates a web server's key and certificate as that user.
+# Follows the workshop at github.com/danidoo/cloudhsm-workshop. Activates the cluster and creates a
+# user in the same session, then generates a web server's key and certificate as that user.
 openssl req -new -x509 -nodes -newkey rsa:2048 -days 3652 -subj "/O=Example" -keyout customerCA.key -out customerCA.crt
 sudo cp customerCA.crt /opt/cloudhsm/etc/customerCA.crt
 echo '#!/bin/sh' >> cloudhsm_mgmt_util.sh

@@ -1,5 +1,6 @@
-# Storm Reply's workshop (stormreply/terraform-aws-cloudhsm): activates the cluster and creates kmsuser
-# for a KMS key store with non-interactive commands, then signs through PKCS#11.
+# Follows Storm Reply's workshop (stormreply/terraform-aws-cloudhsm). Uses non-interactive commands
+# to activate the cluster and create `kmsuser`, the crypto user for a KMS key store. Then signs
+# through PKCS#11.
 ip_address=10.0.1.12 admin_password=first_pwd kmsuser_password=store_pwd
 openssl req -x509 -nodes -days 3652 -newkey rsa:2048 -subj "/O=Example/CN=example.com" -keyout customerCA.key -out customerCA.crt
 cp customerCA.crt /opt/cloudhsm/etc/customerCA.crt

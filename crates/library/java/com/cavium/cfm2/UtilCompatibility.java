@@ -9,8 +9,9 @@ class UtilCompatibility {
     UtilCompatibility() {}
 
     /**
-     * The variant that returns {@code Key}. The JVM resolves methods by return type too, so
-     * existing binaries link to this one, while {@link Util} hides it from the compiler.
+     * Calls {@code Util.rsaUnwrapKey}, but returns {@code Key} instead of {@code CaviumKey}. The
+     * JVM matches methods by return type too, so binaries that expect {@code Key} link to this
+     * method. Newly compiled code uses the one in {@link Util}, which hides it.
      *
      * @throws CFM2Exception if the HSM rejects the request
      */

@@ -6,7 +6,7 @@ import javax.crypto.SecretKey;
 public class CaviumDES3Key extends CaviumKey implements SecretKey {
     private static final long serialVersionUID = 1;
 
-    /** Constructs a key from its handle and its attributes from {@code Util.getKeyAttributes}. */
+    /** Constructs a key from its handle and the result of {@code Util.getKeyAttributes}. */
     public CaviumDES3Key(long handle, CaviumKeyAttributes attributes) {
         super(handle, attributes);
     }

@@ -66,15 +66,15 @@ public class CaviumKey extends HsmKey {
     }
 
     /**
-     * Returns whether this is a token key. For a session key, this queries the HSM, because the key
-     * may have been persisted since.
+     * Returns whether this is a token key. If it was a session key when this object was created,
+     * this queries the HSM, because the key may have been made persistent in the meantime.
      */
     public boolean isPersistent() {
         if (description().isToken) {
             return true;
         }
         try {
-            // The flag requests an empty response if the session key was deleted.
+            // Passing true requests an empty response instead of an error if the key was deleted.
             Answer answer = request(Operation.DESCRIBE).add(true).send();
             return answer.rest().length > 0 && new CaviumKeyAttributes(answer).description.isToken;
         } catch (Refusal refusal) {

@@ -6,7 +6,7 @@ import java.security.interfaces.RSAPublicKey;
 public class CaviumRSAPublicKey extends CaviumRSAKey implements RSAPublicKey {
     private static final long serialVersionUID = 1;
 
-    /** Constructs a key from its handle and its attributes from {@code Util.getKeyAttributes}. */
+    /** Constructs a key from its handle and the result of {@code Util.getKeyAttributes}. */
     public CaviumRSAPublicKey(long handle, CaviumKeyAttributes attributes) {
         super(handle, attributes);
     }

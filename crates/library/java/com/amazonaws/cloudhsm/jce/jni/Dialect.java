@@ -11,7 +11,10 @@ public abstract class Dialect {
 
     private int cluster;
 
-    /** Returns the dialect for the given cluster ID, or null if Client SDK 5 opened the cluster. */
+    /**
+     * Returns the Client SDK 3 behavior for the cluster with the given ID, or null if the cluster
+     * was opened by a Client SDK 5 provider.
+     */
     public static Dialect of(int cluster) {
         Dialect dialect = opened;
         return dialect != null && dialect.cluster == cluster ? dialect : null;
@@ -22,7 +25,7 @@ public abstract class Dialect {
         return opened.cluster;
     }
 
-    /** Opens Client SDK 3's cluster and registers this dialect for it. */
+    /** Opens Client SDK 3's cluster. From then on, {@link #of} returns this object for it. */
     protected final void open() throws Refusal {
         cluster = new Request(Operation.OPEN, 3).add("").send().readInt();
         opened = this;

@@ -45,9 +45,9 @@ public final class Library {
     }
 
     /**
-     * Locates the library. If {@code KMU_LIBRARY} is set, only that path is tried. Otherwise, the
-     * search order is relative to the jar, {@code java.library.path}, and
-     * {@code /opt/cloudhsm/lib}.
+     * Returns the path of the native library. If {@code KMU_LIBRARY} is set, only that path is
+     * tried. Otherwise, this looks near the jar first, then in {@code java.library.path}, and
+     * finally in {@code /opt/cloudhsm/lib}.
      */
     private static Path find() throws ProviderInitializationException {
         List<Path> candidates = new ArrayList<>();

@@ -25,8 +25,8 @@ public final class Request {
     }
 
     /**
-     * Constructs a request that refers to a key of the given cluster generation. The request fails
-     * if the cluster has since been recreated and reopened.
+     * Constructs a request that uses a key. {@code generation} comes from the key's description,
+     * and makes the request fail if the key's cluster has since been recreated and reopened.
      */
     public Request(Operation operation, int cluster, int generation) {
         this.operation = operation;
@@ -34,7 +34,10 @@ public final class Request {
         bytes.put((byte) operation.ordinal()).putInt(cluster).putInt(generation);
     }
 
-    /** Returns the cluster's dialect, or null for Client SDK 5 and for {@code OPEN} requests. */
+    /**
+     * Returns the Client SDK 3 behavior for this request's cluster, or null for a Client SDK 5
+     * cluster or an {@code OPEN} request.
+     */
     public Dialect dialect() {
         return operation == Operation.OPEN ? null : Dialect.of(cluster);
     }
@@ -91,10 +94,11 @@ public final class Request {
     }
 
     /**
-     * Sends the request and zeroes its buffer, so a request can be sent only once. With Client SDK
-     * 3, a missing login causes an implicit login and one retry.
+     * Sends the request and returns the response. This zeroes the buffer, so a request can be sent
+     * only once. With Client SDK 3, if no user is logged in, this logs in implicitly and retries
+     * once.
      *
-     * @throws Refusal if the request fails with an error that has no unchecked exception of its own
+     * @throws Refusal if the request fails, except for errors that map to an unchecked exception
      */
     public Answer send() throws Refusal {
         byte[] request = Arrays.copyOf(bytes.array(), bytes.position());
@@ -125,8 +129,8 @@ public final class Request {
     }
 
     /**
-     * Throws the unchecked exception for this kind of error, or returns a checked one if there is
-     * none.
+     * Converts an error response to an exception. Kinds of error that map to an unchecked exception
+     * are thrown here. The others are returned as a {@code Refusal} for the caller to throw.
      */
     private Refusal refusal(Refusal.Kind kind, Answer answer) {
         Dialect dialect = dialect();

@@ -17,10 +17,10 @@ import java.util.Date;
 import java.util.List;
 
 /**
- * The PKCS#12 file that holds a key store's certificates.
+ * The PKCS#12 file that holds a key store's certificates, under hex-encoded aliases.
  *
- * <p>Aliases are hex-encoded in the file. Java's built-in key store can read it, because each
- * certificate chain is stored with a placeholder for the private key that is in the HSM.
+ * <p>Private keys stay in the HSM, so each certificate chain is stored with a placeholder key. This
+ * lets Java's built-in key store read the file.
  */
 final class CertificateFile {
     private final KeyStore file;
@@ -110,7 +110,7 @@ final class CertificateFile {
         try {
             pairs = SoftwareProviders.pairs(chain[0].getPublicKey().getAlgorithm());
         } catch (NoSuchAlgorithmException unknown) {
-            // The JDK supports ML-DSA only since Java 24.
+            // Fall back to an EC key if Java lacks the algorithm, such as ML-DSA before Java 24.
             pairs = SoftwareProviders.pairs("EC");
         }
         PrivateKey key = pairs.generateKeyPair().getPrivate();
@@ -122,7 +122,10 @@ final class CertificateFile {
         return password == null ? new char[0] : password;
     }
 
-    /** Returns an alias's entry name: hex-encoded, unless another program wrote the entry. */
+    /**
+     * Returns the name under which an alias is stored in the file. This is the alias in hex, or the
+     * alias itself if another program wrote the entry.
+     */
     private String nameOf(String alias) {
         String name = hexadecimal(alias);
         boolean isForeign = run(store -> !store.containsAlias(name) && store.containsAlias(alias));

@@ -38,7 +38,10 @@ final class CipherKind {
         return mode == null && algorithm.equals("AES");
     }
 
-    /** Returns whether the program may choose the IV for encryption. For GCM, the HSM does. */
+    /**
+     * Returns whether the caller may supply the IV for encryption. This is false for GCM, where the
+     * HSM generates the IV.
+     */
     boolean takesIv() {
         return mode == CipherMode.CBC || mode == CipherMode.CTR;
     }

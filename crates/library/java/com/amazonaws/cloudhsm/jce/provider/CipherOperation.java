@@ -14,13 +14,14 @@ import javax.crypto.IllegalBlockSizeException;
 /**
  * A single-part or multi-part encryption or decryption.
  *
- * <p>The HSM keeps no state between requests, so each request carries the IV or counter that
- * continues from the previous one. If a request fails, the program can retry its call.
+ * <p>The HSM keeps no state between requests, so this class tracks the IV or counter and sends it
+ * with each one. If a request fails, the application can repeat the {@code update} or
+ * {@code doFinal} call.
  */
 final class CipherOperation {
     private static final byte[] EMPTY = CipherParameters.EMPTY;
 
-    /** The maximum plaintext length for AES-GCM, in bytes. */
+    /** The maximum plaintext length in bytes for AES-GCM, which is sent in a single request. */
     private static final int MAX_SINGLE_PART = 16_000;
 
     /** The maximum number of data bytes per request in a multi-part mode. */
@@ -31,7 +32,7 @@ final class CipherOperation {
     private final HsmKey key;
     private final boolean isEncrypting;
 
-    /** The IV for the next part. */
+    /** The IV, or the counter block in CTR mode, to send with the next request. */
     private byte[] next;
 
     /** In CTR mode, the number of keystream bytes already used from the current block. */
@@ -246,7 +247,10 @@ final class CipherOperation {
         }
     }
 
-    /** Sends a request and saves the IV for the next one. */
+    /**
+     * Encrypts or decrypts a range of {@code data} in one request. In CBC and CTR mode, this also
+     * updates {@code next} so that the following request continues the message.
+     */
     private byte[] sendPart(byte[] data, int start, int length) throws Refusal {
         // CTR starts at a block boundary, so pad the front to skip the keystream already used.
         byte[] sent = concat(new byte[used], data, start, length);

@@ -46,7 +46,8 @@ public final class CloudHsmCluster {
 
         /** Sets an option. */
         public CloudHsmClusterBuilder withOptions(OptionalParameters option, boolean value) {
-            // For KEY_AVAILABILITY_CHECK, true disables the check. Programs rely on this.
+            // Both settings are named "disable_...", but only VALIDATE_KEY_AT_INIT is negated.
+            // Applications rely on KEY_AVAILABILITY_CHECK = true disabling that check.
             options.put(option == OptionalParameters.VALIDATE_KEY_AT_INIT
                             ? "disable_validate_key_at_init"
                             : "disable_key_availability_check",

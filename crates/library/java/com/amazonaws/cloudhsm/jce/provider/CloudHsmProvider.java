@@ -46,7 +46,8 @@ public class CloudHsmProvider extends AuthProvider {
 
     private final transient int cluster;
     /**
-     * Null without a programmatic configuration: such providers share a cluster that stays open.
+     * Keeps the cluster open until this provider and its keys are garbage collected. Null for
+     * providers from the default constructor, which share a cluster that stays open.
      */
     private final transient Lease lease;
 
@@ -105,8 +106,9 @@ public class CloudHsmProvider extends AuthProvider {
     }
 
     /**
-     * Logs a user in and clears {@code password}. An implicit login also succeeds if another
-     * provider has already logged in the same user.
+     * Logs a user in and clears {@code password}. For an implicit login (from {@code HSM_USER} and
+     * {@code HSM_PASSWORD}), it isn't an error if that user is already logged in through another
+     * provider.
      */
     private void logIn(String user, char[] password, boolean isImplicit) throws LoginException {
         // Allocate the maximum size, because growing the buffer would leave a copy of the password.
@@ -151,7 +153,8 @@ public class CloudHsmProvider extends AuthProvider {
             throw new LoginException("login needs a CallbackHandler");
         }
         PasswordCallback pin = new PasswordCallback("user:password", false);
-        // A handler may support only one of the two callbacks.
+        // Try PasswordCallback first. If the handler doesn't support it or sets no password, fall
+        // back to AuthenticationStrategyCallback below.
         char[] text = invoke(chosenHandler, pin) ? pin.getPassword() : null;
         pin.clearPassword();
         if (text != null) {

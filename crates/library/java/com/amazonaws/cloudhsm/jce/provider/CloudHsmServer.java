@@ -3,7 +3,7 @@ package com.amazonaws.cloudhsm.jce.provider;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** An HSM in a programmatic configuration. */
+/** The address and port of one HSM, for configuring a provider in code. */
 public final class CloudHsmServer {
     /** The settings, structured as in the configuration file. */
     final Map<String, Object> settings;

@@ -14,7 +14,8 @@ public final class Description {
     private static final int PRIVATE = 3;
 
     /**
-     * The boolean attributes, indexed by their bit in a response. Null marks a bit Java ignores.
+     * The boolean attributes, in the order of their bits in {@code booleans}. A null entry stands
+     * for an attribute that the provider doesn't use.
      */
     private static final List<KeyAttribute> BOOLEANS = Arrays.asList(KeyAttribute.ENCRYPT,
             KeyAttribute.DECRYPT, KeyAttribute.WRAP, KeyAttribute.UNWRAP, KeyAttribute.SIGN,
@@ -45,7 +46,10 @@ public final class Description {
     /** Whether this is a secret or private key that can be exported in plaintext. */
     final boolean isExtracted;
 
-    /** Distinguishes the key's cluster from one that was recreated at the same location. */
+    /**
+     * A number that changes when the cluster is recreated and reopened. It distinguishes this key
+     * from a key with the same handle in the new cluster.
+     */
     final int generation;
 
     private final int booleans;
@@ -129,7 +133,10 @@ public final class Description {
         return known == null ? null : known.decode(modulus);
     }
 
-    /** Creates the Client SDK 5 key object, with the interfaces that suit its class and type. */
+    /**
+     * Creates the Client SDK 5 object for this key, such as an {@code HsmRsaPublicKey} for a public
+     * RSA key.
+     */
     HsmKey key(int cluster) {
         boolean isPublic = keyClass == PUBLIC;
         if (!isPublic && keyClass != PRIVATE) {

@@ -129,7 +129,10 @@ final class HsmCipher extends CipherSpi {
         data = isForKeys ? null : new CipherOperation(kind, parameters, key, isEncrypting);
     }
 
-    /** Validates the program's IV, or generates one if encryption needs it and there is none. */
+    /**
+     * Validates the IV passed to {@code init}, or generates one if encryption needs an IV and none
+     * was passed.
+     */
     private void setIv() throws InvalidAlgorithmParameterException {
         if (kind.mode == CipherMode.GCM && isEncrypting) {
             // The HSM generates the IV.

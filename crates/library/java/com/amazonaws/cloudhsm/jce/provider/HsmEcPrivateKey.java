@@ -4,8 +4,8 @@ import java.security.interfaces.ECKey;
 import java.security.spec.ECParameterSpec;
 
 /**
- * A private EC key that doesn't implement {@code ECPrivateKey}. In older versions of Java, SunEC
- * would accept such a key and then fail when signing.
+ * A private EC key that deliberately doesn't implement {@code ECPrivateKey}. If it did, SunEC in
+ * older versions of Java would accept the key and then fail when signing.
  */
 class HsmEcPrivateKey extends HsmPrivateKey implements ECKey {
     private static final long serialVersionUID = 1;

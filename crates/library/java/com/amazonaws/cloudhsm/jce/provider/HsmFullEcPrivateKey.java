@@ -6,9 +6,12 @@ import java.security.interfaces.ECPrivateKey;
 import java.util.Arrays;
 
 /**
- * A private EC key that implements {@code ECPrivateKey}. In older versions of Java, it is used only
- * for extractable keys and for keys from a {@code KeyFactory}. Signing with the latter requires
- * specifying the provider.
+ * A private EC key that implements {@code ECPrivateKey}.
+ *
+ * <p>In older versions of Java, SunEC accepts any {@code ECPrivateKey}, even if it can't read the
+ * private value. On those versions, this class is used only for keys that can be exported and for
+ * keys from a {@code KeyFactory}. To sign with a key from a {@code KeyFactory} there, the caller
+ * must specify the provider.
  */
 final class HsmFullEcPrivateKey extends HsmEcPrivateKey implements ECPrivateKey {
     private static final long serialVersionUID = 1;

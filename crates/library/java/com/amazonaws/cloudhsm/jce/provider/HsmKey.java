@@ -27,14 +27,14 @@ import javax.security.auth.Destroyable;
 public abstract class HsmKey implements Key, Destroyable {
     private static final long serialVersionUID = 1;
 
-    /** The keys that {@code KeyStore.store} will persist, identified by generation and handle. */
+    /** The keys that {@code KeyStore.store} will persist, each as its {@link #identity()}. */
     private static final Set<List<Long>> PENDING = ConcurrentHashMap.newKeySet();
 
     /** The ID of the cluster that holds the key. */
     final transient int cluster;
 
     private final transient Description description;
-    /** Keeps the cluster open even if the provider becomes unreachable. */
+    /** Keeps the cluster's connection open even if the provider is garbage collected. */
     private final transient Lease lease;
 
     private transient volatile boolean isDestroyed;
@@ -80,8 +80,8 @@ public abstract class HsmKey implements Key, Destroyable {
     }
 
     /**
-     * Converts a pending key to a token key, and does nothing if it was destroyed in the meantime.
-     * With Client SDK 5, this fails if another key has the same label.
+     * Converts the key to a token key if {@link #markPending()} was called and the key hasn't been
+     * destroyed since then. With Client SDK 5, this fails if another key has the same label.
      */
     void persist() throws Refusal {
         try {
@@ -133,7 +133,8 @@ public abstract class HsmKey implements Key, Destroyable {
      */
     final Answer extract() {
         try {
-            // The flag requests an empty response in those cases.
+            // Passing true requests an empty response instead of an error if the key is gone or
+            // can't be exported.
             Answer answer = request(Operation.EXTRACT).add(true).send();
             byte[] copy = answer.rest();
             Arrays.fill(copy, (byte) 0);
@@ -180,8 +181,8 @@ public abstract class HsmKey implements Key, Destroyable {
     }
 
     /**
-     * Returns a hash code. A public key equals any key with the same encoding, so it has the hash
-     * code of the JDK's own key. Third-party providers use formulas that differ from the JDK's.
+     * Returns a hash code. A public key equals the JDK's key with the same encoding, so it uses
+     * that key's hash code. An equal key from a third-party provider may have a different one.
      */
     @Override
     public int hashCode() {
@@ -193,7 +194,7 @@ public abstract class HsmKey implements Key, Destroyable {
                 publicHashCode = SoftwareProviders.jdkPublicKey(getAlgorithm(), description.encoded)
                                          .hashCode();
             } catch (GeneralSecurityException unsupported) {
-                // The JDK has no key that could equal this one.
+                // The JDK can't decode this key, so there is no JDK hash code to match.
                 publicHashCode = Arrays.hashCode(description.encoded);
             }
         }

@@ -47,7 +47,7 @@ final class HsmKeyGenerator extends KeyGeneratorSpi {
                     new InvalidAlgorithmParameterException(
                             "the parameters must be a KeyAttributesMap"));
         }
-        // Client SDK 5 doesn't check the size until generateKey.
+        // Client SDK 3 checks the size here. Client SDK 5 doesn't check it until generateKey.
         if (Dialect.of(cluster) != null) {
             Integer size = (Integer) ((KeyAttributesMap) given).get(KeyAttribute.SIZE);
             Keys.checkSize(cluster, kind.type, size == null ? 0 : size,

@@ -110,14 +110,15 @@ class HsmKeyStore extends KeyStoreSpi {
                     cluster, new KeyStoreException("the key must be a private or secret key"));
         }
         try {
-            // Validate the chain first, so that a failure leaves the HSM unchanged.
+            // placeholderKey also validates the chain. Call it first, so that an invalid chain
+            // leaves the HSM unchanged.
             PrivateKey placeholderKey =
                     isPrivate ? CertificateFile.placeholderKey(password, chain) : null;
             HsmKey key;
             synchronized (ALIAS_LOCK) {
                 key = withLabel(given, alias);
             }
-            // The key may be pending under another alias.
+            // If the key was already added under another alias, replace that entry in pendingKeys.
             pendingKeys.values().removeIf(key::isSame);
             pendingKeys.put(alias, key);
             key.markPending();
@@ -157,7 +158,8 @@ class HsmKeyStore extends KeyStoreSpi {
             return Import.key(cluster, given, Attributes.with(named, KeyAttribute.LABEL, alias));
         }
         if (!label.equals(alias)) {
-            // Azure's guide generates EC key pairs with keytool, which doesn't set a label.
+            // Use the alias as the label. Azure's guide needs this, because it generates EC key
+            // pairs with keytool, which doesn't set a label.
             own.setLabel(alias);
         }
         return own;
@@ -189,7 +191,8 @@ class HsmKeyStore extends KeyStoreSpi {
     }
 
     /**
-     * Deletes the entry's certificates, and cancels persisting its key in {@code store}.
+     * Deletes the entry's certificates. If its key was added with {@code setKeyEntry} and not yet
+     * stored, {@code KeyStore.store} will no longer make it persistent.
      *
      * <p>The key stays in the HSM. To delete it, call {@code Destroyable.destroy()}.
      */
@@ -259,7 +262,10 @@ class HsmKeyStore extends KeyStoreSpi {
         return file.isCertificate(alias) && !engineIsKeyEntry(alias);
     }
 
-    /** Checks the key's class. The default treats any key without a certificate as a secret key. */
+    /**
+     * Returns whether the entry is of the given kind, based on whether its key is a secret key. The
+     * inherited method would treat any key without a certificate as a secret key.
+     */
     @Override
     public boolean engineEntryInstanceOf(String alias, Class<? extends KeyStore.Entry> kind) {
         if (kind == KeyStore.TrustedCertificateEntry.class) {

@@ -21,7 +21,7 @@ final class HsmMac extends MacSpi {
     /** The number of updates for the current message. */
     private int parts;
 
-    /** The message of a failed request, kept so that the program can try again. */
+    /** The input of a failed {@code doFinal}, kept so that the caller can retry it. */
     private byte[] retryData;
 
     HsmMac(int cluster, Hash hash) {
@@ -63,7 +63,8 @@ final class HsmMac extends MacSpi {
     @Override
     protected void engineUpdate(byte[] data, int start, int length) {
         if (retryData != null && parts > 1) {
-            // A retry of doFinal(data) can't be distinguished from a restart with the first part.
+            // A multi-part message failed. This data could be its last part again, from a retried
+            // doFinal(data), or the start of a new message. Fail rather than guess.
             throw Log.rejected(cluster,
                     new IllegalStateException(
                             "the previous request failed: call doFinal() again, or reset()"));

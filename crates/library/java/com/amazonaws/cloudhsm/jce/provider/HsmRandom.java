@@ -39,8 +39,8 @@ final class HsmRandom extends SecureRandomSpi {
     }
 
     /**
-     * Returns random bytes from the HSM. Faults that target {@code SecureRandom} apply only if
-     * {@code isForSecureRandom} is true.
+     * Returns random bytes from the HSM. {@code isForSecureRandom} is false when generating an IV,
+     * so that faults injected for {@code SecureRandom} don't affect ciphers.
      */
     static byte[] generate(int cluster, int count, boolean isForSecureRandom) {
         try {

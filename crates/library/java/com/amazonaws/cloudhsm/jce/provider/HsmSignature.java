@@ -96,7 +96,10 @@ final class HsmSignature extends SignatureSpi {
         }
     }
 
-    /** Starts a request with the message or its digest, which is kept for a retry. */
+    /**
+     * Builds a sign or verify request for the message or its digest. That data is saved in
+     * {@code retryData}, so that the caller can retry after an error such as a busy HSM.
+     */
     private Request request(Operation operation) {
         if (retryData == null) {
             byte[] signed = digest == null ? message.toByteArray() : digest.digest();

@@ -36,7 +36,10 @@ final class KeySearch {
         }
     }
 
-    /** Returns the key with the given label, or null. Only Client SDK 3 tolerates duplicates. */
+    /**
+     * Returns the key with the given label, or null. If several keys match, Client SDK 5 throws an
+     * exception, and Client SDK 3 returns the first one, preferring a private or secret key.
+     */
     HsmKey onlyNamed(String label) throws KeyStoreException {
         return only(named(label), label);
     }
@@ -60,7 +63,7 @@ final class KeySearch {
         if (wanted instanceof KeyReferenceSpec) {
             long reference = ((KeyReferenceSpec) wanted).getKeyReference();
             try {
-                // The flag requests an empty response if there is no such key.
+                // Passing true requests an empty response instead of an error for a missing key.
                 Request request = new Request(Operation.DESCRIBE, cluster).add(reference).add(true);
                 Answer answer = request.send();
                 return answer.rest().length == 0 ? null : HsmKey.read(cluster, answer);

@@ -64,7 +64,8 @@ final class Keys {
     }
 
     /**
-     * Like {@link #inCluster}, but with the error message of AWS's ciphers, which users search for.
+     * Like {@link #inCluster}, but the error message starts with the text that AWS's ciphers use,
+     * so that users can look it up.
      */
     static HsmKey forCipher(int cluster, Key given) throws InvalidKeyException {
         return inCluster(

@@ -12,7 +12,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * the cluster is closed when the provider and all of its keys become unreachable.
  */
 final class Lease {
-    /** The growth in open leases that triggers a garbage collection. */
+    /** Force a garbage collection once this many more clusters are open than {@code baseline}. */
     private static final int GC_INTERVAL = 8;
 
     /** The open leases, by cluster ID. */
@@ -35,9 +35,9 @@ final class Lease {
     }
 
     /**
-     * Closes the clusters of unreachable providers once enough leases have accumulated. The JVM
-     * collects garbage only when it needs memory, and file descriptors and connections run out much
-     * earlier.
+     * Forces a garbage collection and closes the clusters that are no longer in use, if enough open
+     * clusters have accumulated. The JVM collects garbage only when it needs memory, and file
+     * descriptors and connections would run out long before that.
      */
     static synchronized void closeUnused() {
         baseline = Math.min(baseline, OPEN.size());

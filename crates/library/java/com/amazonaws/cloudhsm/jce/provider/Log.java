@@ -9,8 +9,9 @@ final class Log {
     private Log() {}
 
     /**
-     * Logs an exception's message and returns the exception. The program may never see it: if a
-     * provider rejects a key, the JCA tries the next provider and may report that one's error.
+     * Logs an exception's message and returns the exception. The log may be the only record of it:
+     * when a provider rejects a key, the JCA tries the next provider and may report that provider's
+     * error instead.
      */
     static <E extends Exception> E rejected(int cluster, E exception) {
         note(cluster, exception.getMessage());

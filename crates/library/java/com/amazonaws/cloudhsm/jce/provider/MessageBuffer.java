@@ -7,7 +7,7 @@ import java.io.ByteArrayOutputStream;
  * truncated to save memory, but remains long enough to be rejected.
  */
 final class MessageBuffer extends ByteArrayOutputStream {
-    /** More bytes than the HSM takes for any HMAC or signature. */
+    /** A message length in bytes that exceeds the HSM's limit for any HMAC or signature. */
     static final int TOO_LONG = 1 << 16;
 
     private final int limit;

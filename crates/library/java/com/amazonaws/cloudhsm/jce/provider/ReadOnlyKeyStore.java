@@ -17,7 +17,10 @@ final class ReadOnlyKeyStore extends HsmKeyStore {
         super(cluster);
     }
 
-    /** Ignores both arguments. Programs often pass their credentials as the password. */
+    /**
+     * Initializes the key store without reading a file. The password is ignored rather than
+     * rejected, because applications often pass their credentials in it.
+     */
     @Override
     public void engineLoad(InputStream stream, char[] password)
             throws IOException, NoSuchAlgorithmException, CertificateException {

@@ -22,7 +22,10 @@ enum SecretKind {
         this.size = size;
     }
 
-    /** Returns the kind for an algorithm name. Any other name, such as an HMAC's, is generic. */
+    /**
+     * Returns the kind with the given algorithm name, or {@code GENERIC} for an unlisted name such
+     * as {@code HmacSHA256}.
+     */
     static SecretKind of(String algorithm) {
         for (SecretKind kind : values()) {
             if (kind.name.equalsIgnoreCase(algorithm)) {

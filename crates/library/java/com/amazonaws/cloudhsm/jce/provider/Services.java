@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** The table of services for both providers. */
+/** Lists the JCA services of {@code CloudHsmProvider} and {@code CaviumProvider}. */
 public final class Services {
     private final Provider provider;
     private final int cluster;
@@ -41,8 +41,9 @@ public final class Services {
         // AWS calls this type CloudHSM, and Azure calls it LSKS.
         services.add("KeyStore", () -> new HsmKeyStore(cluster), "CloudHSM", "LSKS");
         services.add("SecureRandom", () -> new HsmRandom(cluster), "X9-17-RNG");
-        // Defaults for transformations without a mode or padding. Plain "AES" is omitted, because
-        // AWS and Azure disagree on its meaning.
+        // Register the short names "AESWrap", "RSA" and "RSAAESWrap", which imply a mode and
+        // padding. There is no cipher named just "AES", because AWS and Azure disagree on its
+        // meaning.
         services.cipher("AES", null, WrapMode.AES_NO_PADDING, false, null, "AESWrap");
         services.cipher("RSA", CipherMode.RSA_PKCS1, WrapMode.RSA_PKCS1, false, null, "RSA");
         services.cipher("RSA", null, WrapMode.RSA_AES, false, Hash.SHA1, "RSAAESWrap");
@@ -65,7 +66,7 @@ public final class Services {
         signature(SignatureScheme.PSS, null, "RSASSA-PSS");
         signature(SignatureScheme.ED25519, null, "Ed25519", "EdDSA");
         signature(SignatureScheme.ED25519PH, Hash.SHA512, "Ed25519ph");
-        // Bouncy Castle requests the algorithm by the name of its parameter set.
+        // Bouncy Castle requests ML-DSA by names such as ML-DSA-44, so register those as aliases.
         signature(SignatureScheme.MLDSA, null, "ML-DSA", "ML-DSA-44", "ML-DSA-65", "ML-DSA-87");
         signature(SignatureScheme.MLDSA_MU, null, "ML-DSA-EXTERNAL-MU");
         pairs(PairKind.ED25519);
@@ -180,7 +181,8 @@ public final class Services {
         }
 
         /**
-         * Accepts this cluster's keys. Client SDK 3 also accepts software keys, which it imports.
+         * Returns whether the service can use a key. An HSM key must be in the provider's own
+         * cluster. A software key is accepted only by the Client SDK 3 provider, which imports it.
          */
         @Override
         public boolean supportsParameter(Object parameter) {

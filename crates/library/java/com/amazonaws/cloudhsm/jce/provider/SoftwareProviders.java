@@ -48,7 +48,8 @@ final class SoftwareProviders {
             throws NoSuchAlgorithmException {
         for (Provider provider : Security.getProviders()) {
             Provider.Service found = provider.getService(service, algorithm);
-            // Compare class names, because the provider may come from another class loader.
+            // Recognize kmu's own services by class name, because they may have been loaded by
+            // another class loader.
             if (found != null && !found.getClassName().startsWith(Services.class.getName())) {
                 return provider;
             }

@@ -9,8 +9,9 @@ import java.security.spec.ECParameterSpec;
 /** Detects how SunEC treats an {@code ECPrivateKey} whose private value is inaccessible. */
 final class SunEcProbe {
     /**
-     * Whether SunEC rejects such a key in {@code initSign}, so that the JCA tries the next
-     * provider. Java 25 does. Java 17 accepts the key and fails when it needs the private value.
+     * Whether SunEC's {@code initSign} rejects a key that hides its private value, so that the JCA
+     * tries the next provider. Java 25 does. Java 17 accepts the key and fails later, when it needs
+     * the value.
      */
     static final boolean REJECTS_OPAQUE_KEYS = rejectsOpaqueKeys();
 

@@ -9,6 +9,6 @@ enum WrapMode {
     RSA_PKCS1,
     RSA_OAEP,
     RSA_AES,
-    /** Supports only unwrapping. */
+    /** AES in CBC mode, which can unwrap keys but not wrap them. */
     AES_CBC
 }

@@ -60,9 +60,9 @@ public enum KeyAttribute {
     PRIME_P(292, byte[].class),
     /** The second prime of an RSA key. */
     PRIME_Q(293, byte[].class),
-    /** The private RSA exponent modulo the first prime minus 1. */
+    /** The CRT exponent of an RSA key's first prime: {@code d mod (p - 1)}. */
     PRIME_EXPONENT_P(294, byte[].class),
-    /** The private RSA exponent modulo the second prime minus 1. */
+    /** The CRT exponent of an RSA key's second prime: {@code d mod (q - 1)}. */
     PRIME_EXPONENT_Q(295, byte[].class),
     /** The inverse of the second prime modulo the first one. */
     CRT_COEFFICIENT(296, byte[].class),

@@ -3,7 +3,7 @@ package com.amazonaws.cloudhsm.jce.provider.spec;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 import java.security.spec.AlgorithmParameterSpec;
 
-/** The parameters of a cipher, together with the attributes of the key that it unwraps. */
+/** Parameters for unwrapping a key: the cipher's parameters and the new key's attributes. */
 public abstract class UnwrapKeySpec implements AlgorithmParameterSpec {
     private final AlgorithmParameterSpec parameters;
     private final KeyAttributesMap attributes;
