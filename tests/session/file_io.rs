@@ -6,7 +6,7 @@ use crate::support::{LOGIN, Scratch};
 const KEYS: &str = "genSymKey -t 31 -s 32 -l wrapping\ngenSymKey -t 31 -s 16 -l wrapped\n";
 
 #[test]
-fn unreadable_aad_or_wk_file_fails_the_command() {
+fn command_fails_if_its_wrapping_key_file_or_aad_file_is_missing() {
     let scratch = Scratch::new();
     let output = scratch.session(&format!("{KEYS}wrapKey -w 6 -k 7 -m 10 -out w -aad none"));
     assert!(output.contains("WARNING: Failed to read from the file \"none\"."), "{output}");
@@ -70,7 +70,7 @@ fn iv_and_wrapped_key_are_written_together_or_not_at_all() {
 }
 
 #[test]
-fn secret_that_overwrites_a_file_gets_mode_600() {
+fn exporting_a_secret_key_over_an_existing_file_makes_the_file_private() {
     use std::fs::Permissions;
     use std::os::unix::fs::PermissionsExt;
     let scratch = Scratch::new();
@@ -82,7 +82,7 @@ fn secret_that_overwrites_a_file_gets_mode_600() {
 }
 
 #[test]
-fn reason_for_an_invalid_key_file_goes_only_to_stderr() {
+fn only_stderr_explains_why_a_key_file_was_rejected() {
     let scratch = Scratch::new();
     let keys = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/support/keys");
     for name in ["encrypted.pem", "ed25519.pem", "ed25519.pub"] {
@@ -113,7 +113,7 @@ fn reason_for_an_invalid_key_file_goes_only_to_stderr() {
 
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
-fn wrap_key_keeps_the_old_output_file_if_the_iv_file_cannot_be_written() {
+fn wrapping_keeps_the_old_output_file_if_the_iv_cannot_be_saved() {
     let scratch = Scratch::new();
     let wrap = |vector: &str| {
         format!("wrapKey -k 7 -w 6 -m 10 -noheader -out wrapped -iv_file {vector}\n")
@@ -207,7 +207,7 @@ fn mgmt_util_rejects_oversized_files() {
 }
 
 #[test]
-fn wrap_key_warns_about_flags_that_the_mechanism_ignores() {
+fn wrapping_a_key_warns_about_flags_that_the_mechanism_ignores() {
     let scratch = Scratch::new();
     scratch.write("context", "context");
     for (words, told) in [
@@ -302,9 +302,10 @@ fn export_cannot_write_to_stdin_or_to_descriptors_that_kmu_opened_itself() {
     }
 }
 
+/// kmu must not mistake `/proc/PID/fd/1` for its own stdout.
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
-fn stdout_of_another_process_is_not_mistaken_for_kmus_stdout() {
+fn key_can_be_exported_to_the_stdout_of_another_process() {
     let scratch = Scratch::new();
     let kmu = env!("CARGO_BIN_EXE_kmu");
     let lines = export_a_known_key(&scratch, "/proc/OTHER/fd/1");
@@ -416,13 +417,13 @@ fn export_secret_in_place(is_own: bool, mode: u32) {
 }
 
 #[test]
-fn secret_is_written_in_place_if_the_user_owns_the_file() {
+fn secret_key_can_be_exported_to_your_own_file_in_a_read_only_directory() {
     export_secret_in_place(true, 0o555);
 }
 
 #[test]
 #[ignore = "needs root"]
-fn secret_export_by_another_user_refuses_to_write_into_a_file_created_as_root() {
+fn secret_key_is_not_written_into_a_file_that_someone_else_created_as_root() {
     assert!(is_root(), "this test needs root");
     export_secret_in_place(false, 0o555);
     export_secret_in_place(false, 0o1777);

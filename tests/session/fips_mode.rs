@@ -68,7 +68,7 @@ fn triple_des_key_with_repeated_subkeys_is_rejected() {
 }
 
 #[test]
-fn aws_3_profile_rejects_triple_des_and_pkcs1_padding() {
+fn profile_for_aws_sdk_3_rejects_triple_des_and_pkcs1_padding() {
     let scratch = Scratch::new();
     let session = |profile: &str, lines: &str| {
         let options = ["--state", "state", "--profile", profile];

@@ -34,7 +34,7 @@ fn listed() -> Vec<String> {
 }
 
 #[test]
-fn help_table_lists_exactly_the_supported_commands() {
+fn help_lists_exactly_the_supported_commands() {
     let names: Vec<_> = COMMANDS.iter().map(|command| command.name()).collect();
     assert_eq!(listed(), [&BUILT_IN_COMMANDS[..], &names].concat());
 }
@@ -151,7 +151,7 @@ fn ambiguous_or_unrelated_commands_get_no_suggestion() {
 }
 
 #[test]
-fn bare_curve_name_suggests_the_flag_and_curve_id() {
+fn typing_only_a_curve_name_gets_a_hint_with_the_correct_syntax() {
     let hints = Scratch::new().run(&["--ephemeral"], "genECCKeyPair p256 -l x").stderr();
     assert!(hints.contains("; did you mean -i 2?\n"), "{hints}");
 }

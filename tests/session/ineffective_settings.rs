@@ -12,8 +12,9 @@ fn warnings(scratch: &Scratch, cluster_file: &str, lines: &str) -> String {
     finished.stderr()
 }
 
+/// The `first_handles` setting lists the initial handles.
 #[test]
-fn first_handles_setting_causes_no_warning_if_unchanged_since_cluster_creation() {
+fn keeping_the_same_initial_handles_causes_no_warning() {
     let scratch = Scratch::new();
     let session_key = "genSymKey -t 31 -s 32 -l s -sess";
     for lines in ["", PAIR, "deleteKey -k 262177", session_key, PAIR, "deleteKey -k 262179", ""] {
@@ -23,7 +24,7 @@ fn first_handles_setting_causes_no_warning_if_unchanged_since_cluster_creation()
 }
 
 #[test]
-fn changing_the_first_handles_setting_of_an_existing_cluster_causes_a_warning() {
+fn changing_the_initial_handles_of_an_existing_cluster_causes_a_warning() {
     let many_keys = [PAIR; 20].join("\n");
     for (created_with, lines) in [
         ("", ""),
@@ -41,8 +42,9 @@ fn changing_the_first_handles_setting_of_an_existing_cluster_causes_a_warning() 
     }
 }
 
+/// A cluster file that lists no users causes no warning, even if the default users are missing.
 #[test]
-fn user_missing_from_the_cluster_causes_a_warning_only_if_in_the_cluster_file() {
+fn adding_a_user_to_the_settings_of_an_existing_cluster_causes_a_warning() {
     let scratch = Scratch::new();
     scratch.write("cluster.toml", "fips_mode = false");
     scratch.run(&["cluster", "init", "--factory"], "").succeeded();
@@ -55,7 +57,7 @@ fn user_missing_from_the_cluster_causes_a_warning_only_if_in_the_cluster_file() 
 }
 
 #[test]
-fn a_fault_for_a_missing_user_or_node_gets_a_warning() {
+fn injecting_a_fault_for_an_unknown_user_or_node_causes_a_warning() {
     for (cluster_file, expected) in [
         ("faults = ['sign: down user alcie']", "user \"alcie\", who doesn't exist"),
         ("faults = ['sign: down user “alice”']", "has a curly quote"),
@@ -90,7 +92,7 @@ fn a_misspelled_variable_gets_a_warning() {
 }
 
 #[test]
-fn cluster_init_persists_the_hsm_type() {
+fn cluster_remembers_the_hsm_type_that_it_was_created_with() {
     let scratch = Scratch::new();
     scratch.write("cluster.toml", "hsm_type = 'hsm1.medium'\nunreachable = true");
     scratch.run(&["--cluster", "cluster.toml", "cluster", "init"], "").succeeded();

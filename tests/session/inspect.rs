@@ -24,7 +24,7 @@ fn outputs(scratch: &Scratch, options: &[&str], lines: &str) -> Vec<String> {
 }
 
 #[test]
-fn cat_hex_cmp_and_ls_print_the_expected_output() {
+fn files_can_be_inspected_from_within_a_session() {
     let lines = "$ cat 'a note'\n$ hex binary\n$ cmp 'a note' copy\n$ ls\n";
     let hex = format!("{}\nff\n", "ff".repeat(32));
     let expected = ["one\n\ttwo\n", &hex, "", "a note\nbinary\ncopy\n"];
@@ -32,13 +32,14 @@ fn cat_hex_cmp_and_ls_print_the_expected_output() {
 }
 
 #[test]
-fn file_inspection_command_can_be_given_as_command_line_arguments() {
+fn file_can_be_inspected_from_the_command_line() {
     let output = with_files().run(&["--ephemeral", "$", "cat", "copy", "--strict"], "").succeeded();
     assert!(output.ends_with("\none\n\ttwo\n"), "{output}");
 }
 
+/// The output gives the cause. `$ keys` fails in the same way if nobody is logged in.
 #[test]
-fn failed_dollar_command_reports_the_cause_and_stops_a_strict_script() {
+fn failing_to_inspect_a_file_stops_the_script_in_strict_mode() {
     let scratch = with_files();
     for (line, message) in [
         ("$ cat none", "none: No such file or directory"),
@@ -59,7 +60,7 @@ fn failed_dollar_command_reports_the_cause_and_stops_a_strict_script() {
 }
 
 #[test]
-fn each_dollar_command_prints_one_json_object() {
+fn inspecting_files_or_keys_prints_one_json_object_per_command() {
     let lines = "$ cat copy\n$ hex copy\n$ ls\n$ cmp copy copy\n$ cmp copy binary\n$ keys\n";
     let output = with_files().run(&["--ephemeral", "--login", "--output", "json"], lines);
     let objects: Vec<Value> =
@@ -86,8 +87,9 @@ fn control_characters_are_escaped_only_on_a_terminal() {
     assert!(shown.contains("\\u{1b}]0;title\\u{7}") && shown.contains("\\u{1b}[2J"), "{shown}");
 }
 
+/// Stdout is the same as for any other unknown command.
 #[test]
-fn invalid_inspection_commands_are_reported_as_unknown_with_a_hint() {
+fn mistyped_command_to_inspect_files_or_keys_gets_a_hint() {
     let scratch = Scratch::new();
     let unknown = scratch.run(&["--ephemeral"], "bogus\n").succeeded();
     for (line, hint) in [
@@ -132,7 +134,7 @@ handle  class    type  size or curve  label      id  owner         shared with  
 }
 
 #[test]
-fn verbose_key_listing_shows_only_attributes_that_the_user_can_decrypt() {
+fn listing_keys_hides_encrypted_attributes_unless_the_owner_is_logged_in() {
     let scratch = Scratch::new();
     scratch.run(&["--strict"], KEYS).succeeded();
     let cells = |options: &[&str], handle: &str| {

@@ -10,7 +10,7 @@ fn install(scratch: &Scratch, words: &[&str]) -> Finished {
 }
 
 #[test]
-fn remove_deletes_only_installed_files() {
+fn uninstalling_deletes_only_the_files_that_were_installed() {
     let scratch = Scratch::new();
     for (vendor, home, tool) in [
         ("aws", "root/opt/cloudhsm", "key_mgmt_util"),
@@ -75,7 +75,7 @@ fn installed_files_are_world_readable_regardless_of_umask() {
 
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
-fn install_links_the_library_into_openssls_module_directories() {
+fn installing_makes_the_library_available_as_an_openssl_module() {
     let scratch = Scratch::new();
     std::fs::create_dir_all(scratch.path("root/usr/lib64/engines-3")).unwrap();
     std::fs::create_dir_all(scratch.path("root/usr/lib64/engines-1.1")).unwrap();
@@ -104,7 +104,7 @@ fn install_links_the_library_into_openssls_module_directories() {
 }
 
 #[test]
-fn install_links_the_library_into_homebrews_openssl() {
+fn installing_makes_the_library_available_to_openssl_from_homebrew() {
     let scratch = Scratch::new();
     let layout = "mkdir -p root/opt/homebrew && cd root/opt/homebrew && \
         mkdir -p opt Cellar/openssl@3/3.5.0/lib/engines-3 && ln -s ../Cellar/openssl@3/3.5.0 opt/openssl@3";
@@ -123,7 +123,7 @@ fn install_links_the_library_into_homebrews_openssl() {
 }
 
 #[test]
-fn install_without_the_library_warns_and_installs_the_rest() {
+fn tools_are_installed_with_a_warning_if_the_library_is_missing() {
     let scratch = Scratch::new();
     scratch.copy_program();
     let output = scratch.shell("./kmu install --root root");
@@ -169,7 +169,7 @@ fn library_is_found_in_each_install_layout() {
 }
 
 #[test]
-fn config_files_survive_reinstall_and_uninstall_deletes_them_unless_hand_edited() {
+fn uninstalling_deletes_config_files_unless_they_were_edited_by_hand() {
     let scratch = Scratch::new();
     let home = "root/opt/cloudhsm";
     for is_edited in [false, true] {
@@ -200,7 +200,7 @@ fn config_files_survive_reinstall_and_uninstall_deletes_them_unless_hand_edited(
 /// OpenSSL engine. It must skip `cloudhsm-cli` and the OpenSSL provider, which aren't part of SDK
 /// 3.
 #[test]
-fn configure_sets_the_address_for_sdk_3_libraries() {
+fn configure_tool_sets_the_hsm_address_for_the_sdk_3_libraries() {
     let scratch = Scratch::new();
     install(&scratch, &[]);
     let home = "root/opt/cloudhsm";
@@ -220,7 +220,7 @@ fn configure_sets_the_address_for_sdk_3_libraries() {
 }
 
 #[test]
-fn concurrent_configure_tools_do_not_lose_updates() {
+fn no_update_is_lost_when_configuration_tools_run_concurrently() {
     let scratch = Scratch::new();
     for _ in 0..3 {
         assert_eq!(install(&scratch, &[]).status(), 0);
@@ -249,7 +249,7 @@ fn install_refuses_to_overwrite_existing_files() {
 }
 
 #[test]
-fn reinstall_and_remove_keep_files_that_the_user_changed() {
+fn reinstalling_or_uninstalling_keeps_files_that_the_user_changed() {
     let scratch = Scratch::new();
     assert_eq!(install(&scratch, &[]).status(), 0);
     let changed = ["etc/customerCA.crt", "bin/configure"];
@@ -318,7 +318,7 @@ fn symlink_below_the_install_root_is_rejected_and_named_in_the_error() {
 
 #[test]
 #[ignore = "needs openssl"]
-fn configure_ssl_sets_the_client_certificate_and_key() {
+fn configuring_ssl_sets_the_client_certificate_and_key() {
     let scratch = Scratch::new();
     assert_eq!(install(&scratch, &[]).status(), 0);
     let home = "root/opt/cloudhsm";
@@ -424,7 +424,7 @@ fn config_without_a_logging_section_is_accepted() {
 }
 
 #[test]
-fn missing_customer_ca_puts_mgmt_util_in_limited_commands_mode() {
+fn management_tool_refuses_commands_if_the_ca_certificate_is_missing() {
     let scratch = Scratch::new();
     assert_eq!(install(&scratch, &[]).status(), 0);
     let home = scratch.path("root/opt/cloudhsm");
@@ -448,7 +448,7 @@ fn missing_customer_ca_puts_mgmt_util_in_limited_commands_mode() {
 
 #[test]
 #[ignore = "needs expect and openssl"]
-fn typical_cloudhsm_container_entrypoint_script_works_with_kmu() {
+fn example_script_for_starting_a_container_runs_successfully() {
     let scratch = Scratch::new();
     assert_eq!(install(&scratch, &[]).status(), 0);
     let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/examples/container/start.sh");
@@ -465,9 +465,10 @@ fn typical_cloudhsm_container_entrypoint_script_works_with_kmu() {
     crate::support::openssl(&scratch.path(""), &["pkey", "-pubin", "-in", "signing.pem", "-noout"]);
 }
 
+/// Both configuration files stay unchanged.
 #[test]
 #[ignore = "needs openssl"]
-fn configure_ssl_rejects_a_malformed_server_list_and_changes_nothing() {
+fn configuring_ssl_fails_if_the_list_of_servers_is_malformed() {
     let scratch = Scratch::new();
     install(&scratch, &[]).succeeded();
     let make =
@@ -491,7 +492,7 @@ fn configure_ssl_rejects_a_malformed_server_list_and_changes_nothing() {
 }
 
 #[test]
-fn install_remove_reports_an_io_error_when_it_cannot_inspect_a_file() {
+fn uninstalling_reports_an_error_if_it_cannot_check_a_file() {
     let scratch = Scratch::new();
     // Use an overlong name, because root would bypass a permission error.
     let long = "x".repeat(300);

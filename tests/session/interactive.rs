@@ -31,7 +31,7 @@ const SLOW: &str = "[[node]]\nid = 0\n[[node]]\nid = 1\nsynchronization_delay = 
                     [[node]]\nid = 2\nup = false\n";
 
 #[test]
-fn hpswd_prompts_for_the_password_without_echoing_it() {
+fn password_typed_at_the_login_prompt_is_not_echoed() {
     let scratch = Scratch::new();
     let mut pty = scratch.on_plain_terminal("dumb", &["--ephemeral"]);
     pty.enter(HIDDEN_LOGIN).expect("Enter password: ").send("example_pwd\r");
@@ -40,7 +40,7 @@ fn hpswd_prompts_for_the_password_without_echoing_it() {
 }
 
 #[test]
-fn set_attribute_prompts_for_the_value() {
+fn setting_an_attribute_prompts_for_the_value() {
     let scratch = Scratch::new();
     let mut pty = scratch.on_plain_terminal("dumb", &["--ephemeral"]);
     pty.enter(LOGIN).enter("genECCKeyPair -i 2 -l x -sess").enter("setAttribute -o 7 -a 1");
@@ -63,7 +63,7 @@ fn history_file_omits_passwords() {
 
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
-fn hpswd_requires_a_terminal() {
+fn prompting_for_a_password_fails_without_a_terminal() {
     let scratch = Scratch::new();
     let mut command = Command::new("setsid");
     let output = command
@@ -79,8 +79,9 @@ fn hpswd_requires_a_terminal() {
     assert!(text.contains("Error: -hpswd needs a terminal"), "{text}");
 }
 
+/// Also checks that `cluster register-key` doesn't echo the password.
 #[test]
-fn cluster_reset_needs_confirmation_and_register_key_does_not_echo_the_password() {
+fn resetting_the_cluster_needs_confirmation() {
     let scratch = Scratch::new();
     scratch.write("key.pem", crate::support::keys::file("rsa.pub"));
     scratch.run(&["cluster", "init"], "");
@@ -113,7 +114,7 @@ fn every_line_runs_when_several_are_sent_without_waiting_for_the_prompt() {
 }
 
 #[test]
-fn input_typed_while_waiting_for_min_srv_is_run_afterward() {
+fn commands_typed_while_a_key_is_replicating_run_afterward() {
     on_both_terminals(&["--cluster", "slow.toml"], |pty| {
         pty.enter(LOGIN).enter("genECCKeyPair -i 2 -l two -min_srv 2");
         pty.expect("Checking private key status (0 seconds)");
@@ -156,7 +157,7 @@ fn ctrl_c_cancels_a_prompt_or_a_wait_without_exiting() {
 }
 
 #[test]
-fn ctrl_c_cancels_waiting_for_key_sync_even_after_a_startup_password_prompt() {
+fn ctrl_c_still_cancels_a_command_after_entering_a_password_at_startup() {
     let scratch = Scratch::new();
     let user = "[[user]]\nname = 'carol'\ntype = 'CU'\npassword = 'carol_pwd'\n";
     scratch.write("slow.toml", format!("{SLOW}{user}"));
@@ -169,7 +170,7 @@ fn ctrl_c_cancels_waiting_for_key_sync_even_after_a_startup_password_prompt() {
 }
 
 #[test]
-fn ctrl_c_while_waiting_for_key_sync_still_rolls_back_the_new_key() {
+fn pressing_ctrl_c_while_a_new_key_is_replicating_deletes_the_key() {
     let arguments = ["--cluster", "slow.toml", "--fault", "delete: delay 400 always"];
     on_both_terminals(&arguments, |pty| interrupt_a_wait(pty.enter(LOGIN)));
 }
@@ -200,7 +201,7 @@ fn password_prompt_hides_input_and_restores_echo() {
 }
 
 #[test]
-fn editing_keys_at_the_password_prompt_do_not_leak_the_password() {
+fn line_editing_shortcuts_do_not_reveal_a_password() {
     let scratch = Scratch::new();
     let mut pty = scratch.on_plain_terminal("xterm", &["--ephemeral"]);
     pty.enter(HIDDEN_LOGIN).expect("Enter password: ").send("sec\tret\x17\x0b\x1b[A\x12\x01\x15\r");

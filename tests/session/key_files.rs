@@ -12,7 +12,7 @@ fn run(scratch: &Scratch, lines: &str) -> String {
 }
 
 #[test]
-fn kcv_is_the_prefix_of_an_encrypted_zero_block() {
+fn key_check_value_is_the_start_of_an_encrypted_block_of_zeros() {
     let scratch = Scratch::new();
     scratch.write("in.key", [0x42; 32]);
     run(
@@ -119,8 +119,9 @@ fn invalid_imports_are_rejected_and_create_no_key() {
     }
 }
 
+/// `IsValidKeyHandlefile` tells such a "fake PEM" file from a real private key.
 #[test]
-fn fake_pem_files_encode_a_key_handle_and_are_told_apart_from_real_keys() {
+fn pem_file_can_hold_a_key_handle_instead_of_a_private_key() {
     let scratch = Scratch::new();
     scratch.write("real.pem", keys::file("rsa.pem"));
     let output = run(

@@ -2,8 +2,9 @@
 
 use crate::support::Scratch;
 
+/// The command prints the same output as without `--strict`.
 #[test]
-fn unmet_min_srv_stops_a_strict_script_without_changing_the_command_output() {
+fn strict_mode_stops_a_script_if_a_new_key_reaches_too_few_hsms() {
     for (line, fault, found) in [
         ("genECCKeyPair -i 2 -l x -min_srv 4 -timeout 1", "reachable", 3),
         ("genSymKey -t 31 -s 16 -l x -min_srv 4", "reachable", 3),
@@ -28,7 +29,7 @@ fn unmet_min_srv_stops_a_strict_script_without_changing_the_command_output() {
 }
 
 #[test]
-fn unmet_min_srv_stops_a_strict_script_but_keeps_the_key() {
+fn strict_mode_keeps_a_new_key_that_reached_too_few_hsms() {
     let scratch = Scratch::new();
     scratch.write(
         "script",
@@ -41,7 +42,7 @@ fn unmet_min_srv_stops_a_strict_script_but_keeps_the_key() {
 }
 
 #[test]
-fn unmet_min_srv_in_a_before_line_does_not_fail_a_strict_replay() {
+fn replay_passes_even_if_a_key_made_during_setup_reaches_too_few_hsms() {
     let scratch = Scratch::new();
     scratch.run(&["--ephemeral", "--login", "record", "keys.txt"], "listUsers\n").succeeded();
     let before = "# before: loginHSM -u CU -s alice -p example_pwd\n\

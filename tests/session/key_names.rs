@@ -81,7 +81,7 @@ fn json_lines(output: &str) -> Vec<Value> {
 }
 
 #[test]
-fn key_names_work_in_piped_scripted_recorded_and_interactive_sessions() {
+fn key_names_work_in_every_kind_of_session() {
     let scratch = Scratch::new();
     scratch.write("manifest", "release 1.0\n");
     scratch.write("ceremony", CEREMONY);
@@ -111,7 +111,7 @@ fn key_names_work_in_piped_scripted_recorded_and_interactive_sessions() {
 }
 
 #[test]
-fn test_script_covers_every_flag_that_takes_a_handle() {
+fn every_flag_that_takes_a_handle_is_tested_with_a_key_name() {
     for command in COMMANDS {
         let flags = command.flags.iter().map(|flag| flag.declaration());
         for flag in flags.filter(|flag| flag.hint == ValueHint::Handle) {
@@ -141,8 +141,9 @@ fn seeded_run(options: &[&str], script: &str) -> (String, Vec<Option<Vec<u8>>>, 
     (output, files, log.collect())
 }
 
+/// Compares the output, the files written and the audit log.
 #[test]
-fn using_key_names_instead_of_handles_gives_the_same_output_files_and_audit_log() {
+fn naming_a_key_has_the_same_effect_as_giving_its_handle() {
     let script = format!("{LOGIN}\n{KEYS}{USES}");
     for options in [&["--fault", "find: code 0xbb"][..], &["--fault", "node 1 down"]] {
         let named = seeded_run(options, &with_names(&script));
@@ -152,7 +153,7 @@ fn using_key_names_instead_of_handles_gives_the_same_output_files_and_audit_log(
 }
 
 #[test]
-fn commands_treat_key_names_like_handles_when_no_crypto_user_is_logged_in() {
+fn key_names_and_handles_give_the_same_errors_if_no_crypto_user_is_logged_in() {
     let officer = "loginHSM -u CO -s admin -p admin_pwd";
     // Run `USES` three times: before any login, as `example_user` (who is logged out by the
     // injected `session lost` fault), and as an officer.
@@ -174,7 +175,7 @@ fn every_flag_that_takes_a_key_handle_also_accepts_a_key_name() {
 }
 
 #[test]
-fn delete_by_name_deletes_nothing_unless_exactly_one_key_matches() {
+fn key_is_deleted_by_name_only_if_it_is_the_only_match() {
     const LABELS: [&str; 8] = ["a", "A", "ab", "a b", "@a", "public@a", "7", "鍵"];
     let (mut deleted, mut refused) = (0, 0);
     for seed in 0..repetitions(4) {
@@ -265,7 +266,7 @@ fn unresolved_key_name_fails_like_an_invalid_handle_and_lists_the_candidates() {
 }
 
 #[test]
-fn unknown_key_name_stops_the_command_even_if_the_same_flag_is_also_given_a_handle() {
+fn unknown_key_name_stops_the_command_even_if_the_flag_is_repeated() {
     let lines = "genSymKey -t 31 -s 16 -l a\ndeleteKey -k @b -k 6\nwrapKey -k 6 -w 4 -w @b -out w";
     let output = Scratch::new().session(lines);
     assert!(!output.contains("Cfm3DeleteKey") && !output.contains("Cfm3WrapKey"), "{output}");
@@ -284,14 +285,15 @@ fn tab_completes_only_the_names_of_usable_keys() {
 }
 
 #[test]
-fn flags_that_take_no_handle_treat_an_at_sign_literally() {
+fn key_label_can_start_with_an_at_sign() {
     let output = Scratch::new().session("genSymKey -t 31 -s 16 -l @a\nfindSingleKey -k @@a");
     assert_eq!(handle(&output, "Key Handle"), 6);
     assert!(output.contains("Cfm3FindKey returned: 0x00"), "{output}");
 }
 
+/// So are the commands that start with `$`.
 #[test]
-fn key_names_and_dollar_commands_are_rejected_when_run_as_key_mgmt_util() {
+fn key_names_are_rejected_when_kmu_runs_as_key_mgmt_util() {
     let scratch = Scratch::new();
     let program = scratch.link("key_mgmt_util");
     let run = |lines: &str| {

@@ -8,7 +8,7 @@ use crate::support::pty::Pty;
 use crate::support::{LOGIN, Scratch};
 
 #[test]
-fn tab_completion_history_and_line_editing_work() {
+fn prompt_supports_the_usual_line_editing_shortcuts() {
     let scratch = Scratch::new();
     let mut pty = scratch.on_terminal(&["--ephemeral"]);
     pty.prompt().send("listUs\t").expect_line("Command:  listUsers ");
@@ -52,7 +52,7 @@ fn failures_are_printed_in_red() {
 }
 
 #[test]
-fn color_is_off_if_disabled_or_recording_or_run_as_single_command_or_key_mgmt_util() {
+fn errors_are_not_colored_where_plain_output_is_expected() {
     let scratch = Scratch::new();
     let mut real = scratch.program(scratch.link("key_mgmt_util"));
     real.args(["--ephemeral", "--editing", "emacs"]).env("TERM", "xterm");
@@ -130,7 +130,7 @@ fn login_recalled_from_history_prompts_for_the_password() {
 }
 
 #[test]
-fn tab_replaces_a_curve_or_user_name_with_its_id_and_shows_what_it_matched() {
+fn pressing_tab_turns_a_curve_name_or_user_name_into_an_id() {
     let scratch = Scratch::new();
     let mut pty =
         Pty::spawn(scratch.command(&["--login"]).env("TERM", "xterm").env("NO_COLOR", "1"), None);
@@ -154,7 +154,7 @@ fn tab_replaces_a_curve_or_user_name_with_its_id_and_shows_what_it_matched() {
 }
 
 #[test]
-fn tab_keeps_an_ambiguous_word_and_lists_the_candidates() {
+fn pressing_tab_on_an_ambiguous_word_lists_the_candidates() {
     let scratch = Scratch::new();
     let mut pty = scratch.on_terminal(&["--login"]);
     pty.prompt().send("genECCKeyPair -i secp256\t").expect("2  NID_X9_62_prime256v1");
@@ -169,8 +169,9 @@ fn tab_keeps_an_ambiguous_word_and_lists_the_candidates() {
     assert_eq!(offered, ["4", "alice", "5", "bob", "6", "trent"]);
 }
 
+/// What the user typed stays unchanged.
 #[test]
-fn tab_after_the_handle_of_a_deleted_key_keeps_the_line_and_lists_existing_keys() {
+fn pressing_tab_after_a_deleted_handle_lists_the_existing_keys() {
     let scratch = Scratch::new();
     scratch.as_user(
         &[],
@@ -182,7 +183,7 @@ fn tab_after_the_handle_of_a_deleted_key_keeps_the_line_and_lists_existing_keys(
 }
 
 #[test]
-fn tab_quotes_a_file_name_with_spaces_and_completes_it_inside_quotes() {
+fn completing_a_file_name_with_spaces_puts_it_in_quotes() {
     let scratch = Scratch::new();
     scratch.write("key one", "");
     scratch.write("key two", "");
@@ -204,8 +205,9 @@ fn damaged_history_line_is_skipped_and_new_lines_are_saved() {
     pty.send("\x1b[A").expect_line("Command:  findKey -l older");
 }
 
+/// The variable is `INPUTRC`.
 #[test]
-fn empty_inputrc_variable_falls_back_to_the_home_directory() {
+fn inputrc_file_in_the_home_directory_is_used_if_the_variable_is_empty() {
     let scratch = Scratch::new();
     scratch.write(".inputrc", "$include ~/vi\n");
     scratch.write("vi", "$if term=xterm\nset Editing-Mode Vi # always\n$endif\n");
@@ -214,8 +216,9 @@ fn empty_inputrc_variable_falls_back_to_the_home_directory() {
     pty.enter("xloginStatus\x1b0x").expect("No user has logged-in");
 }
 
+/// kmu restores the terminal's settings while it is suspended.
 #[test]
-fn control_z_restores_the_terminal_and_fg_resumes_the_line() {
+fn unfinished_command_can_be_continued_after_suspending_with_ctrl_z() {
     for term in ["xterm", "dumb"] {
         let scratch = Scratch::new();
         scratch.link("kmu");

@@ -35,7 +35,7 @@ fn masked_object_round_trip_keeps_attributes_and_sharing() {
 }
 
 #[test]
-fn foreign_or_corrupted_masked_object_is_rejected() {
+fn masked_object_is_rejected_if_it_is_corrupt_or_from_another_cluster() {
     let scratch = Scratch::new();
     run(&scratch, "one", "genSymKey -t 31 -s 16 -l x\nextractMaskedObject -o 6 -out object");
     let refused = "Cfm3InsertMaskedObject returned: 0xbe";

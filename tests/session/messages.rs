@@ -37,7 +37,7 @@ fn diagnostic_is_printed_right_after_the_output_of_its_command() {
 }
 
 #[test]
-fn strict_mode_reports_the_line_number_of_the_failure() {
+fn strict_mode_reports_which_line_of_a_script_failed() {
     // `deleteKey` is on line 6, because line numbers count the blank line and the `1` that answers
     // the `setAttribute` prompt.
     let lines = format!("{LOGIN}\ngenECCKeyPair -i 2 -l x -sess\nsetAttribute -o 7 -a 1\n1\n\n");
@@ -56,8 +56,9 @@ fn strict_mode_reports_the_line_number_of_the_failure() {
     assert!(finished.stderr().contains(expected), "{}", finished.stderr());
 }
 
+/// An unknown command isn't named, because it may be a password.
 #[test]
-fn strict_mode_error_names_the_failed_command_unless_it_is_unknown() {
+fn strict_mode_reports_which_command_failed() {
     let cli = &["cloudhsm-cli", "interactive"][..];
     let mgmt_util = &["cloudhsm_mgmt_util"][..];
     for (tool, lines, failure) in [
@@ -81,7 +82,7 @@ fn strict_mode_error_names_the_failed_command_unless_it_is_unknown() {
 }
 
 #[test]
-fn json_details_have_no_line_numbers_or_line_breaks() {
+fn hints_in_json_output_have_no_line_numbers_or_line_breaks() {
     let scratch = Scratch::new();
     scratch.write("script", "genECCKeyPair -i 1 -l x\n");
     let mut kmu = scratch.command(&["--ephemeral", "--login", "--output", "json"]);
@@ -98,7 +99,7 @@ fn json_details_have_no_line_numbers_or_line_breaks() {
 }
 
 #[test]
-fn running_only_login_from_the_command_line_warns_that_stdin_is_ignored() {
+fn kmu_warns_that_stdin_is_ignored_if_the_command_line_only_logs_in() {
     let scratch = Scratch::new();
     scratch.write("script", "deleteKey -k 99\n");
     scratch.write("empty", "");
@@ -184,7 +185,7 @@ fn a_tilde_in_a_file_name_gets_a_warning() {
 }
 
 #[test]
-fn every_tool_accepts_both_spellings_of_the_help_and_exit_commands() {
+fn every_tool_accepts_the_aliases_for_help_and_exit() {
     let scratch = Scratch::new();
     let tools = [&[][..], &["cloudhsm_mgmt_util"], &["cloudhsm-cli", "interactive"]];
     for tool in tools {

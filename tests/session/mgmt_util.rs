@@ -15,7 +15,7 @@ fn change(officer: &mut Repl, line: &str) -> String {
 }
 
 #[test]
-fn each_tool_sees_the_others_changes_immediately() {
+fn changes_made_in_one_tool_are_immediately_visible_in_another() {
     let scratch = Scratch::new();
     let mut officer = Repl::officer(&scratch, &STATE);
     change(&mut officer, "createUser CU carol carol_pwd");
@@ -113,7 +113,7 @@ fn concurrent_user_and_key_creation_loses_no_writes() {
 
 /// Follows Azure's guides: a crypto user generates a wrapping key, and an officer marks it trusted.
 #[test]
-fn wrapping_key_is_usable_only_after_an_officer_marks_it_trusted() {
+fn wrapping_key_can_export_keys_only_after_an_officer_marks_it_trusted() {
     let scratch = Scratch::new();
     scratch.write("rsa.pem", keys::file("rsa.pem"));
     let azure = ["--state", "s", "--profile", "azure"];
@@ -173,7 +173,7 @@ fn two_factor_login_requires_a_signed_digest_file() {
 /// `expect` scripts depend on the exact prompts, confirmations and error messages.
 #[test]
 #[ignore = "needs expect"]
-fn expect_script_activates_a_cluster_and_creates_a_user() {
+fn cluster_can_be_activated_by_an_expect_script() {
     let scratch = Scratch::new();
     scratch.run(&["cluster", "init", "--factory"], "");
     scratch.link("cloudhsm_mgmt_util");
@@ -230,7 +230,7 @@ expect_end
 }
 
 #[test]
-fn store_cert_fails_until_an_officer_logs_in() {
+fn storing_a_certificate_fails_until_an_officer_logs_in() {
     let scratch = Scratch::new();
     scratch.run(&["--state", "s", "cluster", "init", "--factory"], "");
     let script = "server 0\ngetCert root 4\nstoreCert root 4\nloginHSM PRECO admin password\n\
@@ -242,7 +242,7 @@ fn store_cert_fails_until_an_officer_logs_in() {
 
 /// The expected spacing comes from the sample output in Alibaba's documentation.
 #[test]
-fn hsm_mgmt_tool_server_info_has_spaces_before_the_port_column() {
+fn server_details_are_spaced_as_in_the_alibaba_documentation() {
     let scratch = Scratch::new();
     scratch.link("hsm_mgmt_tool");
     let printed =
@@ -252,9 +252,10 @@ fn hsm_mgmt_tool_server_info_has_spaces_before_the_port_column() {
     assert!(printed.contains(row), "{printed}");
 }
 
+/// The recording still replays.
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
-fn recording_of_hpswd_prompts_omits_the_passwords_and_replays_successfully() {
+fn passwords_entered_at_prompts_are_left_out_of_a_recording() {
     let scratch = Scratch::new();
     scratch.write(
         "lines",

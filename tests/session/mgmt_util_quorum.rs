@@ -91,7 +91,7 @@ impl Quorum {
 }
 
 #[test]
-fn m_value_cannot_exceed_the_number_of_officers() {
+fn quorum_size_cannot_exceed_the_number_of_officers() {
     let mut quorum = Quorum::new();
     assert!(quorum.fail("setMValue 3 4").contains("M value is more than the number of officers"));
     quorum.change("setMValue 3 3");
@@ -102,7 +102,7 @@ fn m_value_cannot_exceed_the_number_of_officers() {
 }
 
 #[test]
-fn replacing_another_officers_quorum_key_needs_approval() {
+fn replacing_the_quorum_key_of_another_officer_needs_approval() {
     let mut quorum = Quorum::new();
     let bobs_key_for_alice = quorum.register("alice", "bob");
     quorum.fail(&bobs_key_for_alice);
@@ -159,7 +159,7 @@ fn one_signature_cannot_approve_two_tokens() {
 }
 
 #[test]
-fn lowering_the_m_value_needs_the_current_quorum() {
+fn lowering_the_quorum_size_needs_approval_from_the_current_quorum() {
     let mut quorum = Quorum::new();
     quorum.change("setMValue 3 3");
     assert!(quorum.fail("setMValue 3 2").contains(NOT_APPROVED));

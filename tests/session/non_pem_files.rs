@@ -36,7 +36,7 @@ fn follow_advice(make: &str, import: &str, description: &str) {
 }
 
 #[test]
-fn suggested_conversions_produce_importable_keys() {
+fn key_file_can_be_imported_after_converting_it_as_the_error_suggests() {
     const CERTIFY: &str = "openssl req -x509 -key rsa.pem -subj /CN=x -out";
     let certificate = format!("{CERTIFY} 'a file'");
     let bundle = format!(

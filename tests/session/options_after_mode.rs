@@ -6,7 +6,7 @@ use std::os::unix::process::CommandExt;
 use crate::support::{LOGIN, Scratch};
 
 #[test]
-fn options_are_accepted_after_singlecmd_and_scriptfile() {
+fn options_can_follow_the_singlecmd_or_scriptfile_argument() {
     let scratch = Scratch::new();
     let run = |line: &str| scratch.run(&line.split(' ').collect::<Vec<_>>(), "");
     let finished = run(&format!("singlecmd --ephemeral {LOGIN} genSymKey -t 31 -s 16 -l x"));
@@ -53,7 +53,7 @@ fn options_may_follow_the_record_or_replay_subcommand() {
 }
 
 #[test]
-fn azcloudhsm_util_does_not_parse_kmu_options_that_follow_singlecmd() {
+fn azure_tool_treats_trailing_options_as_part_of_the_command() {
     let scratch = Scratch::new();
     let mut command = scratch.command(&["--ephemeral", "singlecmd", "findKey", "--strict"]);
     let output = command.arg0("azcloudhsm_util").output().unwrap();

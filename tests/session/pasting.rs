@@ -230,8 +230,9 @@ fn terminal_has_the_same_maximum_line_length_as_a_pipe() {
     });
 }
 
+/// The terminal may have truncated the line.
 #[test]
-fn long_line_typed_before_startup_is_rejected_rather_than_truncated() {
+fn overlong_line_is_rejected_if_it_was_typed_before_kmu_started() {
     let scratch = Scratch::new();
     scratch.link("key_mgmt_util");
     let script = "until [ -e go ]; do sleep 0.1; done; exec ./key_mgmt_util --ephemeral";
@@ -242,8 +243,9 @@ fn long_line_typed_before_startup_is_rejected_rather_than_truncated() {
     assert!(!text.contains("No user has logged-in"), "{text}");
 }
 
+/// A Ctrl-D typed after it still ends the session.
 #[test]
-fn input_typed_before_startup_is_echoed_once_and_can_end_with_ctrl_d() {
+fn command_typed_before_kmu_starts_is_echoed_only_once() {
     let scratch = Scratch::new();
     scratch.link("key_mgmt_util");
     let script = "read line; exec ./key_mgmt_util --ephemeral";
@@ -267,7 +269,7 @@ fn password_prompt_accepts_bracketed_paste_with_crlf() {
 }
 
 #[test]
-fn tab_at_the_end_of_a_bracketed_paste_is_literal() {
+fn pasted_text_that_ends_in_a_tab_does_not_trigger_completion() {
     let scratch = Scratch::new();
     let mut pty = scratch.on_terminal(&["--ephemeral"]);
     pty.prompt().send(format!("{PASTE_START}loginStat\t{PASTE_END}")).expect("loginStat\t");
@@ -275,7 +277,7 @@ fn tab_at_the_end_of_a_bracketed_paste_is_literal() {
 }
 
 #[test]
-fn signing_dev_stdin_reads_the_message_from_the_terminal_until_ctrl_d() {
+fn message_to_sign_can_be_typed_at_the_terminal() {
     on_both_terminals(&["--login"], |pty, scratch| {
         pty.enter("genECCKeyPair -i 2 -l x").enter("sign -f /dev/stdin -k 7 -m 17 -out signature");
         pty.expect("-out signature").wait_until_cooked().send("text\r\x04");

@@ -75,7 +75,7 @@ fn piped_commands_are_echoed_to_a_terminal_with_passwords_masked() {
 }
 
 #[test]
-fn echo_json_and_key_mgmt_util_output_is_the_same_on_a_terminal_and_a_pipe() {
+fn output_meant_for_programs_is_the_same_on_a_terminal_as_in_a_pipe() {
     let scratch = Scratch::new();
     let real = scratch.link("key_mgmt_util");
     for (program, option) in [
@@ -95,7 +95,7 @@ fn echo_json_and_key_mgmt_util_output_is_the_same_on_a_terminal_and_a_pipe() {
 }
 
 #[test]
-fn likely_typos_get_a_warning_but_still_run() {
+fn command_with_a_likely_typo_runs_with_a_warning() {
     let scratch = Scratch::new();
     for (line, warning) in [
         ("genECCKeyPair -i 2 -l -nex", "-nex is taken as the value of -l; is a value missing?"),

@@ -5,8 +5,9 @@ use crate::support::{LOGIN, Scratch};
 
 const FORCE_COLOR: [(&str, &str); 2] = [("TERM", "xterm"), ("CLICOLOR_FORCE", "1")];
 
+/// `NO_COLOR` and `--output json` override `CLICOLOR_FORCE`.
 #[test]
-fn clicolor_force_colors_a_piped_diff_unless_no_color_is_set() {
+fn color_can_be_forced_on_for_a_piped_diff() {
     let scratch = Scratch::new();
     scratch.run(&["--ephemeral", "--login", "record", "keys.txt"], "genSymKey -t 31 -s 16 -l a\n");
     for (no_color, format, is_colored) in
@@ -21,7 +22,7 @@ fn clicolor_force_colors_a_piped_diff_unless_no_color_is_set() {
 }
 
 #[test]
-fn clicolor_force_never_colors_the_piped_output_of_a_tool() {
+fn piped_output_of_the_emulated_tools_is_plain_even_if_color_is_forced() {
     let scratch = Scratch::new();
     scratch.write("script", "help\nnonsense\nfindKey\nkey list\nkey list --help\n");
     for tool in [&[][..], &["cloudhsm_mgmt_util"], &["cloudhsm-cli", "interactive"]] {
@@ -89,8 +90,9 @@ fn shell_command_in_a_script_reports_an_error_if_sh_is_not_found() {
     assert!(String::from_utf8_lossy(&output.stderr).contains("can't start sh: No such file"));
 }
 
+/// The command that the hint suggests goes on a line of its own.
 #[test]
-fn hint_wraps_to_the_window_and_puts_the_command_on_its_own_line() {
+fn hint_is_wrapped_to_fit_a_narrow_window() {
     let scratch = Scratch::new();
     let mut pty = scratch.on_plain_terminal("xterm", &["--ephemeral"]);
     pty.prompt().resize(24, 30).idle().send("findKey\r").expect("Cfm3FindKey");
@@ -100,8 +102,9 @@ fn hint_wraps_to_the_window_and_puts_the_command_on_its_own_line() {
     pty.exit();
 }
 
+/// A recording made in that window still replays.
 #[test]
-fn help_wraps_in_a_narrow_window_and_its_recording_still_replays() {
+fn help_is_wrapped_to_fit_a_narrow_window() {
     let scratch = Scratch::new();
     let mut pty = scratch.on_plain_terminal("xterm", &["--ephemeral", "record", "help.txt"]);
     pty.prompt().resize(24, 40).idle().send("help\r").enter("help sign").expect("Example");

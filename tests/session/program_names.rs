@@ -55,8 +55,9 @@ fn options_may_come_before_or_after_the_config_file() {
     assert!(!scratch.path(".local/share/kmu").exists());
 }
 
+/// It behaves as it does after `singlecmd`. `key_mgmt_util` doesn't accept this shorthand.
 #[test]
-fn command_as_the_first_argument_runs_like_singlecmd() {
+fn hsm_command_can_be_passed_directly_as_arguments_to_kmu() {
     let scratch = Scratch::new();
     for line in [
         "genECCKeyPair -h",

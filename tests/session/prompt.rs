@@ -13,7 +13,7 @@ fn with_a_key(scratch: &Scratch) -> Pty {
 }
 
 #[test]
-fn commands_flags_values_and_files_are_completed() {
+fn pressing_tab_completes_commands_and_their_arguments() {
     let scratch = Scratch::new();
     scratch.write("public key.pem", "no key");
     let mut pty = with_a_key(&scratch);
@@ -75,7 +75,7 @@ fn history_search_and_emacs_editing_keys_work() {
 }
 
 #[test]
-fn editing_mode_comes_from_the_option_or_inputrc() {
+fn vi_mode_can_be_enabled_on_the_command_line_or_in_inputrc() {
     let scratch = Scratch::new();
     let edit = |arguments: &[&str]| {
         let mut pty = scratch.on_plain_terminal("xterm", arguments);
@@ -122,7 +122,7 @@ fn resizing_the_window_keeps_the_current_line() {
 }
 
 #[test]
-fn piped_output_has_no_escape_sequences_regardless_of_term() {
+fn piped_output_has_no_escape_codes_even_if_the_terminal_supports_color() {
     let scratch = Scratch::new();
     let mut command = scratch.command(&["--ephemeral", "singlecmd", "listUsers"]);
     let output = command.env("TERM", "xterm-256color").env("CLICOLOR_FORCE", "1").output().unwrap();
@@ -208,7 +208,7 @@ fn mistyped_login_is_recalled_without_its_password_and_left_out_of_the_history_f
 }
 
 #[test]
-fn greeting_is_shown_when_run_as_kmu_but_not_as_key_mgmt_util() {
+fn greeting_is_shown_unless_the_program_is_named_key_mgmt_util() {
     let scratch = Scratch::new();
     let text = scratch.on_plain_terminal("xterm", &["--state", "s"]).prompt().output();
     for fact in [LOGIN, "stored in s.", "\"help\""] {

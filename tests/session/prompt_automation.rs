@@ -72,7 +72,7 @@ close $file
 
 #[test]
 #[ignore = "needs expect"]
-fn expect_sees_the_response_before_the_next_prompt() {
+fn expect_script_receives_the_response_before_the_next_prompt() {
     let script = r#"
 expect -re {Command:\s*$}
 foreach pause {0 0.02} {
@@ -126,7 +126,7 @@ fn command_wider_than_the_terminal_is_echoed_once() {
 }
 
 #[test]
-fn kmu_run_as_key_mgmt_util_prints_no_hints_or_escape_codes_on_a_terminal() {
+fn hints_and_escape_codes_are_off_if_the_program_is_named_key_mgmt_util() {
     let scratch = Scratch::new();
     let start = |name: &str, options: [&str; 2]| {
         let mut command = scratch.program(link_to_kmu(&scratch, name));
@@ -152,9 +152,10 @@ fn kmu_run_as_key_mgmt_util_prints_no_hints_or_escape_codes_on_a_terminal() {
         .wait();
 }
 
+/// The window is resized before the first keystroke.
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
-fn editor_uses_the_new_width_after_a_resize_before_the_first_keystroke() {
+fn typed_line_wraps_at_the_new_width_after_the_window_is_resized() {
     let scratch = Scratch::new();
     let mut pty = scratch.on_terminal(&["--ephemeral"]);
     pty.prompt().idle().resize(20, 30).idle().send("a").idle();

@@ -94,7 +94,7 @@ fn succeeded(output: &str) -> bool {
 }
 
 #[test]
-fn token_with_two_approvals_allows_exactly_one_signature() {
+fn approved_token_lets_a_key_sign_only_once() {
     let quorum = Quorum::new();
     let mut session = quorum.with_key(2);
     assert!(session.send(SIGN).contains(QUORUM_NOT_MET));
@@ -142,7 +142,7 @@ fn approvals_accumulate_across_processes() {
 }
 
 #[test]
-fn user_that_a_key_is_shared_with_can_request_and_use_a_token() {
+fn user_can_request_and_use_a_quorum_token_for_a_shared_key() {
     let quorum = Quorum::new();
     quorum.with_key(2).finish();
     let mut alice = quorum.session("alice");
@@ -298,7 +298,7 @@ fn deleting_a_session_key_also_deletes_its_quorum_token() {
 }
 
 #[test]
-fn token_is_valid_only_for_its_service() {
+fn token_for_managing_a_key_does_not_allow_signing_with_it() {
     let quorum = Quorum::new();
     let mut session = quorum.with_key(2);
     let masked = "extractMaskedObject -o 7 -out masked";
@@ -316,7 +316,7 @@ fn token_is_valid_only_for_its_service() {
 }
 
 #[test]
-fn every_use_of_a_quorum_key_needs_and_consumes_a_token() {
+fn key_protected_by_a_quorum_needs_a_new_token_for_every_use() {
     let quorum = Quorum::new();
     let mut session = quorum.session("example_user");
     let output = session.send("genSymKey -t 31 -s 32 -l guarded -u 2 -m_value 2");
@@ -471,7 +471,7 @@ fn invalid_token_requests_are_rejected() {
 }
 
 #[test]
-fn approval_template_may_be_indented() {
+fn file_that_lists_the_approvals_may_be_indented() {
     let quorum = Quorum::new();
     let mut session = quorum.with_key(2);
     session.send(&get_token(7, 5, "token"));

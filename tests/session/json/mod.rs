@@ -254,8 +254,9 @@ fn success_and_failure_output_of_every_command_matches_the_schema() {
     assert!(scratch.path("signature").exists());
 }
 
+/// The `classic` and `v3` dialects give the same JSON.
 #[test]
-fn json_messages_have_one_entry_per_line_in_both_dialects() {
+fn json_output_lists_each_line_of_a_message_separately() {
     let lines = format!(
         "{LOGIN}\ngenECCKeyPair -i 2 -l x\ngenRSAKeyPair -m 2048 -e 65537 -l x\n\
          sign -f message -k 9 -m 3 -out signature\nsign -f message -k 9 -m 17 -out x\n\
@@ -393,8 +394,9 @@ fn json_output_contains_no_keys_or_passwords() {
     }
 }
 
+/// It also lists each check of the key's status.
 #[test]
-fn json_output_lists_the_status_checks_and_rolled_back_keys_when_min_srv_times_out() {
+fn json_output_reports_the_rollback_when_key_replication_times_out() {
     let scratch = Scratch::new();
     let options = ["--ephemeral", "--clock", "virtual", "--output", "json"];
     let fault = ["--fault", "node 2 synchronization_delay 5000"];
