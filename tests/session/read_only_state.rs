@@ -73,7 +73,7 @@ fn read_only_cluster_allows_reads_and_rejects_writes() {
 /// Checks that keys in storage format 1 can be listed and exported from a read-only database, which
 /// must stay unchanged. In a writable database, the first login would migrate them.
 #[test]
-fn read_only_format_1_cluster_opens_without_migration() {
+fn old_cluster_is_read_without_migration_if_it_is_read_only() {
     let scratch = Scratch::new();
     let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/promises/clusters/format-1");
     std::fs::create_dir(scratch.path("s")).unwrap();

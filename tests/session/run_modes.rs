@@ -54,7 +54,7 @@ fn indentation_can_be_tabs() {
 }
 
 #[test]
-fn singlecmd_logs_in_with_flags_in_any_order() {
+fn singlecmd_mode_accepts_login_options_in_any_order() {
     let scratch = Scratch::new();
     for login in [
         ["-u", "CU", "-s", "example_user", "-p", "example_pwd"],
@@ -75,7 +75,7 @@ fn singlecmd_logs_in_with_flags_in_any_order() {
 }
 
 #[test]
-fn singlecmd_runs_without_a_login() {
+fn singlecmd_mode_runs_a_command_without_a_login() {
     let scratch = Scratch::new();
     let finished = scratch.run(&["--ephemeral", "singlecmd", "Error2String", "-r", "0xa0"], "");
     assert_eq!(
@@ -90,7 +90,7 @@ fn singlecmd_runs_without_a_login() {
 }
 
 #[test]
-fn failed_login_makes_singlecmd_exit_with_status_255() {
+fn singlecmd_mode_exits_with_255_if_the_login_fails() {
     let words = "--ephemeral singlecmd loginHSM -u CU -s example_user -p wrong_pwd findKey";
     let arguments: Vec<_> = words.split(' ').collect();
     let finished = Scratch::new().run(&arguments, "");
@@ -99,8 +99,9 @@ fn failed_login_makes_singlecmd_exit_with_status_255() {
     assert!(!finished.stdout().contains("Command:"));
 }
 
+/// When run as `key_mgmt_util` without `--strict`, kmu exits with 0 instead.
 #[test]
-fn singlecmd_with_an_invalid_login_fails_except_in_non_strict_key_mgmt_util() {
+fn singlecmd_mode_fails_if_the_user_type_is_invalid() {
     let scratch = Scratch::new();
     scratch.link("key_mgmt_util");
     let words = "singlecmd loginHSM -u cu -s example_user -p example_pwd listECCCurveIds";
@@ -467,8 +468,9 @@ fn start_min_srv_wait(scratch: &Scratch) -> std::process::Child {
     child
 }
 
+/// The command is waiting for the keys to reach as many HSMs as `-min_srv` asks for.
 #[test]
-fn ctrl_c_while_waiting_for_min_srv_deletes_the_new_keys_before_exiting() {
+fn new_keys_are_deleted_if_ctrl_c_interrupts_the_wait_for_replication() {
     use std::os::unix::process::ExitStatusExt;
     let scratch = Scratch::new();
     let mut child = start_min_srv_wait(&scratch);

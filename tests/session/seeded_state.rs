@@ -25,7 +25,7 @@ fn seed_option_is_rejected_if_the_cluster_was_created_without_it() {
 /// nonce reveals the private key. Repeating those runs on a new cluster must give the same nonces.
 /// The test compares each signature's `r`, which the nonce determines.
 #[test]
-fn seeded_nonces_are_reproducible_but_not_reused_within_a_cluster() {
+fn cluster_does_not_reuse_a_signing_nonce_even_with_a_fixed_seed() {
     let r_of =
         |scratch: &Scratch, file: &str| std::fs::read(scratch.path(file)).unwrap()[4..36].to_vec();
     let runs = |scratch: &Scratch, state: &str| {
@@ -45,7 +45,7 @@ fn seeded_nonces_are_reproducible_but_not_reused_within_a_cluster() {
 }
 
 #[test]
-fn masked_objects_from_separate_seeded_runs_use_different_nonces() {
+fn masked_objects_get_different_nonces_in_two_runs_with_the_same_seed() {
     let scratch = Scratch::new();
     run(&scratch, "state", "7", "genSymKey -t 31 -s 32 -l one\ngenSymKey -t 31 -s 32 -l two");
     for (key, name) in [(6, "one"), (7, "two")] {

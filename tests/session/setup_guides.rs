@@ -61,7 +61,7 @@ fn setup_guides_run_and_produce_a_valid_signature() {
 
 #[test]
 #[ignore = "needs openssl and jq"]
-fn translated_sdk_3_guide_produces_a_valid_signature() {
+fn setup_guide_for_sdk_3_still_works_after_translation_to_sdk_5() {
     let machine = new_machine();
     let guide = guides().into_iter().find(|guide| guide.ends_with("aws_2018.sh")).unwrap();
     let text = fs::read_to_string(guide).unwrap();

@@ -29,8 +29,9 @@ fn files_up_to_the_size_limit_round_trip_through_aes_wrap() {
     }
 }
 
+/// The message is short enough to be wrapped as a single AES block.
 #[test]
-fn single_wrapped_block_is_rejected_with_the_wrong_iv() {
+fn unwrapping_a_short_message_fails_if_the_iv_is_wrong() {
     let scratch = Scratch::new();
     scratch.write("plain", "pin=42");
     let output = scratch.session(&format!(

@@ -64,7 +64,7 @@ fn output_files_are_written_as_root_but_the_cluster_belongs_to_the_user() {
 
 #[test]
 #[ignore = "needs root"]
-fn sudo_by_a_user_without_a_home_does_not_use_the_cluster_of_the_root_user() {
+fn sudo_does_not_fall_back_to_the_root_cluster_if_the_caller_has_no_home() {
     let scratch = scratch();
     // The user who calls `sudo` has no home directory, so kmu must fail and suggest `--state`.
     let refused = with_sudo(&scratch, "cluster init");
@@ -74,7 +74,7 @@ fn sudo_by_a_user_without_a_home_does_not_use_the_cluster_of_the_root_user() {
 
 #[test]
 #[ignore = "needs root"]
-fn root_can_use_another_users_cluster_without_changing_file_ownership() {
+fn cluster_files_keep_their_owner_when_root_uses_them() {
     let scratch = scratch();
     assert!(with_sudo(&scratch, "--state s cluster init").status.success());
     let line = "--state s singlecmd loginHSM -u CU -s example_user -p example_pwd listUsers";

@@ -174,7 +174,7 @@ fn backslash_escapes_a_quote_inside_double_quotes() {
 }
 
 #[test]
-fn typographic_characters_are_reported_in_every_file_type() {
+fn curly_quotes_and_nonbreaking_spaces_in_input_files_are_reported() {
     let space = "has a non-breaking space (U+00A0)";
     let quote = "has a curly quote (U+201C)";
     let pem = |name| String::from_utf8(keys::file(name)).unwrap().replace(' ', "\u{a0}");
@@ -210,8 +210,9 @@ fn typographic_characters_are_reported_in_every_file_type() {
     }
 }
 
+/// It must never drop a command and still exit with 0.
 #[test]
-fn translate_reports_non_breaking_spaces_instead_of_silently_dropping_commands() {
+fn translate_command_reports_nonbreaking_spaces() {
     let generate = "genSymKey -t 31 -s 32 -l wanted";
     let session = format!("Command:  {LOGIN}\n\nCommand:  {generate}\n\nCommand:  exit\n");
     let call = format!("key_mgmt_util singlecmd {LOGIN} {generate}\n");

@@ -255,7 +255,7 @@ fi
 
 #[test]
 #[ignore = "needs jq"]
-fn translated_mgmt_util_session_leaves_the_same_users_and_keys() {
+fn translated_admin_session_has_the_same_effect_as_the_original() {
     let clusters = Clusters::new();
     for cluster in [&clusters.old, &clusters.new] {
         cluster.run(&[], format!("{LOGIN}\ngenSymKey -t 31 -s 32 -l shared\nexit\n"));
@@ -297,7 +297,7 @@ getKeyInfo 6",
 }
 
 #[test]
-fn translated_preco_password_change_activates_the_cluster() {
+fn translated_script_activates_a_new_cluster_by_changing_the_admin_password() {
     let clusters = Clusters::new();
     clusters.new.run(&["cluster", "init", "--factory"], "");
     let translation = clusters.translate(
@@ -308,8 +308,9 @@ fn translated_preco_password_change_activates_the_cluster() {
     assert!(clusters.new.run(&[], format!("{LOGIN}\nexit\n")).stdout().contains("SUCCESS"));
 }
 
+/// The original session doesn't log in again after changing the PRECO's password.
 #[test]
-fn translated_preco_session_creates_users_without_a_second_login() {
+fn translated_script_can_create_users_right_after_activating_the_cluster() {
     let clusters = Clusters::new();
     let session = "loginHSM PRECO admin password\nchangePswd PRECO admin admin_pwd\ny\n\
         createUser CU example_user example_pwd\ny\nquit\n";
@@ -328,7 +329,7 @@ fn translated_preco_session_creates_users_without_a_second_login() {
 /// Checks that `translate` finds a session in written instructions, where one line starts
 /// `key_mgmt_util` and the following lines are the commands to type.
 #[test]
-fn instructions_in_plain_text_markdown_or_html_are_translated_to_a_shell_script() {
+fn written_instructions_are_translated_to_a_shell_script() {
     let clusters = Clusters::new();
     let lines = [LOGIN, "genSymKey -t 31 -s 32 -l noted", "exit"];
     let tool = "/opt/cloudhsm/bin/key_mgmt_util";
@@ -358,7 +359,7 @@ fn instructions_in_plain_text_markdown_or_html_are_translated_to_a_shell_script(
 }
 
 #[test]
-fn single_html_block_is_code_but_a_script_that_prints_html_stays_a_script() {
+fn translation_strips_html_tags_unless_a_script_prints_them() {
     let clusters = Clusters::new();
     let call = format!("key_mgmt_util singlecmd {LOGIN} findKey");
     for source in [
@@ -375,7 +376,7 @@ fn single_html_block_is_code_but_a_script_that_prints_html_stays_a_script() {
 }
 
 #[test]
-fn filter_gets_a_todo_if_its_variable_may_have_been_reassigned() {
+fn pipeline_is_not_translated_if_its_input_variable_may_have_been_reassigned() {
     let clusters = Clusters::new();
     let set = format!("out=$(key_mgmt_util singlecmd {LOGIN} genSymKey -t 31 -s 32 -l a)");
     let filter = "echo \"$out\" | grep 'Key Handle' | awk '{print $NF}'";
@@ -430,7 +431,7 @@ fn prose_between_commands_is_commented_out_and_shell_commands_are_kept() {
 /// When `translate` can't convert a command, such as one run through `ssh`, it must not suggest
 /// deleting it. Following that advice would drop a step from the script.
 #[test]
-fn translate_does_not_suggest_deleting_a_command_that_it_cannot_convert() {
+fn user_is_not_advised_to_delete_an_untranslatable_command() {
     let clusters = Clusters::new();
     let call = "/opt/cloudhsm/bin/cloudhsm_mgmt_util /opt/cloudhsm/etc/cloudhsm_mgmt_util.cfg";
     for line in [
@@ -466,7 +467,7 @@ fn commands_canceled_at_the_confirmation_prompt_or_sent_after_quit_are_omitted()
 }
 
 #[test]
-fn translated_find_key_filters_match_the_same_number_of_keys() {
+fn translated_search_finds_as_many_keys_as_the_original() {
     let clusters = Clusters::new();
     let new = &clusters.new;
     let keys = "genSymKey -t 31 -s 16 -l one -id ab\ngenSymKey -t 16 -s 16 -l two\n\
@@ -544,7 +545,7 @@ fn translations_are_valid_shell_scripts() {
 }
 
 #[test]
-fn malformed_and_pathological_scripts_do_not_crash_translate() {
+fn translate_command_does_not_crash_on_malformed_or_pathological_scripts() {
     let clusters = Clusters::new();
     let call =
         "keys=$(key_mgmt_util singlecmd loginHSM -u CU -s bob -p example_pwd findKey -l $v40)";
@@ -576,7 +577,7 @@ fn archive_appended_to_a_script_is_preserved() {
 }
 
 #[test]
-fn configure_is_translated_to_configure_cli_with_the_same_hsm_address() {
+fn translated_configure_command_keeps_the_hsm_address() {
     let clusters = Clusters::new();
     for option in ["-a", "--cmu"] {
         let old = format!("#!/bin/sh\nsudo -E /opt/cloudhsm/bin/configure {option} 10.0.0.9\n");
@@ -615,7 +616,7 @@ fn translation_adds_a_configure_call_for_each_library_that_the_script_uses() {
 }
 
 #[test]
-fn calls_that_cannot_be_translated_safely_get_a_todo() {
+fn translate_command_fails_if_a_call_cannot_be_converted_safely() {
     let clusters = Clusters::new();
     for line in [
         "key_mgmt_util singlecmd findKey -l a | grep -q 'Total number of keys present 0' && echo x",
@@ -677,8 +678,9 @@ fn command_without_an_equivalent_gets_a_todo_with_advice() {
     assert_eq!(clusters.new.run(&["translate", "nothing"], "").status(), 2);
 }
 
+/// `cloudhsm-cli` lists only ten keys by default.
 #[test]
-fn translated_find_key_lists_more_keys_than_the_default_limit_of_ten() {
+fn translated_search_can_list_more_than_ten_keys() {
     let clusters = Clusters::new();
     let keys: String = (0..12).map(|at| format!("genSymKey -t 31 -s 16 -l {at}\n")).collect();
     let translation = clusters.translate(&format!("{LOGIN}\n{keys}findKey\n"));
@@ -694,8 +696,9 @@ fn translate_logins(clusters: &Clusters, passwords: &[String]) -> String {
     clusters.translate(&format!("#!/bin/sh\n{calls}")).stdout()
 }
 
+/// The translated script must still log in with the same password as the original.
 #[test]
-fn password_used_as_a_shell_variable_default_is_removed_without_changing_behavior() {
+fn translation_hides_a_password_that_is_the_default_value_of_a_variable() {
     let clusters = Clusters::new();
     // `shell` sets CAROL_PASSWORD to this password.
     let defaults = ["sesame-sesame", "\"sesame-sesame\""];
@@ -730,7 +733,7 @@ fn translation_replaces_each_distinct_password_with_its_own_variable() {
 }
 
 #[test]
-fn shell_variable_used_as_a_password_is_kept_unchanged_if_it_reveals_no_secret() {
+fn translation_keeps_a_shell_expansion_that_contains_no_secret_password() {
     let words = ["${A:-}", "${A:-$B}", "${A:-$(cat pin)}", "${A:?unset}", "${A:-example_pwd}"];
     let words = words.map(|word| format!("\"{word}\""));
     let translation = translate_logins(&Clusters::new(), &words);
@@ -739,8 +742,9 @@ fn shell_variable_used_as_a_password_is_kept_unchanged_if_it_reveals_no_secret()
     }
 }
 
+/// A digit, a quote or a percent sign counts as unsafe.
 #[test]
-fn sed_filter_is_kept_if_it_prefixes_a_handle_with_a_digit_or_quote_or_percent_sign() {
+fn translation_keeps_a_sed_command_that_adds_an_unsafe_prefix_to_a_handle() {
     let clusters = Clusters::new();
     for (text, is_kept) in [("key-", false), ("%", true), ("1", true), ("'", true)] {
         let script = format!(
@@ -761,7 +765,7 @@ fn translation_masks_passwords_in_commented_out_commands() {
 }
 
 #[test]
-fn translated_find_key_sets_max_items_to_at_least_the_hsm_key_capacity() {
+fn translated_search_can_list_as_many_keys_as_an_hsm_holds() {
     let translation = Clusters::new().translate("findKey\n").stdout();
     let (_, rest) = translation.split_once("--max-items ").unwrap();
     let limit: u64 = rest.split_whitespace().next().unwrap().parse().unwrap();

@@ -229,8 +229,9 @@ fn run(scratch: &Scratch, script: &str) -> Finished {
     Finished(shell.arg("-e").arg(scratch.write("script", script)).output().unwrap())
 }
 
+/// The runbooks are random. Those whose translation has a TODO comment are not run.
 #[test]
-fn translation_of_a_random_runbook_runs_to_the_end_unless_it_has_a_todo_comment() {
+fn fully_translated_runbooks_run_without_errors() {
     let (first_seed, count) = (env_or("RUNBOOK_SEED", 1), repetitions(80));
     let mut finished = 0;
     for seed in first_seed..first_seed + count {
@@ -261,7 +262,7 @@ fn translation_of_a_random_runbook_runs_to_the_end_unless_it_has_a_todo_comment(
 }
 
 #[test]
-fn translation_keeps_commands_and_output_and_prose_in_their_original_order() {
+fn translation_keeps_the_lines_of_a_runbook_in_order() {
     let runbook = format!(
         "Start here.\n```\n$ mkdir out\n$ ls\nout\n$ key_mgmt_util\nCommand: {LOGIN}\n```\n\
          Two custodians must witness this; it costs $5.\n```\nCommand: listUsers\nCommand: exit\n```\n"
@@ -273,7 +274,7 @@ fn translation_keeps_commands_and_output_and_prose_in_their_original_order() {
 }
 
 #[test]
-fn missing_yes_no_answers_are_assumed_yes_in_a_runbook_but_not_in_piped_input() {
+fn omitted_confirmation_counts_as_yes_in_a_runbook_but_not_in_piped_input() {
     let commands =
         "loginHSM CO admin admin_pwd\ncreateUser CU a example_pwd\nchangePswd CU a <new>\nquit\n";
     let (status, script) = translate(&Scratch::new(), &format!("cloudhsm_mgmt_util\n{commands}"));
@@ -297,7 +298,7 @@ fn placeholder_variables_never_collide_with_existing_ones() {
 }
 
 #[test]
-fn ambiguous_lines_get_a_todo_in_any_position() {
+fn ambiguous_lines_are_marked_with_a_todo_comment() {
     let session = format!("$ key_mgmt_util\nCommand: {LOGIN}\nCommand: exit\n");
     let single = format!("key_mgmt_util singlecmd {LOGIN} listUsers\n");
     let unclear = UNCLEAR.iter().flat_map(|line| {
@@ -322,7 +323,7 @@ fn ambiguous_lines_get_a_todo_in_any_position() {
 }
 
 #[test]
-fn translation_of_a_script_without_login_requires_cloudhsm_role_and_cloudhsm_pin() {
+fn translated_script_needs_credentials_in_the_environment_if_it_has_no_login() {
     let scratch = Scratch::new();
     let (status, script) = translate(&scratch, "genSymKey -t 31 -s 16 -l a\nfindKey\n");
     assert_eq!((status, listed_variables(&script)), (0, vec!["CLOUDHSM_ROLE", "CLOUDHSM_PIN"]));
@@ -331,7 +332,7 @@ fn translation_of_a_script_without_login_requires_cloudhsm_role_and_cloudhsm_pin
 }
 
 #[test]
-fn translation_omits_a_password_that_is_quoted_in_prose() {
+fn translated_runbook_omits_a_password_that_was_mentioned_in_a_sentence() {
     let start = "$ cloudhsm_mgmt_util\nloginHSM CO admin admin_pwd\n";
     let sentence = "Add the user with `createUser CU carol my_secret` and confirm.\n";
     for runbook in [format!("{start}{sentence}listUsers\n"), format!("{start}quit\n{sentence}")] {
@@ -341,7 +342,7 @@ fn translation_omits_a_password_that_is_quoted_in_prose() {
 }
 
 #[test]
-fn kmu_builtins_such_as_dollar_cat_are_marked_todo_in_the_translation() {
+fn commands_that_only_the_emulator_has_are_left_for_the_user_to_translate() {
     for line in ["$ cat f", "$ hex f", "$ cmp a b", "$ ls", "$ keys", "$ keys root"] {
         for source in [
             format!("{LOGIN}\n{line}\n"),
@@ -356,8 +357,9 @@ fn kmu_builtins_such_as_dollar_cat_are_marked_todo_in_the_translation() {
     }
 }
 
+/// An `@` in the label of a new key is not such a reference.
 #[test]
-fn at_sign_is_marked_todo_in_a_key_reference_but_not_in_the_label_of_a_new_key() {
+fn references_to_keys_by_label_are_left_for_the_user_to_translate() {
     let sources = |command: &str| {
         [
             format!("{LOGIN}\n{command}\n"),
@@ -383,7 +385,7 @@ fn at_sign_is_marked_todo_in_a_key_reference_but_not_in_the_label_of_a_new_key()
 }
 
 #[test]
-fn command_declined_at_its_prompt_is_translated_to_a_comment() {
+fn translated_script_skips_a_command_that_the_user_refused_to_confirm() {
     for (launch, prompt, answer) in
         [("cloudhsm_mgmt_util\n", "", "n"), ("", "aws-cloudhsm>", "n"), ("", "> ", "> n")]
     {

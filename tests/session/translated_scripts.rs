@@ -194,7 +194,7 @@ fn translated_scripts_have_the_same_effects_as_the_originals() {
 
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
-fn script_with_todo_comments_prints_not_finished_and_creates_no_files() {
+fn partly_translated_script_prints_a_notice_and_creates_no_files() {
     check("todo", |file| {
         let translation = translate(file);
         let text = String::from_utf8_lossy(&translation.0.stdout).into_owned();

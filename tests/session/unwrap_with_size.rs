@@ -108,7 +108,7 @@ fn unwrapped_private_keys_are_not_extractable_by_default() {
 }
 
 #[test]
-fn mismatched_arguments_are_rejected_and_create_no_key() {
+fn unwrapping_creates_no_key_if_the_arguments_do_not_match_the_wrapped_key() {
     let scratch = prepared();
     scratch.write("short", "seven b");
     let common = "-w 6 -l in";

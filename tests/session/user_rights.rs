@@ -132,7 +132,7 @@ fn login_requires_the_matching_user_type() {
 }
 
 #[test]
-fn failed_login_count_ignores_invalid_length_passwords_and_resets_on_login() {
+fn password_of_an_invalid_length_does_not_count_as_a_failed_login() {
     let scratch = prepared();
     for (length, failures) in [(6, 0), (33, 0), (7, 1), (32, 2)] {
         let password = "x".repeat(length);

@@ -38,7 +38,7 @@ fn shell_script_parses_handles_from_the_output() {
 }
 
 #[test]
-fn shell_script_parses_handles_from_classic_output() {
+fn shell_script_can_parse_handles_printed_in_the_classic_dialect() {
     let expected = "6 7\n8 9\n10 11\n6 Cfm3DeleteKey returned: 0x00\n0\n";
     assert_eq!(run(&Scratch::new(), "replace_keys_classic.sh"), expected);
 }

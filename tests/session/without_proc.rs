@@ -34,7 +34,7 @@ const KEY: &str = "0123456789abcdef";
 
 #[test]
 #[ignore = "needs root"]
-fn key_exported_to_dev_stdout_or_dev_fd_is_written_to_that_descriptor_as_root() {
+fn kmu_running_as_root_can_export_a_key_to_an_open_file_descriptor() {
     // These paths must work even though `SETUP` leaves `/dev/stdout` and `/dev/fd` as dangling
     // links and doesn't create `/dev/stderr`.
     for (out, descriptor) in [("/dev/stdout", 1), ("/dev/stderr", 2), ("/dev/fd/3", 3)] {
@@ -56,7 +56,7 @@ fn key_exported_to_dev_stdout_or_dev_fd_is_written_to_that_descriptor_as_root() 
 
 #[test]
 #[ignore = "needs root"]
-fn kmu_refuses_to_create_or_replace_dev_files_when_run_as_root() {
+fn kmu_does_not_create_or_replace_files_in_the_dev_directory_even_as_root() {
     let commands = [
         "\"$KMU\" --ephemeral --strict < export",
         "\"$KMU\" --ephemeral record --force \"$path\" < script",
@@ -108,9 +108,10 @@ fn kmu_can_write_state_and_keys_to_dev_shm_when_run_as_root() {
     assert_eq!(run_without_proc(&scratch, script).succeeded(), KEY);
 }
 
+/// Also checks that logging to `/dev/log` creates no file in `/dev`.
 #[test]
 #[ignore = "needs root and python3"]
-fn second_pkcs11_library_copy_fails_and_logging_creates_no_file_in_dev_as_root() {
+fn process_running_as_root_cannot_initialize_two_copies_of_the_pkcs11_library() {
     let script = r#"cp "$LIBRARY" one.so; cp "$LIBRARY" two.so
 KMU_PKCS11_LOG=/dev/log python3 -c '
 import ctypes
@@ -123,7 +124,7 @@ find /dev -type f"#;
 
 #[test]
 #[ignore = "needs root"]
-fn kmu_survives_sigint_if_started_with_it_ignored_as_root() {
+fn kmu_running_as_root_ignores_sigint_if_its_parent_did() {
     let scratch = Scratch::new();
     scratch.write("script", "shell kill -INT $PPID\nloginStatus\n");
     let run = "trap '' INT; exec \"$KMU\" --ephemeral --allow-shell scriptfile script";

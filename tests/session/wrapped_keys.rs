@@ -34,8 +34,9 @@ fn run(scratch: &Scratch, lines: &str) -> String {
     output
 }
 
+/// Its `OBJ_ATTR_LOCAL` attribute is false, because it wasn't generated on the HSM.
 #[test]
-fn unwrapped_key_keeps_its_label_and_is_not_local() {
+fn unwrapped_key_keeps_its_label() {
     let scratch = Scratch::new();
     let mut lines = String::from("genSymKey -t 31 -s 32 -l original\n");
     for (handle, (mechanism, wrapping, unwrapping)) in (11..).zip(MECHANISMS) {
@@ -54,7 +55,7 @@ fn unwrapped_key_keeps_its_label_and_is_not_local() {
 }
 
 #[test]
-fn private_keys_round_trip_and_fail_to_unwrap_as_another_type() {
+fn wrapped_private_key_can_be_unwrapped_only_as_its_original_type() {
     let scratch = Scratch::new();
     let output = run(
         &scratch,
@@ -116,8 +117,9 @@ fn corrupted_blobs_and_mismatched_arguments_are_rejected() {
     assert!(output.contains("Error: Key label (-l) is missing."), "{output}");
 }
 
+/// Also checks that `aesWrapUnwrap` rejects invalid arguments.
 #[test]
-fn aes_wrap_unwrap_round_trips_a_file_and_rejects_invalid_arguments() {
+fn file_wrapped_with_aes_unwraps_to_its_original_contents() {
     let scratch = Scratch::new();
     scratch.write("3DES.key", [0x11; 24]);
     scratch.write("long", vec![1; 4097]);
@@ -160,7 +162,7 @@ fn aes_wrap_unwrap_round_trips_a_file_and_rejects_invalid_arguments() {
 }
 
 #[test]
-fn cause_of_err_arguments_bad_is_explained_on_stderr() {
+fn error_about_bad_arguments_is_explained_on_stderr() {
     let scratch = Scratch::new();
     let lines = format!(
         "{LOGIN}\ngenSymKey -t 31 -s 32 -l x\n\
@@ -185,7 +187,7 @@ fn cause_of_err_arguments_bad_is_explained_on_stderr() {
 }
 
 #[test]
-fn wrap_mechanism_is_optional_in_profile_aws_classic_and_required_in_profile_aws_3() {
+fn profile_determines_whether_the_wrapping_mechanism_must_be_specified() {
     let lines = format!(
         "{LOGIN}\ngenSymKey -t 31 -s 32 -l wrapping\ngenSymKey -t 31 -s 32 -l key\n\
          wrapKey -k 7 -w 6 -out default\nwrapKey -k 7 -w 6 -m 4 -out file\n\
@@ -240,7 +242,7 @@ fn four_byte_gcm_tag_is_accepted_only_for_unwrapping() {
 }
 
 #[test]
-fn azure_profile_sets_wrap_with_trusted_on_new_private_keys_by_default() {
+fn private_keys_on_azure_require_a_trusted_wrapping_key_by_default() {
     for generate in
         ["genECCKeyPair -i 2", "genRSAKeyPair -m 2048 -e 65537", "genDSAKeyPair -m 2048"]
     {

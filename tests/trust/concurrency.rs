@@ -380,7 +380,7 @@ fn only_one_of_eight_processes_racing_to_use_the_same_key_id_succeeds() {
 }
 
 #[test]
-fn sessions_are_isolated_but_see_each_others_deletions() {
+fn sessions_share_token_keys_but_not_session_keys_or_logins() {
     let scratch = crate::new_scratch();
     let mut one = Repl::logged_in(&scratch, &[], "example_user");
     let mut other = Repl::logged_in(&scratch, &[], "example_user");

@@ -57,7 +57,7 @@ fn new_keys_are_synced_to_disk_before_kmu_reads_the_next_command() {
 
 #[test]
 #[ignore = "needs strace"]
-fn script_syncs_at_the_end_instead_of_after_each_key() {
+fn running_a_script_does_not_flush_to_disk_after_every_key() {
     let scratch = Scratch::new();
     let script = format!("{LOGIN}\n{}", "genSymKey -l x -t 31 -s 32\n".repeat(100));
     let script = scratch.write("script", script);
@@ -72,7 +72,7 @@ fn script_syncs_at_the_end_instead_of_after_each_key() {
 
 #[test]
 #[ignore = "needs strace"]
-fn singlecmd_syncs_before_it_exits() {
+fn singlecmd_mode_flushes_changes_to_disk_before_exiting() {
     let scratch = Scratch::new();
     let line = format!("--state s singlecmd {LOGIN} genSymKey -l x -t 31 -s 32");
     let words: Vec<_> = line.split(' ').collect();

@@ -96,7 +96,7 @@ fn recovered_node_has_keys_created_while_it_was_down() {
 }
 
 #[test]
-fn session_key_is_usable_even_if_its_handle_encodes_a_nonexistent_node_id() {
+fn session_key_is_usable_even_if_its_handle_belongs_to_no_existing_hsm() {
     let scratch = crate::new_scratch();
     scratch.write("cluster.toml", "first_handles = [2100177, 2100426]\n");
     let lines = format!(

@@ -252,7 +252,7 @@ fn rolling_back_the_handle_counter_is_detected_if_a_key_was_created_since() {
 }
 
 #[test]
-fn damaged_key_slot_fails_login_as_a_damaged_record() {
+fn login_reports_a_damaged_record_if_stored_credentials_are_corrupt() {
     let clusters = Clusters::new();
     let other_user = "loginHSM -u CU -s alice -p example_pwd";
     for (sql, code) in [

@@ -78,8 +78,9 @@ fn line_number(text: &str, part: &str) -> usize {
     text.lines().position(|line| line.contains(part)).unwrap() + 1
 }
 
+/// `--bless` also rejects a malformed recording and leaves it unchanged.
 #[test]
-fn bless_updates_output_in_the_same_encoding_but_rejects_malformed_recordings() {
+fn updating_a_recording_preserves_its_text_encoding() {
     let (scratch, mut rng) = (Scratch::new(), Rng::from_environment("REPLAY_SEED", 4));
     let saved = || std::fs::read(scratch.path("s.txt")).unwrap();
     for round in 0..repetitions(18) {
@@ -113,7 +114,7 @@ fn bless_updates_output_in_the_same_encoding_but_rejects_malformed_recordings() 
 }
 
 #[test]
-fn bless_warns_if_and_only_if_a_handle_refers_to_a_different_key_after_an_edit() {
+fn updating_a_recording_warns_only_about_handles_that_now_mean_another_key() {
     let (scratch, mut rng) = (Scratch::new(), Rng::from_environment("REPLAY_SEED", 5));
     let mut retargeted = 0;
     for round in 0..repetitions(6) {
@@ -150,7 +151,7 @@ fn bless_warns_if_and_only_if_a_handle_refers_to_a_different_key_after_an_edit()
 }
 
 #[test]
-fn bless_warns_if_removing_a_command_shifts_a_handle_to_another_key() {
+fn updating_a_recording_warns_if_a_removed_command_changes_what_a_handle_means() {
     let scratch = Scratch::new();
     let script = "genSymKey -t 31 -s 32 -l a\ngenSymKey -t 31 -s 32 -l b\ndeleteKey -k 6";
     let recording = record(&scratch, &[], script);
@@ -163,7 +164,7 @@ fn bless_warns_if_removing_a_command_shifts_a_handle_to_another_key() {
 }
 
 #[test]
-fn bless_warns_about_a_failing_command_unless_the_failure_was_already_recorded() {
+fn updating_a_recording_warns_only_about_newly_failing_commands() {
     let scratch = Scratch::new();
     let script = "genSymKey -t 31 -s 32 -l k\ndeleteKey -k 99\ngenECCKeyPair -i 2\nlistUsers";
     let recording = record(&scratch, &[], script);
@@ -179,7 +180,7 @@ fn bless_warns_about_a_failing_command_unless_the_failure_was_already_recorded()
 }
 
 #[test]
-fn masked_password_is_accepted_in_replay_unless_the_recording_shows_it_was_wrong() {
+fn login_with_a_masked_password_succeeds_unless_it_was_recorded_as_wrong() {
     let scratch = Scratch::new();
     let faulty = record(&scratch, &["--fault", "login: code 0xbc"], "findKey");
     for text in [
@@ -200,8 +201,9 @@ fn masked_password_is_accepted_in_replay_unless_the_recording_shows_it_was_wrong
     }
 }
 
+/// Without a comment after them or `# free: layout`, `--bless` removes them.
 #[test]
-fn extra_blank_lines_are_accepted_only_near_a_comment_or_with_free_layout() {
+fn extra_blank_lines_can_be_allowed_by_a_comment_or_the_layout_setting() {
     let scratch = Scratch::new();
     let padded = |text: &str| {
         SESSION.replace("Command:  exit", &format!("{}{text}Command:  exit", "\n".repeat(50)))
@@ -212,8 +214,9 @@ fn extra_blank_lines_are_accepted_only_near_a_comment_or_with_free_layout() {
     assert_eq!(scratch.read("s.txt"), SESSION);
 }
 
+/// `--bless` also refuses to save control characters.
 #[test]
-fn bless_refuses_to_save_random_output_or_control_characters() {
+fn recording_is_not_updated_with_output_that_differs_in_every_run() {
     let scratch = Scratch::new();
     let random = record(&scratch, &[], "genSymKey -t 31 -s 32 -l k\nexSymKey -k 6 -w 4 -out k");
     for (text, reason) in [
@@ -227,8 +230,9 @@ fn bless_refuses_to_save_random_output_or_control_characters() {
     bless(&scratch, format!("# kmu: --seed 1\n{random}$ hex k\n")).succeeded();
 }
 
+/// Also checks that `--bless` keeps output that looks like merge conflict markers.
 #[test]
-fn replay_hints_at_a_mistyped_dollar_cat_and_bless_keeps_printed_conflict_markers() {
+fn replay_gives_a_hint_if_the_space_after_a_dollar_sign_is_missing() {
     let scratch = Scratch::new();
     let (status, printed, _) = replayed(&scratch, format!("{SESSION}$cat f\n"));
     assert!(status == 1 && printed.contains("hint  line 6: this looks like a $ line"), "{printed}");
@@ -240,7 +244,7 @@ fn replay_hints_at_a_mistyped_dollar_cat_and_bless_keeps_printed_conflict_marker
 }
 
 #[test]
-fn failed_write_to_the_temporary_directory_is_a_replay_error_with_or_without_bless() {
+fn replay_fails_if_it_cannot_write_to_the_temporary_directory() {
     let scratch = Scratch::new();
     scratch.link("kmu");
     let (pair, export) = ("genECCKeyPair -i 2 -l k", "exportPubKey -k 6 -out key.pem");

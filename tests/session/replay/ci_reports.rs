@@ -60,7 +60,7 @@ fn annotations_name_files_relative_to_the_workspace() {
 }
 
 #[test]
-fn github_annotations_start_with_one_problem_per_recording_and_then_list_the_rest() {
+fn first_problem_in_every_file_is_reported_to_github_before_the_others() {
     let scratch = Scratch::new();
     scratch.write("a.txt", mismatched_recording());
     scratch.write("b.txt", format!("# fault: sign: down\n# fault: findKey: down\n{SESSION}"));
@@ -106,8 +106,9 @@ fn recordings_and_arguments_cannot_inject_github_actions_commands() {
     }
 }
 
+/// The report's directory is created if it is missing.
 #[test]
-fn junit_report_creates_its_directory_and_points_to_the_first_problem_in_each_file() {
+fn junit_report_gives_the_line_of_the_first_problem_in_each_file() {
     let scratch = Scratch::new();
     scratch.write("different.txt", mismatched_recording());
     scratch.write("error.txt", format!("\n\n# faults: x\n{SESSION}"));

@@ -136,7 +136,7 @@ fn replay_rejects_a_recording_that_ends_in_nul_bytes_as_incomplete() {
 }
 
 #[test]
-fn recording_of_a_killed_terminal_session_replays() {
+fn recording_can_be_replayed_even_if_the_session_was_killed() {
     let scratch = Scratch::new();
     let mut terminal = scratch.on_plain_terminal("dumb", &RECORD);
     terminal.enter("genSymKey -t 31 -s 32 -l k").enter("findKye").prompt();
@@ -148,7 +148,7 @@ fn recording_of_a_killed_terminal_session_replays() {
 }
 
 #[test]
-fn a_session_without_commands_never_replaces_a_recording() {
+fn empty_session_does_not_overwrite_an_existing_recording() {
     let scratch = Scratch::new();
     scratch.write("s.txt", SESSION);
     let mgmt_util = ["--ephemeral", "record", "--force", "s.txt", "cloudhsm_mgmt_util"];
@@ -166,8 +166,9 @@ fn a_session_without_commands_never_replaces_a_recording() {
     }
 }
 
+/// Both `record` and `replay` must warn.
 #[test]
-fn record_and_replay_both_warn_about_each_line_left_out_of_the_recording() {
+fn each_line_left_out_of_a_recording_causes_a_warning() {
     let scratch = Scratch::new();
     let script =
         [LOGIN.as_bytes(), b"\nfindKye\nfindKey\nf\0i\0\n\xff\nlogoutHSM password\n"].concat();
@@ -178,7 +179,7 @@ fn record_and_replay_both_warn_about_each_line_left_out_of_the_recording() {
 }
 
 #[test]
-fn printed_labels_are_not_mistaken_for_recording_syntax() {
+fn key_labels_in_recorded_output_are_not_mistaken_for_commands() {
     let scratch = Scratch::new();
     let labels = [
         "server0>listUsers", "aws-cloudhsm>", "cloudmgmt>quit", "Command: exit", " # fault: x",
@@ -197,7 +198,7 @@ fn printed_labels_are_not_mistaken_for_recording_syntax() {
 }
 
 #[test]
-fn millions_of_empty_lines_need_little_memory() {
+fn replaying_millions_of_empty_lines_needs_little_memory() {
     let scratch = Scratch::new();
     scratch.link("kmu");
     let empty = "\n".repeat(2_100_000);

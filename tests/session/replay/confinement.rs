@@ -81,7 +81,7 @@ fn replay_cannot_write_outside_its_directory_with_any_command_syntax() {
 }
 
 #[test]
-fn replay_rejects_mgmt_util_approval_and_2fa_paths_outside_its_directory() {
+fn replay_rejects_approval_or_2fa_files_outside_its_working_directory() {
     let scratch = Scratch::new();
     for lines in [
         "# file: t Token File Path = ../../outside;\naws-cloudhsm>approveToken t",

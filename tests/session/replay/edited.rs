@@ -3,8 +3,9 @@
 use super::{SESSION, record, replayed};
 use crate::support::{LOGIN, Scratch};
 
+/// It also ignores the blank lines around a comment.
 #[test]
-fn replay_ignores_trailing_spaces_and_blank_lines_near_comments_by_default() {
+fn replay_ignores_trailing_spaces_by_default() {
     let scratch = Scratch::new();
     for profile in ["aws-classic", "aws-3", "azure"] {
         let recording =
@@ -117,8 +118,9 @@ fn keys_created_by_setup_commands_are_matched_to_handles_in_the_transcript() {
     }
 }
 
+/// Setup commands are the recording's `# before:` lines.
 #[test]
-fn recorded_handle_that_matches_a_key_from_a_before_line_refers_to_that_key() {
+fn recorded_handle_can_refer_to_a_key_created_by_a_setup_command() {
     let scratch = Scratch::new();
     let before = ["genSymKey -t 31 -s 32 -l first", "genSymKey -t 31 -s 32 -l second"];
     let recording =
@@ -128,8 +130,9 @@ fn recorded_handle_that_matches_a_key_from_a_before_line_refers_to_that_key() {
     assert_eq!(replayed(&scratch, own.replace("-l first", "-l first -nex")).0, 1);
 }
 
+/// Uses a `cloudhsm_mgmt_util` transcript whose key is created by a `# before:` line.
 #[test]
-fn replay_maps_pasted_mgmt_util_handles_to_the_keys_created_by_before_lines() {
+fn replay_maps_handles_from_another_cluster_to_keys_created_during_setup() {
     let scratch = Scratch::new();
     let before = "genSymKey -t 31 -s 32 -l x";
     scratch.as_user(&[], before);
@@ -160,8 +163,9 @@ fn follow_hints(scratch: &Scratch, transcript: &str) -> String {
     panic!("{added}{transcript}");
 }
 
+/// The hints cover missing users, missing logins and different cluster settings.
 #[test]
-fn failed_replay_gives_hints_about_missing_users_or_logins_or_cluster_settings() {
+fn failed_replay_gives_hints_about_missing_setup() {
     let scratch = Scratch::new();
     let users = "[[user]]\nname = 'admin'\ntype = 'PCO'\npassword = 'admin_pwd'\n\
                  [[user]]\nname = 'billing'\ntype = 'CU'\npassword = 'billing_pwd'\n";

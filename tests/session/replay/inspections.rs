@@ -15,7 +15,7 @@ fn assert_replays(scratch: &Scratch, recording: &str) {
 }
 
 #[test]
-fn session_using_key_labels_replays_even_if_recorded_on_a_cluster_with_other_keys() {
+fn recording_from_a_nonempty_cluster_can_be_replayed_if_it_names_keys_by_label() {
     let scratch = Scratch::new();
     scratch.write("manifest", "a manifest");
     scratch.write("used.toml", "first_handles = [6, 7, 400, 300, 200, 9]\n");
@@ -51,7 +51,7 @@ fn key_table_comparison_checks_handles_and_ignores_padding() {
 }
 
 #[test]
-fn record_saves_file_contents_only_for_non_secret_output_files() {
+fn recording_includes_the_contents_of_an_output_file_only_if_it_is_not_secret() {
     let scratch = Scratch::new();
     scratch.write("input", "not for the recording\n");
     std::os::unix::fs::symlink("public.pem", scratch.path("link")).unwrap();
@@ -86,7 +86,7 @@ fn record_saves_file_contents_only_for_non_secret_output_files() {
 }
 
 #[test]
-fn recorded_ls_output_omits_files_that_the_session_does_not_use() {
+fn file_listing_in_a_recording_omits_unrelated_files() {
     let lines = [
         "$ ls",
         "$ ls",
@@ -113,7 +113,7 @@ fn recorded_ls_output_omits_files_that_the_session_does_not_use() {
 }
 
 #[test]
-fn replay_runs_cat_hex_and_cmp_only_on_files_inside_its_directory() {
+fn replay_refuses_to_inspect_files_outside_its_working_directory() {
     let scratch = Scratch::new();
     let script = "genECCKeyPair -i 2 -l k\nexportPubKey -k @k -out k.pem\n$ cat k.pem\n$ keys\n\
                   $ cmp k.pem missing\n$ ls";
@@ -127,7 +127,7 @@ fn replay_runs_cat_hex_and_cmp_only_on_files_inside_its_directory() {
 }
 
 #[test]
-fn bless_warns_about_a_failing_dollar_command_unless_the_failure_was_recorded() {
+fn updating_a_recording_warns_about_a_newly_failing_builtin_command() {
     let scratch = Scratch::new();
     let start = "# file: a 1\n# file: b 2\nCommand:  listUsers\n";
     for (line, fails) in [

@@ -33,8 +33,9 @@ const SESSION: &str = "Command:  Error2String -r 0xb3\n\n        \
     Error Code b3 maps to HSM Error: This operation violates the current configured/FIPS policies\n\n\
     Command:  exit\n";
 
+/// `--bless` then updates the recording.
 #[test]
-fn replay_shows_outdated_output_with_line_numbers_and_bless_updates_it() {
+fn replay_shows_outdated_output_with_line_numbers() {
     let scratch = Scratch::new();
     assert_eq!(replayed(&scratch, SESSION).0, 0);
     let crlf = SESSION.replacen('\n', "\r\n", 3);
@@ -132,7 +133,7 @@ fn invalid_recording_is_reported_with_its_line_number() {
 }
 
 #[test]
-fn replay_prefers_the_dialect_flag_to_the_kmu_dialect_variable() {
+fn dialect_option_overrides_the_environment_variable_during_replay() {
     let scratch = Scratch::new();
     scratch.write("s.txt", format!("# kmu: --seed 1\n{SESSION}"));
     let program = env!("CARGO_BIN_EXE_kmu");
@@ -148,8 +149,9 @@ fn replay_passes_if_a_blank_line_precedes_the_answer_to_a_prompt() {
     scratch.run(&["replay", "s.txt"], "").succeeded();
 }
 
+/// The length of an encoded RSA key may differ from the recorded one too.
 #[test]
-fn replay_tolerates_different_handles_and_encoded_key_lengths() {
+fn replay_passes_even_if_keys_get_other_handles_than_were_recorded() {
     let scratch = Scratch::new();
     let lines = format!(
         "{LOGIN}\ngenRSAKeyPair -m 2048 -e 65537 -l x\nexportPrivateKey -k 10 -w 4 -out key.pem\n\
@@ -172,7 +174,7 @@ fn replay_tolerates_different_handles_and_encoded_key_lengths() {
 }
 
 #[test]
-fn replay_keeps_later_handles_mapped_correctly_after_an_edit_adds_a_key() {
+fn recorded_handles_refer_to_the_same_keys_after_an_extra_key_is_inserted() {
     let scratch = Scratch::new();
     let secret = |label: &str| format!("genSymKey -t 31 -s 32 -l {label}");
     let lines = format!(
@@ -318,7 +320,7 @@ fn recording_lists_its_input_files_for_the_replay_to_copy() {
 }
 
 #[test]
-fn record_warns_about_files_and_keys_that_a_replay_will_lack() {
+fn recording_a_session_warns_if_it_depends_on_existing_files_or_keys() {
     let scratch = Scratch::new();
     scratch.write("message", "a message");
     std::fs::create_dir(scratch.path("golden")).unwrap();
@@ -388,7 +390,7 @@ fn recording_lists_only_the_input_files_that_a_replay_can_copy() {
 }
 
 #[test]
-fn replay_reproduces_the_error_that_hpswd_needs_a_terminal() {
+fn replay_reproduces_the_error_from_a_password_prompt_without_a_terminal() {
     let scratch = Scratch::new();
     let recording = "Command:  loginHSM -u CU -s example_user -hpswd\n\n        Enter password: \n        \
                      Error: -hpswd needs a terminal to read the password from.\n\nCommand:  exit\n";
@@ -450,7 +452,7 @@ fn passwords_of_invalid_length_are_masked_and_the_replay_still_passes() {
 }
 
 #[test]
-fn record_rejects_singlecmd() {
+fn singlecmd_mode_cannot_be_recorded() {
     let scratch = Scratch::new();
     let finished =
         scratch.run(&["--ephemeral", "record", "s.txt", "singlecmd", "listECCCurveIds"], "");

@@ -13,7 +13,7 @@ fn recording_with_swapped_handles_fails_to_replay() {
 }
 
 #[test]
-fn record_keeps_comments_in_place_and_masks_the_passwords_in_them() {
+fn comments_are_recorded_with_their_passwords_masked() {
     let scratch = Scratch::new();
     let lines = "# fault: node 1 down\n  # Try loginHSM -u CU -s bob -p hunter2_pwd\nfindKey\n# exit is optional";
     for options in [&[][..], &["--strict"]] {
@@ -27,8 +27,9 @@ fn record_keeps_comments_in_place_and_masks_the_passwords_in_them() {
     }
 }
 
+/// This also holds when `replay --bless` rewrites the recording.
 #[test]
-fn key_material_is_left_out_by_record_and_by_replay_bless() {
+fn key_material_is_left_out_of_recordings() {
     let scratch = Scratch::new();
     let lines = "genSymKey -t 31 -s 32 -l aes\ngenECCKeyPair -i 2 -l x\n\
                  wrapKey -k 8 -w 6 -out wrapped -m 4 -noheader\naesUnwrapPkcs8Buffer -f wrapped -w 6 -out key";
@@ -62,7 +63,7 @@ fn random_kcv_in_an_attribute_file_does_not_fail_the_replay() {
 }
 
 #[test]
-fn replay_accepts_the_faults_and_cluster_files_that_the_recording_embeds() {
+fn replay_accepts_the_same_configuration_files_that_were_used_to_record() {
     let scratch = Scratch::new();
     scratch.write("faults", "findKey: code 0xbc\n");
     scratch.write("cluster.toml", "dialect = 'v3'\nmax_keys = 0\n");
@@ -131,7 +132,7 @@ fn session_with_password_prompts_is_recorded_without_passwords_and_can_be_replay
 }
 
 #[test]
-fn record_warns_if_the_recording_might_not_replay() {
+fn user_is_warned_if_a_recording_might_not_be_replayable() {
     let scratch = Scratch::new();
     scratch.write("template", "Token File Path = token;\n");
     let admin = user_entry("admin", "CO") + "quorum_public_key = '/dev/null'\n";
@@ -163,8 +164,9 @@ fn record_warns_if_the_recording_might_not_replay() {
     assert!(told.contains("faults changed during the session"), "{told}");
 }
 
+/// The commands use the syntax of several different tools.
 #[test]
-fn record_masks_passwords_in_commented_out_commands_of_any_tool() {
+fn passwords_are_masked_when_a_command_in_a_comment_is_recorded() {
     let scratch = Scratch::new();
     let comments = "#createUser CU carol hunter2_pwd\n# loginHSM CO admin hunter2_pwd\n\
                     # login --username bob --password hunter2_pwd\n\
@@ -176,7 +178,7 @@ fn record_masks_passwords_in_commented_out_commands_of_any_tool() {
 }
 
 #[test]
-fn record_refuses_to_overwrite_the_script_on_its_stdin() {
+fn recording_cannot_overwrite_the_script_that_is_being_run() {
     let scratch = Scratch::new();
     let script = std::fs::File::open(scratch.write("script", "listUsers\n")).unwrap();
     let mut command = scratch.command(&["--ephemeral", "record", "--force", "script"]);
@@ -272,7 +274,7 @@ fn replay_warns_of_options_that_the_recording_overrides() {
 }
 
 #[test]
-fn command_cannot_read_or_write_the_active_recording() {
+fn session_cannot_read_or_write_the_file_that_it_is_being_recorded_to() {
     for line in ["exportPubKey -k 6 -out s.txt", "sign -f ./s.txt -k 7 -m 17 -out s"] {
         let script = format!("{LOGIN}\ngenECCKeyPair -i 2 -l x\n{line}\n");
         let errors = Scratch::new().run(&["--ephemeral", "record", "s.txt"], script).stderr();

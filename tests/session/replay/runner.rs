@@ -21,8 +21,9 @@ fn suite() -> Scratch {
     scratch
 }
 
+/// The summary includes the `--bless` command that accepts the new output.
 #[test]
-fn directory_replay_ends_with_a_summary_and_a_bless_command() {
+fn replaying_a_directory_ends_with_a_summary() {
     let scratch = suite();
     let bless = r"kmu replay --bless --allow-shell 'golden/a/it'\''s.txt'";
     let failure = "FAIL  golden/a/it's.txt: 1 command differs\n";
@@ -44,7 +45,7 @@ fn directory_replay_ends_with_a_summary_and_a_bless_command() {
 }
 
 #[test]
-fn a_stray_file_and_an_empty_directory_are_errors() {
+fn replaying_a_directory_fails_if_it_is_empty_or_a_file_is_not_a_recording() {
     let scratch = suite();
     std::fs::create_dir(scratch.path("empty")).unwrap();
     scratch.write("golden/notes.txt", "# copy: notes.txt\nnotes");
@@ -58,8 +59,9 @@ fn a_stray_file_and_an_empty_directory_are_errors() {
     }
 }
 
+/// Spaces and tabs are made visible if the lines differ only in whitespace.
 #[test]
-fn a_diff_shows_whitespace_and_has_colors_only_on_a_terminal() {
+fn diff_is_colored_only_on_a_terminal() {
     let scratch = Scratch::new();
     scratch.write("s.txt", SESSION.replace("        Error Code", "\tError Code"));
     let printed = scratch.run(&["replay", "s.txt"], "").stdout();
@@ -143,7 +145,7 @@ fn labels_are_escaped_in_every_report_format() {
 }
 
 #[test]
-fn replay_works_in_a_directory_under_tmpdir_and_removes_it_on_a_signal() {
+fn replay_removes_its_temporary_directory_when_stopped_by_a_signal() {
     let scratch = Scratch::new();
     let recording = format!(
         "# kmu: --clock system\n# fault: findKey: delay 600000\n# before: {LOGIN}\n\
@@ -189,7 +191,7 @@ fn documented_example_replays_with_the_expected_output() {
 }
 
 #[test]
-fn main_help_includes_the_session_options_listed_by_record_and_replay() {
+fn main_help_includes_the_session_options_for_recording_and_replaying() {
     let scratch = Scratch::new();
     let all = scratch.run(&["--help"], "").succeeded();
     for (command, expected) in [("record", "--ephemeral"), ("replay", "--allow-shell")] {
@@ -202,8 +204,9 @@ fn main_help_includes_the_session_options_listed_by_record_and_replay() {
     }
 }
 
+/// Covers an empty recording, a newly failing command, and misused `--fault` or `--faults` options.
 #[test]
-fn replay_warns_about_empty_recordings_failing_commands_and_fault_options() {
+fn replay_warns_about_likely_mistakes() {
     let scratch = Scratch::new();
     let warnings = |line: &str| {
         let finished = scratch.run(&line.split(',').collect::<Vec<_>>(), "");
@@ -224,7 +227,7 @@ fn replay_warns_about_empty_recordings_failing_commands_and_fault_options() {
 }
 
 #[test]
-fn directory_that_cannot_be_deleted_is_reported() {
+fn replay_warns_if_it_cannot_delete_its_temporary_directory() {
     let scratch = Scratch::new();
     // This fake `openssl` replaces the replay's working directory with a regular file. That makes
     // removing the directory fail, even when the test runs as root.

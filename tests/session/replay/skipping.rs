@@ -164,7 +164,7 @@ fn session_with_fault(scratch: &Scratch) -> String {
 }
 
 #[test]
-fn strict_replay_requires_each_command_line_fault_to_trigger_in_some_recording() {
+fn replay_in_strict_mode_fails_if_no_recording_triggers_a_requested_fault() {
     let scratch = Scratch::new();
     scratch.write("with.txt", session_with_fault(&scratch));
     scratch.write("without.txt", SESSION);
@@ -187,7 +187,7 @@ fn strict_replay_requires_each_command_line_fault_to_trigger_in_some_recording()
 }
 
 #[test]
-fn fault_in_a_recording_that_never_triggers_is_reported_with_its_line_number() {
+fn untriggered_fault_in_a_recording_is_reported_with_its_line_number() {
     let scratch = Scratch::new();
     let session = session_with_fault(&scratch);
     let settings = format!("# fault: sign: down\n# fault: {TRIGGERED}\n");
@@ -212,7 +212,7 @@ fn fault_in_a_recording_that_never_triggers_is_reported_with_its_line_number() {
 }
 
 #[test]
-fn bless_with_deny_warnings_skips_files_that_have_warnings_and_updates_the_rest() {
+fn recordings_with_warnings_are_not_updated_if_warnings_are_denied() {
     let scratch = Scratch::new();
     let outdated = SESSION.replace("violates", "breaks");
     let kept = [

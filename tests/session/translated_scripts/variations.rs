@@ -101,7 +101,7 @@ fn scripts() -> Vec<String> {
 
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
-fn translation_preserves_the_shell_context_of_a_call() {
+fn translated_call_behaves_like_the_original_whatever_shell_syntax_surrounds_it() {
     check_all(scripts().into_iter().step_by(stride()).collect(), |script| {
         let translation = translate_text(script.as_bytes());
         let new = translation.stdout();
@@ -120,7 +120,7 @@ fn translation_preserves_the_shell_context_of_a_call() {
 /// Checks that `translate` exits with 1 but still prints valid shell syntax when it can't finish.
 /// These scripts depend on output or exit statuses that differ in `cloudhsm-cli`.
 #[test]
-fn unfinished_translations_are_valid_scripts() {
+fn partly_translated_scripts_have_valid_shell_syntax() {
     let single_after = ["> file", "| grep -c Node", "&& echo yes", "|| exit 1", "; echo $?"];
     let commands = ["getAttribute -o 7 -a 3 -out label", "sign -f m -k 7 -m 1 -out s", "findKey"];
     let mut scripts = Vec::new();
