@@ -111,7 +111,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_curve_alias_suggests_exactly_that_curve() {
+    fn error_suggests_the_curve_id_when_given_a_curve_name() {
         let curves = curves(Vendor::Azure);
         let usual = "p256=2 P-256=2 secp256r1=2 prime256v1=2 nistp256=2 X9_62_prime256v1=2 \
                      p192=1 P-224=13 p384=14 nistp521=15 K-163=3 B-163=4 k233=5 b233=6 K-283=7 \
@@ -127,7 +127,7 @@ mod tests {
     }
 
     #[test]
-    fn ambiguous_curve_name_suggests_both_curves() {
+    fn error_suggests_every_curve_that_matches_an_ambiguous_name() {
         let curves = curves(Vendor::Aws);
         let both = "; did you mean 2 for NID_X9_62_prime256v1 (P-256), or 16 for NID_secp256k1?";
         for word in ["256", "secp256"] {

@@ -63,7 +63,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn prompt_or_list_bullet_is_stripped_from_command() {
+    fn prompts_and_bullets_are_stripped_from_the_start_of_a_command() {
         for line in [
             "Command:  listUsers", "aws-cloudhsm>listUsers", "server 0>listUsers", "> listUsers",
             "cloudhsm> listUsers", "* Command: listUsers", "- command:  listUsers", "3. listUsers",

@@ -242,14 +242,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn sentence_with_command_and_arguments_in_backticks_is_not_prose() {
+    fn command_quoted_in_a_sentence_is_detected_if_it_has_arguments() {
         assert!(is_prose("The `createUser` command asks for confirmation."));
         assert!(!is_prose("Add the user with `createUser CU carol <password>` and confirm."));
         assert!(!is_prose("Then run `deleteKey -k 7`."));
     }
 
+    /// Placeholders such as `<password>` and ordinary words are left as they are.
     #[test]
-    fn commenting_out_a_line_masks_passwords_but_not_placeholders_or_other_words() {
+    fn passwords_are_masked_in_lines_that_are_translated_to_comments() {
         for (line, expected) in [
             ("# loginHSM -u CU -s bob  -p secret", "# loginHSM -u CU -s bob  -p ********"),
             ("Run createUser CU bob secret next", "# Run createUser CU bob ******** next"),
@@ -260,8 +261,9 @@ mod tests {
         }
     }
 
+    /// Also covers abbreviated command names, such as `createU` for `createUser`.
     #[test]
-    fn whole_password_is_masked_after_abbreviations_and_in_quotes() {
+    fn password_is_fully_masked_even_if_it_contains_spaces() {
         for (before, password, after) in [
             ("createU CU bob ", "secret", ""),
             ("aws-cloudhsm>changeP cu bob ", "secret", " next"),

@@ -72,7 +72,7 @@ fn accepted_keys(before: &str) -> Vec<String> {
 }
 
 #[test]
-fn documented_keys_match_the_parser() {
+fn docs_list_exactly_the_settings_that_a_cluster_file_accepts() {
     for (heading, before) in TABLES {
         let mut documented: Vec<_> = rows(heading).into_iter().map(|row| row.0).collect();
         // `node` and `user` have their own sections in `cluster-file.md`, so remove them from the

@@ -45,7 +45,7 @@ fn every_help_example_runs_as_written() {
 
 #[test]
 #[ignore = "needs openssl"]
-fn approve_token_example_works_with_the_documented_template() {
+fn token_can_be_approved_by_following_the_documented_example() {
     let scratch = Scratch::new();
     let directory = scratch.path("");
     assert_eq!(scratch.run(&["cluster", "init"], "").status(), 0);
@@ -104,7 +104,7 @@ fn key_sizes_exponents_and_mechanisms_outside_the_documented_range_are_rejected(
 }
 
 #[test]
-fn gen_pbe_key_accepts_1_to_10000_iterations() {
+fn password_based_key_generation_accepts_1_to_10000_iterations() {
     let scratch = Scratch::new();
     scratch.write("cluster.toml", "fips_mode = false");
     let mut session = Repl::start(&scratch, &["--ephemeral", "--cluster", "cluster.toml"]);

@@ -146,8 +146,9 @@ fn bash_completes_options_and_subcommands() {
     assert_eq!(completed("kmu scr"), "scriptfile");
 }
 
+/// The version may be followed by a 12-digit commit hash.
 #[test]
-fn version_shows_the_package_version_and_an_optional_commit() {
+fn version_flag_prints_the_package_version() {
     let version = stdout_of(&["--version"]);
     let rest = version.strip_prefix(concat!("kmu ", env!("CARGO_PKG_VERSION"))).unwrap();
     let commit = rest.trim().trim_start_matches('(').trim_end_matches(')');

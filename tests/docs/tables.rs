@@ -56,7 +56,7 @@ fn compatibility_table_lists_every_alias_and_no_unknown_flag() {
 }
 
 #[test]
-fn command_line_reference_lists_every_option_and_subcommand() {
+fn every_option_and_subcommand_is_documented() {
     use clap::CommandFactory;
     let command = kmu::cli::Cli::command();
     for option in command.get_arguments().filter_map(|it| it.get_long()) {
@@ -82,7 +82,7 @@ fn return_code_table_lists_every_code() {
 }
 
 #[test]
-fn environment_table_lists_every_variable() {
+fn every_kmu_environment_variable_is_documented() {
     let (_, section) = COMMAND_LINE.split_once("## Environment variables").unwrap();
     let (section, _) = section.split_once("\n## ").unwrap();
     let source = include_str!("../../crates/cluster-setup/src/environment.rs");

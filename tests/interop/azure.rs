@@ -35,9 +35,10 @@ fn installed_library_emulates_azure_unless_a_setting_overrides_it() {
     assert_eq!(run("", "./cloudhsm.so"), "no slot 1\n");
 }
 
+/// Also checks that the engine computes the same hashes as OpenSSL.
 #[test]
 #[ignore = "needs openssl"]
-fn azure_engine_signs_hashes_and_decrypts() {
+fn openssl_can_sign_and_decrypt_with_the_azure_engine() {
     let machine = installed();
     let with_engine = |script: &str| {
         let setup = "export OPENSSL_ENGINES=$PWD/root/opt/azurecloudhsm/lib64

@@ -72,7 +72,7 @@ fn certificates_persist_and_each_node_has_its_own() {
 }
 
 #[test]
-fn failed_get_cert_does_not_overwrite_the_output_file() {
+fn output_file_is_not_overwritten_if_fetching_a_certificate_fails() {
     let scratch = Scratch::new();
     scratch.write("kept", "content");
     let output = scratch.session("getCert -f kept -s 32\nlogoutHSM\ngetCert -f kept -s 1");

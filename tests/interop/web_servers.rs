@@ -140,7 +140,7 @@ fn openssl_signs_with_pem_files_that_refer_to_hsm_keys() {
 
 #[test]
 #[ignore = "needs openssl"]
-fn openssl_reports_the_reason_when_signing_with_a_reference_pem_fails() {
+fn openssl_reports_why_signing_with_an_hsm_key_failed() {
     let machine = Machine::new();
     machine.shell("touch faults");
     machine.make_ec("prime256v1");
@@ -166,7 +166,7 @@ fn openssl_reports_the_reason_when_signing_with_a_reference_pem_fails() {
 
 #[test]
 #[ignore = "needs openssl"]
-fn ecdh_fails_with_a_reference_pem_and_works_with_a_software_key() {
+fn ecdh_fails_with_an_hsm_key_but_works_with_a_software_key() {
     let machine = Machine::new();
     machine.shell("touch faults");
     machine.make_ec("prime256v1");

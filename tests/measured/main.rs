@@ -181,7 +181,7 @@ fn ask_kmu() {
 /// and prints kmu's responses. To query a real cluster instead, set `MEASURE` to the path of its
 /// PKCS#11 library.
 #[test]
-fn unmeasured_queries_each_get_a_response() {
+fn kmu_answers_every_query_not_yet_tried_on_a_real_cluster() {
     let queries = read().open;
     let ask = |library: &std::ffi::OsStr| {
         let pin = std::env::var("CLOUDHSM_PIN").expect("CLOUDHSM_PIN is user:password");
@@ -233,6 +233,6 @@ fn tool_output_matches_output_published_for_real_clusters() {
 
 #[test]
 #[ignore = "needs java"]
-fn java_responses_match_real_clusters() {
+fn java_programs_get_the_same_responses_from_kmu_as_from_real_clusters() {
     check("java");
 }

@@ -123,7 +123,7 @@ fn commit_with_an_unknown_outcome_is_applied_exactly_once() {
 }
 
 #[test]
-fn retry_gets_a_new_key_handle_if_another_client_took_the_original_handle() {
+fn clients_get_distinct_key_handles_when_one_retries_a_lost_commit() {
     let server = Server::common();
     let proxy = Proxy::start(server.port, Duration::ZERO);
     let url = format!("postgresql://kmu@127.0.0.1:{}/postgres?cluster=overtaken", proxy.port);

@@ -72,9 +72,10 @@ fn server_certificate_created_as_in_the_guide_works_with_sslmode_verify_full() {
     assert_eq!(server.sql(encrypted).trim(), "t");
 }
 
+/// `sslmode=require` accepts these certificates, but `sslmode=verify-full` rejects them.
 #[test]
 #[ignore = "needs the openssl command"]
-fn sslmode_require_accepts_certificates_that_verify_full_rejects() {
+fn certificate_without_a_server_name_is_accepted_if_tls_is_not_verified() {
     let server = Server::start("fsync = off\n");
     for (script, version) in MANUAL.iter().zip(["TLSv1.2", "TLSv1.3"]) {
         server.sql(&format!("ALTER SYSTEM SET ssl_max_protocol_version = '{version}'"));
@@ -143,7 +144,7 @@ const NAMED: &str = "echo subjectAltName=DNS:localhost > extensions
 
 #[test]
 #[ignore = "needs the openssl command"]
-fn default_root_certificate_handling_matches_psql() {
+fn server_is_checked_against_the_default_root_certificate_as_in_psql() {
     let server = Server::start("fsync = off\n");
     for script in [MANUAL[0], MANUAL[1], NAMED] {
         let directory = server.encrypt(&format!("{script}\n{OTHER}"));
@@ -169,9 +170,10 @@ fn default_root_certificate_handling_matches_psql() {
     compare(&server, "kmu?sslmode=require", "", &[("root.crt", &root)], "root.crt");
 }
 
+/// Covers the minimum TLS version, the fallback to plaintext, and client certificates.
 #[test]
 #[ignore = "needs the openssl command"]
-fn tls_versions_client_certificates_and_plaintext_fallback_match_psql() {
+fn kmu_negotiates_tls_the_same_way_as_psql() {
     let server = Server::start("fsync = off\nssl_max_protocol_version = 'TLSv1.2'\n");
     server.sql("CREATE ROLE other SUPERUSER LOGIN; CREATE ROLE plain SUPERUSER LOGIN");
     server.sql("ALTER SYSTEM SET ssl_ca_file = 'other.crt'");
@@ -199,9 +201,10 @@ fn tls_versions_client_certificates_and_plaintext_fallback_match_psql() {
     compare(&server, "other?sslmode=require", &variable, &files[1..], "");
 }
 
+/// Uses `sslmode=verify-full`, with a CA certificate as the server's own certificate.
 #[test]
 #[ignore = "needs the openssl command"]
-fn verify_full_accepts_a_self_signed_ca_only_if_it_is_trusted_and_names_the_host() {
+fn self_signed_certificate_must_be_trusted_and_name_the_host() {
     let server = Server::start("fsync = off\n");
     let check = |name: &str, root: &str, refusal: &str| {
         let directory = server.encrypt(&format!(
@@ -224,9 +227,10 @@ fn verify_full_accepts_a_self_signed_ca_only_if_it_is_trusted_and_names_the_host
     compare(&server, "kmu?sslmode=verify-full", "", &[("root.crt", &root)], "root.crt");
 }
 
+/// Covers missing root certificate files, options with empty values, and encoding names.
 #[test]
 #[ignore = "needs the openssl command"]
-fn missing_tls_files_and_empty_options_are_accepted_or_rejected_as_in_psql() {
+fn kmu_and_psql_agree_on_which_connection_options_are_valid() {
     let server = Server::start("fsync = off\n");
     server.encrypt(MANUAL[0]);
     for (options, refusal) in [
@@ -249,8 +253,9 @@ fn missing_tls_files_and_empty_options_are_accepted_or_rejected_as_in_psql() {
     assert!(errors.contains("sslrootcert=system needs sslmode=verify-full"), "{errors}");
 }
 
+/// Uses `sslmode=verify-full`, with the list in its default place, `~/.postgresql/root.crl`.
 #[test]
-fn sslmode_verify_full_reports_an_error_if_a_root_crl_file_exists() {
+fn certificate_revocation_list_is_rejected_rather_than_ignored() {
     let url = format!("postgresql://kmu@127.0.0.1:{}/kmu?sslmode=verify-full", free_port());
     let scratch = Scratch::on_cluster(&url);
     std::fs::create_dir_all(scratch.path("user/.postgresql")).unwrap();

@@ -38,7 +38,7 @@ fn only_the_schema_owner_adds_indexes_but_all_roles_update_key_counts() {
 }
 
 #[test]
-fn key_counts_of_a_copied_cluster_include_copied_and_new_keys() {
+fn keys_are_counted_correctly_after_a_cluster_is_copied() {
     let server = Server::common();
     let url = server.url("copied_counts", "");
     let scratch = Scratch::new();

@@ -44,9 +44,10 @@ fn two_clusters_in_the_client_config_are_stored_in_one_postgres_database() {
     }
 }
 
+/// Applies to `KMU_PKCS11=standard`, which lists public keys without a login.
 #[test]
 #[ignore = "needs opensc"]
-fn standard_mode_lists_migrated_public_keys_without_a_login() {
+fn public_keys_from_an_older_version_are_listed_without_login_once_migrated() {
     let server = Server::common();
     let url = server.url("anonymous", "");
     let run = |line: &str| {

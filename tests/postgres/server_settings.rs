@@ -9,7 +9,7 @@ use crate::support::postgres::Server;
 use crate::support::repl::{Repl, code, wait_until};
 
 #[test]
-fn transaction_waits_for_a_lock_beyond_statement_timeout() {
+fn waiting_for_a_lock_is_not_limited_by_the_statement_timeout() {
     let server = Server::common();
     let url = server.url("patient", "&options=-c%20statement_timeout%3D100");
     let mut repl = Repl::logged_in(&Scratch::on_cluster(&url), &[], "example_user");

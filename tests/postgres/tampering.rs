@@ -55,7 +55,7 @@ fn modified_rows_are_detected() {
 }
 
 #[test]
-fn newer_format_is_rejected_and_not_modified() {
+fn cluster_in_a_newer_storage_format_is_rejected_and_left_unchanged() {
     let server = Server::common();
     let scratch = Scratch::on_cluster(&server.url("later", ""));
     let mut repl = crate::support::repl::Repl::logged_in(&scratch, &[], "example_user");

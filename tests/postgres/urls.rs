@@ -71,8 +71,9 @@ fn new_cluster_warns_once_about_default_passwords() {
     assert_eq!(scratch.run(&[], "").stderr(), "");
 }
 
+/// Connects over both a Unix socket and TCP, using the `PG*` environment variables.
 #[test]
-fn kmu_handles_unix_sockets_pg_variables_and_password_files_as_psql_does() {
+fn kmu_reads_the_password_file_the_same_way_as_psql() {
     let configuration = "fsync = off\nunix_socket_directories = '.'\n";
     let server = Server::start(configuration);
     server.sql("CREATE ROLE ann SUPERUSER LOGIN PASSWORD 'a:b '");

@@ -133,7 +133,7 @@ fn is_superset(now: &Value, frozen: &Value) -> bool {
 }
 
 #[test]
-fn old_clusters_match_their_output_snapshots() {
+fn clusters_from_earlier_versions_still_give_the_recorded_output() {
     for cluster in FORMAT_1.into_iter().chain([FORMAT_2, BASELINE]).chain(STANDARD_MODE) {
         check(&restore(cluster), &folder(cluster.0), "s");
     }
@@ -149,7 +149,7 @@ fn old_postgres_cluster_matches_its_output_snapshots() {
 }
 
 #[test]
-fn cluster_from_an_earlier_version_gives_the_same_output_after_a_copy() {
+fn copies_of_clusters_from_earlier_versions_give_the_recorded_output() {
     for cluster in FORMAT_1.into_iter().chain([BASELINE]).chain(STANDARD_MODE) {
         let scratch = restore(cluster);
         scratch.run(&["cluster", "copy", "s", "copy"], "").succeeded();
@@ -170,7 +170,7 @@ fn cluster_from_an_earlier_version_gives_the_same_output_after_a_copy_to_postgre
 /// Skips the half-migrated fixture, `FORMAT_1[1]`, which lost its certificates when an earlier kmu
 /// opened it.
 #[test]
-fn format_1_cluster_keeps_its_certificates() {
+fn certificates_survive_an_upgrade_from_the_first_storage_format() {
     let scratch = restore(FORMAT_1[0]);
     let lines = format!("{LOGIN}\ngetCert -f again -s 8\n");
     assert_eq!(scratch.run(&OPTIONS, lines).status(), 0);
@@ -180,7 +180,7 @@ fn format_1_cluster_keeps_its_certificates() {
 /// In the fixture, `example_user` and `bob` have registered quorum keys, and can jointly approve
 /// the use of key 20.
 #[test]
-fn users_can_approve_tokens_with_quorum_keys_registered_in_storage_format_2() {
+fn quorum_keys_registered_by_an_earlier_version_can_still_approve_tokens() {
     let scratch = restore(FORMAT_2);
     let mut session = Repl::start(&scratch, &OPTIONS);
     session.send(LOGIN);
@@ -202,7 +202,7 @@ fn users_can_approve_tokens_with_quorum_keys_registered_in_storage_format_2() {
 }
 
 #[test]
-fn quorum_key_from_storage_format_1_cannot_be_registered_by_another_user() {
+fn quorum_key_registered_before_an_upgrade_cannot_be_taken_by_another_user() {
     for cluster in FORMAT_1 {
         let scratch = restore(cluster);
         let register = ["cluster", "register-key", "alice", "approver.pem"];

@@ -19,7 +19,7 @@ fn new_cluster() -> (Scratch, [Repl; 2]) {
 }
 
 #[test]
-fn preco_can_manage_users_only_after_changing_the_password() {
+fn initial_admin_can_manage_users_only_after_changing_the_password() {
     let (scratch, [mut first, mut second]) = new_cluster();
     let refused = first.send("createUser CU carol carol_pwd\ny\nA");
     assert!(refused.contains("createUser failed"), "{refused}");
@@ -74,8 +74,9 @@ fn malformed_passwords_do_not_count_toward_lockout() {
     assert_eq!(code(&scratch.run(&[], LOGIN).stdout()), 0xa5);
 }
 
+/// A password that really does end with a newline is accepted.
 #[test]
-fn wrong_password_with_a_newline_gets_a_hint_and_a_correct_one_logs_in() {
+fn failed_login_points_out_a_newline_in_the_password() {
     let scratch = crate::new_scratch();
     let run = |role, pin, words: &[&str]| {
         let mut command = scratch.command(&[&["cloudhsm-cli"], words].concat());

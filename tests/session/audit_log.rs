@@ -137,7 +137,7 @@ fn user_guide_examples_log_the_documented_events() {
 }
 
 #[test]
-fn persisting_a_session_key_logs_its_sync_to_other_hsms() {
+fn audit_log_shows_that_a_key_made_persistent_is_copied_to_another_hsm() {
     let scratch = scratch_with_audit_log();
     let make = "genSymKey -t 31 -s 32 -l a -sess";
     run(&scratch, &[], &[ALICE, make, "setAttribute -o 6 -a 1", "1", "logoutHSM"]);
@@ -190,7 +190,7 @@ fn audit_log_is_off_unless_the_cluster_file_enables_it() {
 }
 
 #[test]
-fn follow_prints_new_events_and_exits_when_stdout_closes() {
+fn following_the_log_prints_new_events_until_stdout_closes() {
     let scratch = scratch_with_audit_log();
     run(&scratch, &[], &[ALICE]);
     let mut child = scratch.spawn(&["cluster", "log", "--follow", "--hsm", "1"], Stdio::inherit());

@@ -68,7 +68,7 @@ fn out_of_range_numbers_are_rejected() {
 
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
-fn unwritable_output_file_fails_and_leaves_nothing_behind() {
+fn command_fails_cleanly_if_its_output_file_cannot_be_written() {
     let scratch = Scratch::new();
     scratch.write("keep", "precious");
     std::fs::create_dir(scratch.path("folder")).unwrap();
@@ -97,7 +97,7 @@ fn non_utf8_argument_is_rejected() {
 }
 
 #[test]
-fn invalid_cluster_file_exits_with_status_255() {
+fn kmu_exits_with_255_if_the_cluster_file_is_invalid() {
     let scratch = Scratch::new();
     for (content, expected) in [
         ("fips = true", "line 1: "),

@@ -51,7 +51,7 @@ fn closed_stdout_does_not_change_the_exit_status() {
 }
 
 #[test]
-fn script_aborts_after_100000_more_input_lines_once_stdout_is_closed() {
+fn script_is_aborted_100000_lines_after_stdout_closes() {
     let scratch = Scratch::new();
     for line in ["--ephemeral", "--ephemeral scriptfile input"] {
         let lines = |count| format!("listUsers{}", "\n".repeat(count));
@@ -63,7 +63,7 @@ fn script_aborts_after_100000_more_input_lines_once_stdout_is_closed() {
 }
 
 #[test]
-fn strict_run_stops_on_a_broken_pipe() {
+fn strict_mode_stops_at_a_broken_pipe() {
     let scratch = Scratch::new();
     let script = format!("{LOGIN}\ngenSymKey -t 31 -s 32 -l unwanted\n");
     let finished = run_with_closed_stdout(&scratch, "--strict", &script);

@@ -53,7 +53,7 @@ fn init_creates_a_cluster_and_refuses_to_overwrite_it() {
 }
 
 #[test]
-fn empty_state_option_is_rejected() {
+fn empty_path_for_the_state_directory_is_rejected() {
     let scratch = Scratch::new();
     scratch.run(&["--state", "."], "");
     let before = std::fs::read(scratch.path("cluster.sqlite")).unwrap();
@@ -65,8 +65,9 @@ fn empty_state_option_is_rejected() {
     assert_eq!(std::fs::read(scratch.path("cluster.sqlite")).unwrap(), before);
 }
 
+/// The exception is `KMU_STATE`, for which an empty value is an error.
 #[test]
-fn empty_variables_count_as_unset_except_kmu_state() {
+fn most_environment_variables_are_ignored_if_empty() {
     let scratch = Scratch::new();
     let run = |variables: &[&str], arguments: &[&str]| {
         let empty = variables.iter().map(|name| (name, ""));
@@ -88,7 +89,7 @@ fn empty_variables_count_as_unset_except_kmu_state() {
 }
 
 #[test]
-fn show_prints_users_key_counts_and_nodes_without_a_login() {
+fn show_command_summarizes_the_cluster_without_a_login() {
     let scratch = Scratch::new();
     scratch.write(
         "cluster.toml",
@@ -192,7 +193,7 @@ fn keys_command_lists_ed25519_and_ml_dsa_keys() {
 }
 
 #[test]
-fn show_and_init_support_json_output() {
+fn cluster_commands_can_print_json() {
     let scratch = Scratch::new();
     with_keys(&scratch);
     for arguments in
@@ -233,7 +234,7 @@ fn a_locked_account_can_be_unlocked() {
 }
 
 #[test]
-fn show_reset_and_register_key_do_not_create_a_cluster() {
+fn commands_that_need_an_existing_cluster_do_not_create_one() {
     let scratch = Scratch::new();
     public_key(&scratch, "rsa.pub");
     for arguments in [&["show"][..], &["reset", "--yes"], &["register-key", "alice", "key.pem"]] {
@@ -314,7 +315,7 @@ fn reset_refuses_a_cluster_that_is_in_use() {
 }
 
 #[test]
-fn register_key_requires_the_users_password() {
+fn user_must_give_their_password_to_register_a_key() {
     let scratch = Scratch::new();
     with_keys(&scratch);
     public_key(&scratch, "rsa.pub");
@@ -338,7 +339,7 @@ fn register_key_requires_the_users_password() {
 }
 
 #[test]
-fn wrong_passwords_for_register_key_lock_the_account() {
+fn account_is_locked_after_five_wrong_passwords_when_registering_a_key() {
     let scratch = Scratch::new();
     with_keys(&scratch);
     public_key(&scratch, "rsa.pub");
@@ -350,7 +351,7 @@ fn wrong_passwords_for_register_key_lock_the_account() {
 }
 
 #[test]
-fn register_key_accepts_only_2048_bit_rsa_public_keys() {
+fn only_2048_bit_rsa_public_keys_can_be_registered() {
     let scratch = Scratch::new();
     with_keys(&scratch);
     let register =
@@ -475,7 +476,7 @@ fn empty_password_does_not_count_as_a_failed_login() {
 
 #[test]
 #[ignore = "needs strace"]
-fn register_key_fails_if_the_change_cannot_be_synced() {
+fn registering_a_key_fails_if_it_cannot_be_flushed_to_disk() {
     let scratch = Scratch::new();
     with_keys(&scratch);
     public_key(&scratch, "rsa.pub");

@@ -110,7 +110,7 @@ fn each_option_is_written_to_its_config_field() {
 }
 
 #[test]
-fn log_type_defaults_to_term_for_openssl_and_to_file_for_other_clients() {
+fn only_openssl_clients_log_to_the_terminal_by_default() {
     let machine = Machine::new();
     for (client, log_type) in [
         ("cli", "file"),
@@ -125,7 +125,7 @@ fn log_type_defaults_to_term_for_openssl_and_to_file_for_other_clients() {
 }
 
 #[test]
-fn info_tools_archive_the_config_and_the_log() {
+fn diagnostic_tools_collect_the_config_and_the_log_in_an_archive() {
     let machine = Machine::new();
     let log = machine.0.write("client.log", "C_Login: CKR_PIN_INCORRECT");
     machine.run(&format!("configure-pkcs11 --log-file {}", log.display()));

@@ -4,7 +4,7 @@
 use crate::support::Scratch;
 
 #[test]
-fn partition_info_reports_the_clusters_key_limit() {
+fn reported_key_limit_matches_the_cluster_settings() {
     for (setting, expected) in [
         ("", ":16666 "),
         ("hsm_type = 'hsm1.medium'", ": 3300 "),
@@ -18,8 +18,9 @@ fn partition_info_reports_the_clusters_key_limit() {
     }
 }
 
+/// Earlier versions printed a different key limit and help text, and replay accepts those too.
 #[test]
-fn replay_accepts_the_outdated_key_limit_and_help_text_in_a_recording() {
+fn recordings_still_replay_after_corrections_to_the_output() {
     let scratch = Scratch::new();
     let record = ["--ephemeral", "--profile", "azure", "record", "new"];
     scratch.as_user(&record, "getPartitionInfo\nwrapKey -h\ngenECCKeyPair -h");

@@ -23,7 +23,7 @@ fn run_as(name: &str, arguments: &[&str], input: &str) -> String {
 }
 
 #[test]
-fn v3_dialect_prints_the_banner_and_command_list_before_the_first_prompt() {
+fn v3_style_output_starts_with_the_banner_and_the_command_list() {
     let scratch = Scratch::new();
     let output = scratch.run(&V3, "help\nexit\n").stdout();
     let rest = output.strip_prefix(START).unwrap_or_else(|| panic!("{output}"));
@@ -39,7 +39,7 @@ fn v3_dialect_prints_the_banner_and_command_list_before_the_first_prompt() {
 }
 
 #[test]
-fn v3_dialect_prints_the_banner_but_no_command_list_for_singlecmd_and_scriptfile() {
+fn v3_style_output_omits_the_command_list_when_not_interactive() {
     let scratch = Scratch::new();
     let login: Vec<_> = LOGIN.split(' ').collect();
     let nodes: String = (0..3)
@@ -74,7 +74,7 @@ fn v3_dialect_prints_the_banner_but_no_command_list_for_singlecmd_and_scriptfile
 }
 
 #[test]
-fn unreachable_cluster_prints_an_error_instead_of_the_fips_mode() {
+fn banner_ends_with_an_error_if_the_cluster_is_unreachable() {
     let scratch = Scratch::new();
     scratch.write("cluster.toml", "dialect = 'v3'\nunreachable = true\n");
     let finished = scratch.run(&["--ephemeral", "--cluster", "cluster.toml"], "exit\n");
@@ -85,7 +85,7 @@ fn unreachable_cluster_prints_an_error_instead_of_the_fips_mode() {
 }
 
 #[test]
-fn unknown_mode_is_reported_after_the_banner() {
+fn unknown_arguments_are_reported_after_the_banner() {
     let output = run_as("key_mgmt_util", &["--ephemeral", "findKey"], "");
     let begin = format!("{START}\n\tError: Unknown commandline arguments. \n");
     assert!(output.starts_with(&begin) && output.contains("singlecmd"), "{output}");
@@ -116,7 +116,7 @@ fn program_name_selects_the_profile() {
 }
 
 #[test]
-fn verifition_typo_appears_in_key_mgmt_util_but_not_in_key_mgmt_tool() {
+fn only_key_mgmt_util_misspells_the_word_verification() {
     let scratch = Scratch::new();
     let message = scratch.path("message");
     std::fs::write(&message, "message").unwrap();
@@ -133,7 +133,7 @@ fn verifition_typo_appears_in_key_mgmt_util_but_not_in_key_mgmt_tool() {
 }
 
 #[test]
-fn recording_with_the_azure_profile_includes_the_banner_and_replay_checks_it() {
+fn startup_banner_of_the_azure_profile_is_recorded_and_checked_on_replay() {
     let scratch = Scratch::new();
     let input = format!("{LOGIN}\ngenECCKeyPair -i 2 -l x\nfindKey\nexit\n");
     let options = ["--ephemeral", "--profile", "azure", "--seed", "4", "record", "session"];

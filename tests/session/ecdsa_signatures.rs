@@ -13,7 +13,7 @@ fn signing_script(scratch: &Scratch, curve: u8, count: usize) -> String {
 }
 
 #[test]
-fn signatures_are_unpadded_der_and_s_is_not_normalized() {
+fn signatures_are_der_encoded_and_not_normalized_to_low_s() {
     for options in [&["--ephemeral"][..], &["--ephemeral", "--seed", "7"]] {
         // The IDs of P-256, P-384 and secp256k1, each with the length of its order in bytes.
         for (curve, order_length) in [(2, 32), (14, 48), (16, 32)] {
@@ -46,7 +46,7 @@ fn verify_accepts_a_signature_that_is_padded_with_zeros() {
 }
 
 #[test]
-fn seeded_key_generated_after_ecdsa_signatures_has_a_known_check_value() {
+fn seeded_keys_are_reproducible_even_after_ecdsa_signing() {
     for (curve, expected) in [(2, "aec0d9"), (5, "9b9a2d"), (14, "f690f9"), (16, "ca1b5b")] {
         let scratch = Scratch::new();
         scratch.write("cluster.toml", "fips_mode = false");

@@ -33,7 +33,7 @@ fn a_login_from_the_environment_prints_nothing() {
 }
 
 #[test]
-fn failed_environment_login_makes_singlecmd_exit_with_status_255() {
+fn kmu_exits_with_255_if_credentials_in_the_environment_are_invalid() {
     let scratch = Scratch::new();
     for (variables, reason) in [
         (&[USER, ("KMU_PASSWORD", "wrong_pwd")][..], "RET_USER_LOGIN_FAILURE"),
@@ -88,7 +88,7 @@ fn login_option_logs_in_silently_in_every_mode() {
 }
 
 #[test]
-fn login_option_takes_the_user_from_the_environment() {
+fn automatic_login_reads_the_user_name_from_the_environment() {
     let scratch = Scratch::new();
     for variables in [&[USER][..], &[USER, PASSWORD], &[("KMU_USER", "Alice")]] {
         // Check that alice (ID 4) is the one logged in. A key can't be shared with its owner, so
@@ -100,7 +100,7 @@ fn login_option_takes_the_user_from_the_environment() {
 }
 
 #[test]
-fn login_option_with_bad_credentials_exits_with_255_and_runs_nothing() {
+fn kmu_exits_without_running_anything_if_automatic_login_fails() {
     let scratch = Scratch::new();
     scratch.write("session.txt", "kept");
     for (variables, reason) in [
@@ -118,7 +118,7 @@ fn login_option_with_bad_credentials_exits_with_255_and_runs_nothing() {
 }
 
 #[test]
-fn login_option_prompts_for_a_non_default_password() {
+fn automatic_login_prompts_for_the_password_if_it_is_not_the_default() {
     let scratch = Scratch::new();
     let changes = "loginHSM CO admin admin_pwd\ncreateUser CU carol carol_pwd\ny\n\
                    changePswd CU example_user changed_pwd\ny\n";

@@ -62,8 +62,9 @@ fn each_line_of_a_faults_file_triggers_once_per_session() {
     assert_eq!(found(&one.send("findKey")).len(), 2);
 }
 
+/// The error is reported only once.
 #[test]
-fn previous_faults_stay_active_and_one_error_is_shown_if_faults_file_turns_invalid() {
+fn invalid_edit_to_the_faults_file_leaves_the_previous_faults_active() {
     let scratch = Scratch::new();
     let faults = scratch.write("faults", "# one node is down\n\nnode 1 down\n");
     let mut session =
@@ -108,7 +109,7 @@ fn cluster_file_is_reloaded_during_a_session() {
 }
 
 #[test]
-fn edits_to_fault_tables_in_the_cluster_file_apply_to_a_running_session() {
+fn editing_faults_in_the_cluster_file_affects_a_running_session() {
     let scratch = Scratch::new();
     let table = "[[fault]]\non = \"genSymKey\"\ncode = 0xbc\ntimes = 2\n";
     scratch.write("cluster.toml", table);
@@ -126,8 +127,9 @@ fn edits_to_fault_tables_in_the_cluster_file_apply_to_a_running_session() {
     assert_eq!(session.finish(), "");
 }
 
+/// Uses `-min_srv` with the virtual clock, so that the waits take no real time.
 #[test]
-fn min_srv_wait_in_virtual_time_ends_when_the_key_syncs_or_times_out() {
+fn key_generation_waits_until_enough_nodes_have_the_key_or_time_runs_out() {
     let scratch = Scratch::new();
     let run = |delay: &str, words: &str| {
         let fault = format!("node 2 synchronization_delay {delay}");
@@ -210,7 +212,7 @@ fn rsa_and_dsa_generation_report_an_unreachable_daemon_instead_of_showing_help()
 }
 
 #[test]
-fn in_virtual_time_a_read_only_node_keeps_its_keys_but_gets_no_new_ones() {
+fn read_only_node_keeps_its_keys_but_gets_no_new_ones() {
     let scratch = Scratch::new();
     let options = ["--ephemeral", "--faults", "faults", "--clock", "virtual"];
     let mut session = Repl::logged_in(&scratch, &options, "example_user");
@@ -262,7 +264,7 @@ fn startup_fails_if_the_cluster_is_unreachable() {
 }
 
 #[test]
-fn invalid_fault_fails_at_startup() {
+fn kmu_refuses_to_start_if_a_fault_is_invalid() {
     let scratch = Scratch::new();
     scratch.write("faults", "node 1 down\nsing: down\n");
     for (options, expected) in [
@@ -312,7 +314,7 @@ fn strict_option_exits_with_1_if_a_fault_is_never_triggered() {
 }
 
 #[test]
-fn shell_ignores_pkcs11_and_jce_faults() {
+fn pkcs11_and_jce_faults_do_not_affect_key_mgmt_util() {
     let scratch = Scratch::new();
     scratch.write("faults", "C_GenerateKey: down\nKeyGenerator: session lost\n");
     scratch
@@ -321,7 +323,7 @@ fn shell_ignores_pkcs11_and_jce_faults() {
 }
 
 #[test]
-fn lost_session_logs_out_and_deletes_session_keys() {
+fn losing_the_session_ends_the_login_and_deletes_session_keys() {
     let scratch = Scratch::new();
     let options = ["--ephemeral", "--fault", "findKey: session lost"];
     let mut repl = Repl::logged_in(&scratch, &options, "example_user");
@@ -338,7 +340,7 @@ fn lost_session_logs_out_and_deletes_session_keys() {
 }
 
 #[test]
-fn lost_session_aborts_the_min_srv_wait() {
+fn key_generation_stops_waiting_for_other_nodes_if_the_session_is_lost() {
     let scratch = Scratch::new();
     scratch.write("faults", "node 1 synchronization_delay 9000\nfind: session lost\n");
     let options = ["--ephemeral", "--clock", "virtual", "--faults", "faults", "--strict"];
@@ -362,7 +364,7 @@ fn retrying_a_login_after_a_lost_session_logs_in_to_all_servers() {
 }
 
 #[test]
-fn lost_session_logs_cloudhsm_mgmt_util_out_of_all_servers() {
+fn officer_is_logged_out_of_all_servers_if_the_session_is_lost() {
     let (login, create) = ("loginHSM CO admin admin_pwd\n", "createUser CU carol carol_pwd\ny\n");
     let options = ["--ephemeral", "--fault", "createUser: session lost", "cloudhsm_mgmt_util"];
     let printed =
@@ -377,7 +379,7 @@ fn lost_session_logs_cloudhsm_mgmt_util_out_of_all_servers() {
 }
 
 #[test]
-fn login_fault_makes_singlecmd_exit_with_255() {
+fn kmu_exits_with_255_if_the_connection_is_lost_during_login() {
     let finished = Scratch::new().run(
         &[&["--ephemeral", "--fault", "login: down", "singlecmd"][..], &words(LOGIN), &["findKey"]]
             .concat(),
@@ -430,7 +432,7 @@ fn kmu_prints_a_notice_and_waits_if_the_faults_file_is_a_fifo_with_no_writer() {
 }
 
 #[test]
-fn user_names_in_faults_ignore_case() {
+fn fault_limited_to_one_user_matches_the_name_case_insensitively() {
     for (fault, name) in [("Alice", "alice"), ("alice", "ALICE"), ("ALICE", "Alice")] {
         let faults = ["login", "findKey"].map(|on| format!("{on}: code 0xbc user {fault}"));
         let login = format!("loginHSM -u CU -s {name} -p example_pwd\n");

@@ -82,8 +82,9 @@ mod tests {
     use super::*;
     use crate::shell::input::secrets::{for_history, masked, mistyped_for_history};
 
+    /// A malformed line is dropped entirely, because any of its words could be a password.
     #[test]
-    fn password_is_masked_and_line_with_possible_stray_password_is_withheld() {
+    fn passwords_in_command_lines_are_masked() {
         for (line, expected) in [
             ("loginHSM -u CU -p my_secret -s 'a b'", "loginHSM -u CU -p ******** -s 'a b'"),
             ("loginHSM -p 'two words' -s x", "loginHSM -p ******** -s x"),
@@ -152,7 +153,7 @@ mod tests {
     }
 
     #[test]
-    fn password_in_wrong_position_is_not_kept_in_history() {
+    fn password_in_a_mistyped_command_is_not_kept_in_history() {
         let lines = [
             "loginHSM -u CU -s x -psecret",
             "loginHSM -u CU -s x -pw secret",

@@ -200,7 +200,7 @@ mod tests {
     }
 
     #[test]
-    fn leading_login_is_split_off_only_if_another_command_follows() {
+    fn login_and_a_command_on_the_same_line_are_split_into_two_commands() {
         let tool = tool();
         let length = |line: &str| tool.login_length(&words::split(line).unwrap());
         assert_eq!(length("loginHSM -u CU -s a -p b findKey -l x"), 7);
@@ -236,7 +236,7 @@ mod tests {
         }
 
         #[test]
-        fn shell_exits_normally_on_random_commands(
+        fn random_commands_do_not_crash_the_shell(
             lines in proptest::collection::vec(proptest::collection::vec(word(), 0..8), 0..12)
         ) {
             let login = String::from("loginHSM -u CU -s example_user -p example_pwd\n\

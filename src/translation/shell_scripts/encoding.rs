@@ -57,7 +57,7 @@ mod tests {
     }
 
     #[test]
-    fn reserved_characters_round_trip() {
+    fn private_use_characters_survive_decoding_and_encoding() {
         for text in ["\u{f70d}\n", "\u{f7ff}a\r\n", "\r"] {
             assert_eq!(encode(&decode(text.as_bytes())), text.as_bytes());
         }

@@ -165,7 +165,7 @@ mod tests {
         #![proptest_config(ProptestConfig::with_cases(100))]
 
         #[test]
-        fn translate_never_panics(parts in proptest::collection::vec((PIECES, 0..9usize), 0..40)) {
+        fn translation_never_panics(parts in proptest::collection::vec((PIECES, 0..9usize), 0..40)) {
             let calls = [
                 CALL, "deleteKey -k $x", "key_mgmt_util", " | grep -o 'Key Handle: [0-9]*'", "echo \"$x\"",
                 "\nloginHSM CO admin admin_pwd\n", "cloudhsm_mgmt_util <<E", "genSymKey -t 31 -s 32 -l a", "",
@@ -174,7 +174,7 @@ mod tests {
         }
 
         #[test]
-        fn scripts_without_tool_calls_are_unchanged(parts in proptest::collection::vec(PIECES, 0..40)) {
+        fn unrelated_scripts_are_not_rewritten(parts in proptest::collection::vec(PIECES, 0..40)) {
             let text = parts.concat();
             prop_assert_eq!(translated(&text), text);
         }

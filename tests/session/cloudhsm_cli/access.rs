@@ -18,7 +18,7 @@ fn cells(row: &str) -> Vec<&str> {
 }
 
 #[test]
-fn permissions_match_the_table_in_access_md() {
+fn each_role_has_the_documented_permissions() {
     let cluster = Cluster::new();
     let share = "--share-crypto-users alice";
     let aes = "key generate-symmetric aes --key-length-bytes 32 --label";

@@ -3,7 +3,7 @@
 use super::Cluster;
 
 #[test]
-fn single_hsm_fails_the_availability_check_unless_it_is_disabled() {
+fn using_keys_requires_two_hsms_unless_the_availability_check_is_disabled() {
     let Cluster { scratch } = Cluster::new();
     scratch.run(&["install", "--root", "root"], "").succeeded();
     scratch.write("cluster.toml", "[[node]]\nid = 0\n");

@@ -13,8 +13,9 @@ fn run(cluster: &Cluster, faults: &[&str], (role, pin): User, line: &str) -> Fin
     Finished(command.output().unwrap())
 }
 
+/// This holds whether the fault calls the command `sign`, `crypto sign` or `use`.
 #[test]
-fn crypto_sign_triggers_a_fault_once_whichever_alias_the_fault_uses() {
+fn each_signing_command_triggers_only_one_injected_fault() {
     let cluster = Cluster::new();
     let pair = "key generate-asymmetric-pair ec --curve secp256r1 --public-label a --private-label b \
                 --private-attributes sign=true";

@@ -10,8 +10,9 @@ const ADMIN: User = ("admin", "admin:officer_pwd");
 const SECOND: User = ("admin", "second:officer_pwd");
 const SIGNER: User = ("crypto-user", "signer:signer_pwd");
 
+/// Walks through activation, mutual TLS, quorum approval and a first signature.
 #[test]
-fn new_cluster_can_be_activated_secured_with_mtls_and_quorum_and_used_to_sign() {
+fn new_cluster_can_be_set_up_securely_and_used_for_signing() {
     let cluster = Cluster::installed();
     let scratch = &cluster.scratch;
 

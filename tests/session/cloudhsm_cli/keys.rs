@@ -85,8 +85,9 @@ fn filters_find_keys_by_reference_and_by_attributes() {
     assert!(published.contains(&reason), "{reason}");
 }
 
+/// Covers changing attributes, sharing, unsharing and deleting.
 #[test]
-fn owner_can_modify_share_and_delete_a_key() {
+fn owner_can_manage_a_key_from_creation_to_deletion() {
     let cluster = Cluster::new();
     let key = cluster.aes_key("old", "modifiable=true");
     let key = format!("--filter key-reference={key}");
@@ -151,8 +152,9 @@ fn error_message_names_the_key_by_its_hex_key_reference() {
     assert!(cluster.fail(Some(OWNER), wrap).contains("0x0000000000000007 is a public key"));
 }
 
+/// Only an admin can mark the wrapping key as trusted.
 #[test]
-fn key_with_wrap_with_trusted_can_only_be_wrapped_by_a_key_an_admin_trusts() {
+fn key_that_requires_trusted_wrapping_cannot_be_wrapped_by_an_untrusted_key() {
     let cluster = Cluster::new();
     cluster.aes_key("guarded", "wrap-with-trusted=true");
     cluster.aes_key("wrapping", "wrap=true");
@@ -170,8 +172,9 @@ fn key_with_wrap_with_trusted_can_only_be_wrapped_by_a_key_an_admin_trusts() {
     assert!(list.json["data"]["matched_keys"][0].get("key-info").is_none());
 }
 
+/// Only `hsm2m.medium` supports Ed25519 and ML-DSA keys, and changing `derive` or `id`.
 #[test]
-fn hsm1_rejects_newer_key_types_and_attribute_changes() {
+fn older_hsm_type_rejects_key_features_of_the_newer_type() {
     let pair = |kind: &str| {
         format!(
             "key generate-asymmetric-pair {kind} --public-label p --private-label {}",

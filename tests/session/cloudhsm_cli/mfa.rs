@@ -69,7 +69,7 @@ fn mfa_login_requires_freshly_signed_tokens() {
 }
 
 #[test]
-fn change_mfa_requires_the_change_quorum_flag_to_replace_a_quorum_key() {
+fn setting_up_mfa_does_not_replace_a_quorum_key_unless_asked_to() {
     let cluster = Cluster::new();
     cluster.scratch.write("public.pem", keys::file("rsa.pub"));
     cluster.run(None, "user list");

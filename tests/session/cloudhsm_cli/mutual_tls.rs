@@ -74,7 +74,7 @@ fn invalid_trust_anchor_certificates_are_rejected() {
 }
 
 #[test]
-fn registering_again_repairs_an_hsm_that_missed_the_trust_anchor() {
+fn registering_a_trust_anchor_again_adds_it_to_an_hsm_that_was_down() {
     let cluster = Cluster::new();
     cluster.scratch.write("ca.crt", certificate("rsa", "rsa"));
     let mut command = cluster.scratch.command(&["--fault", "node 1 down", "cloudhsm-cli"]);
@@ -172,7 +172,7 @@ fn enforced_mtls_also_applies_to_the_pkcs11_library() {
 }
 
 #[test]
-fn hsm1_has_no_mutual_tls() {
+fn older_hsm_type_does_not_support_mutual_tls() {
     let cluster = Cluster::with_cluster_file("hsm_type = 'hsm1.medium'");
     for line in [
         "cluster mtls get-enforcement",

@@ -3,7 +3,7 @@
 use super::{Cluster, Response};
 
 #[test]
-fn piped_interactive_mode_prints_only_json() {
+fn only_json_is_printed_when_commands_are_piped_in() {
     let cluster = Cluster::new();
     let lines = "login --username example_user --role crypto-user \\\n--password example_pwd\n\
                  key generate-symmetric aes --session --label 'a b' --key-length-bytes 16\n\
@@ -23,7 +23,7 @@ fn piped_interactive_mode_prints_only_json() {
 /// Checks that a command prompts for the password even if it is going to fail. Otherwise, a
 /// password typed ahead by a user or an `expect` script would run as the next command.
 #[test]
-fn command_that_will_fail_still_prompts_for_the_password() {
+fn password_is_requested_even_if_the_command_is_going_to_fail() {
     let cluster = Cluster::new();
     let mut pty = cluster.on_terminal();
     pty.enter("login --username admin --role admin --password admin_pwd");
@@ -89,7 +89,7 @@ fn multiline_command_supports_tab_completion_and_ctrl_c() {
 }
 
 #[test]
-fn tab_completes_a_filter_on_a_label_with_spaces() {
+fn tab_completes_a_key_label_that_contains_a_space() {
     let cluster = Cluster::new();
     cluster.scratch.as_user(&[], "genSymKey -t 31 -s 16 -l 'my key'");
     let mut pty = cluster.on_terminal();

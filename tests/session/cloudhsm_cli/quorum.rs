@@ -150,7 +150,7 @@ fn wrapping_a_quorum_key_needs_a_key_management_token() {
 }
 
 #[test]
-fn manage_and_use_quorum_values_must_be_given_together_and_exceed_one() {
+fn key_quorum_values_must_both_be_given_and_be_greater_than_one() {
     let cluster = Cluster::new();
     let create = "key generate-symmetric aes --label x --key-length-bytes 32 \
                   --share-crypto-users alice";

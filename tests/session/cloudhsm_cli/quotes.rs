@@ -30,7 +30,7 @@ fn attribute_values_may_be_quoted() {
 }
 
 #[test]
-fn change_password_keeps_quotes_as_part_of_the_password() {
+fn quotes_in_a_new_password_are_part_of_the_password() {
     let cluster = Cluster::new();
     let line = "user change-password --username alice --role crypto-user --password";
     cluster.succeed(ADMIN, &format!("{line} key=\"value\""));

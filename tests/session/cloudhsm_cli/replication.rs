@@ -73,8 +73,9 @@ fn users_and_keys_replicate_only_to_a_cloned_cluster() {
     }
 }
 
+/// The failed command must not create that cluster as a side effect.
 #[test]
-fn failed_replication_does_not_create_the_missing_cluster() {
+fn replication_fails_if_either_cluster_does_not_exist() {
     let cluster = clusters();
     cluster.configure("add-cluster --cluster-id cluster-4");
     let (state, copy) = (".local/share/kmu", ".local/share/kmu/clusters/cluster-4");
@@ -116,8 +117,9 @@ fn cluster_id_is_required_with_several_clusters() {
     }
 }
 
+/// The admin logs in to both clusters first.
 #[test]
-fn admin_logged_in_to_both_clusters_can_replicate_another_users_key() {
+fn admin_can_replicate_a_key_owned_by_another_user() {
     let cluster = clusters();
     let key = "key generate-symmetric aes --label k --key-length-bytes 32 --cluster-id cluster-1";
     cluster.succeed(OWNER, key);
@@ -183,7 +185,7 @@ fn user_or_key_missing_from_one_hsm_cannot_be_replicated() {
 /// Opens the two databases in `tests/promises/clusters/several-by-1cda412`, which were created by
 /// `cloudhsm-cli` at that commit.
 #[test]
-fn multi_cluster_state_from_an_earlier_version_still_opens() {
+fn multiple_clusters_created_by_an_earlier_version_are_still_usable() {
     let cluster = Cluster::installed();
     let state = cluster.scratch.path(".local/share/kmu");
     let frozen = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/promises/clusters");

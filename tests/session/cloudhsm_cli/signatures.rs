@@ -90,7 +90,7 @@ fn signature_covers_all_of_a_large_file_and_files_over_1_gib_are_rejected() {
 }
 
 #[test]
-fn sign_rejects_unsuitable_keys_and_invalid_data() {
+fn signing_fails_with_an_unsuitable_key_or_invalid_data() {
     let cluster = Cluster::new();
     make_pair(&cluster, "ec --curve prime256v1");
     cluster.aes_key("secret", "sign=true");
@@ -109,7 +109,7 @@ fn sign_rejects_unsuitable_keys_and_invalid_data() {
 }
 
 #[test]
-fn fips_mode_rejects_ecdsa_with_a_weak_hash_unless_enabled() {
+fn fips_mode_rejects_ecdsa_with_a_weak_hash_by_default() {
     let cluster = Cluster::installed();
     let curves = [("secp256r1", "sha1", "sha256"), ("secp384r1", "sha256", "sha384")];
     for (curve, _, _) in curves {
@@ -151,7 +151,7 @@ fn ed25519ph_works_only_outside_fips_mode() {
 
 #[test]
 #[ignore = "needs the openssl command"]
-fn openssl_verifies_rsa_signatures_from_crypto_sign() {
+fn rsa_signatures_can_be_verified_with_openssl() {
     let cluster = Cluster::new();
     let scratch = &cluster.scratch;
     let directory = scratch.path("");

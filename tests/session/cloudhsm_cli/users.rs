@@ -56,7 +56,7 @@ fn user_that_is_inconsistent_across_nodes_can_be_deleted() {
 /// Two admins try to delete each other. Once `second` has been deleted on node 0, it must not be
 /// able to delete `admin`, even though it still exists on the other nodes.
 #[test]
-fn admin_cannot_delete_another_admin_after_being_deleted_on_the_first_node() {
+fn partly_deleted_admin_cannot_delete_another_admin() {
     let cluster = Cluster::new();
     cluster.succeed(ADMIN, "user create --username second --role admin --password example_pwd");
     let mut second = cluster.scratch.spawn(&["cloudhsm-cli", "interactive"], Stdio::piped());
@@ -82,7 +82,7 @@ fn admin_cannot_delete_another_admin_after_being_deleted_on_the_first_node() {
 }
 
 #[test]
-fn user_create_fails_if_the_user_is_created_during_the_password_prompt() {
+fn creating_a_user_fails_if_the_name_is_taken_during_the_password_prompt() {
     let cluster = Cluster::new();
     let mut pty = cluster.on_terminal();
     pty.enter("login --username admin --role admin --password admin_pwd");
@@ -94,8 +94,9 @@ fn user_create_fails_if_the_user_is_created_during_the_password_prompt() {
     pty.expect("User already exists").enter("quit").wait();
 }
 
+/// The first attempt warns that the node missed the change.
 #[test]
-fn node_that_missed_a_change_is_reported_and_repaired_by_a_retry() {
+fn repeating_a_user_change_updates_the_node_that_missed_it() {
     let cluster = Cluster::new();
     let run = |fault: &str, line: &str| {
         let mut command = cluster.scratch.command(&["--fault", fault, "cloudhsm-cli"]);
@@ -187,7 +188,7 @@ fn cluster_can_be_activated_only_once() {
 }
 
 #[test]
-fn user_list_and_hsm_info_match_the_published_output() {
+fn users_and_hsms_are_listed_as_in_the_aws_documentation() {
     // The published output comes from a cluster with the older HSM type.
     let cluster = Cluster::with_cluster_file("hsm_type = \"hsm1.medium\"\n");
     let users = Response::new(cluster.run(None, "user list").stdout());

@@ -209,7 +209,7 @@ mod tests {
     use proptest::prelude::*;
 
     #[test]
-    fn integer_accepts_only_decimal_digits() {
+    fn integer_arguments_may_contain_only_decimal_digits() {
         assert_eq!(integer("0012"), Ok(12));
         for word in ["", "-1", "+1", "0x10", "1 ", "abc", "4294967296", "١"] {
             assert_eq!(integer(word), Err(Rejection::CountsAsMissing), "{word}");
@@ -227,7 +227,7 @@ mod tests {
     }
 
     #[test]
-    fn hexadecimal_accepts_0x_prefix_and_odd_length() {
+    fn hex_arguments_may_have_a_0x_prefix_or_an_odd_length() {
         assert_eq!(hexadecimal("0xab01"), Ok(vec![0xab, 1]));
         assert_eq!(hexadecimal("f01"), Ok(vec![0xf, 1]));
         assert_eq!(hexadecimal("a"), Ok(vec![0xa]));
@@ -239,7 +239,7 @@ mod tests {
     }
 
     #[test]
-    fn c_number_parses_decimal_hex_and_octal() {
+    fn c_style_numbers_can_be_decimal_or_hex_or_octal() {
         for (word, number) in
             [("0xdb", 219), ("0XDB", 219), ("219", 219), ("0333", 219), ("0", 0), ("012", 10)]
         {
@@ -274,7 +274,7 @@ mod tests {
     }
 
     #[test]
-    fn file_is_read_unless_missing_empty_oversized_or_a_directory() {
+    fn input_file_is_read_only_if_it_is_a_nonempty_file_within_the_size_limit() {
         let directory = tempfile::tempdir().unwrap();
         let name = |name: &str| directory.path().join(name).to_str().unwrap().to_owned();
         let sized = |file: &str, length| {

@@ -194,7 +194,7 @@ mod tests {
     }
 
     #[test]
-    fn dump_size_and_count_match_documented_examples() {
+    fn total_size_and_number_of_attributes_match_the_documented_examples() {
         assert_eq!(size_and_count(CLASSIC, &key(0, 0)), (444, 17));
         assert_eq!(size_and_count(CLASSIC, &key(65, 0)), (529, 19));
         assert_eq!(size_and_count(CLASSIC, &key(256, 3)), (731, 20));
@@ -202,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn single_attribute_is_written_as_name_line_then_value_line() {
+    fn attribute_value_is_written_on_the_line_below_its_name() {
         let file = |attribute, value| render(V3, &AttributeDump::One(attribute, value));
         assert_eq!(file(Attribute::KeyType, Byte(0x15)), "OBJ_ATTR_KEY_TYPE\n0x00000015\n");
         assert_eq!(file(Attribute::Label, Text("x y".into())), "OBJ_ATTR_LABEL\nx y\n");

@@ -56,8 +56,9 @@ mod tests {
         parts(style, &Answer { status, value: Some(handles) }).collect()
     }
 
+    /// Long lists are rendered in chunks, which must not affect the line breaks.
     #[test]
-    fn rendering_handles_in_chunks_does_not_change_line_breaks() {
+    fn lines_break_in_the_same_places_however_many_keys_are_listed() {
         let classic = Style {
             indent: "  ",
             templates: &classic::TEMPLATES,
