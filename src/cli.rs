@@ -373,7 +373,7 @@ mod tests {
     }
 
     #[test]
-    fn word_cluster_is_parsed_as_a_subcommand_only_if_it_is_the_first_positional() {
+    fn cluster_subcommand_is_recognized_only_before_other_positional_arguments() {
         let parse = |words: &[&str]| Cli::parse_from([&["kmu"], words].concat());
         let cluster = |action| Some(TopCommand::Cluster { action });
         assert_eq!(

@@ -293,7 +293,7 @@ mod tests {
     }
 
     #[test]
-    fn in_place_write_adds_its_path_or_its_error_to_the_write_journal() {
+    fn writing_a_file_in_place_records_whether_it_succeeded() {
         let existing = tempfile::NamedTempFile::new().unwrap();
         let path = existing.path().to_owned();
         let commit = |file| {
@@ -358,9 +358,10 @@ mod tests {
         assert!(!is_same_file(Path::new("/dev/null"), Path::new("/dev/null")));
     }
 
+    /// Writing to `/dev/stdin` fails too.
     #[test]
     #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
-    fn devices_are_writable_but_stdin_and_descriptors_opened_by_kmu_are_not() {
+    fn output_can_go_to_a_device_but_not_to_an_internal_file_descriptor() {
         use std::os::fd::AsRawFd;
         write_file(Path::new("/dev/null"), b"x", Readers::Unrestricted).unwrap();
         assert!(write_file(Path::new("/dev/full"), b"x", Readers::Unrestricted).is_err());

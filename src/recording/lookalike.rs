@@ -91,7 +91,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn lines_with_a_mistyped_prefix_or_prompt_are_distinguished_from_output() {
+    fn mistyped_commands_and_settings_are_not_mistaken_for_output() {
         for (lines, expected) in [
             (
                 &["  # fault: x", "\u{a0}# note", "\u{feff}# kmu: x", "fault: x", "// free : x"][..],

@@ -213,8 +213,9 @@ mod tests {
         assert!(matches!(error(b"a\nb\n\x1b[0m\n"), Error::ControlCharacter { line: 3, code: 27 }));
     }
 
+    /// They are also kept when the recording is written back.
     #[test]
-    fn long_run_of_empty_lines_at_the_end_is_kept_and_exempt_from_the_line_limit() {
+    fn trailing_empty_lines_do_not_make_a_recording_too_long() {
         let text = String::from("a\r\n") + &"\n".repeat(MAX_LINES);
         let recording = Recording::parse(text.as_bytes()).unwrap();
         assert_eq!(recording.lines().len(), 1 + MAX_TRAILING_LINES);

@@ -197,7 +197,7 @@ mod tests {
     }
 
     #[test]
-    fn recorded_handle_must_match_the_same_actual_handle_every_time() {
+    fn recorded_handle_must_refer_to_the_same_key_throughout_a_replay() {
         let mut roles = RoleMap::default();
         assert!(!has_differences(&compared("Key Handle: 262177", "Key Handle: 6", &mut roles)));
         assert!(!has_differences(&compared("Key Handle: 262177", "Key Handle: 6", &mut roles)));
@@ -206,7 +206,7 @@ mod tests {
     }
 
     #[test]
-    fn unexpected_output_is_shown_in_the_diff_with_recorded_handles() {
+    fn diff_shows_new_output_using_the_handles_from_the_recording() {
         let mut roles = RoleMap::default();
         compared("Key Handle: 7", "Key Handle: 6", &mut roles);
         let expected = [
@@ -218,7 +218,7 @@ mod tests {
     }
 
     #[test]
-    fn handle_mapping_is_learned_even_from_a_line_that_does_not_match() {
+    fn difference_in_wording_does_not_cause_a_later_handle_mismatch() {
         let mut roles = RoleMap::default();
         assert!(has_differences(&compared(
             "Made. Key Handle: 21", "Made!  Key Handle: 6", &mut roles

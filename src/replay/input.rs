@@ -293,7 +293,7 @@ mod tests {
     }
 
     #[test]
-    fn recorded_handles_are_mapped_to_the_current_run() {
+    fn recorded_handles_in_commands_are_replaced_with_current_ones() {
         let mut roles = RoleMap::default();
         roles.bind(Item::Handles, "262177", "6");
         let mut typed = |recorded: &str| line(recorded, "", &mut roles).unwrap();
@@ -313,7 +313,7 @@ mod tests {
     }
 
     #[test]
-    fn masked_password_becomes_the_real_one_or_a_wrong_one_if_the_login_had_failed() {
+    fn masked_password_is_filled_in_to_reproduce_the_recorded_login_result() {
         let login = |expected: &str| {
             line("loginHSM -u CU -s Alice -p ********", expected, &mut RoleMap::default()).unwrap()
         };

@@ -106,8 +106,9 @@ impl MatchModes {
 mod tests {
     use super::*;
 
+    /// Unknown items and unsupported modes are rejected.
     #[test]
-    fn set_changes_the_listed_items_and_rejects_unknown_names_and_unsupported_modes() {
+    fn match_mode_can_be_set_for_several_items_at_once() {
         let mut modes = MatchModes::default();
         modes.set("handles, node-order layout", Free).unwrap();
         assert!(modes.is_free(Item::Handles) && modes.is_free(Item::Layout));

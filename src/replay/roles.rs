@@ -104,7 +104,7 @@ mod tests {
     const HANDLES: Item = Item::Handles;
 
     #[test]
-    fn bind_rejects_a_value_that_is_already_mapped_to_a_different_one() {
+    fn recorded_and_replayed_handles_are_paired_one_to_one() {
         let mut roles = RoleMap::default();
         assert!(roles.bind(HANDLES, "262177", "6") && roles.bind(HANDLES, "262177", "6"));
         assert!(!roles.bind(HANDLES, "262177", "7") && !roles.bind(HANDLES, "262179", "6"));
@@ -114,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn bind_all_changes_nothing_if_two_recorded_handles_map_to_one_actual_handle() {
+    fn no_handles_are_paired_if_two_of_the_pairs_conflict() {
         let mut roles = RoleMap::default();
         let pairs = [(HANDLES, "1", "11"), (HANDLES, "2", "11")];
         assert!(!roles.bind_all(pairs.into_iter()));
@@ -123,7 +123,7 @@ mod tests {
     }
 
     #[test]
-    fn unmapped_handle_keeps_its_number_unless_the_recording_already_uses_it() {
+    fn new_handle_is_renumbered_only_if_the_recording_already_uses_its_number() {
         let mut roles = RoleMap::default();
         roles.bind(HANDLES, "7", "6");
         assert_eq!(roles.recorded_or_assign(HANDLES, "6"), "7");

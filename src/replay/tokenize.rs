@@ -342,7 +342,7 @@ mod tests {
     }
 
     #[test]
-    fn tokenize_extracts_handles_kcvs_and_moduli() {
+    fn handles_and_other_key_details_are_recognized_in_output() {
         let handles = |texts: &[&str]| -> Vec<(Item, String)> {
             texts.iter().map(|text| (Item::Handles, (*text).to_owned())).collect()
         };
@@ -367,8 +367,9 @@ mod tests {
         assert_eq!(values(file), expected);
     }
 
+    /// It also drops empty lines and collapses spaces.
     #[test]
-    fn wrapped_values_are_joined_and_empty_lines_dropped_when_layout_is_ignored() {
+    fn ignoring_layout_joins_values_that_span_several_lines() {
         let mut modes = MatchModes::default();
         modes.set("layout", MatchMode::Free).unwrap();
         let lines = ["", "  OBJ_ATTR_MODULUS", "ab", "cd", "", "a   b"].map(str::to_owned);
@@ -382,7 +383,7 @@ mod tests {
     }
 
     #[test]
-    fn node_status_lines_compare_equal_when_their_order_or_count_is_ignored() {
+    fn replay_can_ignore_the_order_or_number_of_nodes() {
         let line = |node: u64| format!("  Node id {node} and err state 0x00000000 : fine");
         let skeletons = |nodes: &[u64], free: &str| -> Vec<String> {
             let mut modes = MatchModes::default();

@@ -92,8 +92,9 @@ impl Write for MemoryIo {
 mod tests {
     use super::*;
 
+    /// Feeding new input discards whatever is still unread.
     #[test]
-    fn read_returns_one_line_and_feed_replaces_unread_input() {
+    fn input_is_read_one_line_at_a_time() {
         let mut memory = MemoryIo::default();
         memory.feed("one\ntwo\n", Vec::new());
         let mut target = [0; 16];

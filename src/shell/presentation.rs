@@ -258,8 +258,9 @@ mod tests {
         (0..54).map(resolved).collect()
     }
 
+    /// Plain means that it isn't colored or escaped, and that input isn't echoed.
     #[test]
-    fn redirected_output_is_never_colored_escaped_or_echoed() {
+    fn redirected_output_is_always_plain() {
         for (streams, it) in all_presentations() {
             let is_changed = it.has_red_failures() || it.is_kmu_terminal() || it.echo != Echo::Off;
             let is_allowed = streams.output == Stream::Terminal && it.persona == Persona::Kmu;
@@ -279,7 +280,7 @@ mod tests {
     }
 
     #[test]
-    fn warnings_are_hidden_only_when_posing_as_a_real_tool_on_a_terminal() {
+    fn warnings_are_hidden_on_a_terminal_when_kmu_runs_under_the_name_of_a_real_tool() {
         for (streams, it) in all_presentations() {
             let is_silent = streams.errors == Stream::Terminal && it.persona == Persona::RealTool;
             assert_eq!(it.verbosity == Verbosity::Silent, is_silent, "{streams:?}");

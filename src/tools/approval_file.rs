@@ -141,7 +141,7 @@ mod tests {
     }
 
     #[test]
-    fn template_with_mixed_separators_line_endings_and_field_order_is_parsed() {
+    fn template_with_inconsistent_formatting_is_accepted() {
         let template = ApprovalTemplate::parse(
             "# two of three\r\nToken File Path = token;\nMulti Token File Path:\n\
              Number of Approvals := 0x2;  (hexadecimal)\n\n\
@@ -170,7 +170,7 @@ mod tests {
     }
 
     #[test]
-    fn parsing_stops_at_the_approval_limit_even_if_the_template_declares_billions() {
+    fn approvals_beyond_the_maximum_number_are_ignored() {
         let header =
             "Token File Path:\nMulti Token File Path: m\nNumber of Approvals: 4000000000\n";
         let approval = "Approver Type: 1\nApprover Name: a\nApproval File: f\n";
@@ -183,7 +183,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn parse_never_panics(text in "(Token File Path|Number of Approvals|[:=; 0x\\n]|\\PC){0,40}") {
+        fn parser_never_panics(text in "(Token File Path|Number of Approvals|[:=; 0x\\n]|\\PC){0,40}") {
             let _ = ApprovalTemplate::parse(&text);
         }
     }

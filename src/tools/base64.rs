@@ -13,7 +13,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn decode_ignores_whitespace_and_line_breaks() {
+    fn whitespace_is_ignored_when_decoding() {
         for text in ["a211", "a211\n", "a2\r\n11\r\n", " a2 11"] {
             assert_eq!(decode(text).as_deref(), Some(&b"kmu"[..]), "{text:?}");
         }

@@ -281,8 +281,9 @@ mod tests {
         pairs.into_iter().map(|pair| line[..start].to_owned() + &pair.replacement).collect()
     }
 
+    /// Command and flag names aren't completed from aliases.
     #[test]
-    fn tab_completion_uses_aliases_for_option_values_but_not_for_command_or_flag_names() {
+    fn tab_completes_a_value_from_its_alias() {
         let choices = || vec![Choice::new(6, "mine"), Choice::new(60, "yours")];
         let values = |line: &str| replacements(line, move || Expected::Values(choices()));
         assert_eq!(values("x 6"), ["x 6 ", "x 60 "]);
@@ -327,7 +328,7 @@ mod tests {
     }
 
     #[test]
-    fn completion_continues_after_a_quote() {
+    fn tab_completes_words_that_are_quoted_or_need_quotes() {
         let names = among(&["@root", "@root key", "private@my key", "private@my lock", "a=b c"]);
         for (line, completed) in [
             ("x @ro", "x @root"),
@@ -356,7 +357,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn tab_completion_leaves_a_typed_number_unchanged(
+        fn tab_never_changes_a_number_that_the_user_entered(
             keys in prop::collection::vec(("[1-3]{1,3}", "[a1-3x0-]{0,4}"), 0..5),
             number in "(-|0|0x)?[1-3]{1,2}",
             quote in "['\"]?",

@@ -96,8 +96,9 @@ fn parts(name: &str) -> Vec<String> {
 mod tests {
     use super::*;
 
+    /// Unrelated words get no suggestion.
     #[test]
-    fn nearest_corrects_typos_and_ignores_unrelated_words() {
+    fn closest_word_is_suggested_for_a_typo() {
         let words = ["genECCKeyPair", "genRSAKeyPair", "findKey", "-min_srv", "-k"];
         let nearest = |word| nearest(word, words.into_iter());
         assert_eq!(nearest("geneccKeypair"), Some("genECCKeyPair"));

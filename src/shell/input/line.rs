@@ -141,7 +141,7 @@ mod tests {
     }
 
     #[test]
-    fn read_retries_after_eintr_but_not_after_other_errors() {
+    fn reading_a_line_is_retried_only_if_it_was_interrupted() {
         let read = |kind| read(&mut io::BufReader::new(Failing(Some(kind))));
         assert_eq!(text(read(io::ErrorKind::Interrupted).unwrap()), Ok("x".into()));
         assert_eq!(
@@ -152,7 +152,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn line_count_matches_newlines_for_arbitrary_input(bytes: Vec<u8>) {
+        fn any_input_is_split_into_the_right_number_of_lines(bytes: Vec<u8>) {
             let mut input = bytes.as_slice();
             let newlines = bytes.iter().filter(|byte| **byte == b'\n').count();
             let mut lines = 0;

@@ -57,7 +57,7 @@ mod tests {
     use crate::shell::input::words::split;
 
     #[test]
-    fn warning_names_the_first_typographic_character() {
+    fn warning_points_out_the_first_lookalike_or_invisible_character() {
         let plain = |words: &[Word]| Some(vec![Secrecy::Plain; words.len()]);
         for (line, expected) in [
             (
@@ -84,7 +84,7 @@ mod tests {
     }
 
     #[test]
-    fn warning_never_quotes_a_possible_password() {
+    fn warning_about_a_curly_quote_never_reveals_a_password() {
         let words = split("loginHSM -p -secret “x”").unwrap();
         let expected = "word 4 starts with a curly quote (“) instead of \"";
         for secrecy in [None, Some(vec![Secrecy::Plain, Secrecy::Plain, Secrecy::Secret])] {

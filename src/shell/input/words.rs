@@ -130,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn quoted_word_round_trips_through_split() {
+    fn quoted_word_is_parsed_back_to_the_original() {
         let words =
             ["x", "", "a b", "it's", "'", "it's a", "say \"x\" now", "\"x", "it's \"a b\"", "'\\"];
         for word in words {
@@ -139,13 +139,13 @@ mod tests {
     }
 
     #[test]
-    fn more_than_98_words_are_rejected() {
+    fn command_line_with_too_many_words_is_rejected() {
         assert_eq!(split_plain(&"x ".repeat(98)).unwrap().len(), 98);
         assert_eq!(split_plain(&"x ".repeat(99)), Err(SplitError::TooManyWords));
     }
 
     #[test]
-    fn after_shell_matches_only_lines_whose_first_word_is_shell() {
+    fn shell_keyword_is_recognized_only_as_the_first_word() {
         assert_eq!(strip_shell_keyword("shell  ls -l"), Some("ls -l"));
         assert_eq!(strip_shell_keyword("  shell"), Some(""));
         assert_eq!(strip_shell_keyword("shellfish shell ls"), None);
@@ -156,7 +156,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn split_reverses_join(words in proptest::collection::vec("[ab '\"\\\\]{0,9}", 1..4)) {
+        fn joined_words_round_trip(words in proptest::collection::vec("[ab '\"\\\\]{0,9}", 1..4)) {
             let line = join(&words.iter().cloned().map(Word::new).collect::<Vec<_>>());
             prop_assert_eq!(split_plain(&line), Ok(words));
         }

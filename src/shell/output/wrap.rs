@@ -60,7 +60,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn table_row_wraps_within_its_last_column() {
+    fn long_table_row_continues_on_an_indented_line() {
         assert_eq!(fit("  -l  the label of a key\n", 20), "  -l  the label of a\n      key\n");
         assert_eq!(fit("  -l          the label of a key", 20), "  -l the label of a\n    key");
     }
@@ -69,7 +69,7 @@ mod tests {
         #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
 
         #[test]
-        fn fill_keeps_every_word_and_wraps_only_when_the_next_word_does_not_fit(
+        fn text_wraps_only_when_the_next_word_does_not_fit(
             words in prop::collection::vec("[a-z鍵]{1,7}", 1..30),
             width in 20..90usize,
         ) {

@@ -166,7 +166,7 @@ mod tests {
     }
 
     #[test]
-    fn if_directive_supports_application_term_mode_and_version() {
+    fn conditional_settings_apply_only_when_their_condition_holds() {
         let true_conditions = "KMU,term=xterm,term=xterm-256color,mode=emacs,version >= 7.0,\
                                version>8,editing-mode == emacs,editing-mode != vi";
         let false_conditions = ",Bash,term=rxvt,mode=vi,version < 7,version,editing-mode = vi";

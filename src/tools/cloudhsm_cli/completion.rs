@@ -104,7 +104,7 @@ mod tests {
     }
 
     #[test]
-    fn commands_options_and_values_are_completed() {
+    fn tab_completes_each_part_of_a_command() {
         let completer: Completer = Box::new(|words| {
             let keys = vec![(Handle(6), Class::Secret, String::from("mine"))];
             next(

@@ -94,12 +94,12 @@ mod tests {
     }
 
     #[test]
-    fn every_command_that_sends_requests_can_be_named_in_a_fault() {
+    fn faults_can_be_injected_into_every_command_that_sends_requests() {
         check("", &prompt_commands());
     }
 
     #[test]
-    fn cli_commands_and_sdk_3_names_resolve_to_the_same_fault_name() {
+    fn fault_can_target_a_command_by_its_cli_name_or_its_sdk_3_name() {
         for (command, name) in NAMES {
             assert_eq!((find_command(name), find_command(command)), (Some(name), Some(name)));
         }

@@ -69,8 +69,9 @@ mod tests {
     use super::*;
     use crate::shell::input::secrets::{for_history, masked};
 
+    /// Also checks that masking a line replaces its password with asterisks.
     #[test]
-    fn passwords_are_removed_for_history_and_masked_with_asterisks() {
+    fn passwords_are_left_out_of_the_history() {
         for (line, expected) in [
             (
                 "login --username a --password secret --role admin",

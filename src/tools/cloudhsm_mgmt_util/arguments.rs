@@ -126,7 +126,7 @@ mod tests {
     ];
 
     #[test]
-    fn every_command_parameter_has_a_validation_rule_or_is_exempt() {
+    fn every_parameter_that_needs_validation_has_a_rule() {
         for command in COMMANDS {
             for parameter in parameters(command) {
                 let is_known = RULES.iter().any(|(known, ..)| *known == parameter);

@@ -68,7 +68,7 @@ mod tests {
     use kmu_hsm::names::Handle;
 
     #[test]
-    fn positional_arguments_are_completed_by_type() {
+    fn tab_offers_values_that_suit_each_positional_argument() {
         let data = CompletionSource {
             own_keys: Vec::new(),
             keys: vec![(Handle(6), Class::Private, String::from("mine"))],

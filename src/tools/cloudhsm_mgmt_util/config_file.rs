@@ -82,7 +82,7 @@ mod tests {
     }
 
     #[test]
-    fn aws_alibaba_and_azure_config_files_are_parsed() {
+    fn config_files_from_every_vendor_are_accepted() {
         let aws = r#"{"scard": {"port": 2225}, "servers": [
             {"hostname": "10.10.4.20", "name": "server1", "port": 2225}]}"#;
         assert_eq!(names(aws), ["server1"]);

@@ -54,7 +54,7 @@ mod tests {
     }
 
     #[test]
-    fn possible_password_in_wrong_position_is_removed_from_history() {
+    fn misplaced_password_is_left_out_of_the_history() {
         for (line, expected) in [
             ("help loginHSM CO admin secret", Some("help loginHSM")),
             ("changePswd CU secret", Some("changePswd CU")),

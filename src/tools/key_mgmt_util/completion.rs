@@ -125,7 +125,7 @@ mod tests {
     }
 
     #[test]
-    fn values_are_completed_by_prefix_or_description() {
+    fn tab_completes_a_value_from_its_prefix_or_its_meaning() {
         assert_eq!(replacements("loginHSM -u A"), ["loginHSM -u AU "]);
         assert_eq!(replacements("loginHSM -u CU -s ex"), ["loginHSM -u CU -s example_user "]);
         assert_eq!(replacements("genECCKeyPair -i 571k"), ["genECCKeyPair -i 11 "]);
@@ -140,7 +140,7 @@ mod tests {
     }
 
     #[test]
-    fn key_labels_and_inspection_commands_are_completed() {
+    fn tab_completes_key_labels_and_dollar_commands() {
         assert_eq!(replacements("sign -k @mi"), ["sign -k @mine "]);
         assert_eq!(replacements("deleteKey -k private@a"), ["deleteKey -k 'private@a b' "]);
         assert_eq!(replacements("$ ke"), ["$ keys "]);
@@ -152,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn symbolic_name_completes_to_its_number() {
+    fn tab_replaces_the_name_of_a_constant_with_its_number() {
         for (line, name, number) in [
             ("genECCKeyPair -i", "p256", 2),
             ("genSymKey -t", "3des", 21),
@@ -200,7 +200,7 @@ mod tests {
     }
 
     #[test]
-    fn value_candidates_come_from_flag_declaration_and_cluster() {
+    fn tab_offers_values_that_suit_each_flag() {
         let pair = |value: &str, meaning: &str| (value.to_owned(), meaning.to_owned());
         assert_eq!(offers("sign", "-m")[5], pair("5", "SHA1_RSA_PKCS_PSS"));
         assert_eq!(offers("sign", "-m").len(), 15);

@@ -156,8 +156,9 @@ fn use_fips_mode() {
     rsa_pair(&token, 1024).unwrap_err();
 }
 
+/// They can also be modified and copied.
 #[test]
-fn setting_certstorage_url_allows_storing_modifying_and_copying_certificates() {
+fn certificates_can_be_stored_when_a_storage_url_is_configured() {
     let home = home();
     let content = "CERTSTORAGE_URL=https://example.invalid/certificates\n";
     std::fs::write(home.path().join("azcloudhsm_application.cfg"), content).unwrap();

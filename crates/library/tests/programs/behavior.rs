@@ -93,7 +93,7 @@ const CASES: [Case; 35] = [
 ];
 
 #[test]
-fn edge_case_requests_get_the_return_codes_of_each_emulated_library() {
+fn edge_cases_return_the_same_codes_as_the_library_being_emulated() {
     for (at, behavior) in BEHAVIORS.into_iter().enumerate() {
         let home = tempfile::tempdir().unwrap();
         let answers = run(ask, home.path(), behavior);
@@ -463,8 +463,9 @@ fn log_in(library: Library, session: CK_SESSION_HANDLE, user: CK_USER_TYPE, pin:
     call!(library, C_Login(session, user, pin, length))
 }
 
+/// The officer does so by calling `C_InitPIN`.
 #[test]
-fn security_officer_creates_users_with_init_pin_in_standard_mode() {
+fn security_officer_can_create_a_user_in_standard_mode() {
     let home = tempfile::tempdir().unwrap();
     assert_eq!(run(let_an_officer_in, home.path(), "standard"), "done");
 }
@@ -596,7 +597,7 @@ fn list_mechanisms() {
 }
 
 #[test]
-fn c_find_objects_omits_keys_of_unsupported_types() {
+fn search_omits_keys_of_unsupported_types() {
     for behavior in BEHAVIORS {
         let home = tempfile::tempdir().unwrap();
         // RC4 only works outside FIPS mode.

@@ -32,7 +32,7 @@ fn make_key(library: Library, session: CK_SESSION_HANDLE) -> CK_OBJECT_HANDLE {
 }
 
 #[test]
-fn retry_after_buffer_too_small_does_not_repeat_the_operation() {
+fn retrying_with_a_larger_buffer_does_not_repeat_the_operation() {
     let home = tempfile::tempdir().unwrap();
     // Let one wrap request reach the HSM, and fail the next. Calling `C_WrapKey` again with a
     // larger buffer then succeeds only if it reuses the first result.
@@ -80,7 +80,7 @@ fn use_small_buffers() {
 }
 
 #[test]
-fn huge_template_and_attribute_lengths_are_rejected() {
+fn search_rejects_a_template_with_an_impossibly_large_length() {
     let home = tempfile::tempdir().unwrap();
     assert_eq!(run(pass_an_endless_attribute, home.path(), ""), "done");
 }
@@ -97,8 +97,9 @@ fn pass_an_endless_attribute() {
     println!("\nhost: done");
 }
 
+/// Covers lengths in arguments, attributes and mechanism parameters.
 #[test]
-fn garbage_lengths_are_rejected_in_arguments_attributes_and_parameters() {
+fn garbage_length_values_are_rejected() {
     for behavior in ["aws-5", "standard"] {
         let home = tempfile::tempdir().unwrap();
         assert_eq!(run(pass_unset_lengths, home.path(), behavior), "done", "{behavior}");

@@ -116,7 +116,7 @@ fn begin_to_sign() {
 }
 
 #[test]
-fn ckm_aes_key_wrap_works_as_in_sdk_3_when_aes_key_wrap_mapping_is_set() {
+fn standard_aes_key_wrap_works_once_a_padding_is_configured() {
     let home = tempfile::tempdir().unwrap();
     for (options, length) in [("", "0x70"), (r#""aes_key_wrap_mapping": "PKCS5""#, "48")] {
         configure(home.path(), &format!(r#"{{ "cluster": {{ "options": {{ {options} }} }} }}"#));

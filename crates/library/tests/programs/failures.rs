@@ -57,8 +57,9 @@ fn search_a_damaged_key() {
     assert_eq!(token.find(&[(CKA_ENCRYPT, YES)]), [intact]);
 }
 
+/// An empty value matches nothing.
 #[test]
-fn search_by_cka_token_matches_integers_of_1_4_or_8_bytes_but_not_0_bytes() {
+fn search_accepts_a_wider_integer_in_place_of_a_boolean() {
     run_with_faults(search_with_a_long_boolean);
 }
 
@@ -75,8 +76,9 @@ fn search_with_a_long_boolean() {
     assert_eq!(find(&[]), [0; 0]);
 }
 
+/// It can't be digested either.
 #[test]
-fn reading_or_digesting_a_key_fails_without_quorum_approval() {
+fn key_that_requires_a_quorum_cannot_be_read_without_approval() {
     let home = home();
     let users = ["example_user", "bob"]
         .map(|name| format!("[[user]]\nname = '{name}'\ntype = 'CU'\npassword = 'example_pwd'\n"));
@@ -134,7 +136,7 @@ fn digest(token: &Token, key: CK_OBJECT_HANDLE) -> CK_RV {
 }
 
 #[test]
-fn fault_can_be_injected_into_c_digest_key() {
+fn injected_fault_makes_digesting_a_key_fail() {
     let home = home();
     std::fs::write(home.path().join("faults"), "C_DigestKey: code CKR_DEVICE_ERROR").unwrap();
     assert_eq!(run(digest_under_a_fault, home.path(), "standard"), "done");
@@ -147,7 +149,7 @@ fn digest_under_a_fault() {
 }
 
 #[test]
-fn closing_last_session_in_an_outage_destroys_non_private_session_keys() {
+fn closing_the_last_session_destroys_session_keys_even_during_an_outage() {
     run_with_faults(close_during_an_outage);
 }
 
@@ -166,7 +168,7 @@ fn close_during_an_outage() {
 }
 
 #[test]
-fn engine_and_provider_report_the_missing_libcrypto_function() {
+fn engine_and_provider_say_which_function_is_missing_if_libcrypto_is_not_loaded() {
     let home = home();
     let mut command = command_in(load_without_libcrypto, home.path(), "");
     let output = command.env_remove("KMU_OPENSSL_LOG").output().unwrap();

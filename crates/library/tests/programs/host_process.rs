@@ -61,8 +61,9 @@ fn a_child_whose_environment_is_empty_uses_the_same_cluster() {
     assert_eq!(count_keys_after(fork_with_an_empty_environment), "4");
 }
 
+/// The library also must not write to the files that reuse those descriptors.
 #[test]
-fn closing_all_descriptors_loses_no_keys_and_corrupts_no_files() {
+fn keys_survive_if_the_application_closes_all_file_descriptors() {
     assert_eq!(count_keys_after(close_all_files), "2");
 }
 
@@ -192,7 +193,7 @@ fn leave_results_to_the_next_user() {
 }
 
 #[test]
-fn cached_output_is_not_returned_after_its_key_is_changed_or_deleted() {
+fn retrying_with_a_larger_buffer_fails_if_the_key_is_no_longer_usable() {
     let directory = tempfile::tempdir().unwrap();
     assert_eq!(
         run(change_a_key_before_its_result_is_fetched, directory.path(), "standard"),
@@ -249,13 +250,13 @@ const FUNCTIONS: &str = "Initialize Finalize GetInfo GetFunctionList GetSlotList
     GenerateRandom GetFunctionStatus CancelFunction WaitForSlotEvent";
 
 #[test]
-fn loading_a_second_library_keeps_function_list_and_exported_symbols_consistent() {
+fn library_exposes_its_own_functions_when_a_second_copy_is_loaded() {
     check_coexistence_with(&kmu_test_support::library_path());
 }
 
 #[test]
 #[ignore = "needs softhsm2"]
-fn function_list_matches_exported_symbols_with_softhsm2_loaded() {
+fn library_exposes_its_own_functions_when_softhsm2_is_also_loaded() {
     check_coexistence_with(Path::new("/usr/lib/softhsm/libsofthsm2.so"));
 }
 
@@ -313,7 +314,7 @@ fn load_beside_another(is_first: bool) {
 }
 
 #[test]
-fn logging_to_an_unread_pipe_does_not_block_or_kill_the_host() {
+fn logging_to_an_unread_pipe_does_not_block_or_kill_the_application() {
     let directory = tempfile::tempdir().unwrap();
     assert_eq!(run(write_to_a_pipe_that_nobody_reads, directory.path(), ""), "done");
     let file = r#"{ "clusters": [{}], "logging": { "log_type": "term", "log_level": "debug" } }"#;
@@ -372,7 +373,7 @@ fn make_a_key_on_a_small_stack() {
 }
 
 #[test]
-fn unsupported_functions_also_require_c_initialize() {
+fn unsupported_functions_report_that_the_library_is_not_yet_initialized() {
     let directory = tempfile::tempdir().unwrap();
     assert_eq!(run(call_before_initialize, directory.path(), ""), "0x120");
     assert_eq!(run(call_before_initialize, directory.path(), "standard"), "0x7");
@@ -403,7 +404,7 @@ fn only_one_of_two_concurrent_c_initialize_calls_succeeds() {
 }
 
 #[test]
-fn generated_key_survives_a_host_crash() {
+fn generated_key_survives_an_application_crash() {
     let home = tempfile::tempdir().unwrap();
     let crashed = command_in(make_a_key_and_crash, home.path(), "").output().unwrap();
     assert_eq!(crashed.status.signal(), Some(libc::SIGKILL), "{crashed:?}");

@@ -175,9 +175,10 @@ fn bouncy_castle_creates_certificates_with_hsm_keys() {
     assert_eq!(Home::new().run("Certificates", &[]), "done\n");
 }
 
+/// With credentials in the environment, the provider logs in again by itself.
 #[test]
 #[ignore = "needs java"]
-fn lost_session_needs_a_new_login_unless_login_is_implicit() {
+fn application_can_log_in_again_after_losing_its_session() {
     let home = Home::new();
     std::fs::write(home.path("faults"), "KeyGenerator: pass\nKeyGenerator: session lost").unwrap();
     for login in ["implicit", "explicit", "old"] {
@@ -284,7 +285,7 @@ fn exceptions_and_version_match_those_published_for_the_aws_provider() {
 
 #[test]
 #[ignore = "needs java"]
-fn call_can_be_retried_after_a_busy_hsm() {
+fn cryptographic_operations_can_be_retried_if_the_hsm_was_busy() {
     let home = Home::new();
     let busy = |service: &str| format!("{service}: code 0xbb\n{service}: pass\n");
     let cipher = busy("Cipher").repeat(2) + "Cipher: pass\n";
@@ -305,7 +306,7 @@ fn each_login_failure_throws_its_own_exception() {
 
 #[test]
 #[ignore = "needs java"]
-fn long_running_jvm_does_not_retain_file_descriptors_input_data_or_passwords() {
+fn long_running_jvm_does_not_leak_resources_or_passwords() {
     let home = Home::new();
     assert_eq!(succeed(home.java("Lasting").env("JAVA_TOOL_OPTIONS", "-Xmx80m")), "done\n");
     let heap = std::fs::read(home.path("heap.hprof")).unwrap();
@@ -329,7 +330,7 @@ fn key_store_persists_entries_and_rejects_duplicate_labels() {
 
 #[test]
 #[ignore = "needs java"]
-fn key_on_a_single_hsm_fails_the_availability_check() {
+fn key_is_refused_unless_it_is_available_on_two_hsms() {
     let home = Home::new();
     std::fs::write(home.path("faults"), "node 1 down\nnode 2 down\n").unwrap();
     let refused = succeed(home.java("Alone").env("KMU_FAULTS", home.path("faults")));
@@ -341,13 +342,14 @@ fn key_on_a_single_hsm_fails_the_availability_check() {
 
 #[test]
 #[ignore = "needs java"]
-fn extractable_keys_are_readable_with_clear_key_extraction_enabled() {
+fn extractable_keys_can_be_read_when_plaintext_extraction_is_enabled() {
     assert_eq!(Home::new().run_with_key_extraction("Extracted"), "done\n");
 }
 
+/// So does reading a key's value.
 #[test]
 #[ignore = "needs java"]
-fn fault_is_not_reported_as_a_missing_or_non_extractable_key() {
+fn looking_up_a_key_throws_instead_of_returning_null_if_the_hsm_fails() {
     let home = Home::new();
     std::fs::write(home.path("faults"), "").unwrap();
     let mut java = home.java_with(CLIENT_3, "Refusals");
@@ -427,9 +429,10 @@ fn sdk_3_programs_generate_and_use_keys() {
     assert_eq!(succeed(&mut home.java_with(CLIENT_3, "Client3")), "done\n");
 }
 
+/// The imports fail once the HSM is full.
 #[test]
 #[ignore = "needs java"]
-fn sdk_3_logs_in_implicitly_and_implicit_key_import_fails_when_the_hsm_is_full() {
+fn sdk_3_logs_in_and_imports_keys_automatically() {
     let home = Home::new();
     std::fs::write(home.path("cluster.toml"), "max_keys = 20").unwrap();
     let mut java = home.java_with(CLIENT_3, "Implicit");
@@ -439,7 +442,7 @@ fn sdk_3_logs_in_implicitly_and_implicit_key_import_fails_when_the_hsm_is_full()
 
 #[test]
 #[ignore = "needs java"]
-fn sdk_3_and_sdk_5_find_each_others_keys_in_one_program() {
+fn sdk_3_and_sdk_5_share_keys_within_one_program() {
     let home = Home::new();
     for first in ["old", "new"] {
         let mut java = home.java_with(CLIENT_3, "Both");
@@ -454,9 +457,10 @@ fn the_credentials_file_may_have_a_byte_order_mark() {
     assert_eq!(succeed(home.java_with(CLIENT_3, "Credentials").env_remove("HSM_USER")), "done\n");
 }
 
+/// Covers `SecureRandom` during an outage, and sessions lost while several threads generate keys.
 #[test]
 #[ignore = "needs java"]
-fn secure_random_throws_in_an_outage_and_a_lost_session_is_a_connection_error() {
+fn connection_failures_are_reported_as_provider_exceptions() {
     let home = Home::new();
     std::fs::write(home.path("faults"), "").unwrap();
     assert_eq!(succeed(home.java("Outages").env("KMU_FAULTS", home.path("faults"))), "done\n");

@@ -150,7 +150,7 @@ fn derive_in_counter_mode() {
 }
 
 #[test]
-fn aes_gcm_wrap_uses_the_callers_iv_in_standard_mode() {
+fn aes_gcm_wrap_uses_the_supplied_iv_in_standard_mode() {
     let home = tempfile::tempdir().unwrap();
     assert_eq!(run(wrap_with_the_callers_iv, home.path(), "standard"), "done");
 }

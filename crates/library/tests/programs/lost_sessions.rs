@@ -111,7 +111,7 @@ fn everything_is_gone() {
 }
 
 #[test]
-fn reinitializing_the_library_does_not_rearm_a_fault() {
+fn reinitializing_the_library_does_not_reset_how_often_a_fault_has_occurred() {
     run_with_each_library(repair_by_initializing);
 }
 
@@ -154,7 +154,7 @@ fn faults_stay_used_up() {
 }
 
 #[test]
-fn session_loss_can_be_injected_into_login_logout_close_search_and_key_generation() {
+fn session_can_be_lost_during_calls_such_as_login_and_search() {
     run_with_each_library(lose_in_each_function);
 }
 
@@ -217,8 +217,9 @@ fn threads_repair_together() {
     println!("host: done");
 }
 
+/// Faults on `any` or `read` don't affect it, but a fault on `C_GenerateRandom` does.
 #[test]
-fn c_generate_random_fails_in_an_outage_but_ignores_faults_that_do_not_name_it() {
+fn generating_random_bytes_fails_during_an_outage() {
     run_with_each_library(random_numbers_under_faults);
 }
 
@@ -236,7 +237,7 @@ fn random_numbers_under_faults() {
 }
 
 #[test]
-fn key_generation_that_fails_with_a_lost_session_creates_no_keys() {
+fn no_key_is_created_if_the_session_is_lost_during_key_generation() {
     run_with_each_library(create_during_a_loss);
 }
 

@@ -225,8 +225,9 @@ fn keep_notes() {
     println!("\nhost: done");
 }
 
+/// Older versions of kmu stored these objects without an owner.
 #[test]
-fn private_object_stored_by_older_kmu_without_an_owner_is_visible_after_login() {
+fn private_object_from_an_older_version_is_visible_to_another_user() {
     let home = tempfile::tempdir().unwrap();
     assert_eq!(run(store_as_before, home.path(), "standard"), "done");
     assert_eq!(run(read_as_another_user, home.path(), "standard"), "done");

@@ -105,7 +105,7 @@ fn guess_handles() {
 }
 
 #[test]
-fn public_keys_can_verify_encrypt_and_wrap_without_logging_in() {
+fn public_keys_can_be_used_without_a_login() {
     assert_eq!(run(use_public_keys, home().path(), "standard"), "done");
 }
 
@@ -199,7 +199,7 @@ fn count_copies(database: &rusqlite::Connection) -> i64 {
 /// kmu keeps an unencrypted copy of a public key so that it can be read without a login. An older
 /// kmu may change or delete the key without updating the copy, which must then be ignored.
 #[test]
-fn public_key_with_a_stale_unencrypted_copy_is_not_listed_before_login() {
+fn public_key_is_hidden_until_login_if_its_cached_copy_is_outdated() {
     let (home, database) = cluster_with_a_pair();
     database.execute_batch("CREATE TEMP TABLE before AS SELECT * FROM blobs").unwrap();
     assert_eq!(run(rename_the_public_key, home.path(), "standard"), "done");
@@ -216,7 +216,7 @@ fn public_key_with_a_stale_unencrypted_copy_is_not_listed_before_login() {
 }
 
 #[test]
-fn public_key_with_a_damaged_unencrypted_copy_is_not_listed_before_login() {
+fn public_key_is_hidden_until_login_if_its_cached_copy_is_damaged() {
     let (home, database) = cluster_with_a_pair();
     let other_end = "unhex(hex(substr(value, 1, length(value) - 8)) || hex('damaged!'))";
     for value in ["x''", "substr(value, 1, 40)", other_end] {

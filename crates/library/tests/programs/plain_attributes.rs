@@ -269,7 +269,7 @@ fn read_kept_attributes() {
 }
 
 #[test]
-fn changing_an_attribute_succeeds_only_if_the_change_is_allowed() {
+fn restrictions_on_a_key_can_be_tightened_but_not_loosened() {
     assert_eq!(run(change_attributes, home().path(), "standard"), "done");
 }
 
@@ -306,7 +306,7 @@ fn change_attributes() {
 }
 
 #[test]
-fn session_certificate_becomes_a_token_object_only_by_copying() {
+fn session_certificate_can_be_copied_to_the_token_but_not_moved_there() {
     assert_eq!(run(copy_certificates, home().path(), "standard"), "done");
 }
 
@@ -459,7 +459,7 @@ fn search_by_hidden_values() {
 }
 
 #[test]
-fn search_matches_a_wrap_template_with_the_same_entries_in_any_order() {
+fn searching_by_wrap_template_ignores_the_order_of_its_entries() {
     assert_eq!(run(search_by_templates, home().path(), "standard"), "done");
 }
 

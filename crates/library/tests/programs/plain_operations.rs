@@ -90,7 +90,7 @@ fn use_edwards_keys() {
 }
 
 #[test]
-fn ed25519_keys_of_type_ckk_ec_edwards_are_hidden_from_sdk_5_but_ckk_ec_are_not() {
+fn sdk_5_finds_ed25519_keys_only_if_their_key_type_is_ec() {
     let home = home();
     assert_eq!(run(make_both_forms, home.path(), "standard"), "done");
     assert_eq!(run(read_as_cloudhsm, home.path(), "aws-5"), "done");

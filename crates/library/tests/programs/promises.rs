@@ -45,7 +45,7 @@ fn objects_stored_by_earlier_versions_are_found_and_usable() {
 }
 
 #[test]
-fn first_login_makes_public_keys_from_older_kmu_visible_to_anonymous_sessions() {
+fn public_keys_from_an_older_version_are_visible_to_all_after_the_first_login() {
     for name in CLUSTERS {
         assert_eq!(run(migrate_public_keys, restore(name).path(), "standard"), "done", "{name}");
     }

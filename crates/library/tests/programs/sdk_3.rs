@@ -45,8 +45,9 @@ const RSA: Template<'_> = &[
     (CKA_VERIFY, YES),
 ];
 
+/// `key_availability_check` overrides the default for every library.
 #[test]
-fn key_availability_check_is_configurable_and_defaults_to_on_only_in_sdk_5() {
+fn only_sdk_5_checks_key_availability_by_default() {
     for (setting, rejecting) in [
         ("", &["aws-5"][..]),
         ("key_availability_check = true", &["aws-5", "aws-3", "azure"]),
@@ -70,8 +71,9 @@ fn sign_with_token_key() {
     println!("\nhost: {}", signed.err().unwrap_or(CKR_OK));
 }
 
+/// `KMU_PKCS11` and the cluster file each override it.
 #[test]
-fn library_file_name_selects_sdk_3_unless_kmu_pkcs11_or_cluster_file_overrides_it() {
+fn file_name_of_the_library_selects_the_default_sdk_version() {
     for (file, variable, cluster, label) in [
         ("libcloudhsm_pkcs11_standard.so", "", "", "cavium"),
         ("link.so", "", "", "cavium"),
@@ -125,7 +127,7 @@ fn fail_to_initialize() {
 }
 
 #[test]
-fn sdk_3_limits_single_part_hashing_but_not_multipart() {
+fn sdk_3_hashes_a_long_message_only_if_it_is_sent_in_parts() {
     run_with_both(hash_long_messages);
 }
 
@@ -197,7 +199,7 @@ fn create_long_secrets() {
 }
 
 #[test]
-fn sdk_3_lacks_aes_cmac_and_ecdh_on_p521() {
+fn sdk_3_supports_neither_p521_ecdh_nor_aes_cmac() {
     run_with_both(use_newer_mechanisms);
 }
 

@@ -32,8 +32,9 @@ fn open(library: Library) -> CK_RV {
     call!(library, C_OpenSession(slot, CKF_SERIAL_SESSION, null_mut(), None, &mut 0))
 }
 
+/// The other libraries can.
 #[test]
-fn open_session_on_an_unreachable_cluster_fails_only_with_sdk_3_and_azure() {
+fn sdk_3_and_azure_cannot_open_a_session_during_an_outage() {
     run_with_each_library(open_while_unreachable);
 }
 

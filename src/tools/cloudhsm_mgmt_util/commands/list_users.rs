@@ -40,7 +40,7 @@ mod tests {
     /// `expected` is copied from the `listUsers` output in Alibaba's documentation of its version
     /// of this tool, because that source preserves the tabs.
     #[test]
-    fn row_whitespace_matches_the_real_tool() {
+    fn user_list_is_spaced_exactly_as_in_the_real_tool() {
         let user = User {
             id: 1,
             name: String::from("admin"),

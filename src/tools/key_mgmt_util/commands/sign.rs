@@ -188,7 +188,7 @@ mod tests {
     use kmu_hsm::crypto::signature;
 
     #[test]
-    fn mechanism_choices_match_supported_signature_mechanisms() {
+    fn sign_command_offers_exactly_the_supported_mechanisms() {
         let all = signature::MECHANISMS.iter().map(|it| (it.number.to_string(), it.name));
         let choices = MECHANISMS.iter().map(|(value, name)| ((*value).to_owned(), *name));
         assert!(all.eq(choices));

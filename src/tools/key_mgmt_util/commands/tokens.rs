@@ -192,7 +192,7 @@ mod tests {
     use kmu_hsm::token::SERVICES;
 
     #[test]
-    fn service_choices_match_key_quorum_services() {
+    fn service_flag_offers_exactly_the_quorum_services_for_keys() {
         let all = SERVICES
             .iter()
             .filter(|row| !row.2.is_officers())

@@ -101,7 +101,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn first_at_sign_separates_class_and_label() {
+    fn key_name_is_split_into_class_and_label_at_the_first_separator() {
         let parsed = |word| KeyName::parse(word).map(|name| (name.class, name.label));
         assert_eq!(parsed("@public@a b"), Some((None, "public@a b")));
         assert_eq!(parsed("secret@@"), Some((Some(Class::Secret), "@")));
@@ -111,7 +111,7 @@ mod tests {
     }
 
     #[test]
-    fn ambiguous_label_error_truncates_long_list_of_keys() {
+    fn error_lists_only_ten_keys_when_many_share_a_label() {
         let keys: Vec<_> = (6..20).map(|handle| (Handle(handle), Class::Secret)).collect();
         let error = KeyName { class: None, label: "a" }.select(&ALL_CLASSES, &keys).unwrap_err();
         assert!(error.starts_with("14 keys match: secret key 6, "), "{error}");

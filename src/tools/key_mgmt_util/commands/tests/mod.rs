@@ -62,8 +62,9 @@ fn every_flag() -> impl Iterator<Item = (&'static Command, &'static dyn AnyFlag)
     COMMANDS.iter().flat_map(|command| command.flags.iter().map(|flag| (*command, *flag)))
 }
 
+/// Optional ones also document their default.
 #[test]
-fn every_value_flag_documents_its_values_and_default() {
+fn every_flag_that_takes_a_value_documents_what_it_accepts() {
     for (command, flag) in every_flag() {
         let declaration = flag.declaration();
         let name = format!("{} {}", command.name(), declaration.name);
@@ -75,7 +76,7 @@ fn every_value_flag_documents_its_values_and_default() {
 }
 
 #[test]
-fn numeric_flags_accept_range_limits_and_reject_out_of_range_values() {
+fn numeric_flags_accept_only_values_within_their_range() {
     let mut ranges = 0;
     for (command, flag) in every_flag() {
         let Valid::Numbers(valid) = flag.declaration().valid else { continue };
@@ -108,7 +109,7 @@ fn numeric_defaults_parse_as_valid_values() {
 }
 
 #[test]
-fn every_choice_parses_as_a_valid_value() {
+fn every_value_that_a_flag_suggests_is_accepted() {
     let mut flags = 0;
     for (command, flag) in every_flag() {
         let declaration = flag.declaration();

@@ -37,7 +37,7 @@ fn required_flag_with_invalid_value_is_reported_as_missing() {
 }
 
 #[test]
-fn missing_flag_error_shows_the_flags_advice_or_else_its_name() {
+fn error_explains_which_required_flags_are_missing() {
     let reasons = |line: &str| parsed(line).err().unwrap().reasons;
     assert!(reasons("exSymKey -k 7 -out x")[0].contains("genSymKey"));
     assert_eq!(reasons("deleteKey"), ["-k is missing"]);
@@ -47,7 +47,7 @@ fn missing_flag_error_shows_the_flags_advice_or_else_its_name() {
 }
 
 #[test]
-fn import_pub_key_ignores_arguments_after_help_flag() {
+fn import_pub_key_command_ignores_arguments_after_the_help_flag() {
     let usage = parsed("importPubKey -h -f /no/such -l x").err().unwrap();
     assert!(usage.help_requested && usage.unreadable_files.is_empty());
     let usage = parsed("insertMaskedObject -h x -f /no/such").err().unwrap();
@@ -72,8 +72,9 @@ fn unreadable_file_for_optional_flag_is_a_usage_error() {
     assert_eq!(usage.messages, []);
 }
 
+/// It also remembers the FIPS mode, and keeps the last value of a repeated flag.
 #[test]
-fn parsed_arguments_hold_given_flags_last_repeated_value_and_fips_mode() {
+fn parser_remembers_which_flags_were_given() {
     let arguments = parsed("genSymKey -sess -l x -t 31 -s 32").ok().unwrap();
     assert!(arguments.has(&SESSION) && !arguments.has(&NON_EXTRACTABLE));
     assert!(arguments.fips_mode() && !arguments.shows_help());
@@ -87,7 +88,7 @@ fn parsed_arguments_hold_given_flags_last_repeated_value_and_fips_mode() {
 }
 
 #[test]
-fn unreadable_file_is_forgotten_if_flag_is_repeated_with_readable_file() {
+fn unreadable_file_is_ignored_if_a_later_flag_overrides_it() {
     let arguments = parsed("importPrivateKey -wk /no/such -w 4 -l x -f x").ok().unwrap();
     assert!(arguments.is_unreadable(&HOST_KEY) && !arguments.is_unreadable(&LABEL));
     assert_eq!(arguments.unreadable_files().count(), 1);
@@ -95,8 +96,9 @@ fn unreadable_file_is_forgotten_if_flag_is_repeated_with_readable_file() {
     assert!(!again.ok().unwrap().is_unreadable(&HOST_KEY));
 }
 
+/// `listAttributes` ignores them instead.
 #[test]
-fn list_users_rejects_arguments_and_list_attributes_ignores_them() {
+fn list_users_command_rejects_arguments() {
     assert!(parsed("listUsers").is_ok() && parsed("listAttributes x -h").is_ok());
     for (line, asked, reason) in [
         ("listUsers -h", true, None),
@@ -168,8 +170,9 @@ fn line_with_errors_does_not_count_as_a_help_request() {
     }
 }
 
+/// Asking for help also suppresses the message.
 #[test]
-fn invalid_dsa_modulus_is_not_reported_with_help_flag_or_other_errors() {
+fn invalid_dsa_modulus_is_reported_only_if_it_is_the_sole_problem() {
     let remarks = |line: &str| {
         let is_remark = |message: &Message| matches!(message, Message::Remark(_));
         messages(line).into_iter().filter(is_remark).count()
