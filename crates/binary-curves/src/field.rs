@@ -216,7 +216,7 @@ mod tests {
     }
 
     #[test]
-    fn words_from_hex_puts_least_significant_word_first() {
+    fn hex_number_is_parsed_with_the_least_significant_word_first() {
         assert_eq!(words_from_hex("fE00000000000000ab"), [0xab, 0xfe]);
     }
 

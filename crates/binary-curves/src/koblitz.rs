@@ -206,7 +206,7 @@ mod tests {
     }
 
     #[test]
-    fn tau_adic_multiplication_matches_ladder_for_edge_scalars() {
+    fn tau_adic_method_and_montgomery_ladder_agree_in_edge_cases() {
         agrees_at_the_edges::<3>();
         agrees_at_the_edges::<4>();
         agrees_at_the_edges::<5>();
@@ -232,7 +232,7 @@ mod tests {
         #![proptest_config(ProptestConfig::with_cases(16))]
 
         #[test]
-        fn tau_adic_multiplication_matches_ladder_for_random_scalars(bytes: [[u8; 24]; 3]) {
+        fn tau_adic_method_and_montgomery_ladder_agree_on_random_scalars(bytes: [[u8; 24]; 3]) {
             let bytes = bytes.as_flattened();
             agrees_at_random::<3>(bytes);
             agrees_at_random::<4>(bytes);

@@ -142,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn precomputed_table_and_ladder_give_the_same_product_for_edge_case_scalars() {
+    fn multiplying_by_table_lookup_agrees_with_the_montgomery_ladder() {
         for scalar in 0..=100u8 {
             agrees::<3>(&[scalar]);
             agrees::<4>(&[0xff, 0xff, 0xff, scalar]);
@@ -151,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn signed_digit_plus_carry_equals_the_original_number() {
+    fn converting_a_number_to_a_signed_digit_and_a_carry_keeps_its_value() {
         for number in 0..=2 * ENTRIES as u32 {
             let (digit, carry) = signed_digit(number);
             let magnitude = i64::from(digit.magnitude);

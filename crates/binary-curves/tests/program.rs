@@ -4,7 +4,7 @@ use binary_curves::{BinaryCurve, Error, Signature};
 use rand_core::UnwrapErr;
 
 #[test]
-fn generate_sign_and_verify_work_on_every_curve() -> Result<(), Error> {
+fn generated_key_makes_valid_signatures_on_every_curve() -> Result<(), Error> {
     let mut random = UnwrapErr(getrandom::SysRng);
     for curve in BinaryCurve::ALL {
         let secret = curve.generate_secret(&mut random);

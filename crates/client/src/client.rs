@@ -399,7 +399,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn calls_beyond_max_calls_are_rejected_and_later_calls_succeed() {
+    fn call_is_rejected_while_too_many_others_are_in_progress() {
         let options = Options { ephemeral: true, ..Options::default() };
         let mut client = Client::open(&options.into(), "configure-jce").unwrap();
         client.max_calls = 2;

@@ -117,7 +117,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn der_header_is_stripped_only_if_its_length_matches_the_point() {
+    fn der_header_is_stripped_from_a_point_only_if_it_states_the_right_length() {
         for (bits, header, is_right) in [
             (384, &[0x04, 0x61][..], true),
             (384, &[0x04, 0x00], false),

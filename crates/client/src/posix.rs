@@ -81,7 +81,7 @@ mod tests {
     }
 
     #[test]
-    fn is_open_is_true_until_the_descriptor_is_closed() {
+    fn file_is_reported_as_open_until_its_descriptor_is_closed() {
         let (file, path) = tempfile::NamedTempFile::new().unwrap().into_parts();
         let expected = own::identity(&path).unwrap();
         assert_eq!(identity(file.as_raw_fd()), Some(expected));
@@ -91,7 +91,7 @@ mod tests {
     }
 
     #[test]
-    fn inherited_output_rejects_close_on_exec_and_invalid_descriptors() {
+    fn descriptor_that_was_not_inherited_cannot_be_used_for_output() {
         let own = tempfile::tempfile().unwrap();
         for descriptor in [own.as_raw_fd(), -1, RawFd::MAX] {
             assert!(inherited_output(descriptor).is_none(), "{descriptor}");

@@ -372,7 +372,7 @@ mod tests {
     }
 
     #[test]
-    fn nodes_users_faults_and_limits_are_parsed() {
+    fn settings_are_read_from_every_section_of_the_cluster_file() {
         let settings = settings(
             "fips_mode = false\nsession_node = 1\nfirst_handles = [262179, 262177]\n\
              max_keys = 12\nunreachable = true\n\
@@ -397,7 +397,7 @@ mod tests {
     }
 
     #[test]
-    fn legacy_fault_tables_are_applied_after_entries_of_the_faults_array() {
+    fn faults_in_the_legacy_syntax_come_after_those_in_the_one_line_syntax() {
         let read = |text: &str| settings(text).faults;
         let table = "[[fault]]\non = 'sign'\nstop = 'after'\nalways = true";
         let mixed = format!("faults = ['sign: pass']\n{table}\n[[node]]\nid = 0");

@@ -94,7 +94,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn code_of_recognizes_injected_pkcs11_errors_but_not_hsm_return_codes() {
+    fn injected_pkcs11_errors_are_distinguished_from_hsm_return_codes() {
         assert!(RETURN_CODES.iter().all(|(code, ..)| code_of(*code).is_none()));
         let device_error = fault_code("CKR_DEVICE_ERROR", None).unwrap();
         assert_eq!(code_of(device_error).and_then(code_name), Some("CKR_DEVICE_ERROR"));

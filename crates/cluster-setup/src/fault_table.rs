@@ -55,7 +55,7 @@ mod tests {
     }
 
     #[test]
-    fn fault_table_parses_like_the_equivalent_fault_line() {
+    fn legacy_fault_syntax_gives_the_same_faults_as_the_one_line_syntax() {
         for (table, on, words) in [
             ("on = 'any'", "any", ""),
             ("on = 'login'", "login", ""),

@@ -248,7 +248,7 @@ mod tests {
     }
 
     #[test]
-    fn fault_specification_is_parsed_into_target_effect_and_repeat_count() {
+    fn valid_rules_for_injecting_faults_are_parsed() {
         let pass = read("sign: pass");
         assert_eq!(pass, read("sign:"));
         assert_eq!((pass.target, pass.times), (Target::Command("sign"), Some(1)));
@@ -296,7 +296,7 @@ mod tests {
     }
 
     #[test]
-    fn invalid_fault_line_is_rejected_with_a_reason() {
+    fn invalid_fault_rule_is_rejected_with_a_reason() {
         for (line, expected) in [
             ("sing: down", "unknown command \"sing\""),
             ("node 1", "node 1: expected a state, such as `down`"),
@@ -344,7 +344,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn applying_an_arbitrary_fault_line_never_panics(
+        fn applying_arbitrary_text_as_a_fault_rule_never_panics(
             words in proptest::collection::vec(word(), 0..10), text in "\\PC*"
         ) {
             for line in [words.join(" "), text] {

@@ -222,8 +222,9 @@ mod tests {
     const CLASSIC: ProfileChoice = ProfileChoice { profile: None, firmware: Some(Firmware::First) };
     const V3: ProfileChoice = ProfileChoice { profile: None, firmware: Some(Firmware::Later) };
 
+    /// Both take precedence over the defaults implied by the name that the program was run under.
     #[test]
-    fn options_override_the_cluster_file_which_overrides_the_program_name() {
+    fn options_take_precedence_over_the_cluster_file() {
         assert_eq!(settled(NOTHING, NOTHING, "kmu"), (Firmware::First, 0, true));
         assert_eq!(settled(V3, NOTHING, "kmu"), (Firmware::Later, 0, true));
         assert_eq!(settled(NOTHING, V3, "kmu"), (Firmware::Later, 0, true));

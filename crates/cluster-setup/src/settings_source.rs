@@ -185,8 +185,9 @@ mod tests {
         })
     }
 
+    /// A change that makes the file invalid is ignored.
     #[test]
-    fn file_change_is_reported_once_and_invalid_contents_are_ignored() {
+    fn each_change_to_the_faults_file_is_picked_up_once() {
         let directory = tempfile::tempdir().unwrap();
         let file = directory.path().join("faults");
         let mut source = source(&file, &["node 1 down", "sign: down"]);

@@ -136,7 +136,7 @@ mod tests {
     }
 
     #[test]
-    fn deprecated_sign_verify_and_mac_methods_still_work() {
+    fn deprecated_methods_can_still_sign_and_verify() {
         let settings = crate::settings::Settings { fips_mode: false, ..Default::default() };
         let mut session = logged_in(&cluster_with(settings), "alice");
         session.allow_same_ids();

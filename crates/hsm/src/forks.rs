@@ -196,7 +196,7 @@ mod tests {
 
     /// These scenarios share one test, because the fork state is global to the process.
     #[test]
-    fn fork_skips_blocked_threads_and_pauses_threads_that_start_using_a_cluster() {
+    fn threads_cannot_start_or_resume_using_a_cluster_during_a_fork() {
         let (wake, sleeper) = mpsc::channel::<()>();
         let (ready, is_waiting) = mpsc::channel();
         let waiter = thread::spawn(move || {

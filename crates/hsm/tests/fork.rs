@@ -26,7 +26,7 @@ fn session_with_new_key(cluster: &Arc<Cluster>) -> Session {
 }
 
 #[test]
-fn forked_child_can_abandon_sessions_without_crashing_or_affecting_parent() {
+fn forked_child_can_discard_inherited_sessions_without_affecting_its_parent() {
     // Makes glibc overwrite freed memory, so that a use after free crashes.
     #[cfg(target_env = "gnu")]
     // SAFETY: no other thread is allocating.

@@ -111,7 +111,7 @@ mod tests {
     }
 
     #[test]
-    fn java_and_rust_agree_on_operations_error_kinds_and_size_limit() {
+    fn java_and_rust_define_the_same_constants() {
         let operations =
             constants(include_str!("../java/com/amazonaws/cloudhsm/jce/jni/Operation.java"));
         let ours = OPERATIONS.map(|(name, _)| name.replace(" a ", "").replace(' ', ""));

@@ -205,7 +205,7 @@ mod tests {
     }
 
     #[test]
-    fn pclmulqdq_matches_portable_for_all_ones_operands() {
+    fn hardware_and_portable_code_agree_when_every_bit_is_set() {
         agree_everywhere(&[u64::MAX; 9], &[u64::MAX; 9]);
     }
 

@@ -89,7 +89,7 @@ mod tests {
     }
 
     #[test]
-    fn multiply_words_is_correct_when_all_operand_bits_are_set() {
+    fn product_of_two_words_is_correct_when_every_bit_is_set() {
         let full = u64::MAX;
         assert_eq!(multiply_words(full, full), multiply_bit_by_bit(full, full));
     }
@@ -101,12 +101,12 @@ mod tests {
 
     proptest! {
         #[test]
-        fn multiply_words_matches_bit_by_bit_reference(left: u64, right: u64) {
+        fn product_of_two_words_matches_a_bit_by_bit_calculation(left: u64, right: u64) {
             prop_assert_eq!(multiply_words(left, right), multiply_bit_by_bit(left, right));
         }
 
         #[test]
-        fn square_matches_multiplying_by_self(operand: [u64; 3]) {
+        fn squaring_a_value_is_the_same_as_multiplying_it_by_itself(operand: [u64; 3]) {
             prop_assert_eq!(square(&operand), multiply(&operand, &operand));
         }
     }

@@ -109,7 +109,7 @@ fn ladder_edges<const WORDS: usize>(curve: &Curve<WORDS>) {
 }
 
 #[test]
-fn ladder_matches_double_and_add_for_edge_cases() {
+fn montgomery_ladder_agrees_with_textbook_multiplication_in_edge_cases() {
     with_every_curve!(ladder_edges);
     assert!(order_four(&SECT233K1).is_some());
     assert!(order_four(&SECT233R1).is_none());
@@ -218,6 +218,6 @@ fn is_wiped<const WORDS: usize>(curve: &Curve<WORDS>) {
 }
 
 #[test]
-fn zeroize_clears_affine_and_projective_points() {
+fn affine_and_projective_points_can_be_wiped_from_memory() {
     with_every_curve!(is_wiped);
 }

@@ -114,8 +114,9 @@ fn public_points_match_openssl_test_vectors() {
 /// `openssl ec -conv_form compressed`.
 const KNOWN_FORMS: [u8; 10] = [3, 2, 3, 3, 3, 3, 2, 3, 3, 3];
 
+/// Also checks that invalid compressed points are rejected.
 #[test]
-fn decompress_matches_openssl_and_rejects_invalid_input() {
+fn points_are_decompressed_the_same_way_as_in_openssl() {
     for ((curve, x, y), form) in KNOWN_POINTS.into_iter().zip(KNOWN_FORMS) {
         let (x, y) = (bytes(x), bytes(y));
         let negative: Vec<u8> = x.iter().zip(&y).map(|(x, y)| x ^ y).collect();
@@ -142,7 +143,7 @@ fn decompress_matches_openssl_and_rejects_invalid_input() {
 }
 
 #[test]
-fn check_public_accepts_valid_points_and_rejects_corrupted_ones() {
+fn corrupted_public_key_is_rejected() {
     for (curve, x, y) in KNOWN_POINTS {
         let mut point = [vec![4], bytes(x), bytes(y)].concat();
         assert_eq!(curve.check_public(&point), Ok(()));
@@ -186,7 +187,7 @@ fn field_and_scalar_lengths_match_the_curve_parameters() {
 }
 
 #[test]
-fn private_keys_must_be_nonzero_and_below_the_order() {
+fn private_key_must_be_nonzero_and_less_than_the_curve_order() {
     for curve in BinaryCurve::ALL {
         let zero = vec![0; curve.scalar_length()];
         let order = order(curve);
@@ -219,7 +220,7 @@ fn private_keys_must_be_nonzero_and_below_the_order() {
 }
 
 #[test]
-fn generate_secret_clears_bits_beyond_the_bit_length_of_the_order() {
+fn new_private_key_is_masked_to_the_bit_length_of_the_curve_order() {
     for curve in BinaryCurve::ALL {
         // The RNG supplies two values. The first is all ones, which exceeds the curve's order and
         // is rejected. The second is 5 with the unused high bits set, so masking must turn it into
@@ -275,7 +276,7 @@ fn valid_signatures_verify_and_altered_ones_are_rejected() {
 }
 
 #[test]
-fn hash_is_truncated_to_the_bit_length_of_the_order() {
+fn hash_is_truncated_to_the_bit_length_of_the_curve_order() {
     let curve = BinaryCurve::Sect163r2;
     let secret = curve.generate_secret(&mut system());
     let point = curve.public_point(&secret).unwrap();

@@ -225,7 +225,7 @@ mod tests {
     }
 
     #[test]
-    fn certificate_events_go_to_the_cluster_stream() {
+    fn certificate_operations_are_logged_for_the_cluster_as_a_whole() {
         let cluster = cluster();
         cluster.keep_audit_log().unwrap();
         let mut session = cluster.session().unwrap();
@@ -254,7 +254,7 @@ mod tests {
     }
 
     #[test]
-    fn certificate_change_logs_every_attribute_of_a_long_list() {
+    fn changing_many_attributes_of_a_certificate_does_not_truncate_the_log_entry() {
         let cluster = cluster();
         cluster.keep_audit_log().unwrap();
         let mut session = cluster.session().unwrap();

@@ -357,7 +357,7 @@ mod tests {
     }
 
     #[test]
-    fn check_rejects_contradictory_fault_settings() {
+    fn fault_with_contradictory_settings_is_rejected() {
         let node = Fault { node: Some(1), ..fault(5) };
         assert!(node.check().is_ok() && fault(5).check().is_ok());
         for wrong in [
@@ -372,7 +372,7 @@ mod tests {
     }
 
     #[test]
-    fn fault_returns_its_error_code_or_defaults_to_unreachable() {
+    fn injected_failure_reports_an_unreachable_daemon_unless_it_has_its_own_code() {
         let nobody = ReturnCode::DAEMON_UNREACHABLE;
         let silent = Fault { code: None, ..fault(0) };
         assert_eq!(silent.refusal(0), None);

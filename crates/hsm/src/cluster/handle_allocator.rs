@@ -145,7 +145,7 @@ mod tests {
     use crate::store::{Store, races};
 
     #[test]
-    fn preset_handles_are_assigned_before_sequential_ones() {
+    fn handles_listed_in_the_settings_are_used_first() {
         let mut allocator = HandleAllocator::new(&[Handle(262_179), Handle(262_177)]);
         assert_eq!(allocator.take(0), Handle(262_179));
         let mut allocator = HandleAllocator::parse(&allocator.to_text()).unwrap();
@@ -160,7 +160,7 @@ mod tests {
     }
 
     #[test]
-    fn handles_cannot_be_reserved_while_preset_handles_remain() {
+    fn handles_cannot_be_reserved_until_the_configured_ones_are_used_up() {
         let mut allocator = HandleAllocator::new(&[Handle(7)]);
         assert_eq!(allocator.reserve(0, 2), []);
         allocator.take(0);

@@ -155,8 +155,9 @@ mod tests {
         timeline
     }
 
+    /// The keys arrive once the synchronization delay has passed, counting from the recovery.
     #[test]
-    fn key_created_during_an_outage_arrives_one_sync_delay_after_recovery() {
+    fn node_receives_the_keys_it_missed_after_it_comes_back_up() {
         let history = timeline(&[(100, down()), (200, Node::new(1))]);
         assert!(history.is_up(99) && !history.is_up(100) && history.is_up(200));
         let arrival = |created| history.arrival(created, 10);
@@ -172,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn read_only_node_stays_up_but_receives_no_new_keys_until_it_is_writable() {
+    fn new_keys_are_not_copied_to_a_node_while_it_is_read_only() {
         let mut history = timeline(&[(100, node(|node| node.read_only = true))]);
         assert!(history.is_up(150) && history.is_read_only(150));
         assert!(history.has_received(99, 0, 150) && !history.has_received(100, 0, 150));

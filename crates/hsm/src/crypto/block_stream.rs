@@ -251,8 +251,9 @@ mod tests {
         }
     }
 
+    /// Covers a partial block, bad padding, an IV of the wrong length, and counter overflow.
     #[test]
-    fn bad_length_padding_or_iv_and_counter_overflow_are_rejected() {
+    fn block_cipher_rejects_invalid_input() {
         let key = WrappingKey::Aes(&[7; 16]);
         let stream = |scheme: &CipherScheme, direction| BlockStream::new(scheme, key, direction);
         for scheme in [CipherScheme::Ecb, CipherScheme::Cbc(BLOCK.into())] {

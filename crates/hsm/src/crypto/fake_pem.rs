@@ -130,7 +130,7 @@ mod tests {
     use crate::crypto::curve;
 
     #[test]
-    fn fake_rsa_exponent_has_documented_byte_layout() {
+    fn private_exponent_in_a_fake_pem_file_has_the_documented_layout() {
         let number = fake_value(256, RSA_OFFSET, 0x40019).unwrap();
         let start = [0xea, 0xfc, 0xfc, 0xee, 0xea, 0xfc, 0xfc, 0xee, 0x19, 0, 4, 0, 0, 0, 0, 0];
         assert_eq!(number[..16], start);
@@ -139,7 +139,7 @@ mod tests {
     }
 
     #[test]
-    fn fake_rsa_key_with_one_corrupted_byte_still_yields_its_handle() {
+    fn handle_can_be_read_from_a_fake_rsa_key_with_one_corrupted_byte() {
         let number = fake_value(256, RSA_OFFSET, 0x40019).unwrap();
         for at in [0, 3, 16, 19] {
             let mut damaged = number.clone();
@@ -151,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn fake_ec_scalar_has_documented_length_and_handle_offset() {
+    fn ec_private_key_in_a_fake_pem_file_has_the_documented_layout() {
         for (id, length) in [(1, 24), (2, 32), (16, 32), (14, 48), (13, 32), (15, 72)] {
             let curve = curve::by_id(id).unwrap();
             let secret = curve.generate_secret(&mut crate::crypto::random::from_seed(1, 0));
@@ -168,7 +168,7 @@ mod tests {
     }
 
     #[test]
-    fn fake_pem_file_yields_its_handle_and_real_key_file_does_not() {
+    fn fake_pem_file_is_distinguished_from_a_real_private_key() {
         let modulus = [0xc1; 256];
         let text = rsa(&modulus, &[1, 0, 1], 262_169).unwrap();
         assert_eq!(examine(text.as_bytes()), Ok(Examined::Handle(262_169)));

@@ -104,7 +104,7 @@ mod tests {
     use crate::crypto::random;
 
     #[test]
-    fn update_and_finish_reject_input_beyond_max_length() {
+    fn gcm_rejects_input_longer_than_the_limit() {
         let scheme =
             CipherScheme::Gcm { vector: vec![0; 12], additional_data: Vec::new(), tag_length: 16 };
         let (key, random) = (|| WrappingKey::Aes(&[7; 16]), &mut random::from_seed(1, 0));

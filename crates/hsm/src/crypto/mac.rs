@@ -110,7 +110,7 @@ mod tests {
     }
 
     #[test]
-    fn modified_message_key_or_mac_fails_verification() {
+    fn mac_verification_fails_if_any_input_is_changed() {
         let key = [7; 32];
         let code = authenticate(&key, b"message");
         assert!(is_authentic(&key, b"message", &code));

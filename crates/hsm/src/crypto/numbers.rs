@@ -90,15 +90,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn integer_sequence_round_trips() {
+    fn integers_written_as_a_der_sequence_can_be_read_back() {
         let der = write(&[&[0, 0, 5], &[0x80], &[]]).unwrap();
         assert_eq!(*der, [0x30, 10, 2, 1, 5, 2, 2, 0, 0x80, 2, 1, 0]);
         let [first, second, third] = read(&der).unwrap();
         assert_eq!((&**first, &**second, &**third), (&[5][..], &[0x80][..], &[0][..]));
     }
 
+    /// Also checks that trailing bytes and the wrong number of integers are rejected.
     #[test]
-    fn read_rejects_wrong_integer_count_trailing_bytes_and_malformed_der() {
+    fn malformed_der_sequence_of_integers_is_rejected() {
         let der = write(&[&[1], &[2]]).unwrap();
         assert!(read::<1>(&der).is_err());
         assert!(read::<3>(&der).is_err());

@@ -51,7 +51,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn derived_key_depends_on_password_salt_and_cost() {
+    fn changing_any_input_changes_the_key_derived_from_a_password() {
         let key = |password, salt: &[u8], cost| derive_key(password, salt, cost).unwrap();
         let base = key("secret", b"0123456789abcdef", Cost::LOWEST);
         assert_eq!(base, key("secret", b"0123456789abcdef", Cost::LOWEST));

@@ -64,7 +64,7 @@ mod tests {
     }
 
     #[test]
-    fn derived_key_depends_on_password_salt_and_iterations() {
+    fn changing_any_input_changes_the_key_derived_from_a_password() {
         let key = des3_key(b"password", b"salt", 2).unwrap();
         assert_ne!(key, des3_key(b"passwore", b"salt", 2).unwrap());
         assert_ne!(key, des3_key(b"password", b"sale", 2).unwrap());

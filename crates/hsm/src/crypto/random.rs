@@ -49,7 +49,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn rekeying_a_generator_replaces_its_seed() {
+    fn random_generator_gets_a_new_seed_when_its_history_is_erased() {
         let mut random = from_seed(7, 3);
         let before = random.get_seed();
         random.next_u64();
@@ -57,8 +57,9 @@ mod tests {
         assert_ne!(random.get_seed(), before);
     }
 
+    /// Also checks that the derived generator is deterministic.
     #[test]
-    fn generators_on_different_streams_are_distinct_and_deterministic() {
+    fn generator_derived_from_another_gives_different_random_numbers() {
         let first = || from_seed(7, 3);
         let second = || beside(&first());
         assert_eq!(second().next_u64(), second().next_u64());

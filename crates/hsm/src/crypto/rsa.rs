@@ -247,7 +247,7 @@ mod tests {
     }
 
     #[test]
-    fn rsa_check_values_match_documented_examples() {
+    fn rsa_keys_from_the_documentation_have_the_documented_check_values() {
         for (modulus, exponent, expected) in [
             (
                 "9162b8d5d01d7b5b1179686d15e74d1dd38eaa5b6e64673195aaf951df8828deeca002c215d4209a\
@@ -292,7 +292,7 @@ mod tests {
     }
 
     #[test]
-    fn invalid_rsa_sizes_exponents_and_encodings_are_rejected() {
+    fn invalid_rsa_key_cannot_be_generated_or_parsed() {
         let mut random = random::from_seed(9, 0);
         for (bits, exponent) in [(512, 65_537), (8192, 65_537), (2048, 65_536), (2048, 1)] {
             assert!(generate(bits, exponent, &mut random).is_err(), "{bits} {exponent}");

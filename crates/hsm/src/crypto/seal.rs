@@ -71,7 +71,7 @@ mod tests {
     use crate::crypto::random;
 
     #[test]
-    fn unseal_returns_the_plaintext_unless_the_key_context_or_data_changed() {
+    fn sealed_data_can_be_decrypted_only_if_nothing_was_changed() {
         let key = Zeroizing::new([7; KEY_LENGTH]);
         let sealed = seal(&key, b"secret", b"row 1", &mut random::from_seed(1, 0)).unwrap();
         assert_eq!(unseal(&key, &sealed, b"row 1").unwrap().as_slice(), b"secret");

@@ -185,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn invalid_key_length_is_rejected_when_generating_or_computing_check_value() {
+    fn symmetric_key_with_an_invalid_length_is_rejected() {
         for (kind, length) in [
             (Kind::Aes, 0),
             (Kind::Aes, 8),
@@ -293,7 +293,7 @@ mod tests {
 
     #[test]
     #[ignore = "needs openssl"]
-    fn check_values_match_openssl() {
+    fn symmetric_keys_have_the_same_check_values_as_openssl_computes() {
         let mut random = random::from_seed(2, 0);
         for (kind, length, cipher) in [
             (Kind::Aes, 16, "-aes-128-ecb"),

@@ -88,7 +88,7 @@ mod tests {
     }
 
     #[test]
-    fn session_keys_stay_in_the_old_session_if_moving_them_fails() {
+    fn failed_move_between_sessions_leaves_the_keys_where_they_were() {
         let cluster = cluster();
         let mut guest = cluster.guest_session().unwrap();
         let key = generate(&mut guest, false);
@@ -103,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn session_keys_are_moved_even_if_the_old_sessions_login_check_fails() {
+    fn keys_move_between_sessions_even_if_the_source_login_cannot_be_checked() {
         let cluster = cluster();
         let (mut guest, mut user) =
             (cluster.guest_session().unwrap(), logged_in(&cluster, "alice"));
@@ -117,7 +117,7 @@ mod tests {
     }
 
     #[test]
-    fn moving_keys_from_a_logged_out_or_officer_session_is_not_an_error() {
+    fn taking_keys_from_a_session_without_a_crypto_user_is_not_an_error() {
         let cluster = cluster();
         let mut guest = cluster.guest_session().unwrap();
         for mut other in [cluster.session().unwrap(), logged_in(&cluster, "admin")] {

@@ -388,7 +388,7 @@ mod tests {
     }
 
     #[test]
-    fn threads_see_each_others_shared_keys_in_an_on_disk_store() {
+    fn keys_shared_in_an_on_disk_store_are_visible_to_other_threads() {
         let directory = tempfile::tempdir().unwrap();
         let state = Store::open(&directory.path().join("s"), std::time::Duration::from_secs(10));
         users_on_two_threads(state.unwrap());

@@ -81,7 +81,7 @@ mod tests {
     use crate::store::{Store, races};
 
     #[test]
-    fn upgrade_fails_if_the_cluster_certificate_keys_cannot_be_read() {
+    fn upgrade_fails_if_the_private_keys_of_the_cluster_cannot_be_read() {
         let mut store = Store::in_memory().unwrap();
         races::fail_query("FROM blobs", 0);
         let opened = open_identities(&store.change().unwrap(), &Zeroizing::new([1; 32]));

@@ -77,8 +77,9 @@ mod tests {
     use super::*;
     use crate::store::value::Value;
 
+    /// Also checks that the target must be empty.
     #[test]
-    fn copy_preserves_rows_and_rejects_nonempty_target() {
+    fn copying_a_store_preserves_its_contents() {
         let (mut source, mut target) = (Store::in_memory().unwrap(), Store::in_memory().unwrap());
         let change = source.change().unwrap();
         change.set_setting("name", "value").unwrap();

@@ -49,8 +49,9 @@ pub fn check_outside_dev(path: &Path) -> io::Result<()> {
 mod tests {
     use super::*;
 
+    /// This holds even if the path gets there through symlinks, `.` or `..`.
     #[test]
-    fn nonexistent_dev_path_is_rejected_even_via_symlinks_or_dot_components() {
+    fn nonexistent_path_under_the_dev_directory_is_rejected() {
         let scratch = tempfile::tempdir().unwrap();
         let link = |name: &str, target: &str| {
             std::os::unix::fs::symlink(target, scratch.path().join(name)).unwrap();

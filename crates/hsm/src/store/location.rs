@@ -217,8 +217,9 @@ mod tests {
         }
     }
 
+    /// The name selects a subdirectory or, with PostgreSQL, sets a parameter of the URL.
     #[test]
-    fn named_cluster_location_is_a_subdirectory_or_a_url_parameter() {
+    fn each_named_cluster_is_stored_in_its_own_location() {
         assert_eq!(further("state", "b").unwrap(), "state/clusters/b");
         #[cfg(feature = "postgres")]
         assert_eq!(

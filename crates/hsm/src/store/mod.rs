@@ -363,7 +363,7 @@ mod tests {
     /// Races `Store::open` against `Store::delete`. Either the deletion must fail, or `open` must
     /// create a new database. In both cases, a later write must persist.
     #[test]
-    fn store_opened_during_its_deletion_does_not_lose_writes() {
+    fn no_writes_are_lost_if_a_store_is_opened_and_deleted_at_the_same_time() {
         let scratch = tempfile::tempdir().unwrap();
         let directory = &scratch.path().join("state");
         let open = || Store::open(directory, Duration::from_secs(10)).unwrap();

@@ -111,7 +111,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn another_users_file_may_be_used_only_if_one_of_the_two_users_is_root() {
+    fn ordinary_user_may_not_use_a_file_owned_by_another_ordinary_user() {
         assert!(may_use(1000, 1000));
         assert!(may_use(0, 1000));
         assert!(may_use(1000, 0));

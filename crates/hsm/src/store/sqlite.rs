@@ -369,7 +369,7 @@ mod tests {
     }
 
     #[test]
-    fn checkpoint_fullfsync_is_enabled() {
+    fn sqlite_is_configured_to_flush_checkpoints_fully_to_disk() {
         let directory = tempfile::tempdir().unwrap();
         let setting = open_in(directory.path()).connection.get().unwrap().pragma_query_value(
             None,
@@ -383,7 +383,7 @@ mod tests {
     /// transaction must fail at `begin`. Failing after the commit would report an error for a key
     /// that was in fact created.
     #[test]
-    fn begin_fails_if_directory_cannot_be_opened_for_sync() {
+    fn transaction_fails_to_start_if_the_directory_cannot_be_opened() {
         let directory = tempfile::tempdir().unwrap();
         let mut state = open_in(directory.path());
         let wal = state.wal.as_mut().unwrap();
@@ -395,7 +395,7 @@ mod tests {
     }
 
     #[test]
-    fn database_version_stays_the_same_after_commit_until_another_connection_commits() {
+    fn connection_sees_a_new_database_version_when_another_one_commits() {
         let directory = tempfile::tempdir().unwrap();
         let memory = Endpoint::in_memory();
         let in_memory = [(); 2].map(|()| memory.connect().unwrap());
@@ -411,7 +411,7 @@ mod tests {
     }
 
     #[test]
-    fn sync_flushes_commits_made_on_other_connections_to_disk() {
+    fn syncing_one_connection_also_flushes_what_others_committed() {
         let directory = tempfile::tempdir().unwrap();
         let file = directory.path().join("database");
         File::create(&file).unwrap();
@@ -445,7 +445,7 @@ mod tests {
     }
 
     #[test]
-    fn connect_checkpoints_large_wal_left_by_killed_process() {
+    fn large_wal_left_by_a_killed_process_is_emptied_by_the_next_connection() {
         let directory = tempfile::tempdir().unwrap();
         let killed = std::mem::ManuallyDrop::new(open_in(directory.path()));
         write(&killed, "large", 3 << 20);
@@ -457,7 +457,7 @@ mod tests {
     }
 
     #[test]
-    fn check_detects_backup_restored_next_to_stale_wal() {
+    fn backup_restored_next_to_an_outdated_wal_file_is_detected() {
         let directory = tempfile::tempdir().unwrap();
         let [file, backup] = ["database", "backup"].map(|name| directory.path().join(name));
         drop(open_in(directory.path()));

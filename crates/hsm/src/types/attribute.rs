@@ -188,8 +188,9 @@ pub enum AttributeValue {
 mod tests {
     use super::*;
 
+    /// Also checks that the table of attributes is sorted by number.
     #[test]
-    fn attribute_table_is_sorted_and_lookups_round_trip() {
+    fn every_attribute_can_be_looked_up_by_its_number() {
         assert!(ATTRIBUTES.windows(2).all(|pair| pair[0].0.number() < pair[1].0.number()));
         for (attribute, name) in ATTRIBUTES {
             assert_eq!(Attribute::from_number(attribute.number()), Some(*attribute));

@@ -126,7 +126,7 @@ mod tests {
     use proptest::prelude::*;
 
     #[test]
-    fn example_handles_convert_to_and_from_node_id_and_serial_number() {
+    fn known_handles_correspond_to_the_expected_nodes_and_serial_numbers() {
         let handle = Handle(262_177);
         assert_eq!((handle.node(), handle.serial()), (1, 33));
         assert_eq!(Handle::new(1, 35), Handle(262_179));
@@ -142,7 +142,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn handle_decodes_to_node_and_serial(node in 0..MAX_CLUSTER_SIZE, serial in 0u64..1 << 40) {
+        fn handle_stores_its_node_and_number(node in 0..MAX_CLUSTER_SIZE, serial in 0u64..1 << 40) {
             let handle = Handle::new(node, serial);
             prop_assert_eq!((handle.node(), handle.serial()), (node, serial));
         }

@@ -168,7 +168,7 @@ mod tests {
     }
 
     #[test]
-    fn key_round_trips_with_unknown_attributes() {
+    fn encoding_and_decoding_a_key_preserves_its_unknown_attributes() {
         let record = encode(&certified(), b"secret");
         assert_eq!(record.capacity(), record.len());
         let OpenKey { key, material } = decode(&record).unwrap();

@@ -199,8 +199,9 @@ mod tests {
         }
     }
 
+    /// The message's prefix depends on the numeric range that the code is in.
     #[test]
-    fn unknown_return_code_has_a_generic_message_with_the_prefix_for_its_range() {
+    fn unknown_return_code_has_a_generic_message() {
         assert_eq!(ReturnCode(0xff).text(), "HSM Error: Unknown error code");
         assert_eq!(ReturnCode(0x4000_0001).text(), "LIQUIDSECURITY: Unknown error code");
     }

@@ -206,7 +206,7 @@ mod tests {
     }
 
     #[test]
-    fn modified_truncated_or_extended_token_is_rejected() {
+    fn token_is_rejected_if_its_bytes_are_altered_in_any_way() {
         let key = Zeroizing::new([5; 32]);
         let record = token().encode(&key);
         for at in 0..TOKEN_LENGTH {

@@ -105,7 +105,7 @@ fn run(key: &PrivateKey) -> Tally {
 }
 
 #[test]
-fn parsing_mutated_rsa_key_gives_error_or_valid_key() {
+fn mutated_rsa_key_is_rejected_unless_it_is_still_valid() {
     let key = PrivateKey::generate_rsa(1024, 65_537, &mut random::from_seed(61, 0)).unwrap();
     let tally = run(&key);
     println!("RSA: {} mutations, {} accepted", tally.tried, tally.accepted);
@@ -115,7 +115,7 @@ fn parsing_mutated_rsa_key_gives_error_or_valid_key() {
 }
 
 #[test]
-fn parsing_mutated_dsa_key_gives_error_or_valid_key() {
+fn mutated_dsa_key_is_rejected_unless_it_is_still_valid() {
     let key = PrivateKey::generate_dsa(1024, &mut random::from_seed(62, 0)).unwrap();
     let mut tally = run(&key);
 
@@ -136,7 +136,7 @@ fn parsing_mutated_dsa_key_gives_error_or_valid_key() {
 }
 
 #[test]
-fn parsing_mutated_ec_key_gives_error_or_valid_key() {
+fn mutated_ec_key_is_rejected_unless_it_is_still_valid() {
     let mut random = random::from_seed(64, 0);
     for curve in &CURVES {
         let key = PrivateKey::generate_ec(curve, &mut random).unwrap();

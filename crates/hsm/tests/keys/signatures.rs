@@ -142,7 +142,7 @@ fn rsa_signing_and_verification_agree_with_openssl() {
 /// must give `OtherDigest`, and one with invalid padding must give `Mismatch`.
 #[test]
 #[ignore = "needs openssl"]
-fn verify_reports_wrong_digest_only_if_pkcs1_padding_is_valid() {
+fn verification_distinguishes_a_wrong_digest_from_invalid_pkcs1_padding() {
     let scratch = Scratch::new();
     let directory = scratch.path("");
     let mut random = random::from_seed(7, 0);
@@ -184,7 +184,7 @@ fn verify_reports_wrong_digest_only_if_pkcs1_padding_is_valid() {
 }
 
 #[test]
-fn ecdsa_signature_with_r_longer_than_the_order_is_malformed() {
+fn ecdsa_signature_is_malformed_if_its_first_integer_is_too_long() {
     let key = PrivateKey::generate_ec(&CURVES[1], &mut random::from_seed(8, 0)).unwrap();
     let length = usize::from(CURVES[1].key_bits).div_ceil(8);
     for (r, expected) in [(length, Mismatch), (length + 1, Malformed)] {

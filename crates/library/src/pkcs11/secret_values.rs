@@ -101,7 +101,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn storage_failure_during_export_is_an_error_not_a_denial() {
+    fn storage_failure_is_not_mistaken_for_a_refusal_to_export_the_key() {
         let export = |code| {
             let status = Status { code, nodes: None, detail: None };
             revealed(Answer::<()> { status, value: None })

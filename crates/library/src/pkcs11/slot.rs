@@ -412,7 +412,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn waiting_call_sees_that_its_session_was_closed() {
+    fn closing_a_session_invalidates_it_for_calls_that_have_already_started() {
         let options = Options { ephemeral: true, ..Options::default() };
         let Ok(slot) = Slot::new(0, 0, options.into()) else { panic!("no cluster") };
         let open = || slot.open_session(CKF_SERIAL_SESSION | CKF_RW_SESSION).ok().unwrap();

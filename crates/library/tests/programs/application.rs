@@ -35,8 +35,9 @@ fn files_encrypted_by_eight_concurrent_processes_can_be_decrypted() {
     encrypt_concurrently_then_decrypt(home.path(), 8);
 }
 
+/// One HSM is down, and the application has to retry a `C_Encrypt` call that fails.
 #[test]
-fn application_encrypts_with_one_hsm_down_and_retries_a_failed_c_encrypt() {
+fn application_can_encrypt_a_file_despite_injected_faults() {
     let home = tempfile::tempdir().unwrap();
     run(prepare, home.path(), "aws-5");
     let faults = "node 1 down\nC_Encrypt: pass\nC_Encrypt: code CKR_DEVICE_ERROR\n";

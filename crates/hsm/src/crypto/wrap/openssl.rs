@@ -378,7 +378,7 @@ fn ec_and_short_rsa_wrapping_keys_are_rejected() {
 /// TW (SP 800-38F section 7, algorithm 5), which calls `openssl` to encrypt each block.
 #[test]
 #[ignore = "needs openssl"]
-fn tkw_matches_reference_built_on_openssl_triple_des() {
+fn wrapping_with_triple_des_follows_the_nist_algorithm() {
     let key = b"first 8 second 8third 8.";
     let plaintext = b"twelve bytes";
     let mut registers: Vec<Vec<u8>> =

@@ -25,7 +25,7 @@ fn wrap_and_unwrap_round_trip_for_every_mechanism() {
 }
 
 #[test]
-fn wrapped_length_matches_each_mechanisms_format() {
+fn each_mechanism_produces_a_wrapped_key_of_the_expected_length() {
     let lengths: Vec<_> =
         Mechanism::all().map(|mechanism| simple_wrap(mechanism, SECRET).unwrap().len()).collect();
     assert_eq!(lengths, [48, 40, 40, 128 + 40, 128, 36, 32 + 16, 12 + 32 + 16, 128]);
@@ -107,7 +107,7 @@ fn blob_with_trailing_bytes_is_rejected() {
 /// Dropping a leading zero byte keeps the integer's value, but makes the blob the wrong length
 /// (RFC 8017, section 7.2.2, step 1).
 #[test]
-fn rsa_blob_without_its_leading_zero_is_rejected() {
+fn rsa_ciphertext_is_rejected_if_a_leading_zero_byte_is_removed() {
     for mechanism in [Mechanism::RsaOaep, Mechanism::RsaPkcs] {
         let mut random = random::from_seed(23, 0);
         let key = wrapping_key(mechanism);
@@ -258,7 +258,7 @@ fn bad_padding_returns_same_error_as_failed_integrity_check() {
 }
 
 #[test]
-fn rsa_ciphertext_of_zero_or_above_the_modulus_is_rejected() {
+fn rsa_ciphertext_is_rejected_if_it_is_zero_or_exceeds_the_modulus() {
     for mechanism in [Mechanism::RsaAes, Mechanism::RsaOaep, Mechanism::RsaPkcs] {
         for byte in [0x00, 0xff] {
             let blob = [vec![byte; 128], vec![1; 40]].concat();
@@ -308,7 +308,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(64))]
 
     #[test]
-    fn arbitrary_plaintext_of_valid_length_round_trips(
+    fn unwrapping_returns_whatever_was_wrapped(
         number in 4u32..=12,
         plaintext in prop::collection::vec(any::<u8>(), 1..86),
     ) {

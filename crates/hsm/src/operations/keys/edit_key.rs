@@ -113,7 +113,7 @@ mod tests {
     use crate::types::{Class, KeyType, Label};
 
     #[test]
-    fn edit_and_copy_cannot_weaken_key_protection() {
+    fn editing_or_copying_a_key_cannot_weaken_its_protection() {
         let mut session = with_client_5(&cluster());
         let mut request = session.begin(Operation::Create);
         for token in [false, true] {

@@ -303,7 +303,7 @@ mod tests {
     use crate::types::ReturnCode;
 
     #[test]
-    fn create_object_imports_public_private_and_secret_keys() {
+    fn keys_of_every_class_can_be_imported() {
         let mut session = logged_in(&cluster(), "alice");
         let mut request = session.begin(Operation::Create);
         let mut random = random::from_system().unwrap();

@@ -72,8 +72,9 @@ mod tests {
         request.generate_key(KeyType::Aes, 32, &template).into_result().unwrap()
     }
 
+    /// The key keeps its handle and its value.
     #[test]
-    fn persisted_session_key_keeps_handle_and_value_after_session_ends() {
+    fn key_outlives_its_session_after_it_is_changed_to_a_token_key() {
         let cluster = cluster_with(Settings { max_keys: 1, ..Settings::default() });
         let mut session = with_client_5(&cluster);
         let handle = make(&mut session);
@@ -137,7 +138,7 @@ mod tests {
     }
 
     #[test]
-    fn sdk_5_cannot_persist_a_key_with_a_duplicate_id_on_hsm1() {
+    fn key_with_a_duplicate_id_cannot_become_a_token_key_on_the_hsm1_model() {
         for (hsm_type, code) in
             [(HsmType::Hsm1, ReturnCode::DUPLICATE_KEY_ID), (HsmType::Hsm2m, ReturnCode::SUCCESS)]
         {

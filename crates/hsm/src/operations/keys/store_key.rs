@@ -354,7 +354,7 @@ mod tests {
     /// Four threads each create a session key at once. If the keys have the same ID, only one
     /// thread must succeed. If they have no ID, two must succeed, because `max_keys` is 2.
     #[test]
-    fn concurrent_session_key_creation_respects_unique_ids_and_capacity() {
+    fn limits_on_session_keys_hold_when_threads_create_them_at_once() {
         for (client, id, most) in [(ClientSdk::Three, "same", 1), (ClientSdk::Five, "", 2)] {
             let cluster = cluster_with(Settings { max_keys: 2, ..Settings::default() });
             let mut first = logged_in(&cluster, "alice");

@@ -112,7 +112,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn decode_never_panics(bytes: Vec<u8>) {
+        fn decoding_arbitrary_bytes_as_a_header_never_panics(bytes: Vec<u8>) {
             let _ = WrapHeader::decode(&bytes);
             let _ = WrapHeader::decode(&[MAGIC, &bytes].concat());
         }

@@ -117,8 +117,9 @@ mod tests {
     use crate::test_support::{cluster, logged_in};
     use crate::types::{Attribute, KeyTemplate};
 
+    /// Uses a 2049-bit key, whose encoded message is one byte shorter than its modulus.
     #[test]
-    fn pss_accepts_exactly_the_salts_that_fit_an_imported_key_of_2049_bits() {
+    fn pss_salt_is_rejected_if_it_is_too_long_for_the_key() {
         let mut session = logged_in(&cluster(), "alice");
         let pair = PrivateKey::generate_weak_rsa(2049, 65_537, session.random()).unwrap();
         assert_eq!(pair.public.modulus_bits, 2049);

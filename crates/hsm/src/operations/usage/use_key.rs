@@ -141,7 +141,7 @@ mod tests {
     use crate::types::{Class, KeyTemplate, LoginType};
 
     #[test]
-    fn exporting_key_marked_wrap_with_trusted_requires_a_trusted_wrapping_key() {
+    fn key_that_requires_trusted_wrapping_cannot_be_exported_with_an_untrusted_key() {
         let cluster = cluster();
         let mut session = logged_in(&cluster, "example_user");
         let mut request = session.begin(Operation::Create);

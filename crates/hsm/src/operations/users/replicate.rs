@@ -249,7 +249,7 @@ mod tests {
     }
 
     #[test]
-    fn replicating_user_with_different_id_is_rejected() {
+    fn user_cannot_be_replicated_to_a_cluster_where_they_have_another_id() {
         let clusters = clusters();
         let create = |cluster, name: &str| {
             let mut officer = officer(cluster);

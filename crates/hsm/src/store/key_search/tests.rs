@@ -158,8 +158,9 @@ fn indexed_and_unindexed_searches_find_the_same_keys_as_a_linear_scan() {
     assert_searches_match(&mut rng, &copy, &keys);
 }
 
+/// Triggers keep the key counts up to date, so opening the store must rebuild the counts.
 #[test]
-fn open_rebuilds_key_counts_if_a_trigger_was_dropped() {
+fn searches_are_correct_after_reopening_a_database_that_lost_a_trigger() {
     let mut rng = Rng::new(1);
     let directory = tempfile::tempdir().unwrap();
     let (mut store, mut keys) = (create(directory.path()), Vec::new());

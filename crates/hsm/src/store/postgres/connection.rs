@@ -338,7 +338,7 @@ mod tests {
     }
 
     #[test]
-    fn disconnect_sqlstates_are_classified_as_lost_connection() {
+    fn error_codes_that_mean_a_lost_connection_are_recognized() {
         // From PostgreSQL's table of error codes: connection exceptions, shutdowns, and session and
         // transaction timeouts.
         for code in ["08006", "08P01", "57P01", "57P02", "57P03", "57P05", "25P03", "25P04"] {

@@ -96,8 +96,9 @@ mod tests {
         }
     }
 
+    /// An entry for `localhost` matches only a default socket directory.
     #[test]
-    fn pgpass_host_matches_socket_directory_and_localhost_matches_default_one() {
+    fn pgpass_entry_can_match_a_unix_socket_by_its_directory() {
         for (line, directory, is_found) in [
             ("/run/pg:5432:kmu:ann:x", "%2Frun%2Fpg", true),
             ("localhost:5432:kmu:ann:x", "%2Frun%2Fpg", false),

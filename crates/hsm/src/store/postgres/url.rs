@@ -339,7 +339,7 @@ mod tests {
     }
 
     #[test]
-    fn no_op_psql_options_are_accepted() {
+    fn psql_options_that_have_no_effect_are_accepted() {
         for options in [
             "gssencmode=disable",
             "sslsni=1",

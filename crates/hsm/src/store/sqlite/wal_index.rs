@@ -51,7 +51,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn header_changes_whenever_another_connection_commits() {
+    fn header_of_the_wal_index_changes_whenever_another_connection_commits() {
         let directory = tempfile::tempdir().unwrap();
         let open = || Connection::open(directory.path().join("database")).unwrap();
         let (reader, writer) = (open(), open());

@@ -167,7 +167,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn generated_iv_is_written_only_if_mechanism_is_gcm_and_buffer_length_matches() {
+    fn generated_iv_is_returned_only_in_a_gcm_buffer_of_the_right_length() {
         for (mechanism, length, is_written) in
             [(CKM_AES_GCM, 12, true), (CKM_AES_GCM, 8, false), (CKM_AES_CBC, 12, false)]
         {
@@ -187,7 +187,7 @@ mod tests {
     }
 
     #[test]
-    fn writing_generated_iv_to_callers_buffer_does_not_change_parsed_iv_or_aad() {
+    fn returning_a_generated_iv_does_not_change_the_parameters_already_read() {
         let mut buffer = [0; 12];
         let shared = buffer.as_mut_ptr();
         let mut gcm = CK_GCM_PARAMS {

@@ -48,8 +48,10 @@ fn rows(session: &Session) -> Vec<(UserId, Option<NodeId>)> {
     rows.into_iter().filter(|row| row.id > 6).map(|row| (row.id, row.node)).collect()
 }
 
+/// Also checks that a node that missed the creation of a user lacks that user until it is copied
+/// there.
 #[test]
-fn node_that_missed_a_user_change_keeps_the_old_version() {
+fn node_that_missed_a_password_change_still_accepts_the_old_password() {
     let (cluster, mut officer) = cluster_with_officer_sessions();
     let first = credentials(&mut officer[0], "first_pwd");
     for node in [0, 2] {
@@ -102,7 +104,7 @@ fn password_change_promotes_preco_to_co_in_all_sessions() {
 }
 
 #[test]
-fn user_deletion_removes_private_objects_only_on_the_last_node() {
+fn private_objects_remain_until_their_owner_is_deleted_from_every_node() {
     let (cluster, mut officer) = cluster_with_officer_sessions();
     let mut alice = cluster.session().unwrap();
     let mut request = alice.begin(Operation::Login);
@@ -268,7 +270,7 @@ fn password_change_does_not_restore_concurrently_deleted_user() {
 }
 
 #[test]
-fn concurrent_user_deletion_cannot_leave_key_below_quorum() {
+fn concurrent_deletion_cannot_leave_a_key_with_too_few_users_for_its_quorum() {
     let (_directory, cluster) = on_disk(Some(1));
     let mut alice = session(&cluster, LoginType::CryptoUser, "alice");
     let mut template = KeyTemplate::initial(Class::Secret, KeyType::Aes);
