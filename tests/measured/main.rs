@@ -53,7 +53,7 @@ fn default_cluster() -> Vec<String> {
     vec![String::new()]
 }
 
-fn read() -> Answers {
+fn load_answers() -> Answers {
     toml::from_str(include_str!("answers.toml")).unwrap_or_else(|error| panic!("{error}"))
 }
 
@@ -86,11 +86,11 @@ impl Group {
                 "questions",
                 queries.map(|it| format!("{before}{it}\n")).collect::<String>(),
             );
-            let given = child::run(ask_kmu, &home.path(""), &self.profile);
+            let given = child::run(print_kmu_responses, &home.path(""), &self.profile);
             given.lines().map(str::to_owned).collect()
         } else {
             let functions = format!("{}{}", answers.functions, self.before);
-            let run = |query| run(installed, &self.profile, cluster, &functions, query);
+            let run = |query| run_shell_query(installed, &self.profile, cluster, &functions, query);
             queries.map(run).collect::<Vec<_>>()
         };
         assert_eq!(given.len(), self.lines().count(), "{}: {given:?}", self.source);
@@ -119,7 +119,13 @@ impl Group {
 
 /// Runs the bash command line `query` on a new cluster, after the shell definitions in
 /// `functions`. Returns its stdout and stderr, with each run of whitespace collapsed to one space.
-fn run(installed: &Path, profile: &str, cluster: &str, functions: &str, query: &str) -> String {
+fn run_shell_query(
+    installed: &Path,
+    profile: &str,
+    cluster: &str,
+    functions: &str,
+    query: &str,
+) -> String {
     let home = Scratch::new();
     let cluster = home.write("cluster.toml", cluster);
     let opt = installed.join("opt/cloudhsm");
@@ -139,8 +145,8 @@ fn run(installed: &Path, profile: &str, cluster: &str, functions: &str, query: &
 
 /// Checks that kmu gives the same responses as the real clusters in `answers.toml`, apart from the
 /// known differences. `asked` selects the kind of query: `pkcs11`, `tools` or `java`.
-fn check(asked: &str) {
-    let answers = read();
+fn compare_with_real_clusters(asked: &str) {
+    let answers = load_answers();
     let root = Scratch::new();
     if asked != "pkcs11" {
         assert_eq!(root.run(&["install", "--root", "."], "").status(), 0);
@@ -167,12 +173,12 @@ fn child_processes_report_output_and_failures() {
     child::self_test(&[PROGRAMS]);
 }
 
-child::programs![ask_kmu];
+child::programs![print_kmu_responses];
 
-fn ask_kmu() {
+fn print_kmu_responses() {
     let queries = std::fs::read_to_string(std::env::var("HOME").unwrap() + "/questions");
     let library = kmu_test_support::library_path();
-    for answer in steps::ask(&library, PIN, &queries.unwrap()) {
+    for answer in steps::run_queries(&library, PIN, &queries.unwrap()) {
         println!("host: {answer}");
     }
 }
@@ -182,15 +188,15 @@ fn ask_kmu() {
 /// PKCS#11 library.
 #[test]
 fn kmu_answers_every_query_not_yet_tried_on_a_real_cluster() {
-    let queries = read().open;
+    let queries = load_answers().open;
     let ask = |library: &std::ffi::OsStr| {
         let pin = std::env::var("CLOUDHSM_PIN").expect("CLOUDHSM_PIN is user:password");
-        steps::ask(Path::new(library), &pin, &queries).join("\n")
+        steps::run_queries(Path::new(library), &pin, &queries).join("\n")
     };
     let home = Scratch::new();
     home.write("questions", &queries);
     let given = std::env::var_os("MEASURE").map(|library| ask(&library));
-    let given = given.unwrap_or_else(|| child::run(ask_kmu, &home.path(""), ""));
+    let given = given.unwrap_or_else(|| child::run(print_kmu_responses, &home.path(""), ""));
     assert_eq!(given.lines().count(), queries.lines().count(), "{given}");
     for (query, answer) in queries.lines().zip(given.lines()) {
         println!("{query} => {answer}");
@@ -203,7 +209,7 @@ fn compatibility_page_lists_the_known_differences() {
     let (_, section) = document.split_once("\n## Comparison with real clusters\n").unwrap();
     let section = section.split("\n## ").next().unwrap();
     let listed: Vec<_> = section.lines().filter_map(|line| line.strip_prefix("- ")).collect();
-    let answers = read();
+    let answers = load_answers();
     let differences: Vec<_> = answers.differences.values().collect();
     assert_eq!(
         listed, differences,
@@ -222,17 +228,17 @@ fn compatibility_page_lists_the_known_differences() {
 
 #[test]
 fn pkcs11_responses_match_real_clusters() {
-    check("pkcs11");
+    compare_with_real_clusters("pkcs11");
 }
 
 #[test]
 #[ignore = "needs openssl"]
 fn tool_output_matches_output_published_for_real_clusters() {
-    check("tools");
+    compare_with_real_clusters("tools");
 }
 
 #[test]
 #[ignore = "needs java"]
 fn java_programs_get_the_same_responses_from_kmu_as_from_real_clusters() {
-    check("java");
+    compare_with_real_clusters("java");
 }

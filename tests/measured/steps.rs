@@ -20,7 +20,7 @@ type Answer<T> = Result<T, CK_RV>;
 type Template = Vec<(CK_ATTRIBUTE_TYPE, &'static [u8])>;
 
 /// Runs one query per line, and returns the responses.
-pub fn ask(library: &Path, pin: &str, queries: &str) -> Vec<String> {
+pub fn run_queries(library: &Path, pin: &str, queries: &str) -> Vec<String> {
     let library = Library::load_from(library);
     assert_eq!(library.initialize(), CKR_OK, "C_Initialize");
     let answer = |query: &str| {
@@ -28,7 +28,7 @@ pub fn ask(library: &Path, pin: &str, queries: &str) -> Vec<String> {
         steps.run("session 6").and_then(|_| steps.run(&format!("login {pin}"))).expect("the login");
         let run = |step| steps.run(step).map_err(|code| (code, step));
         let answers: Result<Vec<_>, _> = query.split("; ").map(run).collect();
-        steps.finish();
+        steps.clean_up();
         answers.map_or_else(
             |(code, step)| {
                 let name = code_name(code.try_into().unwrap()).map(|name| name.replace("CKR_", ""));
@@ -79,7 +79,7 @@ impl Steps {
         match verb {
             "session" => {
                 let (slot, flags) = (library.slots()[0], words[0].parse().unwrap());
-                let notify = words.get(1).map(|_| ignore as _);
+                let notify = words.get(1).map(|_| ignore_notification as _);
                 let place = &mut self.session;
                 checked(call!(library, C_OpenSession(slot, flags, null_mut(), notify, place)))?;
             }
@@ -89,7 +89,7 @@ impl Steps {
             }
             "logout" => checked(call!(library, C_Logout(session)))?,
             "info" => return Ok(self.info(words[0])),
-            "supports" => return Ok(self.supports(words[0])),
+            "supports" => return Ok(self.describe_mechanism(words[0])),
             "set" => {
                 let (mut wanted, count) = self.attributes(words);
                 let place = wanted.as_mut_ptr();
@@ -102,11 +102,11 @@ impl Steps {
             }
             "read" => {
                 let key = if words[0] == "public" { last.public } else { last.private };
-                self.data = self.read(key, words[words.len() - 1])?;
-                return Ok(shown(&self.data));
+                self.data = self.read_attribute(key, words[words.len() - 1])?;
+                return Ok(format_value(&self.data));
             }
             "encrypt" => {
-                let data = words.get(1).map_or(vec![0; 32], |text| self.value(text));
+                let data = words.get(1).map_or(vec![0; 32], |text| self.parse_value(text));
                 self.data = library.encrypt(session, mechanism(), last.public, &data)?;
             }
             "decrypt" => {
@@ -128,7 +128,7 @@ impl Steps {
                 let key = library.derive(session, mechanism(), last.private, &wanted)?;
                 made = Some(Pair::from(key));
             }
-            _ => made = Some(self.make(verb, words)?),
+            _ => made = Some(self.create_or_generate(verb, words)?),
         }
         self.keys.extend(made);
         Ok(String::from("OK"))
@@ -137,7 +137,7 @@ impl Steps {
     /// Creates a key or key pair from the template in `words`, where `/` separates the public and
     /// private templates of a pair. `verb` is `create` to import the key, or a mechanism such as
     /// `AES_KEY_GEN` to generate it.
-    fn make(&self, verb: &str, words: &[&str]) -> Answer<Pair> {
+    fn create_or_generate(&self, verb: &str, words: &[&str]) -> Answer<Pair> {
         let (library, session) = (self.loaded, self.session);
         let mut halves = words.split(|word| *word == "/").map(|half| self.template(verb, half));
         let (one, other) = (halves.next().unwrap_or_default(), halves.next());
@@ -163,7 +163,7 @@ impl Steps {
 
     /// Deletes the keys in `self.keys` and closes the sessions, so that a run against a real
     /// cluster leaves no keys behind.
-    fn finish(self) {
+    fn clean_up(self) {
         for key in self.keys.iter().flat_map(|pair| [pair.public, pair.private]) {
             call!(self.loaded, C_DestroyObject(self.session, key));
         }
@@ -196,7 +196,7 @@ impl Steps {
 
     /// Formats a mechanism's key size range and capability flags, or returns `no` if
     /// `C_GetMechanismList` omits it.
-    fn supports(&self, name: &str) -> String {
+    fn describe_mechanism(&self, name: &str) -> String {
         let (slot, wanted) = (self.loaded.slots()[0], number("CKM", name).unwrap());
         let (mut listed, mut count, mut info) = ([0; 200], 200, CK_MECHANISM_INFO::default());
         let place = listed.as_mut_ptr();
@@ -210,7 +210,7 @@ impl Steps {
         format!("{}-{}{uses}", info.ulMinKeySize, info.ulMaxKeySize)
     }
 
-    fn read(&self, key: CK_OBJECT_HANDLE, name: &str) -> Answer<Vec<u8>> {
+    fn read_attribute(&self, key: CK_OBJECT_HANDLE, name: &str) -> Answer<Vec<u8>> {
         let mut value = vec![0; 10_000];
         let mut wanted = attributes(&[(number("CKA", name).unwrap(), &value)]);
         let place = wanted.as_mut_ptr();
@@ -241,7 +241,7 @@ impl Steps {
     ) -> Vec<(CK_ATTRIBUTE_TYPE, Vec<u8>)> {
         let native = |number: CK_ULONG| number.to_ne_bytes().to_vec();
         if let Some((name, value)) = word.split_once('=') {
-            return vec![(number("CKA", name).expect(name), self.value(value))];
+            return vec![(number("CKA", name).expect(name), self.parse_value(value))];
         }
         if let Some(attribute) = number("CKA", word.trim_start_matches('!')) {
             return vec![(attribute, vec![CK_BBOOL::from(!word.starts_with('!'))])];
@@ -253,7 +253,7 @@ impl Steps {
             return vec![(CKA_KEY_TYPE, native(key_type))];
         }
         if let Some((_, curve)) = CURVES.iter().find(|(name, _)| *name == word) {
-            return vec![(CKA_EC_PARAMS, self.value(curve))];
+            return vec![(CKA_EC_PARAMS, self.parse_value(curve))];
         }
         if let Some(bits) = word.strip_prefix("RSA-") {
             let file = if bits == "2048" { "rsa" } else { &format!("rsa{bits}") };
@@ -281,7 +281,7 @@ impl Steps {
     /// `data` stands for `self.data`. In hex values, `+` concatenates and `*` repeats, so
     /// `0x00+07*31` is a zero byte followed by 31 bytes of `0x07`. A decimal number becomes a
     /// `CK_ULONG`, and anything else is taken as text.
-    fn value(&self, text: &str) -> Vec<u8> {
+    fn parse_value(&self, text: &str) -> Vec<u8> {
         if text == "data" {
             return self.data.clone();
         }
@@ -309,7 +309,8 @@ impl Steps {
             "SHA512" => (CKM_SHA512, CKG_MGF1_SHA512, 64),
             _ => (CKM_SHA_1, CKG_MGF1_SHA1, 20),
         };
-        let label = if has("label") || has("pointer") { address(b"label".to_vec()) } else { 0 };
+        let label =
+            if has("label") || has("pointer") { leak_address(b"label".to_vec()) } else { 0 };
         let oaep = vec![hash, mask, CKZ_DATA_SPECIFIED, label, if has("label") { 5 } else { 0 }];
         // Lay out the C parameter struct as an array of `CK_ULONG`s. This works for pointer fields
         // too, because they have the same size.
@@ -318,14 +319,14 @@ impl Steps {
             "DES3_CBC" | "DES3_CBC_PAD" => vec![0],
             "AES_CTR" => vec![32, 0, 0],
             // The older `CK_GCM_PARAMS` layout has no `ulIvBits` field.
-            "AES_GCM" if has("short") => vec![address(vec![0_u8; 12]), 12, 0, 0, 128],
+            "AES_GCM" if has("short") => vec![leak_address(vec![0_u8; 12]), 12, 0, 0, 128],
             "AES_GCM" | "CLOUDHSM_AES_GCM" => {
-                vec![address(vec![u8::from(has("vector")); 12]), 12, 0, 0, 0, 128]
+                vec![leak_address(vec![u8::from(has("vector")); 12]), 12, 0, 0, 0, 128]
             }
             "RSA_PKCS_OAEP" => oaep,
-            "RSA_AES_KEY_WRAP" => vec![256, address(oaep)],
+            "RSA_AES_KEY_WRAP" => vec![256, leak_address(oaep)],
             "ECDH1_DERIVE" => {
-                vec![CKD_NULL, 0, 0, self.data.len() as CK_ULONG, address(self.data.clone())]
+                vec![CKD_NULL, 0, 0, self.data.len() as CK_ULONG, leak_address(self.data.clone())]
             }
             _ if name.ends_with("_PSS") => vec![hash, mask, length],
             _ => Vec::new(),
@@ -339,12 +340,12 @@ impl Steps {
 }
 
 /// The address of data that is never freed.
-fn address<T>(data: Vec<T>) -> CK_ULONG {
+fn leak_address<T>(data: Vec<T>) -> CK_ULONG {
     data.leak().as_ptr().expose_provenance() as CK_ULONG
 }
 
 /// Formats an attribute value as `yes` or `no`, as a number, or as its length.
-fn shown(value: &[u8]) -> String {
+fn format_value(value: &[u8]) -> String {
     match value {
         [flag] => if *flag == CK_TRUE { "yes" } else { "no" }.to_owned(),
         value => value.try_into().map_or_else(
@@ -355,6 +356,10 @@ fn shown(value: &[u8]) -> String {
 }
 
 /// A `CK_NOTIFY` callback that does nothing.
-extern "C" fn ignore(_: CK_SESSION_HANDLE, _: CK_NOTIFICATION, _: *mut std::ffi::c_void) -> CK_RV {
+extern "C" fn ignore_notification(
+    _: CK_SESSION_HANDLE,
+    _: CK_NOTIFICATION,
+    _: *mut std::ffi::c_void,
+) -> CK_RV {
     CKR_OK
 }

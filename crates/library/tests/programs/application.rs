@@ -8,7 +8,7 @@ use crate::child::run;
 use crate::library::{self, Library, attributes, call, mechanism};
 use cryptoki_sys::*;
 
-crate::child::programs![prepare, seal, open];
+crate::child::programs![generate_wrapping_key, encrypt_file, decrypt_files];
 
 /// The chunk size in bytes. CloudHSM's AES-GCM accepts up to 16,224 bytes per call.
 const CHUNK: usize = 16_000;
@@ -21,17 +21,17 @@ const OVERHEAD: usize = 12 + 16;
 fn encrypt_concurrently_then_decrypt(home: &Path, count: usize) {
     let sealed = std::thread::scope(|scope| {
         let processes: Vec<_> =
-            (0..count).map(|_| scope.spawn(|| run(seal, home, "aws-5"))).collect();
+            (0..count).map(|_| scope.spawn(|| run(encrypt_file, home, "aws-5"))).collect();
         processes.into_iter().map(|process| process.join().unwrap()).collect::<Vec<_>>()
     });
     assert!(sealed.iter().all(|text| text.ends_with("sealed")), "{sealed:?}");
-    assert_eq!(run(open, home, "aws-5"), format!("{count} files"));
+    assert_eq!(run(decrypt_files, home, "aws-5"), format!("{count} files"));
 }
 
 #[test]
 fn files_encrypted_by_eight_concurrent_processes_can_be_decrypted() {
     let home = tempfile::tempdir().unwrap();
-    run(prepare, home.path(), "aws-5");
+    run(generate_wrapping_key, home.path(), "aws-5");
     encrypt_concurrently_then_decrypt(home.path(), 8);
 }
 
@@ -39,27 +39,27 @@ fn files_encrypted_by_eight_concurrent_processes_can_be_decrypted() {
 #[test]
 fn application_can_encrypt_a_file_despite_injected_faults() {
     let home = tempfile::tempdir().unwrap();
-    run(prepare, home.path(), "aws-5");
+    run(generate_wrapping_key, home.path(), "aws-5");
     let faults = "node 1 down\nC_Encrypt: pass\nC_Encrypt: code CKR_DEVICE_ERROR\n";
     std::fs::write(home.path().join("faults"), faults).unwrap();
-    let text = run(seal, home.path(), "aws-5");
+    let text = run(encrypt_file, home.path(), "aws-5");
     assert_eq!(text, format!("chunk 1 again after {CKR_DEVICE_ERROR:#x}\nsealed"));
     std::fs::remove_file(home.path().join("faults")).unwrap();
-    assert_eq!(run(open, home.path(), "aws-5"), "1 files");
+    assert_eq!(run(decrypt_files, home.path(), "aws-5"), "1 files");
 }
 
 const YES: &[u8] = &[CK_TRUE];
 
 /// Generates the AES wrapping key that the other processes share, with the label `files`.
-fn prepare() {
+fn generate_wrapping_key() {
     let (library, session) = Library::begin();
     let length = CK_ULONG::to_ne_bytes(32);
     let uses = [(CKA_WRAP, YES), (CKA_UNWRAP, YES), (CKA_EXTRACTABLE, &[CK_FALSE][..])];
     let name = [(CKA_TOKEN, YES), (CKA_LABEL, &b"files"[..]), (CKA_VALUE_LEN, &length)];
-    make_aes(library, session, &[&name[..], &uses].concat());
+    generate_aes_key(library, session, &[&name[..], &uses].concat());
 }
 
-fn make_aes(
+fn generate_aes_key(
     library: Library,
     session: CK_SESSION_HANDLE,
     template: library::Template<'_>,
@@ -73,7 +73,7 @@ fn make_aes(
     key
 }
 
-fn wrapping_key(library: Library, session: CK_SESSION_HANDLE) -> CK_OBJECT_HANDLE {
+fn find_wrapping_key(library: Library, session: CK_SESSION_HANDLE) -> CK_OBJECT_HANDLE {
     let mut wanted = attributes(&[(CKA_LABEL, b"files")]);
     let (mut key, mut count) = (0, 0);
     assert_eq!(call!(library, C_FindObjectsInit(session, wanted.as_mut_ptr(), 1)), CKR_OK);
@@ -85,7 +85,7 @@ fn wrapping_key(library: Library, session: CK_SESSION_HANDLE) -> CK_OBJECT_HANDL
 /// Returns the mechanism for wrapping keys and the parameters for encrypting data. The first is AES
 /// key wrap (RFC 5649). The second is for CloudHSM's AES-GCM, which prepends the IV to the
 /// ciphertext.
-fn mechanisms() -> (CK_MECHANISM, CK_GCM_PARAMS) {
+fn wrap_mechanism_and_gcm_parameters() -> (CK_MECHANISM, CK_GCM_PARAMS) {
     let gcm = CK_GCM_PARAMS { ulTagBits: 128, ..CK_GCM_PARAMS::default() };
     (CK_MECHANISM { mechanism: 0x8000_216f, ..CK_MECHANISM::default() }, gcm)
 }
@@ -95,18 +95,18 @@ fn home() -> PathBuf {
 }
 
 /// Generates file contents that are unique to a process ID.
-fn content(process: u32) -> Vec<u8> {
+fn file_contents(process: u32) -> Vec<u8> {
     (0..50_000_u32).map(|at| (at ^ process).to_le_bytes()[at as usize % 4]).collect()
 }
 
-fn seal() {
+fn encrypt_file() {
     let (library, session) = Library::begin();
-    let (wrap, mut gcm) = mechanisms();
+    let (wrap, mut gcm) = wrap_mechanism_and_gcm_parameters();
     let length = CK_ULONG::to_ne_bytes(32);
-    let key = make_aes(library, session, &[(CKA_VALUE_LEN, &length), (CKA_ENCRYPT, YES)]);
-    let mut sealed = library.wrap(session, wrap, wrapping_key(library, session), key).unwrap();
+    let key = generate_aes_key(library, session, &[(CKA_VALUE_LEN, &length), (CKA_ENCRYPT, YES)]);
+    let mut sealed = library.wrap(session, wrap, find_wrapping_key(library, session), key).unwrap();
     println!();
-    for (number, chunk) in content(process::id()).chunks(CHUNK).enumerate() {
+    for (number, chunk) in file_contents(process::id()).chunks(CHUNK).enumerate() {
         let encrypted = loop {
             match library.encrypt(session, mechanism(0x8000_1087, &mut gcm), key, chunk) {
                 Ok(encrypted) => break encrypted,
@@ -120,10 +120,10 @@ fn seal() {
     println!("host: sealed");
 }
 
-fn open() {
+fn decrypt_files() {
     let (library, session) = Library::begin();
-    let (wrap, mut gcm) = mechanisms();
-    let wrapping_key = wrapping_key(library, session);
+    let (wrap, mut gcm) = wrap_mechanism_and_gcm_parameters();
+    let wrapping_key = find_wrapping_key(library, session);
     let (class, key_type) = (CK_ULONG::to_ne_bytes(CKO_SECRET_KEY), CK_ULONG::to_ne_bytes(CKK_AES));
     let mut files = 0;
     for file in std::fs::read_dir(home()).unwrap() {
@@ -138,7 +138,7 @@ fn open() {
         let opened = chunks.chunks(CHUNK + OVERHEAD).flat_map(|chunk| {
             library.decrypt(session, mechanism(0x8000_1087, &mut gcm), key, chunk).unwrap()
         });
-        assert_eq!(opened.collect::<Vec<_>>(), content(process));
+        assert_eq!(opened.collect::<Vec<_>>(), file_contents(process));
         files += 1;
     }
     println!("\nhost: {files} files");

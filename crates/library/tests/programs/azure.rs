@@ -6,10 +6,14 @@ use cryptoki_sys::*;
 
 use crate::child::run;
 use crate::library::{CURVE, Library, Template, call, mechanism};
-use crate::plain_attributes::{AES, CERTIFICATE, NO, Token, YES, bare, home};
+use crate::plain_attributes::{AES, CERTIFICATE, NO, Token, YES, bare, non_fips_home};
 
 crate::child::programs![
-    wrap_with_cbc, encrypt_with_key_wrap, use_curves_and_sizes, use_fips_mode, manage_certificates
+    wrap_with_cbc,
+    encrypt_with_key_wrap,
+    check_curves_and_key_sizes,
+    check_fips_restrictions,
+    copy_and_modify_certificates
 ];
 
 const USES: Template<'_> =
@@ -21,25 +25,31 @@ const P_521: &[u8] = b"\x06\x05\x2b\x81\x04\x00\x23";
 const SECP256K1: &[u8] = b"\x06\x05\x2b\x81\x04\x00\x0a";
 const ED25519: &[u8] = b"\x06\x03\x2b\x65\x70";
 
-fn flags(library: Library, mechanism: CK_MECHANISM_TYPE) -> CK_FLAGS {
+fn mechanism_flags(library: Library, mechanism: CK_MECHANISM_TYPE) -> CK_FLAGS {
     let mut info = CK_MECHANISM_INFO::default();
     assert_eq!(call!(library, C_GetMechanismInfo(1, mechanism, &mut info)), CKR_OK);
     info.flags
 }
 
-fn ec_pair(token: &Token, curve: &[u8]) -> Result<(CK_OBJECT_HANDLE, CK_OBJECT_HANDLE), CK_RV> {
+fn generate_ec_pair(
+    token: &Token,
+    curve: &[u8],
+) -> Result<(CK_OBJECT_HANDLE, CK_OBJECT_HANDLE), CK_RV> {
     let public: Template<'_> = &[(CKA_EC_PARAMS, curve), (CKA_VERIFY, YES)];
-    token.pair(CKM_EC_KEY_PAIR_GEN, public, &[(CKA_SIGN, YES), (CKA_DERIVE, YES)])
+    token.generate_pair(CKM_EC_KEY_PAIR_GEN, public, &[(CKA_SIGN, YES), (CKA_DERIVE, YES)])
 }
 
-fn rsa_pair(token: &Token, bits: CK_ULONG) -> Result<(CK_OBJECT_HANDLE, CK_OBJECT_HANDLE), CK_RV> {
+fn generate_rsa_pair(
+    token: &Token,
+    bits: CK_ULONG,
+) -> Result<(CK_OBJECT_HANDLE, CK_OBJECT_HANDLE), CK_RV> {
     let public: Template<'_> =
         &[(CKA_MODULUS_BITS, &bits.to_ne_bytes()), (CKA_PUBLIC_EXPONENT, &[1, 0, 1])];
-    token.pair(CKM_RSA_PKCS_KEY_PAIR_GEN, public, &[])
+    token.generate_pair(CKM_RSA_PKCS_KEY_PAIR_GEN, public, &[])
 }
 
-fn ecdh(token: &Token, curve: &[u8]) -> Result<(), CK_RV> {
-    let (public, private) = ec_pair(token, curve)?;
+fn derive_with_ecdh(token: &Token, curve: &[u8]) -> Result<(), CK_RV> {
+    let (public, private) = generate_ec_pair(token, curve)?;
     let mut point = token.get(public, CKA_EC_POINT).unwrap();
     let mut parameter = CK_ECDH1_DERIVE_PARAMS {
         kdf: CKD_NULL,
@@ -55,15 +65,15 @@ fn ecdh(token: &Token, curve: &[u8]) -> Result<(), CK_RV> {
 
 #[test]
 fn aes_cbc_wraps_secret_and_private_keys() {
-    assert_eq!(run(wrap_with_cbc, home().path(), "azure"), "done");
+    assert_eq!(run(wrap_with_cbc, non_fips_home().path(), "azure"), "done");
 }
 
 fn wrap_with_cbc() {
     let token = Token::begin();
     let (library, session) = (token.library, token.session);
-    let wrapping_key = token.aes(USES).unwrap();
+    let wrapping_key = token.import_aes_key(USES).unwrap();
     let secret = token.create(&[AES, &[(CKA_VALUE, &[9; 32])]]).unwrap();
-    let (public, private) = ec_pair(&token, &CURVE).unwrap();
+    let (public, private) = generate_ec_pair(&token, &CURVE).unwrap();
     let (class, ec) = (CKO_PRIVATE_KEY.to_ne_bytes(), CKK_EC.to_ne_bytes());
     let signing: Template<'_> = &[(CKA_CLASS, &class), (CKA_KEY_TYPE, &ec), (CKA_SIGN, YES)];
     for number in [CKM_AES_CBC, CKM_AES_CBC_PAD] {
@@ -87,7 +97,7 @@ fn wrap_with_cbc() {
 
 #[test]
 fn aes_key_wrap_encrypts_data() {
-    assert_eq!(run(encrypt_with_key_wrap, home().path(), "azure"), "done");
+    assert_eq!(run(encrypt_with_key_wrap, non_fips_home().path(), "azure"), "done");
 }
 
 fn encrypt_with_key_wrap() {
@@ -113,14 +123,14 @@ fn encrypt_with_key_wrap() {
 
 #[test]
 fn curves_and_key_sizes_match_the_azure_guide() {
-    assert_eq!(run(use_curves_and_sizes, home().path(), "azure"), "done");
+    assert_eq!(run(check_curves_and_key_sizes, non_fips_home().path(), "azure"), "done");
 }
 
-fn use_curves_and_sizes() {
+fn check_curves_and_key_sizes() {
     let token = Token::begin();
     let (library, session) = (token.library, token.session);
     for curve in [P_192, P_224, &CURVE, P_384, P_521, SECP256K1] {
-        let (public, private) = ec_pair(&token, curve).unwrap();
+        let (public, private) = generate_ec_pair(&token, curve).unwrap();
         let signature = library.sign_data(session, bare(CKM_ECDSA_SHA384), private, b"message");
         if [&CURVE, P_384].contains(&curve) {
             let (how, signature) = (bare(CKM_ECDSA_SHA384), signature.unwrap());
@@ -129,43 +139,46 @@ fn use_curves_and_sizes() {
             let verify = call!(library, C_VerifyInit(session, &mut bare(CKM_ECDSA), public));
             assert_eq!((signature, verify), (Err(CKR_KEY_SIZE_RANGE), CKR_KEY_SIZE_RANGE));
         }
-        assert_eq!(ecdh(&token, curve), Ok(()), "{curve:x?}");
+        assert_eq!(derive_with_ecdh(&token, curve), Ok(()), "{curve:x?}");
     }
-    token.expect(ec_pair(&token, ED25519).unwrap().0, &[(CKA_EC_PARAMS, ED25519)]);
-    rsa_pair(&token, 1024).unwrap();
-    assert_eq!(rsa_pair(&token, 768), Err(CKR_ATTRIBUTE_VALUE_INVALID));
+    token.expect(generate_ec_pair(&token, ED25519).unwrap().0, &[(CKA_EC_PARAMS, ED25519)]);
+    generate_rsa_pair(&token, 1024).unwrap();
+    assert_eq!(generate_rsa_pair(&token, 768), Err(CKR_ATTRIBUTE_VALUE_INVALID));
     assert_eq!(call!(library, C_SeedRandom(session, [7; 8].as_mut_ptr(), 8)), CKR_OK);
 }
 
 #[test]
 fn fips_mode_restrictions_match_the_azure_guide() {
-    assert_eq!(run(use_fips_mode, tempfile::tempdir().unwrap().path(), "azure"), "done");
+    assert_eq!(run(check_fips_restrictions, tempfile::tempdir().unwrap().path(), "azure"), "done");
 }
 
-fn use_fips_mode() {
+fn check_fips_restrictions() {
     let token = Token::begin();
     let (library, session) = (token.library, token.session);
-    let (key, mut iv) = (token.aes(USES).unwrap(), [5_u8; 16]);
+    let (key, mut iv) = (token.import_aes_key(USES).unwrap(), [5_u8; 16]);
     let how = mechanism(CKM_AES_CBC_PAD, &mut iv);
-    assert_eq!(flags(library, CKM_AES_CBC_PAD) & (CKF_WRAP | CKF_UNWRAP), CKF_UNWRAP);
+    assert_eq!(mechanism_flags(library, CKM_AES_CBC_PAD) & (CKF_WRAP | CKF_UNWRAP), CKF_UNWRAP);
     assert_eq!(library.wrap(session, how, key, key), Err(CKR_MECHANISM_INVALID));
     let wrapped = library.encrypt(session, how, key, &[9; 32]).unwrap();
     library.unwrap(session, how, key, &wrapped, AES).unwrap();
-    assert_eq!([ecdh(&token, P_384), ecdh(&token, P_521)], [Ok(()), Err(CKR_KEY_SIZE_RANGE)]);
-    ec_pair(&token, P_192).unwrap_err();
-    rsa_pair(&token, 1024).unwrap_err();
+    assert_eq!(
+        [derive_with_ecdh(&token, P_384), derive_with_ecdh(&token, P_521)],
+        [Ok(()), Err(CKR_KEY_SIZE_RANGE)]
+    );
+    generate_ec_pair(&token, P_192).unwrap_err();
+    generate_rsa_pair(&token, 1024).unwrap_err();
 }
 
 /// They can also be modified and copied.
 #[test]
 fn certificates_can_be_stored_when_a_storage_url_is_configured() {
-    let home = home();
+    let home = non_fips_home();
     let content = "CERTSTORAGE_URL=https://example.invalid/certificates\n";
     std::fs::write(home.path().join("azcloudhsm_application.cfg"), content).unwrap();
-    assert_eq!(run(manage_certificates, home.path(), "azure"), "done");
+    assert_eq!(run(copy_and_modify_certificates, home.path(), "azure"), "done");
 }
 
-fn manage_certificates() {
+fn copy_and_modify_certificates() {
     std::env::set_current_dir(PathBuf::from(std::env::var_os("HOME").unwrap())).unwrap();
     let token = Token::begin();
     let first: Template<'_> = &[(CKA_TOKEN, YES), (CKA_ID, &[7; 256]), (CKA_LABEL, b"first")];

@@ -16,7 +16,13 @@ use kmu_hsm::names::Label;
 use kmu_hsm::user::LoginType;
 use kmu_hsm::{KeyTemplate, PairKind};
 
-crate::child::programs![ask, let_an_officer_in, list_mechanisms, make_older_keys, find_older_keys];
+crate::child::programs![
+    print_return_codes,
+    create_user_as_security_officer,
+    list_mechanisms,
+    generate_keys_of_many_types,
+    check_unsupported_keys_are_hidden
+];
 
 const YES: &[u8] = &[CK_TRUE];
 const NO: &[u8] = &[CK_FALSE];
@@ -36,55 +42,83 @@ const PARAMETER: CK_RV = CKR_MECHANISM_PARAM_INVALID;
 const MECHANISM: CK_RV = CKR_MECHANISM_INVALID;
 
 const CASES: [Case; 35] = [
-    ("a public key that isn't private", not_private, [VALUE, VALUE, VALUE, OK]),
-    ("an attribute twice", twice, {
+    ("a public key that isn't private", generate_non_private_public_key, [VALUE, VALUE, VALUE, OK]),
+    ("an attribute twice", generate_with_duplicate_attribute, {
         const REFUSED: CK_RV = CKR_TEMPLATE_INCONSISTENT;
         [REFUSED, REFUSED, REFUSED, OK]
     }),
-    ("a generic secret that can't encrypt", no_encryption, [OK, CKR_ARGUMENTS_BAD, OK, OK]),
-    ("a generic secret that encrypts", encryption, [TYPE, CKR_ARGUMENTS_BAD, TYPE, OK]),
-    ("a generic secret that can't wrap, made in three ways", no_wrapping, [OK; 4]),
-    ("a public key that can leave the HSM", extractable, [OK; 4]),
-    ("a public key that can't leave the HSM", not_extractable, [TYPE, VALUE, TYPE, TYPE]),
-    ("a public key that is secret", sensitive, [TYPE, VALUE, TYPE, TYPE]),
-    ("a private key that can't verify", no_verification, [OK; 4]),
-    ("an unknown key type and mechanism", unknown_type, [VALUE, VALUE, VALUE, MECHANISM]),
-    ("an unknown mechanism", unknown_mechanism, [MECHANISM; 4]),
-    ("a label with a NUL", label_with_nul, [VALUE; 4]),
-    ("the point of a private key", private_point, [OK; 4]),
-    ("no curve", no_curve, [CKR_TEMPLATE_INCOMPLETE; 4]),
-    ("an unknown curve", unknown_curve, [VALUE; 4]),
-    ("a pair that CloudHSM calls local", local, [CKR_ATTRIBUTE_READ_ONLY; 4]),
-    ("allowed mechanisms", mechanisms, [TYPE, VALUE, TYPE, OK]),
-    ("RSA with 1024 bits", short_rsa, [VALUE; 4]),
-    ("an AES key of 8 bytes", short_aes, [VALUE; 4]),
-    ("two keys with one id", same_id, [OK, VALUE, VALUE, OK]),
+    (
+        "a generic secret that can't encrypt",
+        generate_secret_with_encrypt_false,
+        [OK, CKR_ARGUMENTS_BAD, OK, OK],
+    ),
+    (
+        "a generic secret that encrypts",
+        generate_secret_with_encrypt_true,
+        [TYPE, CKR_ARGUMENTS_BAD, TYPE, OK],
+    ),
+    (
+        "a generic secret that can't wrap, made in three ways",
+        create_secrets_with_wrap_false,
+        [OK; 4],
+    ),
+    ("a public key that can leave the HSM", generate_extractable_public_key, [OK; 4]),
+    (
+        "a public key that can't leave the HSM",
+        generate_unextractable_public_key,
+        [TYPE, VALUE, TYPE, TYPE],
+    ),
+    ("a public key that is secret", generate_sensitive_public_key, [TYPE, VALUE, TYPE, TYPE]),
+    ("a private key that can't verify", generate_private_key_with_verify_false, [OK; 4]),
+    (
+        "an unknown key type and mechanism",
+        generate_unknown_key_type,
+        [VALUE, VALUE, VALUE, MECHANISM],
+    ),
+    ("an unknown mechanism", generate_with_unknown_mechanism, [MECHANISM; 4]),
+    ("a label with a NUL", generate_with_nul_in_label, [VALUE; 4]),
+    ("the point of a private key", read_ec_point_of_private_key, [OK; 4]),
+    ("no curve", generate_without_curve, [CKR_TEMPLATE_INCOMPLETE; 4]),
+    ("an unknown curve", generate_with_unknown_curve, [VALUE; 4]),
+    ("a pair that CloudHSM calls local", generate_with_local_true, [CKR_ATTRIBUTE_READ_ONLY; 4]),
+    ("allowed mechanisms", sign_with_allowed_mechanisms, [TYPE, VALUE, TYPE, OK]),
+    ("RSA with 1024 bits", generate_short_rsa_pair, [VALUE; 4]),
+    ("an AES key of 8 bytes", generate_short_aes_key, [VALUE; 4]),
+    ("two keys with one id", generate_with_duplicate_id, [OK, VALUE, VALUE, OK]),
     ("the signature of a new key", sign_with_default_attributes, {
         const REFUSED: CK_RV = CKR_KEY_FUNCTION_NOT_PERMITTED;
         [REFUSED, REFUSED, REFUSED, OK]
     }),
-    ("ECDSA with SHA-1 in FIPS mode", weak_hash, {
+    ("ECDSA with SHA-1 in FIPS mode", sign_with_ecdsa_sha1, {
         [CKR_FUNCTION_FAILED, OK, CKR_FUNCTION_FAILED, CKR_FUNCTION_FAILED]
     }),
-    ("a salt of 4 GiB", long_salt, [PARAMETER; 4]),
-    ("a block above the modulus", large_block, {
+    ("a salt of 4 GiB", init_pss_with_long_salt, [PARAMETER; 4]),
+    ("a block above the modulus", sign_block_above_modulus, {
         [CKR_DATA_INVALID, CKR_DATA_INVALID, CKR_MECHANISM_INVALID, CKR_DATA_INVALID]
     }),
     ("a new signature after a failed one", sign_after_failure, [OK; 4]),
-    ("a session key in a read-only session", read_only, [CKR_SESSION_READ_ONLY, OK, OK, OK]),
-    ("a copy", copy, [MISSING, MISSING, MISSING, OK]),
-    ("another label", rename, [MISSING, MISSING, OK, OK]),
-    ("an own vector for AES-GCM", caller_iv, [PARAMETER, PARAMETER, PARAMETER, OK]),
-    ("17,000 bytes at once", long_data, {
+    (
+        "a session key in a read-only session",
+        generate_in_read_only_session,
+        [CKR_SESSION_READ_ONLY, OK, OK, OK],
+    ),
+    ("a copy", copy_key, [MISSING, MISSING, MISSING, OK]),
+    ("another label", change_label, [MISSING, MISSING, OK, OK]),
+    (
+        "an own vector for AES-GCM",
+        encrypt_with_supplied_gcm_iv,
+        [PARAMETER, PARAMETER, PARAMETER, OK],
+    ),
+    ("17,000 bytes at once", encrypt_long_data, {
         const TOO_LONG: CK_RV = CKR_DATA_LEN_RANGE;
         [TOO_LONG, TOO_LONG, TOO_LONG, OK]
     }),
-    ("the standard's key wrap", standard_wrap, [CKR_MECHANISM_INVALID, OK, OK, OK]),
-    ("a certificate", certificate, {
+    ("the standard's key wrap", wrap_with_standard_mechanism, [CKR_MECHANISM_INVALID, OK, OK, OK]),
+    ("a certificate", create_certificate, {
         const REFUSED: CK_RV = CKR_FUNCTION_FAILED;
         [REFUSED, REFUSED, REFUSED, OK]
     }),
-    ("an object that is no key", data_object, {
+    ("an object that is no key", create_data_objects, {
         const REFUSED: CK_RV = CKR_TEMPLATE_INCOMPLETE;
         [REFUSED, REFUSED, REFUSED, OK]
     }),
@@ -96,7 +130,7 @@ const CASES: [Case; 35] = [
 fn edge_cases_return_the_same_codes_as_the_library_being_emulated() {
     for (at, behavior) in BEHAVIORS.into_iter().enumerate() {
         let home = tempfile::tempdir().unwrap();
-        let answers = run(ask, home.path(), behavior);
+        let answers = run(print_return_codes, home.path(), behavior);
         let expected: Vec<_> =
             CASES.iter().map(|case| format!("{}: {:#x}", case.0, case.2[at])).collect();
         assert_eq!(answers.lines().collect::<Vec<_>>(), expected, "{behavior}");
@@ -105,7 +139,7 @@ fn edge_cases_return_the_same_codes_as_the_library_being_emulated() {
 
 /// Runs each case in `CASES` against the PKCS#11 library, and prints the case's name and return
 /// code.
-fn ask() {
+fn print_return_codes() {
     let (library, session) = Library::begin();
     println!();
     for (name, request, ..) in CASES {
@@ -113,16 +147,16 @@ fn ask() {
     }
 }
 
-fn pair(library: Library, session: CK_SESSION_HANDLE, public: Template<'_>) -> CK_RV {
+fn generate_ec_pair(library: Library, session: CK_SESSION_HANDLE, public: Template<'_>) -> CK_RV {
     library.generate_pair(session, CKM_EC_KEY_PAIR_GEN, public, &[]).err().unwrap_or(CKR_OK)
 }
 
-fn not_private(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
-    pair(library, session, &[P_256, (CKA_PRIVATE, NO)])
+fn generate_non_private_public_key(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
+    generate_ec_pair(library, session, &[P_256, (CKA_PRIVATE, NO)])
 }
 
 /// Generates a generic secret with `attribute`, and returns the return code.
-fn generic(
+fn generate_generic_secret(
     library: Library,
     session: CK_SESSION_HANDLE,
     attribute: (CK_ATTRIBUTE_TYPE, &[u8]),
@@ -134,49 +168,50 @@ fn generic(
     call!(library, C_GenerateKey(session, &mut how, template.as_mut_ptr(), 2, &mut key))
 }
 
-fn no_encryption(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
-    generic(library, session, (CKA_ENCRYPT, NO))
+fn generate_secret_with_encrypt_false(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
+    generate_generic_secret(library, session, (CKA_ENCRYPT, NO))
 }
 
-fn encryption(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
-    generic(library, session, (CKA_ENCRYPT, YES))
+fn generate_secret_with_encrypt_true(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
+    generate_generic_secret(library, session, (CKA_ENCRYPT, YES))
 }
 
-fn no_wrapping(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
-    assert_eq!(generic(library, session, (CKA_WRAP, NO)), CKR_OK);
+fn create_secrets_with_wrap_false(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
+    assert_eq!(generate_generic_secret(library, session, (CKA_WRAP, NO)), CKR_OK);
     let (class, kind) = (CKO_SECRET_KEY.to_ne_bytes(), CKK_GENERIC_SECRET.to_ne_bytes());
     let secret_key: Template<'_> =
         &[(CKA_CLASS, &class), (CKA_KEY_TYPE, &kind), (CKA_WRAP, NO), (CKA_TRUSTED, NO)];
     let imported = [secret_key, &[(CKA_VALUE, &[7; 32]), (CKA_EXTRACTABLE, YES)]].concat();
     let key = library.create(session, &imported).unwrap();
-    let wrapping_key = secret(library, session, &[(CKA_WRAP, YES), (CKA_UNWRAP, YES)]).unwrap();
+    let wrapping_key =
+        generate_aes_key(library, session, &[(CKA_WRAP, YES), (CKA_UNWRAP, YES)]).unwrap();
     // CloudHSM's vendor-defined mechanism for RFC 3394.
     let how = library::mechanism(0x8000_2109, &mut [0_u8; 0]);
     let wrapped = library.wrap(session, how, wrapping_key, key).unwrap();
     library.unwrap(session, how, wrapping_key, &wrapped, secret_key).err().unwrap_or(OK)
 }
 
-fn extractable(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
-    pair(library, session, &[P_256, (CKA_EXTRACTABLE, YES)])
+fn generate_extractable_public_key(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
+    generate_ec_pair(library, session, &[P_256, (CKA_EXTRACTABLE, YES)])
 }
 
-fn not_extractable(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
-    pair(library, session, &[P_256, (CKA_EXTRACTABLE, NO)])
+fn generate_unextractable_public_key(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
+    generate_ec_pair(library, session, &[P_256, (CKA_EXTRACTABLE, NO)])
 }
 
-fn sensitive(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
-    assert_eq!(pair(library, session, &[P_256, (CKA_SENSITIVE, NO)]), CKR_OK);
-    pair(library, session, &[P_256, (CKA_SENSITIVE, YES)])
+fn generate_sensitive_public_key(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
+    assert_eq!(generate_ec_pair(library, session, &[P_256, (CKA_SENSITIVE, NO)]), CKR_OK);
+    generate_ec_pair(library, session, &[P_256, (CKA_SENSITIVE, YES)])
 }
 
-fn no_verification(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
+fn generate_private_key_with_verify_false(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
     let private: Template<'_> = &[(CKA_VERIFY, NO), (CKA_ENCRYPT, NO), (CKA_TRUSTED, NO)];
     let made = library.generate_pair(session, CKM_EC_KEY_PAIR_GEN, &[P_256], private);
     made.err().unwrap_or(OK)
 }
 
 /// Tries to generate a key of `key_type` with `mechanism`. Returns the status of `C_GenerateKey`.
-fn make(
+fn generate_key_of_type(
     library: Library,
     session: CK_SESSION_HANDLE,
     key_type: CK_KEY_TYPE,
@@ -189,19 +224,19 @@ fn make(
     call!(library, C_GenerateKey(session, &mut how, template.as_mut_ptr(), 2, &mut key))
 }
 
-fn unknown_type(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
-    make(library, session, CKK_TWOFISH, CKM_TWOFISH_KEY_GEN)
+fn generate_unknown_key_type(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
+    generate_key_of_type(library, session, CKK_TWOFISH, CKM_TWOFISH_KEY_GEN)
 }
 
-fn unknown_mechanism(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
-    make(library, session, CKK_AES, CKM_TWOFISH_KEY_GEN)
+fn generate_with_unknown_mechanism(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
+    generate_key_of_type(library, session, CKK_AES, CKM_TWOFISH_KEY_GEN)
 }
 
-fn label_with_nul(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
-    secret(library, session, &[(CKA_LABEL, b"label\0")]).err().unwrap_or(OK)
+fn generate_with_nul_in_label(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
+    generate_aes_key(library, session, &[(CKA_LABEL, b"label\0")]).err().unwrap_or(OK)
 }
 
-fn private_point(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
+fn read_ec_point_of_private_key(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
     let pair = library.generate_both(session, CKM_EC_KEY_PAIR_GEN, &[P_256], &[]).unwrap();
     let [(_, public), (code, private)] = [pair.0, pair.1].map(|key| {
         let mut point = [0_u8; 67];
@@ -213,23 +248,23 @@ fn private_point(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
     code
 }
 
-fn twice(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
-    pair(library, session, &[P_256, (CKA_VERIFY, YES), (CKA_VERIFY, YES)])
+fn generate_with_duplicate_attribute(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
+    generate_ec_pair(library, session, &[P_256, (CKA_VERIFY, YES), (CKA_VERIFY, YES)])
 }
 
-fn no_curve(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
-    pair(library, session, &[(CKA_VERIFY, YES)])
+fn generate_without_curve(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
+    generate_ec_pair(library, session, &[(CKA_VERIFY, YES)])
 }
 
-fn unknown_curve(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
-    pair(library, session, &[(CKA_EC_PARAMS, &CURVE[..9])])
+fn generate_with_unknown_curve(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
+    generate_ec_pair(library, session, &[(CKA_EC_PARAMS, &CURVE[..9])])
 }
 
-fn local(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
-    pair(library, session, &[P_256, (CKA_LOCAL, YES)])
+fn generate_with_local_true(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
+    generate_ec_pair(library, session, &[P_256, (CKA_LOCAL, YES)])
 }
 
-fn mechanisms(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
+fn sign_with_allowed_mechanisms(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
     // An array of three mechanisms is the same size as a `CK_ATTRIBUTE`, but must not be parsed as
     // a nested template.
     let allowed = [CKM_ECDSA, CKM_ECDSA_SHA256, CKM_ECDSA_SHA384];
@@ -237,26 +272,30 @@ fn mechanisms(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
     let template: Template<'_> = &[(CKA_ALLOWED_MECHANISMS, &allowed), (CKA_SIGN, YES)];
     match library.generate_pair(session, CKM_EC_KEY_PAIR_GEN, &[P_256], template) {
         Ok(key) => {
-            let other = begin_to_sign(library, session, CKM_ECDSA_SHA512, key);
+            let other = try_sign(library, session, CKM_ECDSA_SHA512, key);
             assert_eq!(other, CKR_MECHANISM_INVALID);
-            begin_to_sign(library, session, CKM_ECDSA_SHA256, key)
+            try_sign(library, session, CKM_ECDSA_SHA256, key)
         }
         Err(code) => code,
     }
 }
 
-fn short_rsa(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
+fn generate_short_rsa_pair(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
     let bits = CK_ULONG::to_ne_bytes(1024);
     let public: Template<'_> = &[(CKA_MODULUS_BITS, &bits), (CKA_PUBLIC_EXPONENT, &[1, 0, 1])];
     let made = library.generate_pair(session, CKM_RSA_PKCS_KEY_PAIR_GEN, public, &[]);
     made.err().unwrap_or(CKR_OK)
 }
 
-fn short_aes(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
-    aes(library, session, 8)
+fn generate_short_aes_key(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
+    generate_aes_key_of_length(library, session, 8)
 }
 
-fn aes(library: Library, session: CK_SESSION_HANDLE, length: CK_ULONG) -> CK_RV {
+fn generate_aes_key_of_length(
+    library: Library,
+    session: CK_SESSION_HANDLE,
+    length: CK_ULONG,
+) -> CK_RV {
     let mut mechanism = CK_MECHANISM { mechanism: CKM_AES_KEY_GEN, ..CK_MECHANISM::default() };
     let length = length.to_ne_bytes();
     let mut template = attributes(&[(CKA_VALUE_LEN, &length)]);
@@ -264,7 +303,7 @@ fn aes(library: Library, session: CK_SESSION_HANDLE, length: CK_ULONG) -> CK_RV 
     call!(library, C_GenerateKey(session, &mut mechanism, template.as_mut_ptr(), 1, &mut key))
 }
 
-fn secret(
+fn generate_aes_key(
     library: Library,
     session: CK_SESSION_HANDLE,
     template: Template<'_>,
@@ -278,13 +317,13 @@ fn secret(
     if code == CKR_OK { Ok(key) } else { Err(code) }
 }
 
-fn same_id(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
-    secret(library, session, &[(CKA_ID, b"id")]).unwrap();
-    secret(library, session, &[(CKA_ID, b"id")]).err().unwrap_or(OK)
+fn generate_with_duplicate_id(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
+    generate_aes_key(library, session, &[(CKA_ID, b"id")]).unwrap();
+    generate_aes_key(library, session, &[(CKA_ID, b"id")]).err().unwrap_or(OK)
 }
 
-fn caller_iv(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
-    let key = secret(library, session, &[(CKA_ENCRYPT, YES)]).unwrap();
+fn encrypt_with_supplied_gcm_iv(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
+    let key = generate_aes_key(library, session, &[(CKA_ENCRYPT, YES)]).unwrap();
     let mut vector = [7; 12];
     let mut parameter = CK_GCM_PARAMS {
         pIv: vector.as_mut_ptr(),
@@ -296,20 +335,21 @@ fn caller_iv(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
     library.encrypt(session, how, key, b"text").err().unwrap_or(OK)
 }
 
-fn long_data(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
-    let key = secret(library, session, &[(CKA_ENCRYPT, YES)]).unwrap();
+fn encrypt_long_data(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
+    let key = generate_aes_key(library, session, &[(CKA_ENCRYPT, YES)]).unwrap();
     let mut iv = [7_u8; 16];
     let how = library::mechanism(CKM_AES_CBC_PAD, &mut iv);
     library.encrypt(session, how, key, &[1; 17_000]).err().unwrap_or(OK)
 }
 
-fn standard_wrap(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
-    let key = secret(library, session, &[(CKA_WRAP, YES), (CKA_EXTRACTABLE, YES)]).unwrap();
+fn wrap_with_standard_mechanism(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
+    let key =
+        generate_aes_key(library, session, &[(CKA_WRAP, YES), (CKA_EXTRACTABLE, YES)]).unwrap();
     let how = library::mechanism(CKM_AES_KEY_WRAP, &mut [0_u8; 0]);
     library.wrap(session, how, key, key).err().unwrap_or(OK)
 }
 
-fn certificate(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
+fn create_certificate(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
     let (class, kind) = (CKO_CERTIFICATE.to_ne_bytes(), CKC_X_509.to_ne_bytes());
     let template: Template<'_> = &[
         (CKA_CLASS, &class),
@@ -320,24 +360,28 @@ fn certificate(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
     library.create(session, template).err().unwrap_or(OK)
 }
 
-fn data_object(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
+fn create_data_objects(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
     let class = CKO_DATA.to_ne_bytes();
     let named: Template<'_> = &[(CKA_CLASS, &class), (CKA_LABEL, b"data")];
     let other = library.open_session();
     if let Err(code) = library.create(other, named) {
         return code;
     }
-    assert_eq!(count(library, session, named), 1);
+    assert_eq!(count_matching_objects(library, session, named), 1);
     assert_eq!(call!(library, C_CloseSession(other)), CKR_OK);
-    assert_eq!(count(library, session, named), 0, "it ends with its session");
+    assert_eq!(count_matching_objects(library, session, named), 0, "it ends with its session");
     let token = [named, &[(CKA_TOKEN, YES), (CKA_VALUE, b"hello")]].concat();
     let object = library.create(session, &token).unwrap();
-    assert_eq!(count(library, session, &[(CKA_VALUE, b"hello")]), 1);
+    assert_eq!(count_matching_objects(library, session, &[(CKA_VALUE, b"hello")]), 1);
     call!(library, C_DestroyObject(session, object))
 }
 
 /// Returns how many objects match `wanted`. The count is capped at 9.
-fn count(library: Library, session: CK_SESSION_HANDLE, wanted: Template<'_>) -> CK_ULONG {
+fn count_matching_objects(
+    library: Library,
+    session: CK_SESSION_HANDLE,
+    wanted: Template<'_>,
+) -> CK_ULONG {
     let (mut found, mut count, mut wanted) = ([0; 9], 0, attributes(wanted));
     let length = wanted.len().try_into().unwrap();
     assert_eq!(call!(library, C_FindObjectsInit(session, wanted.as_mut_ptr(), length)), CKR_OK);
@@ -369,10 +413,10 @@ fn digest_key(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
 
 fn sign_with_default_attributes(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
     let key = library.generate_pair(session, CKM_EC_KEY_PAIR_GEN, &[P_256], &[]).unwrap();
-    begin_to_sign(library, session, CKM_ECDSA, key)
+    try_sign(library, session, CKM_ECDSA, key)
 }
 
-fn begin_to_sign(
+fn try_sign(
     library: Library,
     session: CK_SESSION_HANDLE,
     mechanism: CK_MECHANISM_TYPE,
@@ -388,20 +432,20 @@ fn begin_to_sign(
     code
 }
 
-fn weak_hash(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
+fn sign_with_ecdsa_sha1(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
     let key = library.make_pair(session).unwrap();
-    begin_to_sign(library, session, CKM_ECDSA_SHA1, key)
+    try_sign(library, session, CKM_ECDSA_SHA1, key)
 }
 
-fn rsa_key(library: Library, session: CK_SESSION_HANDLE) -> CK_OBJECT_HANDLE {
+fn generate_rsa_signing_key(library: Library, session: CK_SESSION_HANDLE) -> CK_OBJECT_HANDLE {
     let bits = CK_ULONG::to_ne_bytes(2048);
     let public: Template<'_> = &[(CKA_MODULUS_BITS, &bits), (CKA_PUBLIC_EXPONENT, &[1, 0, 1])];
     let private: Template<'_> = &[(CKA_SIGN, YES)];
     library.generate_pair(session, CKM_RSA_PKCS_KEY_PAIR_GEN, public, private).unwrap()
 }
 
-fn long_salt(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
-    let key = rsa_key(library, session);
+fn init_pss_with_long_salt(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
+    let key = generate_rsa_signing_key(library, session);
     let mut parameter = [CKM_SHA256, CKG_MGF1_SHA256, 0xffff_ffff];
     let mut mechanism = CK_MECHANISM {
         mechanism: CKM_RSA_PKCS_PSS,
@@ -411,8 +455,8 @@ fn long_salt(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
     call!(library, C_SignInit(session, &mut mechanism, key))
 }
 
-fn large_block(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
-    let key = rsa_key(library, session);
+fn sign_block_above_modulus(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
+    let key = generate_rsa_signing_key(library, session);
     let mut mechanism = CK_MECHANISM { mechanism: CKM_RSA_X_509, ..CK_MECHANISM::default() };
     let begun = call!(library, C_SignInit(session, &mut mechanism, key));
     if begun != CKR_OK {
@@ -429,26 +473,26 @@ fn sign_after_failure(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
     assert_eq!(call!(library, C_SignInit(session, &mut mechanism, key)), CKR_OK);
     let failed = call!(library, C_Sign(session, null_mut(), 5, null_mut(), null_mut()));
     assert_eq!(failed, CKR_ARGUMENTS_BAD);
-    begin_to_sign(library, session, CKM_ECDSA, key)
+    try_sign(library, session, CKM_ECDSA, key)
 }
 
-fn read_only(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
+fn generate_in_read_only_session(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
     let (mut information, mut other) = (CK_SESSION_INFO::default(), 0);
     assert_eq!(call!(library, C_GetSessionInfo(session, &mut information)), CKR_OK);
     let slot = information.slotID;
     let opened =
         call!(library, C_OpenSession(slot, CKF_SERIAL_SESSION, null_mut(), None, &mut other));
     assert_eq!(opened, CKR_OK);
-    aes(library, other, 32)
+    generate_aes_key_of_length(library, other, 32)
 }
 
-fn copy(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
+fn copy_key(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
     let key = library.make_pair(session).unwrap();
     let (mut template, mut copy) = (attributes(&[(CKA_LABEL, b"copy")]), 0);
     call!(library, C_CopyObject(session, key, template.as_mut_ptr(), 1, &mut copy))
 }
 
-fn rename(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
+fn change_label(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
     let key = library.make_pair(session).unwrap();
     let mut template = attributes(&[(CKA_LABEL, b"renamed")]);
     call!(library, C_SetAttributeValue(session, key, template.as_mut_ptr(), 1))
@@ -467,10 +511,10 @@ fn log_in(library: Library, session: CK_SESSION_HANDLE, user: CK_USER_TYPE, pin:
 #[test]
 fn security_officer_can_create_a_user_in_standard_mode() {
     let home = tempfile::tempdir().unwrap();
-    assert_eq!(run(let_an_officer_in, home.path(), "standard"), "done");
+    assert_eq!(run(create_user_as_security_officer, home.path(), "standard"), "done");
 }
 
-fn let_an_officer_in() {
+fn create_user_as_security_officer() {
     let (library, session) = Library::begin();
     assert_eq!(
         log_in(library, session, CKU_SO, b"admin:admin_pwd"),
@@ -557,7 +601,7 @@ const LISTED: &str = "
 0x8000216f 53p _ZERO_PAD
 0x80008000 3a -";
 
-fn mechanisms_and_words() -> impl Iterator<Item = [&'static str; 3]> {
+fn listed_mechanisms() -> impl Iterator<Item = [&'static str; 3]> {
     let words = |line: &'static str| line.split(' ').collect::<Vec<_>>().try_into().unwrap();
     LISTED.trim().lines().map(words)
 }
@@ -567,7 +611,7 @@ fn docs_mention_the_supported_mechanisms() {
     let docs = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/libraries/pkcs11.md");
     let docs = std::fs::read_to_string(docs).unwrap();
     let section = docs.split("\n## ").find(|section| section.starts_with("Mechanisms\n")).unwrap();
-    for [mechanism, _, word] in mechanisms_and_words().filter(|[.., word]| *word != "-") {
+    for [mechanism, _, word] in listed_mechanisms().filter(|[.., word]| *word != "-") {
         assert!(section.contains(word), "{mechanism}: {word}");
     }
 }
@@ -579,7 +623,7 @@ fn each_library_lists_its_own_mechanisms() {
         // Client SDK 5 lists fewer mechanisms in FIPS mode.
         std::fs::write(home.path().join("cluster.toml"), "fips_mode = false").unwrap();
         let listed = run(list_mechanisms, home.path(), behavior);
-        let expected = mechanisms_and_words().filter(|[_, libraries, _]| libraries.contains(sign));
+        let expected = listed_mechanisms().filter(|[_, libraries, _]| libraries.contains(sign));
         let expected: Vec<_> = expected.map(|[mechanism, ..]| mechanism).collect();
         assert_eq!(listed.lines().collect::<Vec<_>>(), expected, "{behavior}");
     }
@@ -602,8 +646,12 @@ fn search_omits_keys_of_unsupported_types() {
         let home = tempfile::tempdir().unwrap();
         // RC4 only works outside FIPS mode.
         std::fs::write(home.path().join("cluster.toml"), "fips_mode = false\n").unwrap();
-        assert_eq!(run(make_older_keys, home.path(), behavior), "done");
-        assert_eq!(run(find_older_keys, home.path(), behavior), "done", "{behavior}");
+        assert_eq!(run(generate_keys_of_many_types, home.path(), behavior), "done");
+        assert_eq!(
+            run(check_unsupported_keys_are_hidden, home.path(), behavior),
+            "done",
+            "{behavior}"
+        );
     }
 }
 
@@ -612,7 +660,7 @@ fn search_omits_keys_of_unsupported_types() {
 fn java_opens_a_key_store_with_keys_of_all_types() {
     let home = tempfile::tempdir().unwrap();
     std::fs::write(home.path().join("cluster.toml"), "fips_mode = false\n").unwrap();
-    assert_eq!(run(make_older_keys, home.path(), ""), "done");
+    assert_eq!(run(generate_keys_of_many_types, home.path(), ""), "done");
     let library = kmu_test_support::library_path();
     let configuration = format!("name = kmu\nlibrary = {}\n", library.display());
     std::fs::write(home.path().join("java.cfg"), configuration).unwrap();
@@ -638,7 +686,7 @@ fn java_opens_a_key_store_with_keys_of_all_types() {
 
 /// Generates keys directly in the cluster, bypassing PKCS#11. They include the legacy types RC4 and
 /// DSA, which the PKCS#11 library hides.
-fn make_older_keys() {
+fn generate_keys_of_many_types() {
     let opened = kmu_cluster_setup::open(Options::from_environment().unwrap()).unwrap();
     let mut session = opened.cluster.session().unwrap();
     let mut request = session.begin(Operation::Create);
@@ -663,11 +711,11 @@ fn make_older_keys() {
     println!("\nhost: done");
 }
 
-fn find_older_keys() {
+fn check_unsupported_keys_are_hidden() {
     let (library, session) = Library::begin();
     // Check that a hidden key can't be read by guessing its handle, since some emulated libraries
-    // use HSM key handles as object handles. `make_older_keys` creates its RC4 key first, so that
-    // key has the cluster's first handle, 6.
+    // use HSM key handles as object handles. `generate_keys_of_many_types` creates its RC4 key
+    // first, so that key has the cluster's first handle, 6.
     let mut class = attributes(&[(CKA_CLASS, &[0; 8])]);
     let read = call!(library, C_GetAttributeValue(session, 6, class.as_mut_ptr(), 1));
     assert_eq!(read, CKR_OBJECT_HANDLE_INVALID);
@@ -679,7 +727,7 @@ fn find_older_keys() {
     {
         let wanted = wanted.map(CK_KEY_TYPE::to_ne_bytes);
         let wanted: Vec<_> = wanted.iter().map(|value| (CKA_KEY_TYPE, &value[..])).collect();
-        assert_eq!(count(library, session, &wanted), expected, "{wanted:?}");
+        assert_eq!(count_matching_objects(library, session, &wanted), expected, "{wanted:?}");
     }
     println!("\nhost: done");
 }

@@ -6,13 +6,13 @@ use crate::child::run;
 use crate::library::{self, Library, attributes, call, mechanism};
 use cryptoki_sys::*;
 
-crate::child::programs![use_small_buffers, pass_an_endless_attribute, pass_unset_lengths];
+crate::child::programs![use_small_buffers, search_with_oversized_template, pass_garbage_lengths];
 
 const YES: &[u8] = &[CK_TRUE];
 
 /// Returns the bytes that `call` writes to its output buffer. First checks that a 1-byte buffer
 /// fails with `CKR_BUFFER_TOO_SMALL`.
-fn written(mut call: impl FnMut(*mut u8, &mut CK_ULONG) -> CK_RV) -> Vec<u8> {
+fn retry_for_output(mut call: impl FnMut(*mut u8, &mut CK_ULONG) -> CK_RV) -> Vec<u8> {
     let mut buffer = [0; 64];
     let mut needed = 1;
     assert_eq!(call(buffer.as_mut_ptr(), &mut needed), CKR_BUFFER_TOO_SMALL);
@@ -21,7 +21,7 @@ fn written(mut call: impl FnMut(*mut u8, &mut CK_ULONG) -> CK_RV) -> Vec<u8> {
     buffer[..usize::try_from(needed).unwrap()].to_vec()
 }
 
-fn make_key(library: Library, session: CK_SESSION_HANDLE) -> CK_OBJECT_HANDLE {
+fn generate_aes_key(library: Library, session: CK_SESSION_HANDLE) -> CK_OBJECT_HANDLE {
     let length = CK_ULONG::to_ne_bytes(32);
     let uses = [CKA_ENCRYPT, CKA_DECRYPT, CKA_WRAP, CKA_EXTRACTABLE].map(|use_| (use_, YES));
     let mut template = attributes(&[&uses[..], &[(CKA_VALUE_LEN, &length)]].concat());
@@ -43,19 +43,21 @@ fn retrying_with_a_larger_buffer_does_not_repeat_the_operation() {
 
 fn use_small_buffers() {
     let (library, session) = Library::begin();
-    let key = make_key(library, session);
+    let key = generate_aes_key(library, session);
     let mut how_parameter = [7_u8; 16];
     let mut how = mechanism(CKM_AES_CBC_PAD, &mut how_parameter);
     let mut data = [1_u8; 32];
     let part = data.as_mut_ptr();
     assert_eq!(call!(library, C_EncryptInit(session, &mut how, key)), CKR_OK);
-    let mut all = written(|to, room| call!(library, C_EncryptUpdate(session, part, 32, to, room)));
-    all.extend(written(|to, room| call!(library, C_EncryptFinal(session, to, room))));
+    let mut all =
+        retry_for_output(|to, room| call!(library, C_EncryptUpdate(session, part, 32, to, room)));
+    all.extend(retry_for_output(|to, room| call!(library, C_EncryptFinal(session, to, room))));
     assert_eq!(all.len(), 48);
 
     assert_eq!(call!(library, C_DecryptInit(session, &mut how, key)), CKR_OK);
     let (sealed, length) = (all.as_mut_ptr(), 48);
-    let plain = written(|to, room| call!(library, C_Decrypt(session, sealed, length, to, room)));
+    let plain =
+        retry_for_output(|to, room| call!(library, C_Decrypt(session, sealed, length, to, room)));
     assert_eq!(plain, data);
 
     // After `CKR_BUFFER_TOO_SMALL`, the cached result is only returned for the same input.
@@ -73,8 +75,9 @@ fn use_small_buffers() {
     let mut needed = 0;
     let ask = call!(library, C_WrapKey(session, &mut how, key, key, null_mut(), &mut needed));
     assert_eq!(ask, CKR_OK);
-    let wrapped =
-        written(|to, room| call!(library, C_WrapKey(session, &mut how, key, key, to, room)));
+    let wrapped = retry_for_output(|to, room| {
+        call!(library, C_WrapKey(session, &mut how, key, key, to, room))
+    });
     assert_eq!(wrapped.len(), usize::try_from(needed).unwrap());
     println!("\nhost: done");
 }
@@ -82,10 +85,10 @@ fn use_small_buffers() {
 #[test]
 fn search_rejects_a_template_with_an_impossibly_large_length() {
     let home = tempfile::tempdir().unwrap();
-    assert_eq!(run(pass_an_endless_attribute, home.path(), ""), "done");
+    assert_eq!(run(search_with_oversized_template, home.path(), ""), "done");
 }
 
-fn pass_an_endless_attribute() {
+fn search_with_oversized_template() {
     let (library, session) = Library::begin();
     let mut template = attributes(&[(CKA_LABEL, b"key")]);
     let begun = call!(library, C_FindObjectsInit(session, template.as_mut_ptr(), 1 << 32));
@@ -102,20 +105,20 @@ fn pass_an_endless_attribute() {
 fn garbage_length_values_are_rejected() {
     for behavior in ["aws-5", "standard"] {
         let home = tempfile::tempdir().unwrap();
-        assert_eq!(run(pass_unset_lengths, home.path(), behavior), "done", "{behavior}");
+        assert_eq!(run(pass_garbage_lengths, home.path(), behavior), "done", "{behavior}");
     }
 }
 
 /// Values that an uninitialized length might have. The lower 32 bits may look valid.
 const UNSET: [CK_ULONG; 5] = [1 << 32, 1 << 40, 1 << 62, CK_ULONG::MAX - 7, CK_ULONG::MAX];
 
-fn pass_unset_lengths() {
+fn pass_garbage_lengths() {
     let (library, session) = Library::begin();
     let mut memory = [0_u8; 64];
     let place = memory.as_mut_ptr();
-    let key = make_key(library, session);
-    pass_unset_lengths_of_attributes(library, session, key);
-    pass_unset_fields(library, session, key);
+    let key = generate_aes_key(library, session);
+    pass_garbage_attribute_lengths(library, session, key);
+    pass_garbage_parameter_lengths(library, session, key);
     let none = &mut [0_u8; 0];
     let mut iv = [7_u8; 16];
     let (mut cbc, mut sha) = (mechanism(CKM_AES_CBC_PAD, &mut iv), mechanism(CKM_SHA256, none));
@@ -149,7 +152,7 @@ fn pass_unset_lengths() {
 
 /// Checks that a template is rejected if an attribute's length looks uninitialized (see `UNSET`).
 /// This also covers an attribute nested in `CKA_WRAP_TEMPLATE`.
-fn pass_unset_lengths_of_attributes(
+fn pass_garbage_attribute_lengths(
     library: Library,
     session: CK_SESSION_HANDLE,
     key: CK_OBJECT_HANDLE,
@@ -196,7 +199,11 @@ fn pass_unset_lengths_of_attributes(
 
 /// Checks that a mechanism is rejected if a length in its parameters looks uninitialized (see
 /// `UNSET`).
-fn pass_unset_fields(library: Library, session: CK_SESSION_HANDLE, key: CK_OBJECT_HANDLE) {
+fn pass_garbage_parameter_lengths(
+    library: Library,
+    session: CK_SESSION_HANDLE,
+    key: CK_OBJECT_HANDLE,
+) {
     let mut memory = [0_u8; 64];
     let place = memory.as_mut_ptr();
     let pointer = place as CK_ULONG;

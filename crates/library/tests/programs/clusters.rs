@@ -11,16 +11,15 @@ crate::child::programs![
     use_two_clusters,
     count_keys,
     initialize,
-    begin_to_sign,
-    wrap_as_the_standard_says,
+    call_sign_init,
+    wrap_with_ckm_aes_key_wrap,
     sign_with_weak_hashes,
-    initialize_installed,
-    initialize_link,
+    initialize_installed_library,
+    initialize_through_symlink,
     load_two_copies
 ];
 
-/// Writes a configuration file with these clusters.
-fn configure(home: &Path, clusters: &str) {
+fn write_config(home: &Path, clusters: &str) {
     let log = home.join("log");
     let text = format!(
         r#"{{ "clusters": [{clusters}],
@@ -30,21 +29,21 @@ fn configure(home: &Path, clusters: &str) {
 }
 
 /// A cluster's entry in the configuration file.
-fn cluster(id: &str) -> String {
+fn cluster_entry(id: &str) -> String {
     format!(r#"{{ "type": "hsm1", "cluster": {{ "cluster_id": "{id}" }} }}"#)
 }
 
 #[test]
 fn each_cluster_is_a_slot_with_its_own_keys_and_users() {
     let home = tempfile::tempdir().unwrap();
-    let (one, two) = (cluster("cluster-1"), cluster("cluster-2"));
-    configure(home.path(), &format!("{one}, {two}"));
+    let (one, two) = (cluster_entry("cluster-1"), cluster_entry("cluster-2"));
+    write_config(home.path(), &format!("{one}, {two}"));
     assert_eq!(run(use_two_clusters, home.path(), ""), "done");
     assert!(home.path().join(".local/share/kmu/clusters/cluster-2/cluster.sqlite").exists());
     // Configure one cluster at a time to check where the keys were stored. The first cluster, which
     // is also the default one, has one pair (2 keys). The second has two pairs (4 keys).
     for (clusters, keys) in [(&one, "2"), (&two, "4")] {
-        configure(home.path(), clusters);
+        write_config(home.path(), clusters);
         assert_eq!(run(count_keys, home.path(), ""), keys, "{clusters}");
     }
     std::fs::remove_file(home.path().join("cloudhsm-pkcs11.cfg")).unwrap();
@@ -103,12 +102,12 @@ fn config_file_can_disable_the_key_availability_check() {
     std::fs::write(home.path().join("cluster.toml"), "[[node]]\nid = 0\n").unwrap();
     for (is_disabled, code) in [(false, CKR_FUNCTION_FAILED), (true, CKR_OK)] {
         let options = format!(r#"{{ "disable_key_availability_check": {is_disabled} }}"#);
-        configure(home.path(), &format!(r#"{{ "cluster": {{ "options": {options} }} }}"#));
-        assert_eq!(run(begin_to_sign, home.path(), ""), format!("{code:#x}"));
+        write_config(home.path(), &format!(r#"{{ "cluster": {{ "options": {options} }} }}"#));
+        assert_eq!(run(call_sign_init, home.path(), ""), format!("{code:#x}"));
     }
 }
 
-fn begin_to_sign() {
+fn call_sign_init() {
     let (library, session) = Library::begin();
     let key = library.make_pair(session).unwrap();
     let mut mechanism = CK_MECHANISM { mechanism: CKM_ECDSA, ..CK_MECHANISM::default() };
@@ -119,15 +118,15 @@ fn begin_to_sign() {
 fn standard_aes_key_wrap_works_once_a_padding_is_configured() {
     let home = tempfile::tempdir().unwrap();
     for (options, length) in [("", "0x70"), (r#""aes_key_wrap_mapping": "PKCS5""#, "48")] {
-        configure(home.path(), &format!(r#"{{ "cluster": {{ "options": {{ {options} }} }} }}"#));
-        assert_eq!(run(wrap_as_the_standard_says, home.path(), ""), length);
+        write_config(home.path(), &format!(r#"{{ "cluster": {{ "options": {{ {options} }} }} }}"#));
+        assert_eq!(run(wrap_with_ckm_aes_key_wrap, home.path(), ""), length);
     }
 }
 
 /// Wraps a 32-byte key with `CKM_AES_KEY_WRAP`, and prints the output's length or the error code.
 /// Client SDK 3 applies PKCS#5 padding, so its output has 48 bytes: the key, 8 bytes of padding and
 /// an 8-byte integrity check.
-fn wrap_as_the_standard_says() {
+fn wrap_with_ckm_aes_key_wrap() {
     let (library, session) = Library::begin();
     let length = CK_ULONG::to_ne_bytes(32);
     let template = library::attributes(&[
@@ -156,7 +155,7 @@ fn fips_mode_rejects_ecdsa_with_a_weak_hash_unless_the_config_allows_it() {
         ("", "aws-3", ""),
         (r#""enable_ecdsa_with_weak_hash": true"#, "aws-5", ""),
     ] {
-        configure(home.path(), &format!(r#"{{ "cluster": {{ "options": {{ {options} }} }} }}"#));
+        write_config(home.path(), &format!(r#"{{ "cluster": {{ "options": {{ {options} }} }} }}"#));
         assert_eq!(
             run(sign_with_weak_hashes, home.path(), behavior),
             refused,
@@ -199,12 +198,12 @@ fn invalid_config_file_fails_initialization_and_logs_the_reason() {
     for (clusters, code, reason) in [
         (address("%%HSM_IP_ADDRESS%%"), "0x5", "hostname has invalid value"),
         (format!("{own}, {own}"), "0x5", "lack a cluster_id"),
-        (format!("{own}, {}", cluster("../x")), "0x5", "can't be the name of a cluster"),
+        (format!("{own}, {}", cluster_entry("../x")), "0x5", "can't be the name of a cluster"),
         (String::new(), "0x5", "names no cluster"),
         (own.clone(), "0x0", ""),
     ] {
         let home = tempfile::tempdir().unwrap();
-        configure(home.path(), &clusters);
+        write_config(home.path(), &clusters);
         assert_eq!(run(initialize, home.path(), ""), code, "{clusters}");
         let log = std::fs::read_to_string(home.path().join("log")).unwrap_or_default();
         assert!(log.contains(reason), "{log}");
@@ -226,10 +225,14 @@ fn installed_library_finds_its_config_file_relative_to_its_own_path() {
     std::fs::copy(original, home.path().join("lib/libcloudhsm_pkcs11.so")).unwrap();
     // Applications may load the library through a symlink in another directory.
     std::os::unix::fs::symlink("lib/libcloudhsm_pkcs11.so", home.path().join("link.so")).unwrap();
-    let codes =
-        || [run(initialize_installed, home.path(), ""), run(initialize_link, home.path(), "")];
+    let codes = || {
+        [
+            run(initialize_installed_library, home.path(), ""),
+            run(initialize_through_symlink, home.path(), ""),
+        ]
+    };
     assert_eq!(codes(), ["0x0", "0x0"]);
-    configure(home.path(), "");
+    write_config(home.path(), "");
     std::fs::rename(
         home.path().join("cloudhsm-pkcs11.cfg"),
         home.path().join("etc/cloudhsm-pkcs11.cfg"),
@@ -238,15 +241,15 @@ fn installed_library_finds_its_config_file_relative_to_its_own_path() {
     assert_eq!(codes(), ["0x5", "0x5"]);
 }
 
-fn initialize_installed() {
-    initialize_file("lib/libcloudhsm_pkcs11.so");
+fn initialize_installed_library() {
+    initialize_library_at("lib/libcloudhsm_pkcs11.so");
 }
 
-fn initialize_link() {
-    initialize_file("link.so");
+fn initialize_through_symlink() {
+    initialize_library_at("link.so");
 }
 
-fn initialize_file(name: &str) {
+fn initialize_library_at(name: &str) {
     let home = std::env::var_os("HOME").unwrap();
     println!("\nhost: {:#x}", Library::load_from(&Path::new(&home).join(name)).initialize());
 }

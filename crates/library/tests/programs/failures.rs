@@ -15,59 +15,59 @@ use kmu_hsm::{KeyTemplate, PairKind};
 use crate::child::{command_in, run};
 use crate::library::{Library, call, mechanism};
 use crate::lost_sessions::add_fault;
-use crate::plain_attributes::{CERTIFICATE, NO, READABLE, Token, YES, home};
+use crate::plain_attributes::{CERTIFICATE, NO, READABLE, Token, YES, non_fips_home};
 
 crate::child::programs![
-    store_a_key,
-    search_a_damaged_key,
-    search_with_a_long_boolean,
-    store_keys_with_a_quorum,
+    create_token_key,
+    search_with_damaged_key,
+    search_with_wide_booleans,
+    generate_quorum_keys,
     read_without_approval,
-    digest_under_a_fault,
-    close_during_an_outage,
+    digest_key_with_fault,
+    close_session_during_outage,
     load_without_libcrypto
 ];
 
 /// Runs `program` in a child process with `KMU_PKCS11=standard` and an empty faults file.
-fn run_with_faults(program: impl Fn()) {
-    let home = home();
+fn run_with_empty_faults_file(program: impl Fn()) {
+    let home = non_fips_home();
     std::fs::write(home.path().join("faults"), "").unwrap();
     assert_eq!(run(program, home.path(), "standard"), "done");
 }
 
 #[test]
 fn search_skips_a_damaged_key_with_a_warning() {
-    let home = home();
-    assert_eq!(run(store_a_key, home.path(), "aws-5"), "done");
+    let home = non_fips_home();
+    assert_eq!(run(create_token_key, home.path(), "aws-5"), "done");
     let database = rusqlite::Connection::open(home.path().join(".local/share/kmu/cluster.sqlite"));
     assert_eq!(database.unwrap().execute("UPDATE keys SET sealed = zeroblob(200)", []), Ok(1));
-    let output = command_in(search_a_damaged_key, home.path(), "aws-5").output().unwrap();
+    let output = command_in(search_with_damaged_key, home.path(), "aws-5").output().unwrap();
     let log = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success(), "{log}");
     assert!(log.contains("the search skipped key 6, which is damaged"), "{log}");
 }
 
-fn store_a_key() {
-    Token::begin().aes(&[(CKA_TOKEN, YES), (CKA_ENCRYPT, YES)]).unwrap();
+fn create_token_key() {
+    Token::begin().import_aes_key(&[(CKA_TOKEN, YES), (CKA_ENCRYPT, YES)]).unwrap();
 }
 
-fn search_a_damaged_key() {
+fn search_with_damaged_key() {
     let token = Token::begin();
-    let intact = token.aes(&[(CKA_ENCRYPT, YES)]).unwrap();
+    let intact = token.import_aes_key(&[(CKA_ENCRYPT, YES)]).unwrap();
     assert_eq!(token.find(&[(CKA_ENCRYPT, YES)]), [intact]);
 }
 
 /// An empty value matches nothing.
 #[test]
 fn search_accepts_a_wider_integer_in_place_of_a_boolean() {
-    run_with_faults(search_with_a_long_boolean);
+    run_with_empty_faults_file(search_with_wide_booleans);
 }
 
-fn search_with_a_long_boolean() {
+fn search_with_wide_booleans() {
     let token = Token::begin();
     let objects = [YES, NO].map(|value| {
         let with = &[(CKA_TOKEN, value)];
-        [token.aes(with).unwrap(), token.create(&[CERTIFICATE, with]).unwrap()]
+        [token.import_aes_key(with).unwrap(), token.create(&[CERTIFICATE, with]).unwrap()]
     });
     let find = |value: &[u8]| token.find(&[(CKA_TOKEN, value)]);
     assert_eq!([YES, NO].map(find), objects);
@@ -79,15 +79,15 @@ fn search_with_a_long_boolean() {
 /// It can't be digested either.
 #[test]
 fn key_that_requires_a_quorum_cannot_be_read_without_approval() {
-    let home = home();
+    let home = non_fips_home();
     let users = ["example_user", "bob"]
         .map(|name| format!("[[user]]\nname = '{name}'\ntype = 'CU'\npassword = 'example_pwd'\n"));
     std::fs::write(home.path().join("cluster.toml"), users.concat()).unwrap();
-    assert_eq!(run(store_keys_with_a_quorum, home.path(), "standard"), "done");
+    assert_eq!(run(generate_quorum_keys, home.path(), "standard"), "done");
     assert_eq!(run(read_without_approval, home.path(), "standard"), "done");
 }
 
-fn store_keys_with_a_quorum() {
+fn generate_quorum_keys() {
     let opened = kmu_cluster_setup::open(Options::from_environment().unwrap()).unwrap();
     let mut session = opened.cluster.session().unwrap();
     let login = session.begin(Operation::Login).log_in(
@@ -122,14 +122,14 @@ fn read_without_approval() {
     let (secret, private) = (find(CKO_SECRET_KEY), find(CKO_PRIVATE_KEY));
     assert_eq!(token.get(secret, CKA_VALUE), Err(CKR_ATTRIBUTE_SENSITIVE));
     assert_eq!(token.get(private, CKA_VALUE), Err(CKR_ATTRIBUTE_SENSITIVE));
-    assert_eq!(digest(&token, secret), CKR_KEY_INDIGESTIBLE);
-    let hidden = token.aes(&[(CKA_SENSITIVE, NO), (CKA_EXTRACTABLE, NO)]).unwrap();
+    assert_eq!(digest_key(&token, secret), CKR_KEY_INDIGESTIBLE);
+    let hidden = token.import_aes_key(&[(CKA_SENSITIVE, NO), (CKA_EXTRACTABLE, NO)]).unwrap();
     assert_eq!(token.get(hidden, CKA_VALUE), Err(CKR_ATTRIBUTE_SENSITIVE));
-    assert_eq!(digest(&token, hidden), CKR_KEY_INDIGESTIBLE);
+    assert_eq!(digest_key(&token, hidden), CKR_KEY_INDIGESTIBLE);
 }
 
 /// Starts a digest, and returns the result of `C_DigestKey`.
-fn digest(token: &Token, key: CK_OBJECT_HANDLE) -> CK_RV {
+fn digest_key(token: &Token, key: CK_OBJECT_HANDLE) -> CK_RV {
     let mut sha_256 = mechanism(CKM_SHA256, &mut [0_u8; 0]);
     assert_eq!(call!(token.library, C_DigestInit(token.session, &mut sha_256)), CKR_OK);
     call!(token.library, C_DigestKey(token.session, key))
@@ -137,29 +137,29 @@ fn digest(token: &Token, key: CK_OBJECT_HANDLE) -> CK_RV {
 
 #[test]
 fn injected_fault_makes_digesting_a_key_fail() {
-    let home = home();
+    let home = non_fips_home();
     std::fs::write(home.path().join("faults"), "C_DigestKey: code CKR_DEVICE_ERROR").unwrap();
-    assert_eq!(run(digest_under_a_fault, home.path(), "standard"), "done");
+    assert_eq!(run(digest_key_with_fault, home.path(), "standard"), "done");
 }
 
-fn digest_under_a_fault() {
+fn digest_key_with_fault() {
     let token = Token::begin();
-    let key = token.aes(READABLE).unwrap();
-    assert_eq!([digest(&token, key), digest(&token, key)], [CKR_DEVICE_ERROR, CKR_OK]);
+    let key = token.import_aes_key(READABLE).unwrap();
+    assert_eq!([digest_key(&token, key), digest_key(&token, key)], [CKR_DEVICE_ERROR, CKR_OK]);
 }
 
 #[test]
 fn closing_the_last_session_destroys_session_keys_even_during_an_outage() {
-    run_with_faults(close_during_an_outage);
+    run_with_empty_faults_file(close_session_during_outage);
 }
 
-fn close_during_an_outage() {
+fn close_session_during_outage() {
     let token = Token::anonymous();
     let library = token.library;
     // This fault lets the HSM create the key, but makes the call return an error. That leaves a key
     // that no PKCS#11 session tracks.
     add_fault("C_CreateObject: stop after");
-    assert_eq!(token.aes(&[(CKA_TOKEN, NO), (CKA_PRIVATE, NO)]), Err(CKR_DEVICE_ERROR));
+    assert_eq!(token.import_aes_key(&[(CKA_TOKEN, NO), (CKA_PRIVATE, NO)]), Err(CKR_DEVICE_ERROR));
     assert_eq!(library.count(token.session), 1);
     add_fault("unreachable");
     assert_eq!(call!(library, C_CloseSession(token.session)), CKR_OK);
@@ -169,7 +169,7 @@ fn close_during_an_outage() {
 
 #[test]
 fn engine_and_provider_say_which_function_is_missing_if_libcrypto_is_not_loaded() {
-    let home = home();
+    let home = non_fips_home();
     let mut command = command_in(load_without_libcrypto, home.path(), "");
     let output = command.env_remove("KMU_OPENSSL_LOG").output().unwrap();
     let errors = String::from_utf8_lossy(&output.stderr);

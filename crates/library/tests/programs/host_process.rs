@@ -16,24 +16,24 @@ use kmu_cluster_setup::Options;
 use kmu_hsm::user::LoginType;
 
 crate::child::programs![
-    lose_the_user,
-    leave_results_to_the_next_user,
-    change_a_key_before_its_result_is_fetched,
-    delete_the_user,
-    load_the_other_first,
-    load_the_other_last,
-    write_to_a_pipe_that_nobody_reads,
-    lose_the_reader_of_standard_error,
-    make_a_key_on_a_small_stack,
+    delete_logged_in_users,
+    switch_user_with_pending_output,
+    change_key_with_pending_output,
+    delete_user,
+    load_other_library_first,
+    load_other_library_last,
+    log_to_unread_fifo,
+    log_to_full_then_closed_stderr,
+    generate_pair_on_small_stack,
     call_before_initialize,
     sign_in_threads,
-    fork_and_go_on,
-    fork_beside_threads,
+    sign_in_parent_and_child,
+    fork_while_threads_sign,
     fork_with_an_empty_environment,
-    close_all_files,
-    unload_while_a_thread_lives,
+    close_all_descriptors,
+    unload_before_thread_exits,
     initialize_in_two_threads,
-    make_a_key_and_crash,
+    generate_pair_and_crash,
     count_keys
 ];
 
@@ -48,12 +48,12 @@ fn count_keys_after(program: impl Fn()) -> String {
 fn parent_and_child_can_both_use_the_library_after_fork() {
     // The parent and the child each generate two key pairs, which makes 8 keys. The child generates
     // its second pair after the parent has called `C_Finalize`.
-    assert_eq!(count_keys_after(fork_and_go_on), "8");
+    assert_eq!(count_keys_after(sign_in_parent_and_child), "8");
 }
 
 #[test]
 fn fork_while_other_threads_sign_does_not_hang_the_child() {
-    assert_eq!(count_keys_after(fork_beside_threads), "2");
+    assert_eq!(count_keys_after(fork_while_threads_sign), "2");
 }
 
 #[test]
@@ -64,7 +64,7 @@ fn a_child_whose_environment_is_empty_uses_the_same_cluster() {
 /// The library also must not write to the files that reuse those descriptors.
 #[test]
 fn keys_survive_if_the_application_closes_all_file_descriptors() {
-    assert_eq!(count_keys_after(close_all_files), "2");
+    assert_eq!(count_keys_after(close_all_descriptors), "2");
 }
 
 #[test]
@@ -76,10 +76,10 @@ fn threads_share_session_keys() {
 #[test]
 fn another_user_can_log_in_after_the_current_user_is_deleted() {
     let directory = tempfile::tempdir().unwrap();
-    assert_eq!(run(lose_the_user, directory.path(), ""), "done");
+    assert_eq!(run(delete_logged_in_users, directory.path(), ""), "done");
 }
 
-fn lose_the_user() {
+fn delete_logged_in_users() {
     let library = Library::load();
     assert_eq!(library.initialize(), CKR_OK);
     let session = library.open_session();
@@ -92,7 +92,7 @@ fn lose_the_user() {
         assert_eq!(log_in(pin), CKR_OK);
         let (name, _) = pin.split_once(':').unwrap();
         std::fs::write(Path::new(&home).join("deleted"), name).unwrap();
-        run(delete_the_user, Path::new(&home), "");
+        run(delete_user, Path::new(&home), "");
     };
     for (pin, notices) in [("alice:example_pwd", true), ("bob:example_pwd", false)] {
         log_in_and_delete(pin);
@@ -112,7 +112,7 @@ fn lose_the_user() {
 #[test]
 fn cached_output_is_not_returned_after_a_different_user_logs_in() {
     let directory = tempfile::tempdir().unwrap();
-    assert_eq!(run(leave_results_to_the_next_user, directory.path(), ""), "done");
+    assert_eq!(run(switch_user_with_pending_output, directory.path(), ""), "done");
 }
 
 const YES: &[u8] = &[CK_TRUE];
@@ -161,7 +161,7 @@ impl PendingOperations {
     }
 }
 
-fn leave_results_to_the_next_user() {
+fn switch_user_with_pending_output() {
     let library = Library::load();
     assert_eq!(library.initialize(), CKR_OK);
     let session = library.open_session();
@@ -177,7 +177,7 @@ fn leave_results_to_the_next_user() {
         let waiting = PendingOperations::begin(library, session);
         if is_deleted {
             std::fs::write(Path::new(&home).join("deleted"), "alice").unwrap();
-            run(delete_the_user, Path::new(&home), "");
+            run(delete_user, Path::new(&home), "");
             assert_eq!(waiting.decrypt(64), CKR_USER_NOT_LOGGED_IN);
         } else {
             assert_eq!(call!(library, C_Logout(session)), CKR_OK);
@@ -195,13 +195,10 @@ fn leave_results_to_the_next_user() {
 #[test]
 fn retrying_with_a_larger_buffer_fails_if_the_key_is_no_longer_usable() {
     let directory = tempfile::tempdir().unwrap();
-    assert_eq!(
-        run(change_a_key_before_its_result_is_fetched, directory.path(), "standard"),
-        "done"
-    );
+    assert_eq!(run(change_key_with_pending_output, directory.path(), "standard"), "done");
 }
 
-fn change_a_key_before_its_result_is_fetched() {
+fn change_key_with_pending_output() {
     let (library, session) = Library::begin();
     let other = library.open_session();
     let waiting = PendingOperations::begin(library, session);
@@ -217,7 +214,7 @@ fn change_a_key_before_its_result_is_fetched() {
 
 /// Deletes a crypto user, as an admin tool might while the application runs. The user's name is
 /// read from `$HOME/deleted`.
-fn delete_the_user() {
+fn delete_user() {
     let home = std::env::var_os("HOME").unwrap();
     let name = std::fs::read_to_string(Path::new(&home).join("deleted")).unwrap();
     let opened = kmu_cluster_setup::open(Options::from_environment().unwrap()).unwrap();
@@ -234,7 +231,7 @@ fn delete_the_user() {
 
 #[test]
 fn thread_can_exit_after_the_library_is_unloaded() {
-    assert_eq!(count_keys_after(unload_while_a_thread_lives), "2");
+    assert_eq!(count_keys_after(unload_before_thread_exits), "2");
 }
 
 /// The functions of PKCS #11 2.40, in the order of `CK_FUNCTION_LIST`.
@@ -266,21 +263,21 @@ fn check_coexistence_with(other: &Path) {
         std::fs::copy(other, directory.path().join("other.so")).unwrap();
         directory
     };
-    assert_eq!(run(load_the_other_first, home().path(), ""), "68 functions");
-    assert_eq!(run(load_the_other_last, home().path(), ""), "68 functions");
+    assert_eq!(run(load_other_library_first, home().path(), ""), "68 functions");
+    assert_eq!(run(load_other_library_last, home().path(), ""), "68 functions");
 }
 
-fn load_the_other_first() {
-    load_beside_another(true);
+fn load_other_library_first() {
+    load_with_other_library(true);
 }
 
-fn load_the_other_last() {
-    load_beside_another(false);
+fn load_other_library_last() {
+    load_with_other_library(false);
 }
 
 /// Checks that kmu's function list points to its own functions when another library is loaded with
 /// `RTLD_GLOBAL`. If `is_first` is set, the other library is loaded before kmu's library.
-fn load_beside_another(is_first: bool) {
+fn load_with_other_library(is_first: bool) {
     let other = Path::new(&std::env::var_os("HOME").unwrap()).join("other.so");
     let other = std::ffi::CString::new(other.to_str().unwrap()).unwrap();
     let load_other = || {
@@ -316,13 +313,13 @@ fn load_beside_another(is_first: bool) {
 #[test]
 fn logging_to_an_unread_pipe_does_not_block_or_kill_the_application() {
     let directory = tempfile::tempdir().unwrap();
-    assert_eq!(run(write_to_a_pipe_that_nobody_reads, directory.path(), ""), "done");
+    assert_eq!(run(log_to_unread_fifo, directory.path(), ""), "done");
     let file = r#"{ "clusters": [{}], "logging": { "log_type": "term", "log_level": "debug" } }"#;
     std::fs::write(directory.path().join("cloudhsm-pkcs11.cfg"), file).unwrap();
-    assert_eq!(run(lose_the_reader_of_standard_error, directory.path(), ""), "done");
+    assert_eq!(run(log_to_full_then_closed_stderr, directory.path(), ""), "done");
 }
 
-fn write_to_a_pipe_that_nobody_reads() {
+fn log_to_unread_fifo() {
     let pipe = Path::new(&std::env::var_os("HOME").unwrap()).join("log");
     let name = std::ffi::CString::new(pipe.to_str().unwrap()).unwrap();
     // SAFETY: `name` is a C string, and no other thread reads the environment.
@@ -335,7 +332,7 @@ fn write_to_a_pipe_that_nobody_reads() {
     println!("\nhost: done");
 }
 
-fn lose_the_reader_of_standard_error() {
+fn log_to_full_then_closed_stderr() {
     let (reader, writer) = std::io::pipe().unwrap();
     // SAFETY: this process owns both descriptors. `SIG_DFL` installs no handler: as in most
     // programs, a write to a closed pipe then kills the process.
@@ -355,10 +352,10 @@ fn lose_the_reader_of_standard_error() {
 
 #[test]
 fn ml_dsa_key_generation_works_on_a_small_stack() {
-    assert_eq!(count_keys_after(make_a_key_on_a_small_stack), "2");
+    assert_eq!(count_keys_after(generate_pair_on_small_stack), "2");
 }
 
-fn make_a_key_on_a_small_stack() {
+fn generate_pair_on_small_stack() {
     let (library, session) = Library::begin();
     // This is musl's default stack size for threads.
     let thread = thread::Builder::new().stack_size(128 << 10).spawn(move || {
@@ -406,13 +403,13 @@ fn only_one_of_two_concurrent_c_initialize_calls_succeeds() {
 #[test]
 fn generated_key_survives_an_application_crash() {
     let home = tempfile::tempdir().unwrap();
-    let crashed = command_in(make_a_key_and_crash, home.path(), "").output().unwrap();
+    let crashed = command_in(generate_pair_and_crash, home.path(), "").output().unwrap();
     assert_eq!(crashed.status.signal(), Some(libc::SIGKILL), "{crashed:?}");
     assert_eq!(run(count_keys, home.path(), ""), "2");
 }
 
 /// Generates a session key pair, and returns the private key.
-fn make_session_pair(library: Library, session: CK_SESSION_HANDLE) -> CK_OBJECT_HANDLE {
+fn generate_session_pair(library: Library, session: CK_SESSION_HANDLE) -> CK_OBJECT_HANDLE {
     let private = [(CKA_SIGN, [CK_TRUE].as_slice())];
     let public = [(CKA_EC_PARAMS, CURVE.as_slice())];
     library.generate_pair(session, CKM_EC_KEY_PAIR_GEN, &public, &private).unwrap()
@@ -420,12 +417,12 @@ fn make_session_pair(library: Library, session: CK_SESSION_HANDLE) -> CK_OBJECT_
 
 fn sign_in_threads() {
     let (library, session) = Library::begin();
-    let key = make_session_pair(library, session);
+    let key = generate_session_pair(library, session);
     let threads = [(); 4].map(|()| {
         thread::spawn(move || {
             let session = library.open_session();
             for _ in 0..10 {
-                let own = make_session_pair(library, session);
+                let own = generate_session_pair(library, session);
                 for key in [key, key, own, key] {
                     library.sign(session, key);
                 }
@@ -453,14 +450,14 @@ fn fork(child: impl FnOnce()) -> libc::pid_t {
 }
 
 /// Waits for a child, and asserts that it exits with status 0.
-fn wait(process: libc::pid_t) {
+fn wait_for_success(process: libc::pid_t) {
     let mut status = -1;
     // SAFETY: `status` is a local variable, valid for writes.
     assert_eq!(unsafe { libc::waitpid(process, &mut status, 0) }, process);
     assert_eq!(status, 0, "the child has failed");
 }
 
-fn fork_and_go_on() {
+fn sign_in_parent_and_child() {
     let (library, session) = Library::begin();
     let key = library.make_pair(session).unwrap();
     let (reader, writer) = std::io::pipe().unwrap();
@@ -484,10 +481,10 @@ fn fork_and_go_on() {
     library.make_pair(session).unwrap();
     assert_eq!(call!(library, C_Finalize(null_mut())), CKR_OK);
     drop(writer);
-    wait(child);
+    wait_for_success(child);
 }
 
-fn fork_beside_threads() {
+fn fork_while_threads_sign() {
     let (library, session) = Library::begin();
     let key = library.make_pair(session).unwrap();
     let flags = CKF_SERIAL_SESSION;
@@ -505,14 +502,14 @@ fn fork_beside_threads() {
         });
     }
     for _ in 0..60 {
-        wait(fork(|| assert_eq!(library.initialize(), CKR_OK)));
+        wait_for_success(fork(|| assert_eq!(library.initialize(), CKR_OK)));
     }
 }
 
 fn fork_with_an_empty_environment() {
     let (library, session) = Library::begin();
     library.make_pair(session).unwrap();
-    wait(fork(|| {
+    wait_for_success(fork(|| {
         // SAFETY: the child has one thread.
         unsafe { std::env::vars_os().for_each(|(name, _)| std::env::remove_var(name)) };
         assert_eq!(library.initialize(), CKR_OK);
@@ -521,7 +518,7 @@ fn fork_with_an_empty_environment() {
     }));
 }
 
-fn close_all_files() {
+fn close_all_descriptors() {
     let (library, session) = Library::begin();
     library.make_pair(session).unwrap();
     let directory = tempfile::tempdir().unwrap();
@@ -541,7 +538,7 @@ fn close_all_files() {
     assert_eq!(path.metadata().unwrap().len(), 0);
 }
 
-fn unload_while_a_thread_lives() {
+fn unload_before_thread_exits() {
     let (sender, receiver) = std::sync::mpsc::channel();
     let (unloaded, wait) = std::sync::mpsc::channel::<()>();
     let user = thread::spawn(move || {
@@ -574,7 +571,7 @@ fn initialize_in_two_threads() {
     }
 }
 
-fn make_a_key_and_crash() {
+fn generate_pair_and_crash() {
     let (library, session) = Library::begin();
     library.make_pair(session).unwrap();
     // SAFETY: `raise` has no preconditions, and SIGKILL runs no handler.

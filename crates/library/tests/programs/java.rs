@@ -55,7 +55,7 @@ impl Home {
     /// Runs a program in tests/java with clear key extraction enabled.
     fn run_with_key_extraction(&self, name: &str) -> String {
         let options = r#"{"options": {"enable_clear_key_extraction_in_software": true}}"#;
-        succeed(self.configure(&mut self.java(name), options))
+        run_successfully(self.configure(&mut self.java(name), options))
     }
 
     /// Writes a client configuration file for `cluster`, and points `java` at it.
@@ -67,17 +67,16 @@ impl Home {
 
     /// A command that runs a program in tests/java.
     fn java(&self, name: &str) -> Command {
-        self.java_with(CLIENT_5, name)
+        self.java_with_jar(CLIENT_5, name)
     }
 
-    /// Like `java`, but with the given jar.
-    fn java_with(&self, jar: &str, name: &str) -> Command {
-        self.java_of(Path::new("java"), jar, name)
+    fn java_with_jar(&self, jar: &str, name: &str) -> Command {
+        self.java_on_jvm(Path::new("java"), jar, name)
     }
 
     /// Returns a command that runs the program `name` from tests/java, compiling it first if
     /// necessary. `machine` is the `java` executable to use.
-    fn java_of(&self, machine: &Path, jar: &str, name: &str) -> Command {
+    fn java_on_jvm(&self, machine: &Path, jar: &str, name: &str) -> Command {
         let jar = self.path("java").join(jar).display().to_string();
         // Debian installs Bouncy Castle in /usr/share/java.
         let classes = format!("{jar}:/usr/share/java/*:programs");
@@ -85,7 +84,9 @@ impl Home {
             let sources = Path::new(PACKAGE).join("tests/java");
             let mut javac = self.command("javac");
             javac.args(["--release", "11", "-proc:none", "-d", "programs", "-cp", &classes]);
-            succeed(javac.args([name, "Checks"].map(|it| sources.join(it).with_extension("java"))));
+            run_successfully(
+                javac.args([name, "Checks"].map(|it| sources.join(it).with_extension("java"))),
+            );
         }
         let mut java = self.command(machine);
         // `-Xcheck:jni` makes the JVM validate the library's JNI calls.
@@ -95,12 +96,12 @@ impl Home {
 
     /// Runs a program in tests/java, which must succeed.
     fn run(&self, name: &str, arguments: &[&str]) -> String {
-        succeed(self.java(name).args(arguments))
+        run_successfully(self.java(name).args(arguments))
     }
 
     /// Runs keytool or jarsigner with the provider's key store.
-    fn tool(&self, program: &str, line: &str) -> String {
-        succeed(&mut self.tool_command(program, line))
+    fn run_tool(&self, program: &str, line: &str) -> String {
+        run_successfully(&mut self.tool_command(program, line))
     }
 
     fn tool_command(&self, program: &str, line: &str) -> Command {
@@ -138,7 +139,7 @@ fn jvms() -> BTreeSet<PathBuf> {
 }
 
 /// Runs `command`, asserts that it succeeds without a stack trace, and returns its output.
-fn succeed(command: &mut Command) -> String {
+fn run_successfully(command: &mut Command) -> String {
     let Output { status, stdout, stderr } = command.output().unwrap();
     let (output, errors) = (String::from_utf8(stdout).unwrap(), String::from_utf8_lossy(&stderr));
     assert!(status.success() && !errors.contains("\tat "), "{output}{errors}");
@@ -182,12 +183,12 @@ fn application_can_log_in_again_after_losing_its_session() {
     let home = Home::new();
     std::fs::write(home.path("faults"), "KeyGenerator: pass\nKeyGenerator: session lost").unwrap();
     for login in ["implicit", "explicit", "old"] {
-        let mut java = home.java_with(CLIENT_3, "Lost");
+        let mut java = home.java_with_jar(CLIENT_3, "Lost");
         java.arg(login).env("KMU_FAULTS", home.path("faults"));
         if login != "implicit" {
             java.env_remove("HSM_USER");
         }
-        assert_eq!(succeed(&mut java), "done\n", "{login}");
+        assert_eq!(run_successfully(&mut java), "done\n", "{login}");
     }
 }
 
@@ -201,7 +202,8 @@ fn faults_apply_to_programmatically_configured_clusters() {
     )
     .unwrap();
     let mut java = home.java("Configured");
-    let output = succeed(java.env("KMU_FAULTS", home.path("faults")).env_remove("KMU_JAVA_LOG"));
+    let output =
+        run_successfully(java.env("KMU_FAULTS", home.path("faults")).env_remove("KMU_JAVA_LOG"));
     assert_eq!(output, "done\n");
     assert!(home.path(".local/share/kmu/clusters/second").exists());
     let log = std::fs::read_to_string(home.path("own.log")).unwrap();
@@ -247,9 +249,9 @@ fn ecdh_returns_the_raw_secret_only_if_configured() {
     let home = Home::new();
     assert_eq!(home.run("Agreement", &[]), "done\n");
     for machine in jvms() {
-        let mut java = home.java_of(&machine, CLIENT_5, "Agreement");
+        let mut java = home.java_on_jvm(&machine, CLIENT_5, "Agreement");
         home.configure(&mut java, r#"{"options": {"ecdh_without_kdf": true}}"#);
-        assert_eq!(succeed(java.arg("allowed")), "done\n", "{machine:?}");
+        assert_eq!(run_successfully(java.arg("allowed")), "done\n", "{machine:?}");
     }
 }
 
@@ -268,7 +270,7 @@ fn unwrapped_key_gets_the_attributes_from_its_unwrap_key_spec() {
 fn generated_and_imported_private_keys_can_sign_on_every_jvm() {
     for machine in jvms() {
         let home = Home::new();
-        let output = succeed(&mut home.java_of(&machine, CLIENT_5, "Pairs"));
+        let output = run_successfully(&mut home.java_on_jvm(&machine, CLIENT_5, "Pairs"));
         assert_eq!(output, "done\n", "{machine:?}");
     }
 }
@@ -278,9 +280,9 @@ fn generated_and_imported_private_keys_can_sign_on_every_jvm() {
 fn exceptions_and_version_match_those_published_for_the_aws_provider() {
     let home = Home::new();
     let mut java = home.java("Published");
-    assert_eq!(succeed(java.env_remove("HSM_USER").env_remove("HSM_PASSWORD")), "done\n");
+    assert_eq!(run_successfully(java.env_remove("HSM_USER").env_remove("HSM_PASSWORD")), "done\n");
     home.configure(&mut java, r#"{"servers": [{"hostname": "%%HSM_IP_ADDRESS%%"}]}"#);
-    assert_eq!(succeed(java.arg("unconfigured")), "done\n");
+    assert_eq!(run_successfully(java.arg("unconfigured")), "done\n");
 }
 
 #[test]
@@ -292,7 +294,10 @@ fn cryptographic_operations_can_be_retried_if_the_hsm_was_busy() {
     let faults =
         busy("Signature").repeat(2) + &busy("Mac").repeat(3) + &cipher.repeat(2) + &busy("Cipher");
     std::fs::write(home.path("faults"), faults).unwrap();
-    assert_eq!(succeed(home.java("Again").env("KMU_FAULTS", home.path("faults"))), "done\n");
+    assert_eq!(
+        run_successfully(home.java("Again").env("KMU_FAULTS", home.path("faults"))),
+        "done\n"
+    );
 }
 
 #[test]
@@ -300,7 +305,7 @@ fn cryptographic_operations_can_be_retried_if_the_hsm_was_busy() {
 fn each_login_failure_throws_its_own_exception() {
     let home = Home::new();
     let mut java = home.java("Login");
-    assert_eq!(succeed(java.env_remove("HSM_USER").env_remove("HSM_PASSWORD")), "done\n");
+    assert_eq!(run_successfully(java.env_remove("HSM_USER").env_remove("HSM_PASSWORD")), "done\n");
     assert!(!home.log().contains("wrong-password"));
 }
 
@@ -308,7 +313,10 @@ fn each_login_failure_throws_its_own_exception() {
 #[ignore = "needs java"]
 fn long_running_jvm_does_not_leak_resources_or_passwords() {
     let home = Home::new();
-    assert_eq!(succeed(home.java("Lasting").env("JAVA_TOOL_OPTIONS", "-Xmx80m")), "done\n");
+    assert_eq!(
+        run_successfully(home.java("Lasting").env("JAVA_TOOL_OPTIONS", "-Xmx80m")),
+        "done\n"
+    );
     let heap = std::fs::read(home.path("heap.hprof")).unwrap();
     // Search the heap dump for part of the password, in both UTF-8 and UTF-16.
     for part in [&b"\xa4ZZZZ"[..], b"\0\xe4\0Z\0Z\0Z\0Z"] {
@@ -322,7 +330,9 @@ fn key_store_persists_entries_and_rejects_duplicate_labels() {
     let home = Home::new();
     let mut keytool = home.command("keytool");
     keytool.args(["-genkeypair", "-alias", "other", "-keyalg", "RSA", "-dname", "CN=other"]);
-    succeed(keytool.args(["-storetype", "PKCS12", "-keystore", "other", "-storepass", "secret1"]));
+    run_successfully(
+        keytool.args(["-storetype", "PKCS12", "-keystore", "other", "-storepass", "secret1"]),
+    );
     assert_eq!(home.run("Store", &["now"]), "done\n");
     assert_eq!(home.run("Store", &["later"]), "done\n");
     assert!(home.log().contains("only one key for the provided alias twice"));
@@ -333,10 +343,10 @@ fn key_store_persists_entries_and_rejects_duplicate_labels() {
 fn key_is_refused_unless_it_is_available_on_two_hsms() {
     let home = Home::new();
     std::fs::write(home.path("faults"), "node 1 down\nnode 2 down\n").unwrap();
-    let refused = succeed(home.java("Alone").env("KMU_FAULTS", home.path("faults")));
+    let refused = run_successfully(home.java("Alone").env("KMU_FAULTS", home.path("faults")));
     assert!(refused.contains("must be available on at least 2 HSMs"), "{refused}");
     std::fs::write(home.path("faults"), "node 1 down\n").unwrap();
-    let accepted = succeed(home.java("Alone").env("KMU_FAULTS", home.path("faults")));
+    let accepted = run_successfully(home.java("Alone").env("KMU_FAULTS", home.path("faults")));
     assert_eq!(accepted, "accepted\n");
 }
 
@@ -352,17 +362,18 @@ fn extractable_keys_can_be_read_when_plaintext_extraction_is_enabled() {
 fn looking_up_a_key_throws_instead_of_returning_null_if_the_hsm_fails() {
     let home = Home::new();
     std::fs::write(home.path("faults"), "").unwrap();
-    let mut java = home.java_with(CLIENT_3, "Refusals");
+    let mut java = home.java_with_jar(CLIENT_3, "Refusals");
     java.env("KMU_FAULTS", home.path("faults")).env("HSM_PARTITION", "PARTITION_1");
     let options = r#"{"options": {"enable_clear_key_extraction_in_software": true}}"#;
-    assert_eq!(succeed(home.configure(&mut java, options)), "done\n");
+    assert_eq!(run_successfully(home.configure(&mut java, options)), "done\n");
 }
 
 #[test]
 #[ignore = "needs java"]
 fn equal_hsm_and_jdk_public_keys_have_the_same_hash_code() {
     for machine in jvms() {
-        let output = succeed(&mut Home::new().java_of(&machine, CLIENT_5, "HashCodes"));
+        let output =
+            run_successfully(&mut Home::new().java_on_jvm(&machine, CLIENT_5, "HashCodes"));
         assert_eq!(output, "done\n", "{machine:?}");
     }
 }
@@ -392,7 +403,7 @@ fn keytool_generates_keys_for_a_tls_server_and_for_jarsigner() {
     let home = Home::new();
     let generate = "-genkeypair -keypass secret1 -dname CN=x -alias";
     for key in ["rsa -keyalg RSA", "ed -keyalg Ed25519"] {
-        home.tool("keytool", &format!("{generate} {key}"));
+        home.run_tool("keytool", &format!("{generate} {key}"));
     }
     // A key's label in the HSM can't be changed through keytool. So both commands in the loop must
     // fail: generating a key in the HSM under a chosen alias, and renaming an alias.
@@ -403,18 +414,18 @@ fn keytool_generates_keys_for_a_tls_server_and_for_jarsigner() {
         assert!(!output.status.success() && said.contains("does not match label"), "{said}");
     }
     let outside = format!("{generate} ec -keyalg EC -keystore other -storepass secret1");
-    succeed(home.command("keytool").args(outside.split(' ')));
-    home.tool("keytool", "-importkeystore -srckeystore other -srcstorepass secret1");
+    run_successfully(home.command("keytool").args(outside.split(' ')));
+    home.run_tool("keytool", "-importkeystore -srckeystore other -srcstorepass secret1");
 
-    assert!(home.tool("keytool", "-list").contains("3 entries"));
+    assert!(home.run_tool("keytool", "-list").contains("3 entries"));
     let connections = ["rsa", "ec", "ed"].map(|key| format!("{key} TLSv1.2 7\n{key} TLSv1.3 7\n"));
     assert_eq!(home.run("Tls", &[]), connections.concat());
     std::fs::copy(jar(CLIENT_5), home.path("signed.jar")).unwrap();
     for alias in ["rsa", "ec", "ed"] {
-        let request = home.tool("keytool", &format!("-certreq -alias {alias}"));
+        let request = home.run_tool("keytool", &format!("-certreq -alias {alias}"));
         assert!(request.contains("BEGIN NEW CERTIFICATE REQUEST"), "{request}");
-        assert!(home.tool("jarsigner", &format!("signed.jar {alias}")).contains("jar signed"));
-        let verified = succeed(home.command("jarsigner").args(["-verify", "signed.jar"]));
+        assert!(home.run_tool("jarsigner", &format!("signed.jar {alias}")).contains("jar signed"));
+        let verified = run_successfully(home.command("jarsigner").args(["-verify", "signed.jar"]));
         assert!(verified.contains("jar verified"), "{verified}");
     }
 }
@@ -426,7 +437,7 @@ fn sdk_3_programs_generate_and_use_keys() {
     // Clear the `fips_mode = false` that `Home::new` wrote, to check that Triple DES works in
     // Client SDK 3 with the default settings.
     std::fs::write(home.path("cluster.toml"), "").unwrap();
-    assert_eq!(succeed(&mut home.java_with(CLIENT_3, "Client3")), "done\n");
+    assert_eq!(run_successfully(&mut home.java_with_jar(CLIENT_3, "Client3")), "done\n");
 }
 
 /// The imports fail once the HSM is full.
@@ -435,9 +446,9 @@ fn sdk_3_programs_generate_and_use_keys() {
 fn sdk_3_logs_in_and_imports_keys_automatically() {
     let home = Home::new();
     std::fs::write(home.path("cluster.toml"), "max_keys = 20").unwrap();
-    let mut java = home.java_with(CLIENT_3, "Implicit");
+    let mut java = home.java_with_jar(CLIENT_3, "Implicit");
     java.env_remove("HSM_USER").env_remove("HSM_PASSWORD").env_remove("HSM_PARTITION");
-    assert_eq!(succeed(java.arg("20")), "done\n");
+    assert_eq!(run_successfully(java.arg("20")), "done\n");
 }
 
 #[test]
@@ -445,8 +456,8 @@ fn sdk_3_logs_in_and_imports_keys_automatically() {
 fn sdk_3_and_sdk_5_share_keys_within_one_program() {
     let home = Home::new();
     for first in ["old", "new"] {
-        let mut java = home.java_with(CLIENT_3, "Both");
-        assert_eq!(succeed(java.arg(first).env("HSM_PARTITION", "PARTITION_1")), "done\n");
+        let mut java = home.java_with_jar(CLIENT_3, "Both");
+        assert_eq!(run_successfully(java.arg(first).env("HSM_PARTITION", "PARTITION_1")), "done\n");
     }
 }
 
@@ -454,7 +465,10 @@ fn sdk_3_and_sdk_5_share_keys_within_one_program() {
 #[ignore = "needs java"]
 fn the_credentials_file_may_have_a_byte_order_mark() {
     let home = Home::new();
-    assert_eq!(succeed(home.java_with(CLIENT_3, "Credentials").env_remove("HSM_USER")), "done\n");
+    assert_eq!(
+        run_successfully(home.java_with_jar(CLIENT_3, "Credentials").env_remove("HSM_USER")),
+        "done\n"
+    );
 }
 
 /// Covers `SecureRandom` during an outage, and sessions lost while several threads generate keys.
@@ -463,18 +477,21 @@ fn the_credentials_file_may_have_a_byte_order_mark() {
 fn connection_failures_are_reported_as_provider_exceptions() {
     let home = Home::new();
     std::fs::write(home.path("faults"), "").unwrap();
-    assert_eq!(succeed(home.java("Outages").env("KMU_FAULTS", home.path("faults"))), "done\n");
+    assert_eq!(
+        run_successfully(home.java("Outages").env("KMU_FAULTS", home.path("faults"))),
+        "done\n"
+    );
 }
 
 #[test]
 #[ignore = "needs java"]
 fn key_generators_reject_invalid_sizes_immediately() {
     let home = Home::new();
-    assert_eq!(succeed(&mut home.java_with(CLIENT_3, "Sizes")), "done\n");
+    assert_eq!(run_successfully(&mut home.java_with_jar(CLIENT_3, "Sizes")), "done\n");
 }
 
 /// The contents of all files under `folder`, by relative path.
-fn files(folder: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
+fn read_files(folder: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
     let (mut files, mut folders) = (BTreeMap::new(), vec![folder.to_owned()]);
     while let Some(next) = folders.pop() {
         for path in std::fs::read_dir(next).unwrap().map(|entry| entry.unwrap().path()) {
@@ -508,22 +525,22 @@ fn committed_jars_match_their_sources() {
         let mut javac = Command::new(&compiler);
         javac.args(["--release", release, "-nowarn", "-cp"]).arg(&classes);
         javac.arg("-d").arg(classes.join(place)).current_dir(sources.join(folder));
-        succeed(javac.args(files(&sources.join(folder)).keys()));
+        run_successfully(javac.args(read_files(&sources.join(folder)).keys()));
     }
     for name in [CLIENT_3, CLIENT_5] {
         let folder = home.path("extracted").join(name);
         std::fs::create_dir_all(&folder).unwrap();
         let mut extract = Command::new("jar");
-        succeed(extract.args(["--extract", "--file"]).arg(jar(name)).current_dir(&folder));
+        run_successfully(extract.args(["--extract", "--file"]).arg(jar(name)).current_dir(&folder));
         // The Client SDK 5 jar omits the Client SDK 3 classes on purpose, so that compiling an SDK
         // 3 program against it fails.
         let is_missing = |class: &Path| {
             let old = ["com/cavium/", "com/amazonaws/cloudhsm/CloudHsm"];
             name == CLIENT_5 && old.iter().any(|it| class.to_str().unwrap().starts_with(it))
         };
-        let mut made = files(&classes);
+        let mut made = read_files(&classes);
         made.retain(|class, _| !is_missing(class));
-        let mut found = files(&folder);
+        let mut found = read_files(&folder);
         found.retain(|class, _| class.extension() == Some("class".as_ref()));
         assert!(made == found, "{name} has other classes: run crates/library/java/make");
     }

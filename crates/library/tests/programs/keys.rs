@@ -10,13 +10,16 @@ use kmu_hsm::crypto::asymmetric::PrivateKey;
 use kmu_hsm::crypto::{curve, random};
 
 crate::child::programs![
-    agree_on_keys, derive_in_counter_mode, wrap_with_the_callers_iv, wrap_with_the_default_iv
+    derive_with_each_point_encoding,
+    derive_in_counter_mode,
+    wrap_with_the_callers_iv,
+    wrap_with_the_default_iv
 ];
 
 const YES: &[u8] = &[CK_TRUE];
 
 /// A template for a 256-bit AES encryption key.
-fn aes() -> [(CK_ATTRIBUTE_TYPE, Vec<u8>); 4] {
+fn aes_template() -> [(CK_ATTRIBUTE_TYPE, Vec<u8>); 4] {
     [
         (CKA_CLASS, CKO_SECRET_KEY.to_ne_bytes().to_vec()),
         (CKA_KEY_TYPE, CKK_AES.to_ne_bytes().to_vec()),
@@ -26,14 +29,14 @@ fn aes() -> [(CK_ATTRIBUTE_TYPE, Vec<u8>); 4] {
 }
 
 /// Derives an AES key, and returns a fixed block encrypted with it, so that keys can be compared.
-fn derive<T>(
+fn derive_and_encrypt<T>(
     library: Library,
     session: CK_SESSION_HANDLE,
     number: CK_MECHANISM_TYPE,
     parameter: &mut T,
     base: CK_OBJECT_HANDLE,
 ) -> Result<Vec<u8>, CK_RV> {
-    let template = aes();
+    let template = aes_template();
     let template: Vec<_> = template.iter().map(|(kind, value)| (*kind, &value[..])).collect();
     let key = library.derive(session, mechanism(number, parameter), base, &template)?;
     library.encrypt(session, mechanism(CKM_AES_ECB, &mut [0_u8; 0]), key, &[7; 16])
@@ -42,13 +45,13 @@ fn derive<T>(
 #[test]
 fn ecdh_accepts_a_raw_point_that_looks_like_der() {
     let home = tempfile::tempdir().unwrap();
-    assert_eq!(run(agree_on_keys, home.path(), ""), "done");
+    assert_eq!(run(derive_with_each_point_encoding, home.path(), ""), "done");
 }
 
 /// Checks that ECDH derives the same key from each encoding of the peer's point: raw or DER,
 /// compressed or not. The point is chosen so that its raw form looks like a DER octet string, with
 /// a second byte that equals the number of bytes after it.
-fn agree_on_keys() {
+fn derive_with_each_point_encoding() {
     let (library, session) = Library::begin();
     let mut random = random::from_seed(7, 0);
     let p384 = [0x06, 0x05, 0x2b, 0x81, 0x04, 0x00, 0x22];
@@ -76,7 +79,7 @@ fn agree_on_keys() {
                 ulPublicDataLen: point.len().try_into().unwrap(),
                 pPublicData: point.as_mut_ptr(),
             };
-            derive(library, session, CKM_ECDH1_DERIVE, &mut parameter, ours).unwrap()
+            derive_and_encrypt(library, session, CKM_ECDH1_DERIVE, &mut parameter, ours).unwrap()
         });
         assert!(keys.iter().all(|key| *key == keys[0]), "{}", curve.name);
     }
@@ -116,7 +119,7 @@ fn derive_in_counter_mode() {
         let mut parts = attributes(parts);
         let count = parts.len().try_into().unwrap();
         let mut parameter = Counter { function, count, parts: parts.as_mut_ptr() };
-        derive(library, session, 0x8000_0001, &mut parameter, base)
+        derive_and_encrypt(library, session, 0x8000_0001, &mut parameter, base)
     };
     let bytes = |numbers: &[CK_ULONG]| -> Vec<u8> {
         numbers.iter().flat_map(|number| number.to_ne_bytes()).collect()

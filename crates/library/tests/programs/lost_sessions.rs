@@ -9,13 +9,13 @@ use crate::library::{self, Library, attributes, call, mechanism};
 use cryptoki_sys::*;
 
 crate::child::programs![
-    everything_is_gone,
-    repair_by_initializing,
-    faults_stay_used_up,
-    lose_in_each_function,
-    threads_repair_together,
-    random_numbers_under_faults,
-    create_during_a_loss
+    check_state_after_session_loss,
+    reinitialize_after_session_loss,
+    reinitialize_after_one_shot_fault,
+    inject_session_loss_per_function,
+    reopen_lost_sessions_in_threads,
+    generate_random_with_faults,
+    generate_pair_during_session_loss
 ];
 
 fn run_with_each_library(program: impl Fn() + Copy) {
@@ -31,7 +31,7 @@ pub fn add_fault(line: &str) {
     writeln!(file.unwrap(), "{line}").unwrap();
 }
 
-fn state(library: Library, session: CK_SESSION_HANDLE) -> Result<CK_STATE, CK_RV> {
+fn session_state(library: Library, session: CK_SESSION_HANDLE) -> Result<CK_STATE, CK_RV> {
     let mut info = CK_SESSION_INFO::default();
     library::checked(call!(library, C_GetSessionInfo(session, &mut info))).map(|()| info.state)
 }
@@ -41,7 +41,7 @@ fn log_in(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
     call!(library, C_Login(session, CKU_USER, pin, length.try_into().unwrap()))
 }
 
-fn make_session_key(library: Library, session: CK_SESSION_HANDLE, private: CK_BBOOL) -> CK_RV {
+fn generate_session_key(library: Library, session: CK_SESSION_HANDLE, private: CK_BBOOL) -> CK_RV {
     let (length, private) = (CK_ULONG::to_ne_bytes(32), [private]);
     let template =
         [(CKA_VALUE_LEN, &length[..]), (CKA_TOKEN, &[CK_FALSE]), (CKA_PRIVATE, &private)];
@@ -67,23 +67,26 @@ fn find_and_sign(library: Library, session: CK_SESSION_HANDLE) -> Result<(), CK_
 
 #[test]
 fn session_loss_discards_login_and_session_keys_but_a_new_login_works() {
-    run_with_each_library(everything_is_gone);
+    run_with_each_library(check_state_after_session_loss);
 }
 
-fn everything_is_gone() {
+fn check_state_after_session_loss() {
     let (library, session) = Library::begin();
     let behavior = std::env::var("KMU_PKCS11").unwrap();
     let (other, key) = (library.open_session(), library.make_pair(session).unwrap());
-    assert_eq!((make_session_key(library, other, CK_TRUE), library.count(other)), (CKR_OK, 3));
+    assert_eq!((generate_session_key(library, other, CK_TRUE), library.count(other)), (CKR_OK, 3));
     add_fault("C_Sign: session lost");
     assert_eq!(sign(library, session, key), Err(CKR_SESSION_HANDLE_INVALID));
     for old in [session, other] {
-        assert_eq!(state(library, old), Err(CKR_SESSION_HANDLE_INVALID));
+        assert_eq!(session_state(library, old), Err(CKR_SESSION_HANDLE_INVALID));
         assert_eq!(log_in(library, old), CKR_SESSION_HANDLE_INVALID);
         assert_eq!(call!(library, C_CloseSession(old)), CKR_SESSION_HANDLE_INVALID);
     }
     let new = library.open_session();
-    assert_eq!((state(library, new), log_in(library, new)), (Ok(CKS_RW_PUBLIC_SESSION), CKR_OK));
+    assert_eq!(
+        (session_state(library, new), log_in(library, new)),
+        (Ok(CKS_RW_PUBLIC_SESSION), CKR_OK)
+    );
     // With Client SDK 3 and Azure, the old key handle still works after the session loss, because
     // those libraries use the HSM's own key handles.
     let lasts = behavior == "aws-3" || behavior == "azure";
@@ -93,29 +96,32 @@ fn everything_is_gone() {
     add_fault("use: session lost user bob");
     add_fault("C_SignInit: session lost code CKR_USER_NOT_LOGGED_IN");
     assert_eq!(find_and_sign(library, new), Err(CKR_USER_NOT_LOGGED_IN));
-    assert_eq!(state(library, new), Err(CKR_SESSION_HANDLE_INVALID));
+    assert_eq!(session_state(library, new), Err(CKR_SESSION_HANDLE_INVALID));
 
     if behavior == "standard" {
         add_fault("C_CreateObject: session lost code CKR_DEVICE_REMOVED");
         let data = [(CKA_CLASS, &CKO_DATA.to_ne_bytes()[..]), (CKA_TOKEN, &[CK_TRUE])];
         assert_eq!(library.create(library.log_in(), &data), Err(CKR_DEVICE_REMOVED));
         let guest = library.open_session();
-        assert_eq!(make_session_key(library, guest, CK_FALSE), CKR_OK);
+        assert_eq!(generate_session_key(library, guest, CK_FALSE), CKR_OK);
         add_fault("C_GenerateKey: session lost");
-        assert_eq!(make_session_key(library, guest, CK_FALSE), CKR_SESSION_HANDLE_INVALID);
+        assert_eq!(generate_session_key(library, guest, CK_FALSE), CKR_SESSION_HANDLE_INVALID);
         let guest = library.open_session();
         // The two visible objects are the new session key and the key pair's public key.
-        assert_eq!((make_session_key(library, guest, CK_FALSE), library.count(guest)), (CKR_OK, 2));
+        assert_eq!(
+            (generate_session_key(library, guest, CK_FALSE), library.count(guest)),
+            (CKR_OK, 2)
+        );
     }
     println!("host: done");
 }
 
 #[test]
 fn reinitializing_the_library_does_not_reset_how_often_a_fault_has_occurred() {
-    run_with_each_library(repair_by_initializing);
+    run_with_each_library(reinitialize_after_session_loss);
 }
 
-fn repair_by_initializing() {
+fn reinitialize_after_session_loss() {
     let (library, mut session) = Library::begin();
     library.make_pair(session).unwrap();
     add_fault("C_Sign: session lost times 2");
@@ -135,15 +141,15 @@ fn repair_by_initializing() {
 
 #[test]
 fn one_shot_fault_does_not_fire_again_until_the_cluster_is_recreated() {
-    run_with_each_library(faults_stay_used_up);
+    run_with_each_library(reinitialize_after_one_shot_fault);
 }
 
-fn faults_stay_used_up() {
+fn reinitialize_after_one_shot_fault() {
     add_fault("C_GenerateKey: code CKR_DEVICE_ERROR user Example_User");
     let library = Library::load();
     let generate = || {
         assert_eq!(library.initialize(), CKR_OK);
-        let code = make_session_key(library, library.log_in(), CK_TRUE);
+        let code = generate_session_key(library, library.log_in(), CK_TRUE);
         assert_eq!(call!(library, C_Finalize(null_mut())), CKR_OK);
         code
     };
@@ -155,10 +161,10 @@ fn faults_stay_used_up() {
 
 #[test]
 fn session_can_be_lost_during_calls_such_as_login_and_search() {
-    run_with_each_library(lose_in_each_function);
+    run_with_each_library(inject_session_loss_per_function);
 }
 
-fn lose_in_each_function() {
+fn inject_session_loss_per_function() {
     let (library, session) = Library::begin();
     library.make_pair(session).unwrap();
     let slot = library.slots()[0];
@@ -175,7 +181,7 @@ fn lose_in_each_function() {
         assert_eq!(library.count(session), 2);
         add_fault(&format!("{name}: session lost"));
         assert_eq!(function(session), CKR_SESSION_HANDLE_INVALID, "{name}");
-        assert_eq!(state(library, session), Err(CKR_SESSION_HANDLE_INVALID), "{name}");
+        assert_eq!(session_state(library, session), Err(CKR_SESSION_HANDLE_INVALID), "{name}");
     }
     add_fault("C_Login: session lost");
     let session = library.open_session();
@@ -186,10 +192,10 @@ fn lose_in_each_function() {
 
 #[test]
 fn concurrent_threads_resume_signing_after_their_sessions_are_lost() {
-    run_with_each_library(threads_repair_together);
+    run_with_each_library(reopen_lost_sessions_in_threads);
 }
 
-fn threads_repair_together() {
+fn reopen_lost_sessions_in_threads() {
     const LOSSES: usize = 10;
     let (library, session) = Library::begin();
     library.make_pair(session).unwrap();
@@ -220,17 +226,17 @@ fn threads_repair_together() {
 /// Faults on `any` or `read` don't affect it, but a fault on `C_GenerateRandom` does.
 #[test]
 fn generating_random_bytes_fails_during_an_outage() {
-    run_with_each_library(random_numbers_under_faults);
+    run_with_each_library(generate_random_with_faults);
 }
 
-fn random_numbers_under_faults() {
+fn generate_random_with_faults() {
     let (library, session) = Library::begin();
     let random = || call!(library, C_GenerateRandom(session, [0; 32].as_mut_ptr(), 32));
     add_fault("unreachable");
     assert_eq!(random(), CKR_DEVICE_ERROR);
     add_fault("reachable\nany: down\nread: down\nC_GenerateRandom: code CKR_RANDOM_NO_RNG");
     assert_eq!([random(), random()], [CKR_RANDOM_NO_RNG, CKR_OK]);
-    assert_eq!(make_session_key(library, session, CK_TRUE), CKR_DEVICE_ERROR);
+    assert_eq!(generate_session_key(library, session, CK_TRUE), CKR_DEVICE_ERROR);
     add_fault("C_GenerateRandom: session lost");
     assert_eq!([random(), random()], [CKR_SESSION_HANDLE_INVALID; 2]);
     println!("host: done");
@@ -238,10 +244,10 @@ fn random_numbers_under_faults() {
 
 #[test]
 fn no_key_is_created_if_the_session_is_lost_during_key_generation() {
-    run_with_each_library(create_during_a_loss);
+    run_with_each_library(generate_pair_during_session_loss);
 }
 
-fn create_during_a_loss() {
+fn generate_pair_during_session_loss() {
     let (library, session) = Library::begin();
     let other = library.open_session();
     // Invalidate the sessions in the middle of `C_GenerateKeyPair`, which takes 400 ms:

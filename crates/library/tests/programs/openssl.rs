@@ -60,7 +60,7 @@ fn openssl(words: &str, data: &[u8]) -> Vec<u8> {
     output.stdout
 }
 
-fn digits(bytes: &[u8]) -> String {
+fn to_hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
@@ -70,18 +70,18 @@ const DES3: [u8; 24] = *b"abcdefghijklmnopqrstuvwx";
 const IV: [u8; 16] = [0xf7; 16];
 const TEXT: &[u8; 48] = b"Three blocks of sixteen bytes, which are whole..";
 
-fn number(number: CK_ULONG) -> [u8; size_of::<CK_ULONG>()] {
+fn ulong_bytes(number: CK_ULONG) -> [u8; size_of::<CK_ULONG>()] {
     number.to_ne_bytes()
 }
 
 /// Imports a secret key that can encrypt, decrypt, wrap and unwrap.
-fn secret(
+fn import_secret_key(
     library: Library,
     session: CK_SESSION_HANDLE,
     key_type: CK_KEY_TYPE,
     value: &[u8],
 ) -> CK_OBJECT_HANDLE {
-    let (class, key_type) = (number(CKO_SECRET_KEY), number(key_type));
+    let (class, key_type) = (ulong_bytes(CKO_SECRET_KEY), ulong_bytes(key_type));
     let common: Template<'_> =
         &[(CKA_CLASS, &class), (CKA_KEY_TYPE, &key_type), (CKA_VALUE, value)];
     let uses = [CKA_ENCRYPT, CKA_DECRYPT, CKA_WRAP, CKA_UNWRAP].map(|attribute| (attribute, YES));
@@ -90,7 +90,7 @@ fn secret(
 
 /// Generates an RSA key with OpenSSL and imports it. Returns a temporary directory, the path of the
 /// PEM file in it, and the handles of the public and the private key.
-fn rsa_pair(
+fn import_rsa_pair(
     library: Library,
     session: CK_SESSION_HANDLE,
 ) -> (tempfile::TempDir, String, [CK_OBJECT_HANDLE; 2]) {
@@ -100,8 +100,8 @@ fn rsa_pair(
     std::fs::write(&file, &pem).unwrap();
     let der = openssl("rsa -traditional -outform DER", &pem);
     let [_, modulus, exponent, private, prime, other, ..] = numbers::read::<9>(&der).unwrap();
-    let (public_class, private_class) = (number(CKO_PUBLIC_KEY), number(CKO_PRIVATE_KEY));
-    let key_type = number(CKK_RSA);
+    let (public_class, private_class) = (ulong_bytes(CKO_PUBLIC_KEY), ulong_bytes(CKO_PRIVATE_KEY));
+    let key_type = ulong_bytes(CKK_RSA);
     let common: Template<'_> =
         &[(CKA_KEY_TYPE, &key_type), (CKA_MODULUS, &modulus), (CKA_PUBLIC_EXPONENT, &exponent)];
     let public: Template<'_> = &[(CKA_CLASS, &public_class), (CKA_ENCRYPT, YES), (CKA_WRAP, YES)];
@@ -119,9 +119,14 @@ fn rsa_pair(
 }
 
 /// Computes the AES-GCM ciphertext and tag, using `openssl` for everything except GHASH.
-fn gcm(key: &[u8], vector: &[u8], additional_data: &[u8], data: &[u8]) -> (Vec<u8>, Vec<u8>) {
-    let counter = |number: u32| digits(&[vector, &number.to_be_bytes()].concat());
-    let key = digits(key);
+fn expected_gcm_output(
+    key: &[u8],
+    vector: &[u8],
+    additional_data: &[u8],
+    data: &[u8],
+) -> (Vec<u8>, Vec<u8>) {
+    let counter = |number: u32| to_hex(&[vector, &number.to_be_bytes()].concat());
+    let key = to_hex(key);
     let run = |first: u32, data: &[u8]| {
         openssl(&format!("enc -aes-256-ctr -K {key} -iv {}", counter(first)), data)
     };
@@ -146,7 +151,7 @@ fn gcm_parameters(vector: &mut [u8], additional_data: &[u8]) -> CK_GCM_PARAMS {
 }
 
 /// RSA-OAEP parameters as AWS's samples pass them, with `source` set to 0.
-fn oaep(hash: CK_MECHANISM_TYPE, mgf: CK_RSA_PKCS_MGF_TYPE) -> CK_RSA_PKCS_OAEP_PARAMS {
+fn oaep_parameters(hash: CK_MECHANISM_TYPE, mgf: CK_RSA_PKCS_MGF_TYPE) -> CK_RSA_PKCS_OAEP_PARAMS {
     CK_RSA_PKCS_OAEP_PARAMS {
         hashAlg: hash,
         mgf,
@@ -158,9 +163,11 @@ fn oaep(hash: CK_MECHANISM_TYPE, mgf: CK_RSA_PKCS_MGF_TYPE) -> CK_RSA_PKCS_OAEP_
 
 fn encrypt_data() {
     let (library, session) = Library::begin();
-    let (aes, des) =
-        (secret(library, session, CKK_AES, &AES), secret(library, session, CKK_DES3, &DES3));
-    let (key, des_key, vector) = (digits(&AES), digits(&DES3), digits(&IV));
+    let (aes, des) = (
+        import_secret_key(library, session, CKK_AES, &AES),
+        import_secret_key(library, session, CKK_DES3, &DES3),
+    );
+    let (key, des_key, vector) = (to_hex(&AES), to_hex(&DES3), to_hex(&IV));
     let short = &vector[..16];
     let mut counter = CK_AES_CTR_PARAMS { ulCounterBits: 128, cb: IV };
     let (mut block, mut half, mut nothing) = (IV, [0xf7_u8; 8], [0_u8; 0]);
@@ -197,7 +204,7 @@ fn encrypt_data() {
     let encrypted =
         library.encrypt(session, mechanism(CKM_AES_GCM, &mut parameters), aes, TEXT).unwrap();
     assert_ne!(drawn, [0; 12]);
-    let (theirs, tag) = gcm(&AES, &drawn, data, TEXT);
+    let (theirs, tag) = expected_gcm_output(&AES, &drawn, data, TEXT);
     assert_eq!(encrypted, [theirs, tag].concat());
     let mut parameters = gcm_parameters(&mut drawn, data);
     let back = library.decrypt(session, mechanism(CKM_AES_GCM, &mut parameters), aes, &encrypted);
@@ -205,12 +212,12 @@ fn encrypt_data() {
     let mut own = gcm_parameters(&mut [], data);
     let own = mechanism(0x8000_1087, &mut own);
     let encrypted = library.encrypt(session, own, aes, TEXT).unwrap();
-    let (theirs, tag) = gcm(&AES, &encrypted[..12], data, TEXT);
+    let (theirs, tag) = expected_gcm_output(&AES, &encrypted[..12], data, TEXT);
     assert_eq!(encrypted[12..], [theirs, tag].concat());
     assert_eq!(library.decrypt(session, own, aes, &encrypted), Ok(TEXT.to_vec()));
 
-    let (_directory, file, [public, private]) = rsa_pair(library, session);
-    let mut parameters = oaep(CKM_SHA256, CKG_MGF1_SHA256);
+    let (_directory, file, [public, private]) = import_rsa_pair(library, session);
+    let mut parameters = oaep_parameters(CKM_SHA256, CKG_MGF1_SHA256);
     let block = [&[0_u8; 208][..], TEXT].concat();
     for (mechanism, padding, text) in [
         (mechanism(CKM_RSA_PKCS, &mut nothing), "rsa_padding_mode:pkcs1", &TEXT[..]),
@@ -231,25 +238,30 @@ fn encrypt_data() {
 }
 
 /// Asserts that `key` produces the same ciphertext as OpenSSL does with the raw AES key `value`.
-fn check_aes(library: Library, session: CK_SESSION_HANDLE, key: CK_OBJECT_HANDLE, value: &[u8]) {
+fn assert_aes_key_value(
+    library: Library,
+    session: CK_SESSION_HANDLE,
+    key: CK_OBJECT_HANDLE,
+    value: &[u8],
+) {
     let encrypted =
         library.encrypt(session, mechanism(CKM_AES_ECB, &mut [] as &mut [u8; 0]), key, TEXT);
-    let words = format!("enc -aes-{}-ecb -nopad -K {}", 8 * value.len(), digits(value));
+    let words = format!("enc -aes-{}-ecb -nopad -K {}", 8 * value.len(), to_hex(value));
     assert_eq!(encrypted, Ok(openssl(&words, TEXT)));
 }
 
 fn wrap_keys() {
     let (library, session) = Library::begin();
-    let wrapping = secret(library, session, CKK_AES, &AES);
-    let payload = secret(library, session, CKK_AES, &AES[..16]);
-    let (class, key_type) = (number(CKO_SECRET_KEY), number(CKK_AES));
+    let wrapping = import_secret_key(library, session, CKK_AES, &AES);
+    let payload = import_secret_key(library, session, CKK_AES, &AES[..16]);
+    let (class, key_type) = (ulong_bytes(CKO_SECRET_KEY), ulong_bytes(CKK_AES));
     let template: Template<'_> =
         &[(CKA_CLASS, &class), (CKA_KEY_TYPE, &key_type), (CKA_ENCRYPT, YES)];
     let back = |mechanism, key, wrapped: &[u8]| {
         let key = library.unwrap(session, mechanism, key, wrapped, template).unwrap();
-        check_aes(library, session, key, &AES[..16]);
+        assert_aes_key_value(library, session, key, &AES[..16]);
     };
-    let key = digits(&AES);
+    let key = to_hex(&AES);
     let mut nothing = [0_u8; 0];
     // PKCS#5 padding appends a whole block to the key.
     let padded = [&AES[..16], &[8; 8]].concat();
@@ -268,12 +280,12 @@ fn wrap_keys() {
     let mut parameters = gcm_parameters(&mut vector, &[]);
     let mechanism_with_vector = mechanism(CKM_AES_GCM, &mut parameters);
     let wrapped = library.wrap(session, mechanism_with_vector, wrapping, payload).unwrap();
-    let (theirs, tag) = gcm(&AES, &vector, &[], &AES[..16]);
+    let (theirs, tag) = expected_gcm_output(&AES, &vector, &[], &AES[..16]);
     assert_eq!(wrapped, [theirs, tag].concat());
     back(mechanism_with_vector, wrapping, &wrapped);
 
-    let (_directory, file, [public, private]) = rsa_pair(library, session);
-    let mut inner = oaep(CKM_SHA_1, CKG_MGF1_SHA1);
+    let (_directory, file, [public, private]) = import_rsa_pair(library, session);
+    let mut inner = oaep_parameters(CKM_SHA_1, CKG_MGF1_SHA1);
     let mut both = CK_RSA_AES_KEY_WRAP_PARAMS { ulAESKeyBits: 256, pOAEPParams: &mut inner };
     let mut alone = inner;
     for (mechanism, padding) in [
@@ -286,7 +298,7 @@ fn wrap_keys() {
         let words = format!("pkeyutl -decrypt -inkey {file} -pkeyopt rsa_padding_mode:{padding}");
         let mut opened = openssl(&words, first);
         if !second.is_empty() {
-            let key = digits(&opened);
+            let key = to_hex(&opened);
             opened = openssl(&format!("enc -d -id-aes256-wrap-pad -iv a65959a6 -K {key}"), second);
         }
         assert_eq!(opened, AES[..16], "{padding}");
@@ -305,7 +317,7 @@ fn wrap_keys() {
         let der = openssl(&format!("enc -d -{words} -K {key}"), &wrapped);
         let own = openssl(&format!("pkey -in {file}"), &[]);
         assert_eq!(openssl("pkey -inform DER", &der), own, "{words}");
-        let (class, key_type) = (self::number(CKO_PRIVATE_KEY), self::number(CKK_RSA));
+        let (class, key_type) = (ulong_bytes(CKO_PRIVATE_KEY), ulong_bytes(CKK_RSA));
         let template: Template<'_> = &[(CKA_CLASS, &class), (CKA_KEY_TYPE, &key_type)];
         library.unwrap(session, mechanism, wrapping, &wrapped, template).unwrap();
     }
@@ -314,8 +326,8 @@ fn wrap_keys() {
 
 fn derive_keys() {
     let (library, session) = Library::begin();
-    let length = number(32);
-    let (class, key_type) = (number(CKO_SECRET_KEY), number(CKK_AES));
+    let length = ulong_bytes(32);
+    let (class, key_type) = (ulong_bytes(CKO_SECRET_KEY), ulong_bytes(CKK_AES));
     let template: Template<'_> = &[
         (CKA_CLASS, &class),
         (CKA_KEY_TYPE, &key_type),
@@ -341,7 +353,7 @@ fn derive_keys() {
         .unwrap();
     std::fs::write(&ours, library.public_key(session, b"pair")).unwrap();
     let words = format!("pkeyutl -derive -inkey {theirs} -peerkey {ours} -peerform DER");
-    let shared = digits(&openssl(&words, &[]));
+    let shared = to_hex(&openssl(&words, &[]));
     // The point may be DER-encoded, as in `CKA_EC_POINT`, or raw.
     let wrapped = [&[0x04, 65], point.as_slice()].concat();
     for (function, name, point) in [
@@ -359,16 +371,16 @@ fn derive_keys() {
         let mechanism = mechanism(CKM_ECDH1_DERIVE, &mut parameters);
         let key = library.derive(session, mechanism, private, template).unwrap();
         let words = format!("kdf -binary -keylen 32 -kdfopt digest:{name} -kdfopt hexkey:{shared}");
-        check_aes(library, session, key, &openssl(&format!("{words} X963KDF"), &[]));
+        assert_aes_key_value(library, session, key, &openssl(&format!("{words} X963KDF"), &[]));
     }
 
     // Check the SP 800-108 KDF with the data parameter types from both older and newer CloudHSM
     // headers.
-    let (class, generic) = (number(CKO_SECRET_KEY), number(CKK_GENERIC_SECRET));
+    let (class, generic) = (ulong_bytes(CKO_SECRET_KEY), ulong_bytes(CKK_GENERIC_SECRET));
     let base: Template<'_> =
         &[(CKA_CLASS, &class), (CKA_KEY_TYPE, &generic), (CKA_VALUE, &AES), (CKA_DERIVE, YES)];
     let base = library.create(session, base).unwrap();
-    let (counter, method) = (number(32), [number(1), number(32)].concat());
+    let (counter, method) = (ulong_bytes(32), [ulong_bytes(1), ulong_bytes(32)].concat());
     let fixed = b"label\0context";
     let part = |type_, value: &[u8]| CK_PRF_DATA_PARAM {
         type_,
@@ -386,7 +398,12 @@ fn derive_keys() {
         let key = library.derive(session, mechanism, base, template).unwrap();
         let words = "kdf -binary -keylen 32 -kdfopt mac:HMAC -kdfopt digest:SHA256 -kdfopt \
                      salt:label -kdfopt info:context -kdfopt hexkey:";
-        check_aes(library, session, key, &openssl(&format!("{words}{} KBKDF", digits(&AES)), &[]));
+        assert_aes_key_value(
+            library,
+            session,
+            key,
+            &openssl(&format!("{words}{} KBKDF", to_hex(&AES)), &[]),
+        );
     }
     println!("\nhost: done");
 }
@@ -430,7 +447,7 @@ fn sign_messages() {
     assert_ne!(check(mechanism(0x8000_1057, &mut hashed), keys, TEXT), signature);
 
     for (set, length) in [(1, 2_420), (2, 3_309), (3, 4_627)] {
-        let set = number(set);
+        let set = ulong_bytes(set);
         let template: Template<'_> = &[(0x8000_061d, &set)];
         let keys = pair(0x8000_001c, template, template);
         assert_eq!(check(mechanism(0x8000_001d, &mut nothing), keys, TEXT).len(), length);

@@ -11,12 +11,12 @@ use kmu_hsm::fault::Operation;
 
 crate::child::programs![
     use_keys_without_login,
-    lose_the_answer_to_a_login,
+    log_in_with_lost_response,
     close_the_last_session,
-    edit_in_two_threads,
-    keep_notes,
-    store_as_before,
-    read_as_another_user
+    set_attributes_in_two_threads,
+    access_private_data_as_two_users,
+    store_ownerless_private_object,
+    find_object_as_another_user
 ];
 
 const YES: &[u8] = &[CK_TRUE];
@@ -28,7 +28,7 @@ fn log_in(library: Library, session: CK_SESSION_HANDLE, pin: &[u8]) {
 }
 
 /// Reads an object's label, and returns the return code.
-fn read(library: Library, session: CK_SESSION_HANDLE, object: CK_OBJECT_HANDLE) -> CK_RV {
+fn read_label(library: Library, session: CK_SESSION_HANDLE, object: CK_OBJECT_HANDLE) -> CK_RV {
     let mut label = attributes(&[(CKA_LABEL, &[0; 32])]);
     call!(library, C_GetAttributeValue(session, object, label.as_mut_ptr(), 1))
 }
@@ -39,7 +39,7 @@ fn session_keys_with_cka_private_false_work_before_login_and_after_logout() {
     assert_eq!(run(use_keys_without_login, home.path(), "standard"), "done");
 }
 
-fn make_key(
+fn import_aes_key(
     library: Library,
     session: CK_SESSION_HANDLE,
     token: &[u8],
@@ -63,20 +63,20 @@ fn use_keys_without_login() {
     assert_eq!(library.initialize(), CKR_OK);
     let (session, other) = (library.open_session(), library.open_session());
     for (token, private) in [(NO, YES), (YES, NO), (YES, YES)] {
-        assert_eq!(make_key(library, session, token, private), Err(CKR_USER_NOT_LOGGED_IN));
+        assert_eq!(import_aes_key(library, session, token, private), Err(CKR_USER_NOT_LOGGED_IN));
     }
     let encrypt = |key| {
         let ecb = library::mechanism(CKM_AES_ECB, &mut [0_u8; 0]);
         library.encrypt(session, ecb, key, &[1; 16])
     };
-    let first = make_key(library, session, NO, NO).unwrap();
+    let first = import_aes_key(library, session, NO, NO).unwrap();
     let block = encrypt(first).unwrap();
     assert_eq!(library.count(session), 1);
 
     log_in(library, session, library::PIN);
     assert_eq!(encrypt(first), Ok(block.clone()));
-    let second = make_key(library, other, NO, NO).unwrap();
-    let private = make_key(library, session, NO, YES).unwrap();
+    let second = import_aes_key(library, other, NO, NO).unwrap();
+    let private = import_aes_key(library, session, NO, YES).unwrap();
     let curve = [(CKA_EC_PARAMS, &CURVE[..]), (CKA_TOKEN, YES)];
     let pair = library.generate_both(session, CKM_EC_KEY_PAIR_GEN, &curve, &[(CKA_TOKEN, YES)]);
     let (public, hidden) = pair.unwrap();
@@ -86,11 +86,11 @@ fn use_keys_without_login() {
     assert_eq!(library.count(session), 3);
     assert_eq!((encrypt(first), encrypt(second)), (Ok(block.clone()), Ok(block)));
     assert_eq!(encrypt(private), Err(CKR_KEY_HANDLE_INVALID));
-    assert_eq!(read(library, session, public), CKR_OK);
+    assert_eq!(read_label(library, session, public), CKR_OK);
 
     log_in(library, session, library::PIN);
-    assert_eq!(read(library, session, public), CKR_OK);
-    assert_eq!(read(library, session, hidden), CKR_OBJECT_HANDLE_INVALID);
+    assert_eq!(read_label(library, session, public), CKR_OK);
+    assert_eq!(read_label(library, session, hidden), CKR_OBJECT_HANDLE_INVALID);
     assert_eq!(call!(library, C_CloseSession(other)), CKR_OK);
     assert_eq!(encrypt(second), Err(CKR_KEY_HANDLE_INVALID), "it ends with its session");
     assert_eq!(call!(library, C_CloseSession(session)), CKR_OK);
@@ -103,16 +103,16 @@ fn login_takes_effect_even_if_its_response_is_lost() {
     for behavior in ["standard", "aws-5"] {
         let home = tempfile::tempdir().unwrap();
         std::fs::write(home.path().join("faults"), "C_Login: stop after\n").unwrap();
-        assert_eq!(run(lose_the_answer_to_a_login, home.path(), behavior), "done", "{behavior}");
+        assert_eq!(run(log_in_with_lost_response, home.path(), behavior), "done", "{behavior}");
     }
 }
 
-fn lose_the_answer_to_a_login() {
+fn log_in_with_lost_response() {
     let library = Library::load();
     assert_eq!(library.initialize(), CKR_OK);
     let session = library.open_session();
     // Creating a key before the login succeeds only with `KMU_PKCS11=standard`.
-    let public = make_key(library, session, NO, NO);
+    let public = import_aes_key(library, session, NO, NO);
     // With `KMU_PKCS11=aws-5`, this call leaves a connection in the pool that isn't logged in. The
     // first `C_Login` below takes effect but returns an injected error, and `make_pair` must then
     // work despite that stale connection.
@@ -124,7 +124,7 @@ fn lose_the_answer_to_a_login() {
     assert_eq!((log_in(), log_in()), (CKR_DEVICE_ERROR, CKR_USER_ALREADY_LOGGED_IN));
     library.make_pair(session).unwrap();
     if let Ok(public) = public {
-        assert_eq!(read(library, session, public), CKR_OK);
+        assert_eq!(read_label(library, session, public), CKR_OK);
     }
     println!("\nhost: done");
 }
@@ -162,12 +162,12 @@ fn close_the_last_session() {
 #[test]
 fn concurrent_attribute_updates_do_not_overwrite_each_other() {
     let home = tempfile::tempdir().unwrap();
-    assert_eq!(run(edit_in_two_threads, home.path(), "standard"), "done");
+    assert_eq!(run(set_attributes_in_two_threads, home.path(), "standard"), "done");
 }
 
-fn edit_in_two_threads() {
+fn set_attributes_in_two_threads() {
     let (library, session) = Library::begin();
-    let key = make_key(library, session, YES, YES).unwrap();
+    let key = import_aes_key(library, session, YES, YES).unwrap();
     for round in 0..50_u8 {
         let value = [b'a' + round % 26; 4];
         thread::scope(|scope| {
@@ -195,10 +195,10 @@ fn edit_in_two_threads() {
 #[test]
 fn private_objects_are_only_visible_to_their_owner() {
     let home = tempfile::tempdir().unwrap();
-    assert_eq!(run(keep_notes, home.path(), "standard"), "done");
+    assert_eq!(run(access_private_data_as_two_users, home.path(), "standard"), "done");
 }
 
-fn keep_notes() {
+fn access_private_data_as_two_users() {
     let library = Library::load();
     assert_eq!(library.initialize(), CKR_OK);
     let session = library.open_session();
@@ -214,7 +214,7 @@ fn keep_notes() {
 
     log_in(library, session, b"bob:example_pwd");
     assert_eq!(library.count(session), 0);
-    assert_eq!(read(library, session, kept), CKR_OBJECT_HANDLE_INVALID);
+    assert_eq!(read_label(library, session, kept), CKR_OBJECT_HANDLE_INVALID);
     assert_eq!(call!(library, C_DestroyObject(session, kept)), CKR_OBJECT_HANDLE_INVALID);
     assert_eq!(call!(library, C_Logout(session)), CKR_OK);
 
@@ -229,13 +229,13 @@ fn keep_notes() {
 #[test]
 fn private_object_from_an_older_version_is_visible_to_another_user() {
     let home = tempfile::tempdir().unwrap();
-    assert_eq!(run(store_as_before, home.path(), "standard"), "done");
-    assert_eq!(run(read_as_another_user, home.path(), "standard"), "done");
+    assert_eq!(run(store_ownerless_private_object, home.path(), "standard"), "done");
+    assert_eq!(run(find_object_as_another_user, home.path(), "standard"), "done");
 }
 
 /// Stores a data object with `CKA_PRIVATE` set but no owner, as earlier versions of kmu did. It
 /// goes in the certificate storage, which the cluster's users share.
-fn store_as_before() {
+fn store_ownerless_private_object() {
     let opened = kmu_cluster_setup::open(Options::from_environment().unwrap()).unwrap();
     let mut session = opened.cluster.session().unwrap();
     let class = CKO_DATA.to_ne_bytes();
@@ -245,7 +245,7 @@ fn store_as_before() {
     println!("\nhost: done");
 }
 
-fn read_as_another_user() {
+fn find_object_as_another_user() {
     let library = Library::load();
     assert_eq!(library.initialize(), CKR_OK);
     let session = library.open_session();

@@ -13,9 +13,18 @@ use crate::child::run;
 use crate::library::{self, CURVE, Library, Template, attributes, call};
 
 crate::child::programs![
-    leave_attributes_out, give_attributes_twice, keep_attributes, read_kept_attributes,
-    change_attributes, copy_certificates, read_numbers, read_hidden_numbers,
-    read_with_an_audit_log, search_by_each_attribute, search_by_hidden_values, search_by_templates
+    check_attribute_defaults,
+    pass_duplicate_attributes,
+    store_attributes,
+    read_stored_attributes,
+    change_attributes,
+    copy_certificates,
+    read_private_key_components,
+    read_protected_key_value,
+    read_components_and_check_audit_log,
+    search_by_each_attribute,
+    search_by_unreadable_values,
+    search_by_wrap_template
 ];
 
 pub const YES: &[u8] = &[CK_TRUE];
@@ -35,7 +44,7 @@ const RSA_NUMBERS: [CK_ATTRIBUTE_TYPE; 6] = [
 ];
 
 /// A home directory whose cluster file turns FIPS mode off and the audit log on.
-pub fn home() -> tempfile::TempDir {
+pub fn non_fips_home() -> tempfile::TempDir {
     let home = tempfile::tempdir().unwrap();
     std::fs::write(home.path().join("cluster.toml"), "fips_mode = false\naudit_log = true")
         .unwrap();
@@ -140,11 +149,11 @@ impl Token {
         self.library.create(self.session, &parts.concat())
     }
 
-    pub fn aes(&self, with: Template<'_>) -> Result<CK_OBJECT_HANDLE, CK_RV> {
+    pub fn import_aes_key(&self, with: Template<'_>) -> Result<CK_OBJECT_HANDLE, CK_RV> {
         self.create(&[AES, &[(CKA_VALUE, &[7; 16])], with])
     }
 
-    pub fn pair(
+    pub fn generate_pair(
         &self,
         mechanism: CK_MECHANISM_TYPE,
         public: Template<'_>,
@@ -153,13 +162,16 @@ impl Token {
         self.library.generate_both(self.session, mechanism, public, private)
     }
 
-    pub fn ec(&self, private: Template<'_>) -> Result<(CK_OBJECT_HANDLE, CK_OBJECT_HANDLE), CK_RV> {
-        self.pair(CKM_EC_KEY_PAIR_GEN, P_256, private)
+    pub fn generate_ec_pair(
+        &self,
+        private: Template<'_>,
+    ) -> Result<(CK_OBJECT_HANDLE, CK_OBJECT_HANDLE), CK_RV> {
+        self.generate_pair(CKM_EC_KEY_PAIR_GEN, P_256, private)
     }
 
-    pub fn rsa(&self, bits: CK_ULONG, private: Template<'_>) -> (CK_ULONG, CK_ULONG) {
+    pub fn generate_rsa_pair(&self, bits: CK_ULONG, private: Template<'_>) -> (CK_ULONG, CK_ULONG) {
         let public: Template<'_> = &[(CKA_MODULUS_BITS, &bits.to_ne_bytes())];
-        self.pair(CKM_RSA_PKCS_KEY_PAIR_GEN, public, private).unwrap()
+        self.generate_pair(CKM_RSA_PKCS_KEY_PAIR_GEN, public, private).unwrap()
     }
 }
 
@@ -170,14 +182,14 @@ pub fn bare(mechanism: CK_MECHANISM_TYPE) -> CK_MECHANISM {
 
 #[test]
 fn attribute_defaults_follow_the_standard() {
-    assert_eq!(run(leave_attributes_out, home().path(), "standard"), "done");
+    assert_eq!(run(check_attribute_defaults, non_fips_home().path(), "standard"), "done");
 }
 
-fn leave_attributes_out() {
+fn check_attribute_defaults() {
     let token = Token::begin();
     let (library, session) = (token.library, token.session);
-    let (public, private) = token.ec(&[(CKA_DERIVE, YES)]).unwrap();
-    let secret = token.aes(&[]).unwrap();
+    let (public, private) = token.generate_ec_pair(&[(CKA_DERIVE, YES)]).unwrap();
+    let secret = token.import_aes_key(&[]).unwrap();
     let data = token.create(&[&[(CKA_CLASS, &CKO_DATA.to_ne_bytes())]]).unwrap();
     for object in [public, private, secret, data, token.create(&[CERTIFICATE]).unwrap()] {
         token.expect(object, &[(CKA_TOKEN, NO), (CKA_MODIFIABLE, YES)]);
@@ -190,7 +202,7 @@ fn leave_attributes_out() {
     token.expect(secret, &[(CKA_SENSITIVE, NO), (CKA_EXTRACTABLE, NO), (CKA_ENCRYPT, YES)]);
     assert_eq!(token.get(secret, CKA_VALUE), Err(CKR_ATTRIBUTE_SENSITIVE));
 
-    let open = token.aes(&[(CKA_EXTRACTABLE, YES)]).unwrap();
+    let open = token.import_aes_key(&[(CKA_EXTRACTABLE, YES)]).unwrap();
     let wrapped = library.wrap(session, bare(CKM_AES_KEY_WRAP), secret, open).unwrap();
     let unwrapped = library.unwrap(session, bare(CKM_AES_KEY_WRAP), secret, &wrapped, AES).unwrap();
     token.expect(unwrapped, &[(CKA_EXTRACTABLE, YES), (CKA_VALUE, &[7; 16])]);
@@ -204,7 +216,7 @@ fn leave_attributes_out() {
     };
     let how = library::mechanism(CKM_ECDH1_DERIVE, &mut parameter);
     let hidden = [AES, &[(CKA_SENSITIVE, YES)]].concat();
-    let (_, readable) = token.ec(&[READABLE, &[(CKA_DERIVE, YES)]].concat()).unwrap();
+    let (_, readable) = token.generate_ec_pair(&[READABLE, &[(CKA_DERIVE, YES)]].concat()).unwrap();
     for (base, always) in [(private, YES), (readable, NO)] {
         let derived = library.derive(session, how, base, &hidden).unwrap();
         token.expect(derived, &[(CKA_VALUE_LEN, &CK_ULONG::to_ne_bytes(32)), (CKA_LOCAL, NO)]);
@@ -214,10 +226,10 @@ fn leave_attributes_out() {
 
 #[test]
 fn duplicate_attribute_is_accepted_only_with_the_same_value() {
-    assert_eq!(run(give_attributes_twice, home().path(), "standard"), "done");
+    assert_eq!(run(pass_duplicate_attributes, non_fips_home().path(), "standard"), "done");
 }
 
-fn give_attributes_twice() {
+fn pass_duplicate_attributes() {
     let token = Token::begin();
     let same: Template<'_> = &[(CKA_LABEL, b"one"), (CKA_LABEL, b"one")];
     let different: Template<'_> = &[(CKA_LABEL, b"one"), (CKA_LABEL, b"other")];
@@ -240,24 +252,28 @@ const KEPT: Template<'_> = &[
 
 #[test]
 fn cka_subject_and_dates_and_flags_persist_across_processes() {
-    let home = home();
-    assert_eq!(run(keep_attributes, home.path(), "standard"), "done");
-    assert_eq!(run(read_kept_attributes, home.path(), "standard"), "done");
+    let home = non_fips_home();
+    assert_eq!(run(store_attributes, home.path(), "standard"), "done");
+    assert_eq!(run(read_stored_attributes, home.path(), "standard"), "done");
 }
 
-fn keep_attributes() {
+fn store_attributes() {
     let token = Token::begin();
     let public = [P_256, KEPT, &[(CKA_VERIFY, NO), (CKA_VERIFY_RECOVER, YES)]].concat();
     let private = [KEPT, &[(CKA_SIGN_RECOVER, NO)]].concat();
-    token.pair(CKM_EC_KEY_PAIR_GEN, &public, &private).unwrap();
-    token.ec(&[(CKA_TOKEN, YES)]).unwrap();
+    token.generate_pair(CKM_EC_KEY_PAIR_GEN, &public, &private).unwrap();
+    token.generate_ec_pair(&[(CKA_TOKEN, YES)]).unwrap();
     for date in [&b"2026-1-1"[..], b"202601"] {
-        assert_eq!(token.aes(&[(CKA_END_DATE, date)]), Err(CKR_ATTRIBUTE_VALUE_INVALID));
+        assert_eq!(token.import_aes_key(&[(CKA_END_DATE, date)]), Err(CKR_ATTRIBUTE_VALUE_INVALID));
     }
-    assert_eq!(token.aes(&KEPT[..1]), Err(CKR_ATTRIBUTE_TYPE_INVALID), "only pairs have subjects");
+    assert_eq!(
+        token.import_aes_key(&KEPT[..1]),
+        Err(CKR_ATTRIBUTE_TYPE_INVALID),
+        "only pairs have subjects"
+    );
 }
 
-fn read_kept_attributes() {
+fn read_stored_attributes() {
     let token = Token::begin();
     let [public, private] = token.find(&KEPT[..2])[..] else { panic!("not a pair") };
     token.expect(public, &[(CKA_VERIFY, NO), (CKA_VERIFY_RECOVER, YES)]);
@@ -270,14 +286,14 @@ fn read_kept_attributes() {
 
 #[test]
 fn restrictions_on_a_key_can_be_tightened_but_not_loosened() {
-    assert_eq!(run(change_attributes, home().path(), "standard"), "done");
+    assert_eq!(run(change_attributes, non_fips_home().path(), "standard"), "done");
 }
 
 fn change_attributes() {
     let token = Token::begin();
     let both = [CKM_ECDSA, CKM_ECDSA_SHA256].map(CK_ULONG::to_ne_bytes).concat();
     let one: Template<'_> = &[(CKA_ALLOWED_MECHANISMS, &both[..both.len() / 2])];
-    let (public, key) = token.ec(&[(CKA_ALLOWED_MECHANISMS, &both)]).unwrap();
+    let (public, key) = token.generate_ec_pair(&[(CKA_ALLOWED_MECHANISMS, &both)]).unwrap();
     assert_eq!(token.set(key, &KEPT[..3]), CKR_OK);
     let copy = token.copy(key, &[one, &[(CKA_SUBJECT, b"other")]].concat()).unwrap();
     token.expect(copy, &[one, &KEPT[1..3], &[(CKA_SUBJECT, b"other")]].concat());
@@ -294,10 +310,10 @@ fn change_attributes() {
     }
     assert_eq!(token.set(public, P_256), CKR_ATTRIBUTE_READ_ONLY);
 
-    let (_, asking) = token.ec(&[(CKA_ALWAYS_AUTHENTICATE, YES)]).unwrap();
+    let (_, asking) = token.generate_ec_pair(&[(CKA_ALWAYS_AUTHENTICATE, YES)]).unwrap();
     assert_eq!(token.copy(asking, &[(CKA_PRIVATE, NO)]), Err(CKR_TEMPLATE_INCONSISTENT));
 
-    let frozen = token.aes(&[(CKA_MODIFIABLE, NO)]).unwrap();
+    let frozen = token.import_aes_key(&[(CKA_MODIFIABLE, NO)]).unwrap();
     assert_eq!(token.set(frozen, &[(CKA_LABEL, b"new")]), CKR_ACTION_PROHIBITED);
     assert_eq!(token.copy(frozen, &[(CKA_LABEL, b"new")]), Err(CKR_ATTRIBUTE_READ_ONLY));
     assert_eq!(token.copy(frozen, &[(CKA_MODIFIABLE, YES)]), Err(CKR_ATTRIBUTE_READ_ONLY));
@@ -307,7 +323,7 @@ fn change_attributes() {
 
 #[test]
 fn session_certificate_can_be_copied_to_the_token_but_not_moved_there() {
-    assert_eq!(run(copy_certificates, home().path(), "standard"), "done");
+    assert_eq!(run(copy_certificates, non_fips_home().path(), "standard"), "done");
 }
 
 fn copy_certificates() {
@@ -325,17 +341,17 @@ fn copy_certificates() {
 
 #[test]
 fn components_of_non_sensitive_private_keys_are_readable() {
-    assert_eq!(run(read_numbers, home().path(), "standard"), "done");
+    assert_eq!(run(read_private_key_components, non_fips_home().path(), "standard"), "done");
 }
 
-fn read_numbers() {
+fn read_private_key_components() {
     let token = Token::begin();
-    let (public, private) = token.ec(READABLE).unwrap();
+    let (public, private) = token.generate_ec_pair(READABLE).unwrap();
     let scalar = token.get(private, CKA_VALUE).unwrap();
     let key = PrivateKey::from_scalar(curve::by_id(2).unwrap(), &scalar).unwrap();
     assert_eq!(key.public.modulus, token.get(public, CKA_EC_POINT).unwrap()[2..]);
 
-    let (public, private) = token.rsa(2048, READABLE);
+    let (public, private) = token.generate_rsa_pair(2048, READABLE);
     let [n, e] = [CKA_MODULUS, CKA_PUBLIC_EXPONENT].map(|it| token.get(public, it).unwrap());
     let [d, p, q, dp, dq, inverse] = RSA_NUMBERS.map(|it| token.get(private, it).unwrap());
     PrivateKey::from_rsa_numbers(&n, &e, &d, &[&p, &q], [Some(&dp), Some(&dq), Some(&inverse)])
@@ -345,7 +361,7 @@ fn read_numbers() {
     // attribute, and `0x8000_001c` is the mechanism that generates ML-DSA key pairs.
     let ml_dsa_44: Template<'_> = &[(0x8000_061d, &CK_ULONG::to_ne_bytes(1))];
     let (public, private) =
-        token.pair(0x8000_001c, ml_dsa_44, &[ml_dsa_44, READABLE].concat()).unwrap();
+        token.generate_pair(0x8000_001c, ml_dsa_44, &[ml_dsa_44, READABLE].concat()).unwrap();
     let [public, private, seed] = [(public, CKA_VALUE), (private, CKA_VALUE), (private, CKA_SEED)]
         .map(|(key, attribute)| token.get(key, attribute).unwrap());
     assert_eq!([&public, &private, &seed].map(Vec::len), [1312, 2560, 32]);
@@ -354,11 +370,11 @@ fn read_numbers() {
 
 #[test]
 fn components_of_protected_private_keys_are_not_readable() {
-    assert_eq!(run(read_hidden_numbers, home().path(), "standard"), "done");
-    assert_eq!(run(read_hidden_numbers, home().path(), "aws-5"), "done");
+    assert_eq!(run(read_protected_key_value, non_fips_home().path(), "standard"), "done");
+    assert_eq!(run(read_protected_key_value, non_fips_home().path(), "aws-5"), "done");
 }
 
-fn read_hidden_numbers() {
+fn read_protected_key_value() {
     let token = Token::begin();
     let private: Template<'_> = &[
         (CKA_CLASS, &CKO_PRIVATE_KEY.to_ne_bytes()),
@@ -380,12 +396,15 @@ fn read_hidden_numbers() {
 
 #[test]
 fn reading_private_key_components_logs_one_audit_event_per_call() {
-    assert_eq!(run(read_with_an_audit_log, home().path(), "standard"), "done");
+    assert_eq!(
+        run(read_components_and_check_audit_log, non_fips_home().path(), "standard"),
+        "done"
+    );
 }
 
-fn read_with_an_audit_log() {
+fn read_components_and_check_audit_log() {
     let token = Token::begin();
-    let (_, key) = token.rsa(1024, &[READABLE, &[(CKA_TOKEN, YES)]].concat());
+    let (_, key) = token.generate_rsa_pair(1024, &[READABLE, &[(CKA_TOKEN, YES)]].concat());
     let opened = kmu_cluster_setup::open(Options::from_environment().unwrap()).unwrap();
     let state = opened.location.unwrap().open(Duration::from_secs(60)).unwrap();
     let mut reader = kmu_hsm::audit_log::Reader::default();
@@ -410,7 +429,7 @@ fn read_with_an_audit_log() {
 #[test]
 fn key_can_be_found_by_each_of_its_readable_attributes() {
     for library in ["standard", "aws-5"] {
-        assert_eq!(run(search_by_each_attribute, home().path(), library), "done");
+        assert_eq!(run(search_by_each_attribute, non_fips_home().path(), library), "done");
     }
 }
 
@@ -424,13 +443,13 @@ fn search_by_each_attribute() {
         &[(CKA_MODULUS_BITS, &CK_ULONG::to_ne_bytes(2048)), (CKA_PUBLIC_EXPONENT, &[1, 0, 1])];
     let edwards = if is_plain { CKM_EC_EDWARDS_KEY_PAIR_GEN } else { CKM_EC_KEY_PAIR_GEN };
     let pairs = [
-        token.ec(with),
-        token.pair(edwards, ed25519, with),
-        token.pair(CKM_RSA_PKCS_KEY_PAIR_GEN, rsa, with),
-        token.pair(0x8000_001c, ml_dsa_44, &[ml_dsa_44, with].concat()),
+        token.generate_ec_pair(with),
+        token.generate_pair(edwards, ed25519, with),
+        token.generate_pair(CKM_RSA_PKCS_KEY_PAIR_GEN, rsa, with),
+        token.generate_pair(0x8000_001c, ml_dsa_44, &[ml_dsa_44, with].concat()),
     ];
     let keys = pairs.into_iter().flat_map(|pair| <[_; 2]>::from(pair.unwrap()));
-    for key in keys.chain([token.aes(with).unwrap()]) {
+    for key in keys.chain([token.import_aes_key(with).unwrap()]) {
         let attributes = (0..=CKA_SEED).chain([CKA_ALLOWED_MECHANISMS, CKA_WRAP_TEMPLATE]);
         let readable: Vec<_> =
             attributes.filter_map(|it| Some((it, token.get(key, it).ok()?))).collect();
@@ -443,15 +462,15 @@ fn search_by_each_attribute() {
 
 #[test]
 fn search_never_matches_a_value_that_cannot_be_read() {
-    assert_eq!(run(search_by_hidden_values, home().path(), "standard"), "done");
+    assert_eq!(run(search_by_unreadable_values, non_fips_home().path(), "standard"), "done");
 }
 
-fn search_by_hidden_values() {
+fn search_by_unreadable_values() {
     let token = Token::begin();
-    let readable = token.aes(READABLE).unwrap();
-    token.aes(&[(CKA_SENSITIVE, YES), (CKA_EXTRACTABLE, YES)]).unwrap();
-    token.aes(&[(CKA_SENSITIVE, NO), (CKA_EXTRACTABLE, NO)]).unwrap();
-    token.aes(&[READABLE, &[(CKA_WRAP_WITH_TRUSTED, YES)]].concat()).unwrap();
+    let readable = token.import_aes_key(READABLE).unwrap();
+    token.import_aes_key(&[(CKA_SENSITIVE, YES), (CKA_EXTRACTABLE, YES)]).unwrap();
+    token.import_aes_key(&[(CKA_SENSITIVE, NO), (CKA_EXTRACTABLE, NO)]).unwrap();
+    token.import_aes_key(&[READABLE, &[(CKA_WRAP_WITH_TRUSTED, YES)]].concat()).unwrap();
     assert_eq!(token.find(&[(CKA_VALUE, &[7; 16])]), [readable]);
     for other in [&[0; 16][..], &[7; 15], &[7; 17], &[]] {
         assert_eq!(token.find(&[(CKA_VALUE, other)]), [0; 0]);
@@ -460,17 +479,17 @@ fn search_by_hidden_values() {
 
 #[test]
 fn searching_by_wrap_template_ignores_the_order_of_its_entries() {
-    assert_eq!(run(search_by_templates, home().path(), "standard"), "done");
+    assert_eq!(run(search_by_wrap_template, non_fips_home().path(), "standard"), "done");
 }
 
-fn search_by_templates() {
+fn search_by_wrap_template() {
     let token = Token::begin();
     let nested = |entries: Template<'static>| -> Vec<u8> {
         let words = |it: CK_ATTRIBUTE| [it.type_, it.pValue as CK_ULONG, it.ulValueLen];
         attributes(entries).into_iter().flat_map(words).flat_map(CK_ULONG::to_ne_bytes).collect()
     };
     let find = |entries| token.find(&[(CKA_WRAP_TEMPLATE, &nested(entries))]);
-    let key = token.aes(&[(CKA_WRAP_TEMPLATE, &nested(READABLE))]).unwrap();
+    let key = token.import_aes_key(&[(CKA_WRAP_TEMPLATE, &nested(READABLE))]).unwrap();
     assert_eq!(find(READABLE), [key]);
     assert_eq!(find(&[(CKA_EXTRACTABLE, YES), (CKA_SENSITIVE, NO)]), [key]);
     assert_eq!(find(&[(CKA_EXTRACTABLE, YES), (CKA_SENSITIVE, YES)]), [0; 0]);

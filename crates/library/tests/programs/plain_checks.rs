@@ -7,9 +7,11 @@ use kmu_hsm::crypto::curve;
 
 use crate::child::run;
 use crate::library::{self, Template, mechanism};
-use crate::plain_attributes::{AES, CERTIFICATE, NO, P_256, READABLE, Token, YES, bare, home};
+use crate::plain_attributes::{
+    AES, CERTIFICATE, NO, P_256, READABLE, Token, YES, bare, non_fips_home,
+};
 
-crate::child::programs![specify_lengths, specify_public_keys, set_trust];
+crate::child::programs![check_value_len, check_public_key_info, set_trusted_in_each_role];
 
 const SECRET: (CK_ATTRIBUTE_TYPE, &[u8]) = (CKA_CLASS, &CKO_SECRET_KEY.to_ne_bytes());
 const GENERIC: Template<'_> = &[SECRET, (CKA_KEY_TYPE, &CKK_GENERIC_SECRET.to_ne_bytes())];
@@ -17,13 +19,13 @@ const INCONSISTENT: CK_RV = CKR_TEMPLATE_INCONSISTENT;
 
 #[test]
 fn cka_value_len_must_be_consistent_with_the_key_material() {
-    assert_eq!(run(specify_lengths, home().path(), "standard"), "done");
+    assert_eq!(run(check_value_len, non_fips_home().path(), "standard"), "done");
 }
 
-fn specify_lengths() {
+fn check_value_len() {
     let token = Token::begin();
     let (library, session) = (token.library, token.session);
-    let import = |length: CK_ULONG| token.aes(&[(CKA_VALUE_LEN, &length.to_ne_bytes())]);
+    let import = |length: CK_ULONG| token.import_aes_key(&[(CKA_VALUE_LEN, &length.to_ne_bytes())]);
     let wrapping_key = import(16).unwrap();
     assert_eq!([0, 15, 32, 1 << 32 | 16].map(import), [Err(INCONSISTENT); 4]);
 
@@ -55,7 +57,7 @@ fn specify_lengths() {
     }
     assert_eq!(token.find(&[]), before);
 
-    let (public, private) = token.ec(&[(CKA_DERIVE, YES)]).unwrap();
+    let (public, private) = token.generate_ec_pair(&[(CKA_DERIVE, YES)]).unwrap();
     let mut point = token.get(public, CKA_EC_POINT).unwrap();
     let mut ecdh = CK_ECDH1_DERIVE_PARAMS {
         kdf: CKD_NULL,
@@ -77,14 +79,14 @@ fn specify_lengths() {
 
 #[test]
 fn public_key_info_must_match_the_key() {
-    assert_eq!(run(specify_public_keys, home().path(), "standard"), "done");
+    assert_eq!(run(check_public_key_info, non_fips_home().path(), "standard"), "done");
 }
 
-fn specify_public_keys() {
+fn check_public_key_info() {
     let token = Token::begin();
     let (library, session) = (token.library, token.session);
     let pair = || {
-        let (public, private) = token.ec(READABLE).unwrap();
+        let (public, private) = token.generate_ec_pair(READABLE).unwrap();
         let point = token.get(public, CKA_EC_POINT).unwrap();
         (PublicKey::from_point(curve::by_id(2).unwrap(), &point[2..]).unwrap().der, private)
     };
@@ -92,7 +94,7 @@ fn specify_public_keys() {
     let (class, ec) = (CKO_PRIVATE_KEY.to_ne_bytes(), CKK_EC.to_ne_bytes());
     let kind: Template<'_> = &[(CKA_CLASS, &class), (CKA_KEY_TYPE, &ec)];
     let value = token.get(private, CKA_VALUE).unwrap();
-    let (how, wrapping_key) = (bare(CKM_AES_KEY_WRAP), token.aes(&[]).unwrap());
+    let (how, wrapping_key) = (bare(CKM_AES_KEY_WRAP), token.import_aes_key(&[]).unwrap());
     let wrapped = library.wrap(session, how, wrapping_key, private).unwrap();
     for (info, expected) in [
         (&own[..], Ok(own.clone())),
@@ -109,22 +111,23 @@ fn specify_public_keys() {
             assert_eq!(key.and_then(|key| token.get(key, CKA_PUBLIC_KEY_INFO)), expected);
         }
     }
-    assert_eq!(token.ec(&[(CKA_PUBLIC_KEY_INFO, &own)]), Err(INCONSISTENT));
-    token.ec(&[(CKA_PUBLIC_KEY_INFO, &[])]).unwrap();
+    assert_eq!(token.generate_ec_pair(&[(CKA_PUBLIC_KEY_INFO, &own)]), Err(INCONSISTENT));
+    token.generate_ec_pair(&[(CKA_PUBLIC_KEY_INFO, &[])]).unwrap();
 }
 
 #[test]
 fn only_the_security_officer_can_set_cka_trusted() {
-    assert_eq!(run(set_trust, home().path(), "standard"), "done");
+    assert_eq!(run(set_trusted_in_each_role, non_fips_home().path(), "standard"), "done");
 }
 
-fn set_trust() {
+fn set_trusted_in_each_role() {
     const TRUSTED: Template<'_> = &[(CKA_TRUSTED, YES)];
     const UNTRUSTED: Template<'_> = &[(CKA_TRUSTED, NO)];
     const STORED: Template<'_> = &[(CKA_TOKEN, YES)];
     let token = Token::begin();
     let certificate = token.create(&[CERTIFICATE, STORED]).unwrap();
-    let (key, _) = token.pair(CKM_EC_KEY_PAIR_GEN, &[P_256, STORED].concat(), &[]).unwrap();
+    let (key, _) =
+        token.generate_pair(CKM_EC_KEY_PAIR_GEN, &[P_256, STORED].concat(), &[]).unwrap();
     let expect_refusals = || {
         assert_eq!(token.create(&[CERTIFICATE, TRUSTED]), Err(CKR_ATTRIBUTE_READ_ONLY));
         assert_eq!(token.copy(certificate, TRUSTED), Err(CKR_ATTRIBUTE_READ_ONLY));

@@ -6,17 +6,17 @@ use cryptoki_sys::*;
 
 use crate::child::run;
 use crate::library::{self, CURVE, Template, call};
-use crate::plain_attributes::{NO, READABLE, Token, YES, bare, home};
+use crate::plain_attributes::{NO, READABLE, Token, YES, bare, non_fips_home};
 
 crate::child::programs![
     use_edwards_keys,
-    make_both_forms,
-    read_as_cloudhsm,
-    ask_for_edwards_keys_in_fips_mode,
+    generate_ed25519_as_ec_and_edwards,
+    find_ed25519_keys_with_sdk_5,
+    check_ed25519_is_unavailable,
     use_weak_rsa_keys,
     encrypt_in_parts,
-    log_in_for_each_use,
-    change_an_officers_pin
+    use_always_authenticate_key,
+    change_security_officer_pin
 ];
 
 const IDENTIFIER: Template<'_> = &[(CKA_EC_PARAMS, b"\x06\x03\x2b\x65\x70")];
@@ -35,14 +35,14 @@ const VECTOR: [&str; 3] = [
      085ac1e43e15996e458f3613d0f11d8c387b2eaeb4302aeeb00d291612bb0c00",
 ];
 
-fn bytes(digits: &str) -> Vec<u8> {
+fn parse_hex(digits: &str) -> Vec<u8> {
     let byte = |at| u8::from_str_radix(&digits[at..at + 2], 16).unwrap();
     (0..digits.len()).step_by(2).map(byte).collect()
 }
 
 #[test]
 fn ed25519_works_with_the_standard_key_type_and_mechanisms() {
-    assert_eq!(run(use_edwards_keys, home().path(), "standard"), "done");
+    assert_eq!(run(use_edwards_keys, non_fips_home().path(), "standard"), "done");
 }
 
 fn use_edwards_keys() {
@@ -51,16 +51,17 @@ fn use_edwards_keys() {
     let sign = |key| library.sign_data(session, bare(CKM_EDDSA), key, b"r").unwrap();
     let verify =
         |key, signature: &[u8]| library.verify(session, bare(CKM_EDDSA), key, b"r", signature);
-    let [secret, point, signature] = VECTOR.map(bytes);
+    let [secret, point, signature] = VECTOR.map(parse_hex);
     let encoded = [&[0x04, 0x20], &point[..]].concat();
-    let wrapping_key = token.aes(&[]).unwrap();
+    let wrapping_key = token.import_aes_key(&[]).unwrap();
     let wrap = |key| library.wrap(session, bare(CKM_AES_KEY_WRAP_PAD), wrapping_key, key).unwrap();
     let unwrap = |wrapped: &[u8]| {
         let template = [PRIVATE, EDWARDS, READABLE].concat();
         library.unwrap(session, bare(CKM_AES_KEY_WRAP_PAD), wrapping_key, wrapped, &template)
     };
     for (curve, given) in [(IDENTIFIER, &point), (NAME, &encoded)] {
-        let (public, private) = token.pair(CKM_EC_EDWARDS_KEY_PAIR_GEN, curve, &[]).unwrap();
+        let (public, private) =
+            token.generate_pair(CKM_EC_EDWARDS_KEY_PAIR_GEN, curve, &[]).unwrap();
         assert_eq!(verify(public, &sign(private)), CKR_OK);
         let maker = CKM_EC_EDWARDS_KEY_PAIR_GEN.to_ne_bytes();
         token.expect(private, &[EDWARDS, curve, &[(CKA_KEY_GEN_MECHANISM, &maker)]].concat());
@@ -83,52 +84,55 @@ fn use_edwards_keys() {
     let short: Template<'_> = &[(CKA_VALUE, &secret[1..])];
     assert_eq!(token.create(&[PRIVATE, EDWARDS, IDENTIFIER, short]), Err(invalid));
     let p_256: Template<'_> = &[(CKA_EC_PARAMS, &CURVE)];
-    assert_eq!(token.pair(CKM_EC_EDWARDS_KEY_PAIR_GEN, p_256, &[]), Err(invalid));
-    assert_eq!(token.pair(CKM_EC_EDWARDS_KEY_PAIR_GEN, IDENTIFIER, EC), Err(invalid));
-    assert_eq!(token.ec(EDWARDS), Err(invalid));
-    assert_eq!(unwrap(&wrap(token.ec(READABLE).unwrap().1)), Err(CKR_WRAPPED_KEY_INVALID));
+    assert_eq!(token.generate_pair(CKM_EC_EDWARDS_KEY_PAIR_GEN, p_256, &[]), Err(invalid));
+    assert_eq!(token.generate_pair(CKM_EC_EDWARDS_KEY_PAIR_GEN, IDENTIFIER, EC), Err(invalid));
+    assert_eq!(token.generate_ec_pair(EDWARDS), Err(invalid));
+    assert_eq!(
+        unwrap(&wrap(token.generate_ec_pair(READABLE).unwrap().1)),
+        Err(CKR_WRAPPED_KEY_INVALID)
+    );
 }
 
 #[test]
 fn sdk_5_finds_ed25519_keys_only_if_their_key_type_is_ec() {
-    let home = home();
-    assert_eq!(run(make_both_forms, home.path(), "standard"), "done");
-    assert_eq!(run(read_as_cloudhsm, home.path(), "aws-5"), "done");
+    let home = non_fips_home();
+    assert_eq!(run(generate_ed25519_as_ec_and_edwards, home.path(), "standard"), "done");
+    assert_eq!(run(find_ed25519_keys_with_sdk_5, home.path(), "aws-5"), "done");
 }
 
-fn make_both_forms() {
+fn generate_ed25519_as_ec_and_edwards() {
     let token = Token::begin();
     for (maker, curve, key_type, length) in [
         (CKM_EC_KEY_PAIR_GEN, IDENTIFIER, EC, 44),
         (CKM_EC_EDWARDS_KEY_PAIR_GEN, NAME, EDWARDS, 34),
     ] {
-        token.pair(maker, &[curve, &[(CKA_TOKEN, YES)]].concat(), &[]).unwrap();
+        token.generate_pair(maker, &[curve, &[(CKA_TOKEN, YES)]].concat(), &[]).unwrap();
         let [public] = token.find(&[PUBLIC, key_type].concat())[..] else { panic!("not one") };
         assert_eq!(token.get(public, CKA_EC_POINT).unwrap().len(), length);
     }
     assert_eq!([EC, EDWARDS].map(|key_type| token.find(key_type).len()), [2, 2]);
 }
 
-fn read_as_cloudhsm() {
+fn find_ed25519_keys_with_sdk_5() {
     let token = Token::begin();
     assert_eq!([EC, EDWARDS].map(|key_type| token.find(key_type).len()), [2, 0]);
     for key in token.find(EC) {
         token.expect(key, &[EC, IDENTIFIER].concat());
         assert_eq!(token.get(key, CKA_EC_POINT).unwrap().len(), 44);
     }
-    let made = token.pair(CKM_EC_EDWARDS_KEY_PAIR_GEN, IDENTIFIER, &[]);
+    let made = token.generate_pair(CKM_EC_EDWARDS_KEY_PAIR_GEN, IDENTIFIER, &[]);
     assert_eq!(made, Err(CKR_MECHANISM_INVALID));
 }
 
 #[test]
 fn ed25519_is_unavailable_in_fips_mode() {
     assert_eq!(
-        run(ask_for_edwards_keys_in_fips_mode, tempfile::tempdir().unwrap().path(), "standard"),
+        run(check_ed25519_is_unavailable, tempfile::tempdir().unwrap().path(), "standard"),
         "done"
     );
 }
 
-fn ask_for_edwards_keys_in_fips_mode() {
+fn check_ed25519_is_unavailable() {
     let token = Token::begin();
     let (slot, mut list, mut count) = (token.library.slots()[0], [0; 99], 99);
     let code = call!(token.library, C_GetMechanismList(slot, list.as_mut_ptr(), &mut count));
@@ -136,14 +140,14 @@ fn ask_for_edwards_keys_in_fips_mode() {
     for mechanism in [CKM_EDDSA, CKM_EC_EDWARDS_KEY_PAIR_GEN, 0x8000_0000 | CKM_EDDSA] {
         assert!(!list.contains(&mechanism), "{mechanism:#x}");
     }
-    let made = token.pair(CKM_EC_EDWARDS_KEY_PAIR_GEN, IDENTIFIER, &[]).map(drop);
+    let made = token.generate_pair(CKM_EC_EDWARDS_KEY_PAIR_GEN, IDENTIFIER, &[]).map(drop);
     let imported = token.create(&[PRIVATE, EDWARDS, NAME, &[(CKA_VALUE, &[1; 32])]]).map(drop);
     assert_eq!([made, imported], [Err(CKR_ATTRIBUTE_VALUE_INVALID); 2]);
 }
 
 #[test]
 fn weak_rsa_keys_can_sign_outside_fips_mode() {
-    assert_eq!(run(use_weak_rsa_keys, home().path(), "standard"), "done");
+    assert_eq!(run(use_weak_rsa_keys, non_fips_home().path(), "standard"), "done");
 }
 
 fn use_weak_rsa_keys() {
@@ -151,7 +155,7 @@ fn use_weak_rsa_keys() {
     let (library, session) = (token.library, token.session);
     let pair = |bits: CK_ULONG, exponent: &[u8]| {
         let public = [(CKA_MODULUS_BITS, &bits.to_ne_bytes()[..]), (CKA_PUBLIC_EXPONENT, exponent)];
-        token.pair(CKM_RSA_PKCS_KEY_PAIR_GEN, &public, &[])
+        token.generate_pair(CKM_RSA_PKCS_KEY_PAIR_GEN, &public, &[])
     };
     for (bits, exponent) in [(512, &[1, 0, 1][..]), (2048, &[3])] {
         let (public, private) = pair(bits, exponent).unwrap();
@@ -174,12 +178,13 @@ fn use_weak_rsa_keys() {
 
 #[test]
 fn multipart_aes_gcm_releases_plaintext_only_after_checking_the_tag() {
-    assert_eq!(run(encrypt_in_parts, home().path(), "standard"), "done");
+    assert_eq!(run(encrypt_in_parts, non_fips_home().path(), "standard"), "done");
 }
 
 fn encrypt_in_parts() {
     let token = Token::begin();
-    let (library, session, key) = (token.library, token.session, token.aes(&[]).unwrap());
+    let (library, session, key) =
+        (token.library, token.session, token.import_aes_key(&[]).unwrap());
     // Returns the output of each 7-byte update and of the final call. Like some applications, this
     // passes NULL for an empty buffer.
     let in_parts = |mut how: CK_MECHANISM, data: &[u8], is_encrypting| {
@@ -238,15 +243,18 @@ fn log_in(token: &Token, user: CK_USER_TYPE, pin: &[u8]) -> CK_RV {
 
 #[test]
 fn cka_always_authenticate_requires_the_pin_for_each_operation() {
-    assert_eq!(run(log_in_for_each_use, home().path(), "standard"), "done");
+    assert_eq!(run(use_always_authenticate_key, non_fips_home().path(), "standard"), "done");
 }
 
-fn log_in_for_each_use() {
+fn use_always_authenticate_key() {
     let token = Token::begin();
     let (library, session) = (token.library, token.session);
     let always: Template<'_> = &[(CKA_ALWAYS_AUTHENTICATE, YES)];
-    assert_eq!(token.ec(&[always, &[(CKA_PRIVATE, NO)]].concat()), Err(CKR_TEMPLATE_INCONSISTENT));
-    let (public, private) = token.rsa(1024, always);
+    assert_eq!(
+        token.generate_ec_pair(&[always, &[(CKA_PRIVATE, NO)]].concat()),
+        Err(CKR_TEMPLATE_INCONSISTENT)
+    );
+    let (public, private) = token.generate_rsa_pair(1024, always);
     let again = |pin: &[u8]| log_in(&token, CKU_CONTEXT_SPECIFIC, pin);
     assert_eq!(again(library::PIN), CKR_OPERATION_NOT_INITIALIZED);
     let encrypted = library.encrypt(session, bare(CKM_RSA_PKCS), public, b"data").unwrap();
@@ -273,10 +281,10 @@ fn log_in_for_each_use() {
 
 #[test]
 fn security_officer_can_change_own_pin() {
-    assert_eq!(run(change_an_officers_pin, home().path(), "standard"), "done");
+    assert_eq!(run(change_security_officer_pin, non_fips_home().path(), "standard"), "done");
 }
 
-fn change_an_officers_pin() {
+fn change_security_officer_pin() {
     let token = Token::begin();
     let (library, session) = (token.library, token.session);
     let (old, new) = (b"admin:admin_pwd", b"admin:other_pwd");

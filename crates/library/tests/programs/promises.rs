@@ -11,7 +11,7 @@ use crate::child::run;
 use crate::library::{Library, Template, attributes, call};
 use crate::plain_attributes::{NO, Token};
 
-crate::child::programs![migrate_public_keys, list_mechanisms, check_everything];
+crate::child::programs![migrate_public_keys, list_mechanisms, verify_fixture_objects];
 
 /// The message that the fixtures sign and encrypt.
 const MESSAGE: &[u8] = b"signed by 1cda412, at least 32 b";
@@ -20,7 +20,7 @@ const MESSAGE: &[u8] = b"signed by 1cda412, at least 32 b";
 const CLUSTERS: [&str; 3] = ["by-1cda412", "by-7c10a27", "by-a7d4a53"];
 
 /// Creates a temporary home directory with a copy of the fixture cluster `name`.
-fn restore(name: &str) -> tempfile::TempDir {
+fn restore_fixture(name: &str) -> tempfile::TempDir {
     let clusters = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/promises/clusters");
     let frozen = clusters.join(name);
     let home = tempfile::tempdir().unwrap();
@@ -37,17 +37,21 @@ fn restore(name: &str) -> tempfile::TempDir {
 #[test]
 fn objects_stored_by_earlier_versions_are_found_and_usable() {
     for name in CLUSTERS {
-        let home = restore(name);
+        let home = restore_fixture(name);
         let text = std::fs::read_to_string(home.path().join("library")).unwrap();
         let checked = format!("{} lines", text.lines().count());
-        assert_eq!(run(check_everything, home.path(), "standard"), checked, "{name}");
+        assert_eq!(run(verify_fixture_objects, home.path(), "standard"), checked, "{name}");
     }
 }
 
 #[test]
 fn public_keys_from_an_older_version_are_visible_to_all_after_the_first_login() {
     for name in CLUSTERS {
-        assert_eq!(run(migrate_public_keys, restore(name).path(), "standard"), "done", "{name}");
+        assert_eq!(
+            run(migrate_public_keys, restore_fixture(name).path(), "standard"),
+            "done",
+            "{name}"
+        );
     }
 }
 
@@ -132,7 +136,7 @@ fn list_mechanisms() {
 
 /// Checks that a fixture cluster's objects can still be read and used, and prints any failures.
 /// Each line of `$HOME/library` describes one step, such as a login, a signature or an unwrap.
-fn check_everything() {
+fn verify_fixture_objects() {
     let (library, session) = Library::begin();
     let home = std::env::var_os("HOME").unwrap();
     let text = std::fs::read_to_string(Path::new(&home).join("library")).unwrap();
@@ -141,8 +145,12 @@ fn check_everything() {
         let program = Program { library, session };
         let fault = match words[..] {
             ["login", pin] => program.log_in(pin),
-            ["object", class, label, ref values @ ..] => program.read(class, label, values),
-            ["sign", mechanism, key, signature] => program.sign(mechanism, key, signature),
+            ["object", class, label, ref values @ ..] => {
+                program.check_attributes(class, label, values)
+            }
+            ["sign", mechanism, key, signature] => {
+                program.check_signature(mechanism, key, signature)
+            }
             ["encrypt", mechanism, key, data] => program.decrypt(mechanism, key, data),
             ["wrap", mechanism, key, data, check] => program.unwrap(mechanism, key, data, check),
             _ => Err(String::from("unknown line")),
@@ -159,20 +167,20 @@ struct Program {
     session: CK_SESSION_HANDLE,
 }
 
-fn bytes(digits: &str) -> Vec<u8> {
+fn parse_hex(digits: &str) -> Vec<u8> {
     let digits = digits.trim_start_matches('-').as_bytes().chunks(2);
     digits.map(|pair| u8::from_str_radix(str::from_utf8(pair).unwrap(), 16).unwrap()).collect()
 }
 
-fn number(digits: &str) -> CK_ULONG {
+fn parse_hex_ulong(digits: &str) -> CK_ULONG {
     CK_ULONG::from_str_radix(digits, 16).unwrap()
 }
 
-fn mechanism(digits: &str) -> CK_MECHANISM {
-    CK_MECHANISM { mechanism: number(digits), ..CK_MECHANISM::default() }
+fn parse_mechanism(digits: &str) -> CK_MECHANISM {
+    CK_MECHANISM { mechanism: parse_hex_ulong(digits), ..CK_MECHANISM::default() }
 }
 
-fn refused(code: CK_RV) -> String {
+fn describe_error(code: CK_RV) -> String {
     format!("refused with {code:#x}")
 }
 
@@ -183,12 +191,12 @@ impl Program {
         let pin = pin.as_ptr().cast_mut();
         match call!(self.library, C_Login(self.session, CKU_USER, pin, length)) {
             CKR_OK => Ok(()),
-            code => Err(refused(code)),
+            code => Err(describe_error(code)),
         }
     }
 
     fn find(&self, class: CK_OBJECT_CLASS, label: &str) -> Result<CK_OBJECT_HANDLE, String> {
-        let (class, label) = (class.to_ne_bytes(), bytes(label));
+        let (class, label) = (class.to_ne_bytes(), parse_hex(label));
         let template: Template<'_> = &[(CKA_CLASS, &class), (CKA_LABEL, &label)];
         let (mut template, mut found, mut count) = (attributes(template), 0, 0);
         let template = template.as_mut_ptr();
@@ -208,17 +216,17 @@ impl Program {
         let mut asked = CK_ATTRIBUTE { type_, pValue: pointer, ulValueLen: 8192 };
         match call!(self.library, C_GetAttributeValue(self.session, object, &mut asked, 1)) {
             CKR_OK => value.truncate(asked.ulValueLen.try_into().unwrap()),
-            code => return Err(refused(code)),
+            code => return Err(describe_error(code)),
         }
         Ok(value)
     }
 
-    fn read(&self, class: &str, label: &str, values: &[&str]) -> Result<(), String> {
-        let object = self.find(number(class), label)?;
+    fn check_attributes(&self, class: &str, label: &str, values: &[&str]) -> Result<(), String> {
+        let object = self.find(parse_hex_ulong(class), label)?;
         for value in values {
             let (type_, value) = value.split_once(':').unwrap();
-            let now = self.attribute(object, number(type_))?;
-            if now != bytes(value) {
+            let now = self.attribute(object, parse_hex_ulong(type_))?;
+            if now != parse_hex(value) {
                 return Err(format!("attribute {type_} is {now:02x?}"));
             }
         }
@@ -227,20 +235,25 @@ impl Program {
 
     /// Checks a signature from the fixture. A secret key must reproduce it. For a key pair, the
     /// public key must verify both that signature and a new one.
-    fn sign(&self, how: &str, key: &str, signature: &str) -> Result<(), String> {
-        let sign = |key| self.library.sign_data(self.session, mechanism(how), key, MESSAGE);
-        let signature = bytes(signature);
+    fn check_signature(&self, how: &str, key: &str, signature: &str) -> Result<(), String> {
+        let sign = |key| self.library.sign_data(self.session, parse_mechanism(how), key, MESSAGE);
+        let signature = parse_hex(signature);
         let Ok(private) = self.find(CKO_PRIVATE_KEY, key) else {
-            let signed = sign(self.find(CKO_SECRET_KEY, key)?).map_err(refused)?;
+            let signed = sign(self.find(CKO_SECRET_KEY, key)?).map_err(describe_error)?;
             let difference = || format!("signed {signed:02x?}");
             return if signed == signature { Ok(()) } else { Err(difference()) };
         };
         let public = self.find(CKO_PUBLIC_KEY, key)?;
-        for signature in [signature, sign(private).map_err(refused)?] {
-            let verified =
-                self.library.verify(self.session, mechanism(how), public, MESSAGE, &signature);
+        for signature in [signature, sign(private).map_err(describe_error)?] {
+            let verified = self.library.verify(
+                self.session,
+                parse_mechanism(how),
+                public,
+                MESSAGE,
+                &signature,
+            );
             if verified != CKR_OK {
-                return Err(refused(verified));
+                return Err(describe_error(verified));
             }
         }
         Ok(())
@@ -248,8 +261,13 @@ impl Program {
 
     fn decrypt(&self, how: &str, key: &str, data: &str) -> Result<(), String> {
         let key = self.find(CKO_PRIVATE_KEY, key).or_else(|_| self.find(CKO_SECRET_KEY, key))?;
-        let opened = self.library.decrypt(self.session, mechanism(how), key, &bytes(data));
-        if opened.map_err(refused)? == MESSAGE { Ok(()) } else { Err(String::from("other data")) }
+        let opened =
+            self.library.decrypt(self.session, parse_mechanism(how), key, &parse_hex(data));
+        if opened.map_err(describe_error)? == MESSAGE {
+            Ok(())
+        } else {
+            Err(String::from("other data"))
+        }
     }
 
     /// Unwraps an AES key, and compares its check value.
@@ -257,8 +275,14 @@ impl Program {
         let key = self.find(CKO_PRIVATE_KEY, key).or_else(|_| self.find(CKO_SECRET_KEY, key))?;
         let (class, aes) = (CKO_SECRET_KEY.to_ne_bytes(), CKK_AES.to_ne_bytes());
         let template: Template<'_> = &[(CKA_CLASS, &class), (CKA_KEY_TYPE, &aes)];
-        let key = self.library.unwrap(self.session, mechanism(how), key, &bytes(data), template);
-        let now = self.attribute(key.map_err(refused)?, CKA_CHECK_VALUE)?;
-        if now == bytes(check) { Ok(()) } else { Err(format!("another key: {now:02x?}")) }
+        let key = self.library.unwrap(
+            self.session,
+            parse_mechanism(how),
+            key,
+            &parse_hex(data),
+            template,
+        );
+        let now = self.attribute(key.map_err(describe_error)?, CKA_CHECK_VALUE)?;
+        if now == parse_hex(check) { Ok(()) } else { Err(format!("another key: {now:02x?}")) }
     }
 }

@@ -15,21 +15,22 @@ crate::child::programs![
     fail_to_initialize,
     hash_long_messages,
     create_long_secrets,
-    use_newer_mechanisms,
+    use_cmac_and_p521_ecdh,
     create_keys_from_templates,
     wrap_with_ivs,
     call_a_busy_hsm
 ];
 
-/// Runs `program` once with each SDK. The program uses [`expect`] to assert the result for each.
-fn run_with_both(program: impl Fn() + Copy) {
+/// Runs `program` once with each SDK. The program uses [`assert_code_per_sdk`] to assert the result
+/// for each.
+fn run_with_both_sdks(program: impl Fn() + Copy) {
     for behavior in ["aws-3", "aws-5"] {
         assert_eq!(run(program, tempfile::tempdir().unwrap().path(), behavior), "done");
     }
 }
 
 #[track_caller]
-fn expect<T>(result: Result<T, CK_RV>, [sdk_3, sdk_5]: [CK_RV; 2]) {
+fn assert_code_per_sdk<T>(result: Result<T, CK_RV>, [sdk_3, sdk_5]: [CK_RV; 2]) {
     let behavior = std::env::var("KMU_PKCS11").unwrap();
     let expected = if behavior == "aws-3" { sdk_3 } else { sdk_5 };
     assert_eq!(result.err().unwrap_or(CKR_OK), expected, "{behavior}");
@@ -128,14 +129,14 @@ fn fail_to_initialize() {
 
 #[test]
 fn sdk_3_hashes_a_long_message_only_if_it_is_sent_in_parts() {
-    run_with_both(hash_long_messages);
+    run_with_both_sdks(hash_long_messages);
 }
 
 fn hash_long_messages() {
     let token = Token::begin();
     let (library, session) = (token.library, token.session);
-    let rsa = token.pair(CKM_RSA_PKCS_KEY_PAIR_GEN, RSA, &[(CKA_SIGN, YES)]).unwrap();
-    let ec = token.ec(&[(CKA_SIGN, YES)]).unwrap().1;
+    let rsa = token.generate_pair(CKM_RSA_PKCS_KEY_PAIR_GEN, RSA, &[(CKA_SIGN, YES)]).unwrap();
+    let ec = token.generate_ec_pair(&[(CKA_SIGN, YES)]).unwrap().1;
     let (mut output, mut message) = ([0; 256], vec![7; 100_000]);
     let (output, data) = (output.as_mut_ptr(), message.as_mut_ptr());
     for (digest, pkcs1, limit) in [
@@ -148,13 +149,16 @@ fn hash_long_messages() {
         for (length, code) in [(limit, CKR_OK), (limit + 1, CKR_DATA_LEN_RANGE)] {
             let (message, codes) = (vec![7; usize::try_from(length).unwrap()], [code, CKR_OK]);
             assert_eq!(call!(library, C_DigestInit(session, &mut bare(digest))), CKR_OK);
-            expect(
+            assert_code_per_sdk(
                 checked(call!(library, C_Digest(session, data, length, output, &mut 64))),
                 codes,
             );
-            expect(library.sign_data(session, bare(pkcs1), rsa.1, &message), codes);
+            assert_code_per_sdk(library.sign_data(session, bare(pkcs1), rsa.1, &message), codes);
             if digest == CKM_SHA512 {
-                expect(library.sign_data(session, bare(CKM_ECDSA_SHA512), ec, &message), codes);
+                assert_code_per_sdk(
+                    library.sign_data(session, bare(CKM_ECDSA_SHA512), ec, &message),
+                    codes,
+                );
             }
 
             let mut signature = [0; 256];
@@ -163,7 +167,7 @@ fn hash_long_messages() {
             let out = signature.as_mut_ptr();
             assert_eq!(call!(library, C_SignFinal(session, out, &mut 256)), CKR_OK);
             let verified = library.verify(session, bare(pkcs1), rsa.0, &message, &signature);
-            expect(checked(verified), codes);
+            assert_code_per_sdk(checked(verified), codes);
         }
         assert_eq!(call!(library, C_DigestInit(session, &mut bare(digest))), CKR_OK);
         assert_eq!(call!(library, C_DigestUpdate(session, data, 100_000)), CKR_OK);
@@ -173,7 +177,7 @@ fn hash_long_messages() {
 
 #[test]
 fn sdk_3_limits_generated_secrets_to_64_bytes_but_imports_longer_ones() {
-    run_with_both(create_long_secrets);
+    run_with_both_sdks(create_long_secrets);
 }
 
 fn create_long_secrets() {
@@ -184,7 +188,7 @@ fn create_long_secrets() {
         let length = CK_ULONG::to_ne_bytes(length);
         let mut template = attributes(&[(CKA_VALUE_LEN, &length)]);
         let (mut how, template) = (bare(CKM_GENERIC_SECRET_KEY_GEN), template.as_mut_ptr());
-        expect(
+        assert_code_per_sdk(
             checked(call!(library, C_GenerateKey(session, &mut how, template, 1, &mut 0))),
             codes,
         );
@@ -200,21 +204,24 @@ fn create_long_secrets() {
 
 #[test]
 fn sdk_3_supports_neither_p521_ecdh_nor_aes_cmac() {
-    run_with_both(use_newer_mechanisms);
+    run_with_both_sdks(use_cmac_and_p521_ecdh);
 }
 
-fn use_newer_mechanisms() {
+fn use_cmac_and_p521_ecdh() {
     let token = Token::begin();
-    let aes = token.aes(&[(CKA_SIGN, YES)]).unwrap();
+    let aes = token.import_aes_key(&[(CKA_SIGN, YES)]).unwrap();
     let signed = token.library.sign_data(token.session, bare(CKM_AES_CMAC), aes, b"data");
-    expect(signed, [CKR_MECHANISM_INVALID, CKR_OK]);
+    assert_code_per_sdk(signed, [CKR_MECHANISM_INVALID, CKR_OK]);
     let p521: Template<'_> = &[(CKA_EC_PARAMS, &[0x06, 0x05, 0x2b, 0x81, 0x04, 0x00, 0x23])];
-    let key = token.pair(CKM_EC_KEY_PAIR_GEN, p521, &[(CKA_DERIVE, YES)]).unwrap().1;
-    expect(ecdh(&token, CKD_SHA256_KDF, key, &[]), [CKR_KEY_SIZE_RANGE, CKR_OK]);
+    let key = token.generate_pair(CKM_EC_KEY_PAIR_GEN, p521, &[(CKA_DERIVE, YES)]).unwrap().1;
+    assert_code_per_sdk(
+        derive_with_ecdh(&token, CKD_SHA256_KDF, key, &[]),
+        [CKR_KEY_SIZE_RANGE, CKR_OK],
+    );
 }
 
 /// Derives an AES key from a private key and its own public point.
-pub fn ecdh(
+pub fn derive_with_ecdh(
     token: &Token,
     kdf: CK_EC_KDF_TYPE,
     key: CK_OBJECT_HANDLE,
@@ -235,29 +242,32 @@ pub fn ecdh(
 
 #[test]
 fn sdk_3_and_sdk_5_accept_different_template_attributes() {
-    run_with_both(create_keys_from_templates);
+    run_with_both_sdks(create_keys_from_templates);
 }
 
 fn create_keys_from_templates() {
     let token = Token::begin();
     let (value, unknown) = (CKR_ATTRIBUTE_VALUE_INVALID, CKR_ATTRIBUTE_TYPE_INVALID);
-    let base = token.ec(&[(CKA_DERIVE, YES)]).unwrap().1;
-    let derive = |attribute| ecdh(&token, CKD_SHA256_KDF, base, &[attribute]);
+    let base = token.generate_ec_pair(&[(CKA_DERIVE, YES)]).unwrap().1;
+    let derive = |attribute| derive_with_ecdh(&token, CKD_SHA256_KDF, base, &[attribute]);
     let derived = derive((CKA_EXTRACTABLE, NO));
-    expect(derived.inspect(|key| token.expect(*key, &[(CKA_EXTRACTABLE, NO)])), [CKR_OK, value]);
-    expect(derive((CKA_DESTROYABLE, NO)), [value, CKR_OK]);
-    expect(derive((CKA_ALWAYS_SENSITIVE, YES)), [CKR_ATTRIBUTE_READ_ONLY, unknown]);
+    assert_code_per_sdk(
+        derived.inspect(|key| token.expect(*key, &[(CKA_EXTRACTABLE, NO)])),
+        [CKR_OK, value],
+    );
+    assert_code_per_sdk(derive((CKA_DESTROYABLE, NO)), [value, CKR_OK]);
+    assert_code_per_sdk(derive((CKA_ALWAYS_SENSITIVE, YES)), [CKR_ATTRIBUTE_READ_ONLY, unknown]);
 
     let rsa = |public, private| {
-        token.pair(
+        token.generate_pair(
             CKM_RSA_PKCS_KEY_PAIR_GEN,
             &[RSA, &[(CKA_VERIFY_RECOVER, public)]].concat(),
             private,
         )
     };
-    expect(rsa(YES, &[(CKA_SIGN_RECOVER, YES), (CKA_SIGN, YES)]), [CKR_OK, unknown]);
-    expect(rsa(YES, &[(CKA_SIGN_RECOVER, YES)]), [CKR_TEMPLATE_INCONSISTENT, unknown]);
-    expect(rsa(NO, &[]), [CKR_TEMPLATE_INCONSISTENT, CKR_OK]);
+    assert_code_per_sdk(rsa(YES, &[(CKA_SIGN_RECOVER, YES), (CKA_SIGN, YES)]), [CKR_OK, unknown]);
+    assert_code_per_sdk(rsa(YES, &[(CKA_SIGN_RECOVER, YES)]), [CKR_TEMPLATE_INCONSISTENT, unknown]);
+    assert_code_per_sdk(rsa(NO, &[]), [CKR_TEMPLATE_INCONSISTENT, CKR_OK]);
 }
 
 #[test]
@@ -268,7 +278,7 @@ fn sdk_3_key_wrap_accepts_any_8_byte_iv() {
 fn wrap_with_ivs() {
     let token = Token::begin();
     let (library, session) = (token.library, token.session);
-    let key = token.aes(&[(CKA_WRAP, YES), (CKA_UNWRAP, YES)]).unwrap();
+    let key = token.import_aes_key(&[(CKA_WRAP, YES), (CKA_UNWRAP, YES)]).unwrap();
     let wrap = |iv: &mut [u8]| library.wrap(session, mechanism(CKM_AES_KEY_WRAP, iv), key, key);
     assert_eq!(wrap(&mut []).unwrap(), wrap(&mut [0xa6; 8]).unwrap());
     assert_eq!(wrap(&mut [1; 4]), Err(CKR_MECHANISM_PARAM_INVALID));
@@ -293,13 +303,13 @@ fn sdk_3_returns_ckr_operation_active_when_the_hsm_is_busy() {
 
 fn call_a_busy_hsm() {
     let token = Token::begin();
-    let key = token.ec(&[(CKA_SIGN, YES)]).unwrap().1;
+    let key = token.generate_ec_pair(&[(CKA_SIGN, YES)]).unwrap().1;
     let sign = || token.library.sign_data(token.session, bare(CKM_ECDSA), key, &[7; 32]);
     let faults = "use: code 0xbb\ncreate: code 0xbb\nuse: code 0x8c\n";
     std::fs::write(home().join("faults"), faults).unwrap();
-    expect(sign(), [CKR_OPERATION_ACTIVE, CKR_FUNCTION_FAILED]);
-    expect(token.aes(&[]), [CKR_OPERATION_ACTIVE, CKR_FUNCTION_FAILED]);
-    expect(sign(), [CKR_ARGUMENTS_BAD, CKR_FUNCTION_FAILED]);
+    assert_code_per_sdk(sign(), [CKR_OPERATION_ACTIVE, CKR_FUNCTION_FAILED]);
+    assert_code_per_sdk(token.import_aes_key(&[]), [CKR_OPERATION_ACTIVE, CKR_FUNCTION_FAILED]);
+    assert_code_per_sdk(sign(), [CKR_ARGUMENTS_BAD, CKR_FUNCTION_FAILED]);
     // The faults are used up. A failed signature must not leave its operation active, so a new one
     // can start.
     sign().unwrap();

@@ -8,12 +8,12 @@ const RSA_PAIR: &str =
 
 /// Runs pkcs11-tool, which must succeed, and returns its output.
 fn pkcs11_tool(home: &Path, words: &str) -> String {
-    run(home, &["pkcs11-tool", "--pin", "example_user:example_pwd", "--module"], words)
+    run_tool(home, &["pkcs11-tool", "--pin", "example_user:example_pwd", "--module"], words)
 }
 
 /// Runs the command line that consists of `before`, the library's path and `words`. Asserts that it
 /// succeeds, and returns its standard output followed by its standard error.
-fn run(home: &Path, before: &[&str], words: &str) -> String {
+fn run_tool(home: &Path, before: &[&str], words: &str) -> String {
     let library = kmu_test_support::library_path();
     let mut tool = Command::new("timeout");
     tool.arg("120").args(before).arg(library).args(words.split(' '));
@@ -41,8 +41,8 @@ fn p11tool_finds_keys_and_signs_with_them() {
     let home = tempfile::tempdir().unwrap();
     pkcs11_tool(home.path(), RSA_PAIR);
     let pin = ["p11tool", "--set-pin", "example_user:example_pwd", "--provider"];
-    let listed = run(home.path(), &pin, "--login --list-all");
+    let listed = run_tool(home.path(), &pin, "--login --list-all");
     assert!(listed.contains("Label: rsa") && listed.contains("Type: Private key"), "{listed}");
-    let signed = run(home.path(), &pin, "--login --test-sign pkcs11:object=rsa;type=private");
+    let signed = run_tool(home.path(), &pin, "--login --test-sign pkcs11:object=rsa;type=private");
     assert!(signed.contains("Verifying against private key parameters... ok"), "{signed}");
 }

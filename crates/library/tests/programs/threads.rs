@@ -10,9 +10,9 @@ use crate::library::{self, Library, attributes, call, mechanism};
 use cryptoki_sys::*;
 
 crate::child::programs![
-    close_beside_a_new_session,
-    log_out_beside_a_new_key,
-    finalize_beside_a_call
+    close_session_while_another_opens,
+    log_out_during_key_generation,
+    finalize_during_key_generation
 ];
 
 const YES: &[u8] = &[CK_TRUE];
@@ -26,7 +26,7 @@ fn log_in(library: Library, session: CK_SESSION_HANDLE) {
 }
 
 /// Generates an AES key, and returns the return code and the handle.
-fn make_key(
+fn generate_aes_key(
     library: Library,
     session: CK_SESSION_HANDLE,
     token: &[u8],
@@ -49,11 +49,15 @@ fn key_exists(library: Library, session: CK_SESSION_HANDLE, key: CK_OBJECT_HANDL
 fn closing_a_session_does_not_log_out_a_concurrently_opened_one() {
     for behavior in ["standard", "aws-5"] {
         let home = tempfile::tempdir().unwrap();
-        assert_eq!(run(close_beside_a_new_session, home.path(), behavior), "done", "{behavior}");
+        assert_eq!(
+            run(close_session_while_another_opens, home.path(), behavior),
+            "done",
+            "{behavior}"
+        );
     }
 }
 
-fn close_beside_a_new_session() {
+fn close_session_while_another_opens() {
     let library = Library::load();
     assert_eq!(library.initialize(), CKR_OK);
     let mut last = library.log_in();
@@ -62,7 +66,7 @@ fn close_beside_a_new_session() {
             let new = scope.spawn(move || {
                 let (library, session) = (library, library.open_session());
                 log_in(library, session);
-                let (code, key) = make_key(library, session, NO, YES);
+                let (code, key) = generate_aes_key(library, session, NO, YES);
                 assert_eq!(code, CKR_OK, "round {round}");
                 assert!(key_exists(library, session, key), "round {round}");
                 session
@@ -77,10 +81,10 @@ fn close_beside_a_new_session() {
 #[test]
 fn key_generation_racing_with_logout_succeeds_or_creates_nothing() {
     let home = tempfile::tempdir().unwrap();
-    assert_eq!(run(log_out_beside_a_new_key, home.path(), "standard"), "done");
+    assert_eq!(run(log_out_during_key_generation, home.path(), "standard"), "done");
 }
 
-fn log_out_beside_a_new_key() {
+fn log_out_during_key_generation() {
     let library = Library::load();
     assert_eq!(library.initialize(), CKR_OK);
     let session = library.open_session();
@@ -90,7 +94,7 @@ fn log_out_beside_a_new_key() {
         let (code, key) = thread::scope(|scope| {
             let made = scope.spawn(move || {
                 let (library, session) = (library, library.open_session());
-                make_key(library, session, token, private)
+                generate_aes_key(library, session, token, private)
             });
             assert_eq!(call!(library, C_Logout(session)), CKR_OK);
             made.join().unwrap()
@@ -121,14 +125,14 @@ fn log_out_beside_a_new_key() {
 fn c_finalize_does_not_wait_for_calls_in_progress() {
     let home = tempfile::tempdir().unwrap();
     std::fs::write(home.path().join("faults"), "C_GenerateKey: delay 3600000\n").unwrap();
-    assert_eq!(run(finalize_beside_a_call, home.path(), ""), "done");
+    assert_eq!(run(finalize_during_key_generation, home.path(), ""), "done");
 }
 
-fn finalize_beside_a_call() {
+fn finalize_during_key_generation() {
     let (library, session) = Library::begin();
     thread::spawn(move || {
         let library = library;
-        make_key(library, session, NO, YES)
+        generate_aes_key(library, session, NO, YES)
     });
     // Give the other thread time to start its call. The test also passes if it starts later.
     thread::sleep(Duration::from_millis(100));

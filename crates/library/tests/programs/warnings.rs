@@ -14,7 +14,7 @@ fn initialize() {
 ///
 /// `variable` is set to the path of `file` in the child's home directory. `content` is always
 /// written to `$HOME/file`, so pass another name as `file` to test a missing file.
-fn errors(variable: &str, file: &str, content: &str) -> String {
+fn stderr_of_initialize(variable: &str, file: &str, content: &str) -> String {
     let home = tempfile::tempdir().unwrap();
     std::fs::write(home.path().join("file"), content).unwrap();
     let mut command = child::command(initialize);
@@ -38,9 +38,15 @@ fn ignored_settings_cause_a_warning_on_standard_error() {
         (config, "file", &options(r#""ecdh-without-kfd": true"#), "mean ecdh_without_kdf?"),
         (config, "file", &options(r#""default_retry_mode": "Off""#), "must be off or standard"),
     ] {
-        let errors = errors(variable, file, content);
+        let errors = stderr_of_initialize(variable, file, content);
         assert_eq!(errors.matches(expected).count(), 1, "{variable}, {content}: {errors}");
     }
-    assert_eq!(errors(faults, "file", "sign: down\nwrapKey: down\nloginHSM: down"), "");
-    assert_eq!(errors(config, "file", &options(r#""validate_key_at_init": false"#)), "");
+    assert_eq!(
+        stderr_of_initialize(faults, "file", "sign: down\nwrapKey: down\nloginHSM: down"),
+        ""
+    );
+    assert_eq!(
+        stderr_of_initialize(config, "file", &options(r#""validate_key_at_init": false"#)),
+        ""
+    );
 }
