@@ -395,6 +395,7 @@ fn pipeline_is_not_translated_if_its_input_variable_may_have_been_reassigned() {
         ("load() { local out=1; }; run() { local out; SET; load; FILTER; }; run", true),
         ("out=''; if true; then SET; fi; FILTER", true),
         ("SET; out=$(FILTER)", true),
+        ("SET; for n in 1 2; do FILTER; SET; done", true),
     ] {
         let source = script.replace("SET", &set).replace("FILTER", filter);
         let translation = clusters.translate(&format!("#!/bin/bash\n{source}\n"));
@@ -633,7 +634,8 @@ fn translate_command_fails_if_a_call_cannot_be_converted_safely() {
         "# key_mgmt_util singlecmd loginHSM -u CU -s bob -p hunter3 listUsers",
     ] {
         let translation = clusters.translate(&format!("#!/bin/sh\n{line}\n"));
-        assert_eq!(translation.status(), 1, "{line}: {}", translation.stdout());
+        let text = translation.stdout();
+        assert!(translation.status() == 1 && text.contains("# TODO"), "{line}: {text}");
     }
 }
 

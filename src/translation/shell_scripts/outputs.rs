@@ -120,7 +120,10 @@ impl<'a> OutputTracker<'a> {
         let function = |it| tree.nearest_ancestor(it, &["function_definition"]);
         let is_harmless = |change: usize| {
             let holder = tree.parent(change);
-            if assignments.iter().any(|(it, other)| *it == holder && other == output) {
+            // Calls below `at` aren't in `assignments` yet, so recognize a repetition by its text.
+            if tree.text(holder) == tree.text(*last)
+                || assignments.iter().any(|(it, other)| *it == holder && other == output)
+            {
                 return true;
             }
             // Another function may be called at any time, so it must have its own variable.
