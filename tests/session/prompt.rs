@@ -126,6 +126,7 @@ fn piped_output_has_no_escape_codes_even_if_the_terminal_supports_color() {
     let scratch = Scratch::new();
     let mut command = scratch.command(&["--ephemeral", "singlecmd", "listUsers"]);
     let output = command.env("TERM", "xterm-256color").env("CLICOLOR_FORCE", "1").output().unwrap();
+    assert!(String::from_utf8_lossy(&output.stdout).contains("example_user"), "{output:?}");
     assert!(!output.stdout.contains(&0x1b) && !output.stderr.contains(&0x1b));
 }
 

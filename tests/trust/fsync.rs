@@ -67,7 +67,7 @@ fn running_a_script_does_not_flush_to_disk_after_every_key() {
         .stdout(Stdio::null())
         .status();
     assert!(status.unwrap().success());
-    assert!(syncs(&scratch.read("calls")) < 10);
+    assert!((1..10).contains(&syncs(&scratch.read("calls"))));
 }
 
 #[test]

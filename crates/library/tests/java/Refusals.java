@@ -41,10 +41,9 @@ public class Refusals extends Checks {
         assertReportsFault(InternalException.class, ec::getS);
         // equals must not export the private key. The one-time fault must fire in getEncoded, not
         // in the comparison before it.
-        assertReportsFault(InternalException.class, () -> {
-            require(!pair.getPublic().equals(ec), "different keys");
-            ec.getEncoded();
-        });
+        injectFault();
+        require(!pair.getPublic().equals(ec), "different keys");
+        assertThrows(InternalException.class, "integrity check", ec::getEncoded);
 
         require(store.getKey(reference) != null && temporary.getEncoded() != null, "no fault");
         stored.destroy();
@@ -63,7 +62,11 @@ public class Refusals extends Checks {
 
     private static void assertReportsFault(Class<? extends Exception> expected, Action action)
             throws Exception {
-        Files.writeString(Paths.get("faults"), "KeyStore: code 0xbd\n", StandardOpenOption.APPEND);
+        injectFault();
         assertThrows(expected, "integrity check", action);
+    }
+
+    private static void injectFault() throws Exception {
+        Files.writeString(Paths.get("faults"), "KeyStore: code 0xbd\n", StandardOpenOption.APPEND);
     }
 }
