@@ -326,8 +326,7 @@ impl Run {
         }
     }
 
-    /// Runs the step before the first prompt, and captures the tool's startup banner. Does nothing
-    /// if the recording has no output there.
+    /// Captures the tool's startup banner. Does nothing if the recording doesn't include a banner.
     fn begin(&mut self, step: &ReplayStep) -> Result<StepResult, Diagnostic> {
         if step.expected.iter().all(|(_, line)| line.trim().is_empty()) {
             return Ok(StepResult::default());

@@ -18,8 +18,7 @@ const PROSE: [&str; 7] = [
     "Ask <the owner> about @ && don't continue",
 ];
 
-/// Lines that `translate` could mistake for commands. The translated script would fail if it ran
-/// them.
+/// Lines of text that look like shell commands. The translated script must not try to run them.
 const UNCLEAR: [&str; 13] = [
     "rotate keys quarterly @",
     "=========== @",

@@ -63,7 +63,7 @@ pub struct Recorder {
     /// `None` if no line is in progress.
     line_state: Option<LineState>,
     has_prompt: bool,
-    /// Whether the user has run a command other than `exit` or `quit`. If not, the new recording is
+    /// Whether a command other than `exit` or `quit` has been recorded. If not, the new recording is
     /// considered empty and doesn't overwrite an existing one.
     has_commands: bool,
     /// The output that hasn't been written to the file yet.

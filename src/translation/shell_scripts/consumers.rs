@@ -24,7 +24,7 @@ pub enum StatusConsumer {
     Nothing,
     /// It becomes the exit status of the whole script.
     Caller,
-    /// A failure stops the script, because of `set -e`. An `ERR` trap counts too.
+    /// The shell itself reacts to a failure, because of `set -e` or an `ERR` trap.
     Shell,
     Command,
 }

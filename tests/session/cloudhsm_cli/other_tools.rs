@@ -1,4 +1,4 @@
-//! All tools share the same keys and users.
+//! Tests that `cloudhsm-cli` and the SDK 3 tools see the same keys and users.
 
 use std::thread;
 

@@ -17,9 +17,9 @@ use super::signature::{Mechanism, Scheme, padded_length, with_hash};
 use super::signed_hash::HashScheme;
 use super::{Error, aws_lc_ec, aws_lc_rsa, bare_rsa, ed25519, fast_rsa, numbers};
 
-/// The maximum number of signatures that [`EcSigner::advance_generator`] tries, counting its
-/// caller's. Roughly a quarter or more of all signatures have the length that ends its loop, so in
-/// practice this isn't reached.
+/// Bounds the loop in [`EcSigner::advance_generator`], which signs until it gets a full-length
+/// signature. Roughly a quarter or more of all signatures are full length, so in practice the
+/// limit isn't reached.
 const MAX_ATTEMPTS: usize = 256;
 
 /// A private key that has been parsed for signing.

@@ -92,7 +92,7 @@ impl AuditSession {
     /// Creates the logging state for a new session, with a random session ID if logging is enabled.
     pub fn new(cluster: &Cluster) -> Result<Self, getrandom::Error> {
         let is_kept = cluster.log.is_kept.load(Ordering::Relaxed);
-        // Session IDs aren't secret. They come from the OS, even if the cluster has a seed.
+        // Take a 28-bit ID from the OS, so that logging doesn't affect a seeded cluster's keys.
         let number = is_kept.then(getrandom::u32).transpose()?.map(|bits| bits >> 4);
         Ok(Self { number, is_companion: false })
     }

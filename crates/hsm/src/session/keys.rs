@@ -119,8 +119,8 @@ impl Session {
         if let Some(login) = &mut self.login {
             lost.iter().for_each(|handle| login.signing_keys.forget(Handle(*handle)));
         }
-        // Storage errors in this function are harmless. A session key whose node went down can't be
-        // used even if its row remains, and the next request tries to delete it again.
+        // Ignore storage errors. The lost keys are unusable even if deleting them fails, and the
+        // next request tries again.
         if let Ok(change) = self.stores.session_keys_mut().change()
             && lost.into_iter().all(|handle| change.delete_key(handle).is_ok())
         {

@@ -39,7 +39,7 @@ pub struct Token {
     /// The cluster client, which holds the login and the connection pool.
     pub client: Client,
     /// The HSM session that is used while no crypto user is logged in (the "guest session"). It
-    /// exists only with `KMU_PKCS11=standard`. It can access session keys and `CKO_PUBLIC_KEY`
+    /// exists only in standard mode. It can access session keys and `CKO_PUBLIC_KEY`
     /// token keys whose `CKA_PRIVATE` is false.
     ///
     /// If you need both this lock and the one from `client.login()`, take this one first.
@@ -112,8 +112,8 @@ impl Token {
         self.client.with(|session| Ok(session.ping(FUNCTION).into_result()?))
     }
 
-    /// Locks the HSM session that is used while no crypto user is logged in. Returns `None` unless
-    /// `KMU_PKCS11=standard` is in effect.
+    /// Locks the HSM session that is used while no crypto user is logged in. Returns `None`
+    /// except in standard mode.
     fn guest_session(&self) -> Option<MutexGuard<'_, Session>> {
         self.guest_session.as_ref().map(lock)
     }

@@ -29,7 +29,7 @@ const CBC_IV_LENGTH: usize = 16;
 
 /// A wrapped key that is kept until the caller passes a large enough buffer.
 pub struct PendingWrap {
-    /// A hash of the mechanism and keys that the caller requested.
+    /// A hash of the call's mechanism and keys, used to recognize a repetition of the call.
     request_hash: u64,
     key: Vec<u8>,
     /// The IV, if the HSM generated it.

@@ -159,8 +159,8 @@ fn wait(
         }
         return ReturnCode::INCOMPLETE;
     }
-    // The check above covers only a pair's private key. Its public key may still be on too few
-    // nodes.
+    // For a key pair, the `-min_srv` check above covers only the private key. The public key may
+    // have reached fewer nodes than requested.
     if let Some(count) = counts.iter().find(|count| **count < wanted) {
         note_too_few(context, wanted, *count);
     }
