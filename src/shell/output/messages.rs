@@ -68,7 +68,9 @@ fn mask_parameter(url: &str) -> String {
     let start = parts.next().unwrap_or_default().to_owned();
     parts.fold(start, |shown, value| {
         let is_parameter = shown.trim_end_matches("ssl").ends_with(['?', '&']);
-        let end = value.find(['&', ' ', '\n']).unwrap_or(value.len());
+        let word = value.split(['&', ' ', '\n']).next().unwrap_or_default();
+        // Keep the punctuation that a message puts after a URL.
+        let end = word.trim_end_matches([':', ';', '"', '\'']).len();
         let (mask, rest) = if is_parameter { ("***", &value[end..]) } else { ("", value) };
         format!("{shown}password={mask}{rest}")
     })
@@ -118,7 +120,7 @@ mod tests {
 
     #[test]
     fn password_parameter_of_a_url_is_masked() {
-        let message = |it| format!("postgres://db/x?password={it}&port=1&sslpassword={it} failed");
+        let message = |it| format!("postgres://db/x?password={it}&port=1&sslpassword={it}: failed");
         assert_eq!(without_passwords(&message("a'b=")), message("***"));
     }
 
