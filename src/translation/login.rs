@@ -1,9 +1,24 @@
 //! Translates logins into the environment variables that `cloudhsm-cli` reads its credentials from.
 
+use std::sync::LazyLock;
+
+use regex::{Captures, Regex};
+
 use super::flags::Flags;
 use super::script::ScriptWriter;
 use super::word::ShellWord;
 use crate::tools::key_mgmt_util::commands;
+
+/// Matches an expansion with a literal default, such as `${PIN:-secret}` or `${PINS[0]=secret}`.
+static LITERAL_DEFAULT: LazyLock<Regex> = LazyLock::new(|| {
+    let pattern = r#"(?x)
+        (?<start> \$\{ !? \w+ (\[ [^\]]* \])? :? [-=+] )
+        (?<default>
+            ( "[^$`"][^"]*" | '[^']*' | \\. | [^$`"}] )
+            ( "[^"]*" | '[^']*' | \\. | \$\{[^}]*\} | [^}] )*
+        ) \}"#;
+    Regex::new(pattern).expect("the pattern is valid")
+});
 
 /// Translates `loginHSM` into an `export` that applies to all later commands.
 pub fn log_in(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
@@ -87,15 +102,15 @@ pub fn password(
         |text: &str| users.iter().any(|user| user.published_password() == Some(text));
     let mut variable = |secret: Option<&str>| password_variable(script, name, secret, purpose);
     let Some(word) = password else { return variable(None) };
-    match (word.literal_default(), word.value.as_deref()) {
-        (Some([before, default, after]), _) if !is_published(default) => {
-            format!("{before}{}{after}", variable(Some(default)))
-        }
-        (None, Some(value)) if word.variable().is_none() && !is_published(value) => {
-            variable(Some(value))
-        }
-        _ => word.written.clone(),
+    let literal = word.value.as_deref().filter(|_| word.variable().is_none());
+    if let Some(secret) = literal.filter(|value| !is_published(value)) {
+        return variable(Some(secret));
     }
+    let replace = |found: &Captures<'_>| match &found["default"] {
+        default if is_published(default) => found[0].to_owned(),
+        default => format!("{}{}}}", &found["start"], variable(Some(default))),
+    };
+    LITERAL_DEFAULT.replace_all(&word.written, replace).into_owned()
 }
 
 /// Returns a shell expansion to use in place of a password, such as `"${BOB_PASSWORD:?}"`. The

@@ -171,7 +171,14 @@ pub fn is_variable_name(text: &str) -> bool {
 /// that takes one.
 fn password_after(line: &str, end: usize) -> Option<Range<usize>> {
     let name = line[..end].rsplit(|it: char| !it.is_ascii_alphabetic()).next()?;
-    let takes_password = matches!(find(name), Lookup::Command(it) if it.password.is_some())
+    // Abbreviations such as `change` and `login` are English words too. They count as commands only
+    // at the start of a line or after a prompt.
+    let before =
+        line[..end - name.len()].trim_end_matches(|it: char| it.is_whitespace() || it == '#');
+    let is_command =
+        name.contains(char::is_uppercase) || before.is_empty() || before.ends_with('>');
+    let takes_password = is_command
+        && matches!(find(name), Lookup::Command(it) if it.password.is_some())
         || ["loginHSM", "genPBEKey", "createUser", "changePswd"]
             .iter()
             .any(|it| name.ends_with(it));
@@ -240,6 +247,13 @@ fn is_among(list: &str, word: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn english_word_that_abbreviates_a_command_masks_nothing() {
+        for line in ["Now change CU passwords every 90 days", "Use ssh to login -p 2222 host"] {
+            assert_eq!(masked(line), line);
+        }
+    }
 
     #[test]
     fn command_quoted_in_a_sentence_is_detected_if_it_has_arguments() {

@@ -1,7 +1,5 @@
 //! A command argument with its shell syntax and, if known, its value.
 
-use regex::Regex;
-
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ShellWord {
     /// The value, or `None` if it is only known at run time.
@@ -33,15 +31,6 @@ impl ShellWord {
         let name = name.strip_suffix("[@]").unwrap_or(name);
         let is_name = |it: char| it.is_ascii_alphanumeric() || it == '_';
         (!name.is_empty() && name.chars().all(is_name)).then_some(name)
-    }
-
-    /// Splits an expansion such as `"${PIN:-secret}"` into the text before its literal default, the
-    /// default, and the text after it. The operator may be `-`, `=` or `+`, with or without a
-    /// colon. Nested expansions such as `${A:-${B:-secret}}` work too.
-    pub fn literal_default(&self) -> Option<[&str; 3]> {
-        let form = r#"^((?:"?\$\{\w+:?[-=+])+)("?(?:\\.|[^\\$`"}])(?:\\.|[^\\])*?)(\}["}]*)$"#;
-        let (_, parts) = Regex::new(form).ok()?.captures(&self.written)?.extract();
-        Some(parts).filter(|[_, default, _]| !default.contains("${"))
     }
 }
 

@@ -384,6 +384,8 @@ fn pipeline_is_not_translated_if_its_input_variable_may_have_been_reassigned() {
         ("SET; out=$(cat old); FILTER", false),
         ("SET; out+=more; FILTER", false),
         ("SET; read -r out; FILTER", false),
+        ("SET; read -r \"out\"; FILTER", false),
+        ("SET; echo Logging out; mkdir out; date > out; FILTER", true),
         ("SET; for out in a b; do FILTER; done", false),
         ("SET; for n in 1 2; do FILTER; out=$(cat old); done", false),
         ("load() { out=$(cat old); }; SET; load; FILTER", false),
@@ -704,7 +706,14 @@ fn translation_hides_a_password_that_is_the_default_value_of_a_variable() {
     let clusters = Clusters::new();
     // `shell` sets CAROL_PASSWORD to this password.
     let defaults = ["sesame-sesame", "\"sesame-sesame\""];
-    let forms = ["${PIN@}", "\"${PIN@}\"", "\"${UNSET:-${PIN@}}\"", "\"${UNSET:-\"${PIN@}\"}\""];
+    let forms = [
+        "${PIN@}",
+        "\"${PIN@}$UNSET\"",
+        "\"${UNSET@}-${PIN@}\"",
+        "\"${PIN@}\"",
+        "\"${UNSET:-${PIN@}}\"",
+        "\"${UNSET:-\"${PIN@}\"}\"",
+    ];
     for operator in ["-", ":-", "=", ":=", "+", ":+"] {
         for (form, default) in forms.iter().flat_map(|form| defaults.map(|it| (form, it))) {
             let word = form.replace('@', &format!("{operator}{default}"));
@@ -786,4 +795,34 @@ fn translation_passes_a_long_iv_as_a_single_argument() {
     let arguments =
         clusters.run(&format!("CLOUDHSM_ROLE=unused CLOUDHSM_PIN=unused\n{translation}"));
     assert!(arguments.contains(&"61".repeat(64)), "{arguments}");
+}
+
+#[test]
+fn default_password_of_an_array_or_indirect_expansion_is_not_copied() {
+    let words =
+        ["${PINS[0]:-hunter2}", "${!NAME:-hunter2}", "${A:-hunter2${N}}", "${A:-'}hunter2'}"];
+    let translation = translate_logins(&Clusters::new(), &words.map(String::from));
+    assert!(!translation.contains("hunter2"), "{translation}");
+    assert_eq!(translation.matches(":?}\"} cloudhsm-cli").count(), words.len(), "{translation}");
+}
+
+#[test]
+fn translated_session_reports_a_wrong_password() {
+    let clusters = Clusters::new();
+    let session = "loginHSM -u CU -s alice -p wrong_pwd\nlistUsers\nfindKey\nexit";
+    let script = format!("#!/bin/sh\nkey_mgmt_util <<END\n{session}\nEND\n");
+    let translation = clusters.translate(&script).stdout();
+    let mut command = clusters.new.program("sh");
+    command.args(["-c", &translation]).env("ALICE_PASSWORD", "wrong_pwd");
+    let finished = Finished(command.output().unwrap());
+    assert_eq!(finished.stderr().matches("\"error_code\": 1").count(), 1, "{translation}");
+}
+
+#[test]
+fn sentence_that_mentions_a_pre_tag_does_not_start_a_code_block() {
+    let runbook = format!(
+        "Do not use <pre> tags in this wiki.\n\n$ key_mgmt_util singlecmd {LOGIN} findKey\n"
+    );
+    let translation = Clusters::new().translate(&runbook).succeeded();
+    assert!(translation.contains("# Do not use <pre> tags"), "{translation}");
 }

@@ -53,7 +53,8 @@ pub fn lines(source: &str) -> Vec<Line> {
         let before = line.text.split_once("<pre>").map(|(before, _)| before);
         line.place != Place::Heredoc && before.is_some_and(|it| !prose::is_shell_command(it))
     };
-    if !is_markdown && (!lines.iter().any(opens_block) || is_complete(source)) {
+    let has_block = source.contains("</pre>") && lines.iter().any(opens_block);
+    if !is_markdown && (!has_block || is_complete(source)) {
         return lines;
     }
     let (mut is_fenced, mut is_html) = (false, false);

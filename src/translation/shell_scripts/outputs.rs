@@ -19,6 +19,9 @@ const OWN_LINE_LENGTH: usize = 60;
 const REPEATED: [&str; 4] =
     ["for_statement", "c_style_for_statement", "while_statement", "function_definition"];
 
+/// The commands that set the variables named in their arguments.
+const SETTERS: [&str; 5] = ["read", "readarray", "mapfile", "printf", "getopts"];
+
 /// Tracks which variables hold a tool's output.
 pub struct OutputTracker<'a> {
     tree: &'a Tree<'a>,
@@ -121,8 +124,9 @@ impl<'a> OutputTracker<'a> {
         let is_harmless = |change: usize| {
             let holder = tree.parent(change);
             // Calls below `at` aren't in `assignments` yet, so recognize a repetition by its text.
+            let index = assignments.binary_search_by_key(&holder, |(it, _)| *it);
             if tree.text(holder) == tree.text(*last)
-                || assignments.iter().any(|(it, other)| *it == holder && other == output)
+                || index.is_ok_and(|index| assignments[index].1 == *output)
             {
                 return true;
             }
@@ -141,7 +145,12 @@ impl<'a> OutputTracker<'a> {
                 || tree.text(holder).trim_end_matches(['"', '\'']) == format!("{variable}=");
             done > end || done <= tree.nodes[*last].end && (is_certain || is_empty)
         };
-        tree.changes(variable).all(is_harmless).then_some(output)
+        // The same word in `mkdir out` or `> out` has nothing to do with the variable.
+        let assigned = tree.changes(variable).filter(|it| tree.kind(*it) != "word");
+        let arguments = SETTERS.iter().flat_map(|name| tree.commands(name));
+        let arguments = arguments.flat_map(|command| tree.words(command));
+        let read = arguments.filter(|it| tree.text(*it).trim_matches(['"', '\'']) == variable);
+        assigned.chain(read).all(is_harmless).then_some(output)
     }
 
     /// Whether the script can reach node `at` only by way of `assignment`.

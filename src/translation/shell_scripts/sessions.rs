@@ -216,7 +216,10 @@ fn subshell(
         // password. If several commands follow, test the password first so that they don't each
         // attempt a failing login.
         if tool == LegacyTool::Keys && command.starts_with("export ") && at + 2 < commands.len() {
-            text += &format!("  {program} key list --max-items 1 > /dev/null || exit\n");
+            text += &format!(
+                "  login_result=$({program} key list --max-items 1) ||\n    \
+                 {{ printf '%s\\n' \"$login_result\" >&2; exit 1; }}\n"
+            );
         }
     }
     text += &explain(&last_comments);
