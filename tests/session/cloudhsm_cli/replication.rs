@@ -73,7 +73,7 @@ fn users_and_keys_replicate_only_to_a_cloned_cluster() {
     }
 }
 
-/// The failed command must not create that cluster as a side effect.
+/// The command must not create the missing cluster as a side effect.
 #[test]
 fn replication_fails_if_either_cluster_does_not_exist() {
     let cluster = clusters();

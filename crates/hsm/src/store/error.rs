@@ -31,7 +31,8 @@ pub enum Error {
     /// The host program closed file descriptors that belong to kmu.
     #[error("this program has closed the files of the cluster's state: nothing was changed")]
     Closed,
-    /// The database server can't be reached, or it rejected the login.
+    /// Connecting to the database server failed, for example because it is down, it rejected the
+    /// login, or a TLS or password file is unusable.
     #[error("the database can't be reached: {0}")]
     Unreachable(String),
     /// The connection broke during the commit, so the transaction may or may not have taken effect.

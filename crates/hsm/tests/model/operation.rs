@@ -28,8 +28,8 @@ pub enum Operation {
     Find(Filter),
     FindSingle(u64),
     KeyInfo(u64),
-    /// Reads a key's TOKEN attribute (whether the key is persistent). `Model::handle` maps the
-    /// number to the key's handle.
+    /// Reads a key's TOKEN attribute (whether the key is persistent). Holds a number that
+    /// `Model::handle` uses to pick the key.
     Token(u64),
     Delete(u64),
     SetToken(u64, bool),

@@ -22,7 +22,8 @@ impl Admitted<'_> {
     /// key's owner and officers may do this. Does nothing if the destination already has the key.
     ///
     /// Fails with 0xce (unknown user) if the destination lacks the owner or a user that the key is
-    /// shared with, or 0xc6 (access denied) if another user owns the key. Fails with 0x82 (invalid
+    /// shared with. Fails with 0xa8 (invalid handle) if the caller can't see the key, or 0xc6
+    /// (access denied) if the caller can see it but doesn't own it. Fails with 0x82 (invalid
     /// state) if the clusters aren't clones, a source HSM lacks the key, or the destination has the
     /// key with different attributes.
     pub fn replicate_key(&mut self, key: Handle, destination: &mut Admitted<'_>) -> Answer<Handle> {
