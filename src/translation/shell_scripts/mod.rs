@@ -161,6 +161,14 @@ mod tests {
     const CALL: &str = "key_mgmt_util singlecmd loginHSM -u CU -s bob -p example_pwd ";
     const PIECES: &str = "([^\\p{C}]|[a-z]+|[0-9]| |\\n|\"|'|`|\\$\\(|\\$x|\\)|\\{|\\}|\\||&&|;|<<E|\nE\n|<|>|#|\\\\|if |then |fi|x=|f\\(\\)|)";
 
+    #[test]
+    fn unterminated_here_document_before_an_assignment_is_translated_without_panicking() {
+        let source = format!(
+            "\\cloudhsm_mgmt_util <<E®{CALL}`{CALL}\nE\n{CALL}$(key_mgmt_utilx=`{CALL}\"{CALL}"
+        );
+        assert!(translated(&source).contains("TODO"));
+    }
+
     proptest! {
         #![proptest_config(ProptestConfig::with_cases(100))]
 
