@@ -10,14 +10,14 @@ use super::word::ShellWord;
 use crate::tools::key_mgmt_util::commands;
 
 /// Matches an expansion with a literal default, such as `${PIN:-secret}` or `${PINS[0]=secret}`.
-static LITERAL_DEFAULT: LazyLock<Regex> = LazyLock::new(|| {
+static LITERAL_DEFAULT: LazyLock<Option<Regex>> = LazyLock::new(|| {
     let pattern = r#"(?x)
         (?<start> \$\{ !? \w+ (\[ [^\]]* \])? :? [-=+] )
         (?<default>
             ( "[^$`"][^"]*" | '[^']*' | \\. | [^$`"}] )
             ( "[^"]*" | '[^']*' | \\. | \$\{[^}]*\} | [^}] )*
         ) \}"#;
-    Regex::new(pattern).expect("the pattern is valid")
+    Regex::new(pattern).ok()
 });
 
 /// Translates `loginHSM` into an `export` that applies to all later commands.
@@ -106,11 +106,12 @@ pub fn password(
     if let Some(secret) = literal.filter(|value| !is_published(value)) {
         return variable(Some(secret));
     }
+    let Some(pattern) = &*LITERAL_DEFAULT else { return variable(None) };
     let replace = |found: &Captures<'_>| match &found["default"] {
         default if is_published(default) => found[0].to_owned(),
         default => format!("{}{}}}", &found["start"], variable(Some(default))),
     };
-    LITERAL_DEFAULT.replace_all(&word.written, replace).into_owned()
+    pattern.replace_all(&word.written, replace).into_owned()
 }
 
 /// Returns a shell expansion to use in place of a password, such as `"${BOB_PASSWORD:?}"`. The
