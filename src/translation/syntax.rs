@@ -127,13 +127,8 @@ impl<'a> Tree<'a> {
             let last = source.len().saturating_sub(1);
             self.parsed_until = position(self.parsed_until..self.parsed_until).start.min(last);
         }
-        for at in 0..self.nodes.len() {
-            let Range { start, end } = position(self.nodes[at].range.clone());
-            // An unterminated here-document can also map a node to a range outside its parent's.
-            let limits =
-                if at == 0 { start..end } else { self.nodes[self.parent(at)].range.clone() };
-            let clamp = |offset: usize| offset.clamp(limits.start, limits.end);
-            self.nodes[at].range = clamp(start)..clamp(end);
+        for node in &mut self.nodes {
+            node.range = position(node.range.clone());
         }
         if let Some(heredoc) = flat.unfinished() {
             let mut statements = (1..self.nodes.len()).filter(|it| self.parent(*it) == 0);

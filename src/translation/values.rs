@@ -17,7 +17,8 @@ impl Tree<'_> {
             let (name, holder) = (self.name(at), self.parent(at));
             let is_declared = self.kind(holder) == "declaration_command";
             let is_always_run = holder == 0 || is_declared && self.parent(holder) == 0;
-            let is_whole = self.text(at)[name.len()..].starts_with('=');
+            let is_whole =
+                self.text(at).strip_prefix(name).is_some_and(|rest| rest.starts_with('='));
             let value =
                 self.following_siblings(at + 1).next().and_then(|value| self.value(value, &known));
             if let Some(value) = value
