@@ -154,7 +154,7 @@ fn cluster_lines(mut table: Table, directory: &Path) -> String {
             *file = format!("quorum-key-{id}.pem");
             if let Some(key) = public_key(&path) {
                 keys += &setting("hex", &format!("{file} {}", hexadecimal::encode(key.as_bytes())));
-            } else if path.exists() && !path.is_file() {
+            } else if is_special_file(&path) {
                 warn_of_replay(&format_args!(
                     "the quorum_public_key {} isn't a regular file; save the key to one and record \
                      again",
@@ -182,10 +182,15 @@ fn read_regular(file: &Path) -> Option<Zeroizing<String>> {
     file.is_file().then(|| read_text(file).ok())?
 }
 
+/// Returns whether `file` exists but isn't a regular file, such as a pipe or a device.
+fn is_special_file(file: &Path) -> bool {
+    file.exists() && !file.is_file()
+}
+
 /// Returns a comment such as `# Replay this with the same --faults.`, for a `file` that can't be
 /// embedded in the recording. Also prints a warning if the file exists but isn't a regular file.
 fn unembedded_file_comment(file: &Path, option: &str) -> String {
-    if file.exists() && !file.is_file() {
+    if is_special_file(file) {
         warn_of_replay(&format_args!("{option} isn't a regular file; replay with the same option"));
     }
     format!("# Replay this with the same {option}.\n")

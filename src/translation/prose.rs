@@ -177,11 +177,10 @@ fn password_after(line: &str, end: usize) -> Option<Range<usize>> {
         line[..end - name.len()].trim_end_matches(|it: char| it.is_whitespace() || it == '#');
     let is_command =
         name.contains(char::is_uppercase) || before.is_empty() || before.ends_with('>');
-    let takes_password = is_command
-        && matches!(find(name), Lookup::Command(it) if it.password.is_some())
-        || ["loginHSM", "genPBEKey", "createUser", "changePswd"]
-            .iter()
-            .any(|it| name.ends_with(it));
+    let is_abbreviation =
+        is_command && matches!(find(name), Lookup::Command(it) if it.password.is_some());
+    let full_names = ["loginHSM", "genPBEKey", "createUser", "changePswd"];
+    let takes_password = is_abbreviation || full_names.iter().any(|it| name.ends_with(it));
     let first = next_argument(line, end).filter(|_| takes_password)?;
     let kind = &line[first.clone()];
     let mut arguments = std::iter::successors(Some(first), |it| next_argument(line, it.end));

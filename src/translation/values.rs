@@ -19,12 +19,15 @@ impl Tree<'_> {
             let is_always_run = holder == 0 || is_declared && self.parent(holder) == 0;
             let is_whole =
                 self.text(at).strip_prefix(name).is_some_and(|rest| rest.starts_with('='));
+            // A bare word may name a variable that is being set, as in `read x` or an arithmetic
+            // expression, so count it as an assignment too.
+            let assignments = self.assignments_to(name).chain(self.named("word", name));
             let value =
                 self.following_siblings(at + 1).next().and_then(|value| self.value(value, &known));
             if let Some(value) = value
                 && is_always_run
                 && is_whole
-                && self.changes(name).take(2).count() == 1
+                && assignments.take(2).count() == 1
                 && value.len() <= MAX_VALUE_LENGTH
             {
                 known.insert(name.to_owned(), value);
@@ -33,16 +36,15 @@ impl Tree<'_> {
         known
     }
 
-    /// The nodes that name `variable` in a place where its value may change.
-    pub fn changes(&self, variable: &str) -> impl Iterator<Item = usize> {
+    /// Returns the `variable_name` nodes where `variable` may be assigned, as in `x=1` or `for x in`.
+    /// Arguments of commands such as `read` aren't included.
+    pub fn assignments_to(&self, variable: &str) -> impl Iterator<Item = usize> {
         let is_set = |at: &usize| {
             let holder = self.parent(*at);
             let keeps = |word| self.text(holder).starts_with(word);
             !self.kind(holder).ends_with("expansion") && !keeps("export ") && !keeps("readonly ")
         };
-        // A bare word may name a variable that is being set, as in `read x` or an arithmetic
-        // expression, so count it as a change to that variable.
-        self.named("variable_name", variable).filter(is_set).chain(self.named("word", variable))
+        self.named("variable_name", variable).filter(is_set)
     }
 
     pub fn word(&self, at: usize) -> ShellWord {

@@ -54,9 +54,9 @@ fn mask_user_info(url: &str) -> String {
         // later word is just part of the surrounding text.
         let after_digits = line.trim_start_matches(|it: char| it.is_ascii_digit());
         let is_port = after_digits != line && !after_digits.starts_with(char::is_alphabetic);
-        let is_host = is_port || user.contains('/') || line.starts_with(' ');
-        let word = if is_host { 0 } else { line.find('@')? };
-        let at = line[..end_of_word(word)].rfind('@')?;
+        let ends_at_first_space = is_port || user.contains('/') || line.starts_with(' ');
+        let url_end = end_of_word(if ends_at_first_space { 0 } else { line.find('@')? });
+        let at = line[..url_end].rfind('@')?;
         Some(format!("{user}:***{}", &rest[at..]))
     };
     masked().unwrap_or_else(|| url.to_owned())

@@ -132,7 +132,7 @@ impl<'a> OutputTracker<'a> {
             }
             // Another function may be called at any time, so it must have its own variable.
             if function(change).is_some() && function(change) != function(at) {
-                return tree.changes(variable).any(|it| {
+                return tree.assignments_to(variable).any(|it| {
                     let declaration = tree.nearest_ancestor(it, &["declaration_command"]);
                     function(it) == function(change)
                         && declaration.is_some_and(|it| tree.text(it).starts_with("local "))
@@ -145,12 +145,10 @@ impl<'a> OutputTracker<'a> {
                 || tree.text(holder).trim_end_matches(['"', '\'']) == format!("{variable}=");
             done > end || done <= tree.nodes[*last].end && (is_certain || is_empty)
         };
-        // The same word in `mkdir out` or `> out` has nothing to do with the variable.
-        let assigned = tree.changes(variable).filter(|it| tree.kind(*it) != "word");
         let arguments = SETTERS.iter().flat_map(|name| tree.commands(name));
         let arguments = arguments.flat_map(|command| tree.words(command));
         let read = arguments.filter(|it| tree.text(*it).trim_matches(['"', '\'']) == variable);
-        assigned.chain(read).all(is_harmless).then_some(output)
+        tree.assignments_to(variable).chain(read).all(is_harmless).then_some(output)
     }
 
     /// Whether the script can reach node `at` only by way of `assignment`.
