@@ -5,7 +5,8 @@ use std::collections::HashMap;
 use std::iter::repeat;
 
 use super::script::ScriptWriter;
-use super::shell_scripts::{self, KMU_ONLY, TODO_GUARD, is_complete, is_fence, session_tool};
+use super::shell_scripts::{self, KMU_ONLY, TODO_GUARD, is_fence, session_tool};
+use super::syntax::is_complete;
 use super::{command_names, placeholders, prompts, prose, table};
 use crate::recording::{LineKind, Recording};
 use crate::tools::cloudhsm_mgmt_util::wording::QUESTION;

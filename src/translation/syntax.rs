@@ -59,6 +59,12 @@ pub struct Tree<'a> {
     names: HashMap<&'a str, Vec<usize>>,
 }
 
+/// Whether `command` is valid shell syntax that doesn't continue on another line.
+pub fn is_complete(command: &str) -> bool {
+    let text = format!("{command}\n");
+    !command.ends_with('\\') && Tree::read(&text).parsed_until >= text.len()
+}
+
 impl<'a> Tree<'a> {
     pub fn read(source: &'a str) -> Self {
         let mut flat = Flattened::new(source);

@@ -1,9 +1,9 @@
 //! Splits a runbook into lines, and finds its code blocks if it is Markdown or HTML.
 
 use super::encoding::CARRIAGE_RETURN;
-use super::runbooks::is_complete;
 use crate::translation::heredocs::Flattened;
 use crate::translation::prose;
+use crate::translation::syntax::is_complete;
 
 pub struct Line {
     /// The line without its line ending.

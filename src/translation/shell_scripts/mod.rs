@@ -31,7 +31,7 @@ use crate::recording::Recording;
 use consumers::DataFlow;
 pub use invocations::session_tool;
 pub use markdown::is_fence;
-pub use runbooks::{KMU_ONLY, is_complete};
+pub use runbooks::KMU_ONLY;
 
 /// Inserted at the top of a script with TODOs, so that it can't run until they are resolved.
 pub const TODO_GUARD: &str =

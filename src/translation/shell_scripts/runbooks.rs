@@ -7,7 +7,7 @@ use super::markdown::{self, Line, Place};
 use super::typed_sessions::{self, after_shell_prompt};
 use crate::translation::placeholders::{self, Variables};
 use crate::translation::script::comment_lines;
-use crate::translation::syntax::Tree;
+use crate::translation::syntax::is_complete;
 use crate::translation::{command_names, prompts, prose};
 
 /// The maximum number of continuation lines in one shell command.
@@ -168,12 +168,6 @@ impl Runbook {
         self.text += command;
         self.text.push('\n');
     }
-}
-
-/// Whether `command` is valid shell syntax that doesn't continue on another line.
-pub fn is_complete(command: &str) -> bool {
-    let text = format!("{command}\n");
-    !command.ends_with('\\') && Tree::read(&text).parsed_until >= text.len()
 }
 
 fn is_prompted(line: &Line) -> bool {
