@@ -30,16 +30,10 @@
 #![allow(missing_docs)]
 
 pub mod administration;
-mod arguments;
 pub mod cli;
-pub mod exit;
 pub mod files;
-mod help;
 mod hexadecimal;
-mod hints;
 pub mod installation;
-pub mod manual;
-pub mod mode;
 pub mod recording;
 pub mod replay;
 pub mod session_options;

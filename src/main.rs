@@ -10,11 +10,11 @@ use std::process::ExitCode;
 use std::sync::Arc;
 
 use kmu::administration;
+use kmu::cli::exit::Exit;
+use kmu::cli::manual;
+use kmu::cli::mode::RunMode;
 use kmu::cli::{Cli, ClusterAction, Format, TopCommand};
-use kmu::exit::Exit;
 use kmu::installation;
-use kmu::manual;
-use kmu::mode::RunMode;
 use kmu::replay;
 use kmu::shell::presentation::Persona;
 use kmu::shell::signals::suspension;

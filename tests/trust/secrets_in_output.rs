@@ -1,7 +1,7 @@
 //! Secrets never appear in error messages, on standard error or in `Debug` output.
 
 use crate::support::Scratch;
-use kmu::mode::RunMode;
+use kmu::cli::mode::RunMode;
 use kmu_hsm::clock::Clock;
 use kmu_hsm::names::{Handle, KEY_ENCRYPTION_KEY};
 use kmu_hsm::settings::Settings;

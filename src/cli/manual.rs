@@ -8,8 +8,8 @@ use clap_complete::Shell;
 use clap_mangen::Man;
 use clap_mangen::roff::{Roff, bold, roman};
 
-use crate::cli::Cli;
-use crate::help::{self, HelpRow};
+use super::Cli;
+use super::help::{self, HelpRow};
 use crate::tools::cloudhsm_cli::commands::CommandLine;
 use crate::tools::key_mgmt_util::commands::COMMANDS;
 

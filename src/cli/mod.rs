@@ -1,15 +1,20 @@
 //! kmu's own options and subcommands. The doc comments on the clap types are the text of `kmu
 //! --help`.
 
+mod arguments;
+pub mod exit;
+mod help;
+mod hints;
+pub mod manual;
+pub mod mode;
+
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::{ArgAction, Parser, Subcommand};
 
-use crate::help;
 use crate::installation::{Package, Sdk};
-use crate::mode::RunMode;
 use crate::replay;
 use crate::session_options::SessionOptions;
 use crate::shell;
@@ -18,6 +23,7 @@ use crate::shell::presentation::{Persona, Preferences, Presentation};
 use crate::shell::terminal::editing::Editing;
 use crate::tools::start::Start;
 use kmu_cluster_setup::{Options, environment};
+use mode::RunMode;
 
 /// kmu's version number. In a release build, the commit hash follows in parentheses, if known.
 const VERSION: &str = env!("KMU_VERSION");

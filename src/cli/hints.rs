@@ -4,8 +4,8 @@ use std::path::Path;
 
 use clap::CommandFactory;
 
-use crate::cli::{Cli, ClusterAction, TopCommand};
-use crate::mode::{MODES, RunMode};
+use super::mode::{MODES, RunMode};
+use super::{Cli, ClusterAction, TopCommand};
 use crate::session_options::is_fault;
 use crate::shell::completion::suggest::nearest;
 use crate::shell::input::words;

@@ -11,8 +11,8 @@ use clap::builder::Resettable;
 use clap::error::{ContextKind, ErrorKind};
 use clap::{Arg, Command, CommandFactory, FromArgMatches};
 
-use crate::cli::Cli;
-use crate::mode::{self, MODES, NAME};
+use super::Cli;
+use super::mode::{self, MODES, NAME};
 use crate::shell::inspect;
 use crate::shell::output::messages::exit_with;
 use crate::tools::cloudhsm_cli;
@@ -206,7 +206,7 @@ fn split_options(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::mode::RunMode;
+    use crate::cli::mode::RunMode;
     use crate::tools::key_mgmt_util::run::InputMode;
     use crate::tools::start::RawArguments;
 
