@@ -87,7 +87,6 @@ pub fn control_character(line: &str) -> Option<char> {
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
-    use proptest::test_runner::RngSeed;
 
     use super::*;
 
@@ -106,8 +105,6 @@ mod tests {
     }
 
     proptest! {
-        #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..Default::default() })]
-
         #[test]
         fn escaping_an_output_line_and_parsing_it_returns_the_original_text(
             output in "[\\\\#$ \t]{0,2}(Command: |server ?[0-9]>|aws-cloudhsm>|cloudmgmt>|fault:)?\\PC*"

@@ -9,8 +9,10 @@ impl Rng {
         Self::new(env_or(variable, otherwise))
     }
 
+    /// Mixes `seed` with `PROPTEST_RNG_SEED`, so that one variable varies every randomized test.
     pub fn new(seed: u64) -> Self {
-        Self(seed)
+        // The rotation keeps a range of small seeds from mapping onto itself.
+        Self(seed ^ env_or("PROPTEST_RNG_SEED", 0).rotate_left(32))
     }
 
     #[expect(clippy::should_implement_trait, reason = "the sequence never ends")]
