@@ -1,18 +1,13 @@
 //! Compares a command's actual output with the output in the recording.
 
-use std::time::{Duration, Instant};
+use similar::DiffTag;
 
-use similar::{Algorithm, DiffTag, capture_diff_slices_deadline};
-
-use super::corrections;
 use super::match_mode::{MatchMode, MatchModes};
 use super::roles::RoleMap;
-use super::step::{ReplayStep, shorten_empty_runs};
+use super::step::{ReplayStep, abridged};
 use super::tokenize::{Segment, tokenize};
+use super::{corrections, diff};
 use crate::tools::key_mgmt_util::output::Item;
-
-/// How long to search for a minimal diff before settling for an approximate one.
-const DIFF_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// A group of consecutive lines in a diff.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -50,10 +45,7 @@ pub fn compare_step(
 ) -> Vec<Hunk> {
     let is_trimmed = modes.mode_for(Item::Layout) == MatchMode::Trimmed;
     let empty = printed.iter().rev().take_while(|line| line.trim().is_empty()).count();
-    // If the recording has more empty lines in a row than the command printed in total, the extra
-    // ones can't match. Leave all but one of them out of the diff, and collect their indexes in
-    // `surplus`.
-    let (expected, mut surplus) = shorten_empty_runs(step.trimmed(empty), printed.len() + 1);
+    let (expected, mut surplus) = abridged(step.trimmed(empty), printed.len(), modes);
     let (lines, texts): (Vec<usize>, Vec<String>) = expected.into_iter().unzip();
     if is_trimmed && step.is_last() {
         // Tolerate missing empty lines at the end of the file, because editors strip them.
@@ -62,7 +54,7 @@ pub fn compare_step(
     }
     let is_optional = |at: &usize| is_trimmed && step.around_comments.contains(at);
     let numbered = |at: Vec<usize>| -> Vec<usize> { at.into_iter().map(|at| lines[at]).collect() };
-    surplus.retain(|at| !is_optional(at) && !modes.is_free(Item::Layout));
+    surplus.retain(|at| !is_optional(at));
     let hunks = compare(&texts, printed, modes, roles).into_iter();
     hunks
         .map(|hunk| match hunk {
@@ -88,11 +80,8 @@ fn compare(
     let printed = &corrections::undo(printed, expected);
     let wanted = tokenize(expected, modes);
     let got = if printed == expected { wanted.clone() } else { tokenize(printed, modes) };
-    let deadline = Instant::now() + DIFF_TIMEOUT;
-    let (old, new) = (skeletons(&wanted), skeletons(&got));
-    let operations = capture_diff_slices_deadline(Algorithm::Myers, &old, &new, Some(deadline));
     let mut parts = Vec::new();
-    for operation in operations {
+    for operation in diff::operations(&skeletons(&wanted), &skeletons(&got)) {
         let (old, new) = (operation.old_range(), operation.new_range());
         if operation.tag() == DiffTag::Equal {
             for (wanted, got) in wanted[old].iter().zip(&got[new]) {

@@ -1,70 +1,102 @@
 //! Builds the diff between a recording and its replay.
 
-use std::collections::BTreeSet;
+use std::time::{Duration, Instant};
+
+use similar::{Algorithm, ChangeTag, DiffOp, capture_diff_slices_deadline};
 
 use super::compare::{Hunk, has_differences};
 use super::plan::Plan;
+use super::report::text;
 use super::run::StepResult;
 use super::step::ReplayStep;
 use crate::recording::Recording;
 
+/// How long to search for a minimal diff before settling for an approximate one.
+const TIMEOUT: Duration = Duration::from_secs(1);
+
 /// The diff for one step of a recording, such as a command, that didn't print the expected output.
+#[derive(Default)]
 pub struct Difference {
     /// The step's 1-based line number.
     pub line: usize,
     /// The step's line as it appears in the recording; empty for the output before the first
     /// prompt.
     pub title: String,
-    pub rows: Vec<DiffLine>,
+    /// The number of lines above the first row.
+    pub offset: usize,
+    /// Whether each row is kept, removed or added.
+    pub changes: Vec<ChangeTag>,
+    /// The rows, one per line. A string for each would take many times the recording's size.
+    text: String,
 }
 
-/// A recorded line with its 1-based number, or a line that only the run printed.
-pub enum DiffLine {
-    Kept(usize, String),
-    Missing(usize, String),
-    Added(String),
-}
-
-/// Like [`DiffLine`], but with a 0-based line index instead of a copy of the text.
+/// A row of a step's diff: a recorded line by its 0-based index, or a line that only the run printed.
 pub enum Row<'a> {
     Kept(usize),
     Missing(usize),
     Added(&'a str),
 }
 
+/// Formats the lines in which two texts differ, with context and the line numbers of `expected`.
+pub fn diff_texts(expected: &str, actual: &str, is_colored: bool) -> String {
+    let [expected, actual] = [expected, actual].map(|it| Vec::from_iter(it.split_terminator('\n')));
+    text::diff(&Difference::default().with_changes(&expected, &actual), is_colored)
+}
+
 impl Difference {
+    fn at(step: &ReplayStep, recording: &Recording) -> Self {
+        let title = step.line.checked_sub(1).map_or("", |at| recording.lines()[at].trim());
+        Self { line: step.line.max(1), title: title.into(), offset: step.line, ..Self::default() }
+    }
+
+    pub fn rows(&self) -> impl Iterator<Item = (ChangeTag, &str)> {
+        self.changes.iter().copied().zip(self.text.split('\n'))
+    }
+
     /// The lines that were expected but not printed.
     pub fn missing(&self) -> impl Iterator<Item = &str> {
-        self.rows.iter().filter_map(|row| match row {
-            DiffLine::Missing(_, line) => Some(line.as_str()),
-            DiffLine::Kept(..) | DiffLine::Added(_) => None,
-        })
+        self.rows().filter_map(|(change, line)| (change == ChangeTag::Delete).then_some(line))
     }
 
     /// The lines that were printed but not expected.
     pub fn added(&self) -> impl Iterator<Item = &str> {
-        self.rows.iter().filter_map(|row| match row {
-            DiffLine::Added(line) => Some(line.as_str()),
-            DiffLine::Kept(..) | DiffLine::Missing(..) => None,
-        })
+        self.rows().filter_map(|(change, line)| (change == ChangeTag::Insert).then_some(line))
+    }
+
+    fn push(&mut self, change: ChangeTag, line: &str) {
+        self.changes.push(change);
+        self.text.extend([line, "\n"]);
+    }
+
+    fn with_changes(mut self, old: &[&str], new: &[&str]) -> Self {
+        for change in operations(old, new).iter().flat_map(|it| it.iter_changes(old, new)) {
+            self.push(change.tag(), change.value());
+        }
+        self
     }
 }
 
+/// Returns the edits that turn `old` into `new`.
+pub fn operations(old: &[&str], new: &[&str]) -> Vec<DiffOp> {
+    capture_diff_slices_deadline(Algorithm::Myers, old, new, Some(Instant::now() + TIMEOUT))
+}
+
+/// Returns the diff of each step whose output doesn't match the recording.
 pub fn differences(recording: &Recording, plan: &Plan, results: &[StepResult]) -> Vec<Difference> {
     let differing =
         plan.steps.iter().zip(results).filter(|(_, result)| has_differences(&result.hunks));
-    differing
-        .map(|(step, result)| {
-            let title = step.line.checked_sub(1).map_or("", |at| recording.lines()[at].trim());
-            let text = |at: usize| recording.lines()[at].clone();
-            let rows = rows(step, &result.hunks).into_iter().map(|row| match row {
-                Row::Kept(at) => DiffLine::Kept(at + 1, text(at)),
-                Row::Missing(at) => DiffLine::Missing(at + 1, text(at)),
-                Row::Added(line) => DiffLine::Added(line.to_owned()),
-            });
-            Difference { line: step.line.max(1), title: title.to_owned(), rows: rows.collect() }
-        })
-        .collect()
+    let difference = |(step, result): (&ReplayStep, &StepResult)| {
+        let mut difference = Difference::at(step, recording);
+        for row in rows(step, &result.hunks) {
+            match row {
+                Row::Kept(at) => difference.push(ChangeTag::Equal, &recording.lines()[at]),
+                Row::Missing(at) => difference.push(ChangeTag::Delete, &recording.lines()[at]),
+                Row::Added(line) => difference.push(ChangeTag::Insert, line),
+            }
+        }
+        difference
+    };
+    differing.map(difference).collect()
 }
 
 /// Returns the number of the last line if the recording appears to be truncated mid-line.
@@ -80,7 +112,8 @@ pub fn truncated_line(recording: &Recording, plan: &Plan, results: &[StepResult]
 /// Returns the rows of a step's diff: its recorded lines in order, with each unexpected line of
 /// output inserted where it belongs.
 pub fn rows<'a>(step: &ReplayStep, hunks: &'a [Hunk]) -> Vec<Row<'a>> {
-    let mut missing: BTreeSet<usize> = BTreeSet::new();
+    let mut missing: Vec<usize> = hunks.iter().flat_map(Hunk::missing).copied().collect();
+    missing.sort_unstable();
     // Work out where each added line goes: before the recorded line at index `next`. Hunks can be
     // out of order with `# free: node-order`, so `next` is only allowed to grow.
     let mut added: Vec<(usize, &str)> = Vec::new();
@@ -90,9 +123,6 @@ pub fn rows<'a>(step: &ReplayStep, hunks: &'a [Hunk]) -> Vec<Row<'a>> {
             Hunk::Added(lines) => added.extend(lines.iter().map(|line| (next, line.as_str()))),
             Hunk::Same(lines) | Hunk::Missing(lines) => {
                 next = lines.iter().map(|at| at + 1).fold(next, usize::max);
-                if matches!(hunk, Hunk::Missing(_)) {
-                    missing.extend(lines);
-                }
             }
         }
     }
@@ -102,7 +132,11 @@ pub fn rows<'a>(step: &ReplayStep, hunks: &'a [Hunk]) -> Vec<Row<'a>> {
         while let Some((_, line)) = added.next_if(|(before, _)| *before <= at) {
             rows.push(Row::Added(line));
         }
-        rows.push(if missing.contains(&at) { Row::Missing(at) } else { Row::Kept(at) });
+        rows.push(if missing.binary_search(&at).is_ok() {
+            Row::Missing(at)
+        } else {
+            Row::Kept(at)
+        });
     }
     rows.extend(added.map(|(_, line)| Row::Added(line)));
     rows

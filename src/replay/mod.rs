@@ -33,6 +33,7 @@ use std::time::Instant;
 
 use crate::recording::{self, Recording};
 use crate::session_options::SessionOptions;
+pub use diff::diff_texts;
 use discovery::Action;
 pub use header::header;
 pub use report::ReportStyle;

@@ -4,8 +4,13 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 
 use super::match_mode::MatchModes;
+use crate::tools::key_mgmt_util::output::Item;
 use crate::tools::key_mgmt_util::output::varying::{KEY_MATERIAL, is_bytes, reports};
 use kmu_hsm::return_code::ReturnCode;
+
+/// A bound on how many more lines the expected output can have than the output that matches it, as
+/// when a transcript has more nodes or wraps long values.
+const MAX_EXTRA_LINES: usize = 50_000;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum StepAction {
@@ -51,9 +56,9 @@ impl ReplayStep {
         Self { line, action, region, expected, modes, comments, around_comments, next }
     }
 
-    /// Returns the expected output with each run of empty lines collapsed to one.
+    /// Returns the expected output, [`abridged`], with each run of empty lines collapsed to one.
     pub fn texts(&self) -> Vec<String> {
-        let (lines, _) = shorten_empty_runs(&self.expected, 1);
+        let (lines, _) = abridged(&self.expected, 0, &self.modes);
         lines.into_iter().map(|(_, line)| line).collect()
     }
 
@@ -104,20 +109,22 @@ impl ReplayStep {
     }
 }
 
-/// Keeps at most `limit` lines of each run of empty lines. Also returns the indexes of the dropped
-/// lines.
-pub fn shorten_empty_runs(
+/// Splits expected output into the lines to compare with `printed` lines of actual output, and the
+/// indexes of those that can't match because there are too many. That keeps the cost of a diff in
+/// proportion to the actual output.
+pub fn abridged(
     lines: &[(usize, String)],
-    limit: usize,
+    printed: usize,
+    modes: &MatchModes,
 ) -> (Vec<(usize, String)>, Vec<usize>) {
-    let (mut kept, mut dropped, mut run) = (Vec::new(), Vec::new(), 0);
+    let (mut kept, mut surplus, mut run) = (Vec::new(), Vec::new(), 0);
     for (number, line) in lines {
         run = if line.trim_matches([' ', '\t']).is_empty() { run + 1 } else { 0 };
-        if run > limit {
-            dropped.push(*number);
-        } else {
+        if run <= printed + 1 && kept.len() < 2 * printed + MAX_EXTRA_LINES {
             kept.push((*number, line.clone()));
+        } else if run == 0 || !modes.is_free(Item::Layout) {
+            surplus.push(*number);
         }
     }
-    (kept, dropped)
+    (kept, surplus)
 }

@@ -4,7 +4,7 @@ mod github;
 mod json;
 mod junit;
 pub mod junit_file;
-mod text;
+pub mod text;
 
 use std::io::{self, Write};
 use std::path::PathBuf;

@@ -3,8 +3,10 @@
 use std::collections::HashSet;
 use std::path::Path;
 
+use similar::ChangeTag;
+
 use super::{ReplayReport, ReplayStatus};
-use crate::replay::diff::{DiffLine, Difference};
+use crate::replay::diff::Difference;
 use crate::replay::header::option_words;
 use crate::replay::{ReplayOptions, ReplayResult};
 use crate::session_options::SessionOptions;
@@ -69,25 +71,24 @@ pub fn count(differences: &[Difference]) -> String {
 /// Formats the changed rows with their context and line numbers.
 pub fn diff(difference: &Difference, is_colored: bool) -> String {
     let without_whitespace = |text: &str| text.replace(char::is_whitespace, "");
-    let missing: HashSet<_> = difference.missing().map(without_whitespace).collect();
     let added: HashSet<_> = difference.added().map(without_whitespace).collect();
-    let changed = |text: &str, others: &HashSet<String>| {
-        let is_invisible = others.contains(&without_whitespace(text));
+    let missing = difference.missing().map(without_whitespace);
+    let respaced: HashSet<_> = missing.filter(|line| added.contains(line)).collect();
+    let changed = |text: &str| {
+        let is_invisible = respaced.contains(&without_whitespace(text));
         printable(&if is_invisible { with_visible_whitespace(text) } else { text.to_owned() })
     };
-    let (rows, mut text, mut is_skipping) = (&difference.rows, String::new(), false);
-    for (index, row) in rows.iter().enumerate() {
-        let around = index.saturating_sub(CONTEXT)..(index + CONTEXT + 1).min(rows.len());
-        let is_skipped = rows[around].iter().all(|row| matches!(row, DiffLine::Kept(..)));
-        text += &match row {
+    let (changes, mut number) = (&difference.changes, difference.offset);
+    let (mut text, mut is_skipping) = (String::new(), false);
+    for (index, (change, row)) in difference.rows().enumerate() {
+        number += usize::from(change != ChangeTag::Insert);
+        let around = index.saturating_sub(CONTEXT)..(index + CONTEXT + 1).min(changes.len());
+        let is_skipped = changes[around].iter().all(|change| *change == ChangeTag::Equal);
+        text += &match change {
             _ if is_skipped => String::from(if is_skipping { "" } else { "   ...\n" }),
-            DiffLine::Kept(number, kept) => format!("{number:>6}   {}\n", printable(kept)),
-            DiffLine::Missing(number, missing) => {
-                line(&format!("{number:>6} - {}", changed(missing, &added)), RED, is_colored)
-            }
-            DiffLine::Added(added) => {
-                line(&format!("       + {}", changed(added, &missing)), GREEN, is_colored)
-            }
+            ChangeTag::Equal => format!("{number:>6}   {}\n", printable(row)),
+            ChangeTag::Delete => line(&format!("{number:>6} - {}", changed(row)), RED, is_colored),
+            ChangeTag::Insert => line(&format!("       + {}", changed(row)), GREEN, is_colored),
         };
         is_skipping = is_skipped;
     }
