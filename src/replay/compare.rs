@@ -6,7 +6,7 @@ use super::match_mode::{MatchMode, MatchModes};
 use super::roles::RoleMap;
 use super::step::{ReplayStep, abridged};
 use super::tokenize::{Segment, tokenize};
-use super::{corrections, diff};
+use super::{corrections, diff, shape};
 use crate::tools::key_mgmt_util::output::Item;
 
 /// A group of consecutive lines in a diff.
@@ -85,7 +85,8 @@ fn compare(
         let (old, new) = (operation.old_range(), operation.new_range());
         if operation.tag() == DiffTag::Equal {
             for (wanted, got) in wanted[old].iter().zip(&got[new]) {
-                parts.push((Some(wanted), Some(got), bind(wanted, got, roles)));
+                let is_alike = shape::are_alike(wanted.key_length, got.key_length);
+                parts.push((Some(wanted), Some(got), is_alike && bind(wanted, got, roles)));
             }
             continue;
         }
@@ -118,33 +119,21 @@ fn skeletons(segments: &[Segment]) -> Vec<&str> {
 /// paired with a different one.
 fn bind(wanted: &Segment, got: &Segment, roles: &mut RoleMap) -> bool {
     let pairs = || wanted.values.iter().zip(&got.values);
-    let text =
-        |(wanted, got): (&'_ super::tokenize::VaryingValue, &'_ super::tokenize::VaryingValue)| {
-            (wanted.item, wanted.text.clone(), got.text.clone())
-        };
-    for (item, recorded, run) in pairs().filter(|(wanted, _)| !wanted.strict).map(text) {
-        roles.bind(item, &recorded, &run);
+    for (wanted, got) in pairs().filter(|(wanted, _)| !wanted.strict) {
+        roles.bind(wanted.item, &wanted.text, &got.text);
     }
-    let strict: Vec<_> = pairs().filter(|(wanted, _)| wanted.strict).map(text).collect();
-    roles.bind_all(strict.iter().map(|(item, recorded, run)| (*item, &**recorded, &**run)))
+    let strict = pairs().filter(|(wanted, _)| wanted.strict);
+    roles.bind_all(strict.map(|(wanted, got)| (wanted.item, &*wanted.text, &*got.text)))
 }
 
 /// Maps recorded values to actual ones by position, for lines whose text doesn't match. Does
 /// nothing unless both sides have the same kinds of values in the same order. A value that is
 /// already mapped keeps its mapping.
 fn bind_loosely(wanted: &[Segment], got: &[Segment], roles: &mut RoleMap) {
-    let values = |segments: &[Segment]| -> Vec<_> {
-        segments
-            .iter()
-            .flat_map(|segment| segment.values.clone())
-            .map(|it| (it.item, it.text))
-            .collect()
-    };
-    let (wanted, got) = (values(wanted), values(got));
-    let items = |values: &[(_, String)]| values.iter().map(|(item, _)| *item).collect::<Vec<_>>();
-    if items(&wanted) == items(&got) {
-        for ((item, recorded), (_, run)) in wanted.iter().zip(&got) {
-            roles.bind(*item, recorded, run);
+    let [wanted, got] = [wanted, got].map(|segments| segments.iter().flat_map(|it| &it.values));
+    if wanted.clone().map(|it| it.item).eq(got.clone().map(|it| it.item)) {
+        for (wanted, got) in wanted.zip(got) {
+            roles.bind(wanted.item, &wanted.text, &got.text);
         }
     }
 }

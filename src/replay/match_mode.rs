@@ -15,11 +15,14 @@ pub enum MatchMode {
     /// May differ from the recording, as long as recorded and actual values map one-to-one. For
     /// example, once recorded handle 7 has matched actual handle 6, it must always match 6.
     ByRole,
+    /// Any value of the same shape matches, such as another key on the same curve. This is the
+    /// default for `Item::Data`, and isn't used for anything else.
+    Alike,
     /// Any value matches.
     Free,
 }
 
-use MatchMode::{ByRole, Exact, Free, Trimmed};
+use MatchMode::{Alike, ByRole, Exact, Free, Trimmed};
 
 impl MatchMode {
     /// Returns the mode for an `# exact:`, `# role:` or `# free:` line, given the word before the
@@ -38,7 +41,7 @@ const ITEMS: [(Item, &str, MatchMode); 11] = [
     (Item::Moduli, "moduli", ByRole),
     (Item::Tokens, "tokens", ByRole),
     (Item::Times, "times", Free),
-    (Item::Data, "data", Free),
+    (Item::Data, "data", Alike),
     (Item::HsmProperties, "machine", Free),
     (Item::Sessions, "sessions", Free),
     (Item::NodeOrder, "node-order", Exact),
@@ -65,11 +68,11 @@ impl MatchModes {
         ITEMS.iter().zip(self.0).find(|((known, ..), _)| *known == item).map_or(Exact, |(_, it)| it)
     }
 
-    /// Changes the mode of `item` from `Exact` to `ByRole`. Any other mode is left as it is.
-    pub fn relax(&mut self, item: Item) {
+    /// Changes the mode of `item` to `new` if it is `old`.
+    pub fn replace(&mut self, item: Item, old: MatchMode, new: MatchMode) {
         for ((known, ..), entry) in ITEMS.iter().zip(&mut self.0) {
-            if *known == item && *entry == Exact {
-                *entry = ByRole;
+            if *known == item && *entry == old {
+                *entry = new;
             }
         }
     }

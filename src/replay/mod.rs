@@ -22,6 +22,7 @@ mod run;
 mod scratch_dir;
 mod settings;
 mod setup;
+mod shape;
 mod step;
 mod system_error;
 mod tokenize;

@@ -2,12 +2,14 @@
 
 use super::match_mode::{MatchMode, MatchModes};
 use super::step::{ReplayStep, StepAction, Terminator};
-use super::{Diagnostic, input, settings};
+use super::{Diagnostic, settings};
 use crate::recording::line::LEFT_OUT;
 use crate::recording::settings::SETUP_SETTINGS;
 use crate::recording::{LineKind, Recording};
 use crate::tools::cloudhsm_mgmt_util::wording::{self, Wording};
-use crate::tools::key_mgmt_util::output::Item;
+
+const MODE_WITHIN_OUTPUT: &str = "the comparison mode changes within a command's output, so it \
+    applies to all of that output; move the setting above the command";
 
 /// A setting's 1-based line number, name and value.
 pub type Setting = (usize, String, String);
@@ -39,9 +41,6 @@ impl Plan {
         (line, name, value): Setting,
         text: &str,
     ) -> Result<(), String> {
-        if let Some(mode) = MatchMode::from_name(&name) {
-            return step.modes.set(&value, mode);
-        }
         if SETUP_SETTINGS.contains(&name.as_str()) {
             if step.line > 0 && name != "copy" {
                 return Err(format!("the {name} setting must come before the first prompt"));
@@ -70,28 +69,34 @@ pub fn read(recording: &Recording) -> Result<Plan, Diagnostic> {
     let (settings, steps, warnings) = Default::default();
     let mut plan = Plan { settings, steps, mgmt_util, warnings };
     let mut step = ReplayStep::new(0, StepAction::Begin, MatchModes::default());
+    let (mut modes, mut has_output) = (MatchModes::default(), false);
     for (at, kind) in recording.kinds().enumerate() {
-        let mut modes = step.modes.clone();
         let (action, next) = match kind {
             LineKind::Output(line) => {
+                // A mode applies to a step only if some of the step's output follows it.
+                if !line.trim().is_empty() {
+                    if step.modes != modes && has_output {
+                        plan.warnings.push(Diagnostic::at(at + 1, MODE_WITHIN_OUTPUT));
+                    }
+                    (step.modes, has_output) = (modes.clone(), true);
+                }
                 step.expected.push((at, line));
                 continue;
             }
             LineKind::Comment(name, value) => {
-                plan.add_comment(&mut step, (at + 1, name, value), &lines[at])
-                    .map_err(|reason| Diagnostic::at(at + 1, reason))?;
+                match MatchMode::from_name(&name) {
+                    Some(mode) => modes.set(&value, mode),
+                    None => plan.add_comment(&mut step, (at + 1, name, value), &lines[at]),
+                }
+                .map_err(|reason| Diagnostic::at(at + 1, reason))?;
                 continue;
             }
-            LineKind::Prompt(typed) => {
-                if input::derives_key_from_mask(&typed) {
-                    modes.relax(Item::CheckValues);
-                }
-                (StepAction::Command(typed), Terminator::Prompt)
-            }
+            LineKind::Prompt(typed) => (StepAction::Command(typed), Terminator::Prompt),
             LineKind::Inspect(words) => (StepAction::Inspect(words), Terminator::Inspect),
         };
         step.close(at, next, lines);
-        plan.steps.push(std::mem::replace(&mut step, ReplayStep::new(at + 1, action, modes)));
+        plan.steps.push(step);
+        (step, has_output) = (ReplayStep::new(at + 1, action, modes.clone()), false);
     }
     step.close(lines.len(), Terminator::End, lines);
     plan.steps.push(step);

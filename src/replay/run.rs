@@ -6,7 +6,7 @@ use super::Diagnostic;
 use super::compare::{Hunk, compare_step, has_differences};
 use super::faults::UntriggeredFaults;
 use super::input::{self, CommandInput};
-use super::match_mode::MatchMode;
+use super::match_mode::{MatchMode, MatchModes};
 use super::mgmt_input::{self, Passwords};
 use super::plan::Plan;
 use super::prepared_keys::{Guesses, PreparedKeys};
@@ -15,8 +15,9 @@ use super::scratch_dir::ScratchDir;
 use super::setup::{self, Setup, cluster_start_error};
 use super::step::{ReplayStep, StepAction};
 use super::system_error;
-use super::tokenize::{handles_in, tokenize};
+use super::tokenize::{created_handles, handles_in, long_value_lengths, tokenize};
 use crate::files::journal;
+use crate::hexadecimal;
 use crate::session_options::SessionOptions;
 use crate::shell::input::line::Line;
 use crate::shell::input::words::{self, Word};
@@ -30,6 +31,7 @@ use crate::tools::cloudhsm_mgmt_util::wording::Wording;
 use crate::tools::key_mgmt_util::output::varying::without_key_material;
 use crate::tools::key_mgmt_util::output::{Item, OutputFormat};
 use crate::tools::key_mgmt_util::tool::KeyMgmtUtil;
+use kmu_hsm::key::{Class, Key, KeyType};
 use kmu_hsm::settings::InitialUser;
 
 /// The prefix of a `# before:` command that runs in `cloudhsm_mgmt_util`.
@@ -124,7 +126,8 @@ fn run_once(
                 StepResult::new(format!("\n$ {inspect}\n"), &printed, Some(outcome))
             }
         };
-        result.hunks = compare_step(step, &result.printed, &step.modes, &mut run.roles);
+        let modes = run.modes_for(step, &result.printed);
+        result.hunks = compare_step(step, &result.printed, &modes, &mut run.roles);
         if has_differences(&result.hunks) {
             system_error::check(Some(step.line.max(1)))?;
         }
@@ -204,6 +207,9 @@ struct Run {
     output: OutputFormat,
     roles: RoleMap,
     prepared: PreparedKeys,
+    /// The check values of the keys derived from a masked password, which differ from the recorded
+    /// ones even with `--seed`.
+    unrepeatable: Vec<String>,
     users: Vec<InitialUser>,
     /// The users' current passwords, for replaying masked logins. `None` unless this is a
     /// `cloudhsm_mgmt_util` recording.
@@ -248,6 +254,7 @@ impl Run {
             output,
             roles,
             prepared: PreparedKeys::default(),
+            unrepeatable: Vec::new(),
             mgmt_passwords: plan.mgmt_util.map(|_| Passwords::new(settings.users.clone())),
             users: settings.users,
             ended: false,
@@ -311,6 +318,36 @@ impl Run {
             return Err(Diagnostic::at(line, reason));
         }
         Ok(printed)
+    }
+
+    /// Adapts a step's comparison modes to the key whose attributes it printed.
+    fn modes_for(&mut self, step: &ReplayStep, printed: &[String]) -> MatchModes {
+        if matches!(&step.action, StepAction::Command(it) if input::derives_key_from_mask(it)) {
+            let created = created_handles(printed);
+            let keys =
+                self.keys().into_iter().filter(|it| created.contains(&it.handle.to_string()));
+            self.unrepeatable
+                .extend(keys.map(|key| format!("0x{}", hexadecimal::encode(&key.check_value))));
+        }
+        let mut modes = step.modes.clone();
+        if printed.iter().any(|line| self.unrepeatable.iter().any(|it| it == line.trim())) {
+            modes.replace(Item::CheckValues, MatchMode::Exact, MatchMode::ByRole);
+        }
+        if let Some(length) = long_value_lengths(printed).next()
+            && let Some(key) = self.keys().iter().rfind(|it| it.value_length as usize == length)
+            && !matches!(
+                (key.key_type, key.class),
+                (KeyType::Rsa, Class::Private) | (KeyType::Dsa, _)
+            )
+        {
+            modes.replace(Item::Data, MatchMode::Alike, MatchMode::Exact);
+        }
+        modes
+    }
+
+    fn keys(&self) -> Vec<Key> {
+        let shells = [&self.active].into_iter().chain(&self.inactive);
+        shells.flat_map(|it| it.shell.own_keys()).collect()
     }
 
     fn swap_shells(&mut self) {

@@ -4,6 +4,7 @@
 use std::ops::Range;
 
 use super::match_mode::{MatchMode, MatchModes};
+use super::shape::{self, MIN_RANDOM_LENGTH};
 use crate::tools::key_mgmt_util::output::Item;
 use crate::tools::key_mgmt_util::output::varying::{
     AFTER_HANDLES, BEFORE_HANDLES, KEY_LENGTH, KEY_MATERIAL, LISTS, RESULT_DATA, ROWS,
@@ -21,6 +22,8 @@ pub struct Segment {
     pub values: Vec<VaryingValue>,
     /// The 0-based indexes of the output lines that this segment covers.
     pub lines: Vec<usize>,
+    /// The length of the encoded key that this segment states or contains, or else 0.
+    pub key_length: usize,
 }
 
 /// A value in the output that may differ between a recording and its replay, such as a key handle.
@@ -37,6 +40,8 @@ pub struct VaryingValue {
 
 /// Delimits a placeholder. Recordings can't contain this control character.
 const PLACEHOLDER_MARK: char = '\u{1}';
+
+const VALUE_LENGTH: &str = "OBJ_ATTR_VALUE_LEN";
 
 pub fn tokenize(lines: &[String], modes: &MatchModes) -> Vec<Segment> {
     if lines.iter().find(|line| !line.trim().is_empty()).is_some_and(|it| key_table::is_header(it))
@@ -56,7 +61,7 @@ pub fn tokenize(lines: &[String], modes: &MatchModes) -> Vec<Segment> {
         }
         if let Some((item, length)) = rows_after(before, &lines[at..], modes) {
             let range = at..at + length;
-            segments.push(multiline_segment(&lines[range.clone()], range, item, modes));
+            segments.push(multiline_segment(before, &lines[range.clone()], range, item, modes));
             nodes.push(None);
             at += length;
             before = "";
@@ -64,7 +69,10 @@ pub fn tokenize(lines: &[String], modes: &MatchModes) -> Vec<Segment> {
         }
         in_list =
             is_list(trimmed) && (in_list || LISTS.iter().any(|list| before.starts_with(list)));
-        segments.push(line_segment(line, at, spans(line, in_list), modes));
+        // A label or ID is the user's text, whatever it looks like.
+        let is_text = ["OBJ_ATTR_LABEL", "OBJ_ATTR_ID"].contains(&before);
+        let spans = if is_text { Vec::new() } else { spans(line, in_list) };
+        segments.push(line_segment(line, at, spans, modes));
         nodes.push(node_of(trimmed));
         if !trimmed.is_empty() {
             before = trimmed;
@@ -87,6 +95,12 @@ pub fn created_handles(lines: &[String]) -> Vec<String> {
         created_handle_spans(line).into_iter().map(|span| line[span].to_owned()).collect()
     };
     lines.iter().flat_map(handles).collect()
+}
+
+/// Yields the values of `OBJ_ATTR_VALUE_LEN` that are large enough to be random.
+pub fn long_value_lengths(lines: &[String]) -> impl Iterator<Item = usize> {
+    let rows = lines.windows(2).filter(|pair| pair[0].trim() == VALUE_LENGTH);
+    rows.map(|pair| hex_number(pair[1].trim())).filter(|length| *length >= MIN_RANDOM_LENGTH)
 }
 
 /// Whether the output contains any value that may differ between runs.
@@ -122,7 +136,7 @@ fn rows_after(before: &str, next: &[String], modes: &MatchModes) -> Option<(Item
     let rows = |is_row: fn(&str) -> bool| next.iter().take_while(|row| is_row(row.trim())).count();
     let (item, length) = match before {
         RESULT_DATA => (Item::Data, rows(|row| row == KEY_MATERIAL || is_bytes(row))),
-        "OBJ_ATTR_VALUE_LEN" => (Item::Data, rows(is_random_length).min(1)),
+        VALUE_LENGTH => (Item::Data, rows(|row| hex_number(row) >= MIN_RANDOM_LENGTH).min(1)),
         "OBJ_ATTR_KCV" | "Key Hash:" => (Item::CheckValues, rows(is_hexadecimal).min(1)),
         // The client prints a modulus on one line, but the examples in the user guide wrap it. When
         // layout is ignored, accept several lines so that both forms match.
@@ -134,11 +148,10 @@ fn rows_after(before: &str, next: &[String], modes: &MatchModes) -> Option<(Item
     (length > 0 && modes.mode_for(item) != MatchMode::Exact).then_some((item, length))
 }
 
-/// Whether `row`, the line after `OBJ_ATTR_VALUE_LEN`, looks like the length of an encoded RSA or
-/// DSA key. Those lengths vary from key to key. AES and EC keys are below the 300-byte threshold.
-fn is_random_length(row: &str) -> bool {
-    let length = row.strip_prefix("0x").and_then(|digits| u32::from_str_radix(digits, 16).ok());
-    length.is_some_and(|length| length >= 300)
+/// Parses a number such as `0x000004c2`. Returns 0 for any other text.
+fn hex_number(row: &str) -> usize {
+    let digits = row.strip_prefix("0x").unwrap_or_default();
+    u32::from_str_radix(digits, 16).map_or(0, |number| number as usize)
 }
 
 fn is_hexadecimal(row: &str) -> bool {
@@ -159,6 +172,7 @@ fn is_list(row: &str) -> bool {
 
 /// Builds one `Segment` from all the lines of a value, such as a modulus or the body of a PEM file.
 fn multiline_segment(
+    heading: &str,
     rows: &[String],
     range: Range<usize>,
     item: Item,
@@ -169,8 +183,18 @@ fn multiline_segment(
     // Indentation must match, except with `# free: layout`.
     let indent = rows.first().map_or(0, |row| row.len() - row.trim_start().len());
     let indent = if modes.is_free(Item::Layout) { "" } else { &" ".repeat(indent) };
-    let skeleton = format!("{indent}{}", placeholder(item));
-    let mut segment = Segment { skeleton, values: Vec::new(), lines: range.clone().collect() };
+    let joined = || text.replace('\n', "");
+    let (shape, key_length) = match item {
+        // The number of bytes that a command prints is random if they encode an RSA or DSA key.
+        _ if modes.is_free(item) || heading == RESULT_DATA => Default::default(),
+        Item::Data if heading == VALUE_LENGTH => (String::new(), hex_number(&text)),
+        Item::Data => shape::of_pem(&joined()),
+        Item::Moduli => (joined().trim_start_matches("0x").len().to_string(), 0),
+        _ => Default::default(),
+    };
+    let skeleton = format!("{indent}{}{shape}", placeholder(item));
+    let lines = range.clone().collect();
+    let mut segment = Segment { skeleton, values: Vec::new(), lines, key_length };
     if modes.mode_for(item) == MatchMode::ByRole {
         let row = rows.first().filter(|_| range.len() == 1);
         let span = row.map(|row| row.len() - row.trim_start().len()..row.trim_end().len());
@@ -187,7 +211,7 @@ fn line_segment(
 ) -> Segment {
     let mut skeleton = String::with_capacity(line.len());
     let mut values = Vec::new();
-    let mut end = 0;
+    let (mut end, mut key_length) = (0, 0);
     for (item, span) in spans {
         let mode = modes.mode_for(item);
         if mode == MatchMode::Exact {
@@ -196,6 +220,9 @@ fn line_segment(
         skeleton.push_str(&line[end..span.start]);
         skeleton.push_str(&placeholder(item));
         end = span.end;
+        if item == Item::Data && mode != MatchMode::Free {
+            key_length = line[span.clone()].parse().unwrap_or(usize::MAX);
+        }
         // Keep the values that will be compared. Also keep key handles regardless, because later
         // commands need to translate recorded handles to this run's.
         let strict = mode == MatchMode::ByRole;
@@ -208,9 +235,9 @@ fn line_segment(
     match modes.mode_for(Item::Layout) {
         MatchMode::Free => skeleton = skeleton.split_whitespace().collect::<Vec<_>>().join(" "),
         MatchMode::Trimmed => skeleton.truncate(skeleton.trim_end_matches([' ', '\t']).len()),
-        MatchMode::Exact | MatchMode::ByRole => {}
+        MatchMode::Exact | MatchMode::ByRole | MatchMode::Alike => {}
     }
-    Segment { skeleton, values, lines: vec![at] }
+    Segment { skeleton, values, lines: vec![at], key_length }
 }
 
 fn placeholder(item: Item) -> String {

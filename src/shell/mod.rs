@@ -43,6 +43,7 @@ pub use stdio::{
 use console::{LineSource, ShellConsole};
 use input::line::Line;
 use input::words::Word;
+use kmu_hsm::key::Key;
 use kmu_hsm::return_code::ReturnCode;
 use memory_io::MemoryIo;
 use presentation::{Input, Persona, Screen};
@@ -185,6 +186,10 @@ impl Shell {
 
     pub fn prompt(&self) -> String {
         self.tool.prompt()
+    }
+
+    pub fn own_keys(&self) -> Vec<Key> {
+        self.tool.own_keys()
     }
 
     /// Prints the prompt and reads one line.

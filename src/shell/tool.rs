@@ -11,6 +11,7 @@ use super::output::hint::Hint;
 use super::output::progress::ProgressHook;
 use super::presentation::{Format, Presentation};
 use super::recorder::Recorder;
+use kmu_hsm::key::Key;
 
 /// Strips the prompt from a line. Returns `None` if the line doesn't start with one.
 pub type AfterPrompt = fn(&str) -> Option<&str>;
@@ -110,6 +111,12 @@ pub trait Tool {
     fn nearest_command(&self, name: &str) -> Option<&'static str>;
 
     fn completer(&self) -> Completer;
+
+    /// The logged-in user's keys, read without a request. A replay uses them to tell which of their
+    /// attributes are random.
+    fn own_keys(&self) -> Vec<Key> {
+        Vec::new()
+    }
 
     /// Sets the hook that the tool calls during long operations.
     fn report_progress(&mut self, hook: ProgressHook);

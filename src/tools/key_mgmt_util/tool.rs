@@ -24,6 +24,7 @@ use crate::tools::comments;
 use crate::tools::completion_source::CompletionSource;
 use kmu_hsm::Session;
 use kmu_hsm::fault::Operation;
+use kmu_hsm::key::Key;
 
 pub struct KeyMgmtUtil {
     session: Session,
@@ -151,6 +152,10 @@ impl Tool for KeyMgmtUtil {
             known.own_keys = self.session.newest_own_keys();
         }
         Box::new(move |words| completion::next(words, &known, vendor))
+    }
+
+    fn own_keys(&self) -> Vec<Key> {
+        self.session.own_keys(None).value.into_iter().flatten().filter_map(|it| it.key).collect()
     }
 
     fn report_progress(&mut self, hook: ProgressHook) {
