@@ -99,6 +99,18 @@ pub fn differences(recording: &Recording, plan: &Plan, results: &[StepResult]) -
     differing.map(difference).collect()
 }
 
+/// Returns the diff of each step that differs between two versions of a recording with the same
+/// steps.
+pub fn edits(old: (&Recording, &Plan), new: (&Recording, &Plan)) -> Vec<Difference> {
+    let difference = |(step, new_step): (&ReplayStep, &ReplayStep)| {
+        let [before, after] = [(old.0, step), (new.0, new_step)].map(|(recording, step)| {
+            Vec::from_iter(recording.lines()[step.region.clone()].iter().map(String::as_str))
+        });
+        (before != after).then(|| Difference::at(step, old.0).with_changes(&before, &after))
+    };
+    old.1.steps.iter().zip(&new.1.steps).filter_map(difference).collect()
+}
+
 /// Returns the number of the last line if the recording appears to be truncated mid-line.
 pub fn truncated_line(recording: &Recording, plan: &Plan, results: &[StepResult]) -> Option<usize> {
     let (step, result) = (plan.steps.last()?, &results.last()?.hunks);

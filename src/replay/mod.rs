@@ -236,7 +236,7 @@ fn replay_one(
             return Ok(ReplayStatus::Different(differences));
         }
         blessed.write(&report.file, &recording)?;
-        return Ok(ReplayStatus::Rewritten(differences));
+        return Ok(ReplayStatus::Rewritten(blessed.differences));
     }
     if let Some(line) = diff::truncated_line(&recording, &plan, &ran.steps) {
         return Err(Diagnostic::at(line, "the recording is cut off here"));

@@ -11,18 +11,20 @@ use super::mgmt_input::{self, Passwords};
 use super::plan::Plan;
 use super::prepared_keys::{Guesses, PreparedKeys};
 use super::roles::RoleMap;
-use super::scratch_dir::ScratchDir;
+use super::scratch_dir::{ScratchDir, split};
 use super::setup::{self, Setup, cluster_start_error};
 use super::step::{ReplayStep, StepAction};
 use super::system_error;
 use super::tokenize::{created_handles, handles_in, long_value_lengths, tokenize};
 use crate::files::journal;
+use crate::files::write_file::Readers;
 use crate::hexadecimal;
 use crate::session_options::SessionOptions;
 use crate::shell::input::line::Line;
 use crate::shell::input::words::{self, Word};
-use crate::shell::inspect::Inspection;
+use crate::shell::inspect::{self, Inspection};
 use crate::shell::memory_io::{MAX_OUTPUT_LENGTH, MemoryIo};
+use crate::shell::recorder::recorded_files::PublicFiles;
 use crate::shell::tool::Outcome;
 use crate::shell::{self, Shell};
 use crate::tools::cloudhsm_mgmt_util::servers::Servers;
@@ -73,6 +75,10 @@ pub struct StepResult {
     pub handles: Vec<(String, String)>,
     /// The diff, with 0-based indexes into the recording's lines.
     pub hunks: Vec<Hunk>,
+    /// The answers that the recording has for the command's questions, one per line.
+    pub answers: String,
+    /// Why a recording may not contain this output; `None` also if the output matched.
+    pub unrecordable: Option<&'static str>,
 }
 
 /// Runs every step and compares its output with the recording.
@@ -109,8 +115,9 @@ fn run_once(
     let faults = setup.faults.clone();
     let mut run = Run::new(plan, setup)?;
     run.prepared.guesses = guesses;
-    journal::start();
-    run.prepare(plan).or_else(|error| system_error::check(error.line).and(Err(error)))?;
+    run.prepare(plan).or_else(|error| {
+        system_error::check(run.system_error.take(), error.line).and(Err(error))
+    })?;
     let mut steps = Vec::with_capacity(plan.steps.len());
     for step in &plan.steps {
         let mut result = match &step.action {
@@ -129,7 +136,8 @@ fn run_once(
         let modes = run.modes_for(step, &result.printed);
         result.hunks = compare_step(step, &result.printed, &modes, &mut run.roles);
         if has_differences(&result.hunks) {
-            system_error::check(Some(step.line.max(1)))?;
+            system_error::check(run.system_error.take(), Some(step.line.max(1)))?;
+            result.unrecordable = run.why_unrecordable(step, &result);
         }
         if !run.prepared.is_empty() {
             run.prepared.note_output(&handles_in(&step.texts()), step.line, &run.roles);
@@ -214,6 +222,9 @@ struct Run {
     /// The users' current passwords, for replaying masked logins. `None` unless this is a
     /// `cloudhsm_mgmt_util` recording.
     mgmt_passwords: Option<Passwords>,
+    public: PublicFiles,
+    /// The first write that failed because of the system, such as a full disk.
+    system_error: Option<String>,
     ended: bool,
 }
 
@@ -241,6 +252,12 @@ impl Run {
             let shell = Shell::in_memory(tool, options, &memory);
             inactive = Some(ConfinedShell { shell, check_paths: mgmt_input::check_paths });
         }
+        // These files are no secret, because the recording already has their contents.
+        let mut public = PublicFiles::default();
+        for (_, value) in plan.values_of("file").chain(plan.values_of("hex")) {
+            let name = value.split_once(' ').map_or(value, |(name, _)| name);
+            public.note(Path::new(name), Readers::Unrestricted);
+        }
         let mut roles = RoleMap::default();
         for step in &plan.steps {
             for value in tokenize(&step.texts(), &step.modes).into_iter().flat_map(|it| it.values) {
@@ -257,6 +274,8 @@ impl Run {
             unrepeatable: Vec::new(),
             mgmt_passwords: plan.mgmt_util.map(|_| Passwords::new(settings.users.clone())),
             users: settings.users,
+            public,
+            system_error: None,
             ended: false,
         })
     }
@@ -345,6 +364,25 @@ impl Run {
         modes
     }
 
+    fn why_unrecordable(&self, step: &ReplayStep, result: &StepResult) -> Option<&'static str> {
+        let words = match &step.action {
+            StepAction::Begin => return None,
+            StepAction::Command(line) => split(line),
+            StepAction::Inspect(line) => split(&format!("{} {line}", inspect::PREFIX)),
+        };
+        let words = words.iter().map(String::as_str).skip_while(|it| *it != inspect::PREFIX);
+        let words: Vec<_> = words.skip(1).collect();
+        match Inspection::after_prefix(&words) {
+            Some(Inspection::Files(files)) if result.outcome?.is_success() => {
+                self.public.why_unrecordable(files)
+            }
+            _ => {
+                let has_key = result.printed.iter().any(|line| line.ends_with("PRIVATE KEY-----"));
+                has_key.then_some("it contains a private key")
+            }
+        }
+    }
+
     fn keys(&self) -> Vec<Key> {
         let shells = [&self.active].into_iter().chain(&self.inactive);
         shells.flat_map(|it| it.shell.own_keys()).collect()
@@ -424,7 +462,7 @@ impl Run {
         }
         let handles = recorded_handles.into_iter().zip(self.handles_used_by(&typed.shown));
         let result = StepResult::new(heading, &printed, Some(outcome));
-        Ok(StepResult { handles: handles.collect(), ..result })
+        Ok(StepResult { handles: handles.collect(), answers, ..result })
     }
 
     fn run(
@@ -437,7 +475,11 @@ impl Run {
         self.memory.feed(&lines, typed.passwords.clone());
         let prompt = self.active.shell.prompt();
         let checked = self.active.read_checked_line(line, answers)?;
+        journal::start();
         let ran = self.active.shell.run_line(checked);
+        let journal = journal::finish();
+        journal.written.iter().for_each(|(path, readers)| self.public.note(path, *readers));
+        self.system_error = self.system_error.take().or(journal.system_error);
         let printed = String::from_utf8_lossy(&self.memory.take_output()).into_owned();
         if self.memory.overflowed() {
             let reason = format!("the command prints more than {MAX_OUTPUT_LENGTH} bytes");

@@ -143,7 +143,7 @@ pub fn copied_names(value: &str) -> Vec<String> {
 
 /// Splits `text` into words at spaces, keeping a quoted file name such as `'my key.pem'` together.
 /// If the text can't be parsed, as with an unclosed quote, quotes are ordinary characters.
-fn split(text: &str) -> Vec<String> {
+pub fn split(text: &str) -> Vec<String> {
     let words = words::split(text).map(|words| words.iter().map(|it| it.to_string()).collect());
     words.unwrap_or_else(|_| split_at_spaces(text))
 }

@@ -4,14 +4,11 @@
 use std::io::Write;
 
 use super::Diagnostic;
-use crate::files::journal;
 
 /// Returns an error if a system problem, such as a full disk, is preventing writes to the scratch
 /// directory. Call this after an unexpected result, so that the real cause is reported. `line` is
-/// the recording's line number to show in the error.
-pub fn check(line: Option<usize>) -> Result<(), Diagnostic> {
-    let noted = journal::finish().system_error;
-    journal::start();
+/// the recording's line number to show in the error, and `noted` is the journal's system error.
+pub fn check(noted: Option<String>, line: Option<usize>) -> Result<(), Diagnostic> {
     // `noted` covers only kmu's own failed writes, not failed reads or other programs' writes. If
     // it is `None`, write a test file to see whether the directory is still usable.
     let probe = || tempfile::tempfile_in(".").and_then(|mut file| file.write_all(b"\n"));

@@ -7,13 +7,16 @@ mod warnings;
 
 use std::path::Path;
 
-use super::compare::Hunk;
-use super::diff::{self, Row};
+use super::compare::has_differences;
+use super::diff::{self, Difference, Row};
 use super::plan::{self, Plan};
 use super::run::{self, RunContext, RunResult};
+use super::step::{ReplayStep, StepAction};
 use super::{Diagnostic, hints};
 use crate::files::write_file::{Readers, write_file};
-use crate::recording::{EditedLine, Recording, line};
+use crate::recording::{EditedLine, Recording};
+use crate::shell::input::secrets::MASK;
+use crate::tools::key_mgmt_util::output::varying::SUCCEEDED;
 
 /// How many times to update and replay a recording before giving up. One pass may not be enough:
 /// the answers to prompts are taken from the recorded output, so updating it can change the next
@@ -23,6 +26,7 @@ const MAX_PASSES: usize = 3;
 /// An updated recording that hasn't been written yet.
 pub struct Blessed {
     recording: Recording,
+    pub differences: Vec<Difference>,
     /// Changes that need review, with the line numbers of the original file.
     pub warnings: Vec<Diagnostic>,
 }
@@ -35,27 +39,31 @@ pub fn bless(
     ran: &RunResult,
     context: &RunContext<'_>,
 ) -> Result<Blessed, Diagnostic> {
-    if let Some(problem) = hints::misplaced_line(original, ran) {
-        let reason = format!("{}. --bless has left the file unchanged", problem.reason);
-        return Err(Diagnostic { reason, ..problem });
+    if let Some(Diagnostic { line, reason }) = hints::misplaced_line(original, ran) {
+        return Err(refusal(line.unwrap_or(1), &reason));
+    }
+    if original.lacks_end() && ran.steps.last().is_some_and(|it| has_differences(&it.hunks)) {
+        let reason = "the recording may be cut off here; record it again, or end this line with a \
+                      line break if nothing is missing";
+        return Err(refusal(original.lines().len(), reason));
     }
     let mut recording = with_actual_output(original, plan, ran)?;
     let mut unstable_line = 0;
     for _ in 0..MAX_PASSES {
         let new_plan = plan::read(&recording)?;
         let rerun = run::run(&new_plan, context)?;
+        check_input(plan, ran, &new_plan, &rerun)?;
         let Some(step) = plan.steps.get(rerun.first_difference()) else {
             let warnings = warnings::collect(plan, ran, &new_plan, &rerun, &context.session);
-            return Ok(Blessed { recording, warnings });
+            let differences = diff::edits((original, plan), (&recording, &new_plan));
+            return Ok(Blessed { recording, differences, warnings });
         };
         unstable_line = step.line;
         recording = with_actual_output(&recording, &new_plan, &rerun)?;
     }
-    Err(Diagnostic::at(
-        unstable_line.max(1),
-        "this output is different in every run, so --bless has left the file unchanged; add \
-         `# kmu: --seed 1` at the top, or compare less with a `# free:` line",
-    ))
+    let reason = "this output is different in every run; add `# kmu: --seed 1` at the top, or \
+                  compare less with a `# free:` line";
+    Err(refusal(unstable_line, reason))
 }
 
 impl Blessed {
@@ -72,6 +80,42 @@ impl Blessed {
     }
 }
 
+fn refusal(line: usize, reason: &str) -> Diagnostic {
+    Diagnostic::at(line.max(1), format!("{reason}. --bless has left the file unchanged"))
+}
+
+/// Checks that the update keeps the input that a recording stores within its output: the answers to
+/// questions, and the fact that a hidden password was wrong.
+fn check_input(
+    old: &Plan,
+    ran: &RunResult,
+    new: &Plan,
+    rerun: &RunResult,
+) -> Result<(), Diagnostic> {
+    let results = ran.steps.iter().zip(&rerun.steps);
+    for ((old, new), (first, last)) in old.steps.iter().zip(&new.steps).zip(results) {
+        let lost = if !last.answers.starts_with(first.answers.trim_end()) {
+            "an answer to a question that this command no longer asks"
+        } else if hides_wrong_password(old) && !new.shows_refused_login() {
+            "the only sign that this command's password is wrong"
+        } else {
+            continue;
+        };
+        let reason =
+            format!("the old output has {lost}; correct the command, or delete that output");
+        return Err(refusal(old.line, &reason));
+    }
+    Ok(())
+}
+
+fn hides_wrong_password(step: &ReplayStep) -> bool {
+    let is_hidden = |line: &str| line.contains(MASK) || line.contains("-hpswd");
+    matches!(&step.action, StepAction::Command(line) if is_hidden(line))
+        && step.shows_refused_login()
+        && !step.expects(SUCCEEDED)
+        && !step.expects("success on server")
+}
+
 fn with_actual_output(
     recording: &Recording,
     plan: &Plan,
@@ -79,13 +123,10 @@ fn with_actual_output(
 ) -> Result<Recording, Diagnostic> {
     let mut lines = Vec::new();
     for (step, result) in plan.steps.iter().zip(&ran.steps) {
-        let mut added = result.hunks.iter().flat_map(Hunk::added);
-        if added.any(|output| line::control_character(output).is_some()) {
-            return Err(Diagnostic::at(
-                step.line.max(1),
-                "this output contains control characters, which a recording can't store, so \
-                 --bless has left the file unchanged; to check a file's bytes, use $ hex",
-            ));
+        if let Some(reason) = result.unrecordable
+            && result.hunks.iter().any(|hunk| !hunk.added().is_empty())
+        {
+            return Err(refusal(step.line, &format!("this output can't be recorded: {reason}")));
         }
         lines.extend(step.line.checked_sub(1).map(EditedLine::Kept));
         lines.extend(diff::rows(step, &result.hunks).into_iter().filter_map(|row| match row {

@@ -51,20 +51,20 @@ pub fn collect(
     warnings
 }
 
-/// Whether a step failed in this run with an error that its recorded output doesn't contain. A
-/// failure whose error message can't be identified counts as new.
+/// Whether a step failed in this run with an error that its recorded output doesn't contain.
 fn is_new_failure(step: &ReplayStep, result: &StepResult, is_mgmt_util: bool) -> bool {
-    let printed = result.printed.iter().map(|line| line.trim()).filter(|line| !line.is_empty());
-    let report: Vec<_> = match result.outcome {
+    let mut printed = result.printed.iter().map(|line| line.trim()).filter(|line| !line.is_empty());
+    match result.outcome {
         Some(Outcome::Ran(code)) if !code.is_success() => {
-            printed.filter(|line| reports(line, code)).collect()
+            !step.expected.iter().any(|(_, line)| reports(line, code))
         }
         // `key_mgmt_util` prints the error on the first line, followed by the command's help.
-        Some(Outcome::Refused) if !is_mgmt_util => printed.take(1).collect(),
-        Some(outcome) if !outcome.is_success() => Vec::new(),
-        _ => return false,
-    };
-    report.is_empty() || !report.iter().all(|line| step.expects(line))
+        Some(Outcome::Refused) if !is_mgmt_util => {
+            !printed.next().is_some_and(|it| step.expects(it))
+        }
+        Some(outcome) => !outcome.is_success() && !printed.all(|line| step.expects(line)),
+        None => false,
+    }
 }
 
 /// Warns about handle arguments that refer to a different key after `--bless`. For example, `-k 7`

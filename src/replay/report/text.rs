@@ -38,6 +38,7 @@ pub fn report(report: &ReplayReport, is_colored: bool) -> String {
         ReplayStatus::Same => (GREEN, format!("ok    {name}")),
         ReplayStatus::Skipped => (YELLOW, format!("skip  {name}")),
         ReplayStatus::Rewritten(differences) => {
+            text += &details(report, differences, is_colored);
             (YELLOW, format!("new   {name}: {}", count(differences)))
         }
     };

@@ -10,6 +10,7 @@ use crate::files::journal;
 use crate::files::write_file::Readers;
 use crate::recording::line;
 use crate::shell::input::words::{self, Word};
+use crate::shell::inspect::FileInspection;
 use crate::shell::output::messages::{warn, warn_of_replay};
 use kmu_cluster_setup::own;
 
@@ -28,11 +29,14 @@ pub struct RecordedFiles {
     /// The paths that have already been reported, either in a `# copy:` line or in a warning, so
     /// that they aren't reported again.
     reported: BTreeSet<String>,
-    /// The session's output files that contain no secrets, with their metadata as last written.
-    public: BTreeMap<PathBuf, Version>,
+    pub public: PublicFiles,
     /// The files that exist in the replay directory before the first command.
     initial: BTreeSet<String>,
 }
+
+/// A session's output files that contain no secrets, with their metadata as last written.
+#[derive(Default)]
+pub struct PublicFiles(BTreeMap<PathBuf, Version>);
 
 /// A file given as an argument to a command.
 pub struct NamedFile {
@@ -49,6 +53,35 @@ enum FileUse {
 
 /// A file's identity, size and modification time, used to detect writes.
 type Version = ((u64, u64), u64, Option<SystemTime>);
+
+impl PublicFiles {
+    /// Notes that the session has just written a file.
+    pub fn note(&mut self, path: &Path, readers: Readers) {
+        let Some((path, version)) = path.canonicalize().ok().zip(version(path)) else { return };
+        match readers {
+            Readers::Unrestricted => self.0.insert(path, version),
+            Readers::Owner => self.0.remove(&path),
+        };
+    }
+
+    /// Returns why a recording may not contain the output of a `$` line. Both `record` and
+    /// `--bless` go by this.
+    pub fn why_unrecordable(&self, inspection: FileInspection<'_>) -> Option<&'static str> {
+        let (FileInspection::Cat(name) | FileInspection::Hex(name)) = inspection else {
+            return None;
+        };
+        let path = Path::new(name);
+        let written = std::env::current_dir().ok().and_then(|it| self.0.get(&it.join(path)));
+        if !is_plain(path) || written.is_none_or(|written| version(path) != Some(*written)) {
+            return Some("only files that the session wrote, and that hold no secret, are saved");
+        }
+        // `$ cat` of a binary file can be recorded, because it prints the same error in a replay.
+        let text = std::fs::read_to_string(path).ok()?;
+        let has_controls = text.lines().any(|it| line::control_character(it).is_some());
+        (has_controls && inspection == FileInspection::Cat(name))
+            .then_some("the file has control characters, which only $ hex can show")
+    }
+}
 
 impl RecordedFiles {
     /// Creates a file tracker for the recording at the path `recording`.
@@ -68,13 +101,6 @@ impl RecordedFiles {
     /// special file or one that kmu itself is using. It doesn't have to exist.
     pub fn is_usable(name: &str) -> bool {
         why_unusable(Path::new(name), true).is_none()
-    }
-
-    /// Whether the session wrote this exact path, the file contains no secret, and it hasn't
-    /// changed since.
-    pub fn is_public_output(&self, path: &Path) -> bool {
-        let written = std::env::current_dir().ok().and_then(|it| self.public.get(&it.join(path)));
-        is_plain(path) && written.is_some_and(|written| version(path) == Some(*written))
     }
 
     pub fn initial_listing(&self) -> &BTreeSet<String> {
@@ -150,15 +176,10 @@ impl RecordedFiles {
         // Remember which files the command wrote. `journal` logs each write as it happens, so this
         // includes files that no argument names, such as the default `wrapped_key`.
         for (path, readers) in journal::finish().written {
+            self.public.note(&path, readers);
             // Skip a file that no longer exists, because a later command can't read it.
-            let Some((path, version)) = path.canonicalize().ok().zip(version(&path)) else {
-                continue;
-            };
-            self.used.insert(path.clone(), (FileUse::Written, version));
-            match readers {
-                Readers::Unrestricted => self.public.insert(path, version),
-                Readers::Owner => self.public.remove(&path),
-            };
+            let written = version(&path).map(|version| (FileUse::Written, version));
+            self.used.extend(path.canonicalize().ok().zip(written));
         }
         lines
     }

@@ -5,7 +5,6 @@
 
 use std::collections::{BTreeSet, HashSet};
 use std::io;
-use std::path::Path;
 
 use zeroize::Zeroizing;
 
@@ -52,29 +51,21 @@ impl RecordedInspections {
         inspection: Inspection<'_>,
         files: &RecordedFiles,
     ) -> Option<&'static str> {
-        let (name, is_hex) = match inspection {
-            Inspection::Keys(_) | Inspection::Files(FileInspection::Ls) => return None,
-            Inspection::Files(FileInspection::Cmp(one, other)) => {
+        let Inspection::Files(inspection) = inspection else { return None };
+        files.public.why_unrecordable(inspection).or_else(|| match inspection {
+            FileInspection::Cmp(one, other) => {
                 let is_usable = RecordedFiles::is_usable(one) && RecordedFiles::is_usable(other);
-                return (!is_usable).then_some("a replay can't read one of the files");
+                (!is_usable).then_some("a replay can't read one of the files")
             }
-            Inspection::Files(FileInspection::Cat(name)) => (name, false),
-            Inspection::Files(FileInspection::Hex(name)) => (name, true),
-        };
-        if !files.is_public_output(Path::new(name)) {
-            return Some("only files that the session wrote, and that hold no secret, are saved");
-        }
-        // `text` is `None` for a binary file. `$ cat` of such a file can still be recorded, because
-        // it prints the same error in a replay.
-        let text = std::fs::read_to_string(name).ok().as_deref().map(lines_of);
-        if is_hex {
-            let is_repeatable = self.replay.is_seeded && self.replay.is_new
-                || text.is_some_and(|text| !(self.replay.has_varying_values)(&text));
-            let reason = "the bytes are the same in a replay only with --seed on a new cluster";
-            return (!is_repeatable).then_some(reason);
-        }
-        let has_controls = text?.iter().any(|it| line::control_character(it).is_some());
-        has_controls.then_some("the file has control characters")
+            FileInspection::Hex(name) if !(self.replay.is_seeded && self.replay.is_new) => {
+                let text = std::fs::read_to_string(name).ok();
+                let varies = text.is_none_or(|it| (self.replay.has_varying_values)(&lines_of(&it)));
+                varies.then_some(
+                    "the bytes are the same in a replay only with --seed on a new cluster",
+                )
+            }
+            _ => None,
+        })
     }
 
     /// Remembers the handles of any keys that a command's `output` reports as created, so that
