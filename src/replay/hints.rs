@@ -13,7 +13,8 @@ use super::step::{ReplayStep, StepAction};
 use crate::recording::lookalike::{Lookalike, conflict_markers};
 use crate::recording::{Recording, prompt};
 use crate::shell::input::secrets::MASK;
-use crate::shell::input::words::quoted;
+use crate::shell::input::words::{quoted, split};
+use crate::shell::inspect::program_hint;
 use crate::shell::tool::Outcome;
 use crate::tools::command_names;
 use crate::tools::key_mgmt_util::commands::BUILT_IN_COMMANDS;
@@ -49,6 +50,7 @@ pub fn hints(recording: &Recording, plan: &Plan, ran: &RunResult) -> Vec<String>
         misplaced_line(recording, ran).map(|problem| problem.to_string()),
         first(&|failure| pasted_character(failure, recording)),
         first(&missing_file),
+        first(&program),
         first(&other_servers).or_else(|| first(&suggest_free_setting)),
     ];
     login.into_iter().chain(others.into_iter().flatten()).collect()
@@ -141,6 +143,11 @@ fn missing_file((step, result): Failure<'_>) -> Option<String> {
             step.line
         )
     })
+}
+
+fn program((step, _): Failure<'_>) -> Option<String> {
+    let StepAction::Command(line) = &step.action else { return None };
+    program_hint(&split(line).ok()?).map(|hint| Diagnostic::at(step.line, hint).to_string())
 }
 
 fn missing_login(

@@ -47,6 +47,7 @@ const MAX_RETRIES: usize = 50;
 pub struct RunContext<'a> {
     /// The directory in which kmu was started.
     pub start_dir: &'a Path,
+    pub recording: &'a Path,
     /// The source directory for `# copy:` lines.
     pub files: &'a Path,
     pub session: SessionOptions,
@@ -110,7 +111,7 @@ fn run_once(
             "can't create a temporary directory (set TMPDIR): {error}"
         ))
     })?;
-    let setup = setup::start(plan, context.session.clone(), &directory, context.files)?;
+    let setup = setup::start(plan, context, &directory)?;
     let (cluster, warnings) = (setup.opened.cluster.clone(), setup.warnings.clone());
     let faults = setup.faults.clone();
     let mut run = Run::new(plan, setup)?;

@@ -10,10 +10,12 @@ use tempfile::TempDir;
 
 use super::cleanup;
 use super::input::check_path;
+use super::run::RunContext;
 use crate::hexadecimal;
 use crate::shell::input::words;
 use crate::shell::inspect::{self, Inspection};
 use crate::shell::tool::Outcome;
+use kmu_cluster_setup::own;
 
 /// A private temporary directory. It is the current directory until it is dropped.
 pub struct ScratchDir {
@@ -36,9 +38,14 @@ impl ScratchDir {
         Ok(Self { directory, start_dir: start_dir.to_owned() })
     }
 
-    /// Creates the files for a `copy`, `file` or `hex` setting. Files are copied from the directory
-    /// `beside`; a name that ends with `/` creates a directory.
-    pub fn create_files(&self, kind: &str, value: &str, beside: &Path) -> Result<(), String> {
+    /// Creates the files for a `copy`, `file` or `hex` setting. A name that ends with `/` creates
+    /// a directory.
+    pub fn create_files(
+        &self,
+        kind: &str,
+        value: &str,
+        context: &RunContext<'_>,
+    ) -> Result<(), String> {
         if kind == "copy" {
             return copied_names(value).iter().try_for_each(|name| {
                 check_path(name)?;
@@ -47,10 +54,13 @@ impl ScratchDir {
                     return made.map_err(|error| named(name, &error));
                 }
                 let found = |path: &Path| path.canonicalize().map_err(|error| named(name, &error));
-                let file = found(&beside.join(name)).map_err(|reason| {
+                let file = found(&context.files.join(name)).map_err(|reason| {
                     format!("{reason}; put the file next to the recording, or pass --files DIR")
                 })?;
-                if !file.starts_with(found(beside)?) {
+                // In a tree of links, as Bazel makes, the targets are next to each other.
+                if !file.starts_with(found(context.files)?)
+                    && !file.starts_with(own::directory(&found(context.recording)?))
+                {
                     return Err(format!(
                         "{name}: links to a file outside the recording's directory"
                     ));
@@ -88,8 +98,7 @@ impl ScratchDir {
         inspect: &str,
         allow_programs: bool,
     ) -> Result<(String, Outcome), String> {
-        let words =
-            if inspect.starts_with("openssl") { split_at_spaces(inspect) } else { split(inspect) };
+        let words = split(inspect);
         let words: Vec<&str> = words.iter().map(String::as_str).collect();
         match (words.as_slice(), Inspection::after_prefix(&words)) {
             (_, Some(Inspection::Files(inspection))) => {
@@ -102,7 +111,10 @@ impl ScratchDir {
             )),
             (["openssl", words @ ..], _) if allow_programs => self.openssl(words),
             (["openssl", ..], _) => Err(String::from("running programs requires --allow-shell")),
-            _ => Err(format!("can't replay {inspect:?}: a $ line must be {}", inspect::usage())),
+            _ => Err(format!(
+                "can't replay {inspect:?}: a $ line must be $ openssl ARGS, {}",
+                inspect::usage()
+            )),
         }
     }
 
@@ -145,11 +157,8 @@ pub fn copied_names(value: &str) -> Vec<String> {
 /// If the text can't be parsed, as with an unclosed quote, quotes are ordinary characters.
 pub fn split(text: &str) -> Vec<String> {
     let words = words::split(text).map(|words| words.iter().map(|it| it.to_string()).collect());
-    words.unwrap_or_else(|_| split_at_spaces(text))
-}
-
-fn split_at_spaces(text: &str) -> Vec<String> {
-    text.split(' ').filter(|word| !word.is_empty()).map(str::to_owned).collect()
+    let at_spaces = || text.split(' ').filter(|word| !word.is_empty()).map(str::to_owned).collect();
+    words.unwrap_or_else(|_| at_spaces())
 }
 
 fn outcome(has_succeeded: bool) -> Outcome {

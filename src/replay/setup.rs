@@ -2,7 +2,6 @@
 
 use std::ffi::OsString;
 use std::io::Write;
-use std::path::Path;
 
 use clap::builder::Resettable;
 use clap::{CommandFactory, FromArgMatches, Parser};
@@ -13,6 +12,7 @@ use super::faults::InjectedFaults;
 use super::header::{faults_in, option_words};
 use super::input::check_path;
 use super::plan::Plan;
+use super::run::RunContext;
 use super::scratch_dir::ScratchDir;
 use crate::session_options::{ClockChoice, SessionOptions};
 use crate::shell::input::words;
@@ -50,15 +50,14 @@ struct RecordedOptions {
 /// Starts an in-memory cluster for a replay, and creates the recording's input files in
 /// `directory`.
 ///
-/// `session` is the set of options, such as `--seed`, from kmu's command line. The recording's own
-/// settings override them, except that faults are combined. Files named in the recording's
-/// `# copy:` lines are copied from the directory `files`.
+/// The recording's own settings override the options from kmu's command line, such as `--seed`,
+/// except that faults are combined.
 pub fn start(
     plan: &Plan,
-    session: SessionOptions,
+    context: &RunContext<'_>,
     directory: &ScratchDir,
-    files: &Path,
 ) -> Result<Setup, Diagnostic> {
+    let session = context.session.clone();
     let requested = option_words(&session);
     let mut faults = InjectedFaults::default();
     faults.update(&session.fault, None);
@@ -72,7 +71,7 @@ pub fn start(
             "fault" => options.session.fault.push(value.clone()),
             "server" => servers.push(server(value).map_err(at)?),
             "before" => {}
-            _ => directory.create_files(name, value, files).map_err(at)?,
+            _ => directory.create_files(name, value, context).map_err(at)?,
         }
         faults.update(&options.session.fault, Some(*line));
     }

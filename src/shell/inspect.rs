@@ -88,6 +88,21 @@ pub fn usage() -> String {
     format!("{} or {last}", others.join(", "))
 }
 
+/// For a rejected line that tries to run a program, returns a hint on where such a line works.
+pub fn program_hint(words: &[Word]) -> Option<&'static str> {
+    match (words.first()?.as_str(), words.get(1).map(|word| word.as_str())) {
+        (PREFIX, Some("openssl")) => Some(
+            "$ openssl works only on a line of its own in a recording; add it there, and run kmu \
+             replay --allow-shell --bless FILE",
+        ),
+        ("shell", _) => Some(
+            "shell works only in a script file: kmu --allow-shell scriptfile FILE. In a recording, \
+             use $ openssl",
+        ),
+        _ => None,
+    }
+}
+
 impl<'a> FileInspection<'a> {
     /// Returns the command's file arguments.
     pub fn files(self) -> Vec<&'a str> {

@@ -296,6 +296,9 @@ impl Shell {
             self.console.line.command = self.tool.command_name(words);
         }
         let outcome = self.tool.run(words, &mut self.console);
+        if let Some(hint) = inspect::program_hint(words).filter(|_| outcome == Outcome::Refused) {
+            self.console.warn(hint);
+        }
         self.console.record_end(outcome)?;
         self.console.interrupts().end_wait();
         self.console.take_write_error().map(|()| outcome)
