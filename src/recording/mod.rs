@@ -29,6 +29,11 @@ pub const MAX_LINES: usize = 2_000_000;
 /// command's output, so they are kept as raw bytes and don't count toward [`MAX_LINES`].
 const MAX_TRAILING_LINES: usize = 1000;
 
+/// Whether `kmu replay DIR` finds a file with this name: `*.txt`, ignoring case.
+pub fn has_suffix(file: &Path) -> bool {
+    file.as_os_str().as_encoded_bytes().to_ascii_lowercase().ends_with(b".txt")
+}
+
 /// Why a file can't be read as a recording. Line numbers are 1-based.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {

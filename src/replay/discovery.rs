@@ -9,11 +9,9 @@ use std::path::{Path, PathBuf};
 use super::scratch_dir::copied_names;
 use super::{Diagnostic, ReplayOptions};
 use crate::recording::line::UNFINISHED;
-use crate::recording::{LineKind, MAX_LENGTH, Recording, prompt};
+use crate::recording::{LineKind, MAX_LENGTH, Recording, has_suffix, prompt};
 use crate::shell::output::messages::without_passwords;
 use kmu_cluster_setup::text::utf8;
-
-const SUFFIX: &[u8] = b".txt";
 
 /// What to do with a path that `recordings` returns.
 pub enum Action {
@@ -90,7 +88,7 @@ fn search(directory: &Path, visited: &mut HashSet<PathBuf>, found: &mut Vec<(Pat
         // file type too, so that a subdirectory isn't silently skipped.
         if path.is_dir() || entry.file_type().is_ok_and(|kind| kind.is_dir()) {
             search(&path, visited, found);
-        } else if name_of(&path).to_ascii_lowercase().ends_with(SUFFIX) {
+        } else if has_suffix(&path) {
             found.push((path, Action::Replay));
         }
     }
@@ -105,11 +103,8 @@ fn sorted_entries(directory: &Path) -> io::Result<Vec<DirEntry>> {
 /// Returns true if the file name ends in lowercase `.txt` and doesn't start with a dot. This
 /// excludes other programs' files, such as `.#keys.txt`, `._keys.txt` and `README.TXT`.
 fn is_named_like_recording(file: &Path) -> bool {
-    !name_of(file).starts_with(b".") && name_of(file).ends_with(SUFFIX)
-}
-
-fn name_of(file: &Path) -> &[u8] {
-    file.file_name().unwrap_or_default().as_encoded_bytes()
+    let name = file.file_name().unwrap_or_default().as_encoded_bytes();
+    !name.starts_with(b".") && name.ends_with(b".txt")
 }
 
 /// Returns true if the file contains a prompt or was left unfinished by `kmu record`. Also returns

@@ -3,11 +3,13 @@
 
 use std::io;
 
-use super::{INTERRUPTED, ShellConsole, masked_comment};
+use super::{INTERRUPTED, LineSource, ShellConsole, masked_comment};
 use crate::shell::completion::Expected;
+use crate::shell::input::line::{self, Line};
 use crate::shell::input::words;
 use crate::shell::inspect::Inspection;
-use crate::shell::output::messages::warn_of_replay;
+use crate::shell::output::messages::{warn, warn_of_replay};
+use crate::shell::presentation::Input;
 use crate::shell::recorder::Recorder;
 use crate::shell::recorder::recorded_files::NamedFile;
 use crate::shell::tool::{Outcome, Tool};
@@ -54,7 +56,30 @@ impl ShellConsole {
     /// Finishes the recording. An existing recording file is replaced only if `is_complete` is
     /// true.
     pub fn finish_recording(&mut self, tool: &dyn Tool, is_complete: bool) -> io::Result<()> {
-        self.recorder.take().map_or(Ok(()), |recorder| recorder.finish(&tool.prompt(), is_complete))
+        let Some(recorder) = self.recorder.take() else { return Ok(()) };
+        recorder.finish(&tool.prompt(), is_complete)?;
+        if is_complete && self.has_unread_command() {
+            warn(
+                &"the input continues after the session's end, and the rest wasn't run or recorded",
+            );
+        }
+        Ok(())
+    }
+
+    /// Whether a script has more than empty lines and comments left. Doesn't wait for input, because
+    /// the writer may be waiting for kmu to exit.
+    fn has_unread_command(&mut self) -> bool {
+        while self.presentation.input == Input::Script
+            && self.has_waiting_input()
+            && let LineSource::Piped(input) = &mut self.source
+        {
+            match line::read(input) {
+                Ok(Line::Text(text)) if text.trim().is_empty() || words::is_comment(&text) => {}
+                Ok(Line::Text(_) | Line::Unreadable(_)) => return true,
+                _ => break,
+            }
+        }
+        false
     }
 }
 

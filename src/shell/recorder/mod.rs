@@ -14,7 +14,8 @@ use super::input::words::{self, Word};
 use super::inspect::{FileInspection, Inspection};
 use super::outcome::Outcome;
 use super::output::messages::{warn, warn_of_replay};
-use crate::recording::{LineKind, MAX_LENGTH, MAX_LINES, line};
+use crate::files::write_file::is_stream;
+use crate::recording::{LineKind, MAX_LENGTH, MAX_LINES, has_suffix, line};
 use kmu_cluster_setup::own;
 use recorded_files::RecordedFiles;
 use recorded_inspections::{RecordedInspections, Replay};
@@ -100,6 +101,9 @@ impl Recorder {
     pub fn create(path: &Path, force: bool, header: &Header, prompt: &str) -> io::Result<Self> {
         let file = RecordingFile::open(path, force)?;
         own::keep_recording(path);
+        if !has_suffix(path) && !is_stream(path) {
+            warn(&"kmu replay DIR won't find this recording, because its name doesn't end in .txt");
+        }
         let mut recorder = Self {
             file,
             is_seeded: header.replay.is_seeded,
