@@ -1,16 +1,71 @@
-//! Tracks injected faults during a replay, in order to report any that were never triggered.
+//! Finds the injected faults that a run never triggered.
 
 use super::Diagnostic;
-use crate::tools::start::{unused_fault_warning, unused_faults};
-use kmu_hsm::Cluster;
+use crate::tools::find_command;
+use crate::tools::start::unused_fault_warning;
+use kmu_cluster_setup::{Opened, fault_words};
+use kmu_hsm::clock::Milliseconds;
+use kmu_hsm::fault::{Fault, OPERATIONS, Target};
+use kmu_hsm::names::NodeId;
+use kmu_hsm::settings::{Node, Settings};
 
-/// The faults injected into a replay: `--fault` options first, then those set in the recording.
-/// Faults from a `--faults` file aren't included.
-#[derive(Clone, Default)]
+/// A fault that needs something to trigger it.
+#[derive(PartialEq)]
+pub enum Pending {
+    Request(Fault),
+    /// A node's `down_after` or `up_after`.
+    Timer(NodeId, Milliseconds),
+}
+
+/// Finds the faults that were never triggered in a run of `elapsed` milliseconds on `nodes`, in
+/// which no request triggered the `unused` ones.
+///
+/// Returns the indexes of the fault `lines` that describe them, in ascending order, and those that
+/// no line describes.
+pub fn untriggered(
+    lines: &[String],
+    unused: Vec<Fault>,
+    nodes: &[Node],
+    elapsed: Milliseconds,
+) -> (Vec<usize>, Vec<Pending>) {
+    let pending = |faults: Vec<Fault>, nodes: &[Node]| -> Vec<Pending> {
+        let timers = nodes.iter().flat_map(|node| {
+            let times = [node.down_after, node.up_after].into_iter().flatten();
+            times.filter(|time| *time > elapsed).map(|time| Pending::Timer(node.id, time))
+        });
+        faults.into_iter().map(Pending::Request).chain(timers).collect()
+    };
+    let mut left = pending(unused, nodes);
+    let is_untriggered = |index: &usize| {
+        let nodes = nodes.iter().map(|node| Node::new(node.id)).collect();
+        let mut described = Settings { nodes, ..Settings::default() };
+        // The line was validated when the cluster was opened. At worst, it would match no fault.
+        let _ = fault_words::apply(&lines[*index], &mut described, find_command);
+        let count = left.len();
+        for fault in pending(described.faults, &described.nodes) {
+            if let Some(at) = left.iter().position(|it| *it == fault) {
+                left.remove(at);
+            }
+        }
+        left.len() < count
+    };
+    // If the same fault is given twice, the earlier one is triggered first. Search from the end so
+    // that the later one is reported.
+    let mut indexes: Vec<_> = (0..lines.len()).rev().filter(is_untriggered).collect();
+    indexes.reverse();
+    (indexes, left)
+}
+
+/// Where the faults of a replay came from.
 pub struct InjectedFaults {
-    faults: Vec<String>,
-    /// The line number in the recording for each fault; `None` for a `--fault` option.
-    lines: Vec<Option<usize>>,
+    /// The `--fault` options, followed by the recording's faults.
+    pub faults: Vec<String>,
+    /// The line number in the recording for each of `faults`; `None` for a `--fault` option.
+    pub lines: Vec<Option<usize>>,
+    /// The faults of the `--faults` file. They aren't reported, because many runs can share it.
+    pub shared: Vec<String>,
+    /// The number of the first `# cluster:` line.
+    pub cluster_line: Option<usize>,
 }
 
 /// The injected faults that a replay never triggered.
@@ -23,28 +78,40 @@ pub struct UntriggeredFaults {
 }
 
 impl InjectedFaults {
-    /// Starts tracking the faults that were appended to `all` since the last call. `line` is the
-    /// line of the recording that set them, or `None` for `--fault` options.
-    pub fn update(&mut self, all: &[String], line: Option<usize>) {
-        self.faults.extend_from_slice(&all[self.faults.len()..]);
-        self.lines.resize(all.len(), line);
-    }
-
-    pub fn untriggered_in(&self, cluster: &Cluster) -> UntriggeredFaults {
+    pub fn untriggered_in(&self, opened: &Opened, elapsed: Milliseconds) -> UntriggeredFaults {
+        let lines = [&self.faults[..], &self.shared].concat();
+        let (indexes, others) =
+            untriggered(&lines, opened.cluster.unused_faults(), &opened.settings.nodes, elapsed);
+        let advice = "was never triggered; correct it or remove it";
         let mut result = UntriggeredFaults::default();
-        for index in unused_faults(&self.faults, cluster) {
+        for index in indexes.into_iter().filter(|index| *index < self.faults.len()) {
             let fault = &self.faults[index];
             result.warnings.push(match self.lines[index] {
-                Some(line) => Diagnostic::at(
-                    line,
-                    format!("the fault {fault:?} was never triggered; correct it or remove it"),
-                ),
+                Some(line) => Diagnostic::at(line, format!("the fault {fault:?} {advice}")),
                 None => {
                     result.unused_options.push(index);
                     Diagnostic::without_line(unused_fault_warning(fault))
                 }
             });
         }
+        result.warnings.extend(others.into_iter().map(|fault| {
+            let fault = match fault {
+                Pending::Timer(node, time) => format!("change of node {node} after {time} ms"),
+                Pending::Request(fault) => format!("fault for {}", target_name(fault.target)),
+            };
+            Diagnostic {
+                line: self.cluster_line,
+                reason: format!("the cluster file's {fault} {advice}"),
+            }
+        }));
         result
+    }
+}
+
+fn target_name(target: Target) -> &'static str {
+    let operation = OPERATIONS.iter().find(|(_, it)| Target::Operation(*it) == target);
+    match target {
+        Target::Command(name) => name,
+        _ => operation.map_or("any", |(name, _)| name),
     }
 }

@@ -112,9 +112,9 @@ fn run_once(
         ))
     })?;
     let setup = setup::start(plan, context, &directory)?;
-    let (cluster, warnings) = (setup.opened.cluster.clone(), setup.warnings.clone());
-    let faults = setup.faults.clone();
-    let mut run = Run::new(plan, setup)?;
+    let clock = setup.opened.cluster.clock();
+    let start = clock.now();
+    let mut run = Run::new(plan, &setup)?;
     run.prepared.guesses = guesses;
     run.prepare(plan).or_else(|error| {
         system_error::check(run.system_error.take(), error.line).and(Err(error))
@@ -145,7 +145,8 @@ fn run_once(
         }
         steps.push(result);
     }
-    let faults = faults.untriggered_in(&cluster);
+    let faults = setup.faults.untriggered_in(&setup.opened, clock.now().saturating_sub(start));
+    let warnings = setup.warnings;
     Ok(RunResult { steps, users: run.users, warnings, faults, guesses: run.prepared.guesses })
 }
 
@@ -230,8 +231,9 @@ struct Run {
 }
 
 impl Run {
-    fn new(plan: &Plan, Setup { opened, output, servers, .. }: Setup) -> Result<Self, Diagnostic> {
-        let (cluster, settings) = (opened.cluster, opened.settings);
+    fn new(plan: &Plan, setup: &Setup) -> Result<Self, Diagnostic> {
+        let (cluster, settings, output) =
+            (&setup.opened.cluster, &setup.opened.settings, setup.output);
         let session = cluster.session().map_err(|error| cluster_start_error(&error))?;
         let memory = MemoryIo::default();
         let presentation = shell::Presentation::for_replay();
@@ -248,7 +250,7 @@ impl Run {
         {
             let wording = plan.mgmt_util.unwrap_or(Wording::Aws);
             let wording = wording.for_cluster(settings.firmware, settings.vendor);
-            let servers = Servers::connect_to(&cluster, wording, servers, None);
+            let servers = Servers::connect_to(cluster, wording, setup.servers.clone(), None);
             let tool = CloudhsmMgmtUtil::new(servers.map_err(|error| cluster_start_error(&error))?);
             let shell = Shell::in_memory(tool, options, &memory);
             inactive = Some(ConfinedShell { shell, check_paths: mgmt_input::check_paths });
@@ -274,7 +276,7 @@ impl Run {
             prepared: PreparedKeys::default(),
             unrepeatable: Vec::new(),
             mgmt_passwords: plan.mgmt_util.map(|_| Passwords::new(settings.users.clone())),
-            users: settings.users,
+            users: settings.users.clone(),
             public,
             system_error: None,
             ended: false,

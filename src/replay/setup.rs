@@ -59,8 +59,7 @@ pub fn start(
 ) -> Result<Setup, Diagnostic> {
     let session = context.session.clone();
     let requested = option_words(&session);
-    let mut faults = InjectedFaults::default();
-    faults.update(&session.fault, None);
+    let mut lines = vec![None; session.fault.len()];
     let mut options = RecordedOptions { session, ..RecordedOptions::default() };
     let (mut cluster, mut servers) = (String::new(), Vec::new());
     for (line, name, value) in &plan.settings {
@@ -73,7 +72,7 @@ pub fn start(
             "before" => {}
             _ => directory.create_files(name, value, context).map_err(at)?,
         }
-        faults.update(&options.session.fault, Some(*line));
+        lines.resize(options.session.fault.len(), Some(*line));
     }
     let RecordedOptions { mut session, brief_help, program } = options;
     let effective = option_words(&session);
@@ -86,8 +85,10 @@ pub fn start(
     session.faults.take_if(|file| faults_in(file).is_some_and(|it| session.fault.ends_with(&it)));
     session.clock.get_or_insert(ClockChoice::Virtual);
     let mut options = Options { ephemeral: true, warn: |_| {}, ..session.cluster() };
-    let first_line = plan.values_of("cluster").next();
-    let file = first_line.map(|(line, _)| embedded_file(&cluster, line, &options)).transpose()?;
+    let cluster_line = plan.values_of("cluster").next().map(|(line, _)| line);
+    let shared = session.faults.as_deref().and_then(faults_in).unwrap_or_default();
+    let faults = InjectedFaults { faults: session.fault.clone(), lines, shared, cluster_line };
+    let file = cluster_line.map(|line| embedded_file(&cluster, line, &options)).transpose()?;
     if let Some(file) = &file {
         options.cluster_file = Some(file.path().to_owned());
     }
