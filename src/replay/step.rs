@@ -10,7 +10,7 @@ use kmu_hsm::return_code::ReturnCode;
 
 /// A bound on how many more lines the expected output can have than the output that matches it, as
 /// when a transcript has more nodes or wraps long values.
-const MAX_EXTRA_LINES: usize = 50_000;
+const MAX_EXTRA_LINES: usize = 5_000;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum StepAction {

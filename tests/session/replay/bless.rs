@@ -169,7 +169,7 @@ fn updating_a_recording_warns_only_about_newly_failing_commands() {
     let script = "genSymKey -t 31 -s 32 -l k\ndeleteKey -k 99\ngenECCKeyPair -i 2\nlistUsers";
     let recording = record(&scratch, &[], script);
     let blessed = bless(&scratch, recording.replace("\n\nCommand:", "\noutdated\n\nCommand:"));
-    assert!(blessed.succeeded().starts_with("new "));
+    assert!(blessed.succeeded().contains("\nnew "));
     assert_eq!(blessed.stderr(), "");
     for command in ["getKeyInfo -k 99", "genSymKey -t 31", "findKye"] {
         let edited = recording.replace("genSymKey -t 31 -s 32 -l k", command);
@@ -210,7 +210,7 @@ fn extra_blank_lines_can_be_allowed_by_a_comment_or_the_layout_setting() {
     };
     assert_eq!(replayed(&scratch, padded("# a comment\n")).0, 0);
     assert_eq!(replayed(&scratch, format!("# free: layout\n{}", padded(""))).0, 0);
-    assert!(bless(&scratch, padded("")).succeeded().starts_with("new "));
+    assert!(bless(&scratch, padded("")).succeeded().contains("\nnew "));
     assert_eq!(scratch.read("s.txt"), SESSION);
 }
 
@@ -218,7 +218,8 @@ fn extra_blank_lines_can_be_allowed_by_a_comment_or_the_layout_setting() {
 #[test]
 fn recording_is_not_updated_with_output_that_differs_in_every_run() {
     let scratch = Scratch::new();
-    let random = record(&scratch, &[], "genSymKey -t 31 -s 32 -l k\nexSymKey -k 6 -w 4 -out k");
+    let random =
+        record(&scratch, &[], "genSymKey -t 31 -s 32 -l k\nextractMaskedObject -o 6 -out k");
     for (text, reason) in [
         (format!("{random}$ hex k\n"), "different in every run"),
         (format!("# hex: f 1b\n{SESSION}$ cat f\n"), "control characters"),
@@ -265,4 +266,45 @@ fn replay_fails_if_it_cannot_write_to_the_temporary_directory() {
             assert_eq!((run.status(), run.stdout()), (2, "ERROR s.txt\n".into()));
         }
     }
+}
+
+#[test]
+fn updating_a_recording_shows_each_line_that_it_removes() {
+    let blessed = bless(&Scratch::new(), format!("{SESSION}  deleteKey -k @a\n"));
+    assert!(blessed.succeeded().contains("     6 -   deleteKey -k @a\n"), "{}", blessed.stdout());
+}
+
+#[test]
+fn recording_is_not_updated_if_that_would_lose_input_or_save_a_secret() {
+    let scratch = Scratch::new();
+    let lines = "loginHSM CO admin admin_pwd\ncreateUser CU carol password1\ny\nquit\n";
+    scratch.run(&["--ephemeral", "record", "users.txt", "cloudhsm_mgmt_util"], lines).succeeded();
+    let users = scratch.read("users.txt");
+    let pair = "genECCKeyPair -i 2 -l k\nexportPrivateKey -k @k -w 4 -out k.pem";
+    let keys = record(&scratch, &[], &format!("{pair}\nsetAttribute -o 7 -a 1\n1"));
+    let refused = record(&scratch, &[], "logoutHSM\nloginHSM -u CU -s alice -p wrong_pwd");
+    for (text, reason) in [
+        (users.replace("createUser CU", "createUser UC"), "an answer"),
+        (users.replace("createUser CU", "craeteUser CU"), "an answer"),
+        (keys.replace("setAttribute -o", "setAttribute -x"), "an answer"),
+        (refused.replace("-s alice", "-x alice"), "password is wrong"),
+        (format!("{keys}$ cat k.pem\n"), "no secret"),
+        (format!("{keys}\nCommand:  $ hex k.pem\n"), "no secret"),
+        (format!("# copy: k.pem\n{SESSION}$ cat k.pem\n"), "no secret"),
+        (SESSION[..SESSION.find("violates").unwrap()].to_owned(), "cut off"),
+        (SESSION.replace("Command:  exit\n", "Comm"), "cut off"),
+    ] {
+        let refused = bless(&scratch, &text);
+        assert!(refused.stderr().contains(reason), "{text}\n{}", refused.stderr());
+        assert_eq!((refused.status(), scratch.read("s.txt")), (2, text));
+    }
+}
+
+#[test]
+fn failure_that_the_recording_expects_is_not_new_in_another_profile() {
+    let scratch = Scratch::new();
+    let script = "genECCKeyPair -i 2 -l k -nex\nexportPrivateKey -k @k -w 4 -out f";
+    let blessed = bless(&scratch, record(&scratch, &[], script).replace("aws-classic", "aws-3"));
+    assert!(blessed.succeeded().contains("\nnew "));
+    assert_eq!(blessed.stderr(), "");
 }

@@ -109,3 +109,14 @@ fn labels_and_passwords_are_not_mistaken_for_paths() {
                  Command:  exit";
     replay(&Scratch::new(), lines).succeeded();
 }
+
+#[test]
+fn input_file_may_link_to_a_file_next_to_the_recordings_target() {
+    let scratch = Scratch::new();
+    scratch.shell("mkdir source links other; echo a > source/f; echo a > other/f");
+    scratch.write("source/s.txt", "# copy: f\nCommand:  exit\n$ cat f\na\n");
+    for (directory, status) in [("source", 0), ("other", 2)] {
+        scratch.shell(&format!("ln -sf ../source/s.txt ../{directory}/f links"));
+        assert_eq!(scratch.run(&["replay", "links"], "").status(), status);
+    }
+}

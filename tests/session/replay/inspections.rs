@@ -146,3 +146,12 @@ fn updating_a_recording_warns_about_a_newly_failing_builtin_command() {
         assert_eq!(errors.is_empty(), !fails, "{errors}");
     }
 }
+
+#[test]
+#[ignore = "needs openssl"]
+fn quotes_group_words_in_an_openssl_line() {
+    let scratch = Scratch::new();
+    scratch.write("s.txt", "Command:  exit\n$ openssl rand -out 'a b' 1\n$ ls\na b\n");
+    let mut command = scratch.command(&["--allow-shell", "replay", "s.txt"]);
+    assert!(command.env("PATH", std::env::var("PATH").unwrap()).output().unwrap().status.success());
+}

@@ -1,6 +1,7 @@
 //! `kmu replay` and `kmu record`: diffs, session files and invalid recordings.
 
 mod bless;
+mod changes;
 mod ci_reports;
 mod completeness;
 mod confinement;

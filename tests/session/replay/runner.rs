@@ -40,7 +40,8 @@ fn replaying_a_directory_ends_with_a_summary() {
         .shell(&format!("{} golden/b.txt", bless.replacen("kmu", env!("CARGO_BIN_EXE_kmu"), 1)));
     let expected = "new   golden/a/it's.txt: 1 command differs\nok    golden/b.txt\n\
                     1 same, 0 different, 0 not replayed, 1 rewritten\n";
-    assert_eq!(Finished(blessed).succeeded(), expected);
+    let printed = Finished(blessed).succeeded();
+    assert!(printed.starts_with("--- golden/a/") && printed.ends_with(expected), "{printed}");
     assert_eq!(scratch.run(&["replay", "--quiet", "golden"], "").succeeded(), "");
 }
 

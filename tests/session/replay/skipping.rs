@@ -246,3 +246,36 @@ fn recording_used_as_an_input_file_is_skipped_unless_named_on_the_command_line()
     assert!(run.stderr().contains("./b.txt: skipped, because ./a.txt reads it as an input file"));
     assert_eq!(scratch.run(&["replay", "a.txt", "b.txt"], "").status(), 1);
 }
+
+#[test]
+fn untriggered_timer_or_fault_in_a_cluster_file_is_reported() {
+    let scratch = Scratch::new();
+    for (setting, warning) in [
+        ("fault: node 1 down_after 1000", "the fault \"node 1 down_after 1000\""),
+        ("cluster: faults = ['sign: down']", "the cluster file's fault for sign"),
+        ("cluster: node = [{ id = 0, down_after = 9 }]", "the cluster file's change of node 0"),
+    ] {
+        let (status, _, errors) = super::replayed(&scratch, format!("# {setting}\n{SESSION}"));
+        assert!(status == 0 && errors.contains(&format!("line 1: {warning}")), "{errors}");
+    }
+    let faults = ["--fault", "node 1 down_after 1000", "--fault", "findKey: delay 2000"];
+    let recording = super::record(&scratch, &faults, "findKey");
+    assert_eq!(super::replayed(&scratch, recording), (0, "ok    s.txt\n".into(), String::new()));
+}
+
+#[test]
+fn record_warns_about_what_no_replay_would_run() {
+    let scratch = Scratch::new();
+    for (name, script, warning) in [
+        ("a.txt", "listUsers\nexit\n\nlistUsers", Some("the rest wasn't run or recorded")),
+        ("b.golden", "listUsers\n", Some("doesn't end in .txt")),
+        ("c.TXT", "listUsers\nexit\n\n# The end\n", None),
+        ("d.txt", "listUsers\n$ openssl version\n", Some("in a recording; add it there")),
+        ("e.txt", "listUsers\nshell ls\n", Some("works only in a script file")),
+    ] {
+        let script = std::fs::File::open(scratch.write("script", script)).unwrap();
+        let mut command = scratch.command(&["--ephemeral", "record", name]);
+        let errors = Finished(command.stdin(script).output().unwrap()).stderr();
+        assert!(warning.map_or(errors.is_empty(), |it| errors.contains(it)), "{name}: {errors}");
+    }
+}
