@@ -501,3 +501,18 @@ fn schema_rejects_invalid_objects() {
         assert!(schema.check(&wrong).is_err(), "{wrong}");
     }
 }
+
+#[test]
+fn only_the_last_step_of_a_failed_import_or_export_has_the_error_code() {
+    let (_, objects) = run(&format!(
+        "{LOGIN}\ngenSymKey -t 31 -s 32 -l fixed -nex\n\
+         imSymKey -f message -t 31 -l x -w 4\nexSymKey -k 6 -w 4 -out x\n"
+    ));
+    let steps = |object: &Value| -> Vec<Value> {
+        let steps = object["steps"].as_array().unwrap();
+        steps.iter().map(|step| json!([step["step"], step["code"]])).collect()
+    };
+    let import = [json!(["wrap", 0]), json!(["template", 0]), json!(["unwrap", 0x33])];
+    assert_eq!(steps(&objects[2]), import);
+    assert_eq!(steps(&objects[3]), [json!(["wrap", 0xba])]);
+}
