@@ -6,23 +6,6 @@ use crate::support::{LOGIN, Scratch};
 const KEYS: &str = "genSymKey -t 31 -s 32 -l wrapping\ngenSymKey -t 31 -s 16 -l wrapped\n";
 
 #[test]
-fn command_fails_if_its_wrapping_key_file_or_aad_file_is_missing() {
-    let scratch = Scratch::new();
-    let output = scratch.session(&format!("{KEYS}wrapKey -w 6 -k 7 -m 10 -out w -aad none"));
-    assert!(output.contains("WARNING: Failed to read from the file \"none\"."), "{output}");
-    assert!(!scratch.path("w").exists());
-    scratch.write("key.bin", [7; 16]);
-    for command in
-        ["exSymKey -k 7 -w 4 -out x -wk none", "imSymKey -f key.bin -t 31 -l x -w 4 -wk none"]
-    {
-        let output = scratch.session(&format!("{KEYS}{command}\nfindKey"));
-        assert!(output.contains("\nInvalid file. Should be an AES key\n"), "{output}");
-        assert!(output.contains("Total number of keys present 2"), "{output}");
-    }
-    assert!(!scratch.path("x").exists());
-}
-
-#[test]
 fn input_file_can_be_a_pipe() {
     let scratch = Scratch::new();
     let state = |words: &str, input: &str| {

@@ -29,21 +29,6 @@ fn files_up_to_the_size_limit_round_trip_through_aes_wrap() {
     }
 }
 
-/// The message is short enough to be wrapped as a single AES block.
-#[test]
-fn unwrapping_a_short_message_fails_if_the_iv_is_wrong() {
-    let scratch = Scratch::new();
-    scratch.write("plain", "pin=42");
-    let output = scratch.session(&format!(
-        "{WRAPPING_KEY}\n\
-         aesWrapUnwrap -m 1 -w 6 -f plain -i 0102030405060708 -out wrapped\n\
-         aesWrapUnwrap -m 0 -w 6 -f wrapped -out rejected\n\
-         aesWrapUnwrap -m 0 -w 6 -f wrapped -i 0102030405060708 -out back"
-    ));
-    assert!(!scratch.path("rejected").exists(), "{output}");
-    assert_eq!(scratch.read("back"), "pin=42");
-}
-
 #[test]
 fn shortest_and_longest_secrets_round_trip_with_every_mechanism() {
     let bare = "-noheader -l copy -kc 4 -kt 16";

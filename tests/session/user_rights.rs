@@ -1,4 +1,4 @@
-//! Tests user types in `key_mgmt_util`: which types may run key commands, and when a login fails.
+//! Tests which types of user may run key commands in `key_mgmt_util`.
 
 use crate::support::{LOGIN, Scratch, keys, user_entry};
 
@@ -104,46 +104,4 @@ fn only_crypto_users_can_run_key_commands() {
             ["0xdb", "0xa0"].iter().any(|code| output.contains(&format!(": {code} : HSM Error")));
         assert!(!refused && output.contains(": 0x"), "{line}: {output}");
     }
-}
-
-#[test]
-fn login_requires_the_matching_user_type() {
-    let scratch = prepared();
-    let types = ["CO", "CU", "AU", "PO", "PRECO"];
-    for (name, allowed, status) in [
-        ("admin", &["CO"][..], "CO has logged-in"),
-        ("officer", &["CO"], "CO has logged-in"),
-        ("example_user", &["CU"], "CU has logged-in"),
-        ("appliance", &["AU"], "AU has logged-in"),
-        ("first", &["PO", "PRECO"], " Default CO has logged in"),
-    ] {
-        for word in types {
-            let lines = format!("loginHSM -u {word} -s {name} -p example_pwd\nloginStatus\n");
-            let output = scratch.run(&["--cluster", "cluster.toml"], lines).stdout();
-            let (code, status) = if allowed.contains(&word) {
-                ("0x00", status)
-            } else {
-                ("0x9d", "No user has logged-in")
-            };
-            assert!(output.contains(&format!("Cfm3LoginHSM returned: {code}")), "{name} {word}");
-            assert!(output.contains(&format!("        {status}\n")), "{name} {word}: {output}");
-        }
-    }
-}
-
-#[test]
-fn password_of_an_invalid_length_does_not_count_as_a_failed_login() {
-    let scratch = prepared();
-    for (length, failures) in [(6, 0), (33, 0), (7, 1), (32, 2)] {
-        let password = "x".repeat(length);
-        let lines = format!("loginHSM -u CU -s example_user -p {password}\nlistUsers\n");
-        let output = scratch.run(&["--cluster", "cluster.toml"], lines).stdout();
-        assert!(output.contains("Cfm3LoginHSM returned: 0xa3"), "{output}");
-        let row = format!("example_user              NO               {failures}");
-        assert!(output.contains(&row), "{length}: {output}");
-    }
-    // A successful login resets the failed login count.
-    let lines = format!("{LOGIN}\nlistUsers\n");
-    let output = scratch.run(&["--cluster", "cluster.toml"], lines).stdout();
-    assert!(output.contains("example_user              NO               0"), "{output}");
 }

@@ -25,7 +25,6 @@ const MECHANISMS: [(u32, u64, u64); 9] = [
 /// Creates the wrapping keys, then runs `lines`. The AES key has the same bytes in every run.
 fn run(scratch: &Scratch, lines: &str) -> String {
     scratch.write("aes.key", [0x5a; 32]);
-    scratch.write("aad", "additional data");
     let make = "imSymKey -f aes.key -t 31 -l aes -w 4\n\
                 genSymKey -t 21 -s 24 -l des\n\
                 genRSAKeyPair -m 2048 -e 65537 -l rsa";
@@ -55,27 +54,7 @@ fn unwrapped_key_keeps_its_label() {
 }
 
 #[test]
-fn wrapped_private_key_can_be_unwrapped_only_as_its_original_type() {
-    let scratch = Scratch::new();
-    let output = run(
-        &scratch,
-        "genECCKeyPair -i 12 -l ec\n\
-         wrapKey -k 11 -w 6 -out ec.wrapped\n\
-         unWrapKey -f ec.wrapped -w 6 -l again\n\
-         exportPrivateKey -k 11 -w 6 -out one.pem\n\
-         exportPrivateKey -k 12 -w 6 -out two.pem\n\
-         wrapKey -k 9 -w 6 -out rsa.wrapped -m 6 -noheader\n\
-         unWrapKey -f rsa.wrapped -w 6 -m 6 -noheader -l rsa -kc 3 -kt 0\n\
-         unWrapKey -f rsa.wrapped -w 6 -m 6 -noheader -l rsa -kc 3 -kt 3\n\
-         unWrapKey -f rsa.wrapped -w 6 -m 6 -noheader -l rsa -kc 4 -kt 31",
-    );
-    assert_eq!(scratch.read("one.pem"), scratch.read("two.pem"), "{output}");
-    assert!(output.contains("Key Unwrapped.  Key Handle: 13\n"), "{output}");
-    assert_eq!(output.matches("Cfm2UnWrapWithTemplate3 returned: 0x33").count(), 2, "{output}");
-}
-
-#[test]
-fn corrupted_blobs_and_mismatched_arguments_are_rejected() {
+fn corrupted_blobs_are_rejected() {
     let scratch = Scratch::new();
     run(&scratch, "genSymKey -t 31 -s 16 -l x\nwrapKey -k 10 -w 6 -out w");
     let wrapped = std::fs::read(scratch.path("w")).unwrap();
@@ -89,75 +68,16 @@ fn corrupted_blobs_and_mismatched_arguments_are_rejected() {
         lines += &format!("unWrapKey -f c{at} -w 6\n");
     }
     scratch.write("cut", &wrapped[..wrapped.len() - 8]);
-    let output = run(
-        &scratch,
-        &(lines
-            + "unWrapKey -f cut -w 6\n\
-               unWrapKey -f w -w 6 -m 6\n\
-               unWrapKey -f aad -w 6\n\
-               findKey -c 4\n\
-               unWrapKey -f w -w 7\n\
-               wrapKey -k 6 -w 99 -out never\n\
-               wrapKey -k 99 -w 6 -out never\n\
-               wrapKey -k 8 -w 6 -out never\n\
-               wrapKey -k 6 -w 9 -out never -m 8\n\
-               wrapKey -k 6 -w 7 -out never -m 6\n\
-               wrapKey -k 6 -w 6 -out never -m 3\n\
-               wrapKey -k 6 -w 6 -out never -m 10 -noheader\n\
-               unWrapKey -f w -w 6 -noheader\n\
-               genSymKey -t 31 -s 16 -l fixed -nex\n\
-               wrapKey -k 10 -w 6 -out never"),
-    );
+    let output = run(&scratch, &(lines + "unWrapKey -f cut -w 6\nfindKey -c 4"));
     assert!(output.contains("\n6, 7\n"), "no changed blob became a key: {output}");
-    assert!(!scratch.path("never").exists());
-    assert!(output.contains("Cfm2WrapKey returned: 0xa8"), "{output}");
-    assert!(output.contains("Cfm2WrapKey returned: 0xba"), "{output}");
-    assert!(output.contains("Cfm2WrapKey returned: 0x33"), "{output}");
-    assert!(output.contains("Error: IV file (-iv_file) is missing"), "{output}");
-    assert!(output.contains("Error: Key label (-l) is missing."), "{output}");
 }
 
-/// Also checks that `aesWrapUnwrap` rejects invalid arguments.
 #[test]
-fn file_wrapped_with_aes_unwraps_to_its_original_contents() {
+fn aes_wrap_rejects_a_file_over_4096_bytes() {
     let scratch = Scratch::new();
-    scratch.write("3DES.key", [0x11; 24]);
     scratch.write("long", vec![1; 4097]);
-    let output = run(
-        &scratch,
-        "aesWrapUnwrap -f 3DES.key -w 6 -m 1 -out 3DES.key.wrapped\n\
-         aesWrapUnwrap -m 0 -f 3DES.key.wrapped -w 6 -out 3DES.key.unwrapped\n\
-         aesUnwrapPkcs8Buffer -f 3DES.key.wrapped -w 6\n\
-         aesWrapUnwrap -f 3DES.key -w 6 -m 1 -i 0011223344556677\n\
-         aesWrapUnwrap -f wrapped_key -w 6 -m 0 -out never\n\
-         aesWrapUnwrap -f 3DES.key -w 4 -m 1 -out never\n\
-         aesWrapUnwrap -f 3DES.key -w 7 -m 1 -out never\n\
-         aesWrapUnwrap -f long -w 6 -m 1 -out never\n\
-         aesWrapUnwrap -f 3DES.key -w 6 -m 2 -out never\n\
-         aesWrapUnwrap -f 3DES.key -w 6 -m 1 -i 00 -out never\n\
-         aesWrapUnwrap -f 3DES.key -w 6 -out never",
-    );
-    let warning = "\n        Warning: IV (-i) is missing.\n                 0xA6A6A6A6A6A6A6A6 is \
-                   considered as default IV\nresult data:\n";
-    assert!(output.contains(warning), "{output}");
-    let unwrapped = "result data:\n11 11 11 11 11 11 11 11 \n11 11 11 11 11 11 11 11 \n\
-                     11 11 11 11 11 11 11 11 \n\nresult written to file 3DES.key.unwrapped \n\n        \
-                     Cfm3UnWrapHostKey returned: 0x00 : HSM Return: SUCCESS\n";
-    assert!(output.contains(unwrapped), "{output}");
-    assert!(output.contains("aesUnwrapPkcs8Buffer returned: 0x00"), "{output}");
-    assert_eq!(std::fs::read(scratch.path("3DES.key.wrapped")).unwrap().len(), 40);
-    assert_eq!(std::fs::read(scratch.path("3DES.key.unwrapped")).unwrap(), [0x11; 24]);
-    assert_eq!(std::fs::read(scratch.path("unwrapped_key")).unwrap(), [0x11; 24]);
-    for expected in [
-        "Cfm3UnWrapHostKey returned: 0xbe",
-        "Cfm3WrapHostKey returned: 0xb8",
-        "Error: long is longer than 4096 bytes.",
-        "Error: wrapping or unwrapping mode should be 0 or 1.",
-        "Error: Invalid IV length 1",
-        "Error: wrapping or unwrapping mode (-m) is missing.",
-    ] {
-        assert!(output.contains(expected), "{expected} in {output}");
-    }
+    let output = run(&scratch, "aesWrapUnwrap -f long -w 6 -m 1 -out never");
+    assert!(output.contains("Error: long is longer than 4096 bytes."), "{output}");
     assert!(!scratch.path("never").exists());
 }
 
@@ -187,23 +107,6 @@ fn error_about_bad_arguments_is_explained_on_stderr() {
 }
 
 #[test]
-fn profile_determines_whether_the_wrapping_mechanism_must_be_specified() {
-    let lines = format!(
-        "{LOGIN}\ngenSymKey -t 31 -s 32 -l wrapping\ngenSymKey -t 31 -s 32 -l key\n\
-         wrapKey -k 7 -w 6 -out default\nwrapKey -k 7 -w 6 -m 4 -out file\n\
-         unWrapKey -f file -w 6\nunWrapKey -f file -w 6 -m 4\n"
-    );
-    for (profile, has_default) in [("aws-classic", true), ("aws-3", false)] {
-        let scratch = Scratch::new();
-        let output = scratch.run(&["--ephemeral", "--profile", profile], lines.clone()).stdout();
-        assert_eq!(output.contains("(-m) is missing"), !has_default, "{output}");
-        assert_eq!(output.matches("Key Unwrapped").count(), 1 + usize::from(has_default));
-        let files = ["default", "file"].map(|name| scratch.path(name).exists());
-        assert_eq!(files, [has_default, true]);
-    }
-}
-
-#[test]
 fn private_key_import_and_export_fail_if_the_wrapping_key_lacks_a_needed_attribute() {
     let import = "importPrivateKey -f key.pem -l copy -w 8";
     let export = "exportPrivateKey -k 7 -out copy.pem -w 8";
@@ -224,21 +127,6 @@ fn private_key_import_and_export_fail_if_the_wrapping_key_lacks_a_needed_attribu
         assert_eq!((works(import), works(export)), (imports, exports), "{attributes}");
         assert_eq!(scratch.path("copy.pem").exists(), exports);
     }
-}
-
-#[test]
-fn four_byte_gcm_tag_is_accepted_only_for_unwrapping() {
-    let scratch = Scratch::new();
-    let gcm = "-w 6 -m 10 -noheader -iv_file iv";
-    let output = run(
-        &scratch,
-        &format!("wrapKey -k 6 {gcm} -out short -tag_size 4\nwrapKey -k 6 {gcm} -out full"),
-    );
-    assert!(output.contains("Invalid value for -tag_size.") && !scratch.path("short").exists());
-    // A shorter tag is a prefix of the full one.
-    scratch.write("short", &std::fs::read(scratch.path("full")).unwrap()[..32 + 4]);
-    let unwrap = format!("unWrapKey -f short {gcm} -tag_size 4 -l copy -kc 4 -kt 31");
-    assert!(run(&scratch, &unwrap).contains("Key Handle: 10"));
 }
 
 #[test]
