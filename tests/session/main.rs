@@ -50,7 +50,6 @@ mod text_encodings;
 mod translate;
 mod translated_runbooks;
 mod translated_scripts;
-mod unwrap_with_size;
 mod user_rights;
 mod user_scripts;
 mod without_proc;
