@@ -7,6 +7,7 @@ use std::path::Path;
 use super::login_state::{LoginState, needs_login};
 use super::syntax::Tree;
 use super::word::{ShellWord, quoted};
+use crate::shell::output::wrap::{break_at, fill};
 use kmu_hsm::settings::InitialUser;
 
 const TODO: &str = "TODO: ";
@@ -190,9 +191,7 @@ pub fn comment_lines(comment: &str, indent: &str) -> String {
     if comment.starts_with('#') {
         return format!("{indent}{comment}\n");
     }
-    let spaces = comment.match_indices(' ').map(|(at, _)| at);
-    let lines = wrap_at(&comment, spaces, WIDTH - 2);
-    lines.iter().map(|line| format!("{indent}# {line}\n")).collect()
+    fill(&comment, WIDTH - 2, 0).split('\n').map(|line| format!("{indent}# {line}\n")).collect()
 }
 
 /// Splits a long command into lines joined by backslashes. Each line break goes in front of an
@@ -201,23 +200,6 @@ pub fn command_lines(command: &str, indent: &str) -> String {
     let tree = Tree::read(command);
     let options = tree.all("word").filter(|at| tree.text(*at).starts_with("--"));
     let spaces = options.filter_map(|at| tree.start(at).checked_sub(1));
-    wrap_at(command, spaces, WIDTH - 2 - indent.len().min(WIDTH / 2))
+    break_at(command, spaces, WIDTH - 2 - indent.len().min(WIDTH / 2), 0)
         .join(&format!(" \\\n{indent}  "))
-}
-
-/// Wraps `text` to `width`, breaking only at the offsets in `spaces`.
-fn wrap_at(text: &str, spaces: impl Iterator<Item = usize>, width: usize) -> Vec<String> {
-    let mut lines = vec![String::new()];
-    let mut begin = 0;
-    for end in spaces.chain([text.len()]).filter(|end| *end > 0) {
-        let part = &text[begin..end];
-        match lines.last_mut() {
-            Some(line) if line.is_empty() || line.len() + part.len() <= width => {
-                line.push_str(part);
-            }
-            _ => lines.push(part.trim_start().to_owned()),
-        }
-        begin = end;
-    }
-    lines
 }

@@ -1,4 +1,4 @@
-//! Word-wraps kmu's own messages and help to the terminal width.
+//! Word-wraps kmu's own messages, help and translated scripts.
 
 use std::os::fd::AsFd;
 
@@ -13,22 +13,34 @@ pub fn window_width(stream: impl AsFd) -> Option<usize> {
 /// Fills each line with as many words as fit, and indents the lines after the first. A word that is
 /// longer than a line stays whole.
 pub fn fill(line: &str, width: usize, indent: usize) -> String {
-    let (mut filled, mut column) = (String::new(), 0);
-    let mut rest = line.trim_end_matches(' ');
-    while !rest.is_empty() {
-        let after_gap = rest.trim_start_matches(' ');
-        let word = after_gap.split(' ').next().unwrap_or_default();
-        let mut gap = rest.len() - after_gap.len();
-        if column > indent && column + gap + word.width() > width {
-            filled.push('\n');
-            (column, gap) = (0, indent);
+    let line = line.trim_end_matches(' ');
+    let spaces = line.match_indices(' ').map(|(at, _)| at);
+    let word_ends = spaces.filter(|at| !line[..*at].ends_with(' '));
+    break_at(line, word_ends, width, indent).join(&format!("\n{:indent$}", ""))
+}
+
+/// Splits `text` into lines, breaking only at the ascending offsets in `spaces` and dropping the
+/// spaces there. The lines after the first leave room for `indent` columns.
+pub fn break_at(
+    text: &str,
+    spaces: impl Iterator<Item = usize>,
+    width: usize,
+    indent: usize,
+) -> Vec<&str> {
+    let mut lines = Vec::new();
+    let (mut start, mut end, mut column) = (0, 0, 0);
+    for next in spaces.chain([text.len()]) {
+        let mut part = &text[end..next];
+        if column > indent && column + part.width() > width {
+            lines.push(&text[start..end]);
+            part = part.trim_start_matches(' ');
+            (start, column) = (next - part.len(), indent);
         }
-        filled += &" ".repeat(gap);
-        filled += word;
-        column += gap + word.width();
-        rest = &after_gap[word.len()..];
+        column += part.width();
+        end = next;
     }
-    filled
+    lines.push(&text[start..]);
+    lines
 }
 
 /// Wraps long lines in help text. A table row wraps within its last column if that column gets at
@@ -62,6 +74,19 @@ mod tests {
     fn long_table_row_continues_on_an_indented_line() {
         assert_eq!(fit("  -l  the label of a key\n", 20), "  -l  the label of a\n      key\n");
         assert_eq!(fit("  -l          the label of a key", 20), "  -l the label of a\n    key");
+    }
+
+    #[test]
+    fn spaces_are_kept_except_at_a_line_break() {
+        assert_eq!(fill("  a  b   c  d ", 7, 2), "  a  b\n  c  d");
+    }
+
+    #[test]
+    fn text_breaks_only_at_the_given_spaces() {
+        assert_eq!(
+            break_at("run --a 1 --b 2", [3, 9].into_iter(), 4, 0),
+            ["run", "--a 1", "--b 2"]
+        );
     }
 
     proptest! {
