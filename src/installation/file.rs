@@ -10,6 +10,8 @@ use serde_json::Value;
 use sha2::{Digest, Sha256};
 use tempfile::NamedTempFile;
 
+use crate::hexadecimal;
+
 /// The file name of the installed kmu binary. Tools such as `key_mgmt_util` are symlinks to it.
 pub const PROGRAM: &str = "kmu";
 
@@ -76,7 +78,7 @@ fn fingerprint_of_link(target: &Path) -> String {
 }
 
 fn fingerprint_of_content(content: &[u8]) -> String {
-    Sha256::digest(content).iter().map(|byte| format!("{byte:02x}")).collect()
+    hexadecimal::encode(&Sha256::digest(content))
 }
 
 /// Writes a file atomically, because a partial file would look like a user's modification.

@@ -60,7 +60,7 @@ impl Endpoint {
         let mut connection = PgConnection::new(&self.url, self.lock_timeout)?;
         let mut writer_id = [0; 16];
         getrandom::fill(&mut writer_id).map_err(|error| Error::Database(error.to_string()))?;
-        let writer_id: String = writer_id.iter().map(|byte| format!("{byte:02x}")).collect();
+        let writer_id = base16ct::lower::encode_string(&writer_id);
         let identity = match &self.identity {
             None => layout::prepare(&mut connection, &self.url, &writer_id).map_err(store_error)?,
             Some(first) => layout::identity(&mut connection, &self.url)
