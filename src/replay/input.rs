@@ -10,10 +10,12 @@ use crate::shell::input::words::{self, Word};
 use crate::shell::inspect::Inspection;
 use crate::shell::recorder::recorded_files::is_plain;
 use crate::tools::key_mgmt_util::commands;
-use crate::tools::key_mgmt_util::language::{Command, Declaration, ValueHint};
+use crate::tools::key_mgmt_util::language::{AnyFlag, Command, Declaration, ValueHint};
 use crate::tools::key_mgmt_util::output::varying::SUCCEEDED;
 use crate::tools::key_mgmt_util::output::{Item, OutputFormat};
 use crate::tools::key_mgmt_util::reply::Reply;
+use crate::tools::key_mgmt_util::tool::{approval_files, file_flags};
+use crate::tools::question::Question;
 use kmu_hsm::fault::Operation;
 use kmu_hsm::names::Handle;
 use kmu_hsm::return_code::ReturnCode;
@@ -99,9 +101,9 @@ pub fn command_input(
     let Some(parsed) = Parsed::parse(line) else { return Ok(CommandInput::unchanged(line)) };
     let mut words = parsed.words.clone();
     let mut masked = None;
-    for (at, declaration) in parsed.values() {
-        let value = &parsed.words[at];
-        if let Some(recorded) = parsed.handle_at(at) {
+    for (at, flag) in parsed.values() {
+        let (value, declaration) = (&parsed.words[at], flag.declaration());
+        if let Some(recorded) = handle_in(flag, value) {
             let run = handle(&recorded, roles);
             if run != recorded {
                 words[at] = Word::new(run);
@@ -127,7 +129,7 @@ pub fn command_input(
 /// Returns the key handles in a command's arguments.
 pub fn handles(line: &str) -> Vec<String> {
     let Some(parsed) = Parsed::parse(line) else { return Vec::new() };
-    parsed.values().filter_map(|(at, _)| parsed.handle_at(at)).collect()
+    parsed.values().filter_map(|(at, flag)| handle_in(flag, &parsed.words[at])).collect()
 }
 
 /// Parses a login command. Returns `None` unless the login succeeded in the recording.
@@ -152,12 +154,10 @@ pub fn derives_key_from_mask(line: &str) -> bool {
 /// expected output. An answer normally follows the prompt on the same line. If not, it is the next
 /// nonblank line.
 pub fn answers(step: &ReplayStep, output: OutputFormat) -> String {
-    let question = output.render(&Reply::AskBoolean);
-    let question = question.lines().last().unwrap_or_default().trim();
     let mut answers = String::new();
     let mut asked = false;
     for (_, line) in &step.expected {
-        let answer = match line.split_once(question) {
+        let answer = match line.split_once(Question::Boolean.prompt()) {
             Some((_, answer)) => answer,
             None if asked && line.trim() == output.render(&Reply::UnreadableInput).trim() => {
                 // The empty line before this error is part of the error message, but the previous
@@ -168,7 +168,7 @@ pub fn answers(step: &ReplayStep, output: OutputFormat) -> String {
             None if asked => line,
             None => continue,
         };
-        asked = answer.trim().is_empty();
+        asked = !Question::Boolean.is_answered_by(answer);
         answers.push_str(answer);
         answers.push('\n');
     }
@@ -187,23 +187,13 @@ impl Parsed {
         Some(Self { command: commands::find(words.first()?)?, words })
     }
 
-    /// Yields the index of each flag value, along with the flag's declaration.
-    fn values(&self) -> impl Iterator<Item = (usize, &Declaration)> {
-        let flag_before =
-            |at: usize| Some((at, self.command.flag(&self.words[at - 1])?.declaration()));
-        (1..self.words.len()).filter_map(flag_before)
+    /// Yields the index of each flag's value, with the flag.
+    fn values(&self) -> impl Iterator<Item = (usize, &'static dyn AnyFlag)> {
+        self.command.values(&self.words[1..]).map(|(at, flag)| (at + 1, flag))
     }
 
     fn value(&self, is_wanted: impl Fn(&Declaration) -> bool) -> Option<&Word> {
-        self.values().find(|(_, flag)| is_wanted(flag)).map(|(at, _)| &self.words[at])
-    }
-
-    /// Parses the word at index `at` as a handle and formats it in decimal. The accepted number
-    /// formats depend on the command.
-    fn handle_at(&self, at: usize) -> Option<String> {
-        let flag = self.command.flag(&self.words[at - 1]);
-        let flag = flag.filter(|flag| flag.declaration().hint == ValueHint::Handle)?;
-        flag.read(&self.words[at]).ok()?.downcast_ref().map(Handle::to_string)
+        self.values().find(|(_, flag)| is_wanted(flag.declaration())).map(|(at, _)| &self.words[at])
     }
 
     fn is_login(&self) -> bool {
@@ -231,6 +221,13 @@ impl Parsed {
     }
 }
 
+/// Parses the value of a flag that takes a handle, and formats it in decimal. The accepted number
+/// formats depend on the command.
+fn handle_in(flag: &dyn AnyFlag, value: &str) -> Option<String> {
+    let flag = Some(flag).filter(|flag| flag.declaration().hint == ValueHint::Handle)?;
+    flag.read(value).ok()?.downcast_ref().map(Handle::to_string)
+}
+
 /// Translates a key handle from the recording to the same key's handle in this run.
 ///
 /// A handle with no mapping is returned unchanged, unless its number belongs to another key in this
@@ -256,15 +253,8 @@ pub fn check_paths(words: &[Word]) -> Result<(), String> {
     if let Some(Inspection::Files(inspection)) = Inspection::parse(words) {
         return inspection.files().into_iter().try_for_each(check_path);
     }
-    let Some(command) = words.first().and_then(|name| commands::find(name)) else { return Ok(()) };
-    let parsed = Parsed { command, words: words.to_vec() };
-    for (at, declaration) in parsed.values().filter(|(_, flag)| flag.hint == ValueHint::File) {
-        check_path(&words[at])?;
-        for file in (declaration.files_in)(Path::new(words[at].as_str())) {
-            check_path(&file.to_string_lossy())?;
-        }
-    }
-    Ok(())
+    file_flags(words).try_for_each(|(at, _)| check_path(&words[at]))?;
+    approval_files(words).iter().try_for_each(|file| check_path(&file.to_string_lossy()))
 }
 
 /// Rejects a path that may lead outside the scratch directory.

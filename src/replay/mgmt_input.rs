@@ -9,19 +9,14 @@ use super::step::ReplayStep;
 use crate::shell::input::secrets::{MASK, SHORT_MASK};
 use crate::shell::input::words::{self, Word};
 use crate::tools::approvals;
+use crate::tools::cloudhsm_mgmt_util::command::Command;
 use crate::tools::cloudhsm_mgmt_util::commands::{Lookup, find};
-use crate::tools::cloudhsm_mgmt_util::wording::{
-    NO_PASSWORD, PASSWORDS_DIFFER, QUESTION, RETRY_PROMPT,
-};
+use crate::tools::cloudhsm_mgmt_util::parameter::ValueKind;
+use crate::tools::cloudhsm_mgmt_util::wording::{NO_PASSWORD, PASSWORDS_DIFFER};
+use crate::tools::question::Question;
 use kmu_hsm::fault::Operation;
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::settings::InitialUser;
-
-/// Prompts that repeat if the answer is empty.
-const CHOICES: [&str; 2] = [QUESTION, RETRY_PROMPT.trim_ascii_start()];
-
-/// The prompt for a file name. Unlike `CHOICES`, it doesn't repeat after an empty answer.
-const FILE_QUESTION: &str = "Enter filename:";
 
 /// Appears in the output when a command that takes a password succeeds on a server.
 const SUCCEEDED: &str = "success";
@@ -49,17 +44,18 @@ impl Passwords {
         roles: &mut RoleMap,
     ) -> Result<CommandInput, String> {
         let Ok(recorded) = words::split(line) else { return Ok(CommandInput::unchanged(line)) };
-        let Some(Lookup::Command(command)) = recorded.first().map(|name| find(name)) else {
+        let Some((command, arguments)) = parse(&recorded) else {
             return Ok(CommandInput::unchanged(line));
         };
         let mut words = recorded.clone();
-        if let Some((at, recorded)) = handle_in(&recorded) {
-            words[at] = Word::new(handle(&recorded, roles));
+        if let Some(at) = handle_position(&recorded) {
+            words[at] = Word::new(handle(&recorded[at], roles));
         }
-        let (Some(index), Some(name)) = (command.password, recorded.get(2)) else {
+        let name = command.position(ValueKind::UserName, arguments);
+        let Some(name) = name.filter(|_| command.takes_password()) else {
             return CommandInput::new(line, &recorded, &words, None, Vec::new());
         };
-        let name = name.to_lowercase();
+        let name = arguments[name].to_lowercase();
         let password = if command.operation != Operation::Login {
             self.changing = Some(name);
             word(MASK)
@@ -68,9 +64,9 @@ impl Passwords {
         } else {
             self.password_for(&name)
         };
-        let masked = Some(index + 1).filter(|at| words.get(*at).is_some_and(|it| **it == MASK));
+        let masked = command.password_in(arguments).filter(|at| *arguments[*at] == MASK);
         let prompted = prompted(step, &password);
-        CommandInput::new(line, &recorded, &words, masked.map(|at| (at, password)), prompted)
+        CommandInput::new(line, &recorded, &words, masked.map(|at| (at + 1, password)), prompted)
     }
 
     /// Updates the known passwords if the output shows that the current command set one.
@@ -102,25 +98,17 @@ fn prompted(step: &ReplayStep, password: &Word) -> Vec<Word> {
 }
 
 /// Checks that the files a command may use are inside the scratch directory.
-///
-/// Arguments have no declared types, so an argument counts as a path if it contains a slash.
-/// Passwords and attribute values are exempt.
 pub fn check_paths(words: &[Word], answers: &str) -> Result<(), String> {
-    let Some((name, arguments)) = words.split_first() else { return Ok(()) };
-    let Lookup::Command(command) = find(name) else { return Ok(()) };
-    let is_text = |at| command.password == Some(at) || command.name == "setAttribute";
-    let others = arguments.iter().enumerate().filter(|(at, _)| !is_text(*at));
-    let mut paths: Vec<&str> = others.map(|(_, word)| word.as_str()).collect();
-    if let Some([_, file]) = arguments.windows(2).find(|pair| pair[0].as_str() == "-2fa") {
-        // With `-2fa`, the command takes one file as an argument and prompts for another, so the
-        // answers to its prompts count as paths too.
-        paths.push(file);
-        paths.extend(answers.lines());
+    let Some((command, arguments)) = parse(words) else { return Ok(()) };
+    for (at, parameter) in command.values(arguments).filter(|(_, it)| it.kind.is_file()) {
+        check_path(&arguments[at])?;
+        if parameter.kind == ValueKind::ApprovalFile {
+            let files = approvals::files_in(Path::new(arguments[at].as_str()));
+            files.iter().try_for_each(|file| check_path(&file.to_string_lossy()))?;
+        }
     }
-    paths.into_iter().filter(|path| path.contains('/')).try_for_each(check_path)?;
-    if let ("approveToken", [template]) = (command.name, arguments) {
-        let files = approvals::files_in(Path::new(template.as_str()));
-        files.iter().try_for_each(|file| check_path(&file.to_string_lossy()))?;
+    if command.questions_for(arguments).contains(&Question::SignedFile) {
+        answers.lines().try_for_each(check_path)?;
     }
     Ok(())
 }
@@ -129,41 +117,41 @@ pub fn check_paths(words: &[Word], answers: &str) -> Result<(), String> {
 /// does for `key_mgmt_util`.
 pub fn handles(line: &str) -> Vec<String> {
     let words = words::split(line).unwrap_or_default();
-    handle_in(&words).map(|(_, handle)| handle).into_iter().collect()
+    handle_position(&words).map(|at| words[at].to_string()).into_iter().collect()
 }
 
-/// Finds the key handle argument, and returns its index and value.
-fn handle_in(words: &[Word]) -> Option<(usize, String)> {
-    let Lookup::Command(command) = find(words.first()?) else { return None };
-    let takes_handle = command.syntax.trim_start_matches("[-k] ").starts_with("<key");
-    let at = if words.get(1)?.as_str() == "-k" { 2 } else { 1 };
-    let word = words.get(at).filter(|word| takes_handle && word.parse::<u64>().is_ok())?;
-    Some((at, word.to_string()))
+fn handle_position(words: &[Word]) -> Option<usize> {
+    let (command, arguments) = parse(words)?;
+    let at = command.position(ValueKind::Handle, arguments)?;
+    arguments[at].parse::<u64>().is_ok().then_some(at + 1)
+}
+
+/// Splits a line's words into a command and its arguments.
+fn parse(words: &[Word]) -> Option<(&'static Command, &[Word])> {
+    let (name, arguments) = words.split_first()?;
+    if let Lookup::Command(command) = find(name) { Some((command, arguments)) } else { None }
 }
 
 /// Parses a login command. Returns `None` unless the login succeeded in the recording.
 pub fn login(line: &str, step: &ReplayStep) -> Option<RecordedLogin> {
     let words = words::split(line).ok()?;
-    let Lookup::Command(command) = find(words.first()?) else { return None };
-    let [_, user_type, name, rest @ ..] = words.as_slice() else { return None };
-    let password = rest.first().filter(|word| word.as_str() != "-hpswd").cloned();
-    (command.operation == Operation::Login && step.expects(SUCCEEDED)).then(|| RecordedLogin {
-        user_type: user_type.to_string(),
-        name: name.to_string(),
-        password,
+    let (command, arguments) = parse(&words)
+        .filter(|(it, _)| it.operation == Operation::Login && step.expects(SUCCEEDED))?;
+    let value = |kind| command.position(kind, arguments).map(|at| arguments[at].to_string());
+    Some(RecordedLogin {
+        user_type: value(ValueKind::UserType)?,
+        name: value(ValueKind::UserName)?,
+        password: command.password_in(arguments).map(|at| arguments[at].clone()),
     })
 }
 
 /// Extracts what the user typed at a command's prompts from its expected output, one response per
 /// line. In the recording, each response is on the same line as its prompt.
 pub fn answers(step: &ReplayStep) -> String {
-    let answer = |line: &str| {
-        let mut questions = CHOICES.iter().chain(&[FILE_QUESTION]);
-        questions.find_map(|question| Some((*question, line.split_once(question)?.1.to_owned())))
-    };
-    let mut answers: Vec<_> = step.expected.iter().filter_map(|(_, line)| answer(line)).collect();
+    let lines = step.expected.iter();
+    let mut answers: Vec<_> = lines.filter_map(|(_, line)| Question::find_in(line)).collect();
     // Drop an empty answer to a final multiple-choice prompt such as `(y/n)?`. Pressing Enter would
     // have repeated the prompt, so the input must have ended there.
-    answers.pop_if(|(question, answer)| CHOICES.contains(question) && answer.is_empty());
-    answers.into_iter().map(|(_, answer)| answer + "\n").collect()
+    answers.pop_if(|(question, answer)| answer.is_empty() && !question.is_answered_by(answer));
+    answers.into_iter().map(|(_, answer)| format!("{answer}\n")).collect()
 }

@@ -101,9 +101,10 @@ pub trait Tool {
     /// Masks the words in a comment that look like passwords.
     fn masked_comment(&self, text: &str) -> String;
 
-    /// Whether the file after this flag is only written, never read.
-    fn is_output_flag(&self, _flag: &str) -> bool {
-        false
+    /// Returns the words of a command that its declaration takes as file names. The implementation
+    /// for `cloudhsm-cli`, which can't be recorded, returns none.
+    fn files(&self, _words: &[Word]) -> Vec<FileArgument> {
+        Vec::new()
     }
 
     /// Returns the name of the command that `name` refers to, allowing for typos. The
@@ -123,6 +124,15 @@ pub trait Tool {
 
     /// Flushes the changes made by earlier commands to disk.
     fn sync(&mut self) -> io::Result<()>;
+}
+
+/// A word of a command line that names a file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct FileArgument {
+    /// The word's index; the command's name is at 0.
+    pub at: usize,
+    /// Whether the command doesn't depend on what the file held before.
+    pub is_output: bool,
 }
 
 /// An event in the shell for which a tool can print its own message (see `Tool::notice`), such as

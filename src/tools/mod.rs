@@ -15,6 +15,7 @@ mod existence;
 pub mod greeting;
 pub mod key_mgmt_util;
 pub mod key_table;
+pub mod question;
 pub mod start;
 mod value_names;
 

@@ -14,7 +14,7 @@ pub fn translate(
     words: &[ShellWord],
 ) -> Option<Result<String, String>> {
     let Lookup::Command(command) = find(name) else { return None };
-    if !command.words.contains(&words.len()) {
+    if !command.word_counts().contains(&words.len()) {
         let usage = format!("The old tool expects {}.", command.usage());
         // `key_mgmt_util` has some commands with the same names. A command without arguments might
         // be one of those, so return `None` instead of a usage error.

@@ -178,7 +178,7 @@ fn password_after(line: &str, end: usize) -> Option<Range<usize>> {
     let is_command =
         name.contains(char::is_uppercase) || before.is_empty() || before.ends_with('>');
     let is_abbreviation =
-        is_command && matches!(find(name), Lookup::Command(it) if it.password.is_some());
+        is_command && matches!(find(name), Lookup::Command(it) if it.takes_password());
     let full_names = ["loginHSM", "genPBEKey", "createUser", "changePswd"];
     let takes_password = is_abbreviation || full_names.iter().any(|it| name.ends_with(it));
     let first = next_argument(line, end).filter(|_| takes_password)?;

@@ -4,15 +4,13 @@
 use std::io;
 
 use super::{INTERRUPTED, LineSource, ShellConsole, masked_comment};
-use crate::shell::completion::Expected;
 use crate::shell::input::line::{self, Line};
 use crate::shell::input::words;
-use crate::shell::inspect::Inspection;
 use crate::shell::output::messages::{warn, warn_of_replay};
 use crate::shell::presentation::Input;
 use crate::shell::recorder::Recorder;
 use crate::shell::recorder::recorded_files::NamedFile;
-use crate::shell::tool::{Outcome, Tool};
+use crate::shell::tool::{FileArgument, Outcome, Tool};
 
 impl ShellConsole {
     pub fn record(&mut self, recorder: Recorder) {
@@ -86,13 +84,6 @@ impl ShellConsole {
 /// Returns the words of a line that the tool takes as file names.
 fn named_files(line: &str, tool: &dyn Tool) -> Vec<NamedFile> {
     let words = words::split(line).unwrap_or_default();
-    // Skip built-in commands such as `$ cmp a b`, because the recorder handles their files itself.
-    if Inspection::parse(&words).is_some() {
-        return Vec::new();
-    }
-    let expected = tool.completer();
-    let is_file = |at: &usize| expected(&words[..*at]).expected == Expected::File;
-    let is_output = |at: usize| tool.is_output_flag(&words[at - 1]);
-    let named = |at: usize| NamedFile { name: words[at].clone(), is_output: is_output(at) };
-    (1..words.len()).filter(is_file).map(named).collect()
+    let named = |FileArgument { at, is_output }| NamedFile { name: words[at].clone(), is_output };
+    tool.files(&words).into_iter().map(named).collect()
 }

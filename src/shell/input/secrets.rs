@@ -19,6 +19,12 @@ pub enum Secrecy {
     Suspect,
 }
 
+impl Secrecy {
+    pub fn suspect_if(may_be_password: bool) -> Self {
+        if may_be_password { Self::Suspect } else { Self::Plain }
+    }
+}
+
 /// Removes passwords and possible passwords from a line, so that it can be saved to the history.
 /// Returns `None` if the line can't be split or isn't a command, because the whole line might be a
 /// password.

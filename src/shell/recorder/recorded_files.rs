@@ -138,13 +138,6 @@ impl RecordedFiles {
             .extend(names.map(|name| versioned(NamedFile { name, is_output: false })));
     }
 
-    /// Registers `name` as an output of the running command, so that it isn't mistaken for an input
-    /// that a replay needs. Call this before writing the file.
-    pub fn add_output(&mut self, name: &Word) {
-        self.command_files.retain(|(file, _)| file.name != *name);
-        self.command_files.push(versioned(NamedFile { name: name.clone(), is_output: true }));
-    }
-
     /// Stops tracking the current command and discards the list of files that it used. Call this
     /// instead of `end` if the command is left out of the recording.
     pub fn cancel(&mut self) {

@@ -1,6 +1,8 @@
 //! Tab completion of commands and arguments.
 
+use super::command::Role;
 use super::commands::{Lookup, find, names};
+use super::parameter::ValueKind;
 use super::wording::Wording;
 use crate::shell::completion::{Choice, Expected, NextWord};
 use crate::shell::input::words::Word;
@@ -15,49 +17,46 @@ pub struct CompletionContext<'a> {
 }
 
 pub fn next(words: &[Word], known: &CompletionContext<'_>) -> NextWord {
-    let names = || {
-        let names = names(known.wording, known.in_server_mode).into_iter();
-        Expected::Names(names.map(|name| Choice::new(name, "")).collect())
-    };
+    let names = || Expected::Names(plain(&names(known.wording, known.in_server_mode)));
     match words {
         [] => NextWord { expected: names(), hint: None },
         [help] if help.as_str() == "help" => NextWord { expected: names(), hint: None },
         [name, rest @ ..] => {
             let Lookup::Command(command) = find(name) else { return NextWord::default() };
-            let parameter = command.syntax.split(" <").nth(rest.len());
-            let Some(parameter) = parameter.map(|it| it.trim_start_matches(['[', '<'])) else {
-                return NextWord::default();
-            };
-            let hint = (!command.syntax.is_empty()).then(|| format!("<{parameter}"));
-            NextWord { expected: expected(parameter, command.name == "shareKey", known), hint }
+            let words: Vec<_> = rest.iter().map(|word| word.as_str()).chain([""]).collect();
+            match command.walk(&words).pop() {
+                Some(Role::Value(it)) => {
+                    NextWord { expected: expected(it.kind, known), hint: Some(it.placeholder()) }
+                }
+                Some(Role::Flag(it)) => NextWord {
+                    expected: Expected::Names(plain(it.flag().as_slice())),
+                    hint: it.is_required().then(|| it.syntax()),
+                },
+                Some(Role::Extra) | None => NextWord::default(),
+            }
         }
     }
 }
 
-/// Returns the completions for one parameter of a command. `parameter` is its syntax without the
-/// opening `<`, such as `user-name>`. If `shares` is true (for `shareKey`), the user IDs offered
-/// are those of crypto users other than the logged-in user.
-fn expected(parameter: &str, shares: bool, known: &CompletionContext<'_>) -> Expected {
-    let plain = |words: &[&str]| words.iter().map(|word| Choice::new(word, "")).collect();
+fn expected(kind: ValueKind, known: &CompletionContext<'_>) -> Expected {
     let CompletionSource { users, other_crypto_users, .. } = known.data;
-    let parameter = parameter.split('>').next().unwrap_or_default();
-    Expected::Values(match parameter {
-        "user-type" => plain(&["CO", "CU", "PRECO"]),
-        "user-name" | "CO name" => users.iter().map(|(_, name)| Choice::new(name, "")).collect(),
-        "user id" if shares => user_ids(other_crypto_users),
-        "user id" => user_ids(users),
-        "key handle" | "key-handle" => known.data.handles(None),
-        "attribute id" => value_names::attributes(),
-        "server ID" => (0..known.servers).map(|number| Choice::new(number, "")).collect(),
-        "service" => vec![Choice::new(3, "USER_MGMT"), Choice::new(4, "MISC_CO")],
-        _ if parameter.contains("file")
-            || parameter.contains("token")
-            || parameter.contains("-key") =>
-        {
-            return Expected::File;
-        }
+    Expected::Values(match kind {
+        ValueKind::UserType => plain(&["CO", "CU", "PRECO"]),
+        ValueKind::UserName => users.iter().map(|(_, name)| Choice::new(name, "")).collect(),
+        ValueKind::UserId => user_ids(users),
+        ValueKind::OtherCryptoUser => user_ids(other_crypto_users),
+        ValueKind::Handle => known.data.handles(None),
+        ValueKind::Attribute => value_names::attributes(),
+        ValueKind::Server => (0..known.servers).map(|number| Choice::new(number, "")).collect(),
+        ValueKind::Service => vec![Choice::new(3, "USER_MGMT"), Choice::new(4, "MISC_CO")],
+        ValueKind::OneOf(numbers, _) => plain(numbers),
+        _ if kind.is_file() => return Expected::File,
         _ => return Expected::Unknown,
     })
+}
+
+fn plain(values: &[impl ToString + Copy]) -> Vec<Choice> {
+    values.iter().map(|value| Choice::new(*value, "")).collect()
 }
 
 #[cfg(test)]
@@ -92,6 +91,18 @@ mod tests {
         assert_eq!(offered("shareKey 6"), ["5"]);
         assert_eq!(offered("server"), ["0", "1"]);
         assert_eq!(offered("getToken 3 admin"), ["file"]);
+        assert_eq!(offered("getKeyInfo -k"), ["6"]);
+        assert_eq!(offered("info server"), ["0", "1"]);
+        assert_eq!(offered("loginHSM CO admin password -2fa"), ["file"]);
+        for (line, hint) in [
+            ("getKeyInfo", Some("<key-handle>")),
+            ("getKeyInfo 6", Some("<output file>")),
+            ("getKeyInfo -k 6 file", None),
+            ("info", Some("server <server ID>")),
+            ("loginHSM CO admin password", None),
+        ] {
+            assert_eq!(next(&words::split(line).unwrap(), &known).hint.as_deref(), hint, "{line}");
+        }
         assert!(matches!(
             next(&words::split("createUser CU x").unwrap(), &known).expected,
             Expected::Unknown

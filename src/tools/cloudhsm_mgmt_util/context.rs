@@ -2,24 +2,22 @@
 
 use std::path::Path;
 
+use super::command::Command;
+use super::parameter::HIDDEN;
 use super::servers::{Server, Servers};
-use super::wording::{
-    FAREWELL, INVALID_CHOICE, NO_PASSWORD, PASSWORDS_DIFFER, QUESTION, RETRY_PROMPT,
-};
+use super::wording::{FAREWELL, INVALID_CHOICE, NO_PASSWORD, PASSWORDS_DIFFER};
 use crate::files::write_file::{Readers, write_file};
 use crate::shell::input::words::Word;
 use crate::shell::tool::{Console, Outcome};
 use crate::tools::error_hints;
+use crate::tools::question::Question;
 use kmu_hsm::fault::{Operation, RequestInfo};
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::{Admitted, Answer, Reason, Status};
 
 pub struct Context<'a> {
     pub servers: &'a mut Servers,
-    pub name: &'static str,
-    pub operation: Operation,
-    /// The command's usage line: its name followed by its argument syntax.
-    pub usage: String,
+    pub command: &'static Command,
     /// The user who is logging in, for matching per-user faults.
     pub user: Option<String>,
     pub console: &'a mut dyn Console,
@@ -54,20 +52,27 @@ impl Context<'_> {
     }
 
     pub fn show_usage(&mut self) -> Outcome {
-        self.reject(&format!("Syntax: {}", self.usage))
+        self.reject(&format!("Syntax: {}", self.command.usage()))
     }
 
     /// Warns that the change won't be synchronized to nodes that miss it, and asks whether to
     /// continue. A canceled prompt or the end of input counts as no.
     pub fn confirm(&mut self) -> bool {
-        let mut question = self.servers.wording.caution();
-        loop {
-            match self.console.ask(&question).as_ref().map(|answer| answer.trim()) {
-                Ok("y") => return true,
-                Ok("n") | Err(_) => return false,
-                Ok(_) => question = format!("{INVALID_CHOICE}{QUESTION}"),
-            }
+        let question = Question::Confirmation;
+        debug_assert!(self.command.questions.contains(&question));
+        let again = format!("{INVALID_CHOICE}{}", question.prompt());
+        let answer = self.choose(question, &self.servers.wording.caution(), &again);
+        answer.is_some_and(|answer| question.is_yes(&answer) == Some(true))
+    }
+
+    /// Prints `first`, and then `again` after each line that doesn't answer `question`. Returns
+    /// `None` if the prompt is canceled or the input ends.
+    fn choose(&mut self, question: Question, first: &str, again: &str) -> Option<Word> {
+        let mut answer = self.console.ask(first).ok()?;
+        while !question.is_answered_by(&answer) {
+            answer = self.console.ask(again).ok()?;
         }
+        Some(answer)
     }
 
     /// Prompts for a line. Returns an empty string if the prompt is canceled or there is no input.
@@ -76,15 +81,16 @@ impl Context<'_> {
     }
 
     /// Returns the password argument `word`, or prompts for a password if `word` is `None` or
-    /// `-hpswd`. Each of `questions` is asked in turn. If an answer is missing or the answers
-    /// differ, prints an error and returns `None`.
-    pub fn password(&mut self, word: Option<&Word>, questions: &[&str]) -> Option<Word> {
-        if let Some(word) = word.filter(|word| word.as_str() != "-hpswd") {
+    /// `-hpswd`. Each password question of the command is asked in turn. If an answer is missing
+    /// or the answers differ, prints an error and returns `None`.
+    pub fn password(&mut self, word: Option<&Word>) -> Option<Word> {
+        if let Some(word) = word.filter(|word| word.as_str() != HIDDEN) {
             return Some(word.clone());
         }
         let mut typed: Option<Word> = None;
-        for question in questions {
-            let Ok(again) = self.console.ask_password(question) else {
+        for question in self.command.questions {
+            let Question::Password(prompt) = question else { continue };
+            let Ok(again) = self.console.ask_password(prompt) else {
                 self.reject(NO_PASSWORD);
                 return None;
             };
@@ -120,7 +126,7 @@ impl Context<'_> {
             loop {
                 let Server { session, is_listed, .. } = &mut self.servers.list[number];
                 let is_listed = *is_listed;
-                let (name, operation) = (self.name, self.operation);
+                let Command { name, operation, .. } = *self.command;
                 let request = RequestInfo { command: name, operation, user: self.user.as_deref() };
                 let answer = send(&mut session.begin(request));
                 session.wipe_traces();
@@ -153,7 +159,7 @@ impl Context<'_> {
     /// Prints a failure. In global mode, asks whether to retry, ignore or abort. Aborts in server
     /// mode, or if there is no answer.
     fn fail(&mut self, number: usize, status: &Status) -> Recovery {
-        let name = self.name;
+        let name = self.command.name;
         let mut text = format!("{name} failed: {}\n", self.failure(status.code));
         if self.servers.selected.is_none() {
             text += &format!("{name} failed on {}\n", self.server_name(number));
@@ -165,19 +171,17 @@ impl Context<'_> {
         if self.servers.selected.is_some() {
             return Recovery::Abort;
         }
-        loop {
-            match self.console.ask(RETRY_PROMPT).as_ref().map(|answer| answer.trim()) {
-                Ok("R" | "r") => return Recovery::Retry,
-                Ok("I" | "i") => return Recovery::Ignore,
-                Ok("A" | "a") | Err(_) => return Recovery::Abort,
-                Ok(_) => {}
-            }
+        let prompt = format!("\n{}", Question::Recovery.prompt());
+        match self.choose(Question::Recovery, &prompt, &prompt).as_ref().map(|it| it.trim()) {
+            Some("R" | "r") => Recovery::Retry,
+            Some("I" | "i") => Recovery::Ignore,
+            _ => Recovery::Abort,
         }
     }
 
     /// Formats the success message for server `number`.
     pub fn success(&self, number: usize) -> String {
-        let name = self.name;
+        let name = self.command.name;
         match self.servers.selected {
             Some(_) => format!("{name} success\n"),
             None => format!("{name} success on {}\n", self.server_name(number)),
@@ -192,9 +196,6 @@ impl Context<'_> {
     /// Writes `text` to `file`, or prints it if there is no file. Empty text leaves the file
     /// untouched. Returns `outcome` unless the write fails.
     pub fn write_or_print(&mut self, outcome: Outcome, text: &str, file: Option<&Word>) -> Outcome {
-        if let Some((file, recorder)) = file.zip(self.console.recorder()) {
-            recorder.files.add_output(file);
-        }
         let Some(file) = file.filter(|_| !text.is_empty()) else {
             self.print(text);
             return outcome;
@@ -214,7 +215,7 @@ impl Context<'_> {
 
     /// The error message for `code`. Scripts match on this exact wording.
     fn failure(&self, code: ReturnCode) -> String {
-        let is_login = self.operation == Operation::Login;
+        let is_login = self.command.operation == Operation::Login;
         match code {
             // The real tool doesn't distinguish an unknown user, a wrong password and a locked
             // account.

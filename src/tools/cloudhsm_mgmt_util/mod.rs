@@ -6,16 +6,17 @@
 //! the results.
 
 mod arguments;
-mod command;
+pub mod command;
 pub mod commands;
 mod completion;
 pub mod config_file;
 mod context;
 pub mod owner_certificate;
+pub mod parameter;
 mod read_file;
 pub mod run;
 mod second_factor;
-mod secrets;
+pub mod secrets;
 pub mod servers;
 pub mod tool;
 pub mod wording;

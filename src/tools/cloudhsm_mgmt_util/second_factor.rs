@@ -11,6 +11,7 @@ use crate::files::write_file::{Readers, write_file};
 use crate::shell::input::words::Word;
 use crate::shell::output::messages::warn_of_replay;
 use crate::tools::base64;
+use crate::tools::question::Question;
 use kmu_cluster_setup::text::utf8;
 use kmu_cluster_setup::typography;
 use kmu_hsm::QuorumKey;
@@ -22,7 +23,7 @@ const SIGNED_FILE_PROMPT: &str = "Generate Base64-encoded signatures for SHA256 
     authentication datafile. To generate the signatures, use the RSA private key, which is the \
     second factor ofauthentication for this user. Paste the signatures and the corresponding \
     public keyinto the authentication data file and provide the file path below.\n\
-    Leave this field blank to use the path initially provided.\nEnter filename:";
+    Leave this field blank to use the path initially provided.\n";
 
 /// A challenge signed with the user's 2FA key.
 pub struct SignedChallenge {
@@ -30,12 +31,6 @@ pub struct SignedChallenge {
     pub message: [u8; 32],
     pub signature: Vec<u8>,
     public_key: String,
-}
-
-/// Returns the file name passed with `-2fa`, if any.
-pub fn file(words: &[Word]) -> Option<&Word> {
-    let flag = words.iter().position(|word| word.as_str() == "-2fa")?;
-    words.get(flag + 1)
 }
 
 /// Asks the user to sign a 2FA challenge. Writes the challenge's digest to `file`, once for each
@@ -58,7 +53,7 @@ pub fn sign(context: &mut Context<'_>, file: &Word) -> Result<SignedChallenge, S
     )
     .map_err(|error| format!("{} can't be written: {error}", file.as_str()))?;
     context.print(&format!("Authentication data written to: \"{}\"\n", file.as_str()));
-    let answer = context.ask(SIGNED_FILE_PROMPT);
+    let answer = context.ask(&format!("{SIGNED_FILE_PROMPT}{}", Question::SignedFile.prompt()));
     let signed = if answer.trim().is_empty() { file } else { &answer };
     read(signed, message).map_err(|reason| format!("{}: {reason}", signed.as_str()))
 }

@@ -1,38 +1,42 @@
 //! Identifies the arguments that are, or might be, passwords.
 
-use super::command::Command;
+use super::command::{Command, Role};
 use super::commands::{Lookup, find, login_type};
+use super::parameter::ValueKind;
 use crate::shell::input::secrets::Secrecy;
 use crate::shell::input::words::Word;
 
 /// Classifies each word as a password (`Secret`), a possible password in the wrong position
 /// (`Suspect`) or neither (`Plain`). Returns `None` if the line isn't a command.
 pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
-    let found = find(words.first()?);
-    let of = |at: usize| match &found {
-        Lookup::Command(command) if at > 0 => argument_secrecy(command, &words[1..], at - 1),
+    let (name, rest) = words.split_first()?;
+    let arguments = match find(name) {
+        Lookup::Command(command) => argument_secrecy(command, rest),
         // `help` takes one command name. Any further words could include a password.
-        Lookup::Help if at > 1 => Secrecy::Suspect,
-        _ => Secrecy::Plain,
+        Lookup::Help => (0..rest.len()).map(|at| Secrecy::suspect_if(at > 0)).collect(),
+        _ => return None,
     };
-    matches!(found, Lookup::Command(_) | Lookup::Help).then(|| (0..words.len()).map(of).collect())
+    Some([vec![Secrecy::Plain], arguments].concat())
 }
 
-fn argument_secrecy(command: &Command, words: &[Word], at: usize) -> Secrecy {
-    let doubtful = match command.password {
-        // Treat a word with a colon as a possible password. User names can't contain a colon, so
-        // the word is probably `user:password`.
-        _ if words[at].contains(':') => true,
-        Some(index) if at == index && words[at].as_str() != "-hpswd" => return Secrecy::Secret,
+/// Classifies the words after the name of `command`.
+pub(super) fn argument_secrecy(command: &Command, words: &[Word]) -> Vec<Secrecy> {
+    let (takes_password, password) = (command.takes_password(), command.password_in(words));
+    let is_left_out = takes_password && command.position(ValueKind::Password, words).is_none();
+    let classify = |(at, (word, role)): (usize, (&Word, Role))| match role {
+        _ if password == Some(at) => Secrecy::Secret,
+        // User names can't contain a colon, so the word is probably `user:password`. An extra
+        // argument could be a misplaced password.
+        _ if word.contains(':') || at >= *command.word_counts().end() => Secrecy::Suspect,
         // The password may have been typed in place of the user type or name.
-        Some(index) if at == 0 || words.len() <= index => {
-            login_type(&words[at].to_ascii_uppercase()).is_none()
+        Role::Value(it) if is_left_out || takes_password && it.kind == ValueKind::UserType => {
+            Secrecy::suspect_if(login_type(&word.to_ascii_uppercase()).is_none())
         }
-        Some(index) if at > index => words[index + 1].as_str() != "-2fa",
-        _ => false,
+        Role::Value(_) => Secrecy::Plain,
+        Role::Flag(it) if it.flag() == Some(word) => Secrecy::Plain,
+        Role::Flag(_) | Role::Extra => Secrecy::suspect_if(takes_password),
     };
-    // An extra argument could be a misplaced password.
-    if doubtful || at >= *command.words.end() { Secrecy::Suspect } else { Secrecy::Plain }
+    words.iter().zip(command.walk(words)).enumerate().map(classify).collect()
 }
 
 #[cfg(test)]

@@ -8,6 +8,7 @@ use super::commands::{self, COMMANDS, Lookup};
 use super::completion;
 use super::config_file::ServerEntry;
 use super::context::Context;
+use super::parameter::ValueKind;
 use super::secrets;
 use super::servers::Servers;
 use super::wording::FAREWELL;
@@ -19,7 +20,9 @@ use crate::shell::input::words::{Word, is_comment, quoted};
 use crate::shell::output::escape::escape_controls;
 use crate::shell::output::messages::warn_of_replay;
 use crate::shell::output::progress::ProgressHook;
-use crate::shell::tool::{AfterPrompt, COMMENT_HINT, Console, Outcome, Tool, asks_for_help};
+use crate::shell::tool::{
+    AfterPrompt, COMMENT_HINT, Console, FileArgument, Outcome, Tool, asks_for_help,
+};
 use crate::tools::comments;
 use crate::tools::completion_source::CompletionSource;
 
@@ -58,11 +61,7 @@ impl CloudhsmMgmtUtil {
                 file.display()
             ));
         }
-        if command.words.contains(&words.len()) {
-            Ok(())
-        } else {
-            Err(format!("Syntax: {}", command.usage()))
-        }
+        if command.accepts(words) { Ok(()) } else { Err(format!("Syntax: {}", command.usage())) }
     }
 
     /// Returns the syntax of the command `word`, or lists the command names if there is no `word`.
@@ -161,10 +160,10 @@ impl Tool for CloudhsmMgmtUtil {
         let invalid_values = arguments::invalid_values(command, words, self.servers.count());
         let outcome = match self.check(command, words) {
             Ok(()) => {
-                let (name, operation, usage) = (command.name, command.operation, command.usage());
+                let values: Vec<_> =
+                    command.values(words).map(|(at, _)| words[at].clone()).collect();
                 let servers = &mut self.servers;
-                let mut context = Context { servers, name, operation, usage, user: None, console };
-                (command.run)(&mut context, words)
+                (command.run)(&mut Context { servers, command, user: None, console }, &values)
             }
             Err(reason) => {
                 console.note_error(&reason);
@@ -197,6 +196,19 @@ impl Tool for CloudhsmMgmtUtil {
 
     fn masked_comment(&self, text: &str) -> String {
         comments::masked(text, secrets::secrecy)
+    }
+
+    fn files(&self, words: &[Word]) -> Vec<FileArgument> {
+        let Some(Lookup::Command(command)) = words.first().map(|name| commands::find(name)) else {
+            return Vec::new();
+        };
+        let files = command.values(&words[1..]).filter(|(_, parameter)| parameter.kind.is_file());
+        files
+            .map(|(at, it)| FileArgument {
+                at: at + 1,
+                is_output: it.kind == ValueKind::OutputFile,
+            })
+            .collect()
     }
 
     fn nearest_command(&self, name: &str) -> Option<&'static str> {

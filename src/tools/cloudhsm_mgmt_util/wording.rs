@@ -4,6 +4,7 @@ use std::path::Path;
 
 use super::config_file::ServerEntry;
 use crate::recording::prompt;
+use crate::tools::question::Question;
 use kmu_hsm::settings::{Firmware, Vendor};
 
 /// Which version of `cloudhsm_mgmt_util` to imitate in prompts and messages.
@@ -25,13 +26,10 @@ pub enum ConnectionState {
 }
 
 /// The confirmation prompt that follows the CAUTION banner.
-pub const QUESTION: &str = "Do you want to continue(y/n)?";
+pub const QUESTION: &str = Question::Confirmation.prompt();
 
 /// The error for an answer other than `y` or `n`.
 pub const INVALID_CHOICE: &str = "Invalid option, please type 'y' or 'n'\n\n";
-
-/// The prompt after a command fails on a server.
-pub const RETRY_PROMPT: &str = "\nRetry/Ignore/Abort?(R/I/A):";
 
 pub const NO_PASSWORD: &str = "No password was typed";
 pub const PASSWORDS_DIFFER: &str = "The passwords differ";

@@ -18,12 +18,13 @@ pub fn next(words: &[Word], known: &CompletionSource, vendor: Vendor) -> NextWor
         return inspection(rest, known);
     }
     let Some(command) = commands::find(name) else { return NextWord::default() };
-    let present = command.flags_in(rest);
-    if let Some((flag, None)) = present.last().filter(|(flag, _)| !flag.placeholder.is_empty()) {
+    let arguments = command.walk(rest);
+    let open = arguments.last().filter(|last| last.value.is_none()).and_then(|last| last.flag);
+    if let Some(flag) = open.map(|flag| flag.declaration()).filter(|flag| !flag.is_switch()) {
         let hint = Some(flag.placeholder.to_owned());
         return NextWord { expected: value(flag, known, vendor), hint };
     }
-    let present: Vec<_> = present.iter().map(|(flag, _)| flag.name).collect();
+    let present: Vec<_> = arguments.iter().map(|argument| argument.word.as_str()).collect();
     let flags = command.flags_of(vendor).map(|flag| flag.declaration());
     let missing = flags.filter(|flag| !present.contains(&flag.name));
     let choices = missing.map(|flag| Choice::new(flag.name, flag.placeholder)).collect();

@@ -6,6 +6,7 @@ use super::language::arguments::Usage;
 use super::reply::Reply;
 use crate::shell::input::words::Word;
 use crate::shell::tool::{Console, NoAnswer};
+use crate::tools::question::Question;
 use kmu_hsm::fault::{Operation, RequestInfo};
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::{Admitted, AttributeDump, Session};
@@ -40,15 +41,14 @@ impl Context<'_> {
         self.session.begin(RequestInfo { operation, ..self.request })
     }
 
-    /// Prompts for a decimal number, and reads it from the same input as the commands.
-    pub fn ask_number(&mut self, question: &Reply) -> Result<i64, NoAnswer> {
+    /// Prompts for 0 or 1, and reads it from the same input as the commands.
+    pub fn ask_boolean(&mut self) -> Result<bool, NoAnswer> {
         self.sync();
-        let mut answer = self.console.ask(&self.presenter.question(question))?;
-        // Empty lines before the number are skipped, as the real client's scanf does.
-        while answer.trim().is_empty() {
+        let mut answer = self.console.ask(&self.presenter.question(&Reply::AskBoolean))?;
+        while !Question::Boolean.is_answered_by(&answer) {
             answer = self.console.ask("")?;
         }
-        answer.trim().parse().map_err(|_| NoAnswer::Unusable)
+        Question::Boolean.is_yes(&answer).ok_or(NoAnswer::Unusable)
     }
 
     /// Reads a password from the terminal with echo off.

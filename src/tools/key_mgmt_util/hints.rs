@@ -46,10 +46,9 @@ impl Hints {
             return Vec::new();
         };
         let mut warnings = Vec::new();
-        for (flag, value) in command.flags_in(&words[1..]) {
-            let (name, Some(value)) = (flag.name, value.map(|value| value.as_str())) else {
-                continue;
-            };
+        for (at, flag) in command.values(&words[1..]) {
+            let flag = flag.declaration();
+            let (name, value) = (flag.name, words[at + 1].as_str());
             if !flag.secret && (value == "-h" || command.flag(value).is_some()) {
                 warnings
                     .push(format!("{value} is taken as the value of {name}; is a value missing?"));

@@ -11,5 +11,5 @@ pub mod output;
 pub mod printer;
 pub mod reply;
 pub mod run;
-mod secrets;
+pub mod secrets;
 pub mod tool;

@@ -1,7 +1,7 @@
 //! Identifies the arguments that are, or might be, passwords, including misplaced ones.
 
 use super::commands::{self, COMMANDS};
-use super::language::{Declaration, ValueHint};
+use super::language::{Argument, Declaration, ValueHint};
 use crate::shell::input::secrets::Secrecy;
 use crate::shell::input::words::Word;
 use kmu_hsm::user::PASSWORD_LENGTH;
@@ -27,22 +27,15 @@ pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
     {
         return Some(vec![Secrecy::Plain; words.len()]);
     }
-    while let Some(word) = rest.get(found.len() - 1) {
-        match command.flag(word).map(|flag| flag.declaration()) {
-            _ if word.as_str() == "-h" => found.push(Secrecy::Plain),
-            Some(flag) if flag.placeholder.is_empty() => found.push(Secrecy::Plain),
-            Some(flag) if flag.secret => found.extend([Secrecy::Plain, Secrecy::Secret]),
-            Some(flag) => {
-                let value = rest.get(found.len());
-                let is_value = value.is_none_or(|value| is_value(flag, value));
-                let secrecy = if is_value { Secrecy::Plain } else { Secrecy::Suspect };
-                found.extend([Secrecy::Plain, secrecy]);
-            }
-            // An unknown word could be a password, or a mistyped flag followed by one.
-            None => found.extend([Secrecy::Suspect; 2]),
-        }
+    for Argument { word, flag, value, .. } in command.walk(rest) {
+        let flag = flag.map(|flag| flag.declaration());
+        // An unknown word could be a password, or a mistyped flag followed by one.
+        found.push(Secrecy::suspect_if(flag.is_none() && word.as_str() != "-h"));
+        found.extend(value.map(|value| match flag {
+            Some(flag) if flag.secret => Secrecy::Secret,
+            _ => Secrecy::suspect_if(!flag.is_some_and(|flag| is_value(flag, value))),
+        }));
     }
-    found.truncate(words.len());
     Some(found)
 }
 

@@ -8,6 +8,7 @@ use super::completion;
 use super::context::Presenter;
 use super::hints::Hints;
 use super::inspect::Inspector;
+use super::language::{Declaration, ValueHint};
 use super::output::OutputFormat;
 use super::printer::Printer;
 use super::reply::Reply;
@@ -19,7 +20,7 @@ use crate::shell::input::words::Word;
 use crate::shell::inspect::Inspection;
 use crate::shell::output::progress::ProgressHook;
 use crate::shell::presentation::Format;
-use crate::shell::tool::{AfterPrompt, Console, Notice, Outcome, Tool};
+use crate::shell::tool::{AfterPrompt, Console, FileArgument, Notice, Outcome, Tool};
 use crate::tools::comments;
 use crate::tools::completion_source::CompletionSource;
 use kmu_hsm::Session;
@@ -106,9 +107,8 @@ impl Tool for KeyMgmtUtil {
         let Some(login) = command.filter(|it| it.operation == Operation::Login) else { return 0 };
         // A login is 7 words (`loginHSM -u TYPE -s NAME -p PASSWORD`), or 6 if the `-hpswd` switch
         // replaces `-p PASSWORD`.
-        let is_switch = |word: &Word| {
-            login.flag(word).is_some_and(|flag| flag.declaration().placeholder.is_empty())
-        };
+        let is_switch =
+            |word: &Word| login.flag(word).is_some_and(|it| it.declaration().is_switch());
         let length = if words.iter().take(6).any(is_switch) { 6 } else { 7 };
         if words.len() > length { length } else { 0 }
     }
@@ -138,8 +138,9 @@ impl Tool for KeyMgmtUtil {
         comments::masked(text, secrets::secrecy)
     }
 
-    fn is_output_flag(&self, flag: &str) -> bool {
-        flag == "-out"
+    fn files(&self, words: &[Word]) -> Vec<FileArgument> {
+        let files = file_flags(words);
+        files.map(|(at, flag)| FileArgument { at, is_output: flag.name == "-out" }).collect()
     }
 
     fn nearest_command(&self, name: &str) -> Option<&'static str> {
@@ -167,14 +168,16 @@ impl Tool for KeyMgmtUtil {
     }
 }
 
-/// Lists the files referenced by the command's approval template.
-fn approval_files(words: &[Word]) -> Vec<PathBuf> {
+/// Yields the index of each file name in a command line, with its flag.
+pub fn file_flags(words: &[Word]) -> impl Iterator<Item = (usize, &'static Declaration)> {
     let command = words.first().and_then(|name| commands::find(name));
-    let flags = command.into_iter().flat_map(|command| command.flags_in(&words[1..]));
-    flags
-        .filter_map(|(flag, file)| Some((flag.files_in)(Path::new(file?.as_str()))))
-        .flatten()
-        .collect()
+    let values = command.into_iter().flat_map(|command| command.values(&words[1..]));
+    values.map(|(at, it)| (at + 1, it.declaration())).filter(|(_, it)| it.hint == ValueHint::File)
+}
+
+/// Lists the files referenced by the command's approval template.
+pub fn approval_files(words: &[Word]) -> Vec<PathBuf> {
+    file_flags(words).flat_map(|(at, flag)| (flag.files_in)(Path::new(&*words[at]))).collect()
 }
 
 #[cfg(test)]

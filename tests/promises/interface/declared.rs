@@ -109,7 +109,7 @@ fn values(flag: &dyn AnyFlag) -> Vec<String> {
 pub fn cloudhsm_mgmt_util() -> Names {
     let mut names = Names::from([String::from("cloudhsm_mgmt_util help")]);
     for command in cloudhsm_mgmt_util::commands::COMMANDS {
-        for words in command.words.clone() {
+        for words in command.word_counts() {
             names.insert(format!("cloudhsm_mgmt_util {}{}", command.name, " WORD".repeat(words)));
         }
     }

@@ -86,10 +86,21 @@ fn replay_rejects_approval_or_2fa_files_outside_its_working_directory() {
     for lines in [
         "# file: t Token File Path = ../../outside;\naws-cloudhsm>approveToken t",
         "aws-cloudhsm>loginHSM CO admin admin_pwd -2fa f\nEnter filename:../../outside",
-        "aws-cloudhsm>loginHSM CO -2fa ../../outside",
+        "aws-cloudhsm>loginHSM CO admin -hpswd -2fa ../../outside",
     ] {
         let errors = replay(&scratch, &format!("{lines}\naws-cloudhsm>quit")).stderr();
         assert!(errors.contains(OUTSIDE), "{lines}: {errors}");
+    }
+}
+
+/// A replay checks only the declared file arguments, so the tool must not use any other word.
+#[test]
+fn misplaced_2fa_flag_names_no_file() {
+    let scratch = Scratch::new();
+    for line in ["loginHSM CO -2fa data", "loginHSM CO admin -2fa data"] {
+        let printed = scratch.run(&["--ephemeral", "cloudhsm_mgmt_util"], format!("{line}\n"));
+        assert!(printed.stdout().contains("loginHSM failed"), "{line}");
+        assert!(!scratch.path("data").exists(), "{line}");
     }
 }
 

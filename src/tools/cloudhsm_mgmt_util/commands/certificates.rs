@@ -10,9 +10,16 @@ use kmu_cluster_setup::typography;
 use kmu_hsm::Answer;
 use kmu_hsm::crypto::pem;
 
+const CERTIFICATE: Parameter = Parameter::new("file", ValueKind::InputFile);
+const SUBJECT: Parameter =
+    Parameter::new("type", ValueKind::OneOf(&[1, 2, 4, 8, 16], "1, 2, 4, 8 or 16"))
+        .shown_as("type: 1, 2, 4, 8 or 16");
+const STORED_SUBJECT: Parameter =
+    Parameter::new("type", ValueKind::OneOf(&[4, 8], "4 or 8")).shown_as("type: 4 or 8");
+
 pub static GET: Command = Command {
     mode: CommandMode::Server,
-    ..Command::new("getCert", "<file> <type: 1, 2, 4, 8 or 16>", 2..=2, |context, words| {
+    ..Command::new("getCert", &[FILE, SUBJECT], |context, words| {
         let Ok(subject) = words[1].parse() else { return context.show_usage() };
         write(context, "CERTIFICATE", &words[0], |request| request.get_certificate(subject))
     })
@@ -20,7 +27,7 @@ pub static GET: Command = Command {
 
 pub static REQUEST: Command = Command {
     mode: CommandMode::Server,
-    ..Command::new("getCertReq", "<file>", 1..=1, |context, words| {
+    ..Command::new("getCertReq", &[FILE], |context, words| {
         let send = |request: &mut kmu_hsm::Admitted<'_>| request.certificate_request();
         write(context, "CERTIFICATE REQUEST", &words[0], send)
     })
@@ -31,7 +38,7 @@ pub static REQUEST: Command = Command {
 /// match.
 pub static STORE: Command = Command {
     mode: CommandMode::Server,
-    ..Command::new("storeCert", "<file> <type: 4 or 8>", 2..=2, store)
+    ..Command::new("storeCert", &[CERTIFICATE, STORED_SUBJECT], store)
 };
 
 /// Sends a request and writes the DER response to `file` as PEM.

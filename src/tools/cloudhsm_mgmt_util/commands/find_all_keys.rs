@@ -5,44 +5,41 @@ use crate::hexadecimal;
 use kmu_hsm::names::UserId;
 use kmu_hsm::{Admitted, Answer};
 
+const KEY_HASH: Parameter =
+    Parameter::new("key hash", ValueKind::OneOf(&[0, 1], "0 or 1")).shown_as("key hash (0/1)");
+
 pub static COMMAND: Command = Command {
     operation: Operation::Find,
-    ..Command::new(
-        "findAllKeys",
-        "<user id> <key hash (0/1)> [<output file>]",
-        2..=3,
-        |context, words| {
-            let (Ok(user), "0" | "1") = (words[0].parse::<UserId>(), words[1].as_str()) else {
-                return context.show_usage();
-            };
-            let with_hash = words[1].as_str() == "1";
-            let to_file = words.len() > 2;
-            let mut text = String::new();
-            let outcome = context.send_to_each_with(
-                |request| find(request, user, with_hash),
-                |context, number, (found, hash)| {
-                    let (server_name, success) =
-                        (context.server_name(number), context.success(number));
-                    text += &format!("Keys on {server_name}:\n{}", keys(&found));
-                    // Print one hash for the whole key list, unless the list is empty.
-                    if let Some(hash) = hash.filter(|_| !found.is_empty()) {
-                        let hash = hexadecimal::encode(&hash);
-                        text += &format!("Key Hash:\n{hash}\n\n");
-                    }
-                    if to_file {
-                        context.print(&success);
-                        return;
-                    }
-                    text += &success;
-                    if !with_hash && context.servers.selected.is_none() {
-                        text.push('\n');
-                    }
-                    context.print(&std::mem::take(&mut text));
-                },
-            );
-            context.write_or_print(outcome, &text, words.get(2))
-        },
-    )
+    ..Command::new("findAllKeys", &[USER_ID, KEY_HASH, OPTIONAL_FILE], |context, words| {
+        let (Ok(user), "0" | "1") = (words[0].parse::<UserId>(), words[1].as_str()) else {
+            return context.show_usage();
+        };
+        let with_hash = words[1].as_str() == "1";
+        let to_file = words.len() > 2;
+        let mut text = String::new();
+        let outcome = context.send_to_each_with(
+            |request| find(request, user, with_hash),
+            |context, number, (found, hash)| {
+                let (server_name, success) = (context.server_name(number), context.success(number));
+                text += &format!("Keys on {server_name}:\n{}", keys(&found));
+                // Print one hash for the whole key list, unless the list is empty.
+                if let Some(hash) = hash.filter(|_| !found.is_empty()) {
+                    let hash = hexadecimal::encode(&hash);
+                    text += &format!("Key Hash:\n{hash}\n\n");
+                }
+                if to_file {
+                    context.print(&success);
+                    return;
+                }
+                text += &success;
+                if !with_hash && context.servers.selected.is_none() {
+                    text.push('\n');
+                }
+                context.print(&std::mem::take(&mut text));
+            },
+        );
+        context.write_or_print(outcome, &text, words.get(2))
+    })
 };
 
 /// A (handle, is owner) pair for each key, and the key hash if it was requested.

@@ -9,8 +9,7 @@ use kmu_hsm::attribute::{ALL_ATTRIBUTES, ATTRIBUTES, Attribute, AttributeValue};
 
 pub static GET: Command = Command::new(
     "getAttribute",
-    "<key handle> <attribute id> [<filename>]",
-    2..=3,
+    &[HANDLE, ATTRIBUTE, OPTIONAL_FILE.shown_as("filename")],
     |context, words| {
         let (Ok(handle), Ok(number)) = (words[0].parse().map(Handle), words[1].parse()) else {
             return context.show_usage();
@@ -37,7 +36,7 @@ pub static GET: Command = Command::new(
     },
 );
 
-pub static LIST: Command = Command::new("listAttributes", "", 0..=0, |context, _| {
+pub static LIST: Command = Command::new("listAttributes", &[], |context, _| {
     // These are the attribute numbers to list. AWS's `cloudhsm_mgmt_util` printed `first` until
     // about 2019. Newer versions and Azure's print `later`.
     let first = [0, 1, 2, 3, 256, 260, 261, 262, 263, 264, 266, 355, 288, 289, 290, 353, 354, 371];

@@ -5,7 +5,7 @@ use crate::tools::cloudhsm_mgmt_util::command::Command;
 use kmu_hsm::HsmInformation;
 use kmu_hsm::information::FipsState;
 
-pub static COMMAND: Command = Command::new("getHSMInfo", "", 0..=0, |context, _| {
+pub static COMMAND: Command = Command::new("getHSMInfo", &[], |context, _| {
     context.print_action("Getting HSM Info");
     context.send_to_each_with(
         |request| request.hsm_information(),

@@ -1,15 +1,14 @@
 //! The `getKeyInfo` command.
 
-use crate::tools::cloudhsm_mgmt_util::command::Command;
+use super::prelude::*;
 use kmu_hsm::KeyInfo;
-use kmu_hsm::names::Handle;
+
+const KEY: Parameter =
+    Parameter::new("key-handle", ValueKind::Handle).written(Form::AfterOptionalFlag("-k"));
 
 pub static COMMAND: Command =
-    Command::new("getKeyInfo", "[-k] <key-handle> [<output file>]", 1..=3, |context, words| {
-        let words = if words[0].as_str() == "-k" { &words[1..] } else { words };
-        let Some(Ok(handle)) = words.first().map(|word| word.parse().map(Handle)) else {
-            return context.show_usage();
-        };
+    Command::new("getKeyInfo", &[KEY, OPTIONAL_FILE], |context, words| {
+        let Ok(handle) = words[0].parse().map(Handle) else { return context.show_usage() };
         let mut text = String::new();
         let outcome = context.send_to_each_with(
             |request| request.get_key_info(handle),

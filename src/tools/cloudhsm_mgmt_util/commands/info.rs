@@ -9,11 +9,9 @@ const TITLES: &str = "Id     \tName   \t\t\tHostname       \t Port  \tState  \t 
 pub static COMMAND: Command = Command {
     mode: CommandMode::Global,
     needs_no_certificate: true,
-    ..Command::new("info", "server <server ID>", 2..=2, |context, words| {
-        let number = words[1].parse().ok().filter(|number| *number < context.servers.count());
-        let (Some(number), "server") = (number, words[0].as_str()) else {
-            return context.show_usage();
-        };
+    ..Command::new("info", &[SERVER_ID.written(Form::AfterKeyword("server"))], |context, words| {
+        let number = words[0].parse().ok().filter(|number| *number < context.servers.count());
+        let Some(number) = number else { return context.show_usage() };
         let row = describe(context, number);
         context.print(&format!("{TITLES}{row}"));
         Outcome::Ran(ReturnCode::SUCCESS)
@@ -23,7 +21,7 @@ pub static COMMAND: Command = Command {
 pub static CLUSTER: Command = Command {
     mode: CommandMode::Global,
     needs_no_certificate: true,
-    ..Command::new("getClusterInfo", "", 0..=0, |context, _| {
+    ..Command::new("getClusterInfo", &[], |context, _| {
         let server_name = context.server_name(0);
         let mut text = format!("\nCluster info from {server_name}:\nNode Id\t\tHostname\t\tPort\n");
         let finds_all = context.servers.wording == Wording::Azure;

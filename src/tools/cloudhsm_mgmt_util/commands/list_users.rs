@@ -6,7 +6,7 @@ use kmu_hsm::user::User;
 const TITLES: &str = "    User Id    \t\tUser Type      \tUser Name      \t\t\t   MofnPubKey  \t \
                       LoginFailureCnt       \t 2FA\n";
 
-pub static COMMAND: Command = Command::new("listUsers", "", 0..=0, |context, _| {
+pub static COMMAND: Command = Command::new("listUsers", &[], |context, _| {
     context.send_to_each_with(
         |request| request.list_users(),
         |context, number, users| {

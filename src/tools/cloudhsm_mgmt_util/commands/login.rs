@@ -8,20 +8,13 @@ use kmu_hsm::user::LoginType;
 
 pub static LOG_IN: Command = Command {
     operation: Operation::Login,
-    password: Some(2),
-    ..Command::new(
-        "loginHSM",
-        "<user-type> <user-name> <password | -hpswd> [-2fa </path/to/authdata>]",
-        2..=5,
-        log_in,
-    )
+    questions: &[Question::Password("Enter password: "), Question::SignedFile],
+    ..Command::new("loginHSM", &[USER_TYPE, USER_NAME, PASSWORD, SECOND_FACTOR], log_in)
 };
 
 pub static LOG_OUT: Command = Command {
     operation: Operation::Logout,
-    ..Command::new("logoutHSM", "", 0..=0, |context, _| {
-        context.send_to_each(|request| request.log_out())
-    })
+    ..Command::new("logoutHSM", &[], |context, _| context.send_to_each(|request| request.log_out()))
 };
 
 /// `enable_e2e`, which older scripts run to turn on end-to-end encryption. Connections are
@@ -31,7 +24,7 @@ pub static LOG_OUT: Command = Command {
 /// fails if it's still missing.
 pub static ENABLE_E2E: Command = Command {
     needs_no_certificate: true,
-    ..Command::new("enable_e2e", "", 0..=0, |context, _| {
+    ..Command::new("enable_e2e", &[], |context, _| {
         let servers = &mut context.servers;
         servers.missing_certificate = servers.missing_certificate.take().filter(|it| !it.exists());
         let missing = servers.missing_certificate.clone();
@@ -59,10 +52,10 @@ fn log_in(context: &mut Context<'_>, words: &[Word]) -> Outcome {
         return context.reject("invalid user type");
     };
     let name = words[1].as_str();
-    let Some(password) = context.password(words.get(2), &["Enter password: "]) else {
+    let Some(password) = context.password(words.get(2)) else {
         return Outcome::Refused;
     };
-    let factor = match second_factor::file(words) {
+    let factor = match words.get(3) {
         Some(file) => match second_factor::sign(context, file) {
             Ok(factor) => Some(factor),
             Err(reason) => return context.reject(&reason),

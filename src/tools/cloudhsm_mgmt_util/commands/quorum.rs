@@ -12,19 +12,28 @@ use kmu_hsm::token::Service;
 /// The maximum size of a registration token, in bytes.
 const MAX_TOKEN: usize = 245;
 
+const M_VALUE: Parameter = Parameter::new("m value", ValueKind::Approvers);
+
 pub static REGISTER: Command = Command {
     operation: Operation::Set,
+    questions: &[Question::Confirmation],
     ..Command::new(
         "registerQuorumPubKey",
-        "<user-type> <user-name> <registration-token> <signed-registration-token> <public-key>",
-        5..=5,
+        &[
+            USER_TYPE,
+            USER_NAME,
+            Parameter::new("registration-token", ValueKind::InputFile),
+            Parameter::new("signed-registration-token", ValueKind::InputFile),
+            Parameter::new("public-key", ValueKind::InputFile),
+        ],
         register,
     )
 };
 
 pub static SET_M_VALUE: Command = Command {
     operation: Operation::Set,
-    ..Command::new("setMValue", "<service> <m value>", 2..=2, |context, words| {
+    questions: &[Question::Confirmation],
+    ..Command::new("setMValue", &[SERVICE, M_VALUE], |context, words| {
         let (Some(service), Ok(m_value)) = (service(&words[0]), words[1].parse()) else {
             return context.show_usage();
         };
@@ -36,19 +45,18 @@ pub static SET_M_VALUE: Command = Command {
     })
 };
 
-pub static GET_M_VALUE: Command =
-    Command::new("getMValue", "<service>", 1..=1, |context, words| {
-        let Some(service) = service(&words[0]) else { return context.show_usage() };
-        let (id, name) = (service.number(), service.name());
-        context.send_to_each_with(
-            |request| request.get_m_value(service),
-            |context, server, m_value| {
-                context.print(&format!(
-                    "MValue of service {id}[{name}] on server {server} : [{m_value}]\n"
-                ));
-            },
-        )
-    });
+pub static GET_M_VALUE: Command = Command::new("getMValue", &[SERVICE], |context, words| {
+    let Some(service) = service(&words[0]) else { return context.show_usage() };
+    let (id, name) = (service.number(), service.name());
+    context.send_to_each_with(
+        |request| request.get_m_value(service),
+        |context, server, m_value| {
+            context.print(&format!(
+                "MValue of service {id}[{name}] on server {server} : [{m_value}]\n"
+            ));
+        },
+    )
+});
 
 /// Parses a quorum service number. Accepts only the services that crypto officers approve.
 pub fn service(word: &Word) -> Option<Service> {

@@ -6,7 +6,7 @@ use crate::tools::cloudhsm_mgmt_util::servers::is_unencrypted;
 pub static SERVER: Command = Command {
     mode: CommandMode::Global,
     needs_no_certificate: true,
-    ..Command::new("server", "<server ID>", 1..=1, |context, words| {
+    ..Command::new("server", &[SERVER_ID], |context, words| {
         let number = words[0].parse().ok().filter(|number| *number < context.servers.count());
         let Some(number) = number else { return context.show_usage() };
         context.servers.selected = Some(number);
@@ -20,7 +20,7 @@ pub static SERVER: Command = Command {
 pub static EXIT: Command = Command {
     mode: CommandMode::Server,
     needs_no_certificate: true,
-    ..Command::new("exit", "", 0..=0, |context, _| {
+    ..Command::new("exit", &[], |context, _| {
         context.servers.selected = None;
         Outcome::Ran(ReturnCode::SUCCESS)
     })
@@ -29,7 +29,7 @@ pub static EXIT: Command = Command {
 pub static QUIT: Command = Command {
     mode: CommandMode::Global,
     needs_no_certificate: true,
-    ..Command::new("quit", "", 0..=0, |context, _| {
+    ..Command::new("quit", &[], |context, _| {
         context.print_farewell();
         Outcome::Exit
     })

@@ -7,7 +7,7 @@ use kmu_hsm::names::{NodeId, UserId};
 pub static KEY: Command = Command {
     mode: CommandMode::Server,
     operation: Operation::Set,
-    ..Command::new("syncKey", "<key handle> <server ID>", 2..=2, |context, words| {
+    ..Command::new("syncKey", &[HANDLE, SERVER_ID], |context, words| {
         let (Ok(handle), Some(_)) = (words[0].parse().map(Handle), target(context, &words[1]))
         else {
             return context.show_usage();
@@ -19,7 +19,7 @@ pub static KEY: Command = Command {
 pub static USER: Command = Command {
     mode: CommandMode::Server,
     operation: Operation::Set,
-    ..Command::new("syncUser", "<user id> <server ID>", 2..=2, |context, words| {
+    ..Command::new("syncUser", &[USER_ID, SERVER_ID], |context, words| {
         let (Ok(user), Some(target)) = (words[0].parse::<UserId>(), target(context, &words[1]))
         else {
             return context.show_usage();

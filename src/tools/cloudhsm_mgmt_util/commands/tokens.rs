@@ -9,9 +9,12 @@ use crate::tools::approvals::{self, Approvals};
 use crate::tools::cloudhsm_mgmt_util::commands::quorum::service;
 use kmu_hsm::{DeleteTokens, GetToken, TokenInfo};
 
+const OFFICER: Parameter = Parameter::new("CO name", ValueKind::UserName);
+const APPROVAL_FILE: Parameter = Parameter::new("approval file", ValueKind::ApprovalFile);
+
 pub static GET: Command = Command {
     operation: Operation::Token,
-    ..Command::new("getToken", "<service> <CO name> <file>", 3..=3, |context, words| {
+    ..Command::new("getToken", &[SERVICE, OFFICER, FILE], |context, words| {
         let Some(service) = service(&words[0]) else { return context.show_usage() };
         let request =
             GetToken { service, key: Handle(0), user_name: words[1].to_string(), recreate: true };
@@ -53,7 +56,7 @@ fn not_written(context: &mut Context<'_>, file: &str, error: &io::Error) -> Outc
 
 pub static APPROVE: Command = Command {
     operation: Operation::Token,
-    ..Command::new("approveToken", "<approval file>", 1..=1, |context, words| {
+    ..Command::new("approveToken", &[APPROVAL_FILE], |context, words| {
         let file = Path::new(words[0].as_str());
         if let Some(recorder) = context.console.recorder() {
             recorder.note_approvals(approvals::files_in(file));
@@ -78,7 +81,7 @@ pub static APPROVE: Command = Command {
 
 pub static LIST: Command = Command {
     operation: Operation::Token,
-    ..Command::new("listTokens", "", 0..=0, |context, _| {
+    ..Command::new("listTokens", &[], |context, _| {
         let outcome = context.send_to_each_with(
             |request| request.list_tokens(),
             |context, number, tokens| {

@@ -8,29 +8,33 @@ use kmu_hsm::user::{LoginType, UserType};
 
 pub static CREATE: Command = Command {
     operation: Operation::Create,
-    password: Some(2),
-    ..Command::new(
-        "createUser",
-        "<user-type> <user-name> <password | -hpswd> [-2fa </path/to/authdata>]",
-        2..=5,
-        create,
-    )
+    questions: &[
+        Question::Password("Enter password: "),
+        Question::Password("Re-enter password: "),
+        Question::Confirmation,
+        Question::SignedFile,
+    ],
+    ..Command::new("createUser", &[USER_TYPE, USER_NAME, PASSWORD, SECOND_FACTOR], create)
 };
 
 pub static CHANGE_PASSWORD: Command = Command {
     operation: Operation::Set,
-    password: Some(2),
+    questions: &[
+        Question::Password("Enter new password: "),
+        Question::Password("Re-enter new password: "),
+        Question::Confirmation,
+        Question::SignedFile,
+    ],
     ..Command::new(
         "changePswd",
-        "<user-type> <user-name> <new-password | -hpswd> [-2fa </path/to/authdata>]",
-        2..=5,
+        &[USER_TYPE, USER_NAME, PASSWORD.shown_as("new-password | -hpswd"), SECOND_FACTOR],
         change_password,
     )
 };
 
 pub static DELETE: Command = Command {
     operation: Operation::Delete,
-    ..Command::new("deleteUser", "<user-type> <user-name>", 2..=2, |context, words| {
+    ..Command::new("deleteUser", &[USER_TYPE, USER_NAME], |context, words| {
         let (word, name) = (words[0].as_str(), words[1].as_str());
         let Some(user_type) = login_type(word) else { return context.reject("invalid user type") };
         context.print_action(&format!("Deleting user {name}({word})"));
@@ -40,7 +44,7 @@ pub static DELETE: Command = Command {
 
 pub static UNLOCK: Command = Command {
     operation: Operation::Set,
-    ..Command::new("unlockUser", "<user-name>", 1..=1, |context, words| {
+    ..Command::new("unlockUser", &[USER_NAME], |context, words| {
         let name = words[0].as_str();
         context.print_action(&format!("UnlockUser {name}"));
         context.send_to_each(|request| request.unlock_user(name))
@@ -48,7 +52,7 @@ pub static UNLOCK: Command = Command {
 };
 
 pub static GET_INFO: Command =
-    Command::new("getUserInfo", "<user-name> [<output file>]", 1..=2, |context, words| {
+    Command::new("getUserInfo", &[USER_NAME, OPTIONAL_FILE], |context, words| {
         let name = words[0].as_str();
         context.print_action(&format!("getUserInfo Info of user {name}"));
         let mut text = String::new();
@@ -75,9 +79,8 @@ fn create(context: &mut Context<'_>, words: &[Word]) -> Outcome {
     let Some(user_type) = UserType::from_word(word) else {
         return context.reject("invalid user type");
     };
-    let questions = ["Enter password: ", "Re-enter password: "];
     let what = format!("Creating User {name}({word})");
-    let Some(credentials) = credentials(context, words, &questions, &what) else {
+    let Some(credentials) = credentials(context, words, &what) else {
         return Outcome::Refused;
     };
     context.send_to_each(|request| request.create_user(user_type, name, &credentials))
@@ -86,9 +89,8 @@ fn create(context: &mut Context<'_>, words: &[Word]) -> Outcome {
 fn change_password(context: &mut Context<'_>, words: &[Word]) -> Outcome {
     let (word, name) = (words[0].as_str(), words[1].as_str());
     let Some(user_type) = login_type(word) else { return context.reject("invalid user type") };
-    let questions = ["Enter new password: ", "Re-enter new password: "];
     let what = format!("Changing password for {name}({word})");
-    let Some(credentials) = credentials(context, words, &questions, &what) else {
+    let Some(credentials) = credentials(context, words, &what) else {
         return Outcome::Refused;
     };
     context.send_to_each(|request| request.change_password(user_type, name, &credentials))
@@ -96,18 +98,13 @@ fn change_password(context: &mut Context<'_>, words: &[Word]) -> Outcome {
 
 /// Prompts for the password if it's missing, then for confirmation, then for the second factor.
 /// Returns the user's new credentials.
-fn credentials(
-    context: &mut Context<'_>,
-    words: &[Word],
-    questions: &[&str],
-    what: &str,
-) -> Option<Credentials> {
-    let second_factor = second_factor::file(words);
+fn credentials(context: &mut Context<'_>, words: &[Word], what: &str) -> Option<Credentials> {
+    let second_factor = words.get(3);
     if second_factor.is_some() && login_type(&words[0]) == Some(LoginType::CryptoUser) {
         context.reject("Only crypto officers can have a second factor");
         return None;
     }
-    let password = context.password(words.get(2), questions)?;
+    let password = context.password(words.get(2))?;
     if !context.confirm() {
         return None;
     }
@@ -131,7 +128,7 @@ fn credentials(
             ReturnCode::INVALID_PASSWORD => String::from("min pswd len 7 and max pswd len 32"),
             _ => answer.status.to_string(),
         };
-        context.reject(&format!("{} failed: HSM Error: {reason}", context.name));
+        context.reject(&format!("{} failed: HSM Error: {reason}", context.command.name));
     }
     answer.value
 }

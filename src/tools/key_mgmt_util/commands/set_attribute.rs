@@ -3,6 +3,7 @@
 use super::key_flags::OBJECT;
 use super::prelude::*;
 use crate::shell::tool::NoAnswer;
+use crate::tools::question::Question;
 use kmu_hsm::Status;
 use kmu_hsm::attribute::{Attribute, AttributeNumber};
 
@@ -26,6 +27,7 @@ pub static COMMAND: Command = Command {
     syntax: &["Syntax: setAttribute -h -o <object handle> -a <attribute> "],
     column: 11,
     ending: Ending::SettableAttributes,
+    questions: &[Question::Boolean],
     example: Example::new(&[
         LOGIN,
         "genSymKey -l aes -t 31 -s 32 -sess",
@@ -38,8 +40,8 @@ pub static COMMAND: Command = Command {
 fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, Usage> {
     let object = arguments.required(&OBJECT)?;
     let status = if arguments.required(&ATTRIBUTE)? == Attribute::Token.number() {
-        match context.ask_number(&Reply::AskBoolean) {
-            Ok(value) => context.begin().set_token(object, value != 0).status,
+        match context.ask_boolean() {
+            Ok(value) => context.begin().set_token(object, value).status,
             Err(NoAnswer::Cancelled) => {
                 context.show(&Reply::Cancelled);
                 return Ok(ReturnCode::INVALID_USER_INPUT);

@@ -3,8 +3,8 @@
 use super::arguments::{Arguments, Usage};
 use super::example::Example;
 use super::flag::{AnyFlag, Declaration, Message};
-use crate::shell::input::words::Word;
 use crate::tools::key_mgmt_util::context::Context;
+use crate::tools::question::Question;
 use kmu_hsm::fault::Operation;
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::settings::Vendor;
@@ -94,8 +94,21 @@ pub struct Command {
     /// Extra checks on the parsed flags, such as that `-timeout` comes with `-min_srv`. They run
     /// even if parsing found errors, unless it stopped at an unknown curve ID.
     pub checks: &'static [Check],
+    /// The questions that the command may ask once its arguments are valid.
+    pub questions: &'static [Question],
     pub example: Example,
     pub run: Handler,
+}
+
+/// A word in the position of a flag, with the word that it takes. See [`Command::walk`].
+pub struct Argument<'w, W> {
+    /// The index of `word`.
+    pub at: usize,
+    pub word: &'w W,
+    /// The flag that `word` names in any vendor's client.
+    pub flag: Option<&'static dyn AnyFlag>,
+    /// The word at `at + 1`; `None` for a switch, and at the end of the line.
+    pub value: Option<&'w W>,
 }
 
 impl Command {
@@ -118,6 +131,7 @@ impl Command {
             ending: Ending::Line,
             condition: "",
             checks: &[],
+            questions: &[],
             example: Example::new(&[]),
             run,
         }
@@ -139,15 +153,31 @@ impl Command {
         self.flags.iter().find(|flag| flag.declaration().name == name).copied()
     }
 
-    /// Extracts this command's flags and their values from `words`, skipping anything else.
-    pub fn flags_in<'w>(&self, words: &'w [Word]) -> Vec<(&'static Declaration, Option<&'w Word>)> {
-        let (mut words, mut found) = (words.iter(), Vec::new());
-        while let Some(word) = words.next() {
-            if let Some(flag) = self.flag(word).map(|flag| flag.declaration()) {
-                found.push((flag, if flag.placeholder.is_empty() { None } else { words.next() }));
-            }
+    /// Groups the words after the command's name as the real tool does: only a switch stands
+    /// alone. Any other word takes the next one with it, even `-h`, an unknown word, or a switch
+    /// that is repeated although it may not be.
+    pub fn walk<'w, W: AsRef<str>>(&self, words: &'w [W]) -> Vec<Argument<'w, W>> {
+        let mut found: Vec<Argument<'w, W>> = Vec::new();
+        let mut words = words.iter().enumerate();
+        while let Some((at, word)) = words.next() {
+            let flag = self.flag(word.as_ref());
+            let is_new = || found.iter().all(|earlier| earlier.word.as_ref() != word.as_ref());
+            let stands_alone = |flag: &Declaration| flag.is_switch() && (flag.repeats || is_new());
+            let value = match flag {
+                Some(flag) if stands_alone(flag.declaration()) => None,
+                _ => words.next().map(|(_, value)| value),
+            };
+            found.push(Argument { at, word, flag, value });
         }
         found
+    }
+
+    /// Yields the index in `words` of each flag's value, with the flag.
+    pub fn values<'w, W: AsRef<str>>(
+        &self,
+        words: &'w [W],
+    ) -> impl Iterator<Item = (usize, &'static dyn AnyFlag)> + use<'w, W> {
+        self.walk(words).into_iter().filter_map(|it| it.value.and(Some(it.at + 1)).zip(it.flag))
     }
 
     /// Whether any flag takes a password.

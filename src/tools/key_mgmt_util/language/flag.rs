@@ -158,6 +158,11 @@ pub struct Declaration {
 pub type Choices = &'static [(&'static str, &'static str)];
 
 impl Declaration {
+    /// Whether the flag takes no value.
+    pub fn is_switch(&self) -> bool {
+        self.placeholder.is_empty()
+    }
+
     /// The flag's help text, line by line. Empty for a hidden flag.
     pub fn explanation(&self) -> Vec<String> {
         if self.hidden {

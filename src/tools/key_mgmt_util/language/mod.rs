@@ -11,7 +11,7 @@ mod valid;
 mod value;
 
 pub use arguments::{Arguments, Usage};
-pub use declaration::{Check, Command, Ending, Group, Handler, PartitionQuery, Words};
+pub use declaration::{Argument, Check, Command, Ending, Group, Handler, PartitionQuery, Words};
 pub use example::{AES_KEY, EC_PAIR, Example, GUARDED_PAIR, LOGIN, RSA_PAIR, TOKEN, WRAPPING_KEY};
 pub use flag::{
     AnyFlag, Choices, Declaration, Flag, IfUnreadable, Message, Rejection, UnreadableFile,

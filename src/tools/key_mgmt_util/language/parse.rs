@@ -3,7 +3,7 @@
 //! adds details on standard error.
 
 use super::arguments::{Arguments, Usage};
-use super::declaration::{Command, Words};
+use super::declaration::{Argument, Command, Words};
 use super::flag::{AnyFlag, Declaration, IfUnreadable, Message, Rejection};
 use super::key_name::KeyLookup;
 use super::value::ValueHint;
@@ -87,14 +87,12 @@ impl Parser<'_> {
         words: &'w [Word],
         vendor: Vendor,
     ) -> &'w [Word] {
-        let mut rest = words.iter();
-        while let Some(word) = rest.next() {
+        for Argument { at, word, value, .. } in command.walk(words) {
             if asks_for_help(word) {
                 self.help_requested = true;
                 if matches!(command.words, Words::FlagsUntilHelp) {
                     break;
                 }
-                rest.next();
                 continue;
             }
             let mut flags = command.flags_of(vendor);
@@ -106,29 +104,21 @@ impl Parser<'_> {
                         self.reject_unknown(word, || unknown_word(command, word, words, vendor))
                     }
                 }
-                rest.next();
                 continue;
             };
             self.follows_unknown = false;
-            let nothing = Word::default();
-            let value = match flag.declaration().placeholder {
-                "" => &nothing,
-                _ => match rest.next() {
-                    Some(value) => value,
-                    None => {
-                        let placeholder = flag.declaration().placeholder;
-                        self.rejected.push(flag.declaration().name);
-                        self.reject(format!("{} needs a value: {placeholder}", word.as_str()));
-                        continue;
-                    }
-                },
-            };
-            self.take(flag, value, vendor);
+            let Declaration { name, placeholder, .. } = *flag.declaration();
+            if value.is_none() && !flag.declaration().is_switch() {
+                self.rejected.push(name);
+                self.reject(format!("{name} needs a value: {placeholder}"));
+                continue;
+            }
+            self.take(flag, value.map_or("", |value| value), vendor);
             if self.usage.unknown_curve {
-                break;
+                return &words[at + 2..];
             }
         }
-        rest.as_slice()
+        &[]
     }
 
     /// Returns true if `flag` was already given a value and may not be repeated.

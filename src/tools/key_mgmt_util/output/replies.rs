@@ -12,6 +12,7 @@ use crate::tools::key_mgmt_util::commands::find;
 use crate::tools::key_mgmt_util::language::{Command, Message, Usage};
 use crate::tools::key_mgmt_util::reply::Reply;
 use crate::tools::key_mgmt_util::reply::{AttributesRead, Polled, PolledKey};
+use crate::tools::question::Question;
 use kmu_hsm::crypto;
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::user::UserType;
@@ -146,8 +147,8 @@ pub fn render(s: Style, reply: &Reply) -> String {
 
         Reply::AttributesRead(read) => attributes_read(s, read),
         Reply::AskBoolean => format!(
-            "{i}{i}This attribute is defined as a boolean value.\n\
-             {i}{i}Enter the boolean attribute value (0 or 1):"
+            "{i}{i}This attribute is defined as a boolean value.\n{i}{i}{}",
+            Question::Boolean.prompt()
         ),
         Reply::AskPassword => format!("\n{i}Enter password: "),
         Reply::UnreadableInput => String::from("\nError reading the user input value\n"),
