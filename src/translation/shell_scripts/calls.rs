@@ -6,10 +6,10 @@ use std::rc::Rc;
 use super::consumers::{Consumer, DataFlow, StatusConsumer};
 use super::edits::Edits;
 use super::encoding::CARRIAGE_RETURN;
-use super::filters::ToolOutput;
 use super::input::SessionInput;
 use super::invocations::{self, Invocation, InvocationKind, LegacyTool, TOOLS};
 use super::outputs::OutputTracker;
+use super::samples::ToolOutput;
 use super::setup::ClientSetup;
 use super::{mentions, sessions, setup};
 use crate::tools::key_mgmt_util::commands;
@@ -274,7 +274,8 @@ impl CallTranslator<'_, '_, '_> {
         let consumers = self.flow.consumers(at);
         let command = words.first().and_then(|word| commands::find(word.value.as_deref()?));
         let command = command.map_or("", |command| command.name());
-        let output = ToolOutput { command, logs_in };
+        let echoed = |word: &ShellWord| word.value.as_ref().unwrap_or(&word.written).clone().into();
+        let output = ToolOutput { command, words: words.iter().map(echoed).collect(), logs_in };
         if !(prints && self.outputs.translate_consumer(&mut self.edits, output, &consumers.output))
         {
             self.explain_output(at, &consumers.output, command);

@@ -1,118 +1,82 @@
 //! Translates filters, such as `grep` and `awk`, that parse the output of `key_mgmt_util`.
 //!
-//! The filters are simulated on sample output in which each value of interest is a unique number,
-//! such as 7000001 for a new key's handle. The number that comes out shows which JSON field the
-//! translation must read.
+//! The filters are simulated on samples of the tool's output. They are translated only if they
+//! test for success, or extract one number, in every sample.
 
 use regex::{Captures, Regex, RegexBuilder};
 
-/// The placeholder numbers in `SAMPLES`, such as 7000001 for a key handle. Each is paired with the
-/// `jq` path of that value in the output of `cloudhsm-cli`.
-const JSON_PATHS: [(&str, &str); 4] = [
-    ("7000001", ".data.key?[\"key-reference\"]"),
-    ("7000002", ".data.public_key?[\"key-reference\"]"),
-    ("7000003", ".data.private_key?[\"key-reference\"]"),
-    ("7000004", ".data.total_key_count?"),
-];
+use super::samples::{Sample, ToolOutput};
+use kmu_hsm::settings::Firmware;
 
-/// Sample output: the command, the function named in its result line, and the text before that
-/// line. A command whose output varies has several entries.
-const SAMPLES: [(&str, &str, &str); 11] = [
-    ("genSymKey", "Cfm3GenerateSymmetricKey", "\tSymmetric Key Created.  Key Handle: 7000001"),
-    ("genRSAKeyPair", "Cfm3GenerateKeyPair", PAIR),
-    ("genECCKeyPair", "Cfm3GenerateKeyPair", PAIR),
-    ("importPubKey", "Cfm3CreatePublicKey", "Public Key Handle: 7000001 "),
-    ("findKey", "Cfm3FindKey", "\tTotal number of keys present: 7000004"),
-    ("findKey", "Cfm3FindKey", FOUND),
-    ("findSingleKey", "Cfm3FindSingleKey", ""),
-    ("deleteKey", "Cfm3DeleteKey", ""),
-    ("setAttribute", "Cfm3SetAttribute", ""),
-    ("exportPubKey", "Cfm3ExportPubKey", ""),
-    ("verify", "Cfm3Verify", ""),
-];
-
-const PAIR: &str =
-    "\tCfm3GenerateKeyPair:    public key handle: 7000002    private key handle: 7000003";
-
-const FOUND: &str = "\tTotal number of keys present: 7000004\n\n\
-    \tNumber of matching keys from start index 0::1\n\n\tHandles of matching keys:\n\t6, 7";
-
-/// The banner that `key_mgmt_util` prints at startup.
-const START: &str = "\n\tCfm3Initialize() returned app id : 01000000 \n\n\tsession_handle 1000000 \n\n\
-    \tCurrent FIPS mode is: 00000002\n";
-
-/// Describes a `key_mgmt_util` call in enough detail to simulate its output.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ToolOutput {
-    pub command: &'static str,
-    /// Whether the call includes a login, which prints its own result line.
-    pub logs_in: bool,
-}
+/// What the filters do with a sample: the sample, their output, and whether the last one succeeded.
+type Outcome = (Sample, String, bool);
 
 /// Translates a pipeline that filters `key_mgmt_util` output into one that filters JSON.
 /// `is_status_used` is true if the script depends on the pipeline's exit status.
 ///
-/// Returns `None` if the command isn't in `SAMPLES`, if a filter is unsupported, or if no
-/// translation gives the same result for the sample output.
+/// Returns `None` if the command or a filter can't be simulated, or if no translation gives the same
+/// result for every sample.
 pub fn translate(
     output: &ToolOutput,
     filters: &[Vec<String>],
     is_status_used: bool,
 ) -> Option<String> {
-    let ToolOutput { command, logs_in } = *output;
-    let result = |function: &str, code: &str, end: &str, text: &str| {
-        let nodes =
-            [0, 1].map(|node| format!("\tNode id {node} status: 0x000000{code} : {text}\n"));
-        format!(
-            "\n\t{function} returned: 0x{code} {end}{text}\n\n\tCluster Status:\n{}",
-            nodes.concat()
-        )
-    };
-    let success = |function: &str| result(function, "00", ": ", "HSM Return: SUCCESS");
-    let failure = |function: &str| result(function, "a3", "\n\n\t", "HSM Error: RET");
-    let login = if logs_in { success("Cfm3LoginHSM") } else { String::new() };
-    let begin = format!("{START}{login}Command: {command}  \n");
-    let (_, function, _) = SAMPLES.iter().find(|(name, ..)| *name == command)?;
-    let texts = SAMPLES.iter().filter(|(name, ..)| *name == command).map(|(.., text)| text);
-    let mut successes =
-        texts.map(|text| run(filters, format!("{begin}\n{text}\n{}", success(function))));
-    let first = successes.next()?;
-    if !successes.all(|other| other == first) {
-        return None;
-    }
-    let (text, is_found) = first?;
-    let mut failures = vec![run(filters, begin + &failure(function))?];
-    if logs_in {
-        failures.push(run(filters, START.to_owned() + &failure("Cfm3LoginHSM"))?);
-    }
-    if text.is_empty() && failures.iter().all(|(text, found)| text.is_empty() && *found != is_found)
-    {
-        // The filters act as a success check, like `grep -q`. Have `jq` check the JSON, because
-        // `cloudhsm-cli` exits with 0 even if no key matches. Missing JSON counts as a failed
-        // command.
-        let test = match (command, is_found) {
-            ("findSingleKey", true) => "(.[0].data.total_key_count? // 0) > 0",
-            ("findSingleKey", false) => "(.[0].data.total_key_count? // 0) == 0",
-            (_, true) => ".[0].error_code == 0",
-            (_, false) => ".[0].error_code != 0",
+    let simulate = |firmware| -> Option<Vec<Outcome>> {
+        let outcome = |sample: Sample| {
+            run(filters, sample.text.clone()).map(|(text, is_found)| (sample, text, is_found))
         };
-        return Some(format!("jq -se '{test}' > /dev/null"));
+        output.samples(firmware)?.into_iter().map(outcome).collect()
+    };
+    let outcomes = simulate(Firmware::Later)?;
+    if outcomes.iter().all(|(_, text, _)| text.is_empty()) {
+        return success_test(output.command, &outcomes, &simulate(Firmware::First)?);
     }
-    let (number, position) = JSON_PATHS.iter().find(|(number, _)| text.contains(number))?;
-    let (before, after) = text.split_once(number)?;
+    extraction(&outcomes, is_status_used)
+}
+
+/// Translates filters that only check whether the command succeeded, as `grep -q` can. `classic` has
+/// the outcomes for the older dialect, in which the same pattern may test something else.
+fn success_test(command: &str, outcomes: &[Outcome], classic: &[Outcome]) -> Option<String> {
+    let on_success = outcomes.first()?.2;
+    let agrees = |(sample, _, is_found): &Outcome| *is_found == (sample.succeeded == on_success);
+    let is_constant = classic.windows(2).all(|pair| pair[0].2 == pair[1].2);
+    // `cloudhsm-cli` exits with 0 even if no key matches. Missing JSON counts as a failed command.
+    let test = match (command, on_success) {
+        ("findSingleKey", true) => "(.[0].data.total_key_count? // 0) > 0",
+        ("findSingleKey", false) => "(.[0].data.total_key_count? // 0) == 0",
+        (_, true) => ".[0].error_code == 0",
+        (_, false) => ".[0].error_code != 0",
+    };
+    (outcomes.iter().all(agrees) && (is_constant || classic.iter().all(agrees)))
+        .then(|| format!("jq -se '{test}' > /dev/null"))
+}
+
+/// Translates filters that print one of the sample's numbers, and nothing after a failure.
+fn extraction(outcomes: &[Outcome], is_status_used: bool) -> Option<String> {
+    let (sample, text, _) = outcomes.first()?;
+    let split = |(path, number): &(&'static str, u64)| {
+        text.split_once(&number.to_string()).map(|around| (*path, around))
+    };
+    let (path, (before, after)) = sample.values.iter().find_map(split)?;
+    let prints_number = |(sample, text, _): &Outcome| {
+        let value = sample.values.iter().find(|(other, _)| *other == path);
+        *text == value.map_or_else(String::new, |(_, number)| format!("{before}{number}{after}"))
+    };
     // `before` and `after` go into a single-quoted `printf` format, so they can't contain `%`, `'`
-    // or a backslash. They can't contain digits either, which would be values copied from
-    // `SAMPLES`.
+    // or a backslash. A digit in them may belong to another value.
     let is_unsafe = |it: char| it.is_ascii_digit() || "%'\\".contains(it);
-    if [before, after].concat().contains(is_unsafe)
-        || failures.iter().any(|(text, _)| !text.trim().is_empty())
-    {
+    if !outcomes.iter().all(prints_number) || [before, after].concat().contains(is_unsafe) {
         return None;
     }
+    let end = if !is_status_used || outcomes.iter().all(|(.., is_found)| *is_found) {
+        ""
+    } else if outcomes.iter().all(|(sample, _, is_found)| sample.succeeded == *is_found) {
+        " | grep ."
+    } else {
+        return None;
+    };
     let format = format!("{before}%d{after}").replace('\n', "\\n");
-    let fails = is_status_used && failures.iter().any(|(_, is_found)| !is_found);
-    let end = if fails { " | grep ." } else { "" };
-    Some(format!("jq -r '{position}' | xargs -r printf '{format}'{end}"))
+    Some(format!("jq -r '{path}' | xargs -r printf '{format}'{end}"))
 }
 
 /// Simulates `filters` on `text`. Returns their output and whether the last one succeeded, or

@@ -15,6 +15,7 @@ mod markdown;
 mod mentions;
 mod outputs;
 mod runbooks;
+mod samples;
 mod sessions;
 mod setup;
 mod typed_sessions;

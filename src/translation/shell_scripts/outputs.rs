@@ -6,7 +6,8 @@ use std::ops::Range;
 
 use super::consumers::{Consumer, DataFlow, StatusConsumer};
 use super::edits::Edits;
-use super::filters::{self, ToolOutput};
+use super::filters;
+use super::samples::ToolOutput;
 use crate::translation::syntax::Tree;
 
 /// The maximum number of pipeline stages to translate as one unit.
