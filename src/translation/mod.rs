@@ -70,10 +70,10 @@ pub fn translate(
         Some(line) => format!("line {line}: {error}"),
         None => error.to_string(),
     })?;
-    script.begin(file);
     if prompts::contains_prompt(&source) {
-        recorded::translate(&mut script, &source);
+        recorded::translate(&mut script, file, &source);
     } else {
+        script.begin("#!/bin/sh", file);
         script.is_handwritten = true;
         table::translate_lines(&mut script, source.lines());
     }

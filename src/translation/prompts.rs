@@ -3,6 +3,7 @@
 
 use super::command_names;
 use crate::recording::{LineKind, Recording, prompt};
+use crate::tools::cloudhsm_mgmt_util::wording::QUESTION;
 use kmu_cluster_setup::typography::as_typed;
 
 /// The text after the prompt, or `None` if the line has no prompt. A bullet before a known command
@@ -11,23 +12,30 @@ pub fn after_prompt(line: &str) -> Option<&str> {
     prompt::strip_any_prompt(line).or_else(|| after_other_prompt(line))
 }
 
-/// Classifies the lines of a session. Besides the SDK 3 tools' own prompts, this recognizes ones
-/// that people write by hand, such as `> ` and `cloudhsm> `.
-pub fn lines(source: &Recording) -> impl Iterator<Item = LineKind> {
-    source.kinds().map(|line| match &line {
-        LineKind::Output(text) => match after_prompt(text) {
+/// Classifies a line of a session. Besides the SDK 3 tools' own prompts, this recognizes ones that
+/// people write by hand, such as `> ` and `cloudhsm> `.
+pub fn classify(line: &str) -> LineKind {
+    match LineKind::classify(line) {
+        LineKind::Output(text) if !line.starts_with('\\') => match after_prompt(&text) {
             Some(typed) => LineKind::Prompt(typed.to_owned()),
             // Word processors substitute characters such as curly quotes, which can hide a prompt
             // or command name. Check again with their plain equivalents.
-            None if after_prompt(&as_typed(text)).is_some() => LineKind::Prompt(text.clone()),
-            None => line,
+            None if after_prompt(&as_typed(&text)).is_some() => LineKind::Prompt(text),
+            None => LineKind::Output(text),
         },
-        _ => line,
-    })
+        kind => kind,
+    }
 }
 
 pub fn contains_prompt(source: &Recording) -> bool {
-    lines(source).any(|line| matches!(line, LineKind::Prompt(_)))
+    source.lines().iter().any(|line| matches!(classify(line), LineKind::Prompt(_)))
+}
+
+/// The answer that a handwritten line gives to a confirmation: a lone `y` or `n`, or whatever follows
+/// the question.
+pub fn answer(line: &str) -> Option<&str> {
+    let alone = Some(line.trim()).filter(|text| ["y", "n"].contains(text));
+    line.split_once(QUESTION).map(|(_, answer)| answer.trim()).or(alone)
 }
 
 /// The text of a list item, without its bullet or number.

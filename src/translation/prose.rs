@@ -50,13 +50,24 @@ pub fn is_prose(line: &str) -> bool {
     let is_rule = line.len() > 2 && line.chars().all(|it| "=-*_".contains(it));
     (is_capitalized || is_rule || is_remark(sentence))
         && !has_tool_prompt(line)
-        && !quotes_tool_command(line)
+        && !quotes_command(line)
 }
 
-/// Returns whether a line has a backtick code span that holds both an SDK 3 command and its
-/// arguments, such as `deleteKey -k 7`.
-pub fn quotes_tool_command(line: &str) -> bool {
-    line.split('`').skip(1).step_by(2).any(|code| code.contains(' ') && is_tool_command(code))
+/// Whether a line has inline code of several words, or names an SDK 3 command with its arguments.
+pub fn quotes_command(line: &str) -> bool {
+    let is_separator = |it: char| it.is_whitespace() || "`*|\"'()[]>".contains(it);
+    let words = line.split(is_separator).map(|it| it.trim_start_matches('_'));
+    let words: Vec<_> = words.filter(|word| !word.is_empty()).collect();
+    let is_call = |pair: &[&str]| {
+        let is_known = command_names::is_known(pair[0]);
+        let is_value = pair[1].starts_with(|it: char| it.is_ascii_digit() || "<$".contains(it));
+        is_known && is_option(pair[1])
+            || is_camel_case(pair[0]) && (is_user_type(pair[1]) || is_known && is_value)
+    };
+    let mut spans = line.split('`').skip(1).step_by(2);
+    line.contains("``")
+        || spans.any(|code| code.trim().contains(' '))
+        || words.windows(2).any(is_call)
 }
 
 /// Whether `text` reads as a sentence: it has no shell syntax, doesn't start like a command, and

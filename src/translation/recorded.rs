@@ -3,9 +3,11 @@
 
 use std::collections::HashMap;
 use std::iter::repeat;
+use std::path::Path;
 
 use super::script::ScriptWriter;
-use super::shell_scripts::{self, KMU_ONLY, TODO_GUARD, is_fence, session_tool};
+use super::shell_scripts::markdown::{self, Line, Place};
+use super::shell_scripts::{self, KMU_ONLY, SHEBANG, TODO_GUARD, session_tool};
 use super::syntax::is_complete;
 use super::{command_names, placeholders, prompts, prose, table};
 use crate::recording::{LineKind, Recording};
@@ -43,11 +45,19 @@ enum Step {
 
 /// Translates the commands of a recorded session into `script`. If a later command uses a newly
 /// created key, the script saves that key's `key-reference` in a shell variable.
-pub fn translate(script: &mut ScriptWriter<'_>, source: &Recording) {
+pub fn translate(script: &mut ScriptWriter<'_>, file: &Path, source: &Recording) {
     let is_recording =
         source.kinds().any(|line| matches!(line, LineKind::Comment(name, _) if name == "kmu"));
     script.is_handwritten = !is_recording;
-    let steps = steps(source, is_recording);
+    let text = source.lines().join("\n");
+    let (lines, has_todo) = match is_recording {
+        true => (markdown::script_lines(&text), false),
+        false => markdown::lines(&text),
+    };
+    script.needs_attention |= has_todo;
+    let steps = steps(&lines, is_recording);
+    let has_shell_commands = steps.iter().any(|step| matches!(step, Step::Shell(_)));
+    script.begin(if has_shell_commands { SHEBANG } else { "#!/bin/sh" }, file);
     let mut last_uses = HashMap::new();
     for (at, step) in steps.iter().enumerate() {
         if let Step::Command(line, _) | Step::Shell(line) = step {
@@ -73,16 +83,17 @@ pub fn translate(script: &mut ScriptWriter<'_>, source: &Recording) {
 
 /// Splits a transcript into steps. If it came from `kmu record` (`is_recording`), the output lines
 /// are left out. Otherwise they may be prose or commands, so `text_step` classifies them.
-fn steps(source: &Recording, is_recording: bool) -> Vec<Step> {
+fn steps(lines: &[Line], is_recording: bool) -> Vec<Step> {
     let mut steps = Vec::new();
     // The index of the most recent command.
     let mut latest = None;
-    let starts_tool = |line| matches!(line, LineKind::Inspect(it) if session_tool(&it).is_some());
-    let shows_shell = source.kinds().any(starts_tool);
+    let starts_tool = |line: &Line| line.text.strip_prefix("$ ").and_then(session_tool).is_some();
+    let shows_shell = lines.iter().any(starts_tool);
     // Whether a `$` line goes to the system's shell, not to kmu's prompt.
     let mut is_in_shell = shows_shell;
-    for line in prompts::lines(source) {
-        match line {
+    for Line { text, place } in lines.iter().filter(|line| !line.trimmed().is_empty()) {
+        match prompts::classify(text) {
+            _ if *place == Place::Outside => steps.push(Step::Comment(text.clone())),
             LineKind::Prompt(line) if line.trim() == "n" => decline(&mut steps, latest),
             LineKind::Prompt(line) => {
                 is_in_shell = shows_shell && ["exit", "quit"].contains(&line.trim());
@@ -108,7 +119,7 @@ fn steps(source: &Recording, is_recording: bool) -> Vec<Step> {
                 if line.rsplit(QUESTION).next().is_some_and(|answer| answer.trim() == "n") {
                     decline(&mut steps, latest);
                 }
-                steps.extend(text_step(&line, is_in_shell).filter(|_| !is_recording));
+                steps.extend((!is_recording).then(|| text_step(&line, is_in_shell)));
             }
         }
     }
@@ -144,26 +155,23 @@ fn dollar_step(command: &str, is_in_shell: bool) -> Step {
     Step::Todo(todo, prose::comment(&format!("$ {command}")))
 }
 
-/// Classifies a line without a tool prompt. Returns `None` for an empty line or a code fence.
-fn text_step(line: &str, is_in_shell: bool) -> Option<Step> {
+/// Classifies a line without a tool prompt.
+fn text_step(line: &str, is_in_shell: bool) -> Step {
     let text = line.trim();
-    if text.is_empty() || is_fence(text) {
-        return None;
-    }
     let item = prompts::after_bullet(text).unwrap_or(text);
     if let Some(command) = item.strip_prefix("$ ") {
-        return Some(dollar_step(command.trim(), is_in_shell));
+        return dollar_step(command.trim(), is_in_shell);
     }
-    // The SDK 3 tools indent their usage messages, which contain example commands. Treat indented
-    // text as output, so that those examples aren't flagged as commands.
-    let is_output = !is_in_shell && line.starts_with([' ', '\t']);
-    let is_command = !is_output && session_tool(text).is_none() && prose::may_be_command(text);
+    // The SDK 3 tools' usage messages contain example commands. They are indented, except for the
+    // syntax line.
+    let is_output = !is_in_shell && line.starts_with([' ', '\t']) || text.starts_with("Syntax:");
+    let is_command = prose::is_tool_command(text) && text.contains(' ')
+        || !is_output && (prose::may_be_command(text) || prose::quotes_command(text));
     let comment = prose::comment(line.trim_end());
-    Some(if is_command {
-        Step::Todo(prose::UNCLEAR.to_owned(), comment)
-    } else {
-        Step::Comment(comment)
-    })
+    match is_command && session_tool(text).is_none() {
+        true => Step::Todo(prose::UNCLEAR.to_owned(), comment),
+        false => Step::Comment(comment),
+    }
 }
 
 fn translate_command(script: &mut ScriptWriter<'_>, line: &str, used: &[&(String, &str)]) {

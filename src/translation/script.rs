@@ -59,9 +59,9 @@ impl<'a> ScriptWriter<'a> {
     }
 
     /// Writes the first lines of a shell script.
-    pub fn begin(&mut self, file: &Path) {
+    pub fn begin(&mut self, shebang: &str, file: &Path) {
         let name = file.file_name().unwrap_or_default().to_string_lossy();
-        self.write("#!/bin/sh");
+        self.write(shebang);
         let name = name.replace(char::is_control, " ");
         self.write(&format!("# Translated from {name} for cloudhsm-cli."));
     }

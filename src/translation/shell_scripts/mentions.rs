@@ -5,6 +5,7 @@ use regex::Regex;
 use super::consumers::{Consumer, DataFlow};
 use super::edits::Edits;
 use super::invocations::TOOLS;
+use crate::translation::prose;
 use crate::translation::syntax::Tree;
 
 /// Patterns that match references to the SDK 3 tools, each with the TODO comment to add.
@@ -90,7 +91,8 @@ pub fn mark(tree: &Tree<'_>, flow: &DataFlow<'_>, edits: &mut Edits<'_>) {
 fn is_shown(tree: &Tree<'_>, flow: &DataFlow<'_>, position: usize) -> bool {
     let at = tree.node_at(position);
     if tree.kind(at) == "comment" {
-        return !(tree.text(at).contains("loginHSM") && tree.text(at).contains("-p "));
+        let text = tree.text(at);
+        return !(text.contains("loginHSM") && text.contains("-p ")) || prose::masked(text) == text;
     }
     let Some(around) = tree.nearest_ancestor(at, &COMMAND_KINDS) else { return false };
     // Text in a here-document belongs to a `redirected_statement` node, not to a command. In that

@@ -11,7 +11,7 @@ mod encoding;
 mod filters;
 mod input;
 mod invocations;
-mod markdown;
+pub mod markdown;
 mod mentions;
 mod outputs;
 mod runbooks;
@@ -31,8 +31,7 @@ use super::{command_names, placeholders, prompts, prose};
 use crate::recording::Recording;
 use consumers::DataFlow;
 pub use invocations::session_tool;
-pub use markdown::is_fence;
-pub use runbooks::KMU_ONLY;
+pub use runbooks::{KMU_ONLY, SHEBANG};
 
 /// Inserted at the top of a script with TODOs, so that it can't run until they are resolved.
 pub const TODO_GUARD: &str =

@@ -13,6 +13,10 @@ use crate::translation::{command_names, prompts, prose};
 /// The maximum number of continuation lines in one shell command.
 const MAX_COMMAND_LINES: usize = 200;
 
+/// The first line of a translated runbook. People type its commands into Bash, so they may use
+/// extensions such as `source`.
+pub const SHEBANG: &str = "#!/usr/bin/env bash";
+
 /// `$` commands that exist at kmu's prompt but not in the shell.
 pub const KMU_ONLY: [&str; 2] = ["hex", "keys"];
 
@@ -58,7 +62,8 @@ impl Runbook {
         if names_tool(source) && source.starts_with("#!") {
             runbook.add_script(&markdown::script_lines(source));
         } else if names_tool(source) {
-            let lines = markdown::lines(source);
+            let lines;
+            (lines, runbook.has_todo) = markdown::lines(source);
             runbook.is_converted = (0..lines.len()).any(|at| match lines[at].place {
                 Place::Code | Place::Outside => true,
                 Place::Plain => {
@@ -67,6 +72,7 @@ impl Runbook {
                 Place::Heredoc => false,
             });
             if runbook.is_converted {
+                runbook.text = format!("{SHEBANG}\n");
                 runbook.add_runbook(&lines);
             }
         }

@@ -3,6 +3,7 @@
 
 use super::invocations::{LegacyTool, session_tool};
 use super::markdown::{Line, Place};
+use crate::tools::cloudhsm_mgmt_util::commands::{self, Lookup};
 use crate::tools::cloudhsm_mgmt_util::wording::QUESTION;
 use crate::translation::placeholders::{Variables, escaped};
 use crate::translation::{command_names, prompts, prose, table};
@@ -29,13 +30,12 @@ enum Entry<'a> {
 
 /// Finds the interactive session that starts on the first line, if any.
 pub fn find(lines: &[Line]) -> Option<TypedSession<'_>> {
-    let (first, rest) = lines.split_first().filter(|(first, _)| first.place != Place::Heredoc)?;
-    let launch = after_shell_prompt(first.trimmed());
-    let tool = session_tool(launch)?;
+    let (first, rest) = lines.split_first()?;
+    let (launch, tool) = launched_tool(first)?;
     let mut entries = Vec::new();
     let (mut length, mut in_server_mode) = (0, false);
     for line in rest {
-        if session_tool(after_shell_prompt(line.trimmed())).is_some() {
+        if launched_tool(line).is_some() {
             break;
         }
         let entry = Entry::parse(line);
@@ -62,6 +62,13 @@ pub fn find(lines: &[Line]) -> Option<TypedSession<'_>> {
     (length > 0).then_some(TypedSession { tool, launch, entries })
 }
 
+/// If `line` starts a tool's prompt, returns the shell command and the tool.
+fn launched_tool(line: &Line) -> Option<(&str, LegacyTool)> {
+    let launch = after_shell_prompt(line.trimmed());
+    let is_code = matches!(line.place, Place::Plain | Place::Code);
+    session_tool(launch).filter(|_| is_code).map(|tool| (launch, tool))
+}
+
 /// A trimmed line without its bullet and its shell prompt.
 pub fn after_shell_prompt(line: &str) -> &str {
     let line = prompts::after_bullet(line).unwrap_or(line);
@@ -85,7 +92,7 @@ impl TypedSession<'_> {
                 Entry::Typed(text) if has_no_effect(text) => {
                     lines.push(escaped(&prose::comment(text)))
                 }
-                Entry::Typed(text) if prose::quotes_tool_command(text) => {
+                Entry::Typed(text) if !entries[at].is_command() && prose::quotes_command(text) => {
                     lines.push(escaped(&prose::masked(text)));
                 }
                 Entry::Typed(text) => lines.push(variables.heredoc_line(text)),
@@ -124,6 +131,11 @@ impl<'a> Entry<'a> {
         if let Self::Typed(text) = self { text.split(' ').next() } else { None }
     }
 
+    fn is_command(self) -> bool {
+        let is_abbreviation = |name| matches!(commands::find(name), Lookup::Command(_));
+        self.name().is_some_and(|name| command_names::is_known(name) || is_abbreviation(name))
+    }
+
     /// Returns the `y` or `n` if this line is a reply to `cloudhsm_mgmt_util`'s confirmation
     /// prompt. The reply may stand alone or follow the prompt's text.
     fn answer(self) -> Option<&'a str> {
@@ -142,8 +154,7 @@ fn has_no_effect(text: &str) -> bool {
 /// Removes and returns the reply to a confirmation prompt, and turns the prompt itself into
 /// comments. Defaults to `y`, because runbooks often leave the reply out.
 fn take_answer<'a>(entries: &mut [Entry<'a>]) -> &'a str {
-    let is_command = |entry: &Entry<'_>| entry.name().is_some_and(command_names::is_known);
-    let end = entries.iter().position(is_command).unwrap_or(entries.len());
+    let end = entries.iter().position(|entry| entry.is_command()).unwrap_or(entries.len());
     let entries = &mut entries[..end];
     let answer = entries.iter().enumerate().find_map(|(at, entry)| Some((at, entry.answer()?)));
     let is_question =
