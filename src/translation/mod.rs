@@ -36,8 +36,8 @@ use source::{SourceFile, TrailingData};
 
 #[derive(Debug)]
 pub struct Translation {
-    /// The translated script. If the input was a shell script, this has the same encoding.
-    /// Otherwise it is UTF-8.
+    /// The translated script. A shell script keeps its encoding, unless that was UTF-16. Anything
+    /// else is UTF-8.
     pub text: Vec<u8>,
     /// Any binary data appended to a shell script, such as an archive. It's empty if the script has
     /// none, and `None` if the input isn't a shell script.

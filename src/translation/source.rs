@@ -5,6 +5,7 @@ use std::io::{self, Read, Write};
 use std::path::Path;
 
 use super::shell_scripts::split_data;
+use kmu_cluster_setup::text::utf8;
 
 /// The maximum size of a script in bytes, not counting any binary data appended to it.
 const MAX_LENGTH: u64 = 16 << 20;
@@ -35,6 +36,10 @@ impl SourceFile {
         }
         let mut script = Vec::new();
         (&file).take(MAX_LENGTH).read_to_end(&mut script)?;
+        // UTF-16 is full of NUL bytes, which would pass for appended data.
+        if [b"\xff\xfe", b"\xfe\xff"].iter().any(|mark| script.starts_with(*mark)) {
+            script = utf8(&script).to_vec();
+        }
         let begin = split_data(&mut script);
         let rest = Some(file).filter(|_| metadata.len() > MAX_LENGTH);
         if rest.is_some() && (begin.is_empty() || script.is_empty()) {
