@@ -78,6 +78,17 @@ impl Flags {
             .ok_or_else(|| format!("cloudhsm-cli has no equivalent of {name} {number}. {advice}"))
     }
 
+    /// Fails if a flag has a literal value that `cloudhsm-cli` would reject. `valid` describes the
+    /// numbers that it accepts.
+    pub fn check(&self, name: &str, valid: &str, accepts: fn(u32) -> bool) -> Result<(), String> {
+        match self.get(name).and_then(|word| word.value.as_deref()) {
+            Some(value) if !value.parse().is_ok_and(accepts) => {
+                Err(format!("cloudhsm-cli rejects {name} {value}. It accepts only {valid}."))
+            }
+            _ => Ok(()),
+        }
+    }
+
     /// Returns the literal value of a flag, or an empty string if the flag is missing. Fails if the
     /// value isn't known until the script runs, as with `$SIZE`.
     pub fn literal_value(&self, name: &str) -> Result<&str, String> {

@@ -3,7 +3,9 @@
 use super::flags::Flags;
 use super::script::ScriptWriter;
 use super::word::ShellWord;
+use crate::hexadecimal;
 use crate::tools::cloudhsm_cli::attributes::{self, BOOLEANS};
+use crate::tools::key_mgmt_util::language::read;
 use kmu_hsm::attribute::{ALL_ATTRIBUTES, Attribute};
 
 /// Makes `key list` return every key. It returns 10 by default, and hsm2m.medium holds up to
@@ -43,20 +45,24 @@ pub fn find(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, Stri
         }
     }
     if let Some(label) = flags.get("-l") {
+        if label.value.as_ref().is_some_and(|label| label.starts_with(['"', '\''])) {
+            return Err(String::from("A filter can't match a label that starts with a quote."));
+        }
         filter += &format!(" attr.label={}", label.written);
     }
     if flags.has("-id") {
         let id = attributes::hexadecimal(flags.literal_value("-id")?.as_bytes());
         filter += &format!(" attr.id={id}");
     }
-    for (flag, attribute) in [("-idx", "id"), ("-kcv", "check-value")] {
+    for (flag, attribute, width) in [("-idx", "id", 0), ("-kcv", "check-value", 6)] {
         if flags.has(flag) {
-            let digits = flags.literal_value(flag)?.trim_start_matches("0x");
-            if !digits.bytes().all(|digit| digit.is_ascii_hexdigit()) {
-                return Err(format!("{flag} takes hexadecimal digits."));
-            }
-            filter += &format!(" attr.{attribute}=0x{}", digits.to_lowercase());
+            let bytes = read::hexadecimal(flags.literal_value(flag)?);
+            let bytes = bytes.map_err(|_| format!("{flag} takes hexadecimal digits."))?;
+            filter += &format!(" attr.{attribute}=0x{:0>width$}", hexadecimal::encode(&bytes));
         }
+    }
+    if flags.has("-id") && flags.has("-idx") {
+        return Err(String::from("The old tool rejected -id together with -idx."));
     }
     if let Some(session) = flags.get("-sess") {
         filter += if boolean(session)? { " attr.token=false" } else { " attr.token=true" };
@@ -95,7 +101,7 @@ pub fn get_attribute(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<Str
 
 /// The `jq` expression that selects an attribute from the output of `key list --verbose`.
 pub fn attribute_query(number: &str) -> Result<String, String> {
-    let all = ".data.matched_keys[0].attributes";
+    let all = ".data.matched_keys[0] // error(\"no such key\") | .attributes";
     if number == ALL_ATTRIBUTES.to_string() {
         return Ok(all.to_owned());
     }
@@ -113,13 +119,11 @@ pub fn attribute_name(number: &str) -> Result<&'static str, String> {
 /// Translates `setAttribute`. Making a session key persistent needs no command, because the new
 /// script creates only persistent keys.
 pub fn set_attribute(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
-    let name = attribute_name(flags.literal_value("-a")?)?;
-    if name == "token" {
-        script.note("setAttribute: Not needed, because this script creates only persistent keys.");
-        return Ok(String::new());
+    if attribute_name(flags.literal_value("-a")?)? != "token" {
+        return Err(String::from("The old tool rejected every attribute except 1."));
     }
-    let filter = filter(script, flags, "-o");
-    Ok(format!("cloudhsm-cli key set-attribute {filter} --name {name} --value true"))
+    script.note("setAttribute: Not needed, because this script creates only persistent keys.");
+    Ok(String::new())
 }
 
 pub fn delete(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {

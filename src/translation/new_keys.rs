@@ -9,9 +9,10 @@ use super::script::ScriptWriter;
 use crate::tools::cloudhsm_cli::attributes::{self, BOOLEANS};
 use crate::tools::key_mgmt_util::language::read;
 use kmu_hsm::attribute::Attribute;
+use kmu_hsm::crypto::curve::Curve;
 use kmu_hsm::crypto::pem;
-use kmu_hsm::initial_uses;
 use kmu_hsm::key::{Class, KeyType};
+use kmu_hsm::{initial_uses, rsa_modulus_allowed};
 
 /// The curves that `cloudhsm-cli` supports, by `key_mgmt_util` curve ID.
 const CURVES: [(&str, &str); 5] = [
@@ -29,6 +30,10 @@ const SYMMETRIC_KEYS: [(&str, (&str, KeyType)); 2] =
 /// Translates `genSymKey`.
 pub fn symmetric_key(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
     let (name, key_type) = flags.choice("-t", "", &SYMMETRIC_KEYS, "Use AES.")?;
+    match key_type {
+        KeyType::Aes => flags.check("-s", "16, 24 or 32", |size| matches!(size, 16 | 24 | 32))?,
+        _ => flags.check("-s", "14 to 800 in FIPS mode", |size| (14..=800).contains(&size))?,
+    }
     let (size, label) = (flags.written("-s")?, flags.written("-l")?);
     Ok(format!(
         "cloudhsm-cli key generate-symmetric {name} --label {label} --key-length-bytes {size} --attributes {}{}",
@@ -39,6 +44,8 @@ pub fn symmetric_key(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<Str
 
 /// Translates `genRSAKeyPair`.
 pub fn rsa_pair(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
+    flags.check("-m", "2048 to 4096, in steps of 256", |bits| rsa_modulus_allowed(true, bits))?;
+    flags.check("-e", "odd numbers from 65537", |number| number >= 65537 && number % 2 == 1)?;
     let size = format!(
         "rsa --modulus-size-bits {} --public-exponent {}",
         flags.written("-m")?,
@@ -74,14 +81,16 @@ pub fn public_key(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String
     let file = flags.get("-f").and_then(|file| file.value.as_deref()).unwrap_or_default();
     // Treat an unreadable file as empty. It then fails to parse below, which produces a TODO.
     let content = read::key_text(Path::new(file)).unwrap_or_default();
+    let is_supported = |curve: &Curve| CURVES.iter().any(|(_, name)| *name == curve.openssl_name);
     let key_type = match pem::read_public_key(&content) {
-        Ok(key) if key.curve().is_some() => KeyType::Ec,
-        Ok(key) if key.public_exponent.is_empty() => {
+        Ok(key) if key.curve().is_some_and(is_supported) => KeyType::Ec,
+        Ok(key) if !key.public_exponent.is_empty() && key.modulus_bits >= 2048 => KeyType::Rsa,
+        Ok(_) => {
             return Err(String::from(
-                "cloudhsm-cli doesn't support DSA keys. Use an RSA or EC key.",
+                "cloudhsm-cli can't import this key. Use an RSA key with at least 2048 bits, or an \
+                 EC key on prime256v1 or another supported curve.",
             ));
         }
-        Ok(_) => KeyType::Rsa,
         Err(_) => {
             script
                 .add_todo("kmu couldn't read the key file. If it isn't an RSA key, use ec-public.");
@@ -139,11 +148,13 @@ pub fn options(script: &mut ScriptWriter<'_>, flags: &Flags, half: &str) -> Resu
         );
     }
     if flags.has("-id") {
-        let note = "The old tool rejected a duplicate ID, but cloudhsm-cli allows it. Check first \
-            that no key has this ID.";
-        // Rerunning a shell script would create a second key with this ID. Scripts are often rerun,
-        // so use a TODO there rather than a plain comment.
-        if script.is_for_shell { script.add_todo(note) } else { script.note(note) }
+        script.add_todo(
+            "The old tool rejected a duplicate ID, but cloudhsm-cli allows it. Check first that no \
+             key has this ID.",
+        );
+    }
+    if flags.has("-timeout") && !flags.has("-min_srv") {
+        return Err(String::from("The old tool rejected -timeout without -min_srv."));
     }
     if flags.has("-u") {
         let names: Result<Vec<_>, _> =

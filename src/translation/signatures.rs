@@ -28,7 +28,8 @@ pub fn sign(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, Stri
 pub fn verify(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
     let command = with_key(script, flags, "verify")?;
     if command.contains(" ecdsa ") {
-        script.note("This verifies signatures from cloudhsm-cli, but not DER-encoded ones.");
+        script
+            .warn_of_file("This verifies signatures from cloudhsm-cli, but not DER-encoded ones.");
     }
     Ok(format!("{command} --signature-path {}", flags.written("-s")?))
 }

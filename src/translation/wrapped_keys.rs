@@ -30,7 +30,7 @@ const KEY_TYPES: [(&str, (&str, Class, KeyType)); 5] = [
 ];
 
 pub fn wrap(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
-    let (mechanism, mut options) = mechanism(flags)?;
+    let (mechanism, mut options) = mechanism(script, flags)?;
     let [payload, wrapping] = ["-k", "-w"].map(|flag| flags.get(flag).map(|key| script.key(key)));
     let file = flags.written("-out")?;
     if !flags.has("-noheader") {
@@ -39,8 +39,8 @@ pub fn wrap(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, Stri
              options.",
         );
     }
-    if let (Some(iv_file), "aes-gcm") = (flags.get("-iv_file"), mechanism) {
-        let iv_file = &iv_file.written;
+    if mechanism == "aes-gcm" {
+        let iv_file = flags.written("-iv_file")?;
         options += &format!(" | jq -r .data.iv | sed 's/^0x//' | xxd -r -p > {iv_file}");
     }
     Ok(format!(
@@ -53,7 +53,7 @@ pub fn wrap(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, Stri
 /// Translates `unWrapKey`. `key_mgmt_util` can read the key's type and label from the file's
 /// header, but `cloudhsm-cli` needs them as options.
 pub fn unwrap(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
-    let (mechanism, mut options) = mechanism(flags)?;
+    let (mechanism, mut options) = mechanism(script, flags)?;
     if mechanism == "aes-gcm" {
         options += &format!(" --iv {}", hexadecimal_of(flags.written("-iv_file")?));
     }
@@ -66,6 +66,12 @@ pub fn unwrap(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, St
         );
     }
     let (name, class, key_type) = flags.choice("-kt", "31", &KEY_TYPES, "Unwrap an AES key.")?;
+    if flags.has("-noheader") {
+        ["-l", "-kc", "-kt"].iter().try_for_each(|flag| flags.written(flag).map(drop))?;
+        if flags.literal_value("-kc")? != class.number().to_string() {
+            return Err(String::from("The old tool rejected a -kc that doesn't match -kt."));
+        }
+    }
     let label = flags.get("-l").map_or("unwrapped", |label| &label.written);
     Ok(format!(
         "cloudhsm-cli key unwrap {mechanism} --filter {wrapping} --data-path {} --key-type-class {name} \
@@ -76,8 +82,14 @@ pub fn unwrap(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, St
     ))
 }
 
-fn mechanism(flags: &Flags) -> Result<(&'static str, String), String> {
+fn mechanism(
+    script: &mut ScriptWriter<'_>,
+    flags: &Flags,
+) -> Result<(&'static str, String), String> {
     let name = flags.choice("-m", "4", &MECHANISMS, "Use aes-zero-pad.")?;
+    if name == "rsa-pkcs" {
+        script.add_todo("In FIPS mode, cloudhsm-cli rejects rsa-pkcs. Use rsa-oaep.");
+    }
     if flags.has("-i") {
         return Err(String::from("cloudhsm-cli doesn't accept a custom IV. Remove -i."));
     }
