@@ -98,21 +98,31 @@ pub fn asks_to_confirm(name: &str) -> bool {
 pub fn translate_lines(script: &mut ScriptWriter<'_>, lines: &[String]) {
     // `exit` quits `key_mgmt_util` but not `cloudhsm_mgmt_util`, so work out which one the file is
     // for. Only `key_mgmt_util`'s `loginHSM` takes flags.
-    let is_for_keys = lines.iter().any(|line| line.starts_with("loginHSM -"));
-    let next_lines = lines.iter().skip(1).map(Some).chain([None]);
-    for (number, (line, next)) in (1..).zip(lines.iter().zip(next_lines)) {
+    let is_for_keys = lines.iter().any(|line| line.trim_start().starts_with("loginHSM -"));
+    let mut rest = (1..).zip(lines.iter().map(|line| line.trim()));
+    while let Some((number, line)) = rest.next() {
         script.line = Some(format!("Line {number} of the old script"));
-        let name = line.split(' ').next().unwrap_or_default();
+        let (name, arguments) = line.split_once(' ').unwrap_or((line, ""));
         if name == "quit" || name == "exit" && is_for_keys {
-            if line.trim() != name {
+            if line != name {
                 translate_line(script, line);
             }
             return add_lines_after_exit(script, &lines[number..], number);
         }
-        if CONFIRMING.contains(&name) && next.is_some_and(|answer| answer.trim() == "n") {
-            script.write(&cancelled(name));
-        } else {
+        if !asks_to_confirm(name) || arguments.trim_start().starts_with('-') {
             translate_line(script, line);
+            continue;
+        }
+        let is_filler = |(_, line): &(usize, &str)| line.is_empty() || line.starts_with('#');
+        match rest.clone().find(|it| !is_filler(it)).map(|(_, answer)| answer) {
+            Some("y") => translate_line(script, line),
+            Some("n") => script.write(&cancelled(name)),
+            _ => {
+                script.add_todo(&script.with_location(
+                    "isn't followed by y or n, so the old tool read the next lines as answers.",
+                ));
+                translate_line(script, line);
+            }
         }
     }
 }
