@@ -163,7 +163,8 @@ fn original_and_translated_scripts_create_keys_with_the_same_attributes() {
     );
     clusters.old.run(&[], &script);
     let translation = clusters.translate(&script);
-    assert_eq!(translation.status(), 0, "{}", translation.stdout());
+    // Each of the two keys with an ID needs a check for duplicates.
+    assert_eq!(translation.stdout().matches("TODO").count(), 2, "{}", translation.stdout());
     clusters.run(&translation.stdout());
     clusters.compare_keys();
 }

@@ -266,7 +266,7 @@ fn translation_keeps_the_lines_of_a_runbook_in_order() {
         "Start here.\n```\n$ mkdir out\n$ ls\nout\n$ key_mgmt_util\nCommand: {LOGIN}\n```\n\
          Two custodians must witness this; it costs $5.\n```\nCommand: listUsers\nCommand: exit\n```\n"
     );
-    let expected = "# Start here.\n\nmkdir out\nls\n# out\n(\n  \
+    let expected = "#!/usr/bin/env bash\n# Start here.\n\nmkdir out\nls\n# out\n(\n  \
         export CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN=example_user:example_pwd\n  \
         # Two custodians must witness this; it costs $5.\n  cloudhsm-cli user list\n) || true\n\n";
     assert_eq!(translate(&Scratch::new(), &runbook), (0, expected.to_owned()));

@@ -3,6 +3,7 @@
 //! A script in `same` must have the same effects as its translation. A script in `todo` can't be
 //! fully translated, so its translation must refuse to run until someone finishes it by hand.
 
+mod guarantee;
 mod variations;
 
 use std::fs::{self, File};
