@@ -1,6 +1,6 @@
 //! Translates the commands that find, describe, modify, export and delete keys.
 
-use super::flags::Flags;
+use super::flag_values::Flags;
 use super::script::ScriptWriter;
 use super::word::ShellWord;
 use crate::hexadecimal;

@@ -4,7 +4,7 @@ use std::sync::LazyLock;
 
 use regex::{Captures, Regex};
 
-use super::flags::Flags;
+use super::flag_values::Flags;
 use super::script::ScriptWriter;
 use super::word::ShellWord;
 use crate::tools::key_mgmt_util::commands;
@@ -36,11 +36,8 @@ pub fn before_command(
     else {
         return Ok((String::new(), 0));
     };
-    let mut end = 1;
-    while let Some(flag) = words.get(end).and_then(|word| login.flag(word.value.as_deref()?)) {
-        end += if flag.declaration().placeholder.is_empty() { 1 } else { 2 };
-    }
-    let end = end.min(words.len());
+    let unknown = login.walk(&words[1..]).into_iter().find(|argument| argument.flag.is_none());
+    let end = unknown.map_or(words.len(), |argument| argument.at + 1);
     if let Some(variable) = words.get(1).filter(|_| end == 1).and_then(ShellWord::variable) {
         let reason = format!("Move loginHSM into ${variable} and translate the script again.");
         return Err(reason);

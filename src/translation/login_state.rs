@@ -32,6 +32,10 @@ impl LoginState {
         self.is_preco = true;
     }
 
+    pub fn is_admin(&self) -> bool {
+        matches!(self.user, Some(("admin", _)))
+    }
+
     /// Whether `command` can't run until the cluster is activated.
     pub fn needs_activation(&self, command: &str) -> bool {
         self.is_preco && needs_login(command)

@@ -2,9 +2,12 @@
 
 use super::key_use::{EVERY_KEY, attribute_name, attribute_query, boolean};
 use super::login::{password, role, variables};
+use super::placeholders::contains_placeholder;
 use super::script::ScriptWriter;
 use super::word::{ShellWord, quoted};
 use crate::tools::cloudhsm_mgmt_util::commands::{Lookup, find};
+use crate::tools::question::Question;
+use kmu_hsm::user::PASSWORD_LENGTH;
 
 /// Translates a `cloudhsm_mgmt_util` command. Returns `None` if the rules for `key_mgmt_util`
 /// should handle it instead.
@@ -13,14 +16,24 @@ pub fn translate(
     name: &str,
     words: &[ShellWord],
 ) -> Option<Result<String, String>> {
-    let Lookup::Command(command) = find(name) else { return None };
-    if !command.word_counts().contains(&words.len()) {
-        let usage = format!("The old tool expects {}.", command.usage());
-        // `key_mgmt_util` has some commands with the same names. A command without arguments might
-        // be one of those, so return `None` instead of a usage error.
-        return (!words.is_empty()).then_some(Err(usage));
+    let Lookup::Command(command) = find(name) else {
+        return Some(Err(script.with_location("doesn't start with a known command. Check it.")));
+    };
+    if !command.accepts(words) {
+        return Some(Err(format!("The old tool expects {}.", command.usage())));
     }
-    equivalent(script, command.name, words).transpose()
+    if command.questions_for(words).contains(&Question::SignedFile) {
+        return Some(Err(String::from("Use user change-mfa and login mfa-token-sign for -2fa.")));
+    }
+    let password = command.password_in(words).and_then(|at| words[at].value.as_ref());
+    if name != "loginHSM"
+        && password
+            .is_some_and(|it| !PASSWORD_LENGTH.contains(&it.len()) && !contains_placeholder(it))
+    {
+        return Some(Err(String::from("The old tool rejected a password of this length.")));
+    }
+    let words: Vec<_> = command.values(words).map(|(at, _)| words[at].clone()).collect();
+    equivalent(script, command.name, &words).transpose()
 }
 
 /// The result of translating a command. `Ok(None)` means that there is no rule for it, and an error
@@ -45,6 +58,9 @@ fn equivalent(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord]) ->
              first.",
         ));
     }
+    if command.contains(" > ") {
+        script.warn_of_file("The file now contains JSON. Update the commands that parse it.");
+    }
     Ok(Some(command))
 }
 
@@ -61,6 +77,9 @@ fn user_command(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord]) 
             let login = variables(script, role, &words[1], password_argument(words))?;
             script.login_state.begin(role, &words[1]);
             format!("export {login}")
+        }
+        "createUser" if value(words, 0) == "PCO" => {
+            return Err(String::from("The old tool rejected this user type. Use CO."));
         }
         "createUser" => {
             let password = password(script, &words[1], password_argument(words), "PASSWORD");
@@ -82,7 +101,8 @@ fn user_command(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord]) 
             }
             let user =
                 quoted(&format!(".data.users[] | select(.username == \"{}\")", value(words, 0)));
-            format!("cloudhsm-cli user list | jq {user}{}", to_file(words, 1))
+            // With `-e`, a missing user is a failure, as it was in the old tool.
+            format!("cloudhsm-cli user list | jq -e {user}{}", to_file(words, 1))
         }
         _ => return Ok(None),
     }))
@@ -97,9 +117,15 @@ fn key_command(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord]) -
             );
             format!("cloudhsm-cli key list {EVERY_KEY}{}", to_file(words, 2))
         }
+        "getKeyInfo" | "getAttribute" if script.login_state.is_admin() => {
+            return Err(String::from("This failed for an officer, which ended the session."));
+        }
         "getKeyInfo" => {
             let key = script.key(&words[0]);
-            format!("cloudhsm-cli key list --verbose --filter {key}{}", to_file(words, 1))
+            format!(
+                "cloudhsm-cli key list --verbose --filter {key} | jq -e '.data.matched_keys[0]'{}",
+                to_file(words, 1)
+            )
         }
         "getAttribute" => {
             let key = script.key(&words[0]);
@@ -147,7 +173,13 @@ fn cluster_command(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord
                  whether the key or user is missing from an HSM, and recreate it if so."
             ));
         }
-        "enable_e2e" | "server" | "info" | "getClusterInfo" => {
+        "server" => {
+            return Err(String::from(
+                "cloudhsm-cli always changes all HSMs. If that is acceptable, delete the server and \
+                 exit lines and translate the script again.",
+            ));
+        }
+        "enable_e2e" | "info" | "getClusterInfo" => {
             script.note(&format!("{name} isn't needed: cloudhsm-cli always talks to all HSMs."));
             String::new()
         }

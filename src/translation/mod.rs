@@ -2,7 +2,8 @@
 //! into shell scripts for `cloudhsm-cli`. It never opens a cluster or runs a command.
 //! docs/guides/migrating.md lists the equivalent commands.
 
-mod flags;
+mod command_file;
+mod flag_values;
 mod heredocs;
 mod key_use;
 mod line;
@@ -15,6 +16,7 @@ mod prompts;
 mod prose;
 mod recorded;
 mod script;
+mod session;
 mod shell_scripts;
 mod signatures;
 mod source;
@@ -75,7 +77,7 @@ pub fn translate(
     } else {
         script.begin("#!/bin/sh", file);
         script.is_handwritten = true;
-        table::translate_lines(&mut script, source.lines());
+        command_file::translate(&mut script, source.lines());
     }
     let (text, needs_attention) = script.finish();
     Ok(Translation { text: text.into_bytes(), data: None, needs_attention, typography })

@@ -3,7 +3,7 @@
 
 use std::path::Path;
 
-use super::flags::Flags;
+use super::flag_values::Flags;
 use super::key_use::boolean;
 use super::script::ScriptWriter;
 use crate::tools::cloudhsm_cli::attributes::{self, BOOLEANS};

@@ -3,7 +3,7 @@
 
 use super::command_names;
 use crate::recording::{LineKind, Recording, prompt};
-use crate::tools::cloudhsm_mgmt_util::wording::QUESTION;
+use crate::tools::question::Question;
 use kmu_cluster_setup::typography::as_typed;
 
 /// The text after the prompt, or `None` if the line has no prompt. A bullet before a known command
@@ -31,11 +31,11 @@ pub fn contains_prompt(source: &Recording) -> bool {
     source.lines().iter().any(|line| matches!(classify(line), LineKind::Prompt(_)))
 }
 
-/// The answer that a handwritten line gives to a confirmation: a lone `y` or `n`, or whatever follows
+/// The answer that a handwritten line gives to a question: a lone `y` or `n`, or whatever follows
 /// the question.
 pub fn answer(line: &str) -> Option<&str> {
     let alone = Some(line.trim()).filter(|text| ["y", "n"].contains(text));
-    line.split_once(QUESTION).map(|(_, answer)| answer.trim()).or(alone)
+    Question::find_in(line).map(|(_, answer)| answer.trim()).or(alone)
 }
 
 /// The text of a list item, without its bullet or number.

@@ -6,12 +6,12 @@ use std::iter::repeat;
 use std::path::Path;
 
 use super::script::ScriptWriter;
+use super::session::{LegacyTool, Session, asks_to_confirm};
 use super::shell_scripts::markdown::{self, Line, Place};
 use super::shell_scripts::{self, KMU_ONLY, SHEBANG, TODO_GUARD, session_tool};
 use super::syntax::is_complete;
 use super::{command_names, placeholders, prompts, prose, table};
-use crate::recording::{LineKind, Recording};
-use crate::tools::cloudhsm_mgmt_util::wording::QUESTION;
+use crate::recording::{LineKind, Recording, prompt};
 
 const PREPARATION: &str =
     "This setting prepared the replay. Do the same before the commands below.";
@@ -33,14 +33,22 @@ const REPLAY_SETTINGS: [&str; 4] = ["kmu", "cluster", "exact", "copy"];
 
 /// One command or comment from a transcript.
 enum Step {
-    /// An SDK 3 command and the keys that it created. A key is a pair of its handle in the
-    /// transcript and its JSON path in `cloudhsm-cli` output, such as `.data.key`.
-    Command(String, Vec<(String, &'static str)>),
+    Command(Command),
     Shell(String),
     /// A comment for the new script, including its leading `#`.
     Comment(String),
     /// A TODO message, and the commented-out line that it refers to.
     Todo(String, String),
+}
+
+struct Command {
+    line: String,
+    /// The tool, if the prompt or the command shows which one it is.
+    tool: Option<LegacyTool>,
+    answers: Vec<String>,
+    /// The keys that the command created. Each is a pair of its handle in the transcript and its
+    /// JSON path in `cloudhsm-cli` output, such as `.data.key`.
+    handles: Vec<(String, &'static str)>,
 }
 
 /// Translates the commands of a recorded session into `script`. If a later command uses a newly
@@ -60,16 +68,27 @@ pub fn translate(script: &mut ScriptWriter<'_>, file: &Path, source: &Recording)
     script.begin(if has_shell_commands { SHEBANG } else { "#!/bin/sh" }, file);
     let mut last_uses = HashMap::new();
     for (at, step) in steps.iter().enumerate() {
-        if let Step::Command(line, _) | Step::Shell(line) = step {
+        if let Step::Command(Command { line, .. }) | Step::Shell(line) = step {
             last_uses.extend(line.split(' ').zip(repeat(at)));
         }
     }
+    let mut session = Session::new(LegacyTool::Keys, [], false);
     for (at, step) in steps.iter().enumerate() {
         match step {
-            Step::Command(line, handles) => {
+            Step::Command(Command { line, tool, answers, handles }) => {
+                if session.has_exited || tool.is_some_and(|tool| tool != session.tool) {
+                    session = Session::new(tool.unwrap_or(session.tool), [], false);
+                }
+                session.input = answers.iter().map(String::as_str).collect();
+                // People often leave the confirmation out when they write a session down.
+                if !is_recording && answers.iter().all(String::is_empty) && asks_to_confirm(line) {
+                    session.input.push_back("y");
+                }
+                let command = session.translate(script, line);
+                let command = script.or_todo(command, line);
                 let is_used = |handle: &str| last_uses.get(handle).is_some_and(|last| *last > at);
                 let used: Vec<_> = handles.iter().filter(|(handle, _)| is_used(handle)).collect();
-                translate_command(script, line, &used);
+                write_command(script, &command, &used);
             }
             Step::Shell(command) => translate_for_shell(script, command),
             Step::Comment(comment) => script.write(comment),
@@ -94,11 +113,24 @@ fn steps(lines: &[Line], is_recording: bool) -> Vec<Step> {
     for Line { text, place } in lines.iter().filter(|line| !line.trimmed().is_empty()) {
         match prompts::classify(text) {
             _ if *place == Place::Outside => steps.push(Step::Comment(text.clone())),
-            LineKind::Prompt(line) if line.trim() == "n" => decline(&mut steps, latest),
+            LineKind::Prompt(line) if line.starts_with('#') => {
+                steps.push(Step::Comment(prose::comment(&line)));
+            }
+            LineKind::Prompt(line) if prompts::answer(&line).is_some() => {
+                add_output(&mut steps, latest, &line);
+            }
             LineKind::Prompt(line) => {
                 is_in_shell = shows_shell && ["exit", "quit"].contains(&line.trim());
                 latest = Some(steps.len());
-                steps.push(Step::Command(line, Vec::new()));
+                let tool = prompt::after_key_mgmt_util(text).map(|_| LegacyTool::Keys);
+                let tool = tool.or(prompt::after_mgmt_util(text).map(|_| LegacyTool::Users));
+                let tool = tool.or_else(|| LegacyTool::of(&line));
+                steps.push(Step::Command(Command {
+                    line,
+                    tool,
+                    answers: Vec::new(),
+                    handles: Vec::new(),
+                }));
             }
             LineKind::Inspect(line) => steps.push(dollar_step(&line, is_in_shell)),
             LineKind::Comment(name, value) if name.is_empty() => {
@@ -113,12 +145,7 @@ fn steps(lines: &[Line], is_recording: bool) -> Vec<Step> {
                 });
             }
             LineKind::Output(line) => {
-                if let Some(Step::Command(_, handles)) = latest.and_then(|at| steps.get_mut(at)) {
-                    handles.extend(reported_handles(&line));
-                }
-                if line.rsplit(QUESTION).next().is_some_and(|answer| answer.trim() == "n") {
-                    decline(&mut steps, latest);
-                }
+                add_output(&mut steps, latest, &line);
                 steps.extend((!is_recording).then(|| text_step(&line, is_in_shell)));
             }
         }
@@ -126,15 +153,11 @@ fn steps(lines: &[Line], is_recording: bool) -> Vec<Step> {
     steps
 }
 
-/// Replaces the most recent command, `steps[latest]`, with a comment because the user answered `n`
-/// when asked to confirm it. Does nothing if that command doesn't ask for confirmation.
-fn decline(steps: &mut [Step], latest: Option<usize>) {
-    if let Some(step) = latest.and_then(|at| steps.get_mut(at))
-        && let Step::Command(command, _) = step
-        && let Some(name) =
-            command.split_whitespace().next().filter(|it| table::asks_to_confirm(it))
-    {
-        *step = Step::Comment(table::cancelled(name));
+/// Adds the handles or the answer in `line` to the most recent command, `steps[latest]`.
+fn add_output(steps: &mut [Step], latest: Option<usize>, line: &str) {
+    if let Some(Step::Command(command)) = latest.and_then(|at| steps.get_mut(at)) {
+        command.handles.extend(reported_handles(line));
+        command.answers.extend(prompts::answer(line).map(str::to_owned));
     }
 }
 
@@ -174,13 +197,10 @@ fn text_step(line: &str, is_in_shell: bool) -> Step {
     }
 }
 
-fn translate_command(script: &mut ScriptWriter<'_>, line: &str, used: &[&(String, &str)]) {
-    if used.is_empty() {
-        return table::translate_line(script, line);
-    }
-    let command = table::new_command(script, line);
-    if command.is_empty() {
-        return script.write_command("");
+/// Writes a translated command, and saves the references of the `used` keys that it creates.
+fn write_command(script: &mut ScriptWriter<'_>, command: &str, used: &[&(String, &str)]) {
+    if used.is_empty() || command.is_empty() {
+        return script.write_command(command);
     }
     script.write_command(&format!("answer=$({command})"));
     for (handle, position) in used {

@@ -8,6 +8,7 @@ use super::login_state::{LoginState, needs_login};
 use super::syntax::Tree;
 use super::word::{ShellWord, quoted};
 use crate::shell::output::wrap::{break_at, fill};
+use kmu_cluster_setup::typography;
 use kmu_hsm::settings::InitialUser;
 
 const TODO: &str = "TODO: ";
@@ -93,6 +94,18 @@ impl<'a> ScriptWriter<'a> {
     pub fn add_todo(&mut self, text: &str) {
         self.comments.push(format!("{TODO}{text}"));
         self.needs_attention = true;
+    }
+
+    /// Returns the translation of `line`. If there is none, adds a TODO that says why and returns an
+    /// empty string.
+    pub fn or_todo(&mut self, translation: Result<String, String>, line: &str) -> String {
+        translation.unwrap_or_else(|reason| {
+            self.add_todo(&reason);
+            if let Some(cause) = typography::in_line(line) {
+                self.add_todo(&self.with_location(&format!("{cause}.")));
+            }
+            String::new()
+        })
     }
 
     /// Removes and returns the pending comments.

@@ -1,6 +1,6 @@
 //! Translates `sign` and `verify`.
 
-use super::flags::Flags;
+use super::flag_values::Flags;
 use super::script::ScriptWriter;
 
 /// The hash functions of the RSA mechanisms, in the order of their `-m` numbers. The same order

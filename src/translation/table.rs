@@ -1,16 +1,13 @@
 //! The translation rule for each `key_mgmt_util` command, and the code that applies it to a line.
 
 use super::command_names::is_known;
-use super::flags::Flags;
+use super::flag_values::Flags;
 use super::script::ScriptWriter;
+use super::session::LegacyTool;
 use super::syntax::Tree;
 use super::word::ShellWord;
-use super::{
-    key_use, line, login, mgmt_util, new_keys, placeholders, prose, signatures, wrapped_keys,
-};
-use crate::tools::cloudhsm_mgmt_util;
+use super::{key_use, login, mgmt_util, new_keys, placeholders, signatures, wrapped_keys};
 use crate::tools::key_mgmt_util::commands;
-use kmu_cluster_setup::typography;
 
 pub enum Rule {
     /// A fixed translation that ignores the arguments.
@@ -83,117 +80,17 @@ const COMMANDS: [(&[&str], Rule); 33] = [
     (&["IsValidKeyHandlefile", "listAttributes", "listECCCurveIds"], Unnecessary(INFORMATION)),
 ];
 
-/// The `cloudhsm_mgmt_util` commands that ask for confirmation. They consume input lines until a
-/// `y` or an `n`.
-pub const CONFIRMING: [&str; 6] =
-    ["changePswd", "createUser", "registerQuorumPubKey", "setAttribute", "setMValue", "shareKey"];
-
-/// Whether this `cloudhsm_mgmt_util` command, which may be abbreviated, asks for confirmation.
-pub fn asks_to_confirm(name: &str) -> bool {
-    use cloudhsm_mgmt_util::commands::{Lookup, find};
-    matches!(find(name), Lookup::Command(command) if CONFIRMING.contains(&command.name))
-}
-
-/// Translates a file of commands for an SDK 3 tool.
-pub fn translate_lines(script: &mut ScriptWriter<'_>, lines: &[String]) {
-    // `exit` quits `key_mgmt_util` but not `cloudhsm_mgmt_util`, so work out which one the file is
-    // for. Only `key_mgmt_util`'s `loginHSM` takes flags.
-    let is_for_keys = lines.iter().any(|line| line.trim_start().starts_with("loginHSM -"));
-    let mut rest = (1..).zip(lines.iter().map(|line| line.trim()));
-    while let Some((number, line)) = rest.next() {
-        script.line = Some(format!("Line {number} of the old script"));
-        let (name, arguments) = line.split_once(' ').unwrap_or((line, ""));
-        if name == "quit" || name == "exit" && is_for_keys {
-            if line != name {
-                translate_line(script, line);
-            }
-            return add_lines_after_exit(script, &lines[number..], number);
-        }
-        if !asks_to_confirm(name) || arguments.trim_start().starts_with('-') {
-            translate_line(script, line);
-            continue;
-        }
-        let is_filler = |(_, line): &(usize, &str)| line.is_empty() || line.starts_with('#');
-        match rest.clone().find(|it| !is_filler(it)).map(|(_, answer)| answer) {
-            Some("y") => translate_line(script, line),
-            Some("n") => script.write(&cancelled(name)),
-            _ => {
-                script.add_todo(&script.with_location(
-                    "isn't followed by y or n, so the old tool read the next lines as answers.",
-                ));
-                translate_line(script, line);
-            }
-        }
-    }
-}
-
-/// Handles the lines after the tool exits at line `number`: keeps comments, and replaces everything
-/// else with a single TODO.
-fn add_lines_after_exit(script: &mut ScriptWriter<'_>, lines: &[String], number: usize) {
-    let lines = lines.iter().map(|line| line.trim()).filter(|line| !line.is_empty());
-    let (comments, others): (Vec<_>, Vec<_>) = lines.partition(|line| line.starts_with('#'));
-    comments.iter().for_each(|comment| script.write(&prose::comment(comment)));
-    if !others.is_empty() {
-        script.add_todo(&format!(
-            "The lines after line {number} are left out, because the old tool exited there. \
-             Translate them separately if they must run."
-        ));
-        script.write_command("");
-    }
-}
-
-/// Returns the shell comment that replaces a command whose confirmation prompt was answered with
-/// `n`.
-pub fn cancelled(name: &str) -> String {
-    format!("# {name}: Skipped, because the confirmation was answered with n.")
-}
-
-/// Translates one line of input for an SDK 3 tool, and writes the result.
-pub fn translate_line(script: &mut ScriptWriter<'_>, line: &str) {
-    let line = line.trim();
-    if line.is_empty() || line.starts_with('#') {
-        return script.write(&prose::masked(line));
-    }
-    let command = new_command(script, line);
-    script.write_command(&command);
-}
-
-/// Translates one command. If that isn't possible, adds a TODO that says why and returns an empty
-/// string.
-pub fn new_command(script: &mut ScriptWriter<'_>, line: &str) -> String {
-    let words = read_line(line, false).map_err(|reason| script.with_location(&reason));
-    let command = words.and_then(|words| translate_words(script, &words));
-    command.unwrap_or_else(|reason| {
-        script.add_todo(&reason);
-        if let Some(cause) = typography::in_line(line) {
-            script.add_todo(&script.with_location(&format!("{cause}.")));
-        }
-        String::new()
-    })
-}
-
-/// Splits a line of tool input into words. `in_shell` is true if the shell expands the line first,
-/// as in a here-document.
-///
-/// Error messages have no subject, as in "can't be parsed: …". The caller puts the line's location
-/// in front.
-pub fn read_line(line: &str, in_shell: bool) -> Result<Vec<ShellWord>, String> {
-    if line.starts_with("shell ") {
-        return Err(String::from("runs another program. Translate it by hand."));
-    }
-    line::split(line, in_shell).map_err(|reason| format!("can't be parsed: {reason}"))
-}
-
 /// Translates a command that has been split into words. Unlike [`translate`], this rejects
 /// unresolved placeholders in handwritten input, rewrites `--option $value` as `--option=$value`,
 /// and prefixes an error with the command's name if it is a known one.
 pub fn translate_words(
     script: &mut ScriptWriter<'_>,
+    tool: LegacyTool,
     words: &[ShellWord],
 ) -> Result<String, String> {
     let Some((name, words)) = words.split_first() else { return Ok(String::new()) };
     let name = name.value.clone().unwrap_or_default();
-    match translate(script, &name, words) {
+    match translate(script, tool, &name, words) {
         Ok(command)
             if script.is_handwritten && placeholders::has_leftover_placeholder(&command) =>
         {
@@ -231,6 +128,7 @@ fn with_attached_values(command: &str) -> String {
 /// needed. On failure, the error is a message for the user.
 fn translate(
     script: &mut ScriptWriter<'_>,
+    tool: LegacyTool,
     name: &str,
     words: &[ShellWord],
 ) -> Result<String, String> {
@@ -247,10 +145,10 @@ fn translate(
     if name == "$" {
         return Err(script.with_location(DOLLAR_LINE_TODO));
     }
-    // `key_mgmt_util` and `cloudhsm_mgmt_util` share some command names. Tell them apart by the
-    // arguments, which start with a flag only in `key_mgmt_util`.
-    let has_flags = words.first().is_some_and(|word| word.written.starts_with('-'));
-    if !has_flags && let Some(command) = mgmt_util::translate(script, name, words) {
+    if tool == LegacyTool::Users
+        && !name.is_empty()
+        && let Some(command) = mgmt_util::translate(script, name, words)
+    {
         return command;
     }
     if name.is_empty() {

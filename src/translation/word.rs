@@ -34,6 +34,13 @@ impl ShellWord {
     }
 }
 
+/// The word as a command's declaration sees it: its value, or else its shell syntax.
+impl AsRef<str> for ShellWord {
+    fn as_ref(&self) -> &str {
+        self.value.as_deref().unwrap_or(&self.written)
+    }
+}
+
 /// Quotes `text` as a single shell word, if necessary.
 pub fn quoted(text: &str) -> String {
     let is_plain =

@@ -1,6 +1,6 @@
 //! Translates `wrapKey` and `unWrapKey`.
 
-use super::flags::Flags;
+use super::flag_values::Flags;
 use super::new_keys;
 use super::script::ScriptWriter;
 use kmu_hsm::key::{Class, KeyType};

@@ -7,13 +7,14 @@ use super::consumers::{Consumer, DataFlow, StatusConsumer};
 use super::edits::Edits;
 use super::encoding::CARRIAGE_RETURN;
 use super::input::SessionInput;
-use super::invocations::{self, Invocation, InvocationKind, LegacyTool, TOOLS};
+use super::invocations::{self, Invocation, InvocationKind, TOOLS};
 use super::outputs::OutputTracker;
 use super::samples::ToolOutput;
 use super::setup::ClientSetup;
 use super::{mentions, sessions, setup};
 use crate::tools::key_mgmt_util::commands;
 use crate::translation::script::{ScriptWriter, command_lines};
+use crate::translation::session::LegacyTool;
 use crate::translation::syntax::{BLOCKS, Tree};
 use crate::translation::table;
 use crate::translation::word::ShellWord;
@@ -257,7 +258,7 @@ impl CallTranslator<'_, '_, '_> {
         }
         let new = match words {
             [] => Ok(String::from("cloudhsm-cli key list --max-items 1")),
-            _ => table::translate_words(self.script, words),
+            _ => table::translate_words(self.script, LegacyTool::Keys, words),
         };
         let new = match new {
             Ok(new) if new.is_empty() || new.starts_with("unset ") => String::from("true"),
@@ -274,7 +275,7 @@ impl CallTranslator<'_, '_, '_> {
         let consumers = self.flow.consumers(at);
         let command = words.first().and_then(|word| commands::find(word.value.as_deref()?));
         let command = command.map_or("", |command| command.name());
-        let echoed = |word: &ShellWord| word.value.as_ref().unwrap_or(&word.written).clone().into();
+        let echoed = |word: &ShellWord| word.as_ref().to_owned().into();
         let output = ToolOutput { command, words: words.iter().map(echoed).collect(), logs_in };
         if !(prints && self.outputs.translate_consumer(&mut self.edits, output, &consumers.output))
         {

@@ -5,16 +5,8 @@ use std::collections::HashMap;
 
 use crate::translation::login;
 use crate::translation::script::ScriptWriter;
+use crate::translation::session::LegacyTool;
 use crate::translation::word::{ShellWord, quoted};
-
-/// One of the SDK 3 tools.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum LegacyTool {
-    /// `key_mgmt_util`, which manages keys.
-    Keys,
-    /// `cloudhsm_mgmt_util`, which manages users.
-    Users,
-}
 
 pub const TOOLS: [(&str, LegacyTool); 3] = [
     ("key_mgmt_util", LegacyTool::Keys),

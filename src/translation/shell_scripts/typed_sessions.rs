@@ -1,14 +1,15 @@
 //! Converts the interactive sessions in a runbook to here-documents. A session is a line that
 //! starts an SDK 3 tool, followed by the lines to type at the tool's prompt.
 
-use super::invocations::{LegacyTool, session_tool};
+use super::invocations::session_tool;
 use super::markdown::{Line, Place};
 use crate::tools::cloudhsm_mgmt_util::commands::{self, Lookup};
-use crate::tools::cloudhsm_mgmt_util::wording::QUESTION;
+use crate::tools::question::Question;
 use crate::translation::placeholders::{Variables, escaped};
-use crate::translation::{command_names, prompts, prose, table};
+use crate::translation::session::{LegacyTool, asks_to_confirm};
+use crate::translation::{command_names, prompts, prose};
 
-const ANSWERS: [&str; 2] = ["y", "n"];
+const QUESTION: &str = Question::Confirmation.prompt();
 
 pub struct TypedSession<'a> {
     tool: LegacyTool,
@@ -97,9 +98,7 @@ impl TypedSession<'_> {
                 }
                 Entry::Typed(text) => lines.push(variables.heredoc_line(text)),
             }
-            if self.tool == LegacyTool::Users
-                && entries[at].name().is_some_and(table::asks_to_confirm)
-            {
+            if self.tool == LegacyTool::Users && entries[at].name().is_some_and(asks_to_confirm) {
                 lines.push(take_answer(&mut entries[at + 1..]).to_owned());
             }
         }
@@ -140,7 +139,7 @@ impl<'a> Entry<'a> {
     /// prompt. The reply may stand alone or follow the prompt's text.
     fn answer(self) -> Option<&'a str> {
         let Self::Typed(text) = self else { return None };
-        Some(text.strip_prefix(QUESTION).unwrap_or(text).trim()).filter(|it| ANSWERS.contains(it))
+        prompts::answer(text).filter(|answer| Question::Confirmation.is_answered_by(answer))
     }
 }
 

@@ -1,39 +1,36 @@
-//! Parses the flags of a `key_mgmt_util` command. Values aren't validated, because the shell may
-//! expand them at run time and files may not exist yet.
+//! The values of a `key_mgmt_util` command's flags. Only literal values are validated, because the
+//! shell expands the others at run time, and files may not exist yet.
 
 use super::word::ShellWord;
-use crate::tools::key_mgmt_util::language::Command;
+use crate::tools::key_mgmt_util::language::{Argument, Command, ValueHint};
 
 pub struct Flags(Vec<(&'static str, ShellWord)>);
 
 impl Flags {
-    /// Parses the arguments that follow the name of `command`.
+    /// Reads the arguments that follow the name of `command`.
     pub fn read(command: &'static Command, words: &[ShellWord]) -> Result<Self, String> {
+        let rejected = |what: &str| {
+            format!("The old tool rejects {what}. Correct the line and translate it again.")
+        };
         let mut flags = Vec::new();
-        let mut words = words.iter();
-        while let Some(word) = words.next() {
-            let flag = word.value.as_deref().and_then(|name| command.flag(name));
-            let Some(declaration) = flag.map(|flag| flag.declaration()) else {
-                return Err(String::from(
-                    "The old tool rejects one of its arguments. Correct the line and translate it \
-                     again.",
-                ));
-            };
-            let value = match declaration.placeholder {
-                "" => ShellWord::literal(""),
-                _ => words
-                    .next()
-                    .cloned()
-                    .ok_or_else(|| format!("{} has no value.", declaration.name))?,
-            };
-            if value.value.as_deref().is_some_and(|word| declaration.key_name(word).is_some()) {
+        for Argument { flag, value, .. } in command.walk(words) {
+            let flag = flag.ok_or_else(|| rejected("one of its arguments"))?;
+            let (declaration, name) = (flag.declaration(), flag.declaration().name);
+            let literal = value.and_then(|word| word.value.as_deref());
+            if let Some(word) = literal.filter(|word| declaration.key_name(word).is_some()) {
                 return Err(format!(
-                    "{} {} names a key by its label, which only kmu supports. In cloudhsm-cli, \
-                     select the key with --filter attr.label=LABEL attr.class=CLASS.",
-                    declaration.name, value.written
+                    "{name} {word} names a key by its label, which only kmu supports. In \
+                     cloudhsm-cli, select the key with --filter attr.label=LABEL attr.class=CLASS."
                 ));
             }
-            flags.push((declaration.name, value));
+            let is_invalid = |word| declaration.hint != ValueHint::File && flag.read(word).is_err();
+            if literal.is_some_and(is_invalid) || value.is_none() && !declaration.is_switch() {
+                return Err(rejected(&format!("the value of {name}")));
+            }
+            if !declaration.repeats && flags.iter().any(|(given, _)| *given == name) {
+                return Err(rejected(&format!("a second {name}")));
+            }
+            flags.push((name, value.cloned().unwrap_or_else(|| ShellWord::literal(""))));
         }
         for flag in command.required {
             let name = flag.declaration().name;
