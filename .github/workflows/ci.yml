@@ -95,5 +95,6 @@ jobs:
       - uses: actions/checkout@v6
       - run: rustup toolchain install stable --profile minimal && rustup default stable
       - uses: Swatinem/rust-cache@v2
+      - run: sudo apt-get update && sudo apt-get install --yes opensc python3-venv
       - run: cargo install --debug --locked cargo-deb
       - run: packaging/release build x86_64-unknown-linux-musl "$RUNNER_TEMP/artifacts"

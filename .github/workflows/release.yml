@@ -31,9 +31,11 @@ jobs:
       - uses: actions/checkout@v6
       - run: rustup toolchain install stable --profile minimal && rustup default stable
       - if: runner.os == 'Linux'
-        run: cargo install --debug --locked cargo-deb
+        run: |
+          sudo apt-get update && sudo apt-get install --yes opensc python3-venv
+          cargo install --debug --locked cargo-deb
       - if: runner.os == 'macOS'
-        run: pipx install maturin
+        run: brew install opensc && pipx install maturin
       - run: packaging/release build "$TARGET" "$RUNNER_TEMP/artifacts"
         env:
           TARGET: ${{ matrix.target }}
