@@ -54,7 +54,7 @@ pages! {
     shell_additions: "docs/reference/shell-additions.md";
 }
 
-const AWS: &str = "docs/guides/aws.md";
+const AWS: &str = "docs/examples/aws/README.md";
 
 #[test]
 fn every_doc_page_with_shell_examples_is_run_by_a_test() {
@@ -63,7 +63,7 @@ fn every_doc_page_with_shell_examples_is_run_by_a_test() {
     }
 }
 
-/// A script of AWS CLI calls to test in addition to those in `docs/guides/aws.md`. It starts with
+/// A script of AWS CLI calls to test in addition to those on the `AWS` page. It starts with
 /// `cd /` to check that the calls work from another directory.
 const EXTRA_AWS_CALLS: &str = r#"cd /
 describe() { aws cloudhsmv2 describe-clusters --query "Clusters[0].$1" --output text; }
