@@ -21,10 +21,11 @@ fn files(directory: &str) -> Vec<String> {
         .collect()
 }
 
-/// Lists README.md and every Markdown file under docs/.
+/// Lists every Markdown file under docs/, and the pages elsewhere that belong to the manual.
 pub fn documents() -> Vec<String> {
     let manual = files("docs/").into_iter().filter(|name| name.ends_with(".md"));
-    manual.chain(["README.md".to_owned()]).collect()
+    let others = ["README.md", "crates/benches/README.md", "tests/measured/README.md"];
+    manual.chain(others.map(str::to_owned)).collect()
 }
 
 #[test]

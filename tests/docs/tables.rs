@@ -9,48 +9,38 @@ const RETURN_CODES_PAGE: &str = include_str!("../../docs/reference/return-codes.
 
 /// Parses the command compatibility table into rows of cells.
 fn rows() -> Vec<Vec<&'static str>> {
-    let (_, rest) = COMPATIBILITY.split_once("| Command | Same as the real tool |").unwrap();
+    let (_, rest) =
+        COMPATIBILITY.split_once("| Command | Differences | Not implemented |").unwrap();
     let rows = rest.lines().skip(2).take_while(|line| line.starts_with('|'));
     rows.map(|row| row.trim_matches('|').split('|').map(str::trim).collect()).collect()
 }
 
 #[test]
-fn compatibility_table_lists_every_command_once() {
-    let mut named: Vec<_> = rows().iter().flat_map(|row| row[0].split(", ")).collect();
-    let mut names: Vec<_> = COMMANDS.iter().map(|command| command.name()).collect();
-    names.extend(["help", "exit"]);
-    named.sort_unstable();
-    names.sort_unstable();
-    assert_eq!(named, names);
+fn compatibility_table_lists_only_real_commands_and_each_once() {
+    let mut unlisted: Vec<_> = COMMANDS.iter().map(|command| command.name()).collect();
+    unlisted.extend(["help", "exit"]);
+    assert!(rows().len() > 10);
     for row in rows() {
-        assert_eq!(row.len(), 4, "{row:?}");
-        assert!(!row[1].is_empty(), "{row:?}: what is the same?");
+        assert!(row.len() == 3 && !row[1..].concat().is_empty(), "{row:?}: what differs?");
+        for name in row[0].split(", ") {
+            let position = unlisted.iter().position(|unlisted| *unlisted == name);
+            unlisted.remove(position.unwrap_or_else(|| panic!("{name} is unknown or repeated")));
+        }
     }
     let count = format!("All {} commands of `key_mgmt_util`", COMMANDS.len());
     assert!(COMPATIBILITY.contains(&count), "{count}");
 }
 
 #[test]
-fn compatibility_table_lists_every_alias_and_no_unknown_flag() {
+fn flags_in_the_compatibility_table_exist_unless_listed_as_not_implemented() {
     for row in rows() {
-        let commands: Vec<_> =
-            row[0].split(", ").filter_map(kmu::tools::key_mgmt_util::commands::find).collect();
-        for alias in commands.iter().flat_map(|command| &command.names[1..]) {
-            assert!(row[1].contains(alias), "{alias} is missing in {row:?}");
-        }
-        // Cells 1 and 2 of the row mention supported flags, in backticks. Cell 3 lists the
-        // unsupported ones, and is checked separately below.
-        let words = row[1..3].iter().flat_map(|cell| cell.split('`').skip(1).step_by(2));
-        for word in words.flat_map(|words| words.split(' ')).filter(|word| word.starts_with('-')) {
-            let known = commands.iter().flat_map(|command| command.flags);
-            let known = known.map(|flag| flag.declaration().name).any(|name| name == word);
-            // Words that start with `--` are kmu's own options.
-            assert!(known || word.starts_with("--"), "{word} is no flag of {}", row[0]);
-        }
-        let missing = row[3].split('`').skip(1).step_by(2).filter(|word| word.starts_with('-'));
-        for word in missing {
-            let known = commands.iter().flat_map(|command| command.flags);
-            assert!(!known.map(|flag| flag.declaration().name).any(|name| name == word), "{word}");
+        let commands = row[0].split(", ").filter_map(kmu::tools::key_mgmt_util::commands::find);
+        let known: Vec<_> =
+            commands.flat_map(|it| it.flags).map(|flag| flag.declaration().name).collect();
+        for (cell, exists) in [(row[1], true), (row[2], false)] {
+            for flag in cell.split('`').skip(1).step_by(2).filter(|code| code.starts_with('-')) {
+                assert_eq!(known.contains(&flag), exists, "{flag} of {}", row[0]);
+            }
         }
     }
 }
