@@ -45,7 +45,6 @@ pages! {
     web_servers: "docs/libraries/web-servers.md" => "needs nginx, apache2, haproxy and tomcat10-user, and a user other than root";
     cluster_file: "docs/reference/cluster-file.md" => "needs openssl";
     command_line: "docs/reference/command-line.md";
-    compatibility: "docs/reference/compatibility.md";
     json: "docs/reference/json.md" => "needs jq";
     performance: "docs/reference/performance.md";
     profiles: "docs/reference/profiles.md";
