@@ -1,5 +1,6 @@
 //! A temporary directory for one test, and a helper that runs `openssl`.
 
+use std::os::unix::fs::{DirBuilderExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -15,7 +16,10 @@ pub struct Scratch {
 impl Scratch {
     #[expect(clippy::new_without_default, reason = "it creates a directory")]
     pub fn new() -> Self {
-        Self { directory: tempfile::tempdir().unwrap(), cluster: None }
+        let directory = tempfile::tempdir().unwrap();
+        // Don't let the umask decide whether this can be a state directory.
+        std::fs::set_permissions(&directory, PermissionsExt::from_mode(0o755)).unwrap();
+        Self { directory, cluster: None }
     }
 
     pub fn path(&self, name: &str) -> PathBuf {
@@ -26,6 +30,11 @@ impl Scratch {
         let path = self.path(name);
         std::fs::write(&path, content).unwrap();
         path
+    }
+
+    /// Creates a directory that kmu accepts as a state directory, whatever the umask is.
+    pub fn create_private_dir(&self, name: &str) {
+        std::fs::DirBuilder::new().mode(0o700).create(self.path(name)).unwrap();
     }
 
     pub fn read(&self, name: &str) -> String {

@@ -300,14 +300,14 @@ fn state_directory_is_owner_only_and_a_symlinked_database_is_rejected() {
 
     std::fs::set_permissions(
         scratch.path("a/b/s/cluster.sqlite"),
-        std::fs::Permissions::from_mode(0o620),
+        std::fs::Permissions::from_mode(0o602),
     )
     .unwrap();
     let finished = scratch.run(&["--state", "a/b/s"], "");
     assert_eq!(finished.status(), 255);
     assert!(finished.stderr().contains("can be written by other users"), "{}", finished.stderr());
 
-    std::fs::create_dir(scratch.path("linked")).unwrap();
+    scratch.create_private_dir("linked");
     std::os::unix::fs::symlink(scratch.path("target"), scratch.path("linked/cluster.sqlite"))
         .unwrap();
     let finished = scratch.run(&["--state", "linked"], "");
@@ -317,14 +317,14 @@ fn state_directory_is_owner_only_and_a_symlinked_database_is_rejected() {
 
     // The directory itself may be a symlink, because the user chooses its location.
     std::os::unix::fs::symlink(scratch.path("real"), scratch.path("shortcut")).unwrap();
-    std::fs::create_dir(scratch.path("real")).unwrap();
+    scratch.create_private_dir("real");
     assert_eq!(scratch.run(&["--state", "shortcut"], "").status(), 0);
 }
 
 #[test]
 fn unrelated_sqlite_database_is_rejected() {
     let scratch = Scratch::new();
-    std::fs::create_dir(scratch.path("s")).unwrap();
+    scratch.create_private_dir("s");
     let connection = rusqlite::Connection::open(scratch.path("s/cluster.sqlite")).unwrap();
     connection.execute_batch("CREATE TABLE recipes (name TEXT)").unwrap();
     drop(connection);

@@ -36,6 +36,35 @@ fn world_writable_state_directory_is_rejected() {
 }
 
 #[test]
+fn rejected_directory_stays_empty_and_the_suggested_subdirectory_works() {
+    let scratch = Scratch::new();
+    assert!(scratch.shell("mkdir -m 777 volume").status.success());
+    let errors = scratch.run(&["--state", "volume"], "").stderr();
+    assert!(errors.ends_with("or use a subdirectory such as volume/kmu\n"), "{errors}");
+    assert_eq!(std::fs::read_dir(scratch.path("volume")).unwrap().count(), 0);
+    scratch.run(&["--state", "volume/kmu"], "").succeeded();
+}
+
+/// The outcome depends on the account that runs the tests, so the shell works out what to expect.
+#[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
+fn group_may_write_to_the_state_only_if_it_is_the_private_group_of_the_owner() {
+    let scratch = Scratch::new();
+    let is_private = scratch.shell(
+        r#"user=$(id -un) && group=$(id -g) && [ "$(id -gn)" = "$user" ] &&
+        [ "$(awk -F: -v group="$group" '$4 == group { print $1 }' /etc/passwd)" = "$user" ] &&
+        ! getent group "$group" | cut -d: -f4 | tr , '\n' | grep -vx -e "$user" -e ''"#,
+    );
+    let expected = if is_private.status.success() { 0 } else { 255 };
+    scratch.run(&["--state", "s"], "").succeeded();
+    for change in ["chmod 775 s", "chmod 700 s; chmod 664 s/cluster.sqlite"] {
+        assert!(scratch.shell(change).status.success());
+        let finished = scratch.run(&["--state", "s"], "");
+        assert_eq!(finished.status(), expected, "{change}: {}", finished.stderr());
+    }
+}
+
+#[test]
 fn damaged_database_is_reported_and_not_modified() {
     let scratch = Scratch::new();
     run(&scratch, "genECCKeyPair -i 2 -l x");

@@ -12,7 +12,7 @@ use super::{Contents, Endpoint, Error, Store, permissions, sqlite};
 /// How many times to try creating the directory if other processes keep deleting it.
 const ATTEMPTS: u32 = 100;
 
-const FILE_NAME: &str = "cluster.sqlite";
+pub(super) const FILE_NAME: &str = "cluster.sqlite";
 
 /// The command history file for `key_mgmt_util`, relative to the state directory.
 pub const HISTORY_NAME: &str = "history";
@@ -32,6 +32,10 @@ impl Store {
     /// Any [`Error`]. Existing files are not changed.
     pub fn open(directory: &Path, lock_timeout: Duration) -> Result<Self, Error> {
         let file = directory.join(FILE_NAME);
+        // Check an existing directory first, so that no database is left behind in a rejected one.
+        if let Some(metadata) = directory.metadata().ok().filter(|found| found.is_dir()) {
+            permissions::check_writers(directory, &metadata)?;
+        }
         let mut attempts = 0;
         loop {
             attempts += 1;

@@ -1,6 +1,6 @@
 //! Storage errors, and the return codes that they map to.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use crate::types::{Reason, Refusal, ReturnCode};
 
@@ -39,7 +39,7 @@ pub enum Error {
     #[error("the connection to the database broke, and the change may have happened or not: {0}")]
     Uncertain(String),
     /// The state directory or its database file is writable by users other than its owner.
-    #[error("{} can be written by other users: take that right away first (chmod go-w)", .0.display())]
+    #[error("{} can be written by other users: take that right away first (chmod go-w){}", .0.display(), subdirectory_advice(.0))]
     Unprotected(PathBuf),
     /// The directory isn't a kmu state directory: its database file is unreadable or not kmu's.
     #[error("{} is not the state of a cluster", .0.display())]
@@ -51,7 +51,7 @@ pub enum Error {
     #[error("another process is using the cluster")]
     InUse,
     /// The directory or the file belongs to another user, who could write to it.
-    #[error("{} belongs to another user: give it to this one first (chown)", .0.display())]
+    #[error("{} belongs to another user: give it to this one first (chown){}", .0.display(), subdirectory_advice(.0))]
     Foreign(PathBuf),
     /// The database is a symbolic link, or not a file.
     #[error("{} is not a plain file", .0.display())]
@@ -120,5 +120,14 @@ impl From<Error> for Refusal {
             _ => ReturnCode::STORAGE_FAILURE,
         };
         Self::explained(code, error.to_string())
+    }
+}
+
+/// Suggests a subdirectory of a rejected state directory, whose own permissions may be out of the
+/// user's hands, as a container volume's are.
+fn subdirectory_advice(rejected: &Path) -> String {
+    match rejected.ends_with(super::directory::FILE_NAME) {
+        true => String::new(),
+        false => format!(", or use a subdirectory such as {}", rejected.join("kmu").display()),
     }
 }
