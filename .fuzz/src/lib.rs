@@ -5,6 +5,7 @@
 use std::cell::RefCell;
 use std::ffi::OsStr;
 use std::io::Cursor;
+use std::os::unix::fs::PermissionsExt;
 use std::path::{Component, Path};
 use std::time::Duration;
 
@@ -211,7 +212,7 @@ const MASKED_FORMAT: &[u8] = b"kmu masked object 1\n";
 
 impl Masker {
     fn new() -> Self {
-        let directory = tempfile::tempdir().unwrap();
+        let directory = state_directory();
         let open = || Store::open(directory.path(), Duration::from_secs(1)).unwrap();
         let hsm = session(open()).unwrap();
         let users = open().read().users().unwrap();
@@ -424,9 +425,16 @@ pub fn certificates(data: &[u8]) {
 
 /// Opens the input as a state file, logs in, and reads, deletes and generates keys.
 pub fn state_file(data: &[u8]) {
-    let directory = tempfile::tempdir().unwrap();
-    std::fs::write(directory.path().join("cluster.sqlite"), data).unwrap();
+    let directory = state_directory();
+    let file = directory.path().join("cluster.sqlite");
+    std::fs::write(&file, data).unwrap();
+    std::fs::set_permissions(file, PermissionsExt::from_mode(0o600)).unwrap();
     use_state(directory.path());
+}
+
+/// A temporary directory that can hold a cluster, whatever the umask is.
+fn state_directory() -> tempfile::TempDir {
+    tempfile::Builder::new().permissions(PermissionsExt::from_mode(0o700)).tempdir().unwrap()
 }
 
 fn use_state(directory: &Path) {
@@ -449,7 +457,7 @@ fn use_state(directory: &Path) {
 
 /// A state file with two secret keys.
 pub fn state_file_seeds() -> Vec<Vec<u8>> {
-    let directory = tempfile::tempdir().unwrap();
+    let directory = state_directory();
     let store = Store::open(directory.path(), Duration::from_secs(1)).unwrap();
     let mut hsm = session(store).unwrap();
     for key_type in [16, 31] {

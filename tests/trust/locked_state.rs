@@ -53,7 +53,8 @@ fn lock_timeout_is_reported_and_the_session_continues() {
 #[test]
 fn startup_fails_if_a_new_database_stays_locked() {
     let scratch = Scratch::new();
-    std::fs::create_dir(scratch.path("s")).unwrap();
+    scratch.create_private_dir("s");
+    assert!(scratch.shell("umask 077; : > s/cluster.sqlite").status.success());
     let connection = rusqlite::Connection::open(scratch.path("s/cluster.sqlite")).unwrap();
     connection.execute_batch("BEGIN EXCLUSIVE").unwrap();
     let finished = scratch.run(&["--state", "s", "--lock-timeout", "50"], "listUsers\n");
