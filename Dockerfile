@@ -55,8 +55,8 @@ COPY --from=library /libkmu_pkcs11.so /libkmu_pkcs11.so
 COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/ca-certificates.crt
 COPY LICENSE THIRD-PARTY-NOTICES /usr/share/doc/kmu/
 COPY --from=build --chown=1000:1000 /state /state
-# The image has no /tmp. To replace a file, kmu creates a temporary one in the same directory.
-ENV KMU_STATE=/state
+# The image has no /tmp, and `replay` needs a scratch directory even if the checkout is read-only.
+ENV KMU_STATE=/state TMPDIR=/state
 USER 1000:1000
 WORKDIR /state
 VOLUME /state
