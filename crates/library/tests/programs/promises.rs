@@ -27,7 +27,9 @@ fn restore_fixture(name: &str) -> tempfile::TempDir {
     let state = home.path().join(".local/share/kmu");
     std::fs::create_dir_all(&state).unwrap();
     std::fs::set_permissions(&state, PermissionsExt::from_mode(0o700)).unwrap();
-    std::fs::copy(frozen.join("cluster.sqlite"), state.join("cluster.sqlite")).unwrap();
+    let database = state.join("cluster.sqlite");
+    std::fs::copy(frozen.join("cluster.sqlite"), &database).unwrap();
+    std::fs::set_permissions(&database, PermissionsExt::from_mode(0o600)).unwrap();
     for file in ["cluster.toml", "library"] {
         std::fs::copy(frozen.join(file), home.path().join(file)).unwrap();
     }
