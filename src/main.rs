@@ -17,7 +17,7 @@ use kmu::cli::{Cli, ClusterAction, Format, TopCommand};
 use kmu::installation;
 use kmu::replay;
 use kmu::shell::presentation::Persona;
-use kmu::shell::signals::suspension;
+use kmu::shell::signals;
 use kmu::shell::{Ended, StandardOutput, print, warn};
 use kmu::tools::key_mgmt_util::output::{OutputFormat, json};
 use kmu::tools::start::RecordingTarget;
@@ -37,7 +37,7 @@ fn main() -> ExitCode {
     // Catch SIGXFSZ, so that exceeding the file size limit is a write error instead of a crash.
     // Failing to install either handler isn't fatal: the signal just keeps its default action.
     let _ = signal_hook::flag::register(signal_hook::consts::SIGXFSZ, Arc::default());
-    let _ = suspension::defer_during_transactions();
+    let _ = signals::install_handlers();
     // `watch` lets the process ID be cached, which is safe because kmu never forks without `exec`.
     kmu_hsm::forks::watch();
     let arguments: Vec<_> = std::env::args_os().collect();

@@ -19,7 +19,7 @@ use crate::replay;
 use crate::session_options::SessionOptions;
 use crate::shell;
 pub use crate::shell::presentation::Format;
-use crate::shell::presentation::{Persona, Preferences, Presentation};
+use crate::shell::presentation::{Persona, Preferences, Presentation, TerminalMode};
 use crate::shell::terminal::editing::Editing;
 use crate::tools::start::Start;
 use kmu_cluster_setup::{Options, environment};
@@ -326,6 +326,10 @@ impl Cli {
             persona,
             echo: self.echo,
             editing: self.editing,
+            real_terminal_mode: match self.mode() {
+                RunMode::CloudhsmCli(_) => TerminalMode::Raw,
+                _ => TerminalMode::Canonical,
+            },
         })
     }
 

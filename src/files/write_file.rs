@@ -19,6 +19,7 @@ use zeroize::Zeroizing;
 use super::descriptor;
 use super::journal;
 use super::temporary::TempFile;
+use crate::shell::Blocking;
 use kmu_client::posix;
 use kmu_cluster_setup::own::{self, directory};
 
@@ -183,10 +184,10 @@ fn make_private(file: &File) -> io::Result<()> {
 /// Writes to an open file. A regular file is synced, so that it survives a crash.
 fn write_directly(file: &mut File, content: &[u8]) -> io::Result<()> {
     if file.is_terminal() {
-        return file.write_all(escaped(content).as_bytes());
+        return Blocking(file).write_all(escaped(content).as_bytes());
     }
     if !file.metadata()?.is_file() {
-        return file.write_all(content);
+        return Blocking(file).write_all(content);
     }
     file.write_all(content).and_then(|()| file.sync_all()).map_err(incomplete)
 }

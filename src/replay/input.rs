@@ -8,6 +8,7 @@ use super::step::ReplayStep;
 use crate::shell::input::secrets::{MASK, SHORT_MASK};
 use crate::shell::input::words::{self, Word};
 use crate::shell::inspect::Inspection;
+use crate::shell::memory_io::CTRL_D;
 use crate::shell::recorder::recorded_files::is_plain;
 use crate::tools::key_mgmt_util::commands;
 use crate::tools::key_mgmt_util::language::{AnyFlag, Command, Declaration, ValueHint};
@@ -23,6 +24,9 @@ use kmu_hsm::settings::InitialUser;
 
 /// The error printed when a login can't prompt for the password.
 const NO_TERMINAL: &str = "-hpswd needs a terminal";
+
+/// The error printed after Ctrl-D at a login's password prompt.
+const NO_PASSWORD: &str = "no password was entered";
 
 /// The password sent to reproduce a failed login.
 pub const WRONG_PASSWORD: &str = "a wrong password";
@@ -119,6 +123,7 @@ pub fn command_input(
     let password = parsed.password(step, users);
     let prompted = match step {
         Some(step) if step.expects(NO_TERMINAL) => None,
+        Some(step) if step.expects(NO_PASSWORD) => Some(word(CTRL_D)),
         Some(step) if step.expects(&ReturnCode::INVALID_PASSWORD.text()) => Some(word(SHORT_MASK)),
         _ => Some(password.clone()),
     };

@@ -25,6 +25,7 @@ use super::signals::interrupt::Interrupts;
 use super::standard_input::{self, WipingReader};
 use super::terminal::Terminal;
 use super::terminal::password;
+use super::terminal::typed_input::TypedInput;
 use super::tool::{Console, NoAnswer, Tool};
 use kmu_cluster_setup::text::Utf8;
 use kmu_hsm::user::PASSWORD_LENGTH;
@@ -34,6 +35,8 @@ const INTERRUPTED: &str = "Ctrl-C interrupted a command";
 /// A source of command lines.
 pub enum LineSource {
     Terminal(Terminal),
+    /// A terminal in a session that isn't interactive. Its lines are treated like piped ones.
+    Typed(TypedInput),
     /// A pipe or a file.
     Piped(WipingReader<Box<dyn Read>>),
 }
@@ -176,10 +179,10 @@ impl ShellConsole {
         }
     }
 
-    /// Whether piped input can be read without blocking. Always false in an interactive session.
+    /// Whether piped input can be read without blocking. Always false at a terminal.
     pub fn has_waiting_input(&self) -> bool {
         match &self.source {
-            LineSource::Terminal(_) => false,
+            LineSource::Terminal(_) | LineSource::Typed(_) => false,
             LineSource::Piped(input) => input.has_waiting_line() || standard_input::is_ready(),
         }
     }
@@ -209,8 +212,12 @@ impl ShellConsole {
         typed: impl FnOnce(Word) -> Word,
         masked: impl FnOnce(&str) -> String,
     ) -> io::Result<Line> {
-        let LineSource::Piped(input) = &mut self.source else { return Ok(Line::End) };
-        let line = match line::read(input)? {
+        let (line, has_lone_return) = match &mut self.source {
+            LineSource::Terminal(_) => return Ok(Line::End),
+            LineSource::Typed(input) => (input.read_line(&self.interrupts)?, false),
+            LineSource::Piped(input) => line::read(input)?,
+        };
+        let line = match line {
             Line::Text(text) => Line::Text(typed(text)),
             line => line,
         };
@@ -224,6 +231,9 @@ impl ShellConsole {
                 self.print_unrecorded(&(escape_controls(&masked(text)) + "\n"))
             }
             _ => self.print_unrecorded("\n"),
+        }
+        if has_lone_return {
+            self.warn(line::LONE_RETURN);
         }
         Ok(line)
     }
@@ -241,6 +251,9 @@ impl ShellConsole {
             Ok(Line::Text(text)) => return Ok(text),
             Ok(Line::Interrupted) => {}
             Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
+            Err(error) if error.kind() == io::ErrorKind::NotFound => {
+                return Err(NoAnswer::NoTerminal);
+            }
             _ => return Err(NoAnswer::Unusable),
         }
         // The line editor reads Ctrl-C as a keystroke rather than a signal, so `record_end` won't
@@ -297,7 +310,7 @@ impl Console for ShellConsole {
         let prompt = self.print_to_prompt(question);
         let answer = match &mut self.source {
             LineSource::Terminal(terminal) => terminal.ask(prompt, &self.interrupts),
-            LineSource::Piped(_) => self.read_piped(|answer| answer, masked_answer),
+            _ => self.read_piped(|answer| answer, masked_answer),
         };
         if let (Some(recorder), Ok(Line::Text(text))) = (&mut self.recorder, &answer) {
             recorder.answer(text);
@@ -312,14 +325,16 @@ impl Console for ShellConsole {
         let prompt = if self.is_terminal() { self.print_to_prompt(question) } else { "" };
         let shows_length = self.presentation.shows_password_length();
         let answer = match (&mut self.source, self.memory.clone()) {
-            (LineSource::Terminal(terminal), _) => terminal.ask_password(prompt, shows_length),
-            (LineSource::Piped(_), Some(memory)) => {
-                self.print(question);
-                memory.password().map(Line::Text).ok_or_else(|| io::ErrorKind::NotFound.into())
+            (LineSource::Terminal(terminal), _) => {
+                terminal.ask_password(prompt, shows_length, &self.interrupts)
             }
-            (LineSource::Piped(_), None) => {
+            (_, Some(memory)) => {
+                self.print(question);
+                memory.password().ok_or_else(|| io::ErrorKind::NotFound.into())
+            }
+            (_, None) => {
                 self.record_output(question);
-                password::ask(question, shows_length).map(Line::Text)
+                password::ask(question, self.presentation, &self.interrupts).map(Line::Text)
             }
         };
         self.password_of(answer)

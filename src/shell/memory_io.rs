@@ -6,11 +6,15 @@ use std::rc::Rc;
 
 use zeroize::Zeroizing;
 
+use super::input::line::Line;
 use super::input::words::Word;
 use super::signals::interrupt::Interrupts;
 
 /// The output limit for one command, in bytes. Only a runaway command should reach it.
 pub const MAX_OUTPUT_LENGTH: usize = 16 * 1024 * 1024;
+
+/// The answer that ends a password prompt without a password.
+pub const CTRL_D: &str = "\x04";
 
 /// An in-memory replacement for a shell's standard input and output. It also holds the passwords to
 /// enter at password prompts.
@@ -49,9 +53,10 @@ impl MemoryIo {
     }
 
     /// Removes and returns the next queued password, to answer a password prompt.
-    pub(super) fn password(&self) -> Option<Word> {
+    pub(super) fn password(&self) -> Option<Line> {
         let passwords = &mut self.buffers.borrow_mut().passwords;
-        (!passwords.is_empty()).then(|| passwords.remove(0))
+        let password = (!passwords.is_empty()).then(|| passwords.remove(0))?;
+        Some(if *password == CTRL_D { Line::End } else { Line::Text(password) })
     }
 }
 

@@ -10,6 +10,7 @@
 //! | [`recorder`] | writing recordings |
 //! | [`signals`] | Ctrl-C, Ctrl-Z and fatal signals |
 
+mod blocking;
 pub mod completion;
 mod console;
 mod current_line;
@@ -32,6 +33,7 @@ pub mod tool;
 use std::io::{self, BufRead, Write};
 use std::path::Path;
 
+pub(crate) use blocking::Blocking;
 pub use output::hint::Hint;
 pub use output::messages::warn;
 pub use output::standard_output::StandardOutput;
@@ -134,23 +136,22 @@ impl Shell {
         options: ShellOptions,
         history: Option<&Path>,
     ) -> io::Result<Self> {
-        let Presentation { input, screen, verbosity, .. } = options.presentation;
+        let Presentation { input, terminal_mode, screen, verbosity, .. } = options.presentation;
         let source = match input {
-            Input::Script => LineSource::piped(standard_input::open()),
-            Input::Keyboard => LineSource::piped(standard_input::open_for_prompt()?),
-            Input::Terminal => LineSource::Terminal(Terminal::plain()?),
+            Input::Script | Input::Keyboard => standard_input::open(options.presentation)?,
+            Input::Terminal => LineSource::Terminal(Terminal::plain(terminal_mode)?),
             Input::Editor(editing) => {
                 // Inline hints need color, or they would look like typed text.
                 let hints = screen == Screen::Color;
                 LineSource::Terminal(Terminal::with_editor(history, editing, hints)?)
             }
         };
-        let (sink, interrupts): (Box<dyn Write>, _) = match source {
-            LineSource::Terminal(_) => (Box::new(io::stdout()), Interrupts::caught()?),
-            LineSource::Piped(_) => (Box::new(StandardOutput), Interrupts::fatal()?),
+        let interrupts = match source {
+            LineSource::Terminal(_) => Interrupts::caught()?,
+            LineSource::Typed(_) | LineSource::Piped(_) => Interrupts::fatal()?,
         };
         tool.report_progress(output::progress::hook(interrupts.clone(), verbosity));
-        Ok(Self::with_source(tool, options, source, sink, interrupts))
+        Ok(Self::with_source(tool, options, source, Box::new(StandardOutput), interrupts))
     }
 
     /// A shell whose input and output are in memory.

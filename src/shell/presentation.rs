@@ -18,6 +18,7 @@ pub struct Presentation {
     pub format: Format,
     pub persona: Persona,
     pub input: Input,
+    pub terminal_mode: TerminalMode,
     pub echo: Echo,
     pub screen: Screen,
     pub verbosity: Verbosity,
@@ -56,6 +57,16 @@ pub enum Input {
     Terminal,
     /// A terminal with the line editor. Holds the editing mode from `--editing`, if given.
     Editor(Option<Editing>),
+}
+
+/// Who edits and echoes the lines that are typed at a terminal.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum TerminalMode {
+    /// kmu does, so a line can be as long as in a pipe.
+    #[default]
+    Raw,
+    /// The kernel does, as for the real `key_mgmt_util` and `cloudhsm_mgmt_util`.
+    Canonical,
 }
 
 /// Whether and how kmu echoes input when the session isn't interactive.
@@ -104,6 +115,8 @@ pub struct Preferences {
     pub persona: Persona,
     pub echo: bool,
     pub editing: Option<Editing>,
+    /// The terminal mode of the real tool, which applies under that tool's name.
+    pub real_terminal_mode: TerminalMode,
 }
 
 /// What the standard streams are connected to, and what their terminal supports.
@@ -155,15 +168,20 @@ impl Presentation {
         Self { echo: Echo::Verbatim, verbosity: Verbosity::Silent, ..Self::default() }
     }
 
-    fn resolve(Preferences { format, persona, echo, editing }: Preferences, to: Streams) -> Self {
+    fn resolve(preferences: Preferences, to: Streams) -> Self {
         use Stream::{File, Pipe, Terminal};
 
+        let Preferences { format, persona, echo, editing, real_terminal_mode } = preferences;
         let is_kmu = persona == Persona::Kmu;
         let input = match (to.input, to.output) {
             (Pipe | File, _) => Input::Script,
             (Terminal, Pipe | File) => Input::Keyboard,
             _ if to.can_redraw && (is_kmu || editing.is_some()) => Input::Editor(editing),
             _ => Input::Terminal,
+        };
+        let terminal_mode = match is_kmu || matches!(input, Input::Editor(_)) {
+            true => TerminalMode::Raw,
+            false => real_terminal_mode,
         };
         let screen = match to.output {
             Pipe | File => Screen::None,
@@ -185,7 +203,7 @@ impl Presentation {
             File if input == Input::Script => Verbosity::LineCount,
             File | Terminal => Verbosity::Spinner,
         };
-        Self { format, persona, input, echo, screen, verbosity }
+        Self { format, persona, input, terminal_mode, echo, screen, verbosity }
     }
 
     /// Returns these settings adjusted for `singlecmd` or a script file. In those modes, commands
@@ -213,7 +231,7 @@ impl Presentation {
 
     /// Whether the program was invoked as `kmu` and writes to a terminal. Output may then differ
     /// from the real tool's: control characters are escaped, and help is wrapped.
-    pub(super) fn is_kmu_terminal(self) -> bool {
+    pub fn is_kmu_terminal(self) -> bool {
         self.persona == Persona::Kmu && self.screen != Screen::None
     }
 

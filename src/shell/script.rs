@@ -32,7 +32,11 @@ impl Shell {
         for number in 1.. {
             StandardOutput::count_line()?;
             self.console.begin_line(Some(number));
-            let outcome = match line::read(&mut input).map_err(named)? {
+            let (line, has_lone_return) = line::read(&mut input).map_err(named)?;
+            if has_lone_return {
+                self.console.warn(line::LONE_RETURN);
+            }
+            let outcome = match line {
                 Line::Text(text) => Some(self.run_script_line(text)?),
                 line => self.run_line(line)?,
             };

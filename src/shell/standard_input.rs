@@ -3,39 +3,34 @@
 
 use std::io::{self, BufRead, Read};
 use std::os::fd::AsFd;
+use std::time::Duration;
 
 use zeroize::{Zeroize, Zeroizing};
 
+use super::Blocking;
+use super::console::LineSource;
+use super::presentation::Presentation;
+use super::terminal::readiness::is_readable;
 use super::terminal::typed_input::TypedInput;
 
 const BUFFER_LENGTH: usize = 8 * 1024;
 
-/// Opens standard input, bypassing the standard library's buffer (which isn't wiped) if possible.
-pub fn open() -> Box<dyn Read> {
-    if let Some(typed) = TypedInput::open() {
-        return Box::new(typed);
+/// Opens standard input for a session that isn't interactive, bypassing the standard library's
+/// buffer (which isn't wiped) if possible.
+pub fn open(presentation: Presentation) -> io::Result<LineSource> {
+    if let Some(typed) = TypedInput::open(presentation)? {
+        return Ok(LineSource::Typed(typed));
     }
-    match io::stdin().as_fd().try_clone_to_owned() {
-        Ok(descriptor) => Box::new(std::fs::File::from(descriptor)),
+    Ok(match io::stdin().as_fd().try_clone_to_owned() {
+        Ok(descriptor) => LineSource::piped(Blocking(std::fs::File::from(descriptor))),
         // If `dup` fails, fall back to the standard library's buffered reader, which isn't wiped.
-        Err(_) => Box::new(io::stdin()),
-    }
-}
-
-/// Like [`open`], for a session that prompts for commands.
-pub fn open_for_prompt() -> io::Result<Box<dyn Read>> {
-    Ok(match TypedInput::open() {
-        Some(typed) => Box::new(typed.for_prompt()?),
-        None => open(),
+        Err(_) => LineSource::piped(Blocking(io::stdin())),
     })
 }
 
 /// Whether a read from standard input would return immediately, including at end of file.
 pub fn is_ready() -> bool {
-    use rustix::event::{PollFd, PollFlags, Timespec, poll};
-    let no_time = Timespec { tv_sec: 0, tv_nsec: 0 };
-    poll(&mut [PollFd::new(&io::stdin(), PollFlags::IN)], Some(&no_time))
-        .is_ok_and(|ready| ready > 0)
+    is_readable(io::stdin(), Duration::ZERO).unwrap_or(false)
 }
 
 /// A buffered reader that zeroizes the bytes in its buffer as soon as they are consumed.

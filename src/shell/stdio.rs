@@ -3,7 +3,7 @@
 use std::ffi::OsString;
 use std::io::{self, IsTerminal, Write};
 
-use super::console::{LineSource, ShellConsole};
+use super::console::ShellConsole;
 use super::input::typography::password_remark;
 use super::input::words::Word;
 use super::output::escape;
@@ -23,12 +23,12 @@ pub fn run_standalone(
     presentation: Presentation,
     command: impl FnOnce(&mut dyn Console),
 ) -> io::Result<()> {
-    let source = LineSource::piped(standard_input::open());
     let interrupts = Interrupts::fatal()?;
     // Use text format so that a command's prompts for input are printed even in JSON mode. Turn off
     // echo so that the user's replies aren't printed.
     let presentation =
         Presentation { format: Format::Text, echo: Echo::Off, ..presentation.without_prompt() };
+    let source = standard_input::open(presentation)?;
     let mut console = ShellConsole::new(source, Box::new(StandardOutput), presentation, interrupts);
     command(&mut console);
     console.take_write_error()
@@ -42,8 +42,8 @@ pub fn is_interactive() -> bool {
 /// Prompts for a password at the terminal, for callers that aren't running in a kmu shell session.
 pub fn ask_hidden(question: &str, presentation: Presentation) -> io::Result<Word> {
     // Ctrl-C must not end the process before the terminal is restored.
-    let _caught = Interrupts::caught()?;
-    password::ask(&escape::escape_controls(question), presentation.shows_password_length())
+    let interrupts = Interrupts::caught()?;
+    password::ask(&escape::escape_controls(question), presentation, &interrupts)
         .inspect(|password| check_password("the password", password, presentation))
 }
 

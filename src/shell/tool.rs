@@ -186,8 +186,8 @@ pub trait Console {
         None
     }
 
-    /// Prints `text`, which is `original` wrapped to [`Console::width`]. A recording gets
-    /// `original`, because a replay has no terminal to wrap to.
+    /// Prints `text`, which is `original` adapted to a terminal, such as wrapped to
+    /// [`Console::width`]. A recording gets `original`, because a replay has no terminal.
     fn print_wrapped(&mut self, _text: &str, original: &str) {
         self.print(original);
     }
@@ -201,7 +201,7 @@ pub trait Console {
     /// as commands.
     fn ask(&mut self, question: &str) -> Result<Word, NoAnswer>;
 
-    /// Prompts for a password on the controlling terminal, without echoing it.
+    /// Prompts for a password at the terminal, without echoing it.
     fn ask_hidden(&mut self, question: &str) -> Result<Word, NoAnswer>;
 
     /// Prompts for a password like [`Console::ask_hidden`]. If there is no terminal, reads the
@@ -240,6 +240,8 @@ pub trait Console {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum NoAnswer {
     Cancelled,
+    /// A password is needed, but there is no terminal to type it at.
+    NoTerminal,
     /// There is no input, or it cannot be read.
     Unusable,
 }

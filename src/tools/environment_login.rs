@@ -65,6 +65,9 @@ pub fn log_in_by_option(
             // Don't submit an empty password: it would count toward locking the account.
             Ok(password) if password.is_empty() => Err(failure("no password was entered")),
             Err(error) if error.kind() == io::ErrorKind::Interrupted => Err(failure("canceled")),
+            Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => {
+                Err(failure(&error.to_string()))
+            }
             answer => answer.map_err(|_| advice()),
         }
     };

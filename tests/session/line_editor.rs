@@ -232,3 +232,60 @@ fn unfinished_command_can_be_continued_after_suspending_with_ctrl_z() {
         assert!(pty.send("exit\r").wait().success() && pty.is_cooked(), "{term}");
     }
 }
+
+#[test]
+fn escape_in_vi_mode_has_the_same_effect_at_any_speed() {
+    let scratch = Scratch::new();
+    let mut pty = scratch.on_plain_terminal("xterm", &["--ephemeral", "--editing", "vi"]);
+    pty.prompt().send("loginStatuss\x1bx\r").expect("No user has logged-in");
+    pty.prompt().send("loginStatuss\x1b").expect_line("Command:  loginStatus");
+    pty.send("x\r").expect("No user has logged-in");
+    pty.prompt().send("loginStatus\x1b\r").expect("No user has logged-in");
+    // A second Escape does nothing, and an arrow key is still one key.
+    pty.prompt().send("loginStatuss\x1b\x1bx\r").expect("No user has logged-in");
+    pty.prompt().send("loginStats\x1b[Du\r").expect("No user has logged-in").exit();
+}
+
+#[test]
+fn ctrl_c_in_a_long_completion_list_discards_the_line() {
+    let scratch = Scratch::new();
+    (0..120).for_each(|number| drop(scratch.write(&format!("file{number}"), "")));
+    let mut pty = scratch.on_plain_terminal("xterm", &["--ephemeral"]);
+    pty.prompt().resize(5, 40);
+    for is_shown in [false, true] {
+        pty.send("sign -f file").list_candidates().expect("possibilities?");
+        if is_shown {
+            pty.send("y").expect("--More--");
+        }
+        pty.send("\x03").enter("loginStatus").expect("No user has logged-in").prompt();
+    }
+}
+
+#[test]
+fn sigint_at_the_prompt_does_not_cancel_a_later_command() {
+    let scratch = Scratch::new();
+    let mut pty = scratch.on_terminal(&["--login", "--fault", "genSymKey: delay 300"]);
+    pty.prompt().kill(Signal::INT).enter("genSymKey -t 31 -s 32 -l later").expect("Key Handle: 6");
+}
+
+#[test]
+fn help_and_key_name_errors_are_adapted_to_a_terminal_but_not_in_its_recording() {
+    let scratch = Scratch::new();
+    let mut pty = scratch.on_terminal(&["--ephemeral", "--login", "record", "session.txt"]);
+    pty.enter("help").expect("@LABEL").expect("$ keys");
+    let shown = pty.enter("deleteKey -k @none").expect("you have no key with this label").exit();
+    assert!(!shown.contains("is missing"), "{shown}");
+    let piped = scratch.session("help\ndeleteKey -k @none");
+    for text in [scratch.read("session.txt"), piped] {
+        assert!(text.contains("(-k) is missing") && !text.contains("@LABEL"), "{text}");
+    }
+    scratch.run(&["replay", "session.txt"], "").succeeded();
+}
+
+#[test]
+fn recording_of_ctrl_d_at_a_password_prompt_replays() {
+    let scratch = Scratch::new();
+    let mut pty = scratch.on_terminal(&["--ephemeral", "record", "session.txt"]);
+    pty.enter("loginHSM -u CU -s alice -hpswd").expect("Enter password: ").send("\x04").exit();
+    scratch.run(&["replay", "session.txt"], "").succeeded();
+}

@@ -45,6 +45,7 @@ mod run_modes;
 mod seeded_state;
 mod setup_guides;
 mod size_limits;
+mod starting;
 mod sudo;
 mod text_encodings;
 mod translate;

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use rustix::process::Signal;
+
 use crate::support::pty::Pty;
 use crate::support::rng::{Rng, env_or, repetitions};
 use crate::support::{LOGIN, Scratch};
@@ -18,6 +20,9 @@ struct Tool {
     name: &'static str,
     arguments: &'static str,
     login: &'static str,
+    /// Whether the tool leaves the terminal in line mode under its real name. Lines are then limited
+    /// in length, and CRLF ends two of them.
+    is_canonical: bool,
     /// Command templates, in which `%` stands for a generated name.
     commands: &'static [&'static str],
 }
@@ -26,6 +31,7 @@ const KEY_MGMT_UTIL: Tool = Tool {
     name: "key_mgmt_util",
     arguments: "",
     login: LOGIN,
+    is_canonical: true,
     commands: &[
         "genSymKey -t 31 -s 16 -l % -nex",
         "genECCKeyPair -i 2 -l % -id %",
@@ -41,6 +47,7 @@ const CLOUDHSM_CLI: Tool = Tool {
     name: "cloudhsm-cli",
     arguments: "interactive",
     login: "login --username example_user --role crypto-user --password example_pwd",
+    is_canonical: false,
     commands: &[
         "key generate-symmetric aes --label % --key-length-bytes 16",
         "key generate-symmetric aes \\\n--key-length-bytes 32 \\\n--label %",
@@ -54,6 +61,7 @@ const CLOUDHSM_MGMT_UTIL: Tool = Tool {
     name: "cloudhsm_mgmt_util",
     arguments: "",
     login: "loginHSM CU example_user example_pwd",
+    is_canonical: true,
     commands: &[
         "setAttribute 7 3 %\ny",
         "setAttribute 9 3 %\n\ny",
@@ -95,6 +103,7 @@ fn check_generated_scripts(tool: &Tool) {
     let first = env_or("KMU_PASTE_SEED", 1);
     for seed in first..first + repetitions(2) {
         let lines = generate(tool, &mut Rng::new(seed));
+        let short_lines: Vec<_> = lines.iter().map(|line| for_line_mode(line)).collect();
         let piped = prepared(tool);
         let before = effects(&piped);
         piped.write(".script", lines.concat());
@@ -116,9 +125,15 @@ fn check_generated_scripts(tool: &Tool) {
             let mut shell = scratch.program("sh");
             shell.args(["-c", command]).env("TERM", "xterm");
             let mut pty = Pty::spawn(&mut shell, None);
+            let lines = if tool.is_canonical && *command != kmu {
+                &short_lines
+            } else {
+                pty.wait_until_raw();
+                &lines
+            };
             // Send several Ctrl-Ds to end the session, because a confirmation prompt may consume
             // the first one.
-            pty.wait_until_raw().paste([keystrokes(&lines, delivery), vec![0x04; 4]].concat());
+            pty.paste([keystrokes(lines, delivery), vec![0x04; 4]].concat());
             let context = format!("seed {seed}, {delivery:?} into {command}");
             assert!(pty.wait().success() && pty.is_cooked(), "{context}");
             assert_eq!(effects(&scratch), expected, "{context}");
@@ -165,6 +180,14 @@ fn add_noise(line: &mut Vec<u8>, rng: &mut Rng) {
         _ => vec![b' '; 4000 + rng.below(2000) as usize],
     };
     line.splice(at..at, noise);
+}
+
+/// Rewrites a line for a terminal in line mode, without changing its meaning.
+fn for_line_mode(line: &[u8]) -> Vec<u8> {
+    let mut line = line.to_vec();
+    line.retain(|byte| *byte != b'\r');
+    line.dedup_by(|byte, previous| (*byte, *previous) == (b' ', b' '));
+    line
 }
 
 fn keystrokes(lines: &[Vec<u8>], delivery: Delivery) -> Vec<u8> {
@@ -234,8 +257,8 @@ fn terminal_has_the_same_maximum_line_length_as_a_pipe() {
 #[test]
 fn overlong_line_is_rejected_if_it_was_typed_before_kmu_started() {
     let scratch = Scratch::new();
-    scratch.link("key_mgmt_util");
-    let script = "until [ -e go ]; do sleep 0.1; done; exec ./key_mgmt_util --ephemeral";
+    scratch.link("kmu");
+    let script = "until [ -e go ]; do sleep 0.1; done; exec ./kmu --ephemeral";
     let mut pty = Pty::spawn(scratch.program("sh").args(["-c", script]), None);
     pty.paste(format!("loginStatus{}x\r", " ".repeat(4200))).expect("x\r\n");
     scratch.write("go", "");
@@ -247,8 +270,8 @@ fn overlong_line_is_rejected_if_it_was_typed_before_kmu_started() {
 #[test]
 fn command_typed_before_kmu_starts_is_echoed_only_once() {
     let scratch = Scratch::new();
-    scratch.link("key_mgmt_util");
-    let script = "read line; exec ./key_mgmt_util --ephemeral";
+    scratch.link("kmu");
+    let script = "read line; exec ./kmu --ephemeral";
     let mut pty = Pty::spawn(scratch.program("sh").args(["-c", script]), None);
     assert!(pty.send("\rloginStatus\r\x04").expect("No user has logged-in").wait().success());
     assert_eq!(pty.output().matches("loginStatus\r").count(), 1, "{}", pty.output());
@@ -257,10 +280,9 @@ fn command_typed_before_kmu_starts_is_echoed_only_once() {
 #[test]
 fn password_prompt_accepts_bracketed_paste_with_crlf() {
     let login = "loginHSM -u CU -s alice -hpswd\r\nexample_pwd\r\nloginStatus\r\n";
-    for command in ["./kmu", "TERM=xterm ./kmu", "./key_mgmt_util", "./kmu | cat"] {
+    for command in ["./kmu", "TERM=xterm ./kmu", "./kmu | cat"] {
         let scratch = Scratch::new();
         scratch.link("kmu");
-        scratch.link("key_mgmt_util");
         let mut pty = Pty::spawn(scratch.program("sh").args(["-c", command]), None);
         pty.prompt().send(format!("{PASTE_START}{login}{PASTE_END}")).expect("CU has logged-in");
         let text = pty.exit();
@@ -287,20 +309,41 @@ fn message_to_sign_can_be_typed_at_the_terminal() {
 }
 
 #[test]
-fn key_mgmt_util_edits_and_echoes_input_like_a_terminal_in_canonical_mode() {
+fn dumb_terminal_edits_and_echoes_input_like_a_terminal_in_canonical_mode() {
     let scratch = Scratch::new();
-    scratch.link("key_mgmt_util");
-    let start = |script| Pty::spawn(scratch.program("sh").args(["-c", script]), None);
-    let mut pty = start("./key_mgmt_util --ephemeral");
+    let mut pty = scratch.on_plain_terminal("dumb", &["--ephemeral"]);
     pty.prompt().send("no\tuse\x15login wrong \x17\x7fSta鍵\x01\x7f\x7ftus");
-    pty.expect("tus")
-        .expect_line("Command:  loginStatus")
-        .send("\r")
-        .expect("No user has logged-in");
-    assert!(!pty.exit().contains('\x1b'));
+    pty.expect("tus").expect_line("Command:  loginStatus").send("\r");
+    assert!(!pty.expect("No user has logged-in").exit().contains('\x1b'));
+}
 
-    let mut pty = start("stty -echo; ./key_mgmt_util --ephemeral");
-    assert!(
-        !pty.enter("loginStatus").expect("No user has logged-in").exit().contains("loginStatus\r")
-    );
+#[test]
+fn killed_recording_replays_only_if_no_pasted_input_was_waiting() {
+    let bracketed = format!("{PASTE_START}loginStatus\r{PASTE_END}");
+    for (pasted, is_complete) in
+        [("loginStatus\r\n", true), (bracketed.as_str(), true), ("loginStatus\rlistUs", false)]
+    {
+        on_both_terminals(&["--ephemeral", "record", "session.txt"], |pty, scratch| {
+            pty.prompt().send(pasted).expect("No user has logged-in").prompt();
+            pty.kill(Signal::KILL).wait();
+            let replay = scratch.run(&["replay", "session.txt"], "");
+            assert_eq!(replay.status() == 0, is_complete, "{pasted:?}: {}", replay.stdout());
+        });
+    }
+}
+
+/// Pasted, the carriage return would end the line.
+#[test]
+fn lone_carriage_return_in_a_script_gets_a_warning() {
+    let scratch = Scratch::new();
+    let script = "loginStatus\r\r\n# A comment\rlistUsers\r\n";
+    scratch.write("script", script);
+    for (arguments, input) in [(&["--strict"][..], script), (&["scriptfile", "script"], "")] {
+        let errors = scratch.run(arguments, input).stderr();
+        assert!(
+            errors.starts_with("kmu: line 2: a carriage return (CR) in the middle"),
+            "{errors}"
+        );
+        assert_eq!(errors.lines().count(), 1, "{errors}");
+    }
 }

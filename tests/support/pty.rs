@@ -9,9 +9,11 @@ use std::process::{Child, Command, ExitStatus, Stdio};
 use std::time::{Duration, Instant};
 
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
-use rustix::io::{FdFlags, fcntl_setfd};
+use rustix::io::{FdFlags, fcntl_setfd, ioctl_fionbio};
 use rustix::process::{Pid, Signal, ioctl_tiocsctty, kill_process, setsid};
-use rustix::termios::{LocalModes, Winsize, tcgetattr, tcsetwinsize};
+use rustix::termios::{
+    Action, LocalModes, OptionalActions, Winsize, tcflow, tcgetattr, tcsetattr, tcsetwinsize,
+};
 
 use super::Scratch;
 
@@ -112,6 +114,26 @@ impl Pty {
     /// Resizes the window, which also sends SIGWINCH.
     pub fn resize(&mut self, ws_row: u16, ws_col: u16) -> &mut Self {
         tcsetwinsize(&self.master, Winsize { ws_row, ws_col, ws_xpixel: 0, ws_ypixel: 0 }).unwrap();
+        self
+    }
+
+    /// Sets `O_NONBLOCK` on the terminal, as another program that shares it might.
+    pub fn make_non_blocking(&mut self) -> &mut Self {
+        ioctl_fionbio(&self.slave, true).unwrap();
+        self
+    }
+
+    /// Stops or restarts the terminal's output, as Ctrl-S and Ctrl-Q do.
+    pub fn flow(&mut self, action: Action) -> &mut Self {
+        tcflow(&self.slave, action).unwrap();
+        self
+    }
+
+    /// Turns the terminal's echo on or off, as pexpect's `setecho` does.
+    pub fn set_echo(&mut self, is_on: bool) -> &mut Self {
+        let mut settings = tcgetattr(&self.slave).unwrap();
+        settings.local_modes.set(LocalModes::ECHO, is_on);
+        tcsetattr(&self.slave, OptionalActions::Now, &settings).unwrap();
         self
     }
 

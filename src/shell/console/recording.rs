@@ -47,8 +47,15 @@ impl ShellConsole {
         recorder.end_command(outcome)
     }
 
-    pub fn record_idle(&self) -> io::Result<()> {
-        self.recorder.as_ref().map_or(Ok(()), Recorder::note_idle)
+    /// Tells the recorder that the shell is about to wait, unless pasted input is still to be run.
+    pub fn record_idle(&mut self) -> io::Result<()> {
+        let Some(recorder) = &self.recorder else { return Ok(()) };
+        let has_typeahead = match &mut self.source {
+            LineSource::Terminal(terminal) => terminal.has_typeahead()?,
+            LineSource::Typed(input) => input.has_typeahead()?,
+            LineSource::Piped(_) => false,
+        };
+        if has_typeahead { Ok(()) } else { recorder.note_idle() }
     }
 
     /// Finishes the recording. An existing recording file is replaced only if `is_complete` is
@@ -71,7 +78,7 @@ impl ShellConsole {
             && self.has_waiting_input()
             && let LineSource::Piped(input) = &mut self.source
         {
-            match line::read(input) {
+            match line::read(input).map(|(line, _)| line) {
                 Ok(Line::Text(text)) if text.trim().is_empty() || words::is_comment(&text) => {}
                 Ok(Line::Text(_) | Line::Unreadable(_)) => return true,
                 _ => break,

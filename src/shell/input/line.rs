@@ -8,6 +8,10 @@ use super::words::Word;
 /// names need more.
 pub const MAX_LINE_LENGTH: usize = 64 * 1024;
 
+/// The warning about a line that [`read`] has joined.
+pub const LONE_RETURN: &str = "a carriage return (CR) in the middle of this line was dropped, so \
+    the text after it isn't a line of its own; end each line with LF or CRLF";
+
 #[derive(Clone, PartialEq, Eq)]
 pub enum Line {
     Text(Word),
@@ -27,15 +31,17 @@ pub enum Unreadable {
     Nul,
     #[error("the line is not valid UTF-8.")]
     NotUtf8,
-    #[error("the terminal may have truncated this long line; wait for the prompt and resend it.")]
+    #[error("the terminal may have truncated this long line; send it through a pipe instead.")]
     Truncated,
 }
 
-/// Reads up to the next newline or the end of the input, dropping all carriage returns.
-pub fn read(input: &mut impl BufRead) -> io::Result<Line> {
+/// Reads up to the next newline or the end of the input, dropping all carriage returns as the
+/// real tools do. Also returns whether one of them stood between two pieces of text.
+pub fn read(input: &mut impl BufRead) -> io::Result<(Line, bool)> {
     let mut bytes = Vec::new();
     let mut too_long = false;
     let mut any = false;
+    let (mut has_return, mut has_lone_return) = (false, false);
     loop {
         let available = match input.fill_buf() {
             Ok(available) => available,
@@ -49,7 +55,12 @@ pub fn read(input: &mut impl BufRead) -> io::Result<Line> {
         let part = &available[..newline.unwrap_or(available.len())];
         any = true;
         bytes.reserve(part.len().min(MAX_LINE_LENGTH));
-        for byte in part.iter().filter(|byte| **byte != b'\r') {
+        for byte in part {
+            if *byte == b'\r' {
+                has_return = !bytes.is_empty();
+                continue;
+            }
+            has_lone_return |= has_return;
             if bytes.len() < MAX_LINE_LENGTH {
                 bytes.push(*byte);
             } else {
@@ -62,13 +73,12 @@ pub fn read(input: &mut impl BufRead) -> io::Result<Line> {
             break;
         }
     }
-    if !any {
-        return Ok(Line::End);
-    }
-    if too_long {
-        return Ok(Line::Unreadable(Unreadable::TooLong));
-    }
-    Ok(from_bytes(bytes))
+    let line = match (any, too_long) {
+        (false, _) => Line::End,
+        (true, true) => Line::Unreadable(Unreadable::TooLong),
+        (true, false) => from_bytes(bytes),
+    };
+    Ok((line, has_lone_return))
 }
 
 pub fn from_bytes(bytes: Vec<u8>) -> Line {
@@ -89,6 +99,10 @@ mod tests {
     use super::*;
     use proptest::prelude::*;
 
+    fn read(input: &mut impl BufRead) -> io::Result<Line> {
+        super::read(input).map(|(line, _)| line)
+    }
+
     fn text(line: Line) -> Result<String, Option<Unreadable>> {
         match line {
             Line::Text(text) => Ok(text.to_string()),
@@ -104,6 +118,16 @@ mod tests {
         assert_eq!(text(read(&mut input).unwrap()), Ok(String::new()));
         assert_eq!(text(read(&mut input).unwrap()), Ok("two".into()));
         assert_eq!(text(read(&mut input).unwrap()), Err(None));
+    }
+
+    #[test]
+    fn carriage_return_is_reported_only_between_two_pieces_of_text() {
+        for (line, expected) in
+            [("a\rb\n", true), ("a\r\rb", true), ("\ra\r\r\n", false), ("a\r", false)]
+        {
+            let mut input = io::BufReader::with_capacity(1, line.as_bytes());
+            assert_eq!(super::read(&mut input).unwrap().1, expected, "{line:?}");
+        }
     }
 
     #[test]

@@ -6,6 +6,7 @@ use std::io::{self, Write};
 use super::escape::escape_controls;
 use super::workflow_commands::escape_commands;
 use super::wrap;
+use crate::shell::Blocking;
 
 const PREFIX: &str = "kmu: ";
 
@@ -17,7 +18,7 @@ pub fn report_error(reason: &dyn Display) {
     let reason = if width.is_some() { format!("{reason:#}") } else { reason.to_string() };
     let text = layout(&without_passwords(&reason), width);
     // There is nowhere left to report a failed write to standard error.
-    let _ = writeln!(io::stderr(), "{}", escape_commands(&text));
+    let _ = writeln!(Blocking(io::stderr()), "{}", escape_commands(&text));
 }
 
 /// Adds kmu's prefix to a message. Given a `width`, wraps the lines and aligns them after the

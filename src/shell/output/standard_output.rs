@@ -8,6 +8,9 @@ use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 
 use rustix::io::Errno;
 
+use crate::shell::Blocking;
+use crate::shell::terminal::readiness::Direction;
+
 /// Roughly how many input lines may run after standard output is closed. A script keeps running
 /// without output, so endless input would otherwise never stop.
 const MAX_UNSEEN_LINES: u32 = 100_000;
@@ -50,7 +53,7 @@ impl Write for StandardOutput {
         if IS_CLOSED.load(Ordering::Relaxed) {
             return Ok(bytes.len());
         }
-        match rustix::io::write(io::stdout(), bytes) {
+        let write = |output: &mut io::Stdout| match rustix::io::write(output, bytes) {
             // Like `std::io::Stdout`, discard the output if the descriptor isn't open for writing.
             Err(Errno::BADF) => Ok(bytes.len()),
             Err(Errno::PIPE) if !FAILS_WHEN_CLOSED.load(Ordering::Relaxed) => {
@@ -58,7 +61,8 @@ impl Write for StandardOutput {
                 Ok(bytes.len())
             }
             written => Ok(written?),
-        }
+        };
+        Blocking(io::stdout()).retry(Direction::Write, write)
     }
 
     fn flush(&mut self) -> io::Result<()> {

@@ -5,6 +5,9 @@ use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use nix::sys::signal::{SaFlags, SigAction, SigHandler, SigSet, SigmaskHow, Signal};
+use nix::sys::signal::{raise, sigaction};
+use signal_hook::consts::SIGTSTP;
 use signal_hook::low_level;
 
 use super::saved_terminal;
@@ -17,15 +20,34 @@ pub fn register_default_action(signal: i32, condition: Arc<AtomicBool>) -> io::R
         }
     };
     // SAFETY: the handler is async-signal-safe. It neither allocates, locks nor panics, and calls
-    // only `tcgetattr`, `tcsetattr`, `tcgetpgrp`, `getpgrp` and signal-hook's default handler.
+    // only `tcgetattr`, `tcsetattr`, `tcgetpgrp`, `getpgrp`, `sigaction`, `pthread_sigmask`, `raise`
+    // and `_exit`.
     unsafe { low_level::register(signal, handler) }.map(drop)
 }
 
-/// Terminates or stops the process as the signal would, but restores the terminal first. After a
-/// stop, this returns when the process continues.
+/// Terminates or stops the process as the signal would, but restores the terminal first. For
+/// SIGTSTP, this returns when the process continues, or at once if there is no job control.
 pub fn take_default_action(signal: i32) {
     saved_terminal::while_restored(|| {
         // This fails only for an unknown signal.
-        let _ = low_level::emulate_default_handler(signal);
+        let _ = raise_unhandled(signal);
+        if signal != SIGTSTP {
+            // Process 1 survives any signal that it doesn't handle.
+            low_level::exit(128 + signal);
+        }
     });
+}
+
+/// Raises `signal` as if it had no handler, so that the kernel decides what happens.
+fn raise_unhandled(signal: i32) -> nix::Result<()> {
+    let signal = Signal::try_from(signal)?;
+    let default = SigAction::new(SigHandler::SigDfl, SaFlags::empty(), SigSet::empty());
+    // SAFETY: the default action runs no code in this process.
+    let handler = unsafe { sigaction(signal, &default) }?;
+    // A signal is blocked while its handler runs.
+    let mask = SigSet::from(signal).thread_swap_mask(SigmaskHow::SIG_UNBLOCK)?;
+    raise(signal)?;
+    mask.thread_set_mask()?;
+    // SAFETY: this reinstalls the action that was in place, unchanged.
+    unsafe { sigaction(signal, &handler) }.map(drop)
 }

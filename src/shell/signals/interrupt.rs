@@ -70,6 +70,7 @@ impl Interrupts {
             // terminates the process before the second can set `pressed`.
             register_default_action(SIGINT, Arc::clone(&self.fatal))?;
             flag::register(SIGINT, Arc::clone(&self.pressed))?;
+            super::take_over(SIGINT);
         }
         Ok(self)
     }

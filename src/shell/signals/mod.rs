@@ -3,22 +3,55 @@
 pub(super) mod default_action;
 pub(super) mod interrupt;
 pub(super) mod saved_terminal;
-pub mod suspension;
+mod suspension;
 
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 use std::io::{self, Read};
 use std::os::unix::net::UnixStream;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::thread;
 
 use kmu_client::posix::is_ignored;
-use signal_hook::consts::{SIGALRM, SIGHUP, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2};
+use signal_hook::consts::{SIGALRM, SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2};
 use signal_hook::{flag, low_level};
 
-use default_action::take_default_action;
+use default_action::{register_default_action, take_default_action};
 
 /// The usual termination signals, except SIGINT, which doesn't end an interactive session.
 const FATAL: [i32; 6] = [SIGTERM, SIGHUP, SIGQUIT, SIGALRM, SIGUSR1, SIGUSR2];
+
+/// For each signal that `exit_on` or `take_over` has seen, whether it ends the process right away.
+static ENDS_PROCESS: Mutex<BTreeMap<i32, Arc<AtomicBool>>> = Mutex::new(BTreeMap::new());
+
+/// Installs the handlers that every run of kmu needs.
+pub fn install_handlers() -> io::Result<()> {
+    // Process 1, as in a container, receives only the signals that it handles.
+    if std::process::id() == 1 {
+        exit_on(fatal_signals_with(&[SIGINT]))?;
+    }
+    suspension::defer_during_transactions()
+}
+
+/// Makes `signals` restore the terminal and end the process, except those that are
+/// [taken over](take_over).
+pub(super) fn exit_on(signals: Vec<i32>) -> io::Result<()> {
+    let mut ends_process = ENDS_PROCESS.lock().unwrap_or_else(PoisonError::into_inner);
+    for signal in signals {
+        if let Entry::Vacant(entry) = ends_process.entry(signal) {
+            register_default_action(signal, Arc::clone(entry.insert(Arc::new(true.into()))))?;
+        }
+    }
+    Ok(())
+}
+
+/// Leaves `signal` to the handler that the caller has registered. Without this call, the process
+/// may exit before that handler runs.
+pub fn take_over(signal: i32) {
+    let mut ends_process = ENDS_PROCESS.lock().unwrap_or_else(PoisonError::into_inner);
+    ends_process.entry(signal).or_default().store(false, Ordering::SeqCst);
+}
 
 /// Returns the signals in `FATAL` and `others`, excluding any that were ignored at startup.
 pub fn fatal_signals_with(others: &[i32]) -> Vec<i32> {
@@ -49,6 +82,7 @@ pub fn before_exit(
         // handler wakes the cleanup thread.
         flag::register_usize(signal, Arc::clone(&received), index)?;
         low_level::pipe::register(signal, waker.try_clone()?)?;
+        take_over(signal);
     }
     Ok(())
 }

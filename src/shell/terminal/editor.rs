@@ -1,9 +1,10 @@
 //! The line editor, built on rustyline, with completion and history.
 
 use std::borrow::Cow;
-use std::io::{self, Write};
+use std::io;
 use std::path::{Path, PathBuf};
 
+use rustix::fs::{OFlags, fcntl_getfl, fcntl_setfl};
 use rustyline::completion::{self as rustyline_completion, Pair};
 use rustyline::config::Configurer;
 use rustyline::error::ReadlineError;
@@ -28,6 +29,8 @@ use super::screen::Screen;
 use crate::shell::completion::{self, Completer};
 use crate::shell::input::line::Line;
 use crate::shell::input::words;
+use crate::shell::print;
+use crate::shell::signals::interrupt::Interrupts;
 
 pub struct LineEditor {
     editor: Editor<EditorHelper, DefaultHistory>,
@@ -77,11 +80,16 @@ impl LineEditor {
         keyboard: &mut Keyboard,
         prompt: &str,
         completer: Option<Completer>,
+        interrupts: &Interrupts,
     ) -> io::Result<Line> {
         print(prompt)?;
         self.had_editing_keys = false;
         let mut text = String::new();
-        let mut key = keyboard.wait_for_key(|| false)?;
+        let mut key = keyboard.wait_for_key(|| interrupts.pressed())?;
+        if key.is_none() {
+            print("\n")?;
+            return Ok(keyboard.cancel_line());
+        }
         while let Some(Key::Text(character)) = key {
             text.push(character);
             key = keyboard.queued_key()?;
@@ -101,7 +109,8 @@ impl LineEditor {
                 if let Some(helper) = self.editor.helper_mut() {
                     helper.completer = completer;
                 }
-                self.edit(keyboard, prompt, text.chars().map(Key::Text).chain(key).collect())
+                let keys = text.chars().map(Key::Text).chain(key).collect();
+                self.edit(keyboard, prompt, keys, interrupts)
             }
         }
     }
@@ -121,13 +130,25 @@ impl LineEditor {
         }
     }
 
-    fn edit(&mut self, keyboard: &mut Keyboard, prompt: &str, keys: Vec<Key>) -> io::Result<Line> {
-        let result = relay::run(keyboard, keys, || self.editor.readline(prompt));
+    fn edit(
+        &mut self,
+        keyboard: &mut Keyboard,
+        prompt: &str,
+        keys: Vec<Key>,
+        interrupts: &Interrupts,
+    ) -> io::Result<Line> {
+        // rustyline fails if a write would block, so make the terminal blocking while it runs.
+        let flags = fcntl_getfl(io::stdout())?;
+        fcntl_setfl(io::stdout(), flags - OFlags::NONBLOCK)?;
+        let mode = self.editor.config_mut().edit_mode();
+        let result = relay::run(keyboard, keys, mode, interrupts, || self.editor.readline(prompt));
         self.screen.line_ended();
+        fcntl_setfl(io::stdout(), flags)?;
         let (edited, relayed) = result?;
         self.had_editing_keys = relayed.has_editing_keys;
         match edited {
-            _ if relayed.is_hung_up => Ok(Line::End),
+            _ if relayed.aborted == Some(Line::End) => Ok(Line::End),
+            _ if relayed.aborted == Some(Line::Interrupted) => Ok(keyboard.cancel_line()),
             Ok(text) => Ok(keyboard.finish_line(text)),
             Err(ReadlineError::Interrupted | ReadlineError::Signal(_)) => {
                 Ok(keyboard.cancel_line())
@@ -136,12 +157,6 @@ impl LineEditor {
             Err(error) => Err(io::Error::other(error)),
         }
     }
-}
-
-fn print(text: &str) -> io::Result<()> {
-    let mut output = io::stdout();
-    output.write_all(text.as_bytes())?;
-    output.flush()
 }
 
 /// Provides rustyline with completions, hints and the prompt.

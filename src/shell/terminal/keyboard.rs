@@ -4,18 +4,19 @@
 //! time, so the input after a line stays in the terminal for whoever reads next.
 
 use std::fs::{self, File, Metadata};
+use std::io::ErrorKind::{Interrupted, WouldBlock};
 use std::io::{self, Read};
 use std::os::fd::AsFd;
 use std::os::unix::fs::MetadataExt;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use rustix::event::{PollFd, PollFlags, Timespec, poll};
-use rustix::io::{Errno, ioctl_fionread};
-use rustix::termios::{SpecialCodeIndex, Termios};
+use rustix::io::ioctl_fionread;
+use rustix::termios::{LocalModes, SpecialCodeIndex, Termios};
 use zeroize::Zeroizing;
 
 use super::raw_mode::{RawMode, SpecialKeys};
+use super::readiness::{TICK, is_readable};
 use crate::shell::input::line::{self, Line, MAX_LINE_LENGTH, Unreadable};
 use crate::shell::signals::saved_terminal;
 
@@ -27,11 +28,11 @@ const PLACEHOLDER: char = char::REPLACEMENT_CHARACTER;
 
 /// The markers of a bracketed paste. kmu doesn't request them, but some terminals and programs send
 /// them anyway.
-const PASTE_START: &[u8] = b"\x1b[200~";
-const PASTE_END: &[u8] = b"\x1b[201~";
+pub const PASTE_START: &[u8] = b"\x1b[200~";
+pub const PASTE_END: &[u8] = b"\x1b[201~";
 
 /// The number of bytes at which a terminal in canonical mode truncates a line.
-const CANONICAL_LIMIT: usize = if cfg!(target_os = "linux") { 4095 } else { 1023 };
+pub const CANONICAL_LIMIT: usize = if cfg!(target_os = "linux") { 4095 } else { 1023 };
 
 /// A burst of this many bytes must be a paste, which may arrive in chunks up to [`CHUNK_GAP`]
 /// apart.
@@ -43,9 +44,6 @@ const ESCAPE_GAP: Duration = Duration::from_millis(50);
 
 /// How long to wait for the rest of a UTF-8 character, a paste marker or a bracketed paste.
 const SEQUENCE_GAP: Duration = Duration::from_secs(1);
-
-/// How often a blocking wait polls for cancellation.
-const TICK: Duration = Duration::from_millis(200);
 
 /// Whether the last byte read from the terminal was a carriage return, so that CRLF counts as one
 /// Enter. This is global because a password prompt may read the LF through a separate `Keyboard`.
@@ -70,6 +68,8 @@ pub struct Keyboard {
     /// Bytes that have been read from the terminal while decoding a keystroke, but not consumed
     /// yet.
     lookahead: Zeroizing<Vec<u8>>,
+    /// The key that `has_queued_key` found.
+    next_key: Option<Key>,
     is_closed: bool,
     is_in_paste: bool,
     /// The number of bytes read since the input last paused.
@@ -96,6 +96,7 @@ impl Keyboard {
             mode: RawMode::new(File::from(terminal.as_fd().try_clone_to_owned()?))?,
             special_keys: SpecialKeys::Kernel,
             lookahead: Zeroizing::default(),
+            next_key: None,
             is_closed: false,
             is_in_paste: false,
             burst: 0,
@@ -147,6 +148,16 @@ impl Keyboard {
         &self.mode.original
     }
 
+    /// Whether the terminal's echo is on outside raw mode.
+    pub fn has_echo(&self) -> bool {
+        self.settings().local_modes.contains(LocalModes::ECHO)
+    }
+
+    /// Whether the [`ESCAPE`] that was just read begins the sequence of a key such as an arrow key.
+    pub fn is_in_escape_sequence(&self) -> bool {
+        matches!(self.lookahead.first(), Some(b'[' | b'O'))
+    }
+
     /// Whether `byte` is the terminal's special character for `function`, such as `VINTR`.
     pub fn is_assigned(&self, byte: u8, function: SpecialCodeIndex) -> bool {
         self.settings().special_codes[function] == byte
@@ -174,9 +185,19 @@ impl Keyboard {
         Ok(None)
     }
 
+    /// Whether a key is waiting. The LF of a CRLF and the marker at the end of a paste aren't keys.
+    pub fn has_queued_key(&mut self) -> io::Result<bool> {
+        self.enter_raw_mode(self.special_keys)?;
+        self.next_key = self.queued_key()?;
+        Ok(self.next_key.is_some())
+    }
+
     /// Returns the next key, or `None` if no input is pending. During a paste, waits briefly for
     /// more input.
     pub fn queued_key(&mut self) -> io::Result<Option<Key>> {
+        if let Some(key) = self.next_key.take() {
+            return Ok(Some(key));
+        }
         while let Some(byte) = self.peek(0, Duration::ZERO)? {
             let follows_return = FOLLOWS_RETURN.swap(byte == b'\r', Ordering::Relaxed);
             if byte == ESCAPE && self.skip_paste_marker()? {
@@ -283,7 +304,7 @@ impl Keyboard {
             match (&self.mode.terminal).read(&mut byte) {
                 Ok(0) => self.is_closed = true,
                 Ok(_) => self.lookahead.push(byte[0]),
-                Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
+                Err(error) if matches!(error.kind(), Interrupted | WouldBlock) => {}
                 Err(error) => return Err(error),
             }
             self.burst += 1;
@@ -315,15 +336,5 @@ impl LineState {
         let text = if self.length > limit { Err(excess) } else { text };
         self.defect = text.err().or(self.defect);
         Some(text.unwrap_or(PLACEHOLDER))
-    }
-}
-
-/// Waits until a read wouldn't block. Returns false after a timeout or a signal.
-pub fn is_readable(file: impl AsFd, timeout: Duration) -> io::Result<bool> {
-    let timeout = Timespec::try_from(timeout).map_err(io::Error::other)?;
-    match poll(&mut [PollFd::new(&file, PollFlags::IN)], Some(&timeout)) {
-        Ok(ready) => Ok(ready > 0),
-        Err(Errno::INTR) => Ok(false),
-        Err(error) => Err(error.into()),
     }
 }

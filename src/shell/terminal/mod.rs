@@ -1,13 +1,16 @@
 //! Reads lines from a terminal, with a line editor if the terminal supports one.
 
+mod canonical;
 pub mod editing;
 mod editor;
 mod history;
 mod inputrc;
 mod keyboard;
+mod line_reader;
 pub(super) mod password;
 mod plain;
 mod raw_mode;
+pub(super) mod readiness;
 mod relay;
 mod screen;
 pub(super) mod typed_input;
@@ -15,43 +18,45 @@ pub(super) mod typed_input;
 use std::io;
 use std::path::Path;
 
+use super::StandardOutput;
 use super::completion::Completer;
 use super::input::line::Line;
+use super::presentation::TerminalMode;
 use super::signals::interrupt::Interrupts;
 use editing::Editing;
 use editor::LineEditor;
-use keyboard::Keyboard;
+use line_reader::LineReader;
 use plain::Echo;
 use raw_mode::SpecialKeys;
 
 /// `TERM` values that don't support line editing. The empty string covers an unset `TERM`.
 const WITHOUT_EDITING: [&str; 4] = ["", "dumb", "cons25", "emacs"];
 
-/// The terminal of an interactive session. It stays in raw mode until this is dropped.
+/// The terminal of an interactive session. Its settings are restored when this is dropped.
 pub struct Terminal {
-    keyboard: Keyboard,
+    reader: LineReader,
     editor: Option<Box<LineEditor>>,
 }
 
 impl Terminal {
-    /// Opens a terminal that [can redraw lines](can_redraw), with the line editor if a
-    /// pseudo-terminal is available. `history` is the file that persists lines between sessions;
-    /// `editing` selects the key bindings.
+    /// Opens a terminal that [can redraw lines](can_redraw), with the line editor if the echo is on
+    /// and a pseudo-terminal is available. `history` is the file that persists lines between
+    /// sessions; `editing` selects the key bindings.
     pub fn with_editor(
         history: Option<&Path>,
         editing: Option<Editing>,
         hints: bool,
     ) -> io::Result<Self> {
-        let mut terminal = Self::plain()?;
-        if relay::is_available() {
+        let mut terminal = Self::plain(TerminalMode::Raw)?;
+        if terminal.can_echo() && relay::is_available() {
             terminal.editor = Some(Box::new(LineEditor::new(history, editing, hints)?));
         }
         Ok(terminal)
     }
 
     /// Opens the terminal without the line editor.
-    pub fn plain() -> io::Result<Self> {
-        Ok(Self { keyboard: Keyboard::new(io::stdin())?, editor: None })
+    pub fn plain(mode: TerminalMode) -> io::Result<Self> {
+        Ok(Self { reader: LineReader::new(io::stdin(), mode)?, editor: None })
     }
 
     /// Adds a line to the editor's history, if any, and also to the history file if `saved` is
@@ -71,7 +76,12 @@ impl Terminal {
     /// Turns raw mode off if `command` names the terminal as a file, as in `-f /dev/stdin`. See
     /// `Keyboard::leave_raw_mode_if_named_in`.
     pub fn leave_raw_mode_if_named_in(&self, command: &str) {
-        self.keyboard.leave_raw_mode_if_named_in(command);
+        self.reader.leave_raw_mode_if_named_in(command);
+    }
+
+    /// Whether input for the next line has been typed or pasted already.
+    pub fn has_typeahead(&mut self) -> io::Result<bool> {
+        self.reader.has_typeahead()
     }
 
     pub fn read_command(
@@ -89,8 +99,19 @@ impl Terminal {
     }
 
     /// Asks for a password, and shows an asterisk per character if `shows_length`.
-    pub fn ask_password(&mut self, question: &str, shows_length: bool) -> io::Result<Line> {
-        password::read(&mut self.keyboard, &mut io::stdout(), question, shows_length)
+    pub fn ask_password(
+        &mut self,
+        question: &str,
+        shows_length: bool,
+        interrupts: &Interrupts,
+    ) -> io::Result<Line> {
+        let echo = Echo::for_password(shows_length && self.can_echo());
+        self.reader.read(&mut StandardOutput, question, echo, interrupts)
+    }
+
+    /// Whether kmu, rather than the kernel, shows what is typed.
+    fn can_echo(&self) -> bool {
+        matches!(&self.reader, LineReader::Raw(keyboard) if keyboard.has_echo())
     }
 
     fn read(
@@ -99,20 +120,11 @@ impl Terminal {
         completer: Option<Completer>,
         interrupts: &Interrupts,
     ) -> io::Result<Line> {
-        let keyboard = &mut self.keyboard;
-        let Some(editor) = &mut self.editor else {
-            keyboard.enter_raw_mode(SpecialKeys::Kernel)?;
-            let is_interrupted = || interrupts.pressed();
-            return plain::read_line(
-                keyboard,
-                &mut io::stdout(),
-                prompt,
-                Echo::Text,
-                is_interrupted,
-            );
+        let (LineReader::Raw(keyboard), Some(editor)) = (&mut self.reader, &mut self.editor) else {
+            return self.reader.read(&mut StandardOutput, prompt, Echo::Text, interrupts);
         };
         keyboard.enter_raw_mode(SpecialKeys::Reader)?;
-        let line = editor.read(keyboard, prompt, completer)?;
+        let line = editor.read(keyboard, prompt, completer, interrupts)?;
         keyboard.end_input(&line)?;
         Ok(line)
     }

@@ -1,46 +1,64 @@
-//! Prompts for a password on the controlling terminal, even if standard input is redirected.
+//! Prompts for a password at the terminal, even if standard input or output is redirected.
 
 use std::fs::File;
-use std::io::{self, Write};
+use std::io::{self, IsTerminal};
+use std::os::fd::AsFd;
 
 use signal_hook::consts::SIGINT;
 
-use super::keyboard::Keyboard;
-use super::plain::{self, Echo};
-use super::raw_mode::SpecialKeys;
+use super::line_reader::LineReader;
+use super::plain::Echo;
+use super::typed_input::echo_stream;
+use crate::shell::Blocking;
 use crate::shell::input::line::Line;
 use crate::shell::input::words::Word;
+use crate::shell::presentation::Presentation;
+use crate::shell::signals::interrupt::Interrupts;
 
-/// Asks for a password, and shows an asterisk per character if `shows_length`. Ctrl-C raises
-/// SIGINT, and the error is then [`io::ErrorKind::Interrupted`].
-pub fn ask(question: &str, shows_length: bool) -> io::Result<Word> {
-    let mut terminal = File::options().read(true).write(true).open("/dev/tty")?;
-    let line = read(&mut Keyboard::new(&terminal)?, &mut terminal, question, shows_length)?;
+/// Asks for a password.
+///
+/// # Errors
+/// [`io::ErrorKind::NotFound`] if there is no terminal, [`io::ErrorKind::UnexpectedEof`] after
+/// Ctrl-D, and [`io::ErrorKind::Interrupted`] after Ctrl-C, which also raises SIGINT.
+pub fn ask(
+    question: &str,
+    presentation: Presentation,
+    interrupts: &Interrupts,
+) -> io::Result<Word> {
+    let (input, output) = open_terminal()?;
+    let echo = Echo::for_password(presentation.shows_password_length());
+    let line = LineReader::new(input, presentation.terminal_mode)?.read(
+        &mut Blocking(output),
+        question,
+        echo,
+        interrupts,
+    )?;
     match line {
         Line::Text(password) => Ok(password),
         Line::Unreadable(reason) => Err(io::Error::new(io::ErrorKind::InvalidData, reason)),
-        Line::End => Err(io::ErrorKind::UnexpectedEof.into()),
+        Line::End => Err(io::Error::new(io::ErrorKind::UnexpectedEof, "no password was entered")),
         Line::Interrupted => {
-            signal_hook::low_level::raise(SIGINT)?;
+            // In raw mode, Ctrl-C arrived as a key.
+            if !interrupts.pressed() {
+                signal_hook::low_level::raise(SIGINT)?;
+            }
             Err(io::ErrorKind::Interrupted.into())
         }
     }
 }
 
-/// Like [`ask`], but uses an already open terminal and doesn't raise SIGINT on Ctrl-C.
-pub fn read(
-    keyboard: &mut Keyboard,
-    output: &mut dyn Write,
-    question: &str,
-    shows_length: bool,
-) -> io::Result<Line> {
-    let echo = if shows_length { Echo::Asterisks } else { Echo::Hidden };
-    keyboard.enter_raw_mode(SpecialKeys::Reader)?;
-    let line = plain::read_line(keyboard, output, question, echo, || false)?;
-    keyboard.end_input(&line)?;
-    Ok(line)
+pub fn has_terminal() -> bool {
+    open_terminal().is_ok()
 }
 
-pub fn has_terminal() -> bool {
-    File::open("/dev/tty").is_ok()
+/// Opens the controlling terminal for input and output. Without one, as under `setsid` or `su -c`,
+/// falls back to a terminal on standard input.
+fn open_terminal() -> io::Result<(File, File)> {
+    match File::options().read(true).write(true).open("/dev/tty") {
+        Ok(terminal) => Ok((terminal.try_clone()?, terminal)),
+        Err(_) if io::stdin().is_terminal() => {
+            Ok((io::stdin().as_fd().try_clone_to_owned()?.into(), echo_stream()?))
+        }
+        Err(error) => Err(io::Error::new(io::ErrorKind::NotFound, error)),
+    }
 }

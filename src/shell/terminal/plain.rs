@@ -3,7 +3,7 @@
 
 use std::io::{self, Write};
 
-use rustix::termios::{LocalModes, SpecialCodeIndex};
+use rustix::termios::SpecialCodeIndex;
 use unicode_width::UnicodeWidthChar;
 
 use super::keyboard::{ESCAPE, Key, Keyboard};
@@ -23,6 +23,12 @@ pub enum Echo {
     Hidden,
 }
 
+impl Echo {
+    pub fn for_password(shows_length: bool) -> Self {
+        if shows_length { Self::Asterisks } else { Self::Hidden }
+    }
+}
+
 /// Prints a prompt and reads a line, unless `is_interrupted` reports Ctrl-C first.
 pub fn read_line(
     keyboard: &mut Keyboard,
@@ -31,7 +37,7 @@ pub fn read_line(
     echo: Echo,
     is_interrupted: impl Fn() -> bool,
 ) -> io::Result<Line> {
-    let has_echo = echo != Echo::Text || keyboard.settings().local_modes.contains(LocalModes::ECHO);
+    let has_echo = echo != Echo::Text || keyboard.has_echo();
     let mut draft = Draft::new(prompt, echo);
     let mut previous = None;
     let line = loop {

@@ -6,14 +6,12 @@
 
 use std::fs::File;
 use std::io;
-use std::sync::Arc;
 
 use rustix::termios::{
     InputModes, LocalModes, OptionalActions, SpecialCodeIndex, Termios, tcgetattr, tcsetattr,
 };
 
 use crate::shell::signals;
-use crate::shell::signals::default_action;
 use crate::shell::signals::saved_terminal;
 
 /// Selects who handles Ctrl-C, Ctrl-Z and the flow control keys: the kernel or kmu.
@@ -38,9 +36,7 @@ impl RawMode {
     pub fn new(terminal: File) -> io::Result<Self> {
         let original = tcgetattr(&terminal)?;
         if saved_terminal::save(&terminal, &original)? {
-            for signal in signals::fatal_signals_with(&[]) {
-                default_action::register_default_action(signal, Arc::new(true.into()))?;
-            }
+            signals::exit_on(signals::fatal_signals_with(&[]))?;
         }
         Ok(Self { terminal, original, is_nested: saved_terminal::set_raw(true) })
     }
@@ -57,10 +53,21 @@ impl RawMode {
         }
         raw.special_codes[SpecialCodeIndex::VMIN] = 1;
         raw.special_codes[SpecialCodeIndex::VTIME] = 0;
+        self.apply(&raw)?;
+        Ok(was_canonical)
+    }
+
+    /// Turns off only the echo, for a password that is read in canonical mode.
+    pub fn hide_input(&self) -> io::Result<()> {
+        let mut hidden = self.original.clone();
+        hidden.local_modes.remove(LocalModes::ECHO | LocalModes::ECHONL);
+        self.apply(&hidden)
+    }
+
+    fn apply(&self, settings: &Termios) -> io::Result<()> {
         saved_terminal::take_backgrounded();
         saved_terminal::set_raw(true);
-        tcsetattr(&self.terminal, OptionalActions::Now, &raw)?;
-        Ok(was_canonical)
+        Ok(tcsetattr(&self.terminal, OptionalActions::Now, settings)?)
     }
 
     pub fn leave(&self) {

@@ -12,11 +12,14 @@ use std::time::Duration;
 
 use rustix::stdio::{dup2_stdin, stdin};
 use rustix::termios::{OptionalActions, SpecialCodeIndex, tcgetattr, tcsetattr};
-use rustyline::KeyEvent;
+use rustyline::{EditMode, KeyEvent};
 use zeroize::Zeroizing;
 
-use super::keyboard::{Key, Keyboard, is_readable};
+use super::keyboard::{ESCAPE, Key, Keyboard};
 use super::raw_mode::SpecialKeys;
+use super::readiness::is_readable;
+use crate::shell::input::line::Line;
+use crate::shell::signals::interrupt::Interrupts;
 
 /// The byte that is sent to rustyline after a key such as Enter, to find out whether that key ended
 /// the line.
@@ -28,12 +31,17 @@ const PROBE: u8 = 0;
 /// Ctrl-V, which makes the editor insert the next character literally.
 const QUOTE: u8 = 0x16;
 
-/// What the relay thread saw while forwarding one line: whether the user pressed an editing key,
-/// such as an arrow key, and whether the terminal hung up.
+/// What is sent for the Escape key in vi mode: Alt-h, which leaves insert mode and moves left, as
+/// Escape does. rustyline would join a bare escape byte with the next key, depending on timing.
+const VI_ESCAPE: [u8; 2] = [ESCAPE, b'h'];
+
+/// What the relay thread saw while forwarding one line.
 #[derive(Default)]
 pub struct RelayOutcome {
+    /// Whether the user pressed an editing key, such as an arrow key.
     pub has_editing_keys: bool,
-    pub is_hung_up: bool,
+    /// The result that replaces rustyline's after a hangup or an interrupt.
+    pub aborted: Option<Line>,
 }
 
 /// Whether this system lets kmu open a pseudo-terminal.
@@ -46,6 +54,8 @@ pub fn is_available() -> bool {
 pub fn run<T>(
     keyboard: &mut Keyboard,
     keys: Vec<Key>,
+    mode: EditMode,
+    interrupts: &Interrupts,
     edit: impl FnOnce() -> T,
 ) -> io::Result<(T, RelayOutcome)> {
     let pty = nix::pty::openpty(None, None)?;
@@ -57,7 +67,8 @@ pub fn run<T>(
     let master = File::from(pty.master);
     thread::scope(|scope| {
         let relay = thread::Builder::new().name("relay".into());
-        let relay = relay.spawn_scoped(scope, move || relay_line(keyboard, keys, master))?;
+        let relay = relay
+            .spawn_scoped(scope, move || relay_line(keyboard, keys, mode, interrupts, master))?;
         let redirected = dup2_stdin(&pty.slave);
         drop(pty.slave);
         redirected?;
@@ -96,6 +107,8 @@ impl Drop for RestoreStdin {
 fn relay_line(
     keyboard: &mut Keyboard,
     keys: Vec<Key>,
+    mode: EditMode,
+    interrupts: &Interrupts,
     mut editor: File,
 ) -> io::Result<RelayOutcome> {
     let mut relayed = RelayOutcome::default();
@@ -108,17 +121,28 @@ fn relay_line(
         // Once rustyline has finished the line, the other end of the pseudo-terminal is closed. So
         // an I/O error on `editor` just means that there is nothing more to forward.
         if key.is_none() && editor.write_all(&std::mem::take(&mut batch)).is_ok() {
-            key = keyboard.wait_for_key(|| is_readable(&editor, Duration::ZERO).unwrap_or(true))?;
+            let is_finished = || is_readable(&editor, Duration::ZERO).unwrap_or(true);
+            key = keyboard.wait_for_key(|| interrupts.pressed() || is_finished())?;
         }
         match key {
-            None => return Ok(relayed),
-            Some(Key::Hangup) => return Ok(RelayOutcome { is_hung_up: true, ..relayed }),
+            None => {
+                let aborted = interrupts.pressed().then_some(Line::Interrupted);
+                return Ok(RelayOutcome { aborted, ..relayed });
+            }
+            Some(Key::Hangup) => return Ok(RelayOutcome { aborted: Some(Line::End), ..relayed }),
             Some(Key::Text(character)) => {
                 batch.extend(character.is_control().then_some(QUOTE));
                 batch.extend(character.encode_utf8(&mut [0; 4]).bytes());
                 continue;
             }
             Some(Key::Control(PROBE)) => continue,
+            Some(Key::Control(ESCAPE))
+                if mode == EditMode::Vi && !keyboard.is_in_escape_sequence() =>
+            {
+                relayed.has_editing_keys = true;
+                batch.extend(VI_ESCAPE);
+                continue;
+            }
             Some(Key::Control(byte)) => {
                 relayed.has_editing_keys = true;
                 batch.push(byte);
@@ -139,6 +163,11 @@ fn relay_line(
         // fails, which means that the line is finished.
         if written.and_then(|()| editor.read_exact(&mut [0])).is_err() {
             return Ok(relayed);
+        }
+        // rustyline ignores Ctrl-C at its own questions, such as whether to show a long list.
+        if matches!(key, Some(Key::Control(it)) if keyboard.is_assigned(it, SpecialCodeIndex::VINTR))
+        {
+            return Ok(RelayOutcome { aborted: Some(Line::Interrupted), ..relayed });
         }
         keyboard.enter_raw_mode(SpecialKeys::Reader)?;
     }

@@ -6,7 +6,7 @@ use super::connection::Connection;
 use super::response::{CommandResult, Failure};
 use crate::files::write_file::{Readers, write_file};
 use crate::shell::input::words::Word;
-use crate::shell::tool::Console;
+use crate::shell::tool::{Console, NoAnswer};
 use crate::tools::base64;
 use kmu_client::request;
 use kmu_cluster_setup::read_whole::read_whole;
@@ -91,11 +91,14 @@ impl Context<'_> {
     }
 
     fn ask_password(&mut self, is_new: bool) -> Result<Word, Failure> {
-        let no_terminal =
-            |_| Failure::new("There is no terminal to type a password. Use --password.");
-        let password = self.console.ask_hidden("Enter password: ").map_err(no_terminal)?;
-        if is_new && self.console.ask_hidden("Confirm password: ").map_err(no_terminal)? != password
-        {
+        let failure = |reason| match reason {
+            NoAnswer::NoTerminal => {
+                Failure::new("There is no terminal to type a password. Use --password.")
+            }
+            NoAnswer::Cancelled | NoAnswer::Unusable => Failure::new("No password was entered."),
+        };
+        let password = self.console.ask_hidden("Enter password: ").map_err(failure)?;
+        if is_new && self.console.ask_hidden("Confirm password: ").map_err(failure)? != password {
             return Err(Failure::new("The passwords are different."));
         }
         Ok(password)

@@ -2,7 +2,7 @@
 
 use super::context::Presenter;
 use super::output::varying::without_key_material;
-use super::output::{OutputFormat, json};
+use super::output::{OutputFormat, extended_help, json};
 use super::reply::Reply;
 use crate::shell::Hint;
 use crate::shell::input::words::Word;
@@ -50,6 +50,7 @@ impl Presenter for Printer {
         if is_failure {
             console.set_failing(true);
         }
+        let is_kmu_terminal = console.presentation().is_kmu_terminal();
         for part in self.output.parts(reply) {
             match reply {
                 Reply::HostWrapped(_) => console.print_secret(&part, &without_key_material(&part)),
@@ -59,8 +60,15 @@ impl Presenter for Printer {
                         None => console.print(&part),
                     }
                 }
+                // The real tool's message would call the flag missing, which contradicts the hint.
+                Reply::Usage(_, usage) if usage.has_unresolved_name && is_kmu_terminal => {
+                    console.print_wrapped("", &part);
+                }
                 _ => console.print(&part),
             }
+        }
+        if matches!(reply, Reply::HelpTable) && is_kmu_terminal {
+            console.print_wrapped(&extended_help::additions(console.width()), "");
         }
         if let Reply::AttributesRead(read) = reply
             && let Some(recorder) = console.recorder().filter(|_| read.written)

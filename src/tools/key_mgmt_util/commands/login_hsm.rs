@@ -8,6 +8,7 @@ use kmu_hsm::fault::RequestInfo;
 use kmu_hsm::user::{LoginType, MAX_NAME_LENGTH, PASSWORD_LENGTH};
 
 const NO_TERMINAL: &str = "-hpswd needs a terminal to read the password from.";
+const NO_PASSWORD: &str = "no password was entered.";
 
 static USER_TYPE: Flag<String> = Flag::required(
     "-u",
@@ -75,7 +76,8 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
             Err(reason) => {
                 context.show(&match reason {
                     NoAnswer::Cancelled => Reply::Cancelled,
-                    NoAnswer::Unusable => Reply::Rejected(NO_TERMINAL.to_owned()),
+                    NoAnswer::NoTerminal => Reply::Rejected(NO_TERMINAL.to_owned()),
+                    NoAnswer::Unusable => Reply::Rejected(NO_PASSWORD.to_owned()),
                 });
                 return Ok(ReturnCode::INVALID_USER_INPUT);
             }

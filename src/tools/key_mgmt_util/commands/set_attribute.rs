@@ -46,7 +46,7 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
                 context.show(&Reply::Cancelled);
                 return Ok(ReturnCode::INVALID_USER_INPUT);
             }
-            Err(NoAnswer::Unusable) => {
+            Err(NoAnswer::NoTerminal | NoAnswer::Unusable) => {
                 context.show(&Reply::UnreadableInput);
                 Status::local(ReturnCode::INVALID_USER_INPUT)
             }

@@ -37,6 +37,9 @@ pub struct Usage {
     pub unknown_curve: bool,
     /// True if the user asked for help and the line has no errors.
     pub help_requested: bool,
+    /// True if a `@LABEL` value failed to match exactly one key. The command then doesn't run, even
+    /// if the same flag appears again with a valid value.
+    pub has_unresolved_name: bool,
     /// Explanations of the errors, including the valid values. The real client doesn't print these,
     /// so they go to standard error.
     pub reasons: Vec<String>,

@@ -73,9 +73,6 @@ struct Parser<'k> {
     saw_unknown: bool,
     /// The flags whose values were rejected.
     rejected: Vec<&'static str>,
-    /// Whether a `@LABEL` value failed to match exactly one key. The command then doesn't run, even
-    /// if the same flag appears again with a valid value.
-    has_unresolved_name: bool,
 }
 
 impl Parser<'_> {
@@ -155,7 +152,7 @@ impl Parser<'_> {
             Some(Err(reason)) => (flag.read(word), Some(reason)),
             None => (flag.read(word), None),
         };
-        self.has_unresolved_name |= name_error.is_some();
+        self.usage.has_unresolved_name |= name_error.is_some();
         let reason = match &read {
             Ok(_) => None,
             Err(Rejection::UnreadableFile(_, IfUnreadable::Continue)) => None,
@@ -254,7 +251,7 @@ impl Parser<'_> {
             }
             self.has_error = true;
         }
-        self.has_error |= self.has_unresolved_name;
+        self.has_error |= self.usage.has_unresolved_name;
         let Self { mut arguments, mut usage, help_requested, has_error, .. } = self;
         arguments.shows_help = help_requested || has_error || !usage.messages.is_empty();
         usage.messages_before_checks = usage.messages.len();

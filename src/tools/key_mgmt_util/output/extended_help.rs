@@ -1,7 +1,9 @@
 //! `help COMMAND`: the regular help, followed by aliases, valid values, defaults and an example.
+//! Also the lines that kmu adds to `help` on a terminal.
 
 use super::help;
 use super::templates::Style;
+use crate::shell::inspect;
 use crate::shell::output::wrap::fit;
 use crate::tools::key_mgmt_util::language::{Command, Example};
 use kmu_hsm::settings::Vendor;
@@ -13,13 +15,13 @@ const MARGIN: &str = "       ";
 const COLUMN: usize = 18;
 
 /// Renders the extended help without wrapping.
-pub fn render(s: Style, command: &Command) -> String {
+pub(super) fn render(s: Style, command: &Command) -> String {
     wrapped(s, command, usize::MAX)
 }
 
 /// Renders the extended help wrapped to `width`. Example commands aren't wrapped, so that they can
 /// be copied.
-pub fn wrapped(s: Style, command: &Command, width: usize) -> String {
+pub(super) fn wrapped(s: Style, command: &Command, width: usize) -> String {
     let help = help::render(s, command);
     let description = format!(
         "{}\n{}{}{}",
@@ -30,6 +32,15 @@ pub fn wrapped(s: Style, command: &Command, width: usize) -> String {
     );
     let lines = command.example.lines.iter().map(|line| format!("{MARGIN}{line}\n"));
     fit(&description, width) + &lines.collect::<String>() + "\n"
+}
+
+/// Describes what kmu adds to the real tool, wrapped to `width` if that is known.
+pub fn additions(width: Option<usize>) -> String {
+    let lines = inspect::usage();
+    let text = format!(
+        "In kmu, you can write @LABEL in place of a key handle, and also type:\n  {lines}\n"
+    );
+    fit(&text, width.unwrap_or(usize::MAX))
 }
 
 fn other_names(command: &Command) -> String {

@@ -6,7 +6,7 @@
 
 mod attribute_file;
 mod classic;
-mod extended_help;
+pub(super) mod extended_help;
 mod files;
 mod help;
 mod information;
