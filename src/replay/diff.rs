@@ -10,6 +10,7 @@ use super::report::text;
 use super::run::StepResult;
 use super::step::ReplayStep;
 use crate::recording::Recording;
+use crate::tools::passwords::TranscriptMask;
 
 /// How long to search for a minimal diff before settling for an approximate one.
 const TIMEOUT: Duration = Duration::from_secs(1);
@@ -19,8 +20,8 @@ const TIMEOUT: Duration = Duration::from_secs(1);
 pub struct Difference {
     /// The step's 1-based line number.
     pub line: usize,
-    /// The step's line as it appears in the recording; empty for the output before the first
-    /// prompt.
+    /// The step's line in the recording, with passwords masked; empty for the output before the
+    /// first prompt.
     pub title: String,
     /// The number of lines above the first row.
     pub offset: usize,
@@ -28,6 +29,7 @@ pub struct Difference {
     pub changes: Vec<ChangeTag>,
     /// The rows, one per line. A string for each would take many times the recording's size.
     text: String,
+    mask: TranscriptMask,
 }
 
 /// A row of a step's diff: a recorded line by its 0-based index, or a line that only the run printed.
@@ -46,7 +48,9 @@ pub fn diff_texts(expected: &str, actual: &str, is_colored: bool) -> String {
 impl Difference {
     fn at(step: &ReplayStep, recording: &Recording) -> Self {
         let title = step.line.checked_sub(1).map_or("", |at| recording.lines()[at].trim());
-        Self { line: step.line.max(1), title: title.into(), offset: step.line, ..Self::default() }
+        let mut mask = TranscriptMask::default();
+        let title = mask.apply(title);
+        Self { line: step.line.max(1), title, offset: step.line, mask, ..Self::default() }
     }
 
     pub fn rows(&self) -> impl Iterator<Item = (ChangeTag, &str)> {
@@ -65,7 +69,7 @@ impl Difference {
 
     fn push(&mut self, change: ChangeTag, line: &str) {
         self.changes.push(change);
-        self.text.extend([line, "\n"]);
+        self.text.extend([&self.mask.apply(line), "\n"]);
     }
 
     fn with_changes(mut self, old: &[&str], new: &[&str]) -> Self {

@@ -19,6 +19,7 @@ use crate::shell::tool::Outcome;
 use crate::tools::command_names;
 use crate::tools::key_mgmt_util::commands::BUILT_IN_COMMANDS;
 use crate::tools::key_mgmt_util::output::OutputFormat;
+use crate::tools::passwords::is_joined;
 use kmu_cluster_setup::typography;
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::settings::InitialUser;
@@ -177,12 +178,12 @@ fn failed_login((step, result): Failure<'_>, plan: &Plan, users: &[InitialUser])
         None => input::login(line, step),
     }?;
     let Some(Outcome::Ran(code)) = result.outcome else { return None };
-    let password = password.as_deref().map_or(MASK, String::as_str);
+    let is_masked = password.is_none_or(|password| *password == MASK);
     let is_known = users.iter().any(|user| user.name.eq_ignore_ascii_case(&name));
     let is_unknown = [ReturnCode::UNKNOWN_USER, ReturnCode::UNKNOWN_USER_NAME].contains(&code);
     let is_rejected = [ReturnCode::LOGIN_FAILURE, ReturnCode::INVALID_PASSWORD].contains(&code);
-    if is_known || !is_unknown {
-        return (is_rejected && password != MASK).then(|| {
+    if is_known || !is_unknown || is_joined(&name) || is_joined(&user_type) {
+        return (is_rejected && !is_masked).then(|| {
             format!("the password on line {} was rejected; replace it with {MASK}", step.line)
         });
     }
@@ -191,21 +192,19 @@ fn failed_login((step, result): Failure<'_>, plan: &Plan, users: &[InitialUser])
     let lines = match officer {
         Some(officer) => vec![
             officer_login(officer),
-            format!(
-                "before: {MGMT_UTIL}createUser {user_type} {} {}",
-                quoted(&name),
-                quoted(password)
-            ),
+            format!("before: {MGMT_UTIL}createUser {user_type} {} {MASK}", quoted(&name)),
             format!("before: {MGMT_UTIL}logoutHSM"),
         ],
         None => {
-            let fields = [("name", name.as_str()), ("type", user_type), ("password", password)];
+            let fields = [("name", name.as_str()), ("type", user_type), ("password", MASK)];
             let fields =
                 fields.map(|(key, value)| format!("cluster: {key} = {}", toml::Value::from(value)));
             [String::from("cluster: [[user]]")].into_iter().chain(fields).collect()
         }
     };
-    Some(add(&format!("the cluster has no user {name}"), &lines))
+    let advice = format!(". Replace the password on line {} with {MASK}", step.line);
+    let advice = if is_masked { "" } else { &advice };
+    Some(add(&format!("the cluster has no user {name}{advice}"), &lines))
 }
 
 fn is_officer(user: &InitialUser) -> bool {

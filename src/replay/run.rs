@@ -33,6 +33,7 @@ use crate::tools::cloudhsm_mgmt_util::wording::Wording;
 use crate::tools::key_mgmt_util::output::varying::without_key_material;
 use crate::tools::key_mgmt_util::output::{Item, OutputFormat};
 use crate::tools::key_mgmt_util::tool::KeyMgmtUtil;
+use crate::tools::passwords::TranscriptMask;
 use kmu_hsm::key::{Class, Key, KeyType};
 use kmu_hsm::settings::InitialUser;
 
@@ -151,7 +152,7 @@ fn run_once(
 }
 
 impl RunResult {
-    /// Formats a transcript of this run, including the recording's comments.
+    /// Formats a transcript of this run, including the recording's comments, with passwords masked.
     pub fn transcript(&self, plan: &Plan) -> String {
         let (mut text, mut comments) = (String::new(), String::new());
         for (step, result) in plan.steps.iter().zip(&self.steps) {
@@ -163,7 +164,8 @@ impl RunResult {
             text.extend(result.printed.iter().map(|line| format!("{line}\n")));
             comments.extend(step.comments.iter().map(|line| format!("{line}\n")));
         }
-        text + &comments
+        let mut mask = TranscriptMask::default();
+        (text + &comments).split_terminator('\n').map(|line| mask.apply(line) + "\n").collect()
     }
 
     /// The index of the first mismatched step, or the number of steps if all of them match.

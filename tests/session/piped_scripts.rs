@@ -60,7 +60,7 @@ fn piped_commands_are_echoed_to_a_terminal_with_passwords_masked() {
         "genSymKey  -t 31 -s 32 -l x -sess",
         "setAttribute -o 6 -a 1",
         "# A comment",
-        "# loginHSM -u CU -s example_user -p ********",
+        "# loginHSM ********",
         "LoginHSM -p ********",
         "loginHSM ******** ********",
         "********",

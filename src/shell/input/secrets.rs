@@ -104,7 +104,8 @@ pub fn echoed(
     let Some(secrecy) = secrecy(&words).or_else(|| secrecy(&corrected(&words, nearest)?)) else {
         return if words.is_empty() { line } else { MASK }.to_owned();
     };
-    if secrecy.iter().all(|secrecy| *secrecy == Secrecy::Plain) {
+    let is_masked = |word: &Word| word.bytes().all(|byte| byte == b'*');
+    if words.iter().zip(&secrecy).all(|(word, it)| *it == Secrecy::Plain || is_masked(word)) {
         return line.to_owned();
     }
     let shown = words.iter().zip(secrecy).map(|(word, secrecy)| match secrecy {

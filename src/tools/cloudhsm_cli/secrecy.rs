@@ -6,6 +6,7 @@ use super::commands::prompt_commands;
 use super::completion::{command_of, option_of, takes_several};
 use crate::shell::input::secrets::Secrecy;
 use crate::shell::input::words::Word;
+use crate::tools::passwords::with_malformed_words;
 
 const SECRET: [&str; 2] = ["password", "change-password"];
 
@@ -21,11 +22,11 @@ pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
     if rest.len() == words.len() {
         return None;
     }
+    let is_secret = |option: &Arg| option.get_long().is_some_and(|name| SECRET.contains(&name));
     let mut found = vec![Secrecy::Plain; words.len() - rest.len()];
     let mut expected: Option<&Arg> = None;
     for word in rest {
         let option = option_of(command, word);
-        let is_secret = |option: &Arg| option.get_long().is_some_and(|name| SECRET.contains(&name));
         // A word that starts with `-` ends the previous option, unless that option takes a password
         // and the word isn't a known option. The word may be a misspelled option, in which case any
         // values after it count as possible passwords.
@@ -43,7 +44,7 @@ pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
             None => expected.filter(|option| takes_several(option)),
         };
     }
-    Some(found)
+    Some(with_malformed_words(words, found, command.get_arguments().any(is_secret), false))
 }
 
 /// Returns `words` without a `--password` that has no value, so that the command prompts for the
@@ -90,6 +91,7 @@ mod tests {
                 "key list --filter attr.label=a attr.class=b",
                 Some("key list --filter attr.label=a attr.class=b"),
             ),
+            ("login --username a\t--password\tsecret", Some("login --username")),
             ("secret", None),
         ] {
             assert_eq!(for_history(line, secrecy).as_deref(), expected, "{line}");

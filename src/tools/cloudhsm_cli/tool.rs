@@ -14,8 +14,8 @@ use crate::shell::output::messages::without_passwords;
 use crate::shell::output::progress::ProgressHook;
 use crate::shell::output::workflow_commands::escape_commands;
 use crate::shell::tool::{AfterPrompt, Console, Outcome, Tool};
-use crate::tools::comments;
 use crate::tools::completion_source::CompletionSource;
+use crate::tools::passwords;
 use kmu_client::Client;
 use kmu_hsm::return_code::ReturnCode;
 
@@ -214,7 +214,7 @@ impl Tool for CloudhsmCli {
     }
 
     fn masked_comment(&self, text: &str) -> String {
-        comments::masked(text, secrecy::secrecy)
+        passwords::masked_comment(text)
     }
 
     fn nearest_command(&self, _: &str) -> Option<&'static str> {

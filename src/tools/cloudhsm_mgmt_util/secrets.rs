@@ -5,33 +5,40 @@ use super::commands::{Lookup, find, login_type};
 use super::parameter::ValueKind;
 use crate::shell::input::secrets::Secrecy;
 use crate::shell::input::words::Word;
+use crate::tools::passwords::with_malformed_words;
 
 /// Classifies each word as a password (`Secret`), a possible password in the wrong position
 /// (`Suspect`) or neither (`Plain`). Returns `None` if the line isn't a command.
 pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
     let (name, rest) = words.split_first()?;
-    let arguments = match find(name) {
-        Lookup::Command(command) => argument_secrecy(command, rest),
+    let mut found = vec![Secrecy::Plain];
+    match find(name) {
+        Lookup::Command(it) => {
+            found.extend(argument_secrecy(it, rest));
+            Some(with_malformed_words(words, found, it.takes_password(), !it.accepts(rest)))
+        }
         // `help` takes one command name. Any further words could include a password.
-        Lookup::Help => (0..rest.len()).map(|at| Secrecy::suspect_if(at > 0)).collect(),
-        _ => return None,
-    };
-    Some([vec![Secrecy::Plain], arguments].concat())
+        Lookup::Help => {
+            found.extend((0..rest.len()).map(|at| Secrecy::suspect_if(at > 0)));
+            Some(with_malformed_words(words, found, false, false))
+        }
+        _ => None,
+    }
 }
 
 /// Classifies the words after the name of `command`.
 pub(super) fn argument_secrecy(command: &Command, words: &[Word]) -> Vec<Secrecy> {
     let (takes_password, password) = (command.takes_password(), command.password_in(words));
     let is_left_out = takes_password && command.position(ValueKind::Password, words).is_none();
+    let is_type = |word: &Word| login_type(&word.to_ascii_uppercase()).is_some();
+    let is_shifted = is_left_out || takes_password && !words.first().is_some_and(is_type);
     let classify = |(at, (word, role)): (usize, (&Word, Role))| match role {
         _ if password == Some(at) => Secrecy::Secret,
         // User names can't contain a colon, so the word is probably `user:password`. An extra
         // argument could be a misplaced password.
         _ if word.contains(':') || at >= *command.word_counts().end() => Secrecy::Suspect,
         // The password may have been typed in place of the user type or name.
-        Role::Value(it) if is_left_out || takes_password && it.kind == ValueKind::UserType => {
-            Secrecy::suspect_if(login_type(&word.to_ascii_uppercase()).is_none())
-        }
+        Role::Value(_) if is_shifted => Secrecy::suspect_if(!is_type(word)),
         Role::Value(_) => Secrecy::Plain,
         Role::Flag(it) if it.flag() == Some(word) => Secrecy::Plain,
         Role::Flag(_) | Role::Extra => Secrecy::suspect_if(takes_password),
@@ -67,7 +74,8 @@ mod tests {
             ("listUsers secret", Some("listUsers")),
             ("loginHSM CO admin:secret", Some("loginHSM CO")),
             ("loginHSM CO admin:secret -hpswd", Some("loginHSM CO -hpswd")),
-            ("loginHSM secret admin password", Some("loginHSM admin")),
+            ("loginHSM secret admin password", Some("loginHSM")),
+            ("loginHSM -p secret -u", Some("loginHSM")),
             ("secret", None),
         ] {
             assert!(masked(line, secrecy).is_none(), "{line}");

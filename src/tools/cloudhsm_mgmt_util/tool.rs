@@ -4,7 +4,7 @@ use std::io;
 
 use super::arguments;
 use super::command::{Command, CommandMode};
-use super::commands::{self, COMMANDS, Lookup};
+use super::commands::{self, Lookup};
 use super::completion;
 use super::config_file::ServerEntry;
 use super::context::Context;
@@ -14,7 +14,6 @@ use super::servers::Servers;
 use super::wording::FAREWELL;
 use crate::recording::prompt;
 use crate::shell::completion::Completer;
-use crate::shell::completion::suggest::nearest;
 use crate::shell::input::secrets::Secrecy;
 use crate::shell::input::words::{Word, is_comment, quoted};
 use crate::shell::output::escape::escape_controls;
@@ -23,8 +22,8 @@ use crate::shell::output::progress::ProgressHook;
 use crate::shell::tool::{
     AfterPrompt, COMMENT_HINT, Console, FileArgument, Outcome, Tool, asks_for_help,
 };
-use crate::tools::comments;
 use crate::tools::completion_source::CompletionSource;
+use crate::tools::passwords;
 
 pub struct CloudhsmMgmtUtil {
     servers: Servers,
@@ -84,13 +83,10 @@ fn explain(word: &Word, found: &Lookup) -> String {
         Lookup::Ambiguous(names) => {
             format!("{:?} can mean {}\n", word.as_str(), names.join(", "))
         }
-        _ => {
-            let names = COMMANDS.iter().map(|command| command.name);
-            match nearest(word, names) {
-                Some(meant) => format!("Unknown command; did you mean {meant}?\n"),
-                None => String::from("Unknown command; help lists all\n"),
-            }
-        }
+        _ => match commands::nearest_name(word) {
+            Some(meant) => format!("Unknown command; did you mean {meant}?\n"),
+            None => String::from("Unknown command; help lists all\n"),
+        },
     }
 }
 
@@ -195,7 +191,7 @@ impl Tool for CloudhsmMgmtUtil {
     }
 
     fn masked_comment(&self, text: &str) -> String {
-        comments::masked(text, secrets::secrecy)
+        passwords::masked_comment(text)
     }
 
     fn files(&self, words: &[Word]) -> Vec<FileArgument> {
@@ -212,10 +208,7 @@ impl Tool for CloudhsmMgmtUtil {
     }
 
     fn nearest_command(&self, name: &str) -> Option<&'static str> {
-        match commands::find(name) {
-            Lookup::Command(command) => Some(command.name),
-            _ => nearest(name, COMMANDS.iter().map(|command| command.name)),
-        }
+        commands::nearest_name(name)
     }
 
     fn completer(&self) -> Completer {

@@ -4,7 +4,11 @@ use super::commands::{self, COMMANDS};
 use super::language::{Argument, Declaration, ValueHint};
 use crate::shell::input::secrets::Secrecy;
 use crate::shell::input::words::Word;
+use crate::tools::passwords::with_malformed_words;
 use kmu_hsm::user::PASSWORD_LENGTH;
+
+/// The switch that prompts for the password.
+const HIDDEN: &str = "-hpswd";
 
 /// Classifies each word of a command line as safe to show (`Plain`), a password (`Secret`), or
 /// possibly a misplaced password (`Suspect`). Returns `None` if the line isn't a command.
@@ -18,6 +22,8 @@ pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
         return Some(found);
     }
     let command = commands::find(name)?;
+    let arguments = command.walk(rest);
+    let is_rejected = arguments.iter().any(|argument| argument.flag.is_none());
     // If the command takes no password, treat the whole line as safe to show. There are two
     // exceptions: a word that looks like a password flag, such as `-psecret`, and a command with no
     // flags, where any argument could be a stray password.
@@ -25,25 +31,35 @@ pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
         && !command.flags.is_empty()
         && !rest.iter().any(|word| command.flag(word).is_none() && is_like_secret_flag(word))
     {
-        return Some(vec![Secrecy::Plain; words.len()]);
+        found.resize(words.len(), Secrecy::Plain);
+        return Some(with_malformed_words(words, found, false, is_rejected));
     }
-    for Argument { word, flag, value, .. } in command.walk(rest) {
+    let is_source = |flag: &Declaration| flag.secret || flag.name == HIDDEN;
+    let lacks_password = command.takes_secret()
+        && !arguments.iter().any(|it| it.flag.is_some_and(|flag| is_source(flag.declaration())));
+    for Argument { word, flag, value, .. } in arguments {
         let flag = flag.map(|flag| flag.declaration());
         // An unknown word could be a password, or a mistyped flag followed by one.
         found.push(Secrecy::suspect_if(flag.is_none() && word.as_str() != "-h"));
         found.extend(value.map(|value| match flag {
             Some(flag) if flag.secret => Secrecy::Secret,
-            _ => Secrecy::suspect_if(!flag.is_some_and(|flag| is_value(flag, value))),
+            Some(flag) if !is_value(flag, value) => Secrecy::Suspect,
+            // The missing password may be in another value. The line is rejected whatever the user
+            // name is, so it can be recorded with that name masked.
+            Some(flag) if lacks_password && value.len() >= *PASSWORD_LENGTH.start() => {
+                if flag.hint == ValueHint::UserName { Secrecy::Secret } else { Secrecy::Suspect }
+            }
+            _ => Secrecy::suspect_if(flag.is_none()),
         }));
     }
-    Some(found)
+    Some(with_malformed_words(words, found, command.takes_secret(), is_rejected))
 }
 
 /// Replaces a `-p` that has no value with `-hpswd`, which prompts for the password. Returns `None`
 /// if there is no such `-p`, or if the command doesn't support `-hpswd`.
 pub fn asking_for_password(mut words: Vec<Word>) -> Option<Vec<Word>> {
     let command = commands::find(words.first()?)?;
-    let hidden = command.flag("-hpswd")?.declaration().name;
+    let hidden = command.flag(HIDDEN)?.declaration().name;
     let flag_at = |at: usize| Some(command.flag(words.get(at)?)?.declaration());
     let lacks_value = |at: &usize| {
         flag_at(*at).is_some_and(|flag| flag.secret)

@@ -21,8 +21,8 @@ use crate::shell::inspect::Inspection;
 use crate::shell::output::progress::ProgressHook;
 use crate::shell::presentation::Format;
 use crate::shell::tool::{AfterPrompt, Console, FileArgument, Notice, Outcome, Tool};
-use crate::tools::comments;
 use crate::tools::completion_source::CompletionSource;
+use crate::tools::passwords;
 use kmu_hsm::Session;
 use kmu_hsm::fault::Operation;
 use kmu_hsm::key::Key;
@@ -135,7 +135,7 @@ impl Tool for KeyMgmtUtil {
     }
 
     fn masked_comment(&self, text: &str) -> String {
-        comments::masked(text, secrets::secrecy)
+        passwords::masked_comment(text)
     }
 
     fn files(&self, words: &[Word]) -> Vec<FileArgument> {

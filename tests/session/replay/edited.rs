@@ -146,9 +146,11 @@ fn replay_maps_handles_from_another_cluster_to_keys_created_during_setup() {
 }
 
 /// Replays `transcript` repeatedly, each time adding the `#` lines that the failed replay
-/// suggested. Returns the text of the hints once the replay passes, and panics after four failures.
+/// suggested, and masking a password if it says so. Returns the text of the hints once the replay
+/// passes, and panics after four failures.
 fn follow_hints(scratch: &Scratch, transcript: &str) -> String {
     let (mut added, mut hints) = (String::new(), String::new());
+    let mut transcript = transcript.to_owned();
     for _ in 0..4 {
         let (status, printed, told) = replayed(scratch, format!("{added}{transcript}"));
         if status == 0 {
@@ -157,6 +159,9 @@ fn follow_hints(scratch: &Scratch, transcript: &str) -> String {
         let lines = printed.lines().filter_map(|line| line.strip_prefix("      # "));
         let lines: String = lines.map(|line| format!("# {line}\n")).collect();
         assert!(!lines.is_empty(), "{added}{printed}{told}");
+        if printed.contains("Replace the password on line") {
+            transcript = transcript.replace("billing_pwd", "********");
+        }
         added += &lines;
         hints.extend(printed.lines().filter(|line| line.starts_with("hint")));
     }

@@ -7,6 +7,7 @@ mod completeness;
 mod confinement;
 mod edited;
 mod inspections;
+mod passwords;
 mod properties;
 mod recorded;
 mod runner;

@@ -18,7 +18,7 @@ fn comments_are_recorded_with_their_passwords_masked() {
     let lines = "# fault: node 1 down\n  # Try loginHSM -u CU -s bob -p hunter2_pwd\nfindKey\n# exit is optional";
     for options in [&[][..], &["--strict"]] {
         let recording = record(&scratch, options, lines);
-        let expected = "\n\n## fault: node 1 down\n## Try loginHSM -u CU -s bob -p ********\nCommand:  findKey\n";
+        let expected = "\n\n## fault: node 1 down\n## Try loginHSM ********\nCommand:  findKey\n";
         assert!(
             recording.contains(expected) && recording.ends_with("\n## exit is optional\n"),
             "{recording}"
@@ -173,7 +173,7 @@ fn passwords_are_masked_when_a_command_in_a_comment_is_recorded() {
                     # export KMU_PASSWORD=hunter2_pwd CLOUDHSM_PIN=bob:hunter2_pwd\nlistUsers\n";
     scratch.run(&["--ephemeral", "--strict", "record", "s.txt"], comments).succeeded();
     let recording = scratch.read("s.txt");
-    assert!(recording.contains("## loginHSM CO admin ********\n"), "{recording}");
+    assert!(recording.contains("## loginHSM ********\n"), "{recording}");
     assert!(!recording.contains("hunter2"), "{recording}");
 }
 

@@ -23,6 +23,7 @@ pub use server::QUIT;
 
 use super::command::{Command, CommandMode};
 use super::wording::Wording;
+use crate::shell::completion::suggest::nearest;
 use crate::shell::tool::asks_for_help;
 
 /// Every command, in the order that `help` lists them.
@@ -144,6 +145,14 @@ pub fn find(word: &str) -> Lookup {
         Some(command) => Lookup::Command(command),
         None if name == "help" => Lookup::Help,
         None => Lookup::Unsupported(name),
+    }
+}
+
+/// Returns the name of the command that `word` abbreviates or misspells.
+pub fn nearest_name(word: &str) -> Option<&'static str> {
+    match find(word) {
+        Lookup::Command(command) => Some(command.name),
+        _ => nearest(word, COMMANDS.iter().map(|command| command.name)),
     }
 }
 

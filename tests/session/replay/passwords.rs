@@ -1,0 +1,106 @@
+//! No password reaches a recording, the history or a report, however its line is pasted.
+
+use kmu::shell::input::secrets::{for_history, mistyped_for_history};
+use kmu::tools::{cloudhsm_mgmt_util, key_mgmt_util};
+
+use super::{record, replayed};
+use crate::support::Scratch;
+use crate::support::rng::{Rng, repetitions};
+
+const MARK: &str = "Hunter2xyz";
+
+const COMMANDS: [&str; 9] = [
+    "loginHSM -u CU -s carol -p Hunter2xyz",
+    "loginHSM -p Hunter2xyz -u CU -s carol",
+    "LoginHSM -u CU -s carol -hpswd -p Hunter2xyz",
+    "genPBEKey -l x -s salt -c 1 -p Hunter2xyz",
+    "loginHSM CO admin Hunter2xyz",
+    "createUser CU carol Hunter2xyz",
+    "creatUser CU carol Hunter2xyz",
+    "changeP CU alice Hunter2xyz",
+    "login --username carol --password Hunter2xyz",
+];
+
+const PREFIXES: [&str; 12] = [
+    "", "", "#", "# aws-cloudhsm>", "\u{a0}# echo \"", "Command:", "aws-cloudhsm>", "> ", "'",
+    "findKey -l x ", "listUsers; ", "deleteUser CU bob ",
+];
+
+/// Generates commands with the marked password, odd whitespace, and other text in front.
+fn lines(seed: u64) -> Vec<String> {
+    let mut rng = Rng::new(seed);
+    let line = |_| {
+        let mut line = (*rng.pick(&PREFIXES)).to_owned();
+        for word in rng.pick(&COMMANDS).split(' ') {
+            line += word;
+            line += *rng.pick(&[" ", " ", " ", " ", "  ", "\t", "\u{a0}", "\u{200b}"]);
+        }
+        line.trim_end().to_owned()
+    };
+    (0..repetitions(300)).map(line).collect()
+}
+
+#[track_caller]
+fn assert_unmarked(text: &str) {
+    assert_eq!(Vec::from_iter(text.lines().filter(|line| line.contains(MARK))), [""; 0]);
+}
+
+#[test]
+fn no_password_reaches_a_recording() {
+    let scratch = Scratch::new();
+    assert_unmarked(&record(&scratch, &[], &lines(1).join("\n")));
+    // These lines answer any questions, and are otherwise unknown commands.
+    let script = lines(2).join("\npassword1\npassword1\ny\nA\n");
+    scratch.run(&["--ephemeral", "record", "users.txt", "cloudhsm_mgmt_util"], script).succeeded();
+    let recording = scratch.read("users.txt");
+    assert!(recording.contains("\n## aws-cloudhsm>createUser ********\n"), "{recording}");
+    assert_unmarked(&recording);
+}
+
+#[test]
+fn no_password_reaches_the_history() {
+    let mut kept = Vec::new();
+    for line in lines(3) {
+        let (keys, users) = (key_mgmt_util::secrets::secrecy, cloudhsm_mgmt_util::secrets::secrecy);
+        kept.extend(for_history(&line, keys));
+        kept.extend(for_history(&line, users));
+        kept.extend(mistyped_for_history(&line, key_mgmt_util::commands::nearest_name, keys));
+        kept.extend(mistyped_for_history(&line, cloudhsm_mgmt_util::commands::nearest_name, users));
+    }
+    assert!(kept.len() > 100, "{kept:?}");
+    assert_unmarked(&kept.join("\n"));
+}
+
+#[test]
+fn no_password_of_a_transcript_reaches_a_report() {
+    let scratch = Scratch::new();
+    for (seed, prompt) in [(4, "Command:  "), (5, "aws-cloudhsm>")] {
+        let step = |line: &String| {
+            format!("{prompt}{line}\nDo you want to continue(y/n)?y\n> {line}\n## {line}\n")
+        };
+        scratch.write("s.txt", lines(seed).iter().map(step).collect::<String>());
+        for options in [&["--verbose", "--junit", "r.xml"][..], &["--output", "json"]] {
+            let finished = scratch.run(&[&["replay"], options, &["s.txt"]].concat(), "");
+            assert_eq!(finished.status(), 1, "{}", finished.stderr());
+            assert_unmarked(&(finished.stdout() + &finished.stderr() + &scratch.read("r.xml")));
+        }
+    }
+}
+
+#[test]
+fn hint_about_a_missing_user_does_not_repeat_the_password() {
+    let output = "\n\n        Cfm3LoginHSM returned: 0x00 : HSM Return: SUCCESS\n";
+    let text = format!("Command:  loginHSM -u CU -s carol -p {MARK}{output}");
+    let (_, printed, _) = replayed(&Scratch::new(), text);
+    assert!(printed.contains("createUser CU carol ********\n"), "{printed}");
+    assert_unmarked(&printed);
+}
+
+#[test]
+fn login_with_tabs_is_masked_and_rejected_again_in_the_replay() {
+    let scratch = Scratch::new();
+    let recording = record(&scratch, &[], &format!("loginHSM -u CU -s carol\t-p\t{MARK}"));
+    assert!(recording.contains("loginHSM -u CU -s ********\n"), "{recording}");
+    assert!(recording.contains("Password (-p) is missing."), "{recording}");
+    assert_eq!(replayed(&scratch, recording), (0, "ok    s.txt\n".into(), "".into()));
+}
