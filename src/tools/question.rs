@@ -1,5 +1,8 @@
 //! The questions that the SDK 3 tools ask while a command runs, and the lines that answer them.
 
+use crate::shell::input::words::is_comment;
+use crate::shell::tool::Console;
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Question {
     /// Asks for a password with this prompt. The answer is read from the terminal if there is one,
@@ -47,6 +50,32 @@ impl Question {
             // The real client's scanf skips empty lines.
             Self::Boolean => !line.trim().is_empty(),
         }
+    }
+
+    /// Warns and fails `--strict` if `line`, an invalid answer, may be a command, and returns
+    /// whether it did. Blank lines, comments and words such as `yes` aren't commands. `nearest`
+    /// finds the command that a word resembles.
+    pub fn report_lost_command(
+        self,
+        line: &str,
+        nearest: fn(&str) -> Option<&'static str>,
+        console: &mut dyn Console,
+    ) -> bool {
+        let line = line.trim();
+        let name = line.split_whitespace().next().and_then(nearest);
+        if is_comment(line) || name.is_none() && line.chars().all(char::is_alphanumeric) {
+            return false;
+        }
+        // The line itself may contain a password.
+        let what = name.map_or_else(|| String::from("a line"), |name| format!("a {name} line"));
+        console.warn(&format!(
+            "{what} is read as an invalid answer and doesn't run; first answer {:?}",
+            self.prompt()
+        ));
+        let failure = "its question wasn't answered";
+        console.note_unmet(failure);
+        console.note_error(failure);
+        true
     }
 
     /// Reads the answer to a `Confirmation` or a `Boolean`. Returns `None` if it is invalid.

@@ -38,6 +38,7 @@ mod presentation;
 mod program_names;
 mod prompt;
 mod prompt_automation;
+mod questions;
 mod quorum;
 mod read_only_state;
 mod replay;

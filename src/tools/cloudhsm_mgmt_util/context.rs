@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use super::command::Command;
+use super::commands::nearest_name;
 use super::parameter::HIDDEN;
 use super::servers::{Server, Servers};
 use super::wording::{FAREWELL, INVALID_CHOICE, NO_PASSWORD, PASSWORDS_DIFFER};
@@ -20,6 +21,8 @@ pub struct Context<'a> {
     pub command: &'static Command,
     /// The user who is logging in, for matching per-user faults.
     pub user: Option<String>,
+    /// Whether `--strict` ends the session at the first failure.
+    pub stops_at_failure: bool,
     pub console: &'a mut dyn Console,
 }
 
@@ -66,10 +69,16 @@ impl Context<'_> {
     }
 
     /// Prints `first`, and then `again` after each line that doesn't answer `question`. Returns
-    /// `None` if the prompt is canceled or the input ends.
+    /// `None` if the prompt is canceled, the input ends, or a command was read in place of the
+    /// answer and `--strict` stops there.
     fn choose(&mut self, question: Question, first: &str, again: &str) -> Option<Word> {
         let mut answer = self.console.ask(first).ok()?;
         while !question.is_answered_by(&answer) {
+            if question.report_lost_command(&answer, nearest_name, self.console)
+                && self.stops_at_failure
+            {
+                return None;
+            }
             answer = self.console.ask(again).ok()?;
         }
         Some(answer)

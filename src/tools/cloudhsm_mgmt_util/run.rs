@@ -7,6 +7,7 @@ use super::servers::Servers;
 use super::tool::CloudhsmMgmtUtil;
 use super::wording::Wording;
 use crate::shell::output::messages::report_error;
+use crate::shell::presentation::Input;
 use crate::shell::{Ended, Shell, print};
 use crate::tools::greeting::LoginSyntax;
 use crate::tools::start::{Start, sdk3_session};
@@ -53,7 +54,8 @@ pub fn run(start: &Start, wording: Wording, file: Option<&Path>) -> io::Result<E
         print(&servers.start)?;
         return Ok(Ended::NotStarted);
     }
-    let tool = CloudhsmMgmtUtil::new(servers);
+    let is_script = start.shell.presentation.input == Input::Script;
+    let tool = CloudhsmMgmtUtil::new(servers).stopping_at_failure(start.shell.strict && is_script);
     let history = opened.history(MGMT_HISTORY_NAME);
     let ended = start.run_lines(Shell::for_user(tool, start.shell, history.as_deref())?)?;
     Ok(start.end(ended, &opened.cluster))

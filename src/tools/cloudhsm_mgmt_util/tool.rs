@@ -27,11 +27,18 @@ use crate::tools::passwords;
 
 pub struct CloudhsmMgmtUtil {
     servers: Servers,
+    stops_at_failure: bool,
 }
 
 impl CloudhsmMgmtUtil {
     pub fn new(servers: Servers) -> Self {
-        Self { servers }
+        Self { servers, stops_at_failure: false }
+    }
+
+    /// Sets whether `--strict` ends the session at the first failure. A question then isn't repeated
+    /// after it has consumed a command, because a later answer is meant for another question.
+    pub fn stopping_at_failure(self, stops_at_failure: bool) -> Self {
+        Self { stops_at_failure, ..self }
     }
 
     /// Checks that the command can run: the mode (global or server) is right, the owner certificate
@@ -158,8 +165,10 @@ impl Tool for CloudhsmMgmtUtil {
             Ok(()) => {
                 let values: Vec<_> =
                     command.values(words).map(|(at, _)| words[at].clone()).collect();
-                let servers = &mut self.servers;
-                (command.run)(&mut Context { servers, command, user: None, console }, &values)
+                let (servers, stops_at_failure) = (&mut self.servers, self.stops_at_failure);
+                let mut context =
+                    Context { servers, command, user: None, stops_at_failure, console };
+                (command.run)(&mut context, &values)
             }
             Err(reason) => {
                 console.note_error(&reason);

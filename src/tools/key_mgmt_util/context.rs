@@ -2,6 +2,7 @@
 
 use std::fmt::Display;
 
+use super::commands::nearest_name;
 use super::language::arguments::Usage;
 use super::reply::Reply;
 use crate::shell::input::words::Word;
@@ -48,7 +49,10 @@ impl Context<'_> {
         while !Question::Boolean.is_answered_by(&answer) {
             answer = self.console.ask("")?;
         }
-        Question::Boolean.is_yes(&answer).ok_or(NoAnswer::Unusable)
+        Question::Boolean.is_yes(&answer).ok_or_else(|| {
+            Question::Boolean.report_lost_command(&answer, nearest_name, self.console);
+            NoAnswer::Unusable
+        })
     }
 
     /// Reads a password from the terminal with echo off.
