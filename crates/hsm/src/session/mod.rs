@@ -274,20 +274,6 @@ impl Session {
         Ok(Some(cache))
     }
 
-    /// Caches the fact that the logged-in user existed on `node` in the transaction just committed.
-    /// The next request then needn't look up the user, unless the database changes first. Errors
-    /// are ignored, because they only cost that lookup.
-    pub(crate) fn remember_login_check(&self, node: NodeId) {
-        if let Some(login) = &self.login
-            && let Some(state) = self.state().committed_version()
-            && let Ok(Some(session_keys)) = self.session_keys().version()
-        {
-            let mut cache = login.cache.borrow_mut();
-            cache.invalidate_if_changed((state, session_keys));
-            cache.add_node(node);
-        }
-    }
-
     /// Selects the crypto backend. A seeded cluster uses the portable one, so that runs are
     /// reproducible.
     pub(crate) fn engine(&self) -> Engine {

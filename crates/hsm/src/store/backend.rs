@@ -100,11 +100,6 @@ pub trait Backend: Send {
         Ok(None)
     }
 
-    /// The [`Backend::version`] that this connection's last commit produced, if that is known.
-    fn committed_version(&self) -> Option<u64> {
-        None
-    }
-
     /// Checks a local database for corruption.
     fn check(&self) -> Result<(), Error> {
         Ok(())

@@ -243,12 +243,6 @@ impl Store {
         self.backend.version()
     }
 
-    /// The version that this connection's last commit produced, if that is known. The result is
-    /// valid only if that commit changed something.
-    pub(crate) fn committed_version(&self) -> Option<u64> {
-        self.backend.committed_version()
-    }
-
     /// The database server's time, or `None` for SQLite.
     pub(crate) fn time(&self) -> Result<Option<u64>, Error> {
         self.backend.time()

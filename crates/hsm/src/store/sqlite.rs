@@ -62,9 +62,6 @@ pub struct Sqlite {
     /// The cached sequence number of the WAL index header, which `version` uses to detect commits
     /// by other processes. If this is `None`, as after `forget`, `version` reads the header again.
     cached_header_number: Cell<Option<u32>>,
-    /// The value of `version` right after this connection's last commit, if known. See
-    /// [`Backend::committed_version`].
-    committed_version: Cell<Option<u64>>,
 }
 
 impl Sqlite {
@@ -73,14 +70,8 @@ impl Sqlite {
         Ok(())
     }
 
-    /// Increments the change counter and returns its new value.
-    fn count_change(&self) -> u32 {
-        self.changes.fetch_add(1, Ordering::AcqRel).wrapping_add(1)
-    }
-
-    /// The WAL index header, if there is a WAL.
-    fn header(&self) -> Option<wal_index::Header> {
-        self.wal.as_ref().and_then(|_| wal_index::header(self.connection.get().ok()?))
+    fn count_change(&self) {
+        self.changes.fetch_add(1, Ordering::AcqRel);
     }
 
     /// Stores `header` in `last_header` and returns the header's sequence number. The number is
@@ -180,14 +171,8 @@ impl Backend for Sqlite {
             let Some(header) = wal_index::header(connection) else { return Ok(None) };
             self.cached_header_number.set(Some(self.record_header(header)));
         }
-        Ok(Some(version(
-            self.cached_header_number.get().unwrap_or(0),
-            self.changes.load(Ordering::Acquire),
-        )))
-    }
-
-    fn committed_version(&self) -> Option<u64> {
-        self.committed_version.get()
+        let header = self.cached_header_number.get().unwrap_or(0);
+        Ok(Some(u64::from(header) << 32 | u64::from(self.changes.load(Ordering::Acquire))))
     }
 
     fn forget(&self) {
@@ -222,25 +207,13 @@ impl Backend for Sqlite {
     }
 
     fn commit(&self, is_durable: bool) -> Result<(), Error> {
-        let (header_before, changes_before) = (self.header(), self.changes.load(Ordering::Acquire));
         let committed = self.run("COMMIT");
         // Increment `done` after the commit. Otherwise, a concurrent `sync` could mark this commit
         // as flushed before it was written.
         self.commits.done.fetch_add(is_durable.into(), Ordering::AcqRel);
         // Invalidate cached reads after the commit, because other connections could still read and
         // cache the old data until then.
-        let changes = self.count_change();
-        // Record the database version that this commit produced. `COMMIT` has released the write
-        // lock, so first check that no other thread (`is_last`) or process (`others`) has written
-        // since. If one has, the version is unknown.
-        let is_last = committed.is_ok() && changes == changes_before.wrapping_add(1);
-        let others = match header_before.zip(self.header()) {
-            Some((before, after)) => {
-                wal_index::is_next(&before, &after).then(|| self.record_header(after))
-            }
-            None => self.wal.is_none().then_some(0),
-        };
-        self.committed_version.set(others.filter(|_| is_last).map(|it| version(it, changes)));
+        self.count_change();
         committed
     }
 
@@ -300,12 +273,6 @@ impl ToSql for Value {
             Self::Blob(bytes) => ValueRef::Blob(bytes),
         }))
     }
-}
-
-/// Builds the number that `Backend::version` returns, from the WAL index header's sequence number
-/// and the endpoint's change counter.
-fn version(header: u32, changes: u32) -> u64 {
-    u64::from(header) << 32 | u64::from(changes)
 }
 
 fn convert_value(value: ValueRef<'_>) -> Result<Value, Error> {
@@ -401,12 +368,13 @@ mod tests {
         let in_memory = [(); 2].map(|()| memory.connect().unwrap());
         for [state, other] in [in_memory, [(); 2].map(|()| open_in(directory.path()))] {
             write(&state, "one", 1);
-            let committed = state.committed_version();
-            assert!(committed.is_some());
-            assert_eq!(state.version().unwrap(), committed);
+            let before = state.version().unwrap();
+            assert!(before.is_some());
+            state.forget();
+            assert_eq!(state.version().unwrap(), before);
             write(&other, "two", 1);
             state.forget();
-            assert_ne!(state.version().unwrap(), committed);
+            assert_ne!(state.version().unwrap(), before);
         }
     }
 

@@ -334,7 +334,6 @@ impl Admitted<'_> {
         if let Some(reserved) = reserved {
             self.session.refill_reserve(reserved);
         }
-        self.session.remember_login_check(new.node);
         Ok(keys)
     }
 }

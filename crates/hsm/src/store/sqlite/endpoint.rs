@@ -84,7 +84,7 @@ impl Endpoint {
         let lock_timeout = self.lock_timeout;
         let changes = Arc::clone(&self.changes);
         let commits = Arc::clone(&self.commits);
-        let (last_header, cached_header_number, committed_version) = Default::default();
+        let (last_header, cached_header_number) = Default::default();
         let file = permissions::identity(self.database.metadata()).filter(|_| self.is_on_disk());
         let opened = Sqlite {
             connection: Registered::new(connection, file),
@@ -96,7 +96,6 @@ impl Endpoint {
             changes,
             last_header,
             cached_header_number,
-            committed_version,
         };
         // A program that was killed may have left a large WAL behind.
         opened.checkpoint_long_wal();

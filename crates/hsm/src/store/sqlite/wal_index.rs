@@ -11,13 +11,6 @@ use rusqlite::{Connection, ffi};
 /// The header as 32-bit words, which include a commit counter, the WAL's size and checksums.
 pub type Header = [u32; 12];
 
-/// Returns whether exactly one commit happened between reading `before` and reading `after`.
-pub fn is_next(before: &Header, after: &Header) -> bool {
-    // The index of the word in `Header` that counts commits (`iChange` in SQLite).
-    const COMMIT_COUNTER_INDEX: usize = 2;
-    after[COMMIT_COUNTER_INDEX] == before[COMMIT_COUNTER_INDEX].wrapping_add(1)
-}
-
 /// The size of a WAL index region in bytes (`WALINDEX_PGSZ` in SQLite).
 const REGION: c_int = 32_768;
 
@@ -64,9 +57,6 @@ mod tests {
             let header = header(&reader);
             assert!(header.is_some() && header != last);
             assert_eq!(super::header(&reader), header);
-            if let Some((before, after)) = last.zip(header) {
-                assert!(is_next(&before, &after) && !is_next(&after, &after));
-            }
             last = header;
             writer.execute("INSERT INTO numbers VALUES (1)", []).unwrap();
             if number == 50 {
