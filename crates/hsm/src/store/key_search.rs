@@ -4,7 +4,7 @@
 //! other search first finds the matching [groups](super::indexes) (sets of keys with the same
 //! class, type, owner and sharing), and then reads only the keys in them.
 
-use super::indexes::modulus_prefix;
+use super::indexes::{modulus_prefix, sharing_digest};
 use super::keys::{COLUMNS, decode_user_ids, key_from_columns};
 use super::value::{Row, Value};
 use super::{Error, KeyRow, View};
@@ -253,21 +253,24 @@ impl View<'_> {
             "(SELECT owner AS g_owner, shared_with AS g_shared_with, class AS g_class,
                   key_type AS g_key_type FROM key_groups WHERE {condition}) AS g"
         );
-        let mostly = "owner = g_owner AND shared_with = g_shared_with AND class = g_class";
+        let mostly = "owner = g_owner AND class = g_class";
         if self.backend.has_lateral_joins() {
             // To make PostgreSQL choose the `keys_by_group` index, always sort by `key_type`, and
             // compare that column with `BETWEEN`. With `=`, PostgreSQL would expect large groups,
             // and scan the table or `keys_by_serial` instead.
             let take = if matches!(take, Take::Unordered) { Take::All } else { take };
             let order = take.clauses(["key_type", "serial"]);
+            let [stored, wanted] = ["shared_with", "g_shared_with"].map(sharing_digest);
             return format!(
                 "{groups} CROSS JOIN LATERAL (SELECT * FROM keys
-                     WHERE {mostly} AND key_type BETWEEN g_key_type AND g_key_type {order}) AS keys"
+                     WHERE {mostly} AND {stored} = {wanted}
+                         AND key_type BETWEEN g_key_type AND g_key_type {order}) AS keys"
             );
         }
         // Use `CROSS JOIN` below, because SQLite doesn't reorder it. That forces SQLite to loop
         // over the groups and look up the keys of each.
-        let in_group = format!("{mostly} AND key_type = g_key_type");
+        let in_group =
+            format!("{mostly} AND shared_with = g_shared_with AND key_type = g_key_type");
         match take {
             Take::Unordered | Take::All => format!("{groups} CROSS JOIN keys ON {in_group}"),
             Take::Oldest(_) | Take::Newest(_) => format!(

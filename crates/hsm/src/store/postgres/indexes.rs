@@ -4,32 +4,27 @@ use std::time::Duration;
 
 use super::connection::{PgConnection, Statement};
 use super::layout;
-use super::url::Url;
 use crate::store::backend::AUTOCOMMIT_TIMEOUT;
-use crate::store::indexes;
+use crate::store::indexes::{self, sharing_digest};
 use crate::store::value::Row;
 
-/// Queries whether the current role can use the indexes, and whether it is allowed to create them.
-const STATUS: &str = "SELECT
-    (SELECT count(*) FROM pg_trigger
-     WHERE tgrelid = to_regclass('keys') AND tgname = 'count_keys' AND tgenabled <> 'D'
-         AND has_table_privilege(to_regclass('key_groups'), 'SELECT')),
-    (SELECT count(*) FROM pg_class
-     WHERE oid = to_regclass('keys') AND pg_has_role(relowner, 'USAGE')
-         AND current_setting('transaction_read_only') = 'off')";
+/// An SQL condition that holds if the indexes exist in their current form. `key_groups_by_digest` is
+/// missing from the earlier form, whose trigger function had the schema's name written into it.
+const ARE_CURRENT: &str = "to_regclass('key_groups_by_digest') IS NOT NULL AND EXISTS (
+    SELECT FROM pg_trigger
+    WHERE tgrelid = to_regclass('keys') AND tgname = 'count_keys' AND tgenabled <> 'D')";
 
-/// Adds the indexes if they are missing, and returns whether this connection can use them.
+/// Adds or repairs the indexes if necessary, and returns whether this connection can use them.
 ///
 /// Errors are ignored, because a cluster works without the indexes, and the next connection tries
 /// again.
-pub fn prepare(connection: &mut PgConnection, url: &Url, lock_timeout: Duration) -> bool {
+pub fn prepare(connection: &mut PgConnection, lock_timeout: Duration) -> bool {
     match status(connection) {
         Some((false, true)) => {
             let timeout = lock_timeout.min(AUTOCOMMIT_TIMEOUT).as_millis().max(1);
-            let add = Statement::new(&add(&url.schema(), timeout), &[]);
-            // Creating the indexes fails if another client has just created them, so after a
-            // failure, check whether they exist now.
-            connection.transact(&[add]).is_ok() || matches!(status(connection), Some((true, _)))
+            // Another client may have added the indexes while this one was waiting for the lock.
+            connection.transact(&[Statement::new(&add(timeout), &[])]).is_ok()
+                || matches!(status(connection), Some((true, _)))
         }
         status => matches!(status, Some((true, _))),
     }
@@ -43,32 +38,59 @@ pub fn around_bulk_load() -> [String; 2] {
     [switch("DISABLE"), format!("{}; {}", switch("ENABLE"), indexes::count_all())]
 }
 
+/// Queries whether the current role can use the indexes, and whether it is allowed to create them.
 fn status(connection: &mut PgConnection) -> Option<(bool, bool)> {
-    let results = connection.transact(&[Statement::new(STATUS, &[])]).ok()?;
+    let sql = format!(
+        "SELECT
+         (SELECT count(*) WHERE {ARE_CURRENT}
+              AND has_table_privilege(to_regclass('key_groups'), 'SELECT')),
+         (SELECT count(*) FROM pg_class
+          WHERE oid = to_regclass('keys') AND pg_has_role(relowner, 'USAGE')
+              AND current_setting('transaction_read_only') = 'off')"
+    );
+    let results = connection.transact(&[Statement::new(&sql, &[])]).ok()?;
     let columns = &mut results.into_iter().flatten().next()?.0.into_iter();
     Some((Row::next(columns).ok()?, Row::next(columns).ok()?))
 }
 
-/// Returns the SQL that creates the search indexes and the `count_keys` trigger, which keeps the
-/// counts in `key_groups` up to date. The trigger runs with its owner's privileges, so other roles
-/// can write to `keys` without having access to `key_groups`.
-fn add(schema: &str, timeout: u128) -> String {
+/// Returns the SQL that creates or replaces the search indexes and the `count_keys` trigger, and
+/// counts the keys anew. An existing `key_groups` table is reused, so that its grants survive. It has
+/// no primary key, so logical replication must identify its rows by all of their columns.
+///
+/// The trigger runs with its owner's privileges, so other roles can write to `keys` without having
+/// access to `key_groups`. It looks that table up next to `keys`, because a schema can be renamed.
+fn add(timeout: u128) -> String {
     format!(
         "SET LOCAL lock_timeout = {timeout};
          {lock};
-         CREATE OR REPLACE FUNCTION count_keys() RETURNS trigger LANGUAGE plpgsql
-         SECURITY DEFINER SET search_path = \"{schema}\", pg_temp AS $$ BEGIN
-             IF TG_OP <> 'INSERT' THEN {uncount} END IF;
-             IF TG_OP <> 'DELETE' THEN {count} END IF;
-             RETURN NULL;
-         END $$;
-         CREATE TRIGGER count_keys AFTER INSERT OR UPDATE OR DELETE ON keys
-         FOR EACH ROW EXECUTE FUNCTION count_keys();
-         REVOKE ALL ON FUNCTION count_keys FROM PUBLIC;
-         {create}",
+         DO $add$ BEGIN IF NOT ({ARE_CURRENT}) THEN
+             CREATE OR REPLACE FUNCTION count_keys() RETURNS trigger LANGUAGE plpgsql
+             SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$ BEGIN
+                 PERFORM set_config('search_path', quote_ident(TG_TABLE_SCHEMA) || ', pg_temp', true);
+                 IF TG_OP <> 'INSERT' THEN {uncount} END IF;
+                 IF TG_OP <> 'DELETE' THEN {count} END IF;
+                 RETURN NULL;
+             END $$;
+             REVOKE ALL ON FUNCTION count_keys FROM PUBLIC;
+             DROP TRIGGER IF EXISTS count_keys ON keys;
+             CREATE TRIGGER count_keys AFTER INSERT OR UPDATE OR DELETE ON keys
+             FOR EACH ROW EXECUTE FUNCTION count_keys();
+
+             DROP INDEX IF EXISTS keys_by_group;
+             {create}
+
+             CREATE TABLE IF NOT EXISTS key_groups ({columns});
+             ALTER TABLE key_groups DROP CONSTRAINT IF EXISTS key_groups_pkey, REPLICA IDENTITY FULL;
+             DELETE FROM key_groups;
+             CREATE UNIQUE INDEX IF NOT EXISTS key_groups_by_digest ON key_groups ({group});
+             {count_all};
+         END IF; END $add$",
         lock = layout::LOCK,
-        uncount = indexes::decrement_group_size(),
-        count = indexes::increment_group_size(),
-        create = layout::translate(&indexes::create()),
+        uncount = indexes::decrement_group_size(sharing_digest),
+        count = indexes::increment_group_size(sharing_digest),
+        create = indexes::create(sharing_digest),
+        columns = layout::translate(indexes::GROUP_COLUMNS),
+        group = indexes::group_key("", sharing_digest),
+        count_all = indexes::count_all(),
     )
 }

@@ -68,7 +68,7 @@ impl Endpoint {
                 .filter(|found| found == first)
                 .ok_or_else(|| Error::Deleted(self.url.to_string()))?,
         };
-        let has_indexes = indexes::prepare(&mut connection, &self.url, self.lock_timeout);
+        let has_indexes = indexes::prepare(&mut connection, self.lock_timeout);
         if has_indexes {
             connection.prefer_index_scans();
         }

@@ -7,6 +7,9 @@ use rusqlite::{Connection, TransactionBehavior};
 use crate::store::backend::AUTOCOMMIT_TIMEOUT;
 use crate::store::{Error, format, indexes, schema};
 
+/// SQLite indexes a sharing list itself, however long it is.
+const SHARING: indexes::SharingKey = str::to_owned;
+
 /// Adds the indexes if they are missing, and returns whether the database has them.
 pub fn prepare(connection: &mut Connection, lock_timeout: Duration) -> Result<bool, Error> {
     // Don't index a database in another storage format. Migration replaces the `keys` table, and
@@ -38,8 +41,18 @@ fn add(connection: &mut Connection) -> rusqlite::Result<()> {
     let transaction = connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
     // Another process may have added the indexes while we waited for the lock.
     if !exist(&transaction)? {
-        transaction.execute_batch(&indexes::create())?;
-        let (count, uncount) = (indexes::increment_group_size(), indexes::decrement_group_size());
+        transaction.execute_batch(&format!(
+            "{create}
+             DROP TABLE IF EXISTS key_groups;
+             CREATE TABLE key_groups ({columns}, PRIMARY KEY ({group})) STRICT, WITHOUT ROWID;
+             {count_all}",
+            create = indexes::create(SHARING),
+            columns = indexes::GROUP_COLUMNS,
+            group = indexes::group_key("", SHARING),
+            count_all = indexes::count_all(),
+        ))?;
+        let count = indexes::increment_group_size(SHARING);
+        let uncount = indexes::decrement_group_size(SHARING);
         let recount = format!("{uncount} {count}");
         for (event, body) in [("insert", count), ("delete", uncount), ("update", recount)] {
             transaction.execute_batch(&format!(
