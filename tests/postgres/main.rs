@@ -12,6 +12,7 @@ mod broken_connections;
 mod certificates;
 #[path = "../trust/concurrency.rs"]
 mod concurrency;
+mod copies;
 #[path = "../trust/crash.rs"]
 mod crash;
 mod indexes;

@@ -13,16 +13,15 @@ const TABLES: [(&str, &str); 5] = [
 ];
 
 impl Store {
-    /// Copies the cluster into the empty store `target`, holding the source's write lock
-    /// throughout, unless the source is read-only.
+    /// Copies the cluster into the empty store `target`. A writable local source is locked
+    /// throughout. PostgreSQL is read from a snapshot instead, which needs no write permission.
     ///
     /// # Errors
     /// [`Error::NotEmpty`] if `target` already holds a cluster, and any error from
     /// [`Store::check_upgraded`] if `target` is in PostgreSQL. The rows are copied in one
     /// transaction, so the copy is never partial.
     pub fn copy_to(&mut self, target: &mut Self) -> Result<(), Error> {
-        // Hold this store's write lock during the copy, unless the store is read-only.
-        let is_locked = self.is_writable();
+        let is_locked = self.is_writable() && matches!(self.endpoint, Endpoint::Sqlite(_));
         if is_locked {
             self.backend.begin()?;
         }
@@ -56,12 +55,15 @@ impl Store {
         if let Some([before, _]) = &bulk_load {
             change.backend.execute(before, &[])?;
         }
-        for (table, columns) in TABLES {
-            let columns = old_keys.as_deref().filter(|_| table == "keys").unwrap_or(columns);
+        let tables = TABLES.map(|(table, columns)| {
+            (table, old_keys.as_deref().filter(|_| table == "keys").unwrap_or(columns))
+        });
+        let queries = tables.map(|(table, columns)| format!("SELECT {columns} FROM {table}"));
+        for ((table, columns), rows) in tables.iter().zip(self.backend.query_together(&queries)?) {
             let count = columns.split(',').count();
             let places: Vec<_> = (1..=count).map(|number| format!("?{number}")).collect();
             let insert = format!("INSERT INTO {table} ({columns}) VALUES ({})", places.join(", "));
-            for Row(values) in self.backend.query(&format!("SELECT {columns} FROM {table}"), &[])? {
+            for Row(values) in rows {
                 change.backend.execute(&insert, &values)?;
             }
         }

@@ -212,6 +212,18 @@ impl Backend for Postgres {
         Ok(rows)
     }
 
+    fn query_together(&self, queries: &[String]) -> Result<Vec<Vec<Row>>, Error> {
+        let snapshot = "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ";
+        let all =
+            [snapshot, layout::IDENTIFY].into_iter().chain(queries.iter().map(String::as_str));
+        let all: Vec<_> = all.map(|sql| Statement::new(sql, &[])).collect();
+        self.retry(|| {
+            let mut results = self.connection.borrow_mut().transact(&all)?.into_iter();
+            self.check_identity(results.nth(1).and_then(|mut rows| rows.pop()))?;
+            Ok(results.take(queries.len()).collect())
+        })
+    }
+
     fn execute(&self, sql: &str, values: &[Value]) -> Result<(), Error> {
         self.prefetched.replace(Prefetch::default());
         let statement = Statement::new(sql, values);
