@@ -4,6 +4,7 @@ use std::os::unix::fs::{PermissionsExt, chown};
 use std::os::unix::process::CommandExt;
 use std::path::Path;
 
+use crate::support::repl::{Repl, code};
 use crate::support::{Finished, LOGIN, Scratch};
 
 /// An unprivileged user, because root ignores file permissions.
@@ -122,4 +123,23 @@ fn read_only_session_sees_concurrent_writes() {
     let counts = ["2", "3", "4"].map(|count| format!("Total number of keys present {count}\n"));
     assert!(counts.iter().all(|count| read.stdout().contains(count)), "{}", read.stdout());
     set_owner_and_mode(&scratch.path("s"), 0o700);
+}
+
+#[test]
+fn read_only_backup_with_a_wal_names_its_missing_shm_file() {
+    let scratch = Scratch::new();
+    let mut repl = Repl::logged_in(&scratch, &["--state", "state"], "example_user");
+    assert_eq!(code(&repl.send("genSymKey -t 31 -s 32 -l kept")), 0);
+    let copy = "mkdir backup && cp state/cluster.sqlite state/cluster.sqlite-wal backup";
+    assert!(scratch.shell(copy).status.success());
+    set_owner_and_mode(&scratch.path(""), 0o700);
+    set_owner_and_mode(&scratch.path("backup/cluster.sqlite"), 0o400);
+    set_owner_and_mode(&scratch.path("backup/cluster.sqlite-wal"), 0o400);
+    let list_keys = |mode| {
+        set_owner_and_mode(&scratch.path("backup"), mode);
+        run(&scratch, &["--state", "backup", "cluster", "keys"])
+    };
+    let errors = list_keys(0o500).stderr();
+    assert!(errors.contains("backup/cluster.sqlite-shm is missing"), "{errors}");
+    assert!(list_keys(0o700).succeeded().contains("kept"));
 }

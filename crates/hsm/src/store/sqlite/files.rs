@@ -4,7 +4,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use rusqlite::backup::Backup;
-use rusqlite::{Connection, OpenFlags};
+use rusqlite::{Connection, ErrorCode, OpenFlags};
 
 use super::wal::wal_path;
 use crate::store::{Error, permissions};
@@ -30,7 +30,8 @@ pub fn open(database: &Path, on_disk: bool, lock_timeout: Duration) -> Result<Co
     let connection = Connection::open_with_flags(database, flags)?;
     connection.busy_timeout(lock_timeout)?;
     connection.pragma_update(None, "page_size", PAGE_SIZE)?;
-    connection.pragma_update(None, "journal_mode", "WAL")?;
+    let in_wal_mode = connection.pragma_update(None, "journal_mode", "WAL");
+    in_wal_mode.map_err(|error| explain_missing_wal_index(error, database))?;
     // Checkpoint when the WAL reaches this many pages (64 MiB), and on close. A checkpoint syncs to
     // disk, so frequent ones would slow down long scripts.
     connection.pragma_update(None, "wal_autocheckpoint", 32_768)?;
@@ -40,6 +41,22 @@ pub fn open(database: &Path, on_disk: bool, lock_timeout: Duration) -> Result<Co
     connection.pragma_update(None, "checkpoint_fullfsync", true)?;
     connection.pragma_update(None, "secure_delete", true)?;
     Ok(connection)
+}
+
+/// Names the `-shm` file if its absence caused `error`. SQLite can't read a WAL without that file,
+/// and can't create it in a read-only directory.
+fn explain_missing_wal_index(error: rusqlite::Error, database: &Path) -> Error {
+    let mut index = database.as_os_str().to_owned();
+    index.push("-shm");
+    let is_missing = has_wal(database) && !Path::new(&index).exists();
+    if !is_missing || error.sqlite_error_code() != Some(ErrorCode::CannotOpen) {
+        return error.into();
+    }
+    Error::Database(format!(
+        "{} is missing and can't be created. Restore that file, or copy the directory to a \
+         writable location",
+        index.display()
+    ))
 }
 
 /// Whether a nonempty WAL exists, which may hold changes that haven't been checkpointed.
