@@ -25,6 +25,7 @@ mod sdk_3;
 mod sessions;
 mod suites;
 mod threads;
+mod triple_des;
 mod warnings;
 
 use kmu_test_support::{child, library};
@@ -52,6 +53,7 @@ fn child_processes_report_output_and_failures() {
         sdk_3::PROGRAMS,
         sessions::PROGRAMS,
         threads::PROGRAMS,
+        triple_des::PROGRAMS,
         warnings::PROGRAMS,
     ]);
 }

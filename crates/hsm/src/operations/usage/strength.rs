@@ -5,7 +5,7 @@ use zeroize::Zeroizing;
 
 use crate::crypto::curve::{self, Curve};
 use crate::crypto::symmetric;
-use crate::types::{Attribute, Key, KeyType, Reason};
+use crate::types::{Key, KeyType, Reason};
 
 /// The minimum group order size in bits that provides 112 bits of security.
 const MINIMUM_ORDER_BITS: u16 = 224;
@@ -53,11 +53,4 @@ pub fn weakness(key: &Key, material: &[u8]) -> Option<Reason> {
         }
         KeyType::GenericSecret | KeyType::Aes => None,
     }
-}
-
-/// Returns true if the key usage `attribute` counts as protecting data, and so requires a strong
-/// key. All usages except verification do.
-#[must_use]
-pub fn needs_strong_key(attribute: Attribute) -> bool {
-    attribute != Attribute::Verify
 }

@@ -19,6 +19,11 @@ impl Admitted<'_> {
         if key.key_type == KeyType::Des3 {
             self.check_legacy("Triple DES: use AES")?;
         }
+        self.check_key_size(key, material)
+    }
+
+    /// Like [`Admitted::check_strength`], but accepts Triple DES with three keys.
+    fn check_key_size(&self, key: &Key, material: &[u8]) -> Outcome<()> {
         let weakness = strength::weakness(key, material).filter(|_| self.fips_mode());
         weakness.map_or(Ok(()), |weakness| Err(weakness.into()))
     }
@@ -31,8 +36,8 @@ impl Admitted<'_> {
         if self.refuses_legacy() { Err(Reason::fips_mode(what).into()) } else { Ok(()) }
     }
 
-    /// Returns true if legacy algorithms are forbidden in this session. These are Triple DES, and
-    /// PKCS#1 v1.5 padding for encryption and wrapping.
+    /// Returns true if legacy algorithms are forbidden in this session. These are Triple DES (except
+    /// for decryption), and PKCS#1 v1.5 padding for encryption and wrapping.
     ///
     /// CloudHSM has forbidden them in FIPS mode since 2024. Client SDK 3 on first-generation
     /// firmware is exempt.
@@ -57,8 +62,13 @@ impl Admitted<'_> {
         if !open.key.booleans.has(attribute) {
             return Err(ReturnCode::USE_NOT_PERMITTED.into());
         }
-        if strength::needs_strong_key(attribute) {
-            self.check_strength(&open.key, &open.material)?;
+        match attribute {
+            Attribute::Verify => {}
+            // Data that Triple DES protected before it was forbidden must remain readable.
+            Attribute::Decrypt | Attribute::Unwrap => {
+                self.check_key_size(&open.key, &open.material)?;
+            }
+            _ => self.check_strength(&open.key, &open.material)?,
         }
         let service = match attribute {
             Attribute::Wrap | Attribute::Unwrap => {
