@@ -18,6 +18,9 @@ pub const MIN_HSMS: usize = 2;
 /// The smallest public exponent of a generated RSA key, unless the policy allows weak keys.
 const MIN_EXPONENT: u32 = 65_537;
 
+/// The maximum length in bytes of a generated secret, and of a key for Java's HMAC.
+const MAX_SECRET_LENGTH: u32 = 800;
+
 impl Client {
     /// Checks that a token key is on enough HSMs, unless the check is disabled. `found` is the
     /// result of a request for the key, which shows how many HSMs have it.
@@ -115,9 +118,20 @@ impl Client {
         let (is_allowed, reason) = match key_type {
             KeyType::Des3 => return Ok(24),
             KeyType::Aes => (matches!(length, 16 | 24 | 32), "an AES key has 16, 24 or 32 bytes"),
-            _ => ((1..=800).contains(&length), "a generic secret has 1 to 800 bytes"),
+            _ => ((1..=MAX_SECRET_LENGTH).contains(&length), "a generic secret has 1 to 800 bytes"),
         };
         if is_allowed { Ok(length) } else { Err(Error::invalid(reason)) }
+    }
+
+    /// Checks that a key is short enough for Java's HMAC. Longer keys can still be imported.
+    pub fn check_hmac_key(&self, key: &Key) -> Result<(), Error> {
+        if key.value_length <= MAX_SECRET_LENGTH {
+            return Ok(());
+        }
+        Err(Error::Forbidden(format!(
+            "an HMAC key can have at most {MAX_SECRET_LENGTH} bytes, but this one has {}",
+            key.value_length
+        )))
     }
 
     /// Looks up a supported curve by its DER-encoded OID.

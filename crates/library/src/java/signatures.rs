@@ -126,6 +126,7 @@ pub fn authenticate(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()>
         return Err(Error::other(format!("this MAC algorithm accepts at most {limit} bytes")));
     }
     let code = client.send(request("Mac", Operation::Use), |admitted| {
+        client.check_hmac_key(&admitted.describe_key(handle).into_result()?)?;
         Ok::<_, Error>(admitted.sign_with(handle, scheme, message).into_result()?)
     })?;
     output.bytes(&code);

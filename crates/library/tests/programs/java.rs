@@ -440,6 +440,13 @@ fn sdk_3_programs_generate_and_use_keys() {
     assert_eq!(run_successfully(&mut home.java_with_jar(CLIENT_3, "Client3")), "done\n");
 }
 
+#[test]
+#[ignore = "needs java"]
+fn hmac_rejects_keys_longer_than_800_bytes() {
+    let home = Home::new();
+    assert_eq!(run_successfully(&mut home.java_with_jar(CLIENT_3, "LongHmacKeys")), "done\n");
+}
+
 /// The imports fail once the HSM is full.
 #[test]
 #[ignore = "needs java"]
