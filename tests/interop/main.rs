@@ -7,6 +7,7 @@ mod certificates;
 mod client_rules;
 mod java;
 mod keys;
+mod sdk_3;
 mod signatures;
 mod tools;
 mod web_servers;

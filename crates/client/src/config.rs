@@ -144,6 +144,19 @@ pub enum ConfigurationError {
     Invalid(String),
 }
 
+impl ConfigurationError {
+    /// The message for a user of `library`, who has only that library's configuration tool.
+    #[must_use]
+    pub fn message_for(&self, library: Library) -> String {
+        match (self, library) {
+            (Self::NoAddress { .. }, Library::Aws3) => {
+                String::from("no HSM is configured: set any address with configure -a 10.0.0.1")
+            }
+            _ => self.to_string(),
+        }
+    }
+}
+
 impl From<String> for ConfigurationError {
     fn from(reason: String) -> Self {
         Self::Invalid(reason)
@@ -158,7 +171,7 @@ pub fn options_of(library: Option<&Path>) -> Result<Options, String> {
     if is_azure(library) {
         options.program = Some(Profile::Azure);
         options.clients.library = Some(Library::Azure);
-    } else if library.is_some_and(is_sdk_3) {
+    } else if is_loaded_as(library, SDK_3_LIBRARY) {
         options.clients.library = Some(Library::Aws3);
     }
     Ok(options)
@@ -173,13 +186,14 @@ pub fn is_azure(library: Option<&Path>) -> bool {
     library.is_some_and(|file| has_name(file) || file.canonicalize().is_ok_and(|it| has_name(&it)))
 }
 
-/// Whether the path, or any symlink that it resolves through, has the Client SDK 3 file name. Every
-/// link is checked, because the installed file is itself a link to the SDK 5 library.
-fn is_sdk_3(library: &Path) -> bool {
+/// Whether the library's path, or any symlink that it resolves through, has the file name `name`.
+/// Every link is checked, because Client SDK 3's files are themselves links to the SDK 5 library.
+#[must_use]
+pub fn is_loaded_as(library: Option<&Path>, name: &str) -> bool {
     // `read_link` fails on a file that isn't a link, which ends the chain.
     let target = |link: &PathBuf| Some(link.parent()?.join(link.read_link().ok()?));
-    let mut names = std::iter::successors(Some(library.to_owned()), target).take(MAX_LINKS);
-    names.any(|name| name.ends_with(SDK_3_LIBRARY))
+    let mut paths = std::iter::successors(library.map(Path::to_owned), target).take(MAX_LINKS);
+    paths.any(|path| path.ends_with(name))
 }
 
 /// The configuration of one cluster.

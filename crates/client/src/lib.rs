@@ -26,7 +26,9 @@ mod process;
 mod rules;
 
 pub use client::{Client, LoginGuard, request, update};
-pub use config::{ClusterConfig, ConfigurationError, Frontend, clusters_in, is_azure, options_of};
+pub use config::{
+    ClusterConfig, ConfigurationError, Frontend, clusters_in, is_azure, is_loaded_as, options_of,
+};
 pub use error::{Error, explain, fips_mode_hint};
 pub use escape::{escape_controls, needs_escaping};
 pub use export::is_withheld;

@@ -44,8 +44,8 @@ use crate::pkcs11::error::{Error, Result};
 use crate::pkcs11::ffi::library_path;
 use libcrypto::LoadError;
 
-/// The settings that distinguish the emulated products: AWS's engine, AWS's provider and Azure's
-/// engine.
+/// The settings that distinguish the emulated products: AWS's two engines, AWS's provider and
+/// Azure's engine.
 struct Product {
     frontend: Frontend,
     /// The supported curves, as `(OpenSSL NID, name)` pairs.
@@ -66,6 +66,16 @@ static ENGINE: Product = Product {
     library: Library::Aws5,
     pin: PINS[0],
 };
+
+/// The engine under the file name [`SDK_3_FILE`].
+static SDK_3_ENGINE: Product = Product {
+    frontend: Frontend::new("dyn", Logger::new("cloudhsm_dyn", OPENSSL_LOG)),
+    curves: [P256, P384, SECP256K1],
+    library: Library::Aws3,
+    pin: PINS[1],
+};
+
+const SDK_3_FILE: &str = "libcloudhsm_openssl.so";
 
 static AZURE_ENGINE: Product = Product {
     frontend: Frontend::new("dyn", Logger::new("azcloudhsm_openssl", OPENSSL_LOG)),
@@ -161,7 +171,7 @@ fn cluster() -> Result<ClusterConfig> {
     });
     let first = clusters.map(|clusters| clusters.into_iter().next());
     let failed = |reason| Error::new(CKR_GENERAL_ERROR, reason);
-    let first = first.map_err(|error| failed(error.to_string()))?;
+    let first = first.map_err(|error| failed(error.message_for(loaded().library)))?;
     let first = first.ok_or_else(|| failed("the configuration contains no cluster".to_owned()))?;
     Ok(lock_cluster().get_or_insert(first).clone())
 }
@@ -285,7 +295,7 @@ impl KeyReference {
         })?;
         if key.class != Class::Private || key.modulus != self.public {
             let command = match loaded().library {
-                Library::Azure => "getCaviumPrivKey",
+                Library::Aws3 | Library::Azure => "getCaviumPrivKey",
                 _ => "cloudhsm-cli key generate-file",
             };
             let reason = format!(

@@ -48,7 +48,13 @@ unsafe extern "C" fn bind_engine(
         // Fail if `id` is neither AWS's nor Azure's engine ID.
         let Some((id, name)) = known else { return 0 };
         let is_azure = id == AZURE.0;
-        super::load(if is_azure { &super::AZURE_ENGINE } else { &super::ENGINE });
+        super::load(if is_azure {
+            &super::AZURE_ENGINE
+        } else if kmu_client::is_loaded_as(library_path().as_deref(), super::SDK_3_FILE) {
+            &super::SDK_3_ENGINE
+        } else {
+            &super::ENGINE
+        });
         let library = SharedObject::containing((*host).state);
         let bind = || {
             let functions = EngineFunctions::find(&library)?;

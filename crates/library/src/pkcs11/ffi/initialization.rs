@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 
 use cryptoki_sys::*;
-use kmu_client::{ConfigurationError, PerProcess, lock, options_of};
+use kmu_client::{PerProcess, lock, options_of};
 use kmu_cluster_setup::{Library, Options, read_description};
 
 use crate::pkcs11::error::{Error, Result};
@@ -99,13 +99,7 @@ fn open(state: &mut LibraryState, sessions: CK_ULONG) -> Result<Arc<Slots>> {
         ..options
     });
     let clusters = clusters.map_err(|error| {
-        let reason = match error {
-            ConfigurationError::NoAddress { .. } if configured_library() == Some(Library::Aws3) => {
-                String::from("no HSM is configured: set any address with configure -a 10.0.0.1")
-            }
-            error => error.to_string(),
-        };
-        Error::new(CKR_GENERAL_ERROR, reason)
+        Error::new(CKR_GENERAL_ERROR, error.message_for(configured_library().unwrap_or_default()))
     })?;
     let slots = Arc::new(Slots::open(clusters)?);
     slots.all().iter().for_each(|slot| slot.skip_sessions(sessions));
