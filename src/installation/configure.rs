@@ -11,6 +11,7 @@ use super::{configure_client, manifest};
 use crate::shell::{print, warn};
 use crate::tools::cloudhsm_mgmt_util::config_file;
 use crate::tools::{configuration_directory, find_command};
+use kmu_client::sdk_3_file::DAEMON_FILE;
 use kmu_cluster_setup::environment::{self, variable};
 use kmu_cluster_setup::read_whole::read_whole;
 use kmu_cluster_setup::{Options, own, read_settings};
@@ -84,7 +85,7 @@ pub fn run(words: &[OsString]) -> Result<(), String> {
     let arguments = ConfigureArgs::parse(words)?;
     let directory = configuration_directory().ok_or("can't locate the etc directory")?;
     let _lock = manifest::lock(&directory)?;
-    let client = directory.join("cloudhsm_client.cfg");
+    let client = directory.join(DAEMON_FILE);
     let management = directory.join(config_file::NAME);
     let updated = |file: &Path| format!("Updating server config in {}\n", file.display());
     let report = match (&arguments.private_key, &arguments.certificate, &arguments.address) {

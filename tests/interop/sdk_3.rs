@@ -44,3 +44,50 @@ fn sdk_3_engine_signs_with_one_hsm_and_recommends_only_sdk_3_tools() {
     );
     machine.fails(&script(&other_cluster), "regenerate it with getCaviumPrivKey");
 }
+
+const JAVA: &str = r#"
+import com.cavium.key.parameter.CaviumAESKeyGenParameterSpec;
+import com.cavium.provider.CaviumProvider;
+import javax.crypto.KeyGenerator;
+
+class Generate {
+    public static void main(String[] arguments) throws Exception {
+        KeyGenerator keys = KeyGenerator.getInstance("AES", new CaviumProvider());
+        keys.init(new CaviumAESKeyGenParameterSpec(256, "java", true, true));
+        keys.generateKey();
+    }
+}
+"#;
+
+#[test]
+#[ignore = "needs openssl, opensc and java"]
+fn only_sdk_3_libraries_enforce_create_object_minimum_nodes() {
+    let machine = installed();
+    machine.0.write("Generate.java", JAVA);
+    machine.0.write(
+        "root/opt/cloudhsm/etc/cloudhsm_client.cfg",
+        r#"{"client": {"create_object_minimum_nodes": 3}, "server": {}}"#,
+    );
+    let script = |lines: &str| format!("{PRELUDE}{lines}");
+    let pkcs11 = |library: &str| {
+        format!(
+            "KMU_PKCS11_LOG=/dev/stderr pkcs11-tool --module $home/lib/{library} --login \
+             --pin $CLOUDHSM_PIN --keygen --key-type aes:32 --private --sensitive"
+        )
+    };
+    let commands = [
+        &pkcs11("libcloudhsm_pkcs11_standard.so"),
+        "HSM_PARTITION=PARTITION_1 HSM_USER=example_user HSM_PASSWORD=example_pwd \
+         java -cp $home/java/cloudhsm-3.4.4.jar Generate.java",
+    ];
+    machine.shell(&script("$home/bin/configure -a 10.0.0.1"));
+    for command in commands {
+        machine.0.write("faults", "");
+        machine.shell(&script(command));
+        let keys = machine.shell("kmu cluster keys");
+        machine.0.write("faults", "node 2 down\n");
+        machine.fails(&script(command), "create_object_minimum_nodes is 3");
+        assert_eq!(machine.shell("kmu cluster keys"), keys);
+    }
+    machine.shell(&script(&pkcs11("libcloudhsm_pkcs11.so")));
+}

@@ -30,6 +30,7 @@ mod masked_objects;
 mod messages;
 mod mgmt_util;
 mod mgmt_util_quorum;
+mod minimum_nodes;
 mod non_pem_files;
 mod options_after_mode;
 mod pasting;

@@ -2,6 +2,7 @@
 //! Threads that use the same client share one login and one connection pool.
 
 use std::ops::{Deref, DerefMut};
+use std::path::PathBuf;
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 
 use kmu_cluster_setup::client_file::Behaviour;
@@ -15,9 +16,9 @@ use kmu_hsm::{
 
 use crate::config::ClusterConfig;
 use crate::error::Error;
-use crate::open_clusters;
 use crate::policy::Policy;
 use crate::process::lock;
+use crate::{open_clusters, sdk_3_file};
 
 /// The number of session key handles that a connection reserves at once, so that creating a session
 /// key rarely waits for the database lock.
@@ -64,6 +65,8 @@ pub struct Client {
     pub(crate) configure: String,
     /// How long Client SDK 5 keeps retrying a busy HSM.
     retry_limit: Milliseconds,
+    /// The number of HSMs that Client SDK 3 requires a new token key to reach.
+    minimum_nodes: usize,
     /// The session that logs in. Pooled connections share its login.
     primary: Mutex<Session>,
     connections: Mutex<Connections>,
@@ -122,6 +125,9 @@ impl Client {
     ) -> Result<Self, Error> {
         let policy = Policy::of(emulated);
         let certificate = config.options.certificate.read().map_err(Error::OpenFailed)?;
+        let daemon_file = config.daemon_file.as_ref().filter(|_| emulated == Library::Aws3);
+        let read = |file: &PathBuf| sdk_3_file::minimum_nodes(file, config.options.warn);
+        let minimum_nodes = daemon_file.map_or(Ok(0), read).map_err(Error::OpenFailed)?;
         let primary = opened.cluster.session()?;
         if !primary.admits(certificate.as_ref()).into_result()? {
             let cause = match certificate {
@@ -150,6 +156,7 @@ impl Client {
             has_short_rsa: policy.has_short_rsa,
             configure: configure.to_owned(),
             retry_limit: config.retry_limit(),
+            minimum_nodes,
             cluster: Arc::clone(&opened.cluster),
             primary: Mutex::new(primary),
             connections: Mutex::default(),
@@ -169,9 +176,10 @@ impl Client {
         self.policy().sdk
     }
 
-    /// Sets the session's Client SDK version and how long it retries when an HSM is busy.
+    /// Applies this client's SDK version and settings to a session.
     fn configure_session(&self, session: &mut Session) {
         session.set_client(self.sdk());
+        session.set_minimum_nodes(self.minimum_nodes);
         session.set_patience(if self.sdk() == ClientSdk::Five { self.retry_limit } else { 0 });
     }
 

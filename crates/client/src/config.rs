@@ -10,6 +10,7 @@ use kmu_cluster_setup::{Library, Options, Profile};
 use kmu_hsm::{Milliseconds, forks};
 
 use crate::log::Logger;
+use crate::sdk_3_file::DAEMON_FILE;
 
 /// The file name of Client SDK 3's PKCS#11 library.
 const SDK_3_LIBRARY: &str = "libcloudhsm_pkcs11_standard.so";
@@ -57,7 +58,10 @@ impl Frontend {
         let process = forks::process();
         let clusters = match cached.take() {
             Some((owner, clusters)) if owner != process => clusters,
-            _ => self.read_clusters(library, options(options_of(library)?))?,
+            _ => {
+                let clusters = self.read_clusters(library, options(options_of(library)?))?;
+                clusters.into_iter().map(|cluster| cluster.with_daemon_file(library)).collect()
+            }
         };
         *cached = Some((process, clusters.clone()));
         Ok(clusters)
@@ -206,12 +210,21 @@ pub struct ClusterConfig {
     pub behaviour: Behaviour,
     /// The configured HSM addresses.
     pub servers: Vec<Server>,
+    /// The path of the daemon's configuration file, which applies only to Client SDK 3.
+    pub(crate) daemon_file: Option<PathBuf>,
 }
 
 /// How long Client SDK 5 keeps retrying a busy HSM: three times, after 100, 200 and 400 ms.
 const RETRY_LIMIT: Milliseconds = 700;
 
 impl ClusterConfig {
+    /// Adds the daemon's configuration file of the installation that `library` belongs to, if any.
+    #[must_use]
+    pub fn with_daemon_file(self, library: Option<&Path>) -> Self {
+        let file = library.and_then(|library| installed_file(DAEMON_FILE, library));
+        Self { daemon_file: file.and_then(|file| std::path::absolute(file).ok()), ..self }
+    }
+
     /// How long the client keeps retrying a busy HSM.
     #[must_use]
     pub fn retry_limit(&self) -> Milliseconds {
@@ -222,7 +235,7 @@ impl ClusterConfig {
 impl From<Options> for ClusterConfig {
     /// Uses the default client behavior, for when there is no configuration file.
     fn from(options: Options) -> Self {
-        Self { options, behaviour: Behaviour::default(), servers: Vec::new() }
+        Self { options, behaviour: Behaviour::default(), servers: Vec::new(), daemon_file: None }
     }
 }
 
@@ -234,6 +247,7 @@ pub fn clusters_in(content: &ClientFile, options: &Options) -> Result<Vec<Cluste
         options,
         behaviour,
         servers: servers.to_vec(),
+        daemon_file: None,
     };
     Ok(clusters.map(config).collect())
 }
@@ -252,14 +266,15 @@ fn rebase_log_path(file: &Path, name: &str, log: PathBuf) -> PathBuf {
     }
 }
 
-/// Locates the configuration file: `CLOUDHSM_CONFIG_FILENAME` if it is set, or else `../etc/NAME`
-/// relative to the library's directory, if that file exists.
+/// Locates the configuration file: `CLOUDHSM_CONFIG_FILENAME` if it is set, or else the installed
+/// file.
 fn file(name: &str, library: Option<&Path>) -> Option<PathBuf> {
     let named = std::env::var_os("CLOUDHSM_CONFIG_FILENAME").filter(|name| !name.is_empty());
-    if let Some(name) = named {
-        return Some(name.into());
-    }
-    let library = library?;
+    named.map(PathBuf::from).or_else(|| installed_file(name, library?))
+}
+
+/// Returns `../etc/NAME` relative to the library's directory, if that file exists.
+fn installed_file(name: &str, library: &Path) -> Option<PathBuf> {
     // Try the resolved path too: the library may have been loaded through a symlink from outside
     // the installation.
     let installed = |library: &Path| {

@@ -2,7 +2,7 @@
 //! This crate is internal to kmu, and its interface isn't stable.
 //!
 //! - `config` finds the clusters in the vendor's configuration file, and `open_clusters` opens
-//!   them.
+//!   them. `sdk_3_file` reads Client SDK 3's files.
 //! - `client` holds a login and a pool of connections.
 //! - `rules` has the checks that the real client makes itself, `policy` says how they differ between
 //!   clients, and `keys` decodes imported keys.
@@ -24,6 +24,7 @@ pub mod posix;
 #[allow(unsafe_code)]
 mod process;
 mod rules;
+pub mod sdk_3_file;
 
 pub use client::{Client, LoginGuard, request, update};
 pub use config::{

@@ -5,15 +5,11 @@ use std::path::Path;
 
 use serde_json::Value;
 
+use kmu_client::sdk_3_file;
 use kmu_cluster_setup::read_whole::read_text;
-use kmu_cluster_setup::typography;
 
 /// The configuration file's name in AWS's package.
 pub const NAME: &str = "cloudhsm_mgmt_util.cfg";
-
-/// The maximum number of opening brackets in a file. The parser is recursive, so deeply nested
-/// input would overflow the stack.
-const MAX_BRACKETS: usize = 1000;
 
 /// The default server port.
 pub const PORT: u16 = 2225;
@@ -39,14 +35,7 @@ pub fn read(file: &Path) -> Result<Vec<ServerEntry>, String> {
 }
 
 pub fn read_value(file: &Path) -> Result<Value, String> {
-    parse_value(&read_text(file).map_err(|error| error.to_string())?)
-}
-
-fn parse_value(text: &str) -> Result<Value, String> {
-    if text.matches(['[', '{']).count() > MAX_BRACKETS {
-        return Err(format!("it has more than {MAX_BRACKETS} opening brackets"));
-    }
-    json5::from_str(text).map_err(|error| typography::explain(&error, text))
+    sdk_3_file::parse(&read_text(file).map_err(|error| error.to_string())?)
 }
 
 fn entries(content: &Value) -> Result<Vec<ServerEntry>, String> {
@@ -74,7 +63,7 @@ mod tests {
     use super::*;
 
     fn parse(text: &str) -> Result<Vec<ServerEntry>, String> {
-        entries(&parse_value(text)?)
+        entries(&sdk_3_file::parse(text)?)
     }
 
     fn names(text: &str) -> Vec<String> {
@@ -97,12 +86,5 @@ mod tests {
     fn config_without_servers_is_an_error() {
         assert!(parse("{}").unwrap_err().contains("no servers are listed"));
         assert!(parse("servers").is_err());
-    }
-
-    #[test]
-    fn deeply_nested_config_is_rejected() {
-        let nested = |depth| parse(&("[".repeat(depth) + &"]".repeat(depth))).unwrap_err();
-        assert!(nested(MAX_BRACKETS).contains("no servers are listed"));
-        assert_eq!(nested(200_000), "it has more than 1000 opening brackets");
     }
 }

@@ -16,7 +16,8 @@ use crate::shell::presentation::{Format, Persona};
 use crate::shell::{self, Ended, Shell, SilentCommand, print};
 use crate::tools::environment_login::{self, CompletedLogin};
 use crate::tools::greeting::{DocumentedPasswords, LoginSyntax};
-use crate::tools::start::{RawArguments, Start, sdk3_session};
+use crate::tools::start::{RawArguments, Start, configuration_directory, sdk3_session};
+use kmu_client::sdk_3_file::{self, DAEMON_FILE};
 use kmu_cluster_setup::{Error, read_settings};
 use kmu_hsm::Session;
 use kmu_hsm::fault::Operation;
@@ -55,6 +56,7 @@ pub fn run(start: &Start, input: InputMode, indent: Option<Indent>) -> io::Resul
     let prompt = matches!(input, InputMode::Lines).then_some(&LOGIN);
     let opened = start.open(prompt, |opened| {
         let mut session = sdk3_session(&opened.cluster)?;
+        session.set_minimum_nodes(minimum_nodes(start).map_err(Error::Invalid)?);
         let documented = DocumentedPasswords::new(&opened.settings);
         let login = log_in(start, &input, &mut session, &documented).map_err(Error::Invalid)?;
         Ok((session, Hints { documented, nodes: opened.cluster.nodes().len() }, login))
@@ -103,6 +105,16 @@ pub fn run(start: &Start, input: InputMode, indent: Option<Indent>) -> io::Resul
         },
     }?;
     Ok(start.end(ended, &opened.cluster))
+}
+
+/// Reads `create_object_minimum_nodes` from the installation, if kmu runs under the real tool's name.
+fn minimum_nodes(start: &Start) -> Result<usize, String> {
+    match configuration_directory() {
+        Some(directory) if start.shell.presentation.persona == Persona::RealTool => {
+            sdk_3_file::minimum_nodes(&directory.join(DAEMON_FILE), start.cluster.warn)
+        }
+        _ => Ok(0),
+    }
 }
 
 /// Logs in before the first command, if `--login` was given or if `KMU_USER` is set for a

@@ -42,6 +42,7 @@ impl Session {
         session.allows_same_ids = self.allows_same_ids;
         session.reserve.size = self.reserve.size;
         session.retry_limit = self.retry_limit;
+        session.minimum_nodes = self.minimum_nodes;
         Ok(session)
     }
 

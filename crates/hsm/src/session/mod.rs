@@ -72,6 +72,8 @@ pub struct Session {
     reserve: Reserve,
     /// How long the client keeps retrying a busy HSM.
     retry_limit: Milliseconds,
+    /// The number of nodes that a new token key must reach.
+    minimum_nodes: usize,
     progress: Option<ProgressHook>,
     audit: AuditSession,
     losses: LossCount,
@@ -114,6 +116,7 @@ impl Cluster {
             allows_same_ids: false,
             reserve: Reserve::default(),
             retry_limit: 0,
+            minimum_nodes: 0,
             progress: None,
             audit,
             losses: LossCount::default(),
@@ -194,6 +197,12 @@ impl Session {
         self.retry_limit = retry_limit;
     }
 
+    /// Sets Client SDK 3's `create_object_minimum_nodes`. Creating a token key then fails, and
+    /// stores nothing, unless the key reaches that many nodes at once.
+    pub fn set_minimum_nodes(&mut self, minimum_nodes: usize) {
+        self.minimum_nodes = minimum_nodes;
+    }
+
     /// The error status that every request would get now, or `None` if any node is responding.
     #[must_use]
     pub fn unreachable(&self) -> Option<Status> {
@@ -239,6 +248,10 @@ impl Session {
 
     pub(crate) fn random(&mut self) -> &mut Random {
         &mut self.random
+    }
+
+    pub(crate) fn minimum_nodes(&self) -> usize {
+        self.minimum_nodes
     }
 
     pub(crate) fn client(&self) -> ClientSdk {

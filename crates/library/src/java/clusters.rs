@@ -259,7 +259,9 @@ fn for_java(options: Options) -> Options {
 /// The configuration of the default cluster. Client SDK 3 uses this, because it has no
 /// configuration file that lists clusters.
 fn default_config() -> Result<ClusterConfig, ConfigurationError> {
-    Ok(for_java(kmu_client::options_of(library_path().as_deref())?).into())
+    let library = library_path();
+    let options = for_java(kmu_client::options_of(library.as_deref())?);
+    Ok(ClusterConfig::from(options).with_daemon_file(library.as_deref()))
 }
 
 /// Returns the configuration of the cluster that a provider should use. `text` is the configuration

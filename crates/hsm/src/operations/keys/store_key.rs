@@ -29,6 +29,7 @@ struct NewKeys {
     node: NodeId,
     now: Milliseconds,
     max_keys: u64,
+    minimum_nodes: usize,
     needs_unique_ids: bool,
     /// Whether using a key and managing it have separate quorums.
     separates_management: bool,
@@ -60,7 +61,16 @@ impl NewKeys {
         }
         let (node, now, max_keys) = (nodes.session_node(), nodes.now(), nodes.settings().max_keys);
         let separates_management = session.client() == ClientSdk::Five;
-        let new = Self { keys, node, now, max_keys, needs_unique_ids, separates_management };
+        let minimum_nodes = session.minimum_nodes();
+        let new = Self {
+            keys,
+            node,
+            now,
+            max_keys,
+            minimum_nodes,
+            needs_unique_ids,
+            separates_management,
+        };
         check_capacity(
             &session.session_keys().read(),
             &session.state().read(),
@@ -93,6 +103,19 @@ impl NewKeys {
             }
         }
         Ok(())
+    }
+
+    /// Checks that a token key reaches enough nodes, given each node's status after storing it.
+    fn check_durability(&self, nodes: &[NodeStatus]) -> Outcome<()> {
+        let reached = nodes.iter().filter(|status| status.code.is_success()).count();
+        if reached >= self.minimum_nodes {
+            return Ok(());
+        }
+        let reason = format!(
+            "the key was not kept: it reached {reached} HSM(s), but create_object_minimum_nodes is {}",
+            self.minimum_nodes
+        );
+        Err(Refusal::explained(ReturnCode::INCOMPLETE, reason))
     }
 
     /// Prefetches the queries that [`NewKeys::plan`] runs.
@@ -307,10 +330,12 @@ impl Admitted<'_> {
             change.insert_keys(&token_rows)?;
             copies.iter().try_for_each(|(handle, copy)| change.set_copy(handle.0, copy))?;
             if let Some(last) = keys.iter().rfind(|key| key.token) {
+                let nodes = self.nodes.stored_on(last);
+                new.check_durability(&nodes)?;
                 self.pending_event.set_key_handles(
                     &keys.iter().map(|it| (it.handle, it.token)).collect::<Vec<_>>(),
                 );
-                self.pending_event.write(&change, new.now, &self.nodes.stored_on(last))?;
+                self.pending_event.write(&change, new.now, &nodes)?;
             }
             let in_session =
                 (!session_rows.is_empty()).then(|| session_keys.change()).transpose()?;
