@@ -38,6 +38,19 @@ static APPROVAL: [TemplateField; 3] = [
     text("Approval File", MAX_PATH),
 ];
 
+/// The lines of a template for two approvers, shown by `help approveToken`.
+pub const EXAMPLE: &[&str] = &[
+    "Token File Path = token;",
+    "Multi Token File Path = ;",
+    "Number of Approvals = 2;",
+    "Approver Type = 1;",
+    "Approver Name = alice;",
+    "Approval File = alice.sig;",
+    "Approver Type = 1;",
+    "Approver Name = bob;",
+    "Approval File = bob.sig;",
+];
+
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct ApprovalTemplate {
     /// The header's `Token File Path`, which names a file with a single token. Empty if not set.
@@ -54,9 +67,9 @@ pub struct ApprovalTemplate {
     /// The name and value length, in bytes, of each field that was skipped for being too long or
     /// not a number. Used for the `has incompatible value of size` warning.
     pub incompatible: Vec<(&'static str, usize)>,
-    /// A description of the first curly quote or similar word processor character in the file,
-    /// ignoring `#` comment lines. If `approveToken` fails, this is shown as a possible cause.
-    pub typography: Option<String>,
+    /// Possible causes to show if `approveToken` fails: the first curly quote or similar word
+    /// processor character outside `#` comment lines, and the lines that the template lacks.
+    pub hints: Vec<String>,
 }
 
 #[derive(Debug, PartialEq, Eq)]
@@ -70,7 +83,7 @@ impl ApprovalTemplate {
     /// Parses the text of an `approveToken` template: the `HEADER` fields, followed by the
     /// `APPROVAL` fields for each approver. Indentation and unrecognized lines are ignored.
     pub fn parse(content: &str) -> Self {
-        let mut template = Self { typography: typography::in_text(content), ..Self::default() };
+        let mut template = Self::default();
         let mut lines = content.lines().map(str::trim_start);
         let header = read_fields(&HEADER, &mut lines, &mut template.incompatible);
         let [token_file, multi_token_file, declared_approval_count] = header.0;
@@ -87,8 +100,43 @@ impl ApprovalTemplate {
             let user_type = to_number(&user_type).unwrap_or(0);
             template.approvals.push(ApproverEntry { user_type, name, file: file.into() });
         }
+        template.hints.extend(typography::in_text(content));
+        template.hints.extend(missing_lines(content));
         template
     }
+}
+
+/// Names the lines that a template lacks. The real tool only counts lines, so it reads past a gap
+/// and then blames whatever follows.
+fn missing_lines(content: &str) -> Vec<String> {
+    let lines: Vec<_> = content.lines().map(str::trim_start).collect();
+    let count = |lines: &[&str], field: &TemplateField| {
+        lines.iter().filter(|line| line.starts_with(field.name)).count()
+    };
+    let is_approval = |line: &&str| APPROVAL.iter().any(|field| line.starts_with(field.name));
+    let (header, approvals) =
+        lines.split_at(lines.iter().position(is_approval).unwrap_or(lines.len()));
+    let absent = HEADER.iter().filter(|field| count(header, field) == 0);
+    let in_header = absent
+        .map(|field| format!("the template needs a {:?} line before the approvers", field.name));
+    let declared =
+        header.iter().find_map(|line| to_number(value(line.strip_prefix(HEADER[2].name)?)));
+    let declared = declared.map_or(0, |number| number as usize);
+    let in_approvals = APPROVAL.iter().filter_map(|field| {
+        let (name, found) = (field.name, count(approvals, field));
+        (found < declared).then(|| {
+            format!(
+                "the template declares {declared} approval(s), but has {found} {name:?} line(s)"
+            )
+        })
+    });
+    in_header.chain(in_approvals).collect()
+}
+
+/// Extracts a field's value from the text after its name.
+fn value(rest: &str) -> &str {
+    let rest = rest.trim_start_matches([' ', '\t', ':', '=']);
+    rest.split(';').next().unwrap_or_default().trim_end()
 }
 
 /// Reads `lines` until it has found as many valid values as there are `fields`. Returns the values,
@@ -106,8 +154,7 @@ fn read_fields<'a>(
         let found =
             pairs.filter_map(|(field, value)| Some((field, value, line.strip_prefix(field.name)?)));
         for (field, slot, rest) in found {
-            let rest = rest.trim_start_matches([' ', '\t', ':', '=']);
-            let value = rest.split(';').next().unwrap_or_default().trim_end();
+            let value = value(rest);
             let is_valid = match field.max_length {
                 Some(max_length) => value.len() <= max_length,
                 None => to_number(value).is_some(),
@@ -179,6 +226,27 @@ mod tests {
             (template.declared_approval_count, template.approvals.len()),
             (4_000_000_000, MAX_APPROVALS)
         );
+    }
+
+    #[test]
+    fn hint_names_whichever_line_is_left_out() {
+        assert!(ApprovalTemplate::parse(&EXAMPLE.join("\n")).hints.is_empty());
+        for at in 0..EXAMPLE.len() {
+            let mut lines = EXAMPLE.to_vec();
+            let (name, _) = lines.remove(at).split_once(" =").unwrap();
+            let expected = match at {
+                0..3 => format!("the template needs a {name:?} line before the approvers"),
+                _ => format!("the template declares 2 approval(s), but has 1 {name:?} line(s)"),
+            };
+            assert_eq!(ApprovalTemplate::parse(&lines.join("\n")).hints, [expected]);
+        }
+    }
+
+    #[test]
+    fn header_line_after_the_approvers_counts_as_missing() {
+        let text = [&EXAMPLE[1..], &EXAMPLE[..1]].concat().join("\n");
+        let expected = r#"the template needs a "Token File Path" line before the approvers"#;
+        assert_eq!(ApprovalTemplate::parse(&text).hints, [expected]);
     }
 
     proptest! {

@@ -41,6 +41,7 @@ mod prompt;
 mod prompt_automation;
 mod questions;
 mod quorum;
+mod quorum_hints;
 mod read_only_state;
 mod replay;
 mod run_modes;

@@ -1,11 +1,14 @@
 //! Hints on standard error that the real tool doesn't print.
 
+use std::collections::BTreeSet;
+
 use super::commands;
-use super::language::ValueHint;
+use super::language::{ValueHint, read};
 use crate::shell::Hint;
 use crate::shell::input::words::Word;
 use crate::tools::greeting::{DocumentedPasswords, LoginSyntax};
 use kmu_hsm::Session;
+use kmu_hsm::names::UserId;
 use kmu_hsm::user::LoginType;
 
 pub const LOGIN: LoginSyntax = LoginSyntax {
@@ -56,6 +59,14 @@ impl Hints {
             if flag.hint == ValueHint::File && value.starts_with("~/") {
                 warnings.push(format!("{name} {value}: ~ isn't expanded; use the full path"));
             }
+            if flag.hint == ValueHint::OtherCryptoUser
+                && let Some(user) = repeated_user(value)
+            {
+                warnings.push(format!("{name} {value}: user {user} is listed more than once"));
+            }
+            if name == "-m_value" && read::m_value(value) == Ok(1) {
+                warnings.push(format!("{name} 1 needs no approval; use 2 or more for a quorum"));
+            }
             if name == "-min_srv" && value.parse().is_ok_and(|wanted: usize| wanted > self.nodes) {
                 warnings.push(format!(
                     "{name} {value} can't be met: the cluster has {} HSM(s)",
@@ -65,4 +76,10 @@ impl Hints {
         }
         warnings
     }
+}
+
+/// Returns the first user ID that occurs twice in a comma-separated list.
+fn repeated_user(list: &str) -> Option<UserId> {
+    let mut seen = BTreeSet::new();
+    list.split(',').flat_map(read::users).flatten().find(|user| !seen.insert(*user))
 }

@@ -62,7 +62,7 @@ pub static APPROVE: Command = Command {
             recorder.note_approvals(approvals::files_in(file));
         }
         let template = approvals::read_template(file);
-        let cause = template.as_ref().ok().and_then(|template| template.typography.clone());
+        let hints = template.as_ref().map(|template| template.hints.clone()).unwrap_or_default();
         let outcome = match template.and_then(|template| Approvals::load(&template)) {
             Ok(Approvals { tokens, approvals }) => {
                 context.send_to_each(|request| request.approve_tokens(&tokens, &approvals))
@@ -72,8 +72,8 @@ pub static APPROVE: Command = Command {
                 context.reject(&error.to_string())
             }
         };
-        if let Some(cause) = cause.filter(|_| !outcome.is_success()) {
-            context.console.warn(&format!("{}: {cause}", words[0].as_str()));
+        for hint in hints.iter().filter(|_| !outcome.is_success()) {
+            context.console.warn(&format!("{}: {hint}", words[0].as_str()));
         }
         outcome
     })

@@ -1,7 +1,7 @@
 //! `approveToken` submits the tokens and signatures listed in a template.
 
 use super::prelude::*;
-use crate::tools::approval_file::ApprovalTemplate;
+use crate::tools::approval_file::{self, ApprovalTemplate};
 use crate::tools::approvals::{self, ApprovalError, Approvals};
 use crate::tools::key_mgmt_util::language::{GUARDED_PAIR, TOKEN};
 
@@ -27,7 +27,8 @@ pub static COMMAND: Command = Command {
     gap: 1,
     column: 12,
     example: Example::new(&[LOGIN, GUARDED_PAIR, TOKEN, "approveToken -af template"])
-        .with("`template`, made as docs/guides/quorum-tokens.md shows"),
+        .with("signatures, made as docs/guides/quorum-tokens.md shows")
+        .with_file("template", approval_file::EXAMPLE),
     ..Command::new(run)
 };
 
@@ -41,8 +42,9 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
         }
     };
     let code = approve(context, &template)?;
-    if let Some(cause) = template.typography.filter(|_| !code.is_success()) {
-        context.show(&Reply::Hints(vec![format!("{}: {cause}", file.display())]));
+    if !code.is_success() {
+        let hints = template.hints.iter().map(|hint| format!("{}: {hint}", file.display()));
+        context.show(&Reply::Hints(hints.collect()));
     }
     Ok(code)
 }

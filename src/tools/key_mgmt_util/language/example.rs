@@ -9,12 +9,14 @@ pub struct Example {
     /// in the help. May be empty.
     pub needs: &'static str,
     pub lines: &'static [&'static str],
+    /// The name and lines of a text file that the example reads.
+    pub file: Option<(&'static str, &'static [&'static str])>,
 }
 
 impl Example {
     /// An example that runs on a new cluster with the default settings.
     pub const fn new(lines: &'static [&'static str]) -> Self {
-        Self { cluster: "", needs: "", lines }
+        Self { cluster: "", needs: "", lines, file: None }
     }
 
     /// Sets the line that the example requires in the cluster file, such as `fips_mode = false`.
@@ -25,6 +27,10 @@ impl Example {
     /// Adds a note about a prerequisite, such as an input file.
     pub const fn with(self, needs: &'static str) -> Self {
         Self { needs, ..self }
+    }
+
+    pub const fn with_file(self, name: &'static str, lines: &'static [&'static str]) -> Self {
+        Self { file: Some((name, lines)), ..self }
     }
 }
 

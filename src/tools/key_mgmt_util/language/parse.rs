@@ -6,6 +6,7 @@ use super::arguments::{Arguments, Usage};
 use super::declaration::{Argument, Command, Words};
 use super::flag::{AnyFlag, Declaration, IfUnreadable, Message, Rejection};
 use super::key_name::KeyLookup;
+use super::read;
 use super::value::ValueHint;
 use crate::shell::completion::suggest;
 use crate::shell::input::words::{Word, quoted};
@@ -287,6 +288,8 @@ fn unknown_word(command: &Command, word: &Word, words: &[Word], vendor: Vendor) 
         format!("; did you mean {flag} {value}?")
     } else if word.contains('\t') {
         String::from("; separate arguments with spaces, not tabs")
+    } else if continues_user_list(command, word, words) {
+        String::from("; remove the space, and separate user IDs with commas, as in -u 4,5")
     } else if word.starts_with(char::is_alphanumeric) {
         String::from("; quote values that contain spaces")
     } else {
@@ -294,6 +297,15 @@ fn unknown_word(command: &Command, word: &Word, words: &[Word], vendor: Vendor) 
             .map_or_else(String::new, |it| format!("; did you mean {it}?"))
     };
     format!("{} has no flag {:?}{hint}", command.name(), word.as_str())
+}
+
+/// Whether `word`, which is one of `words`, directly follows a list of user IDs and looks like more
+/// of it.
+fn continues_user_list(command: &Command, word: &Word, words: &[Word]) -> bool {
+    let before = words.windows(3).find(|three| std::ptr::eq(&three[2], word));
+    let hint = before.and_then(|three| Some(command.flag(&three[0])?.declaration().hint));
+    matches!(hint, Some(ValueHint::UserId | ValueHint::OtherCryptoUser))
+        && read::users(word).is_ok()
 }
 
 /// Returns the error for an unrecognized word in a command that takes a password. The word might be

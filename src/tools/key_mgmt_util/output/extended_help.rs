@@ -30,8 +30,13 @@ pub(super) fn wrapped(s: Style, command: &Command, width: usize) -> String {
         flags(s.vendor, command),
         example_heading(command)
     );
-    let lines = command.example.lines.iter().map(|line| format!("{MARGIN}{line}\n"));
-    fit(&description, width) + &lines.collect::<String>() + "\n"
+    let file = command.example.file;
+    let file = file.map(|(name, lines)| format!("\nThe file `{name}`:\n{}", indented(lines)));
+    fit(&description, width) + &indented(command.example.lines) + &file.unwrap_or_default() + "\n"
+}
+
+fn indented(lines: &[&str]) -> String {
+    lines.iter().map(|line| format!("{MARGIN}{line}\n")).collect()
 }
 
 /// Describes what kmu adds to the real tool, wrapped to `width` if that is known.
