@@ -162,8 +162,8 @@ fn options_of(text: &str) -> Result<ConnectionOptions, String> {
         let (name, text) = (decoded(name)?, decoded(value)?);
         let Some((option, text)) = options::resolve(&name, &text) else {
             return Err(format!(
-                "the URL has an unknown option, number {} after the ?: docs/guides/shared-cluster.md lists \
-                 the options. Write an & in a value as %26",
+                "the URL has an unknown option, number {} after the ?: see \
+                 docs/guides/shared-cluster.md. Write an & in a value as %26",
                 at + 1 - own
             ));
         };
