@@ -444,7 +444,8 @@ fn sdk_3_programs_generate_and_use_keys() {
 #[ignore = "needs java"]
 fn hmac_rejects_keys_longer_than_800_bytes() {
     let home = Home::new();
-    assert_eq!(run_successfully(&mut home.java_with_jar(CLIENT_3, "LongHmacKeys")), "done\n");
+    let mut java = home.java_with_jar(CLIENT_3, "LongHmacKeys");
+    assert_eq!(run_successfully(java.env("HSM_PARTITION", "PARTITION_1")), "done\n");
 }
 
 /// The imports fail once the HSM is full.
