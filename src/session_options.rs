@@ -24,7 +24,7 @@ pub struct SessionOptions {
     pub seed: Option<u64>,
 
     /// The clock to use [default: virtual with --seed, system otherwise]
-    #[arg(long, hide_short_help = true, value_name = "CLOCK")]
+    #[arg(long, hide_short_help = true, value_name = "CLOCK", env = environment::CLOCK)]
     pub clock: Option<ClockChoice>,
 
     /// Inject a fault, such as 'node 1 down' (repeatable)

@@ -3,6 +3,8 @@
 use std::env;
 use std::ffi::{OsStr, OsString};
 
+/// The clock: `system`, or `virtual` for simulated time.
+pub const CLOCK: &str = "KMU_CLOCK";
 /// The path of the cluster file.
 pub const CLUSTER: &str = "KMU_CLUSTER";
 /// The output dialect, one of [`DIALECTS`](crate::DIALECTS).
@@ -25,15 +27,18 @@ pub const PKCS11: &str = "KMU_PKCS11";
 pub const PKCS11_LOG: &str = "KMU_PKCS11_LOG";
 /// The vendor profile to emulate, one of [`PROFILES`](crate::PROFILES).
 pub const PROFILE: &str = "KMU_PROFILE";
+/// The directory of the `kmu run` that started this process. Only kmu sets it.
+#[doc(hidden)]
+pub const RUN: &str = "KMU_RUN";
 /// Where the cluster is stored: a directory or a database URL.
 pub const STATE: &str = "KMU_STATE";
 /// The crypto user that `--login` and `singlecmd` log in as.
 pub const USER: &str = "KMU_USER";
 
-/// Every variable name above, used to detect misspellings.
-pub(crate) const NAMES: [&str; 13] = [
-    CLUSTER, DIALECT, FAULTS, JAVA_LOG, LOCK_TIMEOUT, OPENSSL_LOG, PASSWORD, PASSWORD_FILE, PKCS11,
-    PKCS11_LOG, PROFILE, STATE, USER,
+/// The variables that users set, used to detect misspellings.
+pub(crate) const NAMES: [&str; 14] = [
+    CLOCK, CLUSTER, DIALECT, FAULTS, JAVA_LOG, LOCK_TIMEOUT, OPENSSL_LOG, PASSWORD, PASSWORD_FILE,
+    PKCS11, PKCS11_LOG, PROFILE, STATE, USER,
 ];
 
 /// The value of a variable, unless it [counts as unset](counts_as_unset).

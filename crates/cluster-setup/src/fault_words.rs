@@ -7,6 +7,7 @@ use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::settings::{Node, Settings};
 
 use crate::options::FindCommand;
+use crate::run::{Run, numbered_target};
 use crate::{cryptoki, ineffective, typography};
 
 /// The Java classes that an injected fault can target, as in `Cipher: down`. The command-line tools
@@ -132,7 +133,11 @@ fn target(word: &str, find_command: FindCommand) -> Result<Target, String> {
         return cryptoki::function(word).map(Target::Command).ok_or_else(unknown);
     }
     let class = JAVA_CLASSES.into_iter().chain([SECURE_RANDOM]).find(|class| *class == word);
-    class.or_else(|| find_command(word)).map(Target::Command).ok_or_else(|| {
+    let numbered = || Run::current().and_then(|_| numbered_target(word));
+    class.or_else(numbered).or_else(|| find_command(word)).map(Target::Command).ok_or_else(|| {
+        if numbered_target(word).is_some() {
+            return format!("the target {word:?} works only in kmu run");
+        }
         let operations = OPERATIONS.map(|(name, _)| name).join(", ");
         format!("unknown command {word:?}; groups of commands are any, {operations}")
     })

@@ -18,6 +18,8 @@ mod options;
 pub mod own;
 mod profile;
 pub mod read_whole;
+#[doc(hidden)]
+pub mod run;
 mod settings_source;
 mod sudo;
 pub mod text;

@@ -12,6 +12,8 @@ use crate::clients::Clients;
 use crate::cluster_file::Description;
 use crate::new_cluster::{published_users, warn_of_risks};
 use crate::options::Options;
+use crate::run::Run;
+use crate::run::journal::{self, Event};
 use crate::settings_source::SettingsSource;
 use crate::{ineffective, own, sudo};
 
@@ -70,7 +72,10 @@ pub fn open(options: Options) -> Result<Opened, Error> {
     }
     let (firmware, vendor) = (settings.firmware, settings.vendor);
     let failed = |error| match error {
-        StartError::Unreachable => Error::Unreachable { firmware, vendor },
+        StartError::Unreachable => {
+            Run::of(&options).inspect(|_| journal::note(|| Event::Unreachable));
+            Error::Unreachable { firmware, vendor }
+        }
         StartError::NotSeeded => Error::Invalid(String::from(
             "the state was set up without --seed, and a seed would endanger its keys: use another \
              one (--state or --ephemeral)",
@@ -79,11 +84,15 @@ pub fn open(options: Options) -> Result<Opened, Error> {
     };
     let location = (!options.ephemeral).then(|| options.location());
     let location = location.transpose().map_err(Error::Invalid)?;
+    let run = Run::of(&options);
+    let in_run = |error: std::io::Error| Error::Invalid(error.to_string());
     let store = match &location {
         None => Store::in_memory(),
         Some(location) => {
             sudo::work_for_caller();
             own::keep(local_directory(location).iter().flat_map(|it| Store::files(it)).collect());
+            // Keep the run from ending meanwhile, or this would recreate its directory.
+            let _lock = run.map(Run::lock).transpose().map_err(in_run)?;
             location.open(options.lock_timeout)
         }
     };
@@ -110,7 +119,9 @@ pub fn open(options: Options) -> Result<Opened, Error> {
         // `Cluster::open` could fail if one of them isn't in the database.
         current.users.clear();
     }
-    let cluster = Cluster::open(current, store, options.clock(), seed).map_err(failed)?;
+    let (coordinator, clock) = run.map(Run::join).transpose().map_err(in_run)?.unzip();
+    let clock = clock.unwrap_or_else(|| options.clock());
+    let cluster = Cluster::open_with(current, store, clock, seed, coordinator).map_err(failed)?;
     if let Some(hsm_type) = hsm_type {
         cluster.set_hsm_type(hsm_type).map_err(|error| failed(error.into()))?;
     }

@@ -13,6 +13,7 @@ use crate::client_certificate::CertificateFiles;
 use crate::clients::Clients;
 use crate::environment::{self, variable};
 use crate::profile::{DIALECTS, LIBRARIES, Library, PROFILES, Profile, ProfileChoice, Word};
+use crate::run::Run;
 use crate::sudo;
 
 /// Looks up the command that an injected fault targets, such as `sign` in `sign: down`. Returns the
@@ -96,6 +97,13 @@ impl Options {
     /// # Errors
     /// If a variable has an invalid value. The message says which one.
     pub fn from_environment() -> Result<Self, String> {
+        // Look up the run now, in case the program later clears its environment.
+        let _ = Run::current();
+        let virtual_clock = match variable(environment::CLOCK) {
+            None => None,
+            Some(name) if name == "system" || name == "virtual" => Some(name == "virtual"),
+            Some(_) => return Err(format!("{}: expected system or virtual", environment::CLOCK)),
+        };
         let lock_timeout = match variable(environment::LOCK_TIMEOUT) {
             None => Self::default().lock_timeout,
             Some(text) => {
@@ -113,6 +121,7 @@ impl Options {
             profile: one_of(environment::PROFILE, &PROFILES)?,
             firmware: one_of(environment::DIALECT, &DIALECTS)?,
             library: one_of(environment::PKCS11, &LIBRARIES)?,
+            virtual_clock,
             faults_file: variable(environment::FAULTS).map(PathBuf::from),
             ..Self::default()
         })
@@ -141,8 +150,10 @@ impl Options {
     ///
     /// # Errors
     /// If `state` is invalid, if it is unset and the user has no home directory, or if `is_further`
-    /// is set without a valid `cluster_id`.
+    /// is set without a valid `cluster_id`. Also if the cluster belonged to a `kmu run` that has
+    /// ended.
     pub fn location(&self) -> Result<Location, String> {
+        Run::of(self).map(Run::lock).transpose().map_err(|error| error.to_string())?;
         let default = self.default_location()?;
         if !self.is_further {
             return Ok(default);

@@ -6,7 +6,7 @@ use std::path::Path;
 
 use zeroize::Zeroizing;
 
-use kmu_hsm::settings::Settings;
+use kmu_hsm::settings::{Node, Settings};
 
 use crate::clients::Clients;
 use crate::cluster_file::{Description, Extras};
@@ -14,6 +14,7 @@ use crate::fingerprint::{Fingerprint, Fingerprints};
 use crate::options::Options;
 use crate::profile::ProfileChoice;
 use crate::read_whole::read_text;
+use crate::run::Run;
 use crate::{cluster_file, fault_words};
 
 /// Reads the settings of a cluster without opening it.
@@ -99,7 +100,12 @@ impl SettingsSource {
             }
         };
         let settings = &mut description.settings;
-        for option in &self.options.faults {
+        let conditions = Run::of(&self.options).map(Run::conditions).transpose();
+        let of_run = conditions.map_err(|error| error.to_string())?.map(|it| it.faults);
+        if of_run == Some(None) {
+            clear_faults(settings);
+        }
+        for option in of_run.iter().flatten().flatten().chain(&self.options.faults) {
             fault_words::apply(option, settings, self.options.find_command)
                 .map_err(|reason| format!("--fault: {reason}"))?;
         }
@@ -155,6 +161,14 @@ impl SettingsSource {
         let options = &self.options;
         [(cluster, &options.cluster_file), (faults, &options.faults_file)]
             .map(|(fingerprints, file)| fingerprints.of(file.as_deref()?))
+    }
+}
+
+/// Removes the request faults, outages and delays from `settings`.
+fn clear_faults(settings: &mut Settings) {
+    (settings.faults, settings.unreachable) = (Vec::new(), false);
+    for node in &mut settings.nodes {
+        *node = Node { tampered: node.tampered, ..Node::new(node.id) };
     }
 }
 

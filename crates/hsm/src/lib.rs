@@ -12,6 +12,8 @@ pub mod store;
 mod test_support;
 mod types;
 
+#[doc(hidden)]
+pub use cluster::coordinator;
 pub use cluster::handle_allocator::contradicts_first_handles;
 pub use cluster::{Cluster, StartError, Watch, audit_log, fault, set_up, settings};
 pub use operations::certificates::attestation;
@@ -35,6 +37,8 @@ pub use operations::usage::encrypt::Encryption;
 pub use operations::usage::host_wrap::HostWrap;
 pub use operations::usage::signature_scheme::{MessageScheme, SignatureScheme};
 pub use operations::users::manage_users::Credentials;
+#[doc(hidden)]
+pub use session::keys::reader::KeyReader;
 pub use session::login::Attempt;
 pub use session::{Admitted, CompletionData, OwnKey, ProgressHook, Session};
 pub use types::*;

@@ -13,6 +13,7 @@ mod template;
 mod wire;
 
 use kmu_cluster_setup::client_file::Level;
+use kmu_cluster_setup::run::journal::{self, CallResult};
 use kmu_hsm::crypto::cipher::Direction;
 use kmu_hsm::return_code::ReturnCode;
 
@@ -61,7 +62,7 @@ const OPERATIONS: [(&str, Handler); 27] = [
 fn handle(request: &[u8]) -> Vec<u8> {
     let mut input = Decoder::new(request);
     let mut name = "a request";
-    let result = kmu_client::call(|| {
+    let result: Result<_> = kmu_client::call(|| {
         let operation = OPERATIONS.get(usize::from(input.byte()?));
         let (operation_name, run) = operation.ok_or_else(wire::malformed)?;
         name = operation_name;
@@ -69,6 +70,10 @@ fn handle(request: &[u8]) -> Vec<u8> {
         output.byte(0);
         clusters::run_reporting_lost_connection(&mut input, |input| run(input, &mut output))?;
         Ok(output)
+    });
+    journal::end_call("Java", || match &result {
+        Ok(_) => CallResult::Ok,
+        Err(error) => error.code.map_or(CallResult::Failed, |code| CallResult::Code(code.0)),
     });
     match result {
         Ok(output) => {

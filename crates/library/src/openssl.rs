@@ -42,6 +42,7 @@ use zeroize::Zeroizing;
 
 use crate::pkcs11::error::{Error, Result};
 use crate::pkcs11::ffi::library_path;
+use crate::pkcs11::log::end_call;
 use libcrypto::LoadError;
 
 /// The settings that distinguish the emulated products: AWS's two engines, AWS's provider and
@@ -203,6 +204,7 @@ fn run<T>(name: &'static str, run: impl FnOnce(&Client) -> Result<T>) -> Result<
             }
         })
     });
+    end_call("OpenSSL", result.as_ref().map_or_else(|error| error.code, |_| CKR_OK));
     let result = result.map_err(|error| log_failure(name, &error))?;
     loaded().frontend.log.write(Level::Debug, &format_args!("{name}: CKR_OK"));
     Ok(result)

@@ -32,7 +32,7 @@ mod hints;
 mod implied_attributes;
 mod key_check;
 mod key_kind;
-mod log;
+pub mod log;
 pub mod mechanisms;
 mod new_keys;
 mod objects;

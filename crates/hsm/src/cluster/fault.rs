@@ -171,7 +171,7 @@ impl From<Operation> for RequestInfo<'_> {
 }
 
 impl Fault {
-    fn matches(&self, request: RequestInfo<'_>, recipients: Recipients) -> bool {
+    pub(crate) fn matches(&self, request: RequestInfo<'_>, recipients: Recipients) -> bool {
         let target = match self.target {
             Target::Any | Target::Operation(_) if matches!(recipients, Recipients::ByName(_)) => {
                 false
@@ -238,13 +238,24 @@ impl FaultQueue {
     /// doesn't reset them.
     pub fn share_counts(&mut self, shared: LostSessions) {
         self.shared = shared;
-        self.replace(self.entries.iter().map(|(fault, _)| fault.clone()).collect());
+        self.replace(self.all());
     }
 
     /// The faults that no request has triggered.
     pub fn unused(&self) -> Vec<Fault> {
         let unused = self.entries.iter().filter(|(_, count)| count.load(Ordering::Relaxed) == 0);
         unused.map(|(fault, _)| fault.clone()).collect()
+    }
+
+    pub fn all(&self) -> Vec<Fault> {
+        self.entries.iter().map(|(fault, _)| fault.clone()).collect()
+    }
+
+    /// Notes that a coordinator has triggered the fault at `index`, so that it counts as used.
+    pub fn mark_used(&self, index: usize) {
+        if let Some((_, count)) = self.entries.get(index) {
+            count.store(1, Ordering::Relaxed);
+        }
     }
 
     pub fn targets(&self, command: &str) -> bool {

@@ -2,6 +2,7 @@
 //! cluster key, handles and the audit log. Login state belongs to the sessions.
 
 pub mod audit_log;
+pub mod coordinator;
 pub mod fault;
 pub(crate) mod handle_allocator;
 pub(crate) mod hsm_type;
@@ -20,7 +21,8 @@ use crate::store::{self, Endpoint, Store};
 use crate::types::clock::instant;
 use crate::types::{Clock, FipsState, Handle, NodeId};
 use audit_log::AuditStatus;
-use fault::{Fault, FaultQueue, LostSessions, Recipients, RequestInfo};
+use coordinator::{Coordinated, Coordinator, Request};
+use fault::{Fault, FaultQueue, LostSessions};
 use settings::Settings;
 use timeline::Timeline;
 
@@ -62,6 +64,7 @@ const FIRST_READ_ONLY_SERIAL: u64 = 1 << 38;
 /// A cluster: opened once, and shared by its sessions, which may run on several threads.
 pub struct Cluster {
     clock: Clock,
+    coordinated: Option<Coordinated>,
     seeded: bool,
     /// The random number generator for the next session. `Cluster::generator` replaces it each time
     /// it is handed out.
@@ -106,18 +109,34 @@ impl Cluster {
     /// Any [`StartError`]. An existing database is left unchanged, except that the count of seeded
     /// runs may already have been incremented.
     pub fn open(
+        settings: Settings,
+        state: Store,
+        clock: Clock,
+        seed: Option<u64>,
+    ) -> Result<Arc<Self>, StartError> {
+        Self::open_with(settings, state, clock, seed, None)
+    }
+
+    /// Like [`Cluster::open`], but shares the fault counts and the clock through `coordinator`.
+    #[doc(hidden)]
+    pub fn open_with(
         mut settings: Settings,
         mut state: Store,
         clock: Clock,
         seed: Option<u64>,
+        coordinator: Option<Box<dyn Coordinator>>,
     ) -> Result<Arc<Self>, StartError> {
         let clock = match (clock, state.time()?) {
             (Clock::System, Some(now)) => Clock::Shared(now, instant()),
             (clock, _) => clock,
         };
+        let coordinated = coordinator.map(|coordinator| Coordinated::new(coordinator, &clock));
         let now = clock.now();
-        let timelines: Vec<_> =
-            settings.nodes.iter().map(|node| Timeline::new(node, now)).collect();
+        let timeline = |node| match &coordinated {
+            Some(coordinated) => Timeline::complete_at(node, coordinated.coordinator.start()),
+            None => Timeline::new(node, now),
+        };
+        let timelines: Vec<_> = settings.nodes.iter().map(timeline).collect();
         if settings.unreachable || !timelines.iter().any(|timeline| timeline.is_up(now)) {
             return Err(StartError::Unreachable);
         }
@@ -141,6 +160,7 @@ impl Cluster {
         let snapshot = Arc::new(Snapshot { settings, timelines });
         Ok(Arc::new(Self {
             clock,
+            coordinated,
             seeded: seed.is_some(),
             random: Mutex::new(random),
             endpoint: state.endpoint(),
@@ -186,6 +206,7 @@ impl Cluster {
 
     /// Polls for changed settings, and returns an up-to-date snapshot.
     pub(crate) fn current_snapshot(&self) -> Arc<Snapshot> {
+        self.synchronize_clock();
         let mut live = locked(&self.live);
         if let Some(settings) = live.watch.as_mut().and_then(|watch| watch()) {
             live.apply(settings, &self.clock);
@@ -193,13 +214,23 @@ impl Cluster {
         Arc::clone(&live.snapshot)
     }
 
-    /// Triggers the first fault that matches a request and isn't used up.
-    pub(crate) fn take_fault(
-        &self,
-        request: RequestInfo<'_>,
-        recipients: Recipients,
-    ) -> Option<Fault> {
-        locked(&self.live).faults.take(request, recipients)
+    /// Exchanges the time with the coordinator, if there is one.
+    pub(crate) fn synchronize_clock(&self) {
+        if let Some(coordinated) = &self.coordinated {
+            coordinated.synchronize(&self.clock);
+        }
+    }
+
+    /// Triggers the first fault that matches a request and isn't used up. Fails only if the
+    /// coordinator does.
+    pub(crate) fn take_fault(&self, request: Request<'_>) -> std::io::Result<Option<Fault>> {
+        let live = locked(&self.live);
+        let Some(Coordinated { coordinator, .. }) = &self.coordinated else {
+            return Ok(live.faults.take(request.info, request.recipients));
+        };
+        let mut faults = live.faults.all();
+        let index = coordinator.admit(&request, &faults)?;
+        Ok(index.inspect(|index| live.faults.mark_used(*index)).map(|it| faults.swap_remove(it)))
     }
 
     /// Whether any fault has `command` as its target, even one that is used up.

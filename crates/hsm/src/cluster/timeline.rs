@@ -47,11 +47,13 @@ impl Periods {
 }
 
 /// A node's past and scheduled periods of being down or read-only. The history starts when this
-/// process opens the cluster.
+/// process opens the cluster, or when its run starts.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Timeline {
     down: Periods,
     read_only: Periods,
+    /// If set, the node has every key that was created by this time.
+    complete_at: Option<Milliseconds>,
 }
 
 impl Timeline {
@@ -60,6 +62,11 @@ impl Timeline {
         let mut timeline = Self::default();
         timeline.apply(node, now);
         timeline
+    }
+
+    /// Like [`Timeline::new`], for a node that has every key that exists at `start`.
+    pub fn complete_at(node: &Node, start: Milliseconds) -> Self {
+        Self { complete_at: Some(start), ..Self::new(node, start) }
     }
 
     /// Applies new node settings from `now` on.
@@ -104,7 +111,9 @@ impl Timeline {
     ) -> bool {
         // A creation time in the future can come from a process with a different clock. Treat such
         // a key as already synchronized.
-        now < created || self.arrival(created, delay).is_some_and(|arrival| arrival <= now)
+        now < created
+            || self.complete_at.is_some_and(|time| created <= time)
+            || self.arrival(created, delay).is_some_and(|arrival| arrival <= now)
     }
 
     fn arrival(&self, created: Milliseconds, delay: Milliseconds) -> Option<Milliseconds> {

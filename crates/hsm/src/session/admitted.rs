@@ -2,6 +2,7 @@
 
 use std::cell::Cell;
 
+use crate::cluster::coordinator::Request;
 use crate::cluster::fault::{Fault, Operation, Recipients, RequestInfo, Stop};
 use crate::cluster::nodes::Nodes;
 use crate::crypto::seal::SealingKey;
@@ -32,11 +33,19 @@ pub struct Admitted<'s> {
     pub(crate) pending_event: PendingEvent,
 }
 
+/// What a request to several nodes carries from one node to the next.
+#[derive(Default)]
+struct Common {
+    is_sent: bool,
+    /// The injected fault, unless it is limited to one node.
+    fault: Option<Fault>,
+}
+
 impl Session {
     /// Begins a request, applying any matching fault and waiting out its delay. If the request is
     /// rejected, all of its operations fail.
     pub fn begin<'r>(&mut self, request: impl Into<RequestInfo<'r>>) -> Admitted<'_> {
-        self.begin_with(request.into(), self.recipients(), &mut None)
+        self.begin_with(request.into(), self.recipients(), &mut Common::default())
     }
 
     /// Fills `bytes` with random data from the session's node. Injected faults apply as they do for
@@ -57,7 +66,7 @@ impl Session {
     #[must_use]
     pub fn ping(&mut self, command: &str) -> Answer<()> {
         let request = RequestInfo { command, operation: Operation::Read, user: None };
-        Answer::local(self.begin_with(request, Recipients::ByName, &mut None).check())
+        Answer::local(self.begin_with(request, Recipients::ByName, &mut Common::default()).check())
     }
 
     /// Begins the same request on several nodes, given one session per node. An injected fault
@@ -66,7 +75,7 @@ impl Session {
         sessions: &'s mut [Self],
         request: impl Into<RequestInfo<'r>>,
     ) -> Vec<Admitted<'s>> {
-        let (request, mut common) = (request.into(), None);
+        let (request, mut common) = (request.into(), Common::default());
         let begin =
             |session: &'s mut Self| session.begin_with(request, session.recipients(), &mut common);
         sessions.iter_mut().map(begin).collect()
@@ -80,20 +89,28 @@ impl Session {
 
     /// Begins a request on one node.
     ///
-    /// `common` lets a request to several nodes use the same injected fault on each. If it is
-    /// `None`, this takes the next matching fault from the cluster. Unless the fault is limited to
+    /// `common` lets a request to several nodes use the same injected fault on each. If it has
+    /// none, this takes the next matching fault from the cluster. Unless the fault is limited to
     /// one node, it is then stored in `common` for the next call.
     fn begin_with(
         &mut self,
         request: RequestInfo<'_>,
         recipients: fn(NodeId) -> Recipients,
-        common: &mut Option<Fault>,
+        common: &mut Common,
     ) -> Admitted<'_> {
         let nodes = self.find_nodes();
         let user = request.user.or(self.login.as_ref().map(Login::name));
         let node = nodes.session_node();
-        let take = || self.cluster.take_fault(RequestInfo { user, ..request }, recipients(node));
-        let fault = common.take().or_else(take);
+        let (info, recipients) = (RequestInfo { user, ..request }, recipients(node));
+        let is_new = !std::mem::replace(&mut common.is_sent, true);
+        let take = || self.cluster.take_fault(Request { info, is_new, recipients });
+        let fault = match common.fault.take().map_or_else(take, |fault| Ok(Some(fault))) {
+            Ok(fault) => fault,
+            Err(error) => {
+                let refusal = Refusal::explained(ReturnCode::DAEMON_UNREACHABLE, error.to_string());
+                return self.admit(nodes, request.operation, Err(refusal));
+            }
+        };
         let mut delay = fault.as_ref().map_or(0, |fault| fault.delay);
         let refusal = fault.as_ref().and_then(|fault| fault.refusal(node));
         if refusal == Some((ReturnCode::IN_PROGRESS, Stop::Before)) {
@@ -103,8 +120,11 @@ impl Session {
         // Store the fault in `common`, so that the request's other nodes get it too. Clear its
         // delay, because nodes respond in parallel and the client should wait only once.
         let others = fault.clone().filter(|fault| fault.node.is_none());
-        *common = others.map(|fault| Fault { delay: 0, ..fault });
+        common.fault = others.map(|fault| Fault { delay: 0, ..fault });
         let mut waited = self.wait("the cluster's response", delay);
+        if delay > 0 {
+            self.cluster.synchronize_clock();
+        }
         if let Some((code, _)) = refusal
             && fault.as_ref().is_some_and(Fault::loses_session)
         {

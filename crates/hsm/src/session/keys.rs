@@ -3,6 +3,8 @@
 //! Session keys are in the session's own store, and token keys are in the cluster's database. A key
 //! is available only while a responding node holds it.
 
+pub(crate) mod reader;
+
 use crate::cluster::nodes::{KeyPlacement, Nodes};
 use crate::crypto::mac;
 use crate::crypto::random::Random;

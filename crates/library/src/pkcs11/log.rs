@@ -3,11 +3,20 @@
 use cryptoki_sys::*;
 use kmu_client::{Frontend, Logger};
 use kmu_cluster_setup::client_file::Level;
+use kmu_cluster_setup::run::journal::{self, CallResult};
 use kmu_cluster_setup::{cryptoki, environment};
 
 /// This library's configuration and log.
 pub static FRONTEND: Frontend =
     Frontend::new("pkcs11", Logger::new("cloudhsm_pkcs11", environment::PKCS11_LOG));
+
+/// Notes a call's return code for the report of `kmu run`. `library` is the name to show there.
+pub fn end_call(library: &str, code: CK_RV) {
+    journal::end_call(library, || match code {
+        CKR_OK => CallResult::Ok,
+        _ => u32::try_from(code).map_or(CallResult::Failed, CallResult::Pkcs11),
+    });
+}
 
 /// Logs a call's return code and reason, at a level that depends on the code.
 pub fn write_result(function: &str, code: CK_RV, reason: &str) {

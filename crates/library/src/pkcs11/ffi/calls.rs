@@ -17,6 +17,7 @@ pub fn call(name: &str, run: impl FnOnce(()) -> Result<()>) -> CK_RV {
     let result = kmu_client::call(|| run(()));
     let error = result.err().unwrap_or_else(|| Error::new(CKR_OK, ""));
     log::write_result(name, error.code, &error.reason);
+    log::end_call("PKCS#11", error.code);
     error.code
 }
 

@@ -1,0 +1,158 @@
+//! The journal in which the processes of a run note what they do, one line of JSON per event. It
+//! never contains a password or key material. Outside a run, noting an event does nothing.
+
+use std::cell::Cell;
+use std::ffi::OsString;
+use std::fs::{self, File};
+use std::io::{self, Write};
+use std::sync::OnceLock;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use serde::{Deserialize, Serialize};
+
+use super::Run;
+
+/// The run whose cluster this process has opened.
+static JOINED: OnceLock<&'static Run> = OnceLock::new();
+
+thread_local! {
+    static THREAD: u64 = {
+        static NEXT: AtomicU64 = AtomicU64::new(0);
+        NEXT.fetch_add(1, Ordering::Relaxed)
+    };
+    /// Whether the journal has events of a call that this thread hasn't ended yet.
+    static IS_IN_CALL: Cell<bool> = const { Cell::new(false) };
+}
+
+/// A process ID and a thread number. A thread makes one call at a time.
+pub type Thread = (u32, u64);
+
+/// Something that a thread did. A call is a tool's command or a library's function.
+#[derive(Serialize, Deserialize)]
+pub enum Event {
+    /// A tool, identified by its name, began a command.
+    Command(String, Vec<Argument>),
+    /// The current call sent a request. In a library, the first request begins the call.
+    Sent(SentRequest),
+    /// A request with this name triggered a fault.
+    Injected(String),
+    /// The current call ended in a tool or a library, identified by its name.
+    Ended(String, CallResult),
+    /// The process couldn't connect, because no HSM was up.
+    Unreachable,
+    /// A tool, identified by its name, was more forgiving than the real one may be.
+    Forgave(String, Difference),
+}
+
+/// A word of a command.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Argument {
+    /// A word that is safe to show, and the same in every run.
+    Text(String),
+    /// A password, or a word that may be one.
+    Secret,
+    /// A file's absolute path, after a prefix such as `--path=`.
+    File(String, OsString),
+    /// The length in characters of data such as a signature, after a prefix such as `--data=`.
+    Data(String, usize),
+}
+
+/// A request that the fault target `any` matches.
+#[derive(Clone, Serialize, Deserialize)]
+pub struct SentRequest {
+    /// The `N` of the fault target `request N`.
+    pub number: u64,
+    /// The name under which a fault can target the request.
+    pub name: String,
+    /// Whether losing the response differs from losing the request.
+    pub has_effect: bool,
+}
+
+/// How a call ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum CallResult {
+    /// The call succeeded.
+    Ok,
+    /// The call failed with an HSM's return code.
+    Code(u32),
+    /// The call failed with a PKCS#11 return code.
+    Pkcs11(u32),
+    /// The call failed without a return code.
+    Failed,
+    /// The tool didn't accept the command or its arguments.
+    Rejected,
+    /// The command succeeded, but its key is on fewer HSMs than `-min_srv`.
+    TooFewHsms,
+    /// The command did nothing, as when the user doesn't confirm it.
+    Skipped,
+    /// The command ended the session, or only printed help.
+    Unlisted,
+}
+
+/// A way in which kmu's tools are more forgiving than the real ones.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Difference {
+    /// A value was in quotes.
+    Quotes,
+    /// The session ended with `quit`.
+    Quit,
+    /// The input ended without `exit`.
+    NoExit,
+    /// A signature used a curve that the real tool lacks.
+    Curve,
+    /// Users were changed through a configuration file that omits an HSM.
+    OmittedHsm,
+    /// An ECDSA signature was written without padding.
+    UnpaddedSignature,
+}
+
+/// Whether this process uses the cluster of a run.
+#[must_use]
+pub fn is_kept() -> bool {
+    JOINED.get().is_some()
+}
+
+/// Adds an event to the journal. `event` is called only in a run.
+pub fn note(event: impl FnOnce() -> Event) {
+    if let Some(run) = JOINED.get() {
+        // If the journal is gone or can't be written, the next request reports it.
+        let _ = run.append(event());
+    }
+}
+
+/// Ends the current call of the tool or library `client`, if the journal has any of its events.
+pub fn end_call(client: &str, result: impl FnOnce() -> CallResult) {
+    if is_kept() && IS_IN_CALL.get() {
+        note(|| Event::Ended(client.to_owned(), result()));
+    }
+}
+
+pub(super) fn join(run: &'static Run) {
+    JOINED.get_or_init(|| run);
+}
+
+impl Run {
+    /// Reads the events so far, in order.
+    ///
+    /// # Errors
+    /// If the journal can't be read, or is damaged.
+    pub fn events(&self) -> io::Result<Vec<(Thread, Event)>> {
+        let text = fs::read(self.journal_file())?;
+        // A background process may be in the middle of writing the last line.
+        let lines = text.split_inclusive(|byte| *byte == b'\n').filter(|it| it.ends_with(b"\n"));
+        Ok(lines.map(serde_json::from_slice).collect::<Result<_, _>>()?)
+    }
+
+    pub(super) fn append(&self, event: Event) -> io::Result<()> {
+        match event {
+            Event::Command(..) | Event::Sent(_) | Event::Injected(_) => IS_IN_CALL.set(true),
+            Event::Ended(..) => IS_IN_CALL.set(false),
+            Event::Unreachable | Event::Forgave(..) => {}
+        }
+        let thread: Thread = (std::process::id(), THREAD.with(|thread| *thread));
+        let mut line = serde_json::to_vec(&(thread, event))?;
+        line.push(b'\n');
+        // A single write in append mode isn't interleaved with those of other processes.
+        File::options().append(true).open(self.journal_file())?.write_all(&line)
+    }
+}

@@ -1,0 +1,308 @@
+//! The state that the processes of one `kmu run` share: its faults, their counts, the clock and
+//! the [`journal`]. This module is for kmu's own crates, and isn't part of the stable interface.
+//!
+//! The state is a small file in the run's directory. Each access opens and locks it anew, which
+//! excludes other threads and forked children as well as other processes.
+
+pub mod journal;
+
+use std::cell::Cell;
+use std::collections::BTreeMap;
+use std::fs::{self, File};
+use std::io::{self, Read};
+use std::os::unix::fs::{FileExt, MetadataExt};
+use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
+
+use kmu_hsm::coordinator::{Coordinator, Request};
+use kmu_hsm::fault::{Fault, Target};
+use kmu_hsm::{Clock, Milliseconds};
+use serde::{Deserialize, Serialize};
+
+use crate::environment::{self, variable};
+use crate::options::Options;
+use journal::{Event, SentRequest};
+
+/// The start of the fault target `request N`.
+const NUMBERED: &str = "request ";
+
+thread_local! {
+    /// The number of this thread's latest request.
+    static LATEST: Cell<u64> = const { Cell::new(0) };
+}
+
+/// The directory of a run, which holds its cluster and its shared state.
+#[derive(Clone)]
+pub struct Run {
+    directory: PathBuf,
+}
+
+/// How every process of a run sets up the cluster.
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub struct Conditions {
+    /// The lines of `--fault`, or `None` to ignore the cluster file's faults too.
+    pub faults: Option<Vec<String>>,
+    /// Whether waits take real time.
+    pub waits: bool,
+}
+
+/// The contents of the state file. It never gets shorter during a run, so one write replaces it.
+#[derive(Default, Serialize, Deserialize)]
+struct State {
+    conditions: Conditions,
+    start: Milliseconds,
+    skipped: Milliseconds,
+    /// The latest reading of the clock, which keeps it from running backward between processes.
+    now: Milliseconds,
+    /// The time of the latest request.
+    last_request: Milliseconds,
+    requests: u64,
+    /// How often the faults have been triggered, by [`fault_keys`].
+    counts: BTreeMap<String, u32>,
+    /// The requests that have triggered a fault with the target `request N`.
+    numbered: Vec<u64>,
+}
+
+/// How far a run has come.
+pub struct Progress(State);
+
+impl Progress {
+    /// The time from the start of the run to its latest request.
+    #[must_use]
+    pub fn elapsed(&self) -> Milliseconds {
+        self.0.last_request.saturating_sub(self.0.start)
+    }
+
+    /// Whether a fault with the target `request N` has been triggered for this `number`.
+    #[must_use]
+    pub fn has_triggered_request(&self, number: u64) -> bool {
+        self.0.numbered.contains(&number)
+    }
+
+    /// Returns those of `faults` that no request has triggered.
+    #[must_use]
+    pub fn untriggered(&self, faults: &[Fault]) -> Vec<Fault> {
+        let keyed = faults.iter().zip(fault_keys(faults));
+        let unused = keyed.filter(|(_, key)| !self.0.counts.contains_key(key));
+        unused.map(|(fault, _)| fault.clone()).collect()
+    }
+}
+
+/// Parses the fault target `request N` into a command name that only a run matches.
+#[must_use]
+pub fn numbered_target(word: &str) -> Option<&'static str> {
+    let number: u64 = word.strip_prefix(NUMBERED)?.trim_start().parse().ok()?;
+    // A target is a static string. Faults are parsed only at startup and when their file changes.
+    (number > 0).then(|| &*format!("{NUMBERED}{number}").leak())
+}
+
+impl Run {
+    /// Starts a run and its clock in an existing, private directory.
+    ///
+    /// # Errors
+    /// If the state can't be written.
+    pub fn create(directory: &Path, conditions: Conditions) -> io::Result<Self> {
+        let run = Self { directory: directory.to_owned() };
+        let start = Clock::System.now();
+        let state = State { conditions, start, now: start + 1, ..State::default() };
+        File::create(run.journal_file())?;
+        fs::write(run.state_file(), serde_json::to_vec(&state)?)?;
+        Ok(run)
+    }
+
+    /// The run that started this process, if any. The result is cached, because some programs
+    /// clear their environment.
+    #[must_use]
+    pub fn current() -> Option<&'static Self> {
+        static CURRENT: OnceLock<Option<Run>> = OnceLock::new();
+        let find = || Some(Self { directory: variable(environment::RUN)?.into() });
+        CURRENT.get_or_init(find).as_ref()
+    }
+
+    /// The current run, unless `options` select a cluster outside of it.
+    pub(crate) fn of(options: &Options) -> Option<&'static Self> {
+        let state = options.state.as_ref().filter(|_| !options.ephemeral)?;
+        Self::current().filter(|run| run.cluster() == Path::new(state))
+    }
+
+    /// The value of [`environment::RUN`] for the run's processes.
+    #[must_use]
+    pub fn directory(&self) -> &Path {
+        &self.directory
+    }
+
+    /// The state directory of the run's cluster.
+    #[must_use]
+    pub fn cluster(&self) -> PathBuf {
+        self.directory.join("cluster")
+    }
+
+    /// Returns how far the run has come.
+    ///
+    /// # Errors
+    /// If the run has ended, or its state can't be read.
+    pub fn progress(&self) -> io::Result<Progress> {
+        self.lock()?.read().map(Progress)
+    }
+
+    /// Turns off all faults for the processes that start from now on.
+    ///
+    /// # Errors
+    /// If the run has ended, or its state can't be written.
+    pub fn clear_faults(&self) -> io::Result<()> {
+        let lock = self.lock()?;
+        let mut state = lock.read()?;
+        state.conditions.faults = None;
+        lock.0.set_len(0)?;
+        lock.write(&state)
+    }
+
+    /// Ends the run. From now on, its processes can neither make requests nor open the cluster.
+    ///
+    /// # Errors
+    /// If the run has already ended, or its state can't be deleted.
+    pub fn end(&self) -> io::Result<()> {
+        let _lock = self.lock()?;
+        fs::remove_file(self.state_file())
+    }
+
+    pub(crate) fn conditions(&self) -> io::Result<Conditions> {
+        Ok(self.lock()?.read()?.conditions)
+    }
+
+    /// Returns the hook for a cluster of this run, and the clock to use with it.
+    pub(crate) fn join(&'static self) -> io::Result<(Box<dyn Coordinator>, Clock)> {
+        let State { conditions, start, .. } = self.lock()?.read()?;
+        journal::join(self);
+        let clock = if conditions.waits { Clock::System } else { Clock::new_virtual() };
+        Ok((Box::new(Member { run: self, start }), clock))
+    }
+
+    /// Locks the state. The run can't end while the lock is held.
+    pub(crate) fn lock(&self) -> io::Result<Lock> {
+        let ended = || io::Error::other("the kmu run that started this process has ended");
+        let file = match File::options().read(true).write(true).open(self.state_file()) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => return Err(ended()),
+            file => file?,
+        };
+        while let Err(error) = file.lock() {
+            if error.kind() != io::ErrorKind::Interrupted {
+                return Err(error);
+            }
+        }
+        let lock = Lock(file);
+        if lock.0.metadata()?.nlink() == 0 { Err(ended()) } else { Ok(lock) }
+    }
+
+    fn state_file(&self) -> PathBuf {
+        self.directory.join("state.json")
+    }
+
+    fn journal_file(&self) -> PathBuf {
+        self.directory.join("journal.json")
+    }
+}
+
+/// The locked state file.
+pub(crate) struct Lock(File);
+
+impl Lock {
+    fn read(&self) -> io::Result<State> {
+        let mut text = Vec::new();
+        (&self.0).read_to_end(&mut text)?;
+        Ok(serde_json::from_slice(&text)?)
+    }
+
+    fn write(&self, state: &State) -> io::Result<()> {
+        self.0.write_all_at(&serde_json::to_vec(state)?, 0)
+    }
+}
+
+impl Drop for Lock {
+    fn drop(&mut self) {
+        // Closing the file isn't enough if a forked child has inherited it. Unlocking can't fail.
+        let _ = self.0.unlock();
+    }
+}
+
+impl State {
+    fn read_clock(&mut self) -> Milliseconds {
+        self.now = self.now.max(Clock::System.now().saturating_add(self.skipped));
+        self.now
+    }
+
+    /// Triggers the first fault that matches request `number` and isn't used up.
+    fn trigger(&mut self, request: &Request<'_>, number: u64, faults: &[Fault]) -> Option<usize> {
+        let numbered = format!("{NUMBERED}{number}");
+        let is_numbered =
+            |fault: &Fault| matches!(fault.target, Target::Command(it) if it == numbered);
+        let matches = |fault: &Fault| match is_numbered(fault) {
+            true => request.matches(&Fault { target: Target::Any, ..fault.clone() }),
+            false => request.matches(fault),
+        };
+        let (index, (_, key)) =
+            faults.iter().zip(fault_keys(faults)).enumerate().find(|(_, (fault, key))| {
+                let count = self.counts.get(key).copied().unwrap_or(0);
+                matches(fault) && fault.times.is_none_or(|times| count < times)
+            })?;
+        let count = self.counts.entry(key).or_default();
+        *count = count.saturating_add(1);
+        self.numbered.extend(is_numbered(&faults[index]).then_some(number));
+        Some(index)
+    }
+}
+
+/// Identifies each fault across processes, by its settings and the number of equal faults before
+/// it. Positions wouldn't do, because a script can edit the faults file.
+fn fault_keys(faults: &[Fault]) -> impl Iterator<Item = String> {
+    faults.iter().enumerate().map(|(index, fault)| {
+        let copies = faults[..index].iter().filter(|earlier| *earlier == fault).count();
+        format!("{fault:?} {copies}")
+    })
+}
+
+/// A process's part in a run.
+struct Member {
+    run: &'static Run,
+    start: Milliseconds,
+}
+
+impl Coordinator for Member {
+    fn start(&self) -> Milliseconds {
+        self.start
+    }
+
+    fn advance(&self, skipped: Milliseconds) -> io::Result<Milliseconds> {
+        let lock = self.run.lock()?;
+        let mut state = lock.read()?;
+        state.skipped = state.skipped.saturating_add(skipped);
+        state.now = state.now.saturating_add(skipped);
+        let now = state.read_clock();
+        lock.write(&state).map(|()| now)
+    }
+
+    fn admit(&self, request: &Request<'_>, faults: &[Fault]) -> io::Result<Option<usize>> {
+        let lock = self.run.lock()?;
+        let mut state = lock.read()?;
+        let is_numbered = request.is_new && request.is_counted();
+        if is_numbered {
+            state.requests += 1;
+            LATEST.set(state.requests);
+        }
+        state.last_request = state.read_clock();
+        let index = state.trigger(request, LATEST.get(), faults);
+        lock.write(&state)?;
+        let name = request.info.command.to_owned();
+        if is_numbered {
+            let (number, has_effect) = (state.requests, request.changes_something());
+            self.run.append(Event::Sent(SentRequest { number, name: name.clone(), has_effect }))?;
+        }
+        let acts = |fault: &Fault| {
+            fault.code.is_some() || fault.down || fault.stop.is_some() || fault.delay > 0
+        };
+        if index.is_some_and(|index| acts(&faults[index])) {
+            self.run.append(Event::Injected(name))?;
+        }
+        Ok(index)
+    }
+}
