@@ -16,6 +16,8 @@ use kmu::cli::mode::RunMode;
 use kmu::cli::{Cli, ClusterAction, Format, TopCommand};
 use kmu::installation;
 use kmu::replay;
+use kmu::run;
+use kmu::shell::output::messages::report_error;
 use kmu::shell::presentation::Persona;
 use kmu::shell::signals;
 use kmu::shell::{Ended, StandardOutput, print, warn};
@@ -41,7 +43,9 @@ fn main() -> ExitCode {
     // `watch` lets the process ID be cached, which is safe because kmu never forks without `exec`.
     kmu_hsm::forks::watch();
     let arguments: Vec<_> = std::env::args_os().collect();
-    if let Some(done) = installation::run_as_named(&arguments) {
+    if let Some(done) =
+        installation::run_as_named(&arguments).or_else(|| run::sudo::run_as_named(&arguments))
+    {
         return done;
     }
     let cli = Cli::from_process(arguments);
@@ -76,7 +80,9 @@ fn run(cli: &Cli) -> io::Result<Exit> {
             _ => Ended::NotStarted,
         }));
     }
-    if let Some(reason) = cli.login_option_error() {
+    if !matches!(cli.command, Some(TopCommand::Run(_) | TopCommand::Sweep(_)))
+        && let Some(reason) = cli.login_option_error()
+    {
         fail(cli, &reason);
         return Ok(Exit::Shell(Ended::Refused));
     }
@@ -92,6 +98,23 @@ fn run(cli: &Cli) -> io::Result<Exit> {
             };
             let replayed = replay::replay(recordings, &options, &cli.session, &mut StandardOutput);
             replayed.map(Exit::Replayed).or_else(|error| replay_failed(cli, error))
+        }
+        Some(TopCommand::Run(options)) => {
+            let ran =
+                cli.scenario(&options.cluster).and_then(|it| run::run(options, it, cli.output));
+            Ok(Exit::Ran(
+                ran.inspect_err(|error| report_error(error)).unwrap_or_else(|error| error.status()),
+            ))
+        }
+        Some(TopCommand::Sweep(options)) => {
+            let passed = cli
+                .scenario(&options.cluster)
+                .and_then(|it| run::sweep::run(options, it, cli.output));
+            Ok(Exit::Ran(match passed.inspect_err(|error| fail(cli, error)) {
+                Ok(passed) => u8::from(!passed),
+                Err(error @ run::Error::Interrupted(_)) => error.status(),
+                Err(_) => 2,
+            }))
         }
         Some(TopCommand::Translate { file }) => translate(cli, file),
         Some(TopCommand::Install { vendor, client, root, remove }) => {

@@ -107,18 +107,7 @@ pub fn run(
     let lock_timeout = options.lock_timeout;
     let settings = || read_settings(&options).map_err(Error::Refused);
     let report = match action {
-        ClusterAction::Init { factory } => {
-            let Description { mut settings, hsm_type, .. } =
-                read_description(&options).map_err(Error::Refused)?;
-            if *factory {
-                settings.users = settings.vendor.first_users();
-            }
-            if options.seed.is_some() {
-                warn(&SEED_WARNING);
-            }
-            initialize(location.open(lock_timeout)?, location, &settings, hsm_type, options.seed)
-                .map(ActionOutput::from)
-        }
+        ClusterAction::Init { factory } => init(&options, *factory).map(ActionOutput::from),
         ClusterAction::Show => {
             describe::describe(&open(location, lock_timeout)?, location, &settings()?)
         }
@@ -181,6 +170,20 @@ pub fn warn_if_used(options: &Options) -> bool {
     true
 }
 
+/// Creates a cluster with the cluster file's users or, if `factory` is set, in factory state.
+pub(crate) fn init(options: &Options, factory: bool) -> Result<String, Error> {
+    let location = &options.location().map_err(Error::Refused)?;
+    let Description { mut settings, hsm_type, .. } =
+        read_description(options).map_err(Error::Refused)?;
+    if factory {
+        settings.users = settings.vendor.first_users();
+    }
+    if options.seed.is_some() {
+        warn(&SEED_WARNING);
+    }
+    initialize(location.open(options.lock_timeout)?, location, &settings, hsm_type, options.seed)
+}
+
 fn initialize(
     mut state: Store,
     location: &Location,
@@ -225,7 +228,7 @@ fn open(location: &Location, lock_timeout: Duration) -> Result<Store, Error> {
     if state.is_new() { Err(missing()) } else { Ok(state) }
 }
 
-fn copy(from: &OsStr, to: &OsStr, lock_timeout: Duration) -> Result<String, Error> {
+pub(crate) fn copy(from: &OsStr, to: &OsStr, lock_timeout: Duration) -> Result<String, Error> {
     let parse = |text| Location::parse(text).map_err(Error::Refused);
     let (from, to) = (parse(from)?, parse(to)?);
     let mut source = open(&from, lock_timeout)?;

@@ -9,15 +9,19 @@ use std::path::Path;
 
 use clap::builder::Resettable;
 use clap::error::{ContextKind, ErrorKind};
-use clap::{Arg, Command, CommandFactory, FromArgMatches};
+use clap::{Arg, ArgMatches, Command, CommandFactory, FromArgMatches};
 
 use super::Cli;
 use super::mode::{self, MODES, NAME};
+use crate::run;
 use crate::shell::inspect;
-use crate::shell::output::messages::exit_with;
+use crate::shell::output::messages::{exit_with, exit_with_status};
 use crate::tools::cloudhsm_cli;
 use crate::tools::key_mgmt_util::commands;
 use kmu_cluster_setup::{Profile, environment};
+
+/// The subcommands whose last arguments are another program's command line.
+const TAKES_PROGRAM: [&str; 2] = ["run", "sweep"];
 
 impl Cli {
     /// Parses the process's arguments, or exits after printing the help, the version or a usage
@@ -85,7 +89,13 @@ impl Cli {
         };
         let (mut matches, mut arguments) = (parse(arguments), arguments);
         let reordered;
-        if matches.as_ref().is_err_and(|error| error.kind() == ErrorKind::UnknownArgument) {
+        let lenient = || Self::command().ignore_errors(true).try_get_matches_from(arguments).ok();
+        let subcommand = matches.is_err().then(lenient).flatten();
+        let subcommand = subcommand.as_ref().and_then(ArgMatches::subcommand_name);
+        // The options after `run` or `sweep` may belong to the user's program.
+        if matches.as_ref().is_err_and(|error| error.kind() == ErrorKind::UnknownArgument)
+            && !subcommand.is_some_and(|name| TAKES_PROGRAM.contains(&name))
+        {
             // Options may also follow a subcommand, such as `record`.
             let (first, rest) = arguments.split_at(1);
             let (options, words) = split_options(rest, takes_value);
@@ -104,6 +114,9 @@ impl Cli {
                 // that option into a file name.
                 error.remove(ContextKind::Suggested);
             }
+            if subcommand == Some("run") && error.use_stderr() {
+                exit_with_status(&error, run::Error::STATUS.into());
+            }
             exit_with(&error)
         })
     }
@@ -117,6 +130,7 @@ fn without_unused_options(kmu: Command) -> Command {
             "cluster" => &["cluster", "profile", "state", "output"],
             "record" => &["cluster", "profile", "dialect", "state"],
             "replay" => &["cluster", "profile", "dialect", "output"],
+            "run" | "sweep" => &["cluster", "profile", "dialect", "output"],
             "translate" => &["cluster"],
             _ => &[],
         };
@@ -162,7 +176,9 @@ fn takes_value(name: &str) -> Option<bool> {
 /// real client's internal name and has no effect, but clap would stop parsing options at it.
 fn without_client_name(mut arguments: Vec<OsString>) -> Vec<OsString> {
     let mode = |word: &OsString| {
-        word == cloudhsm_cli::NAME || MODES.iter().any(|mode| word == mode) || is_command(word)
+        word == cloudhsm_cli::NAME
+            || MODES.iter().chain(&TAKES_PROGRAM).any(|mode| word == mode)
+            || is_command(word)
     };
     let end = arguments.iter().skip(1).position(mode).map_or(arguments.len(), |at| at + 1);
     if let Some(name) = arguments[..end].iter().skip(1).position(|word| word == NAME) {

@@ -20,6 +20,8 @@ pub enum Exit {
         needs_attention: bool,
     },
     NotTranslated,
+    /// `kmu run` or `kmu sweep` ended with this status.
+    Ran(u8),
 }
 
 impl Exit {
@@ -49,6 +51,7 @@ impl Exit {
             Self::Shell(Ended::Refused)
             | Self::Replayed(ReplayResult::Unreadable)
             | Self::NotTranslated => 2,
+            Self::Ran(status) => status,
             Self::Shell(Ended::LoginFailed | Ended::NotStarted) => 255,
         }
     }

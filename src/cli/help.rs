@@ -7,12 +7,14 @@ use kmu_cluster_setup::environment;
 pub type HelpRow = (&'static str, &'static str);
 
 /// The examples for `--help`. `kmu -h` shows only the first [`SHORT_EXAMPLES`].
-pub const EXAMPLES: [HelpRow; 7] = [
+pub const EXAMPLES: [HelpRow; 9] = [
     ("kmu --login", "Open the key_mgmt_util prompt"),
     ("kmu --login genECCKeyPair -i 2 -l my-key", "Run one command"),
     ("kmu --ephemeral --strict < script.txt", "Run a script on a temporary cluster"),
     ("kmu --ephemeral record golden.txt", "Record a session as a golden test"),
     ("kmu replay golden.txt", "Run that test"),
+    ("kmu run -- ./rotate.sh", "Report what your own script does to a cluster"),
+    ("kmu sweep -- ./rotate.sh", "Find the failures that it doesn't survive"),
     ("kmu help genECCKeyPair", "Show help for a command"),
     ("kmu cloudhsm-cli user list", "Use another CloudHSM tool"),
 ];
@@ -31,7 +33,7 @@ pub const MODES: [HelpRow; 6] = [
     ("cloudhsm-cli COMMAND...", "Manage users and keys with the Client SDK 5 tool"),
 ];
 
-pub const VARIABLES: [HelpRow; 12] = [
+pub const VARIABLES: [HelpRow; 13] = [
     (environment::USER, "The crypto user that --login and singlecmd log in as"),
     (environment::PASSWORD, "That user's password"),
     (
@@ -41,6 +43,7 @@ pub const VARIABLES: [HelpRow; 12] = [
     (environment::STATE, "The default for --state"),
     (environment::CLUSTER, "The default for --cluster"),
     (environment::FAULTS, "The default for --faults"),
+    (environment::CLOCK, "The default for --clock"),
     (environment::PROFILE, "The default for --profile"),
     (environment::DIALECT, "The default for --dialect"),
     (environment::LOCK_TIMEOUT, "The default for --lock-timeout"),

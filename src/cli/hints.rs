@@ -11,6 +11,7 @@ use crate::shell::completion::suggest::nearest;
 use crate::shell::input::words;
 use crate::tools::key_mgmt_util::commands::nearest_name;
 use crate::tools::{cloudhsm_cli, cloudhsm_mgmt_util, find_command};
+use kmu_cluster_setup::environment;
 
 impl Cli {
     /// Returns an error if `--fault` or `--faults` is used in a way that would have no effect.
@@ -50,6 +51,29 @@ impl Cli {
         };
         self.login
             .then(|| format!("--login applies only to key_mgmt_util and kmu cluster keys{advice}"))
+    }
+
+    /// Returns an error if `kmu run` or `kmu sweep` was given an option that can't apply to it.
+    pub(super) fn run_option_error(&self) -> Option<String> {
+        let state = self.state != std::env::var_os(environment::STATE);
+        let (option, advice, _) = [
+            ("--state", "; to start from a copy of that cluster, use --from", state),
+            (
+                "--seed",
+                "; the report doesn't depend on the keys' bytes",
+                self.session.seed.is_some(),
+            ),
+            ("--ephemeral", "; the cluster is always temporary", self.ephemeral),
+            ("--login", "; to create keys first, use --setup", self.login),
+            ("--strict", "; did you mean --deny-warnings?", self.strict),
+            ("--echo", "", self.echo),
+            ("--editing", "", self.editing.is_some()),
+            ("--indent", "", self.session.indent.is_some()),
+            ("--allow-shell", "", self.allow_shell),
+        ]
+        .into_iter()
+        .find(|(.., is_given)| *is_given)?;
+        Some(format!("{option} doesn't apply to kmu run and kmu sweep{advice}"))
     }
 
     /// Suggests a correction for an unrecognized first argument, such as `kmu singlecmd` for

@@ -77,7 +77,7 @@ fn commands() -> Roff {
     roff
 }
 
-const STATUSES: [HelpRow; 4] = [
+const STATUSES: [HelpRow; 5] = [
     ("0", "Success. As with the real tool, this includes runs in which commands failed."),
     (
         "1",
@@ -90,6 +90,7 @@ const STATUSES: [HelpRow; 4] = [
          file), or a file can't be replayed or translated. With --strict, an unknown mode or \
          command exits with 1 instead.",
     ),
+    ("125-127", "kmu run failed, or couldn't start its program. Otherwise, it exits as that does."),
     ("255", "The tool couldn't start, or the login for --login or singlecmd failed."),
 ];
 

@@ -16,6 +16,7 @@ use clap::{ArgAction, Parser, Subcommand};
 
 use crate::installation::{Package, Sdk};
 use crate::replay;
+use crate::run;
 use crate::session_options::SessionOptions;
 use crate::shell;
 pub use crate::shell::presentation::Format;
@@ -180,6 +181,20 @@ pub enum TopCommand {
         #[arg(value_name = "TOOL")]
         tool: Vec<OsString>,
     },
+    /// Run your own script on a temporary cluster, and report what it did
+    ///
+    /// The script finds the CloudHSM tools on its PATH, and all of its processes share one fault
+    /// counter and one clock. The exit status is the script's, or 125 to 127 if kmu fails.
+    #[command(
+        after_help = "Example:\n  kmu run --setup keys.txt --fault 'wrapKey: stop before' -- ./rotate.sh v1 v2"
+    )]
+    Run(run::RunOptions),
+    /// Fail each request of a script in turn, to find what it doesn't survive
+    ///
+    /// The script runs dozens of times, each time in a new directory, and kmu is no sandbox. The exit
+    /// status is 1 if there is a failure, and 2 if the script can't be swept.
+    #[command(after_help = "Example:\n  kmu sweep --setup keys.txt -- ./rotate.sh v1 v2")]
+    Sweep(run::SweepOptions),
     /// Translate a Client SDK 3 script to cloudhsm-cli
     ///
     /// Prints a shell script. If parts of it need manual changes, they are marked with TODO comments
@@ -298,6 +313,12 @@ impl Cli {
             lock_timeout: Duration::from_millis(self.lock_timeout.into()),
             ..self.session.cluster()
         }
+    }
+
+    /// The cluster for `kmu run` or `kmu sweep`. Fails if an option was given that can't apply.
+    pub fn scenario(&self, options: &run::ClusterOptions) -> Result<run::Scenario, run::Error> {
+        self.run_option_error().map_or(Ok(()), |reason| Err(run::Error::Invalid(reason)))?;
+        Ok(run::Scenario::new(options, &self.session, self.cluster().lock_timeout))
     }
 
     pub fn start(&self) -> Start {

@@ -7,16 +7,13 @@ use std::path::PathBuf;
 use crate::tools::cloudhsm_cli;
 use crate::tools::cloudhsm_mgmt_util::NAMES;
 use crate::tools::cloudhsm_mgmt_util::wording::Wording;
-use crate::tools::key_mgmt_util::commands;
 use crate::tools::key_mgmt_util::run::InputMode;
+use crate::tools::key_mgmt_util::{NAME as AWS_NAME, commands};
 use crate::tools::start::RawArguments;
 
 /// The real `key_mgmt_util`'s internal name. It is accepted as a prefix, as in
 /// `kmu Cfm3Util singlecmd ...`.
 pub const NAME: &str = "Cfm3Util";
-
-/// The name of the key management tool in AWS's package.
-const AWS_NAME: &str = "key_mgmt_util";
 
 /// The name of the client in Azure's package.
 pub const AZURE_NAME: &str = "azcloudhsm_util";

@@ -89,6 +89,12 @@ pub struct LibraryNames {
     pub module: &'static str,
 }
 
+impl LibraryNames {
+    pub fn all(&self) -> impl Iterator<Item = &'static str> {
+        [self.name].into_iter().chain(self.links.iter().copied())
+    }
+}
+
 const AWS_LIBRARY: LibraryNames = LibraryNames {
     name: "lib/libcloudhsm_pkcs11.so",
     links: &[

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::path::{Path, PathBuf};
 
 /// The file name of the PKCS#11 library in the build directory and in kmu's packages.
-const NAME: &str =
+pub const NAME: &str =
     if cfg!(target_os = "macos") { "libkmu_pkcs11.dylib" } else { "libkmu_pkcs11.so" };
 
 /// Where to look, relative to the binary: next to it (an archive or `cargo build`), in `deps`

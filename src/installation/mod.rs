@@ -5,6 +5,7 @@ mod client_config;
 mod client_options;
 mod configure;
 pub mod configure_client;
+mod conflicts;
 mod daemon;
 mod file;
 mod layout;
@@ -23,8 +24,16 @@ use clap::ValueEnum;
 
 use crate::shell::warn;
 use configure_client::TOOLS;
+pub use conflicts::{Conflict, check_conflicts};
+pub use file::PROGRAM;
 use layout::{LOGS, Layout, SDK_3_FILES};
 use manifest::{FileState, Manifest};
+
+/// The names of the vendors' command-line tools.
+pub const TOOL_NAMES: [&str; 5] = [
+    "key_mgmt_util", "cloudhsm_mgmt_util", "cloudhsm-cli", "azcloudhsm_util",
+    "azcloudhsm_mgmt_util",
+];
 
 /// Which vendor's client package `kmu install` imitates.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]

@@ -1,7 +1,9 @@
 //! Finds the injected faults that a run never triggered.
 
+use std::fmt;
+
 use super::Diagnostic;
-use crate::tools::find_command;
+use crate::tools::find_target;
 use crate::tools::start::unused_fault_warning;
 use kmu_cluster_setup::{Opened, fault_words};
 use kmu_hsm::clock::Milliseconds;
@@ -40,7 +42,7 @@ pub fn untriggered(
         let nodes = nodes.iter().map(|node| Node::new(node.id)).collect();
         let mut described = Settings { nodes, ..Settings::default() };
         // The line was validated when the cluster was opened. At worst, it would match no fault.
-        let _ = fault_words::apply(&lines[*index], &mut described, find_command);
+        let _ = fault_words::apply(&lines[*index], &mut described, find_target);
         let count = left.len();
         for fault in pending(described.faults, &described.nodes) {
             if let Some(at) = left.iter().position(|it| *it == fault) {
@@ -94,17 +96,20 @@ impl InjectedFaults {
                 }
             });
         }
-        result.warnings.extend(others.into_iter().map(|fault| {
-            let fault = match fault {
-                Pending::Timer(node, time) => format!("change of node {node} after {time} ms"),
-                Pending::Request(fault) => format!("fault for {}", target_name(fault.target)),
-            };
-            Diagnostic {
-                line: self.cluster_line,
-                reason: format!("the cluster file's {fault} {advice}"),
-            }
+        result.warnings.extend(others.into_iter().map(|fault| Diagnostic {
+            line: self.cluster_line,
+            reason: format!("the cluster file's {fault} {advice}"),
         }));
         result
+    }
+}
+
+impl fmt::Display for Pending {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Timer(node, time) => write!(formatter, "change of node {node} after {time} ms"),
+            Self::Request(fault) => write!(formatter, "fault for {}", target_name(fault.target)),
+        }
     }
 }
 

@@ -3,7 +3,7 @@
 //! describes the format.
 
 mod bless;
-mod cleanup;
+pub(crate) mod cleanup;
 mod compare;
 mod corrections;
 mod diff;

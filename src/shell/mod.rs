@@ -16,6 +16,7 @@ mod console;
 mod current_line;
 pub mod input;
 pub mod inspect;
+pub mod journal;
 pub mod memory_io;
 mod outcome;
 pub mod output;
@@ -45,6 +46,7 @@ pub use stdio::{
 use console::{LineSource, ShellConsole};
 use input::line::Line;
 use input::words::Word;
+use kmu_cluster_setup::run::journal::Difference;
 use kmu_hsm::key::Key;
 use kmu_hsm::return_code::ReturnCode;
 use memory_io::MemoryIo;
@@ -236,6 +238,7 @@ impl Shell {
             }
             let line = self.read_line()?;
             let Some(outcome) = self.run_line(line)? else {
+                journal::forgive(self.tool.name(), Difference::NoExit);
                 self.console.finish_recording(&*self.tool, true)?;
                 self.console.print(&self.tool.farewell());
                 break;
@@ -272,11 +275,17 @@ impl Shell {
                 match input::words::split(&text) {
                     _ if self.is_comment(&text) => return Ok(Some(Outcome::Nothing)),
                     Ok(words) if words.is_empty() => return Ok(Some(Outcome::Nothing)),
-                    Ok(words) => return self.run_split(&words).map(Some),
+                    Ok(words) => {
+                        // Only an opening quote can make a word differ from what was typed.
+                        let has_quotes = text.split(' ').any(|word| word.starts_with(['"', '\'']));
+                        return self.run_split(&words, has_quotes).map(Some);
+                    }
                     Err(reason) => reason.to_string(),
                 }
             }
         };
+        journal::begin(self.tool.name(), || Some(journal::arguments(&[], None, &[])));
+        journal::end(self.tool.name(), Outcome::Refused, false);
         self.console.note_error(&reason);
         self.tool.refuse(&reason, &mut self.console);
         self.console.record_end(Outcome::Refused)?;
@@ -289,14 +298,20 @@ impl Shell {
         self.options.strict && input::words::is_comment(line)
     }
 
-    fn run_split(&mut self, words: &[Word]) -> io::Result<Outcome> {
+    fn run_split(&mut self, words: &[Word], has_quotes: bool) -> io::Result<Outcome> {
         if let Some(remark) = input::typography::remark(words, || self.tool.secrecy(words)) {
             self.console.warn(&remark);
         }
         if self.options.strict {
             self.console.line.command = self.tool.command_name(words);
         }
+        let name = self.tool.name();
+        journal::begin(name, || self.tool.journaled(words));
+        if has_quotes {
+            journal::forgive(name, Difference::Quotes);
+        }
         let outcome = self.tool.run(words, &mut self.console);
+        journal::end(name, outcome, self.console.line.unmet.is_some());
         if let Some(hint) = inspect::program_hint(words).filter(|_| outcome == Outcome::Refused) {
             self.console.warn(hint);
         }

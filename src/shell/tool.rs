@@ -6,11 +6,13 @@ use std::path::Path;
 use super::completion::Completer;
 use super::input::secrets::Secrecy;
 use super::input::words::Word;
+use super::journal::{self, Replaced, ValueKind};
 pub use super::outcome::Outcome;
 use super::output::hint::Hint;
 use super::output::progress::ProgressHook;
 use super::presentation::{Format, Presentation};
 use super::recorder::Recorder;
+use kmu_cluster_setup::run::journal::Argument;
 use kmu_hsm::key::Key;
 
 /// Strips the prompt from a line. Returns `None` if the line doesn't start with one.
@@ -28,6 +30,9 @@ pub const COMMENT_HINT: &str = "the real tool doesn't accept comments here; with
 /// An emulated client tool, which runs commands and supplies its prompts and messages. The shell
 /// handles input, output, history and recording.
 pub trait Tool {
+    /// The name of AWS's tool.
+    fn name(&self) -> &'static str;
+
     /// The current prompt, including any leading newline.
     fn prompt(&self) -> String;
 
@@ -105,6 +110,13 @@ pub trait Tool {
     /// for `cloudhsm-cli`, which can't be recorded, returns none.
     fn files(&self, _words: &[Word]) -> Vec<FileArgument> {
         Vec::new()
+    }
+
+    /// Masks a line for the report of `kmu run`. Returns `None` if it doesn't complete a command.
+    fn journaled(&self, words: &[Word]) -> Option<Vec<Argument>> {
+        let files =
+            self.files(words).into_iter().map(|file| Replaced::word(file.at, ValueKind::File));
+        Some(journal::arguments(words, self.secrecy(words), &files.collect::<Vec<_>>()))
     }
 
     /// Returns the name of the command that `name` refers to, allowing for typos. The

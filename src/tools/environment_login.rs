@@ -10,10 +10,11 @@ use std::path::Path;
 
 use zeroize::Zeroizing;
 
-use super::error_hints;
 use super::greeting::DocumentedPasswords;
+use super::{error_hints, key_mgmt_util};
 use crate::shell::input::words::Word;
-use crate::shell::{Presentation, ask_hidden, check_password};
+use crate::shell::tool::Outcome;
+use crate::shell::{Presentation, ask_hidden, check_password, journal};
 use kmu_cluster_setup::{environment, own, read_whole};
 use kmu_hsm::fault::{Operation, RequestInfo};
 use kmu_hsm::return_code::ReturnCode;
@@ -43,6 +44,14 @@ pub fn log_in(session: &mut Session, presentation: Presentation) -> Result<bool,
 /// The user that `--login` logs in as.
 pub fn user_name() -> Result<Word, String> {
     Ok(variable(environment::USER)?.unwrap_or_else(|| Word::new(DEFAULT_USER.to_owned())))
+}
+
+/// The name and password that `--login` would try first, or `None` if it would have to prompt.
+pub fn known_credentials(documented: &DocumentedPasswords) -> Result<Option<(Word, Word)>, String> {
+    let name = user_name()?;
+    let default = || documented.password_for(&name).map(|password| Word::new(password.to_owned()));
+    let password = password(Presentation::default())?.or_else(default);
+    Ok(password.map(|password| (name, password)))
 }
 
 /// Logs in for the `--login` option, with the password from the environment if one is set.
@@ -88,6 +97,7 @@ fn attempt(session: &mut Session, name: &Word, password: &str) -> Result<Complet
     let request =
         RequestInfo { command: "loginHSM", operation: Operation::Login, user: Some(name) };
     let status = session.begin(request).log_in(LoginType::CryptoUser, name, password).status;
+    journal::end(key_mgmt_util::NAME, Outcome::Ran(status.code), false);
     session.wipe_traces();
     if !status.code.is_success() {
         return Err(status);

@@ -40,7 +40,26 @@ pub enum Layout {
 pub struct KeyTable {
     layout: Layout,
     users: Vec<(UserId, String)>,
-    rows: Vec<[Value; COLUMNS.len()]>,
+    rows: Vec<Row>,
+}
+
+/// One key's cells, in the order of `COLUMNS`.
+#[derive(Clone, PartialEq, Eq)]
+pub struct Row([Value; COLUMNS.len()]);
+
+impl Row {
+    pub fn class(&self) -> String {
+        plain_text(&self.0[1])
+    }
+
+    pub fn label(&self) -> &str {
+        self.0[4].as_str().unwrap_or_default()
+    }
+
+    /// All cells but the handle, for comparing keys.
+    pub fn attributes(&self) -> String {
+        Value::from(&self.0[1..]).to_string()
+    }
 }
 
 impl KeyTable {
@@ -49,15 +68,24 @@ impl KeyTable {
         Self { layout, users, rows: Vec::new() }
     }
 
+    pub fn of_rows(layout: Layout, rows: Vec<Row>) -> Self {
+        Self { layout, users: Vec::new(), rows }
+    }
+
     /// Adds a key to the table. Pass `None` for `key` if it couldn't be decrypted. Values that need
     /// it, such as `extractable`, are then `null` in JSON and `?` in text, and its storage is shown
     /// as `token`.
     pub fn add(&mut self, index: &KeyIndex, key: Option<&Key>) {
+        self.rows.push(self.row(index, key));
+    }
+
+    /// Returns the row that [`KeyTable::add`] would add.
+    pub fn row(&self, index: &KeyIndex, key: Option<&Key>) -> Row {
         let name = |id: &UserId| {
             let user = self.users.iter().find(|(user, _)| user == id);
             user.map_or_else(|| id.to_string(), |(_, name)| name.clone())
         };
-        self.rows.push([
+        Row([
             index.handle.into(),
             Class::from_number(index.class).map(|class| class.to_string()).into(),
             type_name(index.key_type).into(),
@@ -69,7 +97,7 @@ impl KeyTable {
             key.map(|key| key.booleans.has(Attribute::Extractable)).into(),
             if key.is_none_or(|key| key.token) { "token" } else { "session" }.into(),
             key.map(|key| key.m_value).into(),
-        ]);
+        ])
     }
 
     /// Returns a JSON array with one object per key.
@@ -81,14 +109,14 @@ impl KeyTable {
                 .map(|((_, name), value)| (*name, value.clone()))
                 .collect()
         };
-        self.rows.iter().map(|row| object(row)).collect()
+        self.rows.iter().map(|row| object(&row.0)).collect()
     }
 
     pub fn to_text(&self) -> String {
         let count = self.columns().len();
         let mut lines = vec![self.columns().iter().map(|(title, _)| (*title).to_owned()).collect()];
         let cells = |row: &[Value]| row.iter().map(|it| self.cell(it)).collect::<Vec<_>>();
-        lines.extend(self.rows.iter().map(|row| cells(&row[..count])));
+        lines.extend(self.rows.iter().map(|row| cells(&row.0[..count])));
         let width = |column: usize| lines.iter().map(|line| line[column].width()).max();
         let widths: Vec<_> = (0..count).filter_map(width).collect();
         let line = |cells: &Vec<String>| {

@@ -34,3 +34,8 @@ pub fn find_command(name: &str) -> Option<&'static str> {
 /// The firmware ID that the emulated HSMs report. It doesn't follow kmu's version, so that
 /// upgrading kmu doesn't change the output that users have recorded.
 const FIRMWARE_ID: &str = "kmu-0.1.0";
+
+/// Like [`find_command`], but also accepts `request N`, which only `kmu run` can trigger.
+pub fn find_target(word: &str) -> Option<&'static str> {
+    kmu_cluster_setup::run::numbered_target(word).or_else(|| find_command(word))
+}

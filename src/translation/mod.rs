@@ -28,6 +28,8 @@ mod wrapped_keys;
 
 use std::path::Path;
 
+pub(crate) use word::quoted;
+
 use crate::recording::Recording;
 use crate::tools::command_names;
 use kmu_cluster_setup::text::utf8;

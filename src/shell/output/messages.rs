@@ -79,6 +79,11 @@ fn mask_parameter(url: &str) -> String {
 
 /// Prints clap's help or usage error, and exits with its status.
 pub fn exit_with(error: &clap::Error) -> ! {
+    exit_with_status(error, error.exit_code())
+}
+
+/// Like [`exit_with`], but exits with `status`.
+pub fn exit_with_status(error: &clap::Error, status: i32) -> ! {
     let text = error.to_string();
     let shown = escape_commands(&without_passwords(&text));
     let printed = match shown == text {
@@ -87,7 +92,7 @@ pub fn exit_with(error: &clap::Error) -> ! {
     };
     // Failing to print the help is an error, unless the pipe was closed (`kmu --help | head`).
     let is_lost = printed.is_err_and(|error| error.kind() != io::ErrorKind::BrokenPipe);
-    std::process::exit(if is_lost { error.exit_code().max(1) } else { error.exit_code() })
+    std::process::exit(if is_lost { status.max(1) } else { status })
 }
 
 /// Prints a warning on standard error. This is meant for kmu's own subcommands. In an emulated

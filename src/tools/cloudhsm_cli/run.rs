@@ -17,10 +17,12 @@ use super::{NAME, configuration, invalid_values, usage_errors};
 use crate::shell::input::typography;
 use crate::shell::input::words::Word;
 use crate::shell::output::messages::{exit_with, report_error};
-use crate::shell::{Ended, Presentation, Shell, print, run_standalone};
+use crate::shell::tool::Outcome;
+use crate::shell::{Ended, Presentation, Shell, journal, print, run_standalone};
 use crate::tools::greeting::LoginSyntax;
 use crate::tools::start::{RawArguments, Start};
 use kmu_cluster_setup::Error;
+use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::store::CLI_HISTORY_NAME;
 use kmu_hsm::user::LoginType;
 
@@ -76,6 +78,7 @@ pub fn run(start: &Start, arguments: RawArguments) -> io::Result<Ended> {
             return Ok(Ended::CommandFailed);
         }
     };
+    journal::begin(NAME, || (!is_interactive).then(|| super::journal::arguments(&words)));
     let ended = if is_interactive {
         let history = opened.history(CLI_HISTORY_NAME);
         Shell::for_user(CloudhsmCli::new(clusters), start.shell, history.as_deref())?.run_lines()?
@@ -87,6 +90,9 @@ pub fn run(start: &Start, arguments: RawArguments) -> io::Result<Ended> {
     } else {
         run_command(clusters, command, name, start.shell.presentation)?
     };
+    let outcome =
+        if ended == Ended::Normally { Outcome::Ran(ReturnCode::SUCCESS) } else { Outcome::Refused };
+    journal::end(NAME, outcome, false);
     Ok(start.end(ended, &opened.cluster))
 }
 

@@ -6,7 +6,7 @@ use std::io::{self, Write};
 use super::clusters::ClusterConnections;
 use super::commands::{Command, command_of, prompt_commands};
 use super::response::Failure;
-use super::{completion, invalid_values, secrecy, usage_errors};
+use super::{completion, invalid_values, journal, secrecy, usage_errors};
 use crate::shell::completion::Completer;
 use crate::shell::input::secrets::Secrecy;
 use crate::shell::input::words::{self, Word};
@@ -17,6 +17,7 @@ use crate::shell::tool::{AfterPrompt, Console, Outcome, Tool};
 use crate::tools::completion_source::CompletionSource;
 use crate::tools::passwords;
 use kmu_client::Client;
+use kmu_cluster_setup::run::journal::Argument;
 use kmu_hsm::return_code::ReturnCode;
 
 /// The default prompt.
@@ -133,6 +134,10 @@ fn rejoin_quoted_filters(words: &[Word]) -> Vec<String> {
 }
 
 impl Tool for CloudhsmCli {
+    fn name(&self) -> &'static str {
+        super::NAME
+    }
+
     fn prompt(&self) -> String {
         if !self.pending.is_empty() {
             return String::from("> ");
@@ -215,6 +220,13 @@ impl Tool for CloudhsmCli {
 
     fn masked_comment(&self, text: &str) -> String {
         passwords::masked_comment(text)
+    }
+
+    fn journaled(&self, words: &[Word]) -> Option<Vec<Argument>> {
+        let words = [self.pending.as_slice(), words].concat();
+        let is_command =
+            !words.first()?.starts_with('#') && !words.last().is_some_and(is_continuation);
+        is_command.then(|| journal::arguments(&words))
     }
 
     fn nearest_command(&self, _: &str) -> Option<&'static str> {

@@ -9,12 +9,18 @@ use super::servers::{Server, Servers};
 use super::wording::{FAREWELL, INVALID_CHOICE, NO_PASSWORD, PASSWORDS_DIFFER};
 use crate::files::write_file::{Readers, write_file};
 use crate::shell::input::words::Word;
+use crate::shell::journal::forgive;
 use crate::shell::tool::{Console, Outcome};
 use crate::tools::error_hints;
 use crate::tools::question::Question;
+use kmu_cluster_setup::run::journal::{self, Difference};
 use kmu_hsm::fault::{Operation, RequestInfo};
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::{Admitted, Answer, Reason, Status};
+
+/// The commands that change users, which HSMs don't synchronize.
+const USER_CHANGES: [&str; 5] =
+    ["changePswd", "createUser", "deleteUser", "registerQuorumPubKey", "unlockUser"];
 
 pub struct Context<'a> {
     pub servers: &'a mut Servers,
@@ -137,7 +143,15 @@ impl Context<'_> {
                 let is_listed = *is_listed;
                 let Command { name, operation, .. } = *self.command;
                 let request = RequestInfo { command: name, operation, user: self.user.as_deref() };
-                let answer = send(&mut session.begin(request));
+                // The real tool sends nothing to a hidden server, so a run doesn't count or fail that
+                // request.
+                let answer = match is_listed || !journal::is_kept() {
+                    true => send(&mut session.begin(request)),
+                    false => send(&mut session.begin_without_fault()),
+                };
+                if !is_listed && USER_CHANGES.contains(&name) {
+                    forgive(super::NAME, Difference::OmittedHsm);
+                }
                 session.wipe_traces();
                 // This server is hidden from the tool's output, so report neither success nor
                 // failure.

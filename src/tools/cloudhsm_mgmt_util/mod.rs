@@ -23,9 +23,12 @@ pub mod wording;
 
 use wording::Wording;
 
+/// The name of this tool in AWS's package.
+pub const NAME: &str = "cloudhsm_mgmt_util";
+
 /// Maps each vendor's name for this tool to the message wording that it uses.
 pub const NAMES: [(&str, Wording); 4] = [
-    ("cloudhsm_mgmt_util", Wording::Aws),
+    (NAME, Wording::Aws),
     ("azcloudhsm_mgmt_util", Wording::Azure),
     ("hsm_mgmt_tool", Wording::Azure),
     ("user_mgmt_util", Wording::Azure),

@@ -98,6 +98,10 @@ fn explain(word: &Word, found: &Lookup) -> String {
 }
 
 impl Tool for CloudhsmMgmtUtil {
+    fn name(&self) -> &'static str {
+        super::NAME
+    }
+
     fn prompt(&self) -> String {
         self.servers.selected.map_or_else(
             || self.servers.wording.prompt().to_owned(),

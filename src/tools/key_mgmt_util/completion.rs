@@ -36,7 +36,9 @@ pub fn next(words: &[Word], known: &CompletionSource, vendor: Vendor) -> NextWor
 
 fn value(flag: &Declaration, known: &CompletionSource, vendor: Vendor) -> Expected {
     Expected::Values(match flag.hint {
-        ValueHint::Nothing | ValueHint::Curve | ValueHint::Attribute => flag.named_values(vendor),
+        ValueHint::Nothing | ValueHint::Data | ValueHint::Curve | ValueHint::Attribute => {
+            flag.named_values(vendor)
+        }
         ValueHint::File => return Expected::File,
         ValueHint::Handle => {
             let (handles, names) = (known.handles(Some(flag.classes)), key_names(flag, known));

@@ -13,3 +13,6 @@ pub mod reply;
 pub mod run;
 pub mod secrets;
 pub mod tool;
+
+/// The name of this tool in AWS's package.
+pub const NAME: &str = "key_mgmt_util";

@@ -18,11 +18,13 @@ use crate::shell::completion::Completer;
 use crate::shell::input::secrets::Secrecy;
 use crate::shell::input::words::Word;
 use crate::shell::inspect::Inspection;
+use crate::shell::journal::{self, Replaced, ValueKind};
 use crate::shell::output::progress::ProgressHook;
 use crate::shell::presentation::Format;
 use crate::shell::tool::{AfterPrompt, Console, FileArgument, Notice, Outcome, Tool};
 use crate::tools::completion_source::CompletionSource;
 use crate::tools::passwords;
+use kmu_cluster_setup::run::journal::{Argument, Difference};
 use kmu_hsm::Session;
 use kmu_hsm::fault::Operation;
 use kmu_hsm::key::Key;
@@ -48,6 +50,10 @@ impl KeyMgmtUtil {
 }
 
 impl Tool for KeyMgmtUtil {
+    fn name(&self) -> &'static str {
+        super::NAME
+    }
+
     fn prompt(&self) -> String {
         OutputFormat::PROMPT.to_owned()
     }
@@ -90,6 +96,9 @@ impl Tool for KeyMgmtUtil {
             console.advise(&self.hints.login(&mut self.session));
         }
         self.session.wipe_traces();
+        if outcome == Outcome::Exit && words[0].as_str() == "quit" {
+            journal::forgive(super::NAME, Difference::Quit);
+        }
         printer.finish(words.first(), outcome, console);
         outcome
     }
@@ -143,6 +152,16 @@ impl Tool for KeyMgmtUtil {
         files.map(|(at, flag)| FileArgument { at, is_output: flag.name == "-out" }).collect()
     }
 
+    fn journaled(&self, words: &[Word]) -> Option<Vec<Argument>> {
+        let replaced = |(at, flag): (usize, &Declaration)| match flag.hint {
+            ValueHint::File => Some(Replaced::word(at, ValueKind::File)),
+            ValueHint::Data => Some(Replaced::word(at, ValueKind::Data)),
+            _ => None,
+        };
+        let replaced: Vec<_> = flag_values(words).filter_map(replaced).collect();
+        Some(journal::arguments(words, self.secrecy(words), &replaced))
+    }
+
     fn nearest_command(&self, name: &str) -> Option<&'static str> {
         commands::nearest_name(name)
     }
@@ -170,9 +189,14 @@ impl Tool for KeyMgmtUtil {
 
 /// Yields the index of each file name in a command line, with its flag.
 pub fn file_flags(words: &[Word]) -> impl Iterator<Item = (usize, &'static Declaration)> {
+    flag_values(words).filter(|(_, flag)| flag.hint == ValueHint::File)
+}
+
+/// Yields the index of each flag's value in a command line, with the flag.
+fn flag_values(words: &[Word]) -> impl Iterator<Item = (usize, &'static Declaration)> {
     let command = words.first().and_then(|name| commands::find(name));
     let values = command.into_iter().flat_map(|command| command.values(&words[1..]));
-    values.map(|(at, it)| (at + 1, it.declaration())).filter(|(_, it)| it.hint == ValueHint::File)
+    values.map(|(at, it)| (at + 1, it.declaration()))
 }
 
 /// Lists the files referenced by the command's approval template.

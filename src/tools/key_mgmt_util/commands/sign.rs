@@ -3,9 +3,13 @@
 use super::prelude::*;
 use super::{key_flags, output_file};
 use crate::files::write_file::Readers;
+use crate::shell::journal::forgive;
+use crate::tools::key_mgmt_util::NAME;
+use kmu_cluster_setup::run::journal::{self, Difference};
 use kmu_hsm::attribute::Attribute;
 use kmu_hsm::crypto::signature::Mechanism;
-use kmu_hsm::key::Class;
+use kmu_hsm::key::{Class, KeyType};
+use kmu_hsm::settings::Vendor;
 use kmu_hsm::{Answer, Status};
 
 /// `-f` for `sign`: the file that holds the message to sign. Unlike in `verify`, an unreadable file
@@ -136,8 +140,23 @@ fn run_sign(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCo
     let answer = context.begin().sign(key, mechanism, &message.content);
     let mut status = answer.status;
     report_if_unreachable(context, status.code);
+    if status.code.is_success() && journal::is_kept() {
+        note_differences(context, key);
+    }
     output_file::write(&mut status, &file, answer.value, Readers::Unrestricted);
     context.end(&Reply::Signed(status, file))
+}
+
+/// Tells `kmu run` how the real tool's ECDSA signature would differ.
+fn note_differences(context: &mut Context<'_>, key: Handle) {
+    /// The OpenSSL NIDs of prime256v1, secp256k1 and secp384r1.
+    const AWS_CURVES: [u32; 3] = [415, 714, 715];
+
+    let key = context.session.begin_without_fault().describe_key(key).value;
+    let Some(key) = key.filter(|key| key.key_type == KeyType::Ec) else { return };
+    let is_lacking =
+        context.session.vendor() == Vendor::Aws && !AWS_CURVES.contains(&key.modulus_bits);
+    forgive(NAME, if is_lacking { Difference::Curve } else { Difference::UnpaddedSignature });
 }
 
 fn run_verify(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, Usage> {

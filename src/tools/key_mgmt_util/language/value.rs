@@ -18,6 +18,8 @@ use kmu_hsm::return_code::ReturnCode;
 pub enum ValueHint {
     Nothing,
     File,
+    /// Bytes in hexadecimal.
+    Data,
     Handle,
     Label,
     UserId,
@@ -69,6 +71,7 @@ impl FlagValue for &'static Curve {
 
 impl FlagValue for Vec<u8> {
     const TAKES: &'static str = "hexadecimal digits";
+    const HINT: ValueHint = ValueHint::Data;
 }
 
 impl FlagValue for FileContent {

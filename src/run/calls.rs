@@ -1,0 +1,156 @@
+//! Turns a run's journal into the list of calls that its program made: the tools' commands, and
+//! the libraries' functions that sent a request.
+
+use std::collections::HashMap;
+use std::path::{Path, PathBuf};
+
+use super::differences::{DIFFERENCES, KnownDifference};
+use crate::shell::input::secrets::MASK;
+use crate::shell::input::words::quoted;
+use kmu_cluster_setup::cryptoki;
+use kmu_cluster_setup::run::journal::{Argument, CallResult, Event, SentRequest, Thread};
+use kmu_hsm::return_code::ReturnCode;
+
+#[derive(Default)]
+pub struct Call {
+    /// The tool or library. Empty if a library's call never ended.
+    pub client: String,
+    /// The masked command, or the function's name.
+    pub text: String,
+    pub requests: Vec<SentRequest>,
+    /// `None` if the process ended first.
+    pub result: Option<CallResult>,
+    pub is_injected: bool,
+}
+
+#[derive(Default)]
+pub struct Calls {
+    pub list: Vec<Call>,
+    /// Each difference from AWS that the program relied on, and the first command that did.
+    pub differences: Vec<(&'static KnownDifference, Option<String>)>,
+    /// Whether a process couldn't connect, because no HSM was up.
+    pub was_unreachable: bool,
+}
+
+impl Calls {
+    /// `directory` is the directory that the program was started in.
+    pub fn new(events: Vec<(Thread, Event)>, directory: &Path) -> Self {
+        let mut calls = Self::default();
+        let mut files = FileNames::new(directory);
+        // The index in `list` of each thread's unfinished call.
+        let mut open: HashMap<Thread, usize> = HashMap::new();
+        for (thread, event) in events {
+            let list = &mut calls.list;
+            let mut current = |text: &str| {
+                *open.entry(thread).or_insert_with(|| {
+                    list.push(Call { text: text.to_owned(), ..Call::default() });
+                    list.len() - 1
+                })
+            };
+            match event {
+                Event::Command(client, arguments) => {
+                    let words: Vec<_> = arguments.iter().map(|it| files.word(it)).collect();
+                    open.insert(thread, list.len());
+                    list.push(Call { client, text: words.join(" "), ..Call::default() });
+                }
+                Event::Sent(request) => {
+                    let index = current(&request.name);
+                    list[index].requests.push(request);
+                }
+                Event::Injected(name) => {
+                    let index = current(&name);
+                    list[index].is_injected = true;
+                }
+                Event::Ended(client, result) => {
+                    if let Some(call) = open.remove(&thread).map(|index| &mut list[index]) {
+                        (call.client, call.result) = (client, Some(result));
+                    }
+                }
+                Event::Unreachable => calls.was_unreachable = true,
+                Event::Forgave(tool, difference) => {
+                    let known = DIFFERENCES
+                        .iter()
+                        .find(|it| it.difference == difference && it.tool == tool);
+                    let is_new =
+                        calls.differences.iter().all(|(it, _)| it.difference != difference);
+                    let command = open.get(&thread).map(|index| list[*index].text.clone());
+                    calls.differences.extend(known.filter(|_| is_new).map(|it| (it, command)));
+                }
+            }
+        }
+        calls.list.retain(|it| it.result != Some(CallResult::Unlisted) || !it.requests.is_empty());
+        calls
+    }
+
+    /// Every request with the call that sent it, in the order of their numbers.
+    pub fn requests(&self) -> Vec<(&SentRequest, &Call)> {
+        let mut requests: Vec<_> = self.list.iter().flat_map(Call::requests_with_self).collect();
+        requests.sort_by_key(|(request, _)| request.number);
+        requests
+    }
+}
+
+impl Call {
+    fn requests_with_self(&self) -> impl Iterator<Item = (&SentRequest, &Self)> {
+        self.requests.iter().map(move |request| (request, self))
+    }
+
+    /// The result as the report words it.
+    pub fn result_text(&self) -> String {
+        let Some(result) = self.result else { return String::from("unfinished") };
+        String::from(match result {
+            CallResult::Ok | CallResult::Unlisted => "ok",
+            CallResult::Failed => "failed",
+            CallResult::Rejected if self.requests.is_empty() => "rejected",
+            CallResult::Rejected => "failed",
+            CallResult::TooFewHsms => "on too few HSMs",
+            CallResult::Skipped => "skipped",
+            CallResult::Code(code) => {
+                let name = cryptoki::code_of(ReturnCode(code)).and_then(cryptoki::code_name);
+                return name.map_or_else(|| format!("0x{code:02x}"), str::to_owned);
+            }
+            CallResult::Pkcs11(code) => {
+                return cryptoki::code_name(code)
+                    .map_or_else(|| format!("{code:#x}"), str::to_owned);
+            }
+        })
+    }
+}
+
+/// Names files so that a report doesn't depend on the machine.
+struct FileNames<'a> {
+    directory: &'a Path,
+    /// The directory for temporary files, whose names are random, if it is within `directory`.
+    temporary: Option<PathBuf>,
+    /// The files outside `directory`, in the order of their first use.
+    others: Vec<PathBuf>,
+}
+
+impl<'a> FileNames<'a> {
+    fn new(directory: &'a Path) -> Self {
+        let temporary = std::env::temp_dir().canonicalize().ok();
+        let temporary = temporary.filter(|temporary| temporary.starts_with(directory));
+        Self { directory, temporary, others: Vec::new() }
+    }
+
+    fn word(&mut self, argument: &Argument) -> String {
+        match argument {
+            Argument::Text(text) => quoted(text),
+            Argument::Secret => MASK.to_owned(),
+            Argument::Data(prefix, length) => format!("{prefix}<{length} characters>"),
+            Argument::File(prefix, path) => format!("{prefix}{}", self.name(Path::new(path))),
+        }
+    }
+
+    fn name(&mut self, path: &Path) -> String {
+        let is_temporary = self.temporary.as_ref().is_some_and(|it| path.starts_with(it));
+        if let Some(relative) = path.strip_prefix(self.directory).ok().filter(|_| !is_temporary) {
+            return quoted(&relative.to_string_lossy());
+        }
+        let index = self.others.iter().position(|other| other == path).unwrap_or_else(|| {
+            self.others.push(path.to_owned());
+            self.others.len() - 1
+        });
+        format!("<file {}>", index + 1)
+    }
+}

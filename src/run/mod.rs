@@ -1,0 +1,132 @@
+//! `kmu run` and `kmu sweep`, which test the user's own program.
+//!
+//! A [`Rehearsal`] prepares a cluster once. Each trial copies that cluster and starts the program,
+//! whose processes share faults and a clock through [`kmu_cluster_setup::run`], and note what they
+//! do in its journal. `kmu run` turns one trial into a report, and `kmu sweep` compares many.
+
+mod calls;
+pub mod differences;
+mod options;
+mod process;
+mod rehearsal;
+mod report;
+mod snapshot;
+pub mod sudo;
+pub mod sweep;
+mod untriggered;
+
+use std::io::{self, Write};
+use std::path::{Path, PathBuf};
+
+use crate::files::write_file::{Readers, write_file};
+use crate::replay::diff_texts;
+use crate::shell::output::workflow_commands::escape_commands;
+use crate::shell::presentation::Format;
+use crate::shell::warn;
+use kmu_cluster_setup::read_whole::read_text;
+pub use options::{ClusterOptions, RunOptions, Scenario, SweepOptions};
+use process::Signals;
+use rehearsal::Rehearsal;
+use report::Report;
+
+/// Why a run or a sweep couldn't be carried out.
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    /// An option, or the file that it names, is invalid.
+    #[error("{0}")]
+    Invalid(String),
+    #[error("{}: {cause}", path.display())]
+    File { path: PathBuf, cause: io::Error },
+    /// The program couldn't be started.
+    #[error("can't run {}: {cause}{}", program.display(), process::advice(program, cause))]
+    Start { program: PathBuf, cause: io::Error },
+    /// A signal stopped kmu itself.
+    #[error("interrupted")]
+    Interrupted(i32),
+    #[error(transparent)]
+    Installation(#[from] crate::installation::Conflict),
+    #[error(transparent)]
+    Cluster(#[from] crate::administration::Error),
+    #[error(transparent)]
+    Store(#[from] kmu_hsm::store::Error),
+    #[error(transparent)]
+    Io(#[from] io::Error),
+}
+
+impl Error {
+    /// The exit status of `kmu run` for its own errors, other than a program that can't be started.
+    pub const STATUS: u8 = 125;
+
+    /// The exit status of `kmu run`, which follows `timeout` and `env`.
+    pub fn status(&self) -> u8 {
+        match self {
+            Self::Start { cause, .. } if cause.kind() == io::ErrorKind::NotFound => 127,
+            Self::Start { .. } => 126,
+            Self::Interrupted(signal) => process::Status::Killed(*signal).number(),
+            _ => Self::STATUS,
+        }
+    }
+
+    fn in_file(path: &Path) -> impl FnOnce(io::Error) -> Self {
+        move |cause| Self::File { path: path.to_owned(), cause }
+    }
+}
+
+/// Runs the program on a temporary cluster, reports what it did, and returns kmu's exit status.
+pub fn run(options: &RunOptions, scenario: Scenario, format: Format) -> Result<u8, Error> {
+    let expected = options.expect.as_deref().map(read_expected).transpose()?;
+    if let Some(file) = &options.report {
+        check_destination(file)?;
+    }
+    let signals = Signals::catch()?;
+    let rehearsal = Rehearsal::prepare(scenario, &signals)?;
+    let trial = rehearsal.trial(None)?;
+    let status = signals.run_in_foreground(&mut trial.command(&options.program))?;
+    let report = Report::new(&rehearsal, &trial, status)?;
+    let text = report.render(format);
+    if let Some(file) = &options.report {
+        write_file(file, text.as_bytes(), Readers::Unrestricted).map_err(Error::in_file(file))?;
+    }
+    let is_denied = options.deny_warnings && !report.warnings.is_empty();
+    let status = match options.expect.as_ref().zip(expected) {
+        Some((file, expected)) if expected != text => {
+            let diff = diff_texts(&expected, &text, false);
+            print_to_stderr(&format!("The report differs from {}:\n{diff}", file.display()));
+            1
+        }
+        Some(_) => 0,
+        None => status.number(),
+    };
+    if options.report.is_none() && options.expect.is_none() {
+        print_to_stderr(&format!("{}{text}", if format == Format::Text { "\n" } else { "" }));
+    } else if is_denied {
+        report.warnings.iter().for_each(|warning| warn(warning));
+    }
+    Ok(if status == 0 && is_denied { 1 } else { status })
+}
+
+fn read_expected(file: &Path) -> Result<String, Error> {
+    match read_text(file) {
+        // Accept the line endings that Git or an editor may have given the file.
+        Ok(text) => Ok(text.lines().flat_map(|line| [line, "\n"]).collect()),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Err(Error::Invalid(format!(
+            "{} does not exist; create it with --report instead of --expect",
+            file.display()
+        ))),
+        Err(error) => Err(Error::in_file(file)(error)),
+    }
+}
+
+/// Rejects a report file that clearly can't be written, before the program runs in vain.
+fn check_destination(file: &Path) -> Result<(), Error> {
+    if file.is_dir() {
+        return Err(Error::in_file(file)(io::ErrorKind::IsADirectory.into()));
+    }
+    let directory = file.parent().filter(|directory| !directory.as_os_str().is_empty());
+    directory.map_or(Ok(()), |it| it.metadata().map(drop).map_err(Error::in_file(it)))
+}
+
+fn print_to_stderr(text: &str) {
+    // There is nowhere left to report a failed write to standard error.
+    let _ = io::stderr().write_all(escape_commands(text).as_bytes());
+}

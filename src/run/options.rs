@@ -1,0 +1,146 @@
+//! The options of `kmu run` and `kmu sweep`. The doc comments are the text of their help.
+
+use std::ffi::{OsStr, OsString};
+use std::path::PathBuf;
+use std::time::Duration;
+
+use crate::session_options::{ClockChoice, SessionOptions};
+use crate::tools::find_target;
+use kmu_cluster_setup::{DIALECTS, Options, PROFILES, Word};
+
+/// The options that describe the cluster.
+#[derive(Clone, Debug, PartialEq, Eq, clap::Args)]
+pub struct ClusterOptions {
+    /// Run the key_mgmt_util commands in FILE first, as --login --strict would
+    #[arg(long, value_name = "FILE")]
+    setup: Option<PathBuf>,
+
+    /// Start from a copy of the cluster in this directory or database
+    #[arg(long, value_name = "STATE")]
+    from: Option<OsString>,
+
+    /// Inject a fault, such as 'request 3: stop before' (repeatable)
+    #[arg(long, value_name = "FAULT")]
+    fault: Vec<String>,
+
+    /// Inject the faults listed in a file
+    #[arg(long, value_name = "FILE")]
+    faults: Option<PathBuf>,
+
+    /// Whether to skip waits (virtual, the default) or to wait for real (system)
+    #[arg(long, value_name = "CLOCK", hide_possible_values = true)]
+    clock: Option<ClockChoice>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, clap::Args)]
+pub struct RunOptions {
+    #[command(flatten)]
+    pub cluster: ClusterOptions,
+
+    /// Write the report to FILE instead of standard error
+    #[arg(long, value_name = "FILE")]
+    pub(super) report: Option<PathBuf>,
+
+    /// Compare the report with FILE, and exit with 1 if they differ
+    #[arg(long, value_name = "FILE")]
+    pub(super) expect: Option<PathBuf>,
+
+    /// Exit with 1 instead of 0 if the report has a warning
+    #[arg(long)]
+    pub(super) deny_warnings: bool,
+
+    /// The program to run, and its arguments
+    #[arg(required = true, trailing_var_arg = true)]
+    pub(super) program: Vec<OsString>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, clap::Args)]
+pub struct SweepOptions {
+    #[command(flatten)]
+    pub cluster: ClusterOptions,
+
+    /// Copy a file or directory into each run's working directory (repeatable)
+    #[arg(long, value_name = "PATH")]
+    pub(super) copy: Vec<PathBuf>,
+
+    /// Judge a successful run by this shell command instead of by its keys, users and files
+    #[arg(long, value_name = "COMMAND", value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    pub(super) check: Option<String>,
+
+    /// How long a run may take before it counts as a hang
+    #[arg(long, value_name = "SECONDS", default_value_t = 60, value_parser = clap::value_parser!(u32).range(1..))]
+    pub(super) timeout: u32,
+
+    /// Exit with 1 if running the program again after a failure is unsafe
+    #[arg(long)]
+    pub(super) deny_warnings: bool,
+
+    /// The program to run, and its arguments
+    #[arg(required = true, trailing_var_arg = true)]
+    pub(super) program: Vec<OsString>,
+}
+
+/// The cluster to run a program on, from the options before and after the subcommand.
+pub struct Scenario {
+    pub(super) setup: Option<PathBuf>,
+    pub(super) from: Option<OsString>,
+    pub(super) session: SessionOptions,
+    pub(super) lock_timeout: Duration,
+}
+
+impl Scenario {
+    pub fn new(options: &ClusterOptions, session: &SessionOptions, lock_timeout: Duration) -> Self {
+        let ClusterOptions { setup, from, fault, faults, clock } = options.clone();
+        let session = SessionOptions {
+            fault: [session.fault.clone(), fault].concat(),
+            faults: faults.or_else(|| session.faults.clone()),
+            clock: clock.or(session.clock),
+            ..session.clone()
+        };
+        Self { setup, from, session, lock_timeout }
+    }
+
+    /// The options for reading the settings that the program's processes will use.
+    pub(super) fn cluster(&self) -> Options {
+        Options {
+            find_command: find_target,
+            lock_timeout: self.lock_timeout,
+            ..self.session.cluster()
+        }
+    }
+
+    pub(super) fn waits(&self) -> bool {
+        self.session.clock == Some(ClockChoice::System)
+    }
+
+    pub(super) fn profile(&self) -> Option<&'static str> {
+        name_in(&PROFILES, self.session.profile)
+    }
+
+    pub(super) fn dialect(&self) -> Option<&'static str> {
+        name_in(&DIALECTS, self.session.dialect)
+    }
+
+    /// The options of `kmu run` that give this scenario, with `first_fault` before its own faults.
+    pub(super) fn arguments<'a>(&'a self, first_fault: &'a str) -> Vec<&'a OsStr> {
+        let path = |path: &'a Option<PathBuf>| path.as_ref().map(|path| path.as_os_str());
+        let options = [
+            ("--cluster", path(&self.session.cluster)),
+            ("--profile", self.profile().map(OsStr::new)),
+            ("--dialect", self.dialect().map(OsStr::new)),
+            ("--clock", self.waits().then_some(OsStr::new("system"))),
+            ("--from", self.from.as_deref()),
+            ("--setup", path(&self.setup)),
+            ("--faults", path(&self.session.faults)),
+            ("--fault", Some(OsStr::new(first_fault))),
+        ];
+        let faults = self.session.fault.iter().map(|fault| ("--fault", Some(OsStr::new(fault))));
+        let pair = |(name, value): (&'a str, Option<&'a OsStr>)| Some([OsStr::new(name), value?]);
+        options.into_iter().chain(faults).filter_map(pair).flatten().collect()
+    }
+}
+
+fn name_in<T: PartialEq>(words: &[Word<T>], value: Option<T>) -> Option<&'static str> {
+    let value = value?;
+    words.iter().find(|word| word.value == value).map(|word| word.name)
+}

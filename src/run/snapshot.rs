@@ -1,0 +1,150 @@
+//! The persistent keys and the users of a cluster at one moment.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::path::Path;
+use std::time::Duration;
+
+use serde::Serialize;
+
+use super::Error;
+use crate::administration;
+use crate::tools::environment_login::known_credentials;
+use crate::tools::greeting::DocumentedPasswords;
+use crate::tools::key_table::{KeyTable, Layout, Row};
+use kmu_hsm::settings::Settings;
+use kmu_hsm::store::{KeyFilter, Location, UserRow, known_to};
+use kmu_hsm::user::{MAX_LOGIN_FAILURES, UserType};
+use kmu_hsm::{Clock, Cluster, KeyReader, NodeId};
+
+/// The note for a cluster that [`Inspector`] couldn't unlock.
+pub const LOCKED_NOTE: &str = "some attributes are shown as ?, because kmu couldn't unlock the \
+    cluster; set KMU_USER and KMU_PASSWORD to a crypto user's credentials";
+
+/// Takes snapshots of a cluster and its copies.
+pub struct Inspector {
+    reader: Option<KeyReader>,
+    nodes: Vec<NodeId>,
+    lock_timeout: Duration,
+}
+
+pub struct Snapshot {
+    /// The keys by handle.
+    pub keys: BTreeMap<u64, Row>,
+    pub users: Vec<User>,
+    user_rows: Vec<UserRow>,
+}
+
+/// An account, as some or all of the HSMs know it.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+pub struct User {
+    name: String,
+    #[serde(rename = "type")]
+    user_type: &'static str,
+    /// What has changed since the run began, and what is unusual, such as `locked`.
+    details: Vec<&'static str>,
+    /// The HSMs that know the account in this state, or `None` if all do.
+    only_on: Option<Vec<NodeId>>,
+}
+
+impl Inspector {
+    /// Tries to unlock the cluster with the credentials that `--login` would use.
+    pub fn new(cluster: &Path, settings: &Settings, lock_timeout: Duration) -> Result<Self, Error> {
+        let store = Location::Directory(cluster.to_owned()).open(lock_timeout)?;
+        // Use default settings, because the configured ones might make the cluster unreachable.
+        let reachable = Settings { users: Vec::new(), ..Settings::default() };
+        let session =
+            Cluster::open(reachable, store, Clock::System, None).and_then(|it| it.session());
+        let mut session = session.map_err(administration::Error::from)?;
+        let credentials = known_credentials(&DocumentedPasswords::new(settings));
+        let credentials = credentials.map_err(Error::Invalid)?;
+        let reader = credentials.and_then(|(name, password)| session.key_reader(&name, &password));
+        session.wipe_traces();
+        Ok(Self {
+            reader,
+            nodes: settings.nodes.iter().map(|node| node.id).collect(),
+            lock_timeout,
+        })
+    }
+
+    pub fn is_unlocked(&self) -> bool {
+        self.reader.is_some()
+    }
+
+    /// Reads the keys and users. Passwords and quorum keys are compared with those `before`.
+    pub fn snapshot(&self, cluster: &Path, before: Option<&Snapshot>) -> Result<Snapshot, Error> {
+        let store = Location::Directory(cluster.to_owned()).open(self.lock_timeout)?;
+        let view = store.read();
+        let user_rows = view.user_rows()?;
+        // Include deleted users, so that a key's row doesn't change when its user is deleted.
+        let names = user_rows.iter().map(|user| (user.id, user.name.clone()));
+        let table = KeyTable::new(Layout::Full, names.collect());
+        let mut keys = BTreeMap::new();
+        for handle in view.find_keys(&KeyFilter::default())? {
+            // Skip a key that a background process has deleted meanwhile.
+            let Some(row) = view.key(handle)? else { continue };
+            let key = self.reader.as_ref().and_then(|reader| reader.read(&row));
+            keys.insert(handle, table.row(&row.index, key.as_ref()));
+        }
+        let users = self.users(&user_rows, before.map_or(&user_rows, |it| &it.user_rows));
+        Ok(Snapshot { keys, users, user_rows })
+    }
+
+    fn users(&self, rows: &[UserRow], before: &[UserRow]) -> Vec<User> {
+        let mut nodes_of: BTreeMap<User, Vec<NodeId>> = BTreeMap::new();
+        for node in &self.nodes {
+            let before = known_to(before, Some(*node));
+            for row in known_to(rows, Some(*node)) {
+                let old = before.iter().find(|old| old.name == row.name);
+                nodes_of.entry(User::new(&row, old)).or_default().push(*node);
+            }
+        }
+        let placed = |(user, nodes): (User, Vec<NodeId>)| User {
+            only_on: (nodes != self.nodes).then_some(nodes),
+            ..user
+        };
+        nodes_of.into_iter().map(placed).collect()
+    }
+}
+
+impl User {
+    fn new(row: &UserRow, old: Option<&UserRow>) -> Self {
+        let has_changed =
+            |differs: fn(&UserRow, &UserRow) -> bool| old.is_some_and(|old| differs(old, row));
+        let details = [
+            ("recreated", has_changed(|old, new| old.id != new.id)),
+            ("new password", has_changed(|old, new| old.salt != new.salt)),
+            ("quorum key", row.quorum_key.is_some()),
+            (
+                "new quorum key",
+                has_changed(|old, new| {
+                    old.quorum_key.is_some() && old.quorum_key != new.quorum_key
+                }),
+            ),
+            ("MFA", row.second_factor),
+            ("locked", row.login_failures >= MAX_LOGIN_FAILURES),
+        ];
+        Self {
+            name: row.name.clone(),
+            user_type: UserType::from_number(row.user_type).map_or("?", UserType::word),
+            details: details
+                .into_iter()
+                .filter_map(|(text, holds)| holds.then_some(text))
+                .collect(),
+            only_on: None,
+        }
+    }
+}
+
+impl fmt::Display for User {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "user {} ({}", self.name, self.user_type)?;
+        self.details.iter().try_for_each(|detail| write!(formatter, ", {detail}"))?;
+        if let Some(nodes) = &self.only_on {
+            let ids: Vec<_> = nodes.iter().map(ToString::to_string).collect();
+            let noun = if ids.len() == 1 { "node" } else { "nodes" };
+            write!(formatter, ", only on {noun} {}", ids.join(" and "))?;
+        }
+        formatter.write_str(")")
+    }
+}

@@ -1,0 +1,118 @@
+//! One run of a sweep, on its own cluster and in its own working directory.
+
+use std::fs::File;
+use std::io;
+use std::os::unix::fs::FileExt;
+use std::path::PathBuf;
+use std::process::{Command, Stdio};
+
+use super::outcome::{Flaw, Outcome};
+use super::{Sweep, working_directory};
+use crate::run::Error;
+use crate::run::calls::Calls;
+use crate::run::process::{Group, Status};
+use crate::run::rehearsal::Trial;
+use kmu_cluster_setup::run::Progress;
+
+/// How much of a program's output an error shows.
+const TAIL_BYTES: u64 = 4096;
+const TAIL_LINES: usize = 20;
+
+pub struct Attempt<'a> {
+    sweep: &'a Sweep<'a>,
+    directory: PathBuf,
+    /// The processes started so far. They come before `trial`, so that they are killed before its
+    /// files are deleted.
+    groups: Vec<Group>,
+    trial: Trial,
+}
+
+/// A program's standard output and error, in a file without a name.
+pub struct Output(File);
+
+impl<'a> Attempt<'a> {
+    pub fn new(sweep: &'a Sweep<'a>, fault: Option<String>) -> Result<Self, Error> {
+        let trial = sweep.rehearsal.trial(fault)?;
+        let directory = trial.run.directory().join("work");
+        working_directory::create(&directory, &sweep.rehearsal)?;
+        Ok(Self { sweep, directory, groups: Vec::new(), trial })
+    }
+
+    /// Runs the program. Returns `None` if it hangs.
+    pub fn run_program(&mut self, output: Option<&Output>) -> Result<Option<Status>, Error> {
+        self.run(self.trial.command(&self.sweep.program), output)
+    }
+
+    pub fn calls(&self) -> io::Result<Calls> {
+        Ok(Calls::new(self.trial.run.events()?, &self.directory))
+    }
+
+    pub fn progress(&self) -> io::Result<Progress> {
+        self.trial.run.progress()
+    }
+
+    pub fn outcome(&self) -> Result<Outcome, Error> {
+        let rehearsal = &self.sweep.rehearsal;
+        let cluster = self.trial.run.cluster();
+        let snapshot = rehearsal.inspector.snapshot(&cluster, Some(&rehearsal.before))?;
+        Ok(Outcome { snapshot, files: working_directory::nonempty_files(&self.directory)? })
+    }
+
+    /// What is wrong after a run that exited with 0, or `None` if nothing is.
+    pub fn flaws(
+        &mut self,
+        found: &Outcome,
+        expected: &Outcome,
+    ) -> Result<Option<Vec<Flaw>>, Error> {
+        if self.sweep.options.check.is_some() {
+            let last_line = |output: Output| output.tail().pop().unwrap_or_default();
+            return Ok(self.failed_check()?.map(|it| vec![Flaw::FailedCheck(last_line(it))]));
+        }
+        Ok(Some(found.differences_from(expected)).filter(|flaws| !flaws.is_empty()))
+    }
+
+    /// Runs the `--check` command, if there is one. Returns its output if it fails.
+    pub fn failed_check(&mut self) -> Result<Option<Output>, Error> {
+        let Some(check) = &self.sweep.options.check else { return Ok(None) };
+        let (command, output) =
+            (self.trial.command_without_faults(&["sh", "-c", check])?, Output::new()?);
+        Ok((self.run(command, Some(&output))? != Some(Status::SUCCESS)).then_some(output))
+    }
+
+    fn run(
+        &mut self,
+        mut command: Command,
+        output: Option<&Output>,
+    ) -> Result<Option<Status>, Error> {
+        let sink =
+            || output.map_or(Ok(Stdio::null()), |output| output.0.try_clone().map(Stdio::from));
+        command.current_dir(&self.directory).env("PWD", &self.directory);
+        command.stdin(Stdio::null()).stdout(sink()?).stderr(sink()?);
+        let (status, group) = self.sweep.signals.run_in_group(&mut command, self.sweep.timeout)?;
+        self.groups.push(group);
+        Ok(status)
+    }
+}
+
+impl Output {
+    pub fn new() -> io::Result<Self> {
+        tempfile::tempfile().map(Self)
+    }
+
+    /// The end of the output, for appending to an error message.
+    pub fn quoted(&self) -> String {
+        self.tail().iter().map(|line| format!("\n  | {line}")).collect()
+    }
+
+    /// The last lines that aren't blank.
+    fn tail(&self) -> Vec<String> {
+        let length = self.0.metadata().map_or(0, |metadata| metadata.len());
+        let mut bytes = vec![0; TAIL_BYTES as usize];
+        // The output only adds to a message that stands without it.
+        let count = self.0.read_at(&mut bytes, length.saturating_sub(TAIL_BYTES)).unwrap_or(0);
+        let text = String::from_utf8_lossy(&bytes[..count]);
+        let lines: Vec<_> = text.lines().filter(|line| !line.trim().is_empty()).collect();
+        let last = &lines[lines.len().saturating_sub(TAIL_LINES)..];
+        last.iter().map(|line| line.replace('\t', "    ")).collect()
+    }
+}

@@ -1,0 +1,213 @@
+//! `kmu sweep`: fails each of a program's requests in turn, and looks for a failure that the
+//! program doesn't survive. A run without such a fault is the standard that the others must meet.
+
+mod attempt;
+mod finding;
+mod outcome;
+mod working_directory;
+
+use std::path::{self, Path};
+use std::time::Duration;
+
+use indicatif::{ProgressBar, ProgressStyle};
+
+use super::process::{Signals, Status};
+use super::rehearsal::Rehearsal;
+use super::report::NO_REQUEST;
+use super::snapshot::LOCKED_NOTE;
+use super::{Error, Scenario, SweepOptions, untriggered};
+use crate::shell::presentation::Format;
+use crate::shell::{print, warn};
+use attempt::{Attempt, Output};
+use finding::{Failure, Finding, Summary, Verdict};
+use kmu_cluster_setup::run::journal::SentRequest;
+use outcome::Outcome;
+
+/// The most requests that a program may make. Each costs up to six runs of it.
+const MAX_REQUESTS: usize = 1000;
+
+/// What all runs of a sweep have in common.
+struct Sweep<'a> {
+    options: &'a SweepOptions,
+    /// The program and its arguments. A relative path is resolved from the original directory.
+    program: Vec<std::ffi::OsString>,
+    timeout: Duration,
+    rehearsal: Rehearsal,
+    signals: &'a Signals,
+}
+
+/// What a run without a fault does.
+struct Baseline {
+    requests: Vec<SentRequest>,
+    outcome: Outcome,
+    warnings: Vec<String>,
+}
+
+/// Sweeps the program, prints the findings, and returns whether it passed.
+pub fn run(options: &SweepOptions, scenario: Scenario, format: Format) -> Result<bool, Error> {
+    let signals = Signals::catch()?;
+    let mut program = options.program.clone();
+    if let Some(path) = program.first_mut().filter(|it| it.as_encoded_bytes().contains(&b'/')) {
+        *path = path::absolute(Path::new(path))?.into();
+    }
+    let rehearsal = Rehearsal::prepare(scenario, &signals)?;
+    working_directory::prepare(&options.copy, &rehearsal)?;
+    let timeout = Duration::from_secs(options.timeout.into());
+    let sweep = Sweep { options, program, timeout, rehearsal, signals: &signals };
+
+    let baseline = sweep.baseline()?;
+    let requests = baseline.requests.len();
+    if requests > MAX_REQUESTS {
+        return Err(Error::Invalid(format!(
+            "the program made {requests} requests, but a sweep is limited to {MAX_REQUESTS}; give \
+             it less to do"
+        )));
+    }
+    baseline.warnings.iter().for_each(|warning| warn(warning));
+    let findings = sweep.findings(&baseline)?;
+    sweep.check_agreement(&baseline, &sweep.baseline()?)?;
+    let summary = Summary { findings, requests, runs: sweep.rehearsal.trials() };
+    print(&summary.render(format))?;
+    Ok(summary.failures() == 0 && !(options.deny_warnings && summary.warnings() > 0))
+}
+
+impl Sweep<'_> {
+    /// Runs the program without a fault of the sweep. It must succeed and make requests.
+    fn baseline(&self) -> Result<Baseline, Error> {
+        let mut attempt = Attempt::new(self, None)?;
+        let output = Output::new()?;
+        let status = attempt.run_program(Some(&output))?;
+        let refuse = |what: &str, output: &Output| {
+            Error::Invalid(format!("without a fault, {what}{}", output.quoted()))
+        };
+        match status {
+            Some(Status::SUCCESS) => {}
+            Some(status) => {
+                let advice = working_directory::advice(self.options);
+                return Err(refuse(&format!("the program {status}{advice}"), &output));
+            }
+            None => {
+                let seconds = self.options.timeout;
+                let what = format!("the program didn't exit within {seconds} s; raise --timeout");
+                return Err(refuse(&what, &output));
+            }
+        }
+        let calls = attempt.calls()?;
+        let requests: Vec<_> = calls.requests().into_iter().map(|(it, _)| it.clone()).collect();
+        if requests.is_empty() {
+            return Err(refuse(NO_REQUEST, &output));
+        }
+        let mut warnings = untriggered::warnings(&self.rehearsal.scenario, &attempt.progress()?);
+        warnings.extend((!self.rehearsal.inspector.is_unlocked()).then(|| LOCKED_NOTE.to_owned()));
+        let outcome = attempt.outcome()?;
+        match attempt.failed_check()? {
+            Some(output) => Err(refuse("the --check command failed", &output)),
+            None => Ok(Baseline { requests, outcome, warnings }),
+        }
+    }
+
+    /// Fails unless two runs without a fault did the same, because the findings would mean nothing.
+    fn check_agreement(&self, first: &Baseline, last: &Baseline) -> Result<(), Error> {
+        let counts = [first, last].map(|baseline| baseline.requests.len());
+        if counts[0] != counts[1] {
+            return Err(Error::Invalid(format!(
+                "two runs without a fault made {} and {} requests; the program must not depend on \
+                 chance, or on files outside its working directory",
+                counts[0], counts[1]
+            )));
+        }
+        let differences = last.outcome.differences_from(&first.outcome);
+        if self.options.check.is_some() || differences.is_empty() {
+            return Ok(());
+        }
+        let lines: String = differences.iter().map(|it| format!("\n  {it}")).collect();
+        Err(Error::Invalid(format!(
+            "two runs without a fault had different outcomes; if that is intended, judge the runs \
+             with --check COMMAND{lines}"
+        )))
+    }
+
+    fn findings(&self, baseline: &Baseline) -> Result<Vec<Finding>, Error> {
+        let failures = |request: &SentRequest| {
+            let number = request.number;
+            Failure::ways(request.has_effect).iter().map(move |failure| (number, *failure))
+        };
+        let plan: Vec<_> = baseline.requests.iter().flat_map(failures).collect();
+        // The bar is hidden unless standard error is a terminal, and cleared when it is dropped.
+        let style =
+            ProgressStyle::with_template("Sweeping {wide_bar} {pos}/{len} runs, {eta} left");
+        let bar = ProgressBar::new(plan.len() as u64)
+            .with_style(style.unwrap_or_else(|_| ProgressStyle::default_bar()));
+        let mut findings = Vec::new();
+        for (number, failure) in bar.wrap_iter(plan.into_iter()) {
+            findings.extend(self.try_failure(number, failure, baseline)?);
+        }
+        Ok(findings)
+    }
+
+    /// Fails request `number`, and returns what went wrong in the program, if anything.
+    fn try_failure(
+        &self,
+        number: u64,
+        failure: Failure,
+        baseline: &Baseline,
+    ) -> Result<Option<Finding>, Error> {
+        let fault = format!("request {number}: {}", failure.action());
+        let mut attempt = Attempt::new(self, Some(fault.clone()))?;
+        let status = attempt.run_program(None)?;
+        let calls = attempt.calls()?;
+        let (requests, progress) = (calls.requests(), attempt.progress()?);
+        let failed = requests.iter().find(|(request, _)| request.number == number);
+        let Some((request, call)) = failed.filter(|_| progress.has_triggered_request(number))
+        else {
+            return Err(Error::Invalid(format!(
+                "the fault {fault:?} was never triggered; the program must make the same requests \
+                 in every run, and no fault in the cluster file may match them first"
+            )));
+        };
+        let Some((verdict, is_rerun)) = self.judge(&mut attempt, status, baseline)? else {
+            return Ok(None);
+        };
+        let scenario = &self.rehearsal.scenario;
+        Ok(Some(Finding {
+            request: (*request).clone(),
+            call: call.text.clone(),
+            failure,
+            verdict,
+            reproduction: finding::command(
+                &scenario.arguments(&fault),
+                &self.options.program,
+                is_rerun,
+            ),
+        }))
+    }
+
+    /// Returns the verdict on a run with a fault, and whether it took a second run to reach it.
+    fn judge(
+        &self,
+        attempt: &mut Attempt<'_>,
+        status: Option<Status>,
+        baseline: &Baseline,
+    ) -> Result<Option<(Verdict, bool)>, Error> {
+        let Some(status) = status else { return Ok(Some((Verdict::Hang, false))) };
+        let outcome = attempt.outcome()?;
+        let lost = outcome.lost_keys(&self.rehearsal.before, &baseline.outcome);
+        if !lost.is_empty() {
+            return Ok(Some((Verdict::LostKey(lost), false)));
+        }
+        if status == Status::SUCCESS {
+            let flaws = attempt.flaws(&outcome, &baseline.outcome)?;
+            return Ok(flaws.map(|flaws| (Verdict::FalseSuccess(flaws), false)));
+        }
+        // The program reported the failure, so an operator would run it again.
+        let verdict = match attempt.run_program(None)? {
+            None => Some(Verdict::Hang),
+            Some(Status::SUCCESS) => {
+                let outcome = attempt.outcome()?;
+                attempt.flaws(&outcome, &baseline.outcome)?.map(Verdict::UnsafeRerun)
+            }
+            Some(_) => None,
+        };
+        Ok(verdict.map(|verdict| (verdict, true)))
+    }
+}

@@ -1,0 +1,89 @@
+//! Notes each command and its result in the journal of `kmu run`, if the process is part of a run.
+
+use std::path::{self, Path, PathBuf};
+
+use super::input::secrets::Secrecy;
+use super::input::words::Word;
+use super::tool::Outcome;
+use kmu_cluster_setup::run::journal::{self, Argument, CallResult, Difference, Event};
+
+/// A word of a command that the report doesn't show as it was typed.
+pub struct Replaced {
+    /// The word's index; the command's name is at 0.
+    pub at: usize,
+    /// The length of the prefix that stays, as in `--path=FILE`.
+    pub prefix: usize,
+    pub kind: ValueKind,
+}
+
+impl Replaced {
+    /// A whole word.
+    pub fn word(at: usize, kind: ValueKind) -> Self {
+        Self { at, prefix: 0, kind }
+    }
+}
+
+#[derive(Clone, Copy)]
+pub enum ValueKind {
+    File,
+    /// Bytes such as a signature or an IV, which differ from run to run.
+    Data,
+}
+
+/// Masks a command for the journal. If `secrecy` is `None`, the line isn't a command, and may be a
+/// password.
+pub fn arguments(
+    words: &[Word],
+    secrecy: Option<Vec<Secrecy>>,
+    replaced: &[Replaced],
+) -> Vec<Argument> {
+    let Some(secrecy) = secrecy else { return vec![Argument::Secret] };
+    let argument = |(at, (word, secrecy)): (usize, (&Word, Secrecy))| {
+        let Some(replaced) = replaced.iter().find(|it| it.at == at && secrecy != Secrecy::Secret)
+        else {
+            return match secrecy {
+                Secrecy::Plain => Argument::Text(word.to_string()),
+                Secrecy::Secret | Secrecy::Suspect => Argument::Secret,
+            };
+        };
+        let (prefix, value) = word.split_at(replaced.prefix);
+        match replaced.kind {
+            ValueKind::File => Argument::File(prefix.to_owned(), resolved(value.as_ref()).into()),
+            ValueKind::Data => Argument::Data(prefix.to_owned(), value.chars().count()),
+        }
+    };
+    words.iter().zip(secrecy).enumerate().map(argument).collect()
+}
+
+/// Notes the start of a command. `arguments` is called only in a run, and returns `None` if the
+/// line doesn't start one.
+pub fn begin(tool: &str, arguments: impl FnOnce() -> Option<Vec<Argument>>) {
+    if let Some(arguments) = journal::is_kept().then(arguments).flatten() {
+        journal::note(|| Event::Command(tool.to_owned(), arguments));
+    }
+}
+
+/// Notes the result of a command. `is_unmet` is true if its key is on fewer HSMs than `-min_srv`.
+pub fn end(tool: &str, outcome: Outcome, is_unmet: bool) {
+    journal::end_call(tool, || match outcome {
+        Outcome::Ran(code) if !code.is_success() => CallResult::Code(code.0),
+        Outcome::Ran(_) if is_unmet => CallResult::TooFewHsms,
+        Outcome::Ran(_) => CallResult::Ok,
+        Outcome::Nothing => CallResult::Skipped,
+        Outcome::Refused => CallResult::Rejected,
+        Outcome::Failed => CallResult::Failed,
+        Outcome::Helped | Outcome::Exit => CallResult::Unlisted,
+    });
+}
+
+/// Notes that `tool` accepted something that the real one may not.
+pub fn forgive(tool: &str, difference: Difference) {
+    journal::note(|| Event::Forgave(tool.to_owned(), difference));
+}
+
+/// The absolute path of a file that may not exist yet, without links among its directories.
+fn resolved(file: &Path) -> PathBuf {
+    let absolute = path::absolute(file).unwrap_or_else(|_| file.to_owned());
+    let canonical = || Some(absolute.parent()?.canonicalize().ok()?.join(absolute.file_name()?));
+    canonical().unwrap_or(absolute)
+}

@@ -1,0 +1,174 @@
+//! What the report of `kmu run` says, and how `--expect` compares it.
+
+use kmu_test_support::{LOGIN, user_entry};
+use serde_json::json;
+
+use crate::{kmu, on_script, report, results, scratch_with, write_script};
+
+const ROTATE: &str = "exec > /dev/null
+    hsm genECCKeyPair -i 2 -l v2
+    hsm exportPubKey -k 9 -out \"$PWD/v2.pem\"
+    hsm wrapKey -k 10 -w 8 -m 4 -out \"$(mktemp -u)\"
+    hsm deleteKey -k 7";
+
+#[test]
+fn report_lists_requests_changes_and_the_exit_status() {
+    let scratch = scratch_with(&ROTATE.replace("$(mktemp -u)", "/dev/null"));
+    let finished = on_script(&scratch, "run", &["--fault", "wrapKey: stop before"]);
+    let expected = "
+Requests
+      1  key_mgmt_util  loginHSM -u CU -s example_user -p ********    ok
+      2  key_mgmt_util  genECCKeyPair -i 2 -l v2                      ok
+      3  key_mgmt_util  loginHSM -u CU -s example_user -p ********    ok
+      4  key_mgmt_util  exportPubKey -k 9 -out v2.pem                 ok
+      5  key_mgmt_util  loginHSM -u CU -s example_user -p ********    ok
+      6  key_mgmt_util  wrapKey -k 10 -w 8 -m 4 -out <file 1>         0x40000040 (injected)
+      7  key_mgmt_util  loginHSM -u CU -s example_user -p ********    ok
+      8  key_mgmt_util  deleteKey -k 7                                ok
+Changes
+    handle  class    type  size or curve  label  id  owner         shared with  extractable  storage  quorum
+  - 7       private  EC    prime256v1     v1     -   example_user  -            yes          token    0
+  + 9       public   EC    prime256v1     v2     -   example_user  -            yes          token    0
+  + 10      private  EC    prime256v1     v2     -   example_user  -            yes          token    0
+The program exited with 0.
+";
+    assert_eq!((finished.status(), finished.stderr().as_str()), (0, expected));
+}
+
+#[test]
+fn expect_passes_in_another_directory_and_notices_each_change_to_the_script() {
+    let script = ROTATE.replace("$(mktemp -u)", "$(dirname \"$KMU_STATE\")/$$");
+    let first = scratch_with(&script);
+    on_script(&first, "run", &["--report", "expected"]).succeeded();
+    let scratch = scratch_with(&script);
+    scratch.write("expected", first.read("expected").replace('\n', "\r\n"));
+    let same = on_script(&scratch, "run", &["--expect", "expected"]);
+    assert_eq!((same.status(), same.stderr().as_str()), (0, ""));
+    for (old, new) in [
+        ("-i 2", "-i 14"),
+        ("-l v2", "-l v2 -nex"),
+        ("-l v2", "-l v2 -u 4"),
+        ("-l v2", "-l v2 -min_srv 2"),
+        ("hsm exportPubKey", ": exportPubKey"),
+        ("-k 7", "-k 7; exit 3"),
+    ] {
+        write_script(&scratch, &script.replace(old, new));
+        let changed = on_script(&scratch, "run", &["--expect", "expected"]);
+        assert_eq!(changed.status(), 1, "{new}");
+        assert!(changed.stderr().starts_with("The report differs from expected:\n"), "{new}");
+    }
+}
+
+#[test]
+fn repeats_are_collapsed() {
+    let scratch = scratch_with(&format!(
+        "exec > /dev/null; for i in 1 2 3; do hsm findKey; done
+        printf '%s\\n' '{LOGIN}' listUsers listUsers listUsers exit | key_mgmt_util"
+    ));
+    let report = on_script(&scratch, "run", &[]).stderr();
+    let expected = "
+Requests
+      1  key_mgmt_util  loginHSM -u CU -s example_user -p ********    ok
+      2  key_mgmt_util  findKey                                       ok
+    3-6  (the last 2 lines, 3 times in all)
+      7  key_mgmt_util  loginHSM -u CU -s example_user -p ********    ok
+   8-10  key_mgmt_util  listUsers                                     ok, 3 times
+Changes
+  none
+The program exited with 0.
+";
+    assert_eq!(report, expected);
+}
+
+#[test]
+fn no_password_reaches_the_report_or_the_journal() {
+    let scratch = scratch_with(
+        "exec > /dev/null 2>&1
+        printf '%s\\n' 'loginHSM -u CU -s bob -p Hunter2xyz' Hunter2xyz 'loginHSM Hunter2xyz' \\
+            \"findKey -l 'Hunter2xyz\" 'loginhsm -u CU -s bob -p Hunter2xyz' exit | key_mgmt_util
+        printf '%s\\n' 'loginHSM CO admin admin_pwd' 'createUser CU carol Hunter2xyz' y \\
+            'changePswd CU bob Hunter2xyz' y 'deleteUser CU trent' quit | cloudhsm_mgmt_util
+        printf '%s\\n' 'login --username carol --role crypto-user \\' '--password=Hunter2xyz' |
+            cloudhsm-cli interactive
+        CLOUDHSM_ROLE=admin CLOUDHSM_PIN=admin:admin_pwd \\
+            cloudhsm-cli user create --username dave --role crypto-user --password Hunter2xyz
+        cp \"$KMU_RUN/journal.json\" .",
+    );
+    let report = on_script(&scratch, "run", &[]).stderr();
+    for text in [&report, &scratch.read("journal.json")] {
+        assert!(!text.contains("Hunter2xyz") && !text.contains("admin_pwd"), "{text}");
+    }
+    let changes = "Changes
+  - user bob (CU)
+  - user trent (CU)
+  + user bob (CU, new password)
+  + user carol (CU)
+  + user dave (CU)
+";
+    assert!(report.contains(changes), "{report}");
+}
+
+#[test]
+fn each_known_difference_is_reported_and_only_warnings_can_be_denied() {
+    let session = |lines: &str| format!("printf '%s\\n' '{LOGIN}' {lines} | key_mgmt_util");
+    let sign = |key| format!("hsm sign -f script -k {key} -m 17 -out signature");
+    let users = "printf '%s\\n' 'loginHSM CO admin admin_pwd' 'deleteUser CU bob' quit | cloudhsm_mgmt_util";
+    for (body, kind, text) in [
+        (session("\"findKey -l 'a b'\" exit"), "warnings", "treats quotes as part of a value"),
+        (session("quit"), "warnings", "doesn't accept quit"),
+        (session("findKey"), "warnings", "prompts forever"),
+        (format!("hsm genECCKeyPair -i 15 -l k; {}", sign(10)), "warnings", "signs only on"),
+        (format!("{users} one.cfg"), "warnings", "only on the HSMs in its configuration file"),
+        (String::from("true"), "warnings", "the program made no request"),
+        (sign(7), "notes", "pads ECDSA signatures"),
+        (format!("hsm findKey -l 'a b'; {users}"), "", ""),
+    ] {
+        let scratch = scratch_with(&body);
+        scratch.write("one.cfg", r#"{"servers": [{"hostname": "10.0.0.1"}]}"#);
+        let report = report(&scratch, &[]);
+        for list in ["warnings", "notes"] {
+            let found = report[list].as_array().unwrap();
+            assert_eq!(found.len(), usize::from(list == kind), "{body}: {report}");
+            assert!(found.iter().all(|it| it.as_str().unwrap().contains(text)), "{report}");
+        }
+        let denied = on_script(&scratch, "run", &["--deny-warnings"]);
+        assert_eq!(denied.status(), i32::from(kind == "warnings"), "{body}");
+    }
+}
+
+#[test]
+fn deny_warnings_keeps_a_nonzero_status_and_applies_to_expect() {
+    let scratch = scratch_with("exit 4");
+    assert_eq!(on_script(&scratch, "run", &["--deny-warnings", "--report", "r"]).status(), 4);
+    assert_eq!(on_script(&scratch, "run", &["--expect", "r"]).status(), 0);
+    let denied = on_script(&scratch, "run", &["--deny-warnings", "--expect", "r"]);
+    assert!(denied.status() == 1 && denied.stderr().contains("made no request"));
+}
+
+#[test]
+fn attributes_are_unknown_if_the_cluster_cannot_be_unlocked() {
+    let scratch = scratch_with(
+        "key_mgmt_util singlecmd loginHSM -u CU -s carol -p example_pwd genSymKey -t 31 -s 16 -l k",
+    );
+    scratch.write("cluster.toml", user_entry("carol", "CU"));
+    let report = kmu(&scratch, &["run", "--cluster", "cluster.toml", "./script"]).stderr();
+    assert!(report.contains("  + 6       secret  AES   ?  "), "{report}");
+    assert!(report.contains("note: some attributes are shown as ?"), "{report}");
+}
+
+#[test]
+fn rejected_commands_and_data_are_listed_without_varying_text() {
+    let scratch = scratch_with(
+        "export CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN=example_user:example_pwd
+        hsm genSymKey -l k; hsm findKey -kcv a1b2c3
+        cloudhsm-cli crypto sign ecdsa --key-filter attr.label=none --hash-function sha256 --data=aGk=",
+    );
+    let report = report(&scratch, &[]);
+    let expected = [
+        "genSymKey -l k: rejected",
+        "findKey -kcv <6 characters>: ok",
+        "crypto sign ecdsa --key-filter attr.label=none --hash-function sha256 --data <4 characters>: failed",
+    ];
+    assert_eq!(results(&report), expected);
+    assert_eq!(report["status"], json!(1));
+}

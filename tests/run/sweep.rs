@@ -1,0 +1,223 @@
+//! The verdicts of `kmu sweep`, and what it refuses.
+
+use std::process::Stdio;
+
+use kmu_test_support::rng::{Rng, repetitions};
+use kmu_test_support::{Finished, LOGIN, Scratch, with_default_signals};
+use serde_json::Value;
+
+use crate::{command, kmu, on_script, scratch_with, temporary_files, wait_for, write_script};
+
+/// Sweeps `script`, and returns the exit status and the findings.
+fn sweep(scratch: &Scratch, options: &[&str]) -> (i32, Vec<Value>) {
+    let finished = on_script(scratch, "sweep", &[options, &["--output", "json"]].concat());
+    let summary: Value = serde_json::from_str(&finished.stdout()).unwrap();
+    let findings = summary["findings"].as_array().unwrap_or_else(|| panic!("{summary}"));
+    (finished.status(), findings.clone())
+}
+
+/// Each finding as `request, fault: verdict [details]`.
+fn verdicts(scratch: &Scratch, options: &[&str]) -> (i32, Vec<String>) {
+    let (status, findings) = sweep(scratch, options);
+    let line = |it: &Value| {
+        format!("{}, {}: {} {}", it["request"], it["fault"], it["verdict"], it["details"])
+    };
+    (status, findings.iter().map(|it| line(it).replace(['"', '\\'], "")).collect())
+}
+
+/// Runs a finding's `kmu run` command.
+fn reproduce(scratch: &Scratch, finding: &Value) -> Finished {
+    let command = finding["reproduce"].as_str().unwrap().strip_prefix("kmu").unwrap();
+    let mut shell = scratch.program("sh");
+    Finished(
+        shell
+            .args(["-c", &format!("\"$0\"{command}")])
+            .arg(kmu_test_support::kmu())
+            .output()
+            .unwrap(),
+    )
+}
+
+/// Every finding can be reproduced, and a correct program has none.
+#[test]
+fn script_fails_its_sweep_exactly_where_a_check_is_removed() {
+    const STEPS: [&str; 5] = [
+        "genSymKey -t 31 -s 16 -l new",
+        "genECCKeyPair -i 2 -l v2",
+        "deleteKey -k 7",
+        "exportPubKey -k 6 -out v1.pem",
+        "getAttribute -o 8 -a 512 -out attributes",
+    ];
+    let mut rng = Rng::from_environment("PROPTEST_RNG_SEED", 83);
+    for _ in 0..repetitions(2) {
+        let mut unused = STEPS.to_vec();
+        let steps: Vec<_> =
+            (0..3).map(|_| unused.remove(rng.below(unused.len() as u64) as usize)).collect();
+        let script = |unchecked: Option<usize>| {
+            let line = |(at, step)| match unchecked == Some(at) {
+                true => format!("hsm {step} > /dev/null || exit 1\n"),
+                false => format!("must {step}\n"),
+            };
+            // The script refuses to run twice, which is one way to make a rerun safe.
+            String::from("mkdir started || exit 1\n")
+                + &steps.iter().enumerate().map(line).collect::<String>()
+        };
+        let scratch = scratch_with(&script(None));
+        assert_eq!(sweep(&scratch, &["--deny-warnings"]), (0, Vec::new()), "{steps:?}");
+        for (at, step) in steps.iter().enumerate() {
+            write_script(&scratch, &script(Some(at)));
+            let (status, findings) = sweep(&scratch, &[]);
+            assert!(status == 1 && findings.len() == 2, "{step}: {findings:?}");
+            for finding in findings {
+                assert_eq!(
+                    (&finding["command"], &finding["verdict"]),
+                    (&(*step).into(), &"false success".into())
+                );
+                let _ = std::fs::remove_dir(scratch.path("started"));
+                let run = reproduce(&scratch, &finding);
+                let report = run.stderr();
+                let line = report.lines().find(|line| line.contains(step)).unwrap();
+                assert!(run.status() == 0 && line.ends_with("(injected)"), "{report}");
+            }
+        }
+    }
+}
+
+#[test]
+fn findings_are_grouped_by_request() {
+    let scratch = scratch_with("hsm exportPubKey -k 6 -out v1.pem");
+    let finished = on_script(&scratch, "sweep", &[]);
+    let expected = "\
+FAIL  exportPubKey (request 2) fails, but the program exits with 0
+      command: exportPubKey -k 6 -out v1.pem
+      missing: the file v1.pem
+      kmu run --setup keys.txt --fault 'request 2: stop before' -- ./script
+      kmu run --setup keys.txt --fault 'request 2: session lost' -- ./script
+
+2 requests, 7 runs: 2 failures, 0 warnings
+";
+    assert_eq!((finished.status(), finished.stdout().as_str()), (1, expected));
+}
+
+#[test]
+fn unsafe_rerun_is_a_warning_that_can_be_denied_and_reproduced() {
+    let scratch = scratch_with("must genSymKey -t 31 -s 16 -l new");
+    let expected = vec![String::from("2, stop after: unsafe rerun [extra: the secret key new]")];
+    assert_eq!(verdicts(&scratch, &[]), (0, expected));
+    let (status, findings) = sweep(&scratch, &["--deny-warnings"]);
+    assert_eq!(status, 1);
+    let run = reproduce(&scratch, &findings[0]);
+    assert_eq!((run.status(), run.stderr().matches("  + ").count()), (0, 2), "{}", run.stderr());
+}
+
+#[test]
+fn lost_key_is_a_failure_whatever_the_status_but_an_intended_deletion_is_not() {
+    let scratch =
+        scratch_with("must deleteKey -k 6; (must findKey) || { hsm deleteKey -k 8; exit 1; }");
+    let (status, found) = verdicts(&scratch, &[]);
+    assert_eq!((status, found.len()), (1, 5), "{found:?}");
+    assert!(
+        found.iter().all(|it| it.ends_with("lost key [lost: the secret key backup]")),
+        "{found:?}"
+    );
+}
+
+#[test]
+fn other_attributes_users_and_empty_files_make_a_different_outcome() {
+    let generate = "genSymKey -t 31 -s 16 -l new";
+    let scratch = scratch_with(&format!(
+        "mkdir started || exit 1; out=$(hsm {generate}) || exit 1
+        case $out in *0x90*) must {generate} -nex ;; *0x40000040*) exit 1 ;; esac
+        mkdir d; : > d/out; hsm listUsers | grep alice > d/out; :"
+    ));
+    let (_, found) = verdicts(&scratch, &[]);
+    assert_eq!(found[0], "2, session lost: false success [different: the secret key new]");
+    assert_eq!(found.last().unwrap(), "4, session lost: false success [missing: the file d/out]");
+
+    write_script(
+        &scratch,
+        "printf '%s\\n' 'loginHSM CO admin admin_pwd' 'deleteUser CU bob' quit | cloudhsm_mgmt_util",
+    );
+    let (_, found) = verdicts(&scratch, &[]);
+    let partial = "6, stop before: false success [extra: the user bob (CU, only on node 2)]";
+    assert!(found.iter().any(|it| it == partial), "{found:?}");
+}
+
+#[test]
+fn hang_is_a_failure() {
+    let scratch =
+        scratch_with(&format!("key_mgmt_util singlecmd {LOGIN} | grep -q 0x90 && sleep 600; :"));
+    assert_eq!(
+        verdicts(&scratch, &["--timeout", "10"]),
+        (1, vec![String::from("1, session lost: hang []")])
+    );
+}
+
+#[test]
+fn check_replaces_the_comparison_and_runs_without_faults() {
+    let scratch = scratch_with("hsm genSymKey -t 31 -s 16 -l key-$$");
+    let check = "kmu --login --strict findKey > /dev/null && kmu cluster keys | grep -q key- || { echo no key; exit 1; }";
+    let (status, found) =
+        verdicts(&scratch, &["--check", check, "--fault", "findKey: down always"]);
+    let expected = ["stop before", "session lost"]
+        .map(|it| format!("2, {it}: false success [the check failed: no key]"));
+    assert_eq!((status, found), (1, expected.to_vec()));
+}
+
+#[test]
+fn programs_that_cannot_be_judged_are_refused() {
+    let many = format!("(echo {LOGIN}; yes listUsers | head -n 1000) | key_mgmt_util");
+    let counted = "echo >> \"$HOME/runs\"; n=$(wc -l < \"$HOME/runs\")";
+    for (body, options, message) in [
+        (
+            "must findKey; echo oops; exit 3",
+            &[][..],
+            "the program exited with 3; it runs in an empty directory",
+        ),
+        ("echo oops", &[], "made no request"),
+        ("sleep 600", &["--timeout", "1"], "didn't exit within 1 s"),
+        ("must findKey", &["--check", "echo oops; false"], "the --check command failed"),
+        ("must genSymKey -t 31 -s 16 -l key-$$", &[], "different outcomes"),
+        (&many, &[], "made 1001 requests"),
+        (&format!("{counted}; [ $n -gt 1 ] || must findKey"), &[], "was never triggered"),
+        (
+            &format!("{counted}; must findKey; [ $n -eq 1 ] || must findKey"),
+            &[],
+            "made 2 and 4 requests",
+        ),
+        ("must findKey", &["--copy", "nothing"], "nothing: No such file"),
+    ] {
+        let finished = on_script(&scratch_with(body), "sweep", options);
+        let errors = finished.stderr();
+        assert!(finished.status() == 2 && errors.contains(message), "{body}: {errors}");
+        assert_eq!(errors.contains("  | oops"), format!("{body}{options:?}").contains("oops"));
+    }
+}
+
+#[test]
+fn each_run_gets_its_own_copy_of_the_files() {
+    let scratch = scratch_with("must findKey; rm data/input keys.txt");
+    std::fs::create_dir(scratch.path("data")).unwrap();
+    scratch.write("data/input", "text");
+    let outside = scratch.path("keys.txt");
+    let copies = ["--copy", "script", "--copy", "data/", "--copy", outside.to_str().unwrap()];
+    kmu(&scratch, &[&["sweep"], &copies[..], &["sh", "script"]].concat()).succeeded();
+    kmu(&scratch, &["sweep", "--copy", ".", "sh", "script"]).succeeded();
+    assert_eq!(scratch.read("data/input"), "text");
+}
+
+#[test]
+fn interrupt_kills_the_process_group_and_deletes_the_files() {
+    let scratch = scratch_with(
+        "mkfifo \"$HOME/pipe\"; echo > \"$HOME/started\"; sleep 600 > \"$HOME/pipe\" & wait",
+    );
+    let mut sweep = command(&scratch, &["sweep", "./script"]);
+    let child = with_default_signals(&mut sweep).stderr(Stdio::piped()).spawn().unwrap();
+    wait_for(&scratch, "started");
+    let pipe = std::fs::File::open(scratch.path("pipe")).unwrap();
+    scratch.shell(&format!("kill -INT {}", child.id()));
+    assert_eq!(Finished(child.wait_with_output().unwrap()).status(), 130);
+    // The pipe ends only when the background process is gone.
+    assert_eq!(std::io::read_to_string(pipe).unwrap(), "");
+    assert_eq!(temporary_files(&scratch), 0);
+}
