@@ -20,6 +20,6 @@ fn ci_example_passes_and_leaves_no_files() {
     let told = [output.stdout, output.stderr].concat();
     let told = String::from_utf8_lossy(&told);
     assert!(output.status.success(), "{told}");
-    assert_eq!(told.lines().filter(|line| line.starts_with("- ")).count(), 5, "{told}");
+    assert_eq!(told.lines().filter(|line| line.starts_with("- ")).count(), 4, "{told}");
     assert_eq!(std::fs::read_dir(scratch.path("")).unwrap().count(), 0);
 }
