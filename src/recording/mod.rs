@@ -4,7 +4,6 @@
 //! Parsing is lossless: [`Recording::to_bytes`] returns the original bytes, including the encoding,
 //! byte-order mark and line endings.
 
-mod encoding;
 pub mod line;
 pub mod lookalike;
 pub mod prompt;
@@ -13,9 +12,8 @@ pub mod settings;
 use std::io;
 use std::path::Path;
 
-use encoding::{Encoding, LineEnd};
 use kmu_cluster_setup::read_whole::read_whole;
-use kmu_cluster_setup::text::utf8;
+use kmu_cluster_setup::text::{Encoding, utf8};
 pub use line::LineKind;
 
 /// The size limit of a recording, in bytes.
@@ -69,12 +67,20 @@ impl Error {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Recording {
     encoding: Encoding,
+    byte_order_mark: &'static [u8],
     lines: Vec<String>,
     /// Each line's ending. Only the last line can lack one.
     ends: Vec<Option<LineEnd>>,
     /// The unparsed empty lines at the end of the file (see [`MAX_TRAILING_LINES`]). They are kept
     /// so that the file can be written back unchanged.
     tail: Vec<u8>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum LineEnd {
+    Lf,
+    CrLf,
+    Cr,
 }
 
 /// A line of an edited recording.
@@ -117,21 +123,31 @@ impl Recording {
         if count > MAX_LINES {
             return Err(Error::TooManyLines);
         }
-        let encoding = Encoding::detect(bytes);
-        let mut recording = Self { encoding, ..Self::default() };
+        let (encoding, byte_order_mark) = Encoding::detect(bytes);
+        let mut recording = Self { encoding, byte_order_mark, ..Self::default() };
         recording.lines.reserve_exact(count);
-        let mut offset = encoding.byte_order_mark().len();
+        let mut encoded = byte_order_mark.to_vec();
         for (decoded, line) in lines().zip(1..=count) {
             let decoded = std::str::from_utf8(decoded).map_err(|_| Error::NotUtf8 { line })?;
-            offset += encoding.encoded_length(decoded);
-            let (content, end) = encoding.split_line_end(decoded, &bytes[..offset]);
+            let start = encoded.len();
+            encoding.encode(decoded, &mut encoded);
+            // Decoding changes nothing but a lone CR, which it turns into LF.
+            let is_cr = decoded.ends_with('\r') || !bytes[start..].starts_with(&encoded[start..]);
+            let (content, end) =
+                match (decoded.strip_suffix("\r\n"), decoded.strip_suffix(['\n', '\r'])) {
+                    (Some(content), _) => (content, Some(LineEnd::CrLf)),
+                    (_, Some(content)) => {
+                        (content, Some(if is_cr { LineEnd::Cr } else { LineEnd::Lf }))
+                    }
+                    _ => (decoded, None),
+                };
             if let Some(control) = line::control_character(content) {
                 return Err(Error::ControlCharacter { line, code: control.into() });
             }
             recording.lines.push(content.to_owned());
             recording.ends.push(end);
         }
-        recording.tail = bytes[offset..].to_vec();
+        recording.tail = bytes[encoded.len()..].to_vec();
         Ok(recording)
     }
 
@@ -167,7 +183,7 @@ impl Recording {
     }
 
     fn encode<'a>(&self, lines: impl Iterator<Item = EditedLine<'a>>) -> Vec<u8> {
-        let mut bytes = self.encoding.byte_order_mark().to_vec();
+        let mut bytes = self.byte_order_mark.to_vec();
         let last_end = self.ends.iter().rev().find_map(|end| *end).unwrap_or(LineEnd::Lf);
         let (mut lines, mut position) = (lines.peekable(), 0);
         while let Some(edited) = lines.next() {
@@ -186,7 +202,12 @@ impl Recording {
             // ending keeps it.
             let omits_line_end = self.lacks_end() && lines.peek().is_none() && !text.is_empty();
             if end.is_some() || !omits_line_end {
-                self.encoding.encode(end.unwrap_or(last_end).as_str(), &mut bytes);
+                let end = match end.unwrap_or(last_end) {
+                    LineEnd::Lf => "\n",
+                    LineEnd::CrLf => "\r\n",
+                    LineEnd::Cr => "\r",
+                };
+                self.encoding.encode(end, &mut bytes);
             }
         }
         bytes.extend(&self.tail);
@@ -197,7 +218,6 @@ impl Recording {
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
-    use proptest::test_runner::RngSeed;
 
     use super::*;
 
@@ -247,8 +267,6 @@ mod tests {
     }
 
     proptest! {
-        #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..Default::default() })]
-
         #[test]
         fn parsed_recording_serializes_back_to_its_original_bytes(
             mark in "(\u{feff})?",

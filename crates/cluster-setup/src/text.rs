@@ -11,18 +11,44 @@ use std::io::{self, Read};
 
 use zeroize::{Zeroize, Zeroizing};
 
-#[derive(Clone, Copy)]
-enum Encoding {
+/// The encoding of a text, as its byte-order mark indicates.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Encoding {
+    /// UTF-8 without a mark.
+    #[default]
     Utf8,
-    /// UTF-16, with the function that decodes a code unit in the right byte order.
-    Utf16(fn([u8; 2]) -> u16),
+    /// UTF-8 with a mark.
+    Utf8WithMark,
+    /// Little-endian UTF-16.
+    Utf16Le,
+    /// Big-endian UTF-16.
+    Utf16Be,
 }
 
 const BYTE_ORDER_MARKS: [(&[u8], Encoding); 3] = [
-    (b"\xef\xbb\xbf", Encoding::Utf8),
-    (b"\xff\xfe", Encoding::Utf16(u16::from_le_bytes)),
-    (b"\xfe\xff", Encoding::Utf16(u16::from_be_bytes)),
+    (b"\xef\xbb\xbf", Encoding::Utf8WithMark),
+    (b"\xff\xfe", Encoding::Utf16Le),
+    (b"\xfe\xff", Encoding::Utf16Be),
 ];
+
+impl Encoding {
+    /// Returns the encoding of a text that starts with `bytes`, and its byte-order mark, if any.
+    #[must_use]
+    pub fn detect(bytes: &[u8]) -> (Self, &'static [u8]) {
+        let found = BYTE_ORDER_MARKS.into_iter().find(|(mark, _)| bytes.starts_with(mark));
+        found.map(|(mark, encoding)| (encoding, mark)).unwrap_or_default()
+    }
+
+    /// Appends `text` to `bytes` in this encoding, without a byte-order mark.
+    pub fn encode(self, text: &str, bytes: &mut Vec<u8>) {
+        match self {
+            Self::Utf8 | Self::Utf8WithMark => bytes.extend(text.as_bytes()),
+            Self::Utf16Le => bytes.extend(text.encode_utf16().flat_map(u16::to_le_bytes)),
+            Self::Utf16Be => bytes.extend(text.encode_utf16().flat_map(u16::to_be_bytes)),
+        }
+    }
+}
 
 /// The line ending that a text uses.
 #[derive(Clone, Copy, PartialEq)]
@@ -61,11 +87,9 @@ impl<R: Read> Utf8<R> {
     /// short line and be waiting for a response.
     fn find_encoding(&mut self) -> io::Result<Encoding> {
         loop {
-            if let Some((_, encoding)) =
-                BYTE_ORDER_MARKS.iter().find(|(mark, _)| *mark == self.ready)
-            {
+            if let (encoding, [_, ..]) = Encoding::detect(&self.ready) {
                 self.ready.clear();
-                return Ok(*encoding);
+                return Ok(encoding);
             }
             let is_begun = BYTE_ORDER_MARKS.iter().any(|(mark, _)| mark.starts_with(&self.ready));
             if !is_begun || self.source.by_ref().take(1).read_to_end(&mut self.ready)? == 0 {
@@ -107,8 +131,9 @@ impl<R: Read> Utf8<R> {
         self.encoding = Some(encoding);
         if self.ready.is_empty() {
             match encoding {
-                Encoding::Utf8 => return self.source.read(target),
-                Encoding::Utf16(number) => self.read_character(number)?,
+                Encoding::Utf8 | Encoding::Utf8WithMark => return self.source.read(target),
+                Encoding::Utf16Le => self.read_character(u16::from_le_bytes)?,
+                Encoding::Utf16Be => self.read_character(u16::from_be_bytes)?,
             }
         }
         let length = self.ready.len().min(target.len());
