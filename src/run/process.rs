@@ -17,6 +17,7 @@ use signal_hook::consts::SIGCHLD;
 use signal_hook::{flag, low_level};
 
 use super::Error;
+use crate::shell::signals::take_over;
 
 /// The signals that a terminal sends to the whole process group, and so to the program too.
 const FROM_TERMINAL: [Signal; 2] = [Signal::SIGINT, Signal::SIGQUIT];
@@ -81,6 +82,7 @@ impl Signals {
                 let is_received = Arc::default();
                 flag::register(signal as i32, Arc::clone(&is_received))?;
                 low_level::pipe::register(signal as i32, waker.try_clone()?)?;
+                take_over(signal as i32);
                 received.push((signal, is_received));
             }
         }
