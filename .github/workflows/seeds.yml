@@ -24,4 +24,4 @@ jobs:
       - uses: actions/checkout@v6
       - run: . .ci/rust
       - uses: Swatinem/rust-cache@v2
-      - run: cargo test --locked --no-fail-fast
+      - run: .ci/run umask
