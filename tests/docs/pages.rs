@@ -26,12 +26,13 @@ pages! {
     contributing: "docs/CONTRIBUTING.md";
     administration: "docs/guides/administration.md" => "needs openssl and jq";
     audit_log: "docs/guides/audit-log.md" => "needs jq";
-    ci: "docs/guides/ci.md" => "needs jq";
+    ci: "docs/guides/ci.md";
     cloudhsm_cli: "docs/guides/cloudhsm-cli.md" => "needs openssl and jq";
     faults: "docs/guides/faults.md" => "needs jq";
     golden_tests_with_rustc: "docs/guides/golden-tests.md" => "needs openssl and bats, and access to the compiler";
     install: "docs/guides/install.md" => "needs openssl and jq";
     migrating: "docs/guides/migrating.md" => "needs openssl and jq";
+    own_scripts: "docs/guides/own-scripts.md" => "needs openssl";
     prompt: "docs/guides/prompt.md" => "needs openssl";
     quorum_tokens: "docs/guides/quorum-tokens.md" => "needs openssl";
     recipes: "docs/guides/recipes.md" => "needs openssl, libengine-pkcs11-openssl, osslsigncode, apksigner and java";

@@ -82,3 +82,17 @@ fn every_kmu_environment_variable_is_documented() {
         assert!(section.contains(&format!("`{name}`")), "{name}");
     }
 }
+
+#[test]
+fn compatibility_page_lists_the_differences_that_a_run_reports() {
+    use kmu::run::differences::{DIFFERENCES, KnownDifference, Severity};
+    let row = |KnownDifference { severity, text, .. }: &KnownDifference| {
+        format!(
+            "| {} | {text} |\n",
+            if *severity == Severity::Warning { "warning" } else { "note" }
+        )
+    };
+    let rows: String = DIFFERENCES.iter().map(row).collect();
+    let table = format!("| Kind | Message |\n|---|---|\n{rows}\n");
+    assert!(COMPATIBILITY.replace('`', "").contains(&table), "the page should have:\n{table}");
+}
