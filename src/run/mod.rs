@@ -1,6 +1,6 @@
 //! `kmu run` and `kmu sweep`, which test the user's own program.
 //!
-//! A [`Rehearsal`] prepares a cluster once. Each trial copies that cluster and starts the program,
+//! A `Rehearsal` prepares a cluster once. Each trial copies that cluster and starts the program,
 //! whose processes share faults and a clock through [`kmu_cluster_setup::run`], and note what they
 //! do in its journal. `kmu run` turns one trial into a report, and `kmu sweep` compares many.
 
