@@ -9,17 +9,17 @@ pub type HelpRow = (&'static str, &'static str);
 /// The examples for `--help`. `kmu -h` shows only the first [`SHORT_EXAMPLES`].
 pub const EXAMPLES: [HelpRow; 9] = [
     ("kmu --login", "Open the key_mgmt_util prompt"),
-    ("kmu --login genECCKeyPair -i 2 -l my-key", "Run one command"),
     ("kmu --ephemeral --strict < script.txt", "Run a script on a temporary cluster"),
     ("kmu --ephemeral record golden.txt", "Record a session as a golden test"),
     ("kmu replay golden.txt", "Run that test"),
+    ("kmu --login genECCKeyPair -i 2 -l my-key", "Run one command"),
     ("kmu run -- ./rotate.sh", "Report what your own script does to a cluster"),
     ("kmu sweep -- ./rotate.sh", "Find the failures that it doesn't survive"),
     ("kmu help genECCKeyPair", "Show help for a command"),
     ("kmu cloudhsm-cli user list", "Use another CloudHSM tool"),
 ];
 
-pub const SHORT_EXAMPLES: usize = 4;
+pub const SHORT_EXAMPLES: usize = 3;
 
 pub const MODES: [HelpRow; 6] = [
     ("(none)", "Run key_mgmt_util interactively, or read commands from standard input"),

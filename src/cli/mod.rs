@@ -31,7 +31,7 @@ const VERSION: &str = env!("KMU_VERSION");
 
 /// A clap help template that puts the examples before the usage line.
 const HELP_TEMPLATE: &str =
-    "{about}\n\n{before-help}{usage-heading} {usage}\n\n{all-args}{after-help}";
+    "{about}\n{before-help}{usage-heading} {usage}\n\n{all-args}{after-help}";
 
 /// The end of `kmu record --help`: the top-level options that apply to recording.
 const RECORD_OPTIONS: &str = "\
@@ -181,17 +181,17 @@ pub enum TopCommand {
         #[arg(value_name = "TOOL")]
         tool: Vec<OsString>,
     },
-    /// Run your own script on a temporary cluster, and report what it did
+    /// Rehearse your own script, and report what it did
     ///
-    /// The script finds the CloudHSM tools on its PATH, and all of its processes share one fault
+    /// The script runs on a temporary cluster and finds the CloudHSM tools on its PATH. All of its processes share one fault
     /// counter and one clock. The exit status is the script's, or 125 to 127 if kmu fails.
     #[command(
         after_help = "Example:\n  kmu run --setup keys.txt --fault 'wrapKey: stop before' -- ./rotate.sh v1 v2"
     )]
     Run(run::RunOptions),
-    /// Fail each request of a script in turn, to find what it doesn't survive
+    /// Find the HSM failures that your script doesn't survive
     ///
-    /// The script runs dozens of times, each time in a new directory, and kmu is no sandbox. The exit
+    /// Each request fails in turn, so the script runs dozens of times, and kmu is no sandbox. The exit
     /// status is 1 if there is a failure, and 2 if the script can't be swept.
     #[command(after_help = "Example:\n  kmu sweep --setup keys.txt -- ./rotate.sh v1 v2")]
     Sweep(run::SweepOptions),
