@@ -30,6 +30,8 @@ pub struct Difference {
     /// The rows, one per line. A string for each would take many times the recording's size.
     text: String,
     mask: TranscriptMask,
+    /// Whether to skip `mask`, because the texts aren't transcripts.
+    shows_all: bool,
 }
 
 /// A row of a step's diff: a recorded line by its 0-based index, or a line that only the run printed.
@@ -42,7 +44,8 @@ pub enum Row<'a> {
 /// Formats the lines in which two texts differ, with context and the line numbers of `expected`.
 pub fn diff_texts(expected: &str, actual: &str, is_colored: bool) -> String {
     let [expected, actual] = [expected, actual].map(|it| Vec::from_iter(it.split_terminator('\n')));
-    text::diff(&Difference::default().with_changes(&expected, &actual), is_colored)
+    let unmasked = Difference { shows_all: true, ..Difference::default() };
+    text::diff(&unmasked.with_changes(&expected, &actual), is_colored)
 }
 
 impl Difference {
@@ -69,7 +72,8 @@ impl Difference {
 
     fn push(&mut self, change: ChangeTag, line: &str) {
         self.changes.push(change);
-        self.text.extend([&self.mask.apply(line), "\n"]);
+        let line = if self.shows_all { line.to_owned() } else { self.mask.apply(line) };
+        self.text.extend([&line, "\n"]);
     }
 
     fn with_changes(mut self, old: &[&str], new: &[&str]) -> Self {

@@ -55,6 +55,7 @@ fn expect_passes_in_another_directory_and_notices_each_change_to_the_script() {
         write_script(&scratch, &script.replace(old, new));
         let changed = on_script(&scratch, "run", &["--expect", "expected"]);
         assert_eq!(changed.status(), 1, "{new}");
+        assert!(!changed.stderr().contains("loginHSM ****"), "{}", changed.stderr());
         assert!(changed.stderr().starts_with("The report differs from expected:\n"), "{new}");
     }
 }
