@@ -95,6 +95,11 @@ impl Call {
         self.requests.iter().map(move |request| (request, self))
     }
 
+    pub fn has_failed(&self) -> bool {
+        use CallResult::{Code, Failed, Pkcs11, Rejected};
+        matches!(self.result, Some(Code(_) | Pkcs11(_) | Failed | Rejected))
+    }
+
     /// The result as the report words it.
     pub fn result_text(&self) -> String {
         let Some(result) = self.result else { return String::from("unfinished") };

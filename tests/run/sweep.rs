@@ -144,6 +144,22 @@ fn other_attributes_users_and_empty_files_make_a_different_outcome() {
 }
 
 #[test]
+fn call_that_fails_without_a_fault_gets_a_warning() {
+    let finished = on_script(&scratch_with("hsm deleteKey -k 99"), "sweep", &[]);
+    assert_eq!(
+        finished.stderr(),
+        "kmu: a call fails even without a fault (deleteKey -k 99: 0xa8)\n"
+    );
+}
+
+#[test]
+fn deleted_working_directory_counts_as_missing_files() {
+    let scratch = scratch_with("(must exportPubKey -k 6 -out key) || rm -r \"$PWD\"");
+    let (status, found) = verdicts(&scratch, &[]);
+    assert_eq!((status, &*found[0]), (1, "1, stop before: false success [missing: the file key]"));
+}
+
+#[test]
 fn hang_is_a_failure() {
     let scratch =
         scratch_with(&format!("key_mgmt_util singlecmd {LOGIN} | grep -q 0x90 && sleep 600; :"));
@@ -175,6 +191,7 @@ fn programs_that_cannot_be_judged_are_refused() {
             "the program exited with 3; it runs in an empty directory",
         ),
         ("echo oops", &[], "made no request"),
+        ("key_mgmt_util singlecmd findKey; :", &[], "no request succeeded (findKey: 0xa0)"),
         ("sleep 600", &["--timeout", "1"], "didn't exit within 1 s"),
         ("must findKey", &["--check", "echo oops; false"], "the --check command failed"),
         ("must genSymKey -t 31 -s 16 -l key-$$", &[], "different outcomes"),

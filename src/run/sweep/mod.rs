@@ -98,6 +98,14 @@ impl Sweep<'_> {
             return Err(refuse(NO_REQUEST, &output));
         }
         let mut warnings = untriggered::warnings(&self.rehearsal.scenario, &attempt.progress()?);
+        // A program that already fails, as with a wrong password, survives every fault.
+        if let Some(call) = calls.list.iter().find(|call| call.has_failed()) {
+            let failure = format!("{}: {}", call.text, call.result_text());
+            if calls.requests().iter().all(|(_, call)| call.has_failed()) {
+                return Err(refuse(&format!("no request succeeded ({failure})"), &output));
+            }
+            warnings.push(format!("a call fails even without a fault ({failure})"));
+        }
         warnings.extend((!self.rehearsal.inspector.is_unlocked()).then(|| LOCKED_NOTE.to_owned()));
         let outcome = attempt.outcome()?;
         match attempt.failed_check()? {

@@ -39,7 +39,11 @@ pub fn nonempty_files(directory: &Path) -> Result<BTreeSet<PathBuf>, Error> {
     let (mut files, mut pending) = (BTreeSet::new(), vec![PathBuf::new()]);
     while let Some(relative) = pending.pop() {
         let path = directory.join(&relative);
-        for entry in fs::read_dir(&path).map_err(Error::in_file(&path))? {
+        let entries = match fs::read_dir(&path) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
+            entries => entries.map_err(Error::in_file(&path))?,
+        };
+        for entry in entries {
             let entry = entry?;
             // A background process may have deleted the file meanwhile.
             let Ok(metadata) = entry.metadata() else { continue };
