@@ -22,7 +22,8 @@ use crate::shell::signals::take_over;
 /// The signals that a terminal sends to the whole process group, and so to the program too.
 const FROM_TERMINAL: [Signal; 2] = [Signal::SIGINT, Signal::SIGQUIT];
 
-const FORWARDED: [Signal; 2] = [Signal::SIGTERM, Signal::SIGHUP];
+const FORWARDED: [Signal; 5] =
+    [Signal::SIGTERM, Signal::SIGHUP, Signal::SIGALRM, Signal::SIGUSR1, Signal::SIGUSR2];
 
 /// How often to check on the program anyway, in case kmu was started with SIGCHLD blocked.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);

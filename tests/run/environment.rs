@@ -64,7 +64,7 @@ fn setup_runs_without_faults_and_its_keys_are_on_every_node() {
 
 #[test]
 fn kmu_outlives_interrupts_and_forwards_termination() {
-    for (signal, status) in [("TERM", 143), ("HUP", 129)] {
+    for (signal, status) in [("TERM", 143), ("HUP", 129), ("ALRM", 142)] {
         let scratch = scratch_with("echo > started; exec sleep 600");
         let mut run = command(&scratch, &["run", "./script"]);
         let child = with_default_signals(&mut run).stderr(Stdio::piped()).spawn().unwrap();
