@@ -7,14 +7,12 @@ use kmu_cluster_setup::environment;
 pub type HelpRow = (&'static str, &'static str);
 
 /// The examples for `--help`. `kmu -h` shows only the first [`SHORT_EXAMPLES`].
-pub const EXAMPLES: [HelpRow; 9] = [
+pub const EXAMPLES: [HelpRow; 7] = [
     ("kmu --login", "Open the key_mgmt_util prompt"),
     ("kmu --ephemeral --strict < script.txt", "Run a script on a temporary cluster"),
     ("kmu --ephemeral record golden.txt", "Record a session as a golden test"),
     ("kmu replay golden.txt", "Run that test"),
     ("kmu --login genECCKeyPair -i 2 -l my-key", "Run one command"),
-    ("kmu run -- ./rotate.sh", "Report what your own script does to a cluster"),
-    ("kmu sweep -- ./rotate.sh", "Find the failures that it doesn't survive"),
     ("kmu help genECCKeyPair", "Show help for a command"),
     ("kmu cloudhsm-cli user list", "Use another CloudHSM tool"),
 ];

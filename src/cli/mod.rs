@@ -31,7 +31,7 @@ const VERSION: &str = env!("KMU_VERSION");
 
 /// A clap help template that puts the examples before the usage line.
 const HELP_TEMPLATE: &str =
-    "{about}\n{before-help}{usage-heading} {usage}\n\n{all-args}{after-help}";
+    "{about}\n\n{before-help}{usage-heading} {usage}\n\n{all-args}{after-help}";
 
 /// The end of `kmu record --help`: the top-level options that apply to recording.
 const RECORD_OPTIONS: &str = "\
@@ -79,7 +79,7 @@ pub struct Cli {
     ///
     /// Defaults to the kmu folder in your data directory, such as ~/.local/share/kmu. To share a
     /// cluster between machines, use a URL: postgresql://USER@HOST/DATABASE?cluster=NAME
-    #[arg(long, value_name = "DIR", env = environment::STATE, hide_env = true, global = true)]
+    #[arg(long, value_name = "DIR", env = environment::STATE, hide_env = true, hide_short_help = true, global = true)]
     pub state: Option<OsString>,
 
     /// Log in as KMU_USER (default: example_user) before the first command
