@@ -1,5 +1,6 @@
 //! Tests commands while another process holds the lock on the cluster database.
 
+use std::os::unix::process::CommandExt;
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 
@@ -74,7 +75,8 @@ fn suspended_process_does_not_hold_the_state_lock() {
     scratch.write("cluster.toml", "max_keys = 1000000\n");
     let mut other = Repl::logged_in(&scratch, &["--cluster", "cluster.toml"], "alice");
     let mut command = scratch.command(&["--cluster", "cluster.toml", "scriptfile", "lines"]);
-    with_default_signals(&mut command);
+    // The kernel discards SIGTSTP in an orphaned process group, which the tests' own may be.
+    with_default_signals(&mut command).process_group(0);
     let mut busy = command.stdin(Stdio::null()).stdout(Stdio::null()).spawn().unwrap();
     let pid = Pid::from_child(&busy);
     let is_stopped = || {
