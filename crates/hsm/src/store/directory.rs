@@ -33,7 +33,10 @@ impl Store {
     pub fn open(directory: &Path, lock_timeout: Duration) -> Result<Self, Error> {
         let file = directory.join(FILE_NAME);
         // Check an existing directory first, so that no database is left behind in a rejected one.
-        if let Some(metadata) = directory.metadata().ok().filter(|found| found.is_dir()) {
+        // `/dev` gets its own error below, because a subdirectory of it wouldn't do either.
+        if let Some(metadata) = directory.metadata().ok().filter(|found| found.is_dir())
+            && super::dev::check_outside_dev(&file).is_ok()
+        {
             permissions::check_writers(directory, &metadata)?;
         }
         let mut attempts = 0;
