@@ -103,6 +103,20 @@ impl SessionOptions {
             ..Options::default()
         }
     }
+
+    /// The value of `--profile`, as the command line spells it.
+    pub fn profile_name(&self) -> Option<&'static str> {
+        name_in(&PROFILES, self.profile?)
+    }
+
+    /// The value of `--dialect`, as the command line spells it.
+    pub fn dialect_name(&self) -> Option<&'static str> {
+        name_in(&DIALECTS, self.dialect?)
+    }
+}
+
+fn name_in<T: PartialEq>(words: &[Word<T>], value: T) -> Option<&'static str> {
+    words.iter().find(|word| word.value == value).map(|word| word.name)
 }
 
 /// Whether `line` is a valid fault specification, assuming that every node ID exists.

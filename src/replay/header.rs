@@ -83,8 +83,8 @@ pub fn header(session: &SessionOptions, cluster: &mut Options, is_new: bool) -> 
 pub fn option_words(session: &SessionOptions) -> Vec<String> {
     let options = [
         ("--seed", session.seed.map(|seed| seed.to_string())),
-        ("--profile", name_in(&PROFILES, session.profile)),
-        ("--dialect", name_in(&DIALECTS, session.dialect)),
+        ("--profile", session.profile_name().map(str::to_owned)),
+        ("--dialect", session.dialect_name().map(str::to_owned)),
         ("--indent", name_of(session.indent)),
         ("--clock", name_of(session.clock)),
     ];
@@ -198,11 +198,6 @@ fn unembedded_file_comment(file: &Path, option: &str) -> String {
 
 fn name_of<T: clap::ValueEnum>(value: Option<T>) -> Option<String> {
     Some(value?.to_possible_value()?.get_name().to_owned())
-}
-
-fn name_in<T: PartialEq>(words: &[Word<T>], value: Option<T>) -> Option<String> {
-    let value = value?;
-    words.iter().find(|word| word.value == value).map(|word| word.name.to_owned())
 }
 
 fn value_in<T: Copy>(words: &[Word<T>], name: Option<&Value>) -> Option<T> {

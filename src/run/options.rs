@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use crate::session_options::{ClockChoice, SessionOptions};
 use crate::tools::find_target;
-use kmu_cluster_setup::{DIALECTS, Options, PROFILES, Word};
+use kmu_cluster_setup::Options;
 
 /// The options that describe the cluster.
 #[derive(Clone, Debug, PartialEq, Eq, clap::Args)]
@@ -113,21 +113,13 @@ impl Scenario {
         self.session.clock == Some(ClockChoice::System)
     }
 
-    pub(super) fn profile(&self) -> Option<&'static str> {
-        name_in(&PROFILES, self.session.profile)
-    }
-
-    pub(super) fn dialect(&self) -> Option<&'static str> {
-        name_in(&DIALECTS, self.session.dialect)
-    }
-
     /// The options of `kmu run` that give this scenario, with `first_fault` before its own faults.
     pub(super) fn arguments<'a>(&'a self, first_fault: &'a str) -> Vec<&'a OsStr> {
         let path = |path: &'a Option<PathBuf>| path.as_ref().map(|path| path.as_os_str());
         let options = [
             ("--cluster", path(&self.session.cluster)),
-            ("--profile", self.profile().map(OsStr::new)),
-            ("--dialect", self.dialect().map(OsStr::new)),
+            ("--profile", self.session.profile_name().map(OsStr::new)),
+            ("--dialect", self.session.dialect_name().map(OsStr::new)),
             ("--clock", self.waits().then_some(OsStr::new("system"))),
             ("--from", self.from.as_deref()),
             ("--setup", path(&self.setup)),
@@ -138,9 +130,4 @@ impl Scenario {
         let pair = |(name, value): (&'a str, Option<&'a OsStr>)| Some([OsStr::new(name), value?]);
         options.into_iter().chain(faults).filter_map(pair).flatten().collect()
     }
-}
-
-fn name_in<T: PartialEq>(words: &[Word<T>], value: Option<T>) -> Option<&'static str> {
-    let value = value?;
-    words.iter().find(|word| word.value == value).map(|word| word.name)
 }

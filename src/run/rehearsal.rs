@@ -190,10 +190,12 @@ fn variables(scenario: &Scenario, bin: &Path) -> Result<Vec<(&'static str, OsStr
         ("PATH", search),
         (environment::LOCK_TIMEOUT, scenario.lock_timeout.as_millis().to_string().into()),
     ];
-    let names =
-        [(environment::PROFILE, scenario.profile()), (environment::DIALECT, scenario.dialect())];
-    variables.extend(names.into_iter().filter_map(|(name, value)| Some((name, value?.into()))));
     let session = &scenario.session;
+    let names = [
+        (environment::PROFILE, session.profile_name()),
+        (environment::DIALECT, session.dialect_name()),
+    ];
+    variables.extend(names.into_iter().filter_map(|(name, value)| Some((name, value?.into()))));
     for (name, file) in
         [(environment::CLUSTER, &session.cluster), (environment::FAULTS, &session.faults)]
     {
