@@ -12,6 +12,7 @@ use crate::replay::{ReplayOptions, ReplayResult};
 use crate::session_options::SessionOptions;
 use crate::shell::output::color::{BOLD, GREEN, RED, RESET, YELLOW};
 use crate::shell::output::escape::escape_controls;
+use crate::translation::quoted;
 
 /// The number of lines shown around a difference.
 const CONTEXT: usize = 3;
@@ -122,8 +123,11 @@ pub fn summary(
         if options.deny_warnings && !options.bless {
             words.push(String::from("--deny-warnings"));
         }
-        let words: String =
-            words.iter().chain(&files).map(|word| format!(" {}", shell_word(word))).collect();
+        let words: String = words
+            .iter()
+            .chain(&files)
+            .map(|word| format!(" {}", quoted(&escape_controls(word))))
+            .collect();
         text += &format!("To accept the new output{despite}: kmu replay --bless{words}\n");
     }
     text
@@ -169,14 +173,6 @@ fn repeated_options(options: &ReplayOptions, session: &SessionOptions) -> Vec<St
 fn argument(path: &Path) -> String {
     let path = path.to_string_lossy();
     format!("{}{path}", if path.starts_with('-') { "./" } else { "" })
-}
-
-fn shell_word(word: &str) -> String {
-    let is_safe = |it: char| it.is_ascii_alphanumeric() || "-_./,:+@".contains(it);
-    if !word.is_empty() && word.chars().all(is_safe) {
-        return word.to_owned();
-    }
-    format!("'{}'", escape_controls(word).replace('\'', "'\\''"))
 }
 
 /// Appends a newline to `text`, and colors it if `is_colored`.
