@@ -29,9 +29,8 @@ pub struct Difference {
     pub changes: Vec<ChangeTag>,
     /// The rows, one per line. A string for each would take many times the recording's size.
     text: String,
-    mask: TranscriptMask,
-    /// Whether to skip `mask`, because the texts aren't transcripts.
-    shows_all: bool,
+    /// Hides the passwords in the rows, if they are from a transcript.
+    mask: Option<TranscriptMask>,
 }
 
 /// A row of a step's diff: a recorded line by its 0-based index, or a line that only the run printed.
@@ -44,8 +43,7 @@ pub enum Row<'a> {
 /// Formats the lines in which two texts differ, with context and the line numbers of `expected`.
 pub fn diff_texts(expected: &str, actual: &str, is_colored: bool) -> String {
     let [expected, actual] = [expected, actual].map(|it| Vec::from_iter(it.split_terminator('\n')));
-    let unmasked = Difference { shows_all: true, ..Difference::default() };
-    text::diff(&unmasked.with_changes(&expected, &actual), is_colored)
+    text::diff(&Difference::default().with_changes(&expected, &actual), is_colored)
 }
 
 impl Difference {
@@ -53,7 +51,13 @@ impl Difference {
         let title = step.line.checked_sub(1).map_or("", |at| recording.lines()[at].trim());
         let mut mask = TranscriptMask::default();
         let title = mask.apply(title);
-        Self { line: step.line.max(1), title, offset: step.line, mask, ..Self::default() }
+        Self {
+            line: step.line.max(1),
+            title,
+            offset: step.line,
+            mask: Some(mask),
+            ..Self::default()
+        }
     }
 
     pub fn rows(&self) -> impl Iterator<Item = (ChangeTag, &str)> {
@@ -72,7 +76,7 @@ impl Difference {
 
     fn push(&mut self, change: ChangeTag, line: &str) {
         self.changes.push(change);
-        let line = if self.shows_all { line.to_owned() } else { self.mask.apply(line) };
+        let line = self.mask.as_mut().map_or_else(|| line.to_owned(), |mask| mask.apply(line));
         self.text.extend([&line, "\n"]);
     }
 
