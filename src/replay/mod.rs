@@ -8,7 +8,7 @@ mod compare;
 mod corrections;
 mod diff;
 mod discovery;
-pub mod faults;
+mod faults;
 mod header;
 mod hints;
 mod input;

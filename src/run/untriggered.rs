@@ -1,7 +1,7 @@
 //! Warns about the faults that a run never triggered.
 
 use super::Scenario;
-use crate::replay::faults::untriggered;
+use crate::tools::untriggered::untriggered;
 use kmu_cluster_setup::read_settings;
 use kmu_cluster_setup::read_whole::read_text;
 use kmu_cluster_setup::run::Progress;

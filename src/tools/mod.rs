@@ -17,6 +17,7 @@ pub mod key_table;
 pub mod passwords;
 pub mod question;
 pub mod start;
+pub mod untriggered;
 mod value_names;
 
 pub use start::configuration_directory;
