@@ -8,11 +8,12 @@ use std::sync::Arc;
 
 use super::environment_login::user_name;
 use super::greeting::{LoginSyntax, greeting};
+use super::untriggered::untriggered;
 use crate::shell::output::messages::report_error;
 use crate::shell::recorder::Header;
 use crate::shell::{self, Ended, Shell};
-use kmu_cluster_setup::{Error, Opened, Options, fault_words, open};
-use kmu_hsm::settings::{Node, Settings};
+use kmu_cluster_setup::{Error, Opened, Options, open};
+use kmu_hsm::settings::Node;
 use kmu_hsm::{Cluster, Session};
 
 pub struct Start {
@@ -66,7 +67,9 @@ impl Start {
     /// Unused faults in files aren't reported, because many runs can share a file. Returns the
     /// final outcome: with `--strict`, an unused fault is a failure.
     pub fn end(&self, ended: Ended, cluster: &Cluster) -> Ended {
-        let unused = unused_faults(&self.cluster.faults, cluster);
+        // These nodes have no timers, so only request faults are reported.
+        let nodes: Vec<_> = cluster.nodes().into_iter().map(Node::new).collect();
+        let (unused, _) = untriggered(&self.cluster.faults, cluster.unused_faults(), &nodes, 0);
         for index in &unused {
             self.shell.presentation.warn(&unused_fault_warning(&self.cluster.faults[*index]));
         }
@@ -86,25 +89,6 @@ impl Start {
         }
         shell.run_lines()
     }
-}
-
-/// Returns the indexes in `lines` of the faults that were never triggered, in ascending order.
-pub fn unused_faults(lines: &[String], cluster: &Cluster) -> Vec<usize> {
-    let mut unused = cluster.unused_faults();
-    let is_unused = |index: &usize| {
-        let nodes = cluster.nodes().into_iter().map(Node::new).collect();
-        let mut described = Settings { nodes, ..Settings::default() };
-        // Parse the line into temporary settings to find out which fault it describes. The line was
-        // validated earlier, so the result isn't checked. At worst, no fault would match.
-        let _ = fault_words::apply(&lines[*index], &mut described, super::find_command);
-        let position = unused.iter().position(|fault| described.faults.contains(fault));
-        position.map(|position| unused.remove(position)).is_some()
-    };
-    // If the same fault is given twice, the earlier one is triggered first. Search from the end so
-    // that the later one is reported as unused.
-    let mut indexes: Vec<_> = (0..lines.len()).rev().filter(is_unused).collect();
-    indexes.reverse();
-    indexes
 }
 
 /// The warning about a `--fault` that no request has triggered.
