@@ -138,6 +138,9 @@ fn target(word: &str, find_command: FindCommand) -> Result<Target, String> {
         if numbered_target(word).is_some() {
             return format!("the target {word:?} works only in kmu run");
         }
+        if word.starts_with("request") {
+            return format!("invalid target {word:?}; expected request N, where N starts at 1");
+        }
         let operations = OPERATIONS.map(|(name, _)| name).join(", ");
         format!("unknown command {word:?}; groups of commands are any, {operations}")
     })
@@ -304,6 +307,9 @@ mod tests {
     fn invalid_fault_rule_is_rejected_with_a_reason() {
         for (line, expected) in [
             ("sing: down", "unknown command \"sing\""),
+            ("request 0: down", "expected request N, where N starts at 1"),
+            ("request: down", "expected request N"),
+            ("request3: down", "expected request N"),
             ("node 1", "node 1: expected a state, such as `down`"),
             ("node one down", "node: expected a number, found \"one\""),
             ("node 1 sideways", "unknown word \"sideways\"; expected up, down"),
