@@ -45,7 +45,7 @@ pub fn faults(baseline: &Names) -> Names {
             .iter()
             .any(|line| fault_words::apply(line, &mut Settings::default(), find_command).is_ok())
     };
-    working("fault", include_str!("../../../docs/guides/faults.md"), baseline, is_understood)
+    working("fault", include_str!("../../../docs/reference/faults.md"), baseline, is_understood)
 }
 
 /// Lists the program names, such as `key_mgmt_util`, that make kmu emulate a specific tool. The
