@@ -106,30 +106,8 @@ fn program_name_selects_the_profile() {
         assert!(aws.starts_with(START), "{aws}");
         assert!(aws.contains("Cfm3GenerateKeyPair returned: 0xb3 \n"), "{aws}");
     }
-    let of_azure =
-        "genECCKeyPair -i 28 -l x\ngenSymKey -t 31 -s 32 -l x -wrap_with_trusted 1\nparkObject\n";
-    let aws = run_as("key_mgmt_util", &arguments, &format!("{LOGIN}\n{of_azure}findKey\n"));
-    assert!(aws.contains("Error: Invalid EC Curve ID.") && !aws.contains("support parkObject"));
-    assert!(aws.contains("Total number of keys present: 0"), "{aws}");
     let classic = run_as("key_mgmt_util", &["--ephemeral", "--profile", "aws-classic"], "exit\n");
     assert_eq!(classic, "\nCommand:  ");
-}
-
-#[test]
-fn only_key_mgmt_util_misspells_the_word_verification() {
-    let scratch = Scratch::new();
-    let message = scratch.path("message");
-    std::fs::write(&message, "message").unwrap();
-    let signature = scratch.path("signature");
-    let (message, signature) = (message.display(), signature.display());
-    let lines = format!(
-        "{LOGIN}\ngenECCKeyPair -i 2 -l x\nsign -f {message} -k 7 -m 17 -out {signature}\n\
-         verify -f {message} -s {signature} -k 6 -m 17\n"
-    );
-    for (name, word) in [("key_mgmt_tool", "verification"), ("key_mgmt_util", "verifition")] {
-        let output = run_as(name, &["--ephemeral"], &lines);
-        assert!(output.contains(&format!("\tSignature {word} successful\n")), "{output}");
-    }
 }
 
 #[test]

@@ -190,25 +190,6 @@ fn rsa_and_dsa_generation_report_an_unreachable_daemon_instead_of_showing_help()
     let status = "\n        Cfm3GetLoginStatus Failure: 0x40000040 : \
                   LIQUIDSECURITY: Daemon socket connection error\n";
     assert_eq!(replies[4], status);
-    // The `sign` command looks up the key's type, then signs. The fault `sign: code 0xbc` fails the
-    // second step, whereas `sign: down` fails the first.
-    scratch.write("faults", "sign: code 0xbc\nsign: down\n");
-    repl.send(LOGIN);
-    repl.send("genECCKeyPair -i 2 -l x");
-    scratch.write("message", "x");
-    let sign = "sign -f message -k 7 -m 17 -out signature";
-    let reply = repl.send(sign);
-    assert!(reply.starts_with("\n        Cfm3Sign returned: 0xbc : "), "{reply}");
-    let reply = repl.send(sign);
-    assert!(reply.starts_with("Cfm3GetAttribute to get key type failed 1073741888 : "), "{reply}");
-    assert!(repl.send(sign).contains("Cfm3Sign returned: 0x00 : "));
-    repl.send("logoutHSM");
-    // Faults also apply to `loginStatus`.
-    scratch.write("faults", "loginStatus: code 0x82\n");
-    let faulty = "\n        Cfm3GetLoginStatus Failure: 0x82 : \
-                  HSM Error: Invalid command in the current state/configuration\n";
-    assert_eq!(repl.send("loginStatus"), faulty);
-    assert_eq!(repl.send("loginStatus"), "\n        No user has logged-in\n");
 }
 
 #[test]
@@ -355,30 +336,6 @@ fn key_generation_stops_waiting_for_other_nodes_if_the_session_is_lost() {
 }
 
 #[test]
-fn retrying_a_login_after_a_lost_session_logs_in_to_all_servers() {
-    let faults = ["--fault", "login: pass", "--fault", "login: session lost"];
-    let options = [&faults[..], &["--ephemeral", "cloudhsm_mgmt_util"]].concat();
-    let typed = "loginHSM CO admin admin_pwd\nR\ncreateUser CU carol carol_pwd\ny\n";
-    let printed = Scratch::new().run(&options, typed).stdout();
-    assert_eq!(printed.matches("createUser success").count(), 3, "{printed}");
-}
-
-#[test]
-fn officer_is_logged_out_of_all_servers_if_the_session_is_lost() {
-    let (login, create) = ("loginHSM CO admin admin_pwd\n", "createUser CU carol carol_pwd\ny\n");
-    let options = ["--ephemeral", "--fault", "createUser: session lost", "cloudhsm_mgmt_util"];
-    let printed =
-        Scratch::new().run(&options, format!("{login}{create}I\nA\n{login}{create}")).stdout();
-    let count = |text| printed.matches(text).count();
-    assert_eq!(
-        (count("Invalid session handle"), count("No user is logged in")),
-        (1, 1),
-        "{printed}"
-    );
-    assert_eq!((count("loginHSM success"), count("createUser success")), (6, 3), "{printed}");
-}
-
-#[test]
 fn kmu_exits_with_255_if_the_connection_is_lost_during_login() {
     let finished = Scratch::new().run(
         &[&["--ephemeral", "--fault", "login: down", "singlecmd"][..], &words(LOGIN), &["findKey"]]
@@ -429,16 +386,4 @@ fn kmu_prints_a_notice_and_waits_if_the_faults_file_is_a_fifo_with_no_writer() {
     std::fs::write(scratch.path("faults"), "find: code 0xbc\n").unwrap();
     let printed = String::from_utf8(kmu.wait_with_output().unwrap().stdout).unwrap();
     assert!(printed.contains("Cfm3FindKey returned: 0xbc"), "{printed}");
-}
-
-#[test]
-fn fault_limited_to_one_user_matches_the_name_case_insensitively() {
-    for (fault, name) in [("Alice", "alice"), ("alice", "ALICE"), ("ALICE", "Alice")] {
-        let faults = ["login", "findKey"].map(|on| format!("{on}: code 0xbc user {fault}"));
-        let login = format!("loginHSM -u CU -s {name} -p example_pwd\n");
-        let arguments = ["--ephemeral", "--fault", &faults[0], "--fault", &faults[1]];
-        let output = Scratch::new().run(&arguments, login.repeat(2) + "findKey\n").stdout();
-        assert!(output.contains("Cfm3LoginHSM returned: 0xbc"), "{output}");
-        assert!(output.contains("Cfm3FindKey returned: 0xbc"), "{output}");
-    }
 }

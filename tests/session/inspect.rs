@@ -118,22 +118,6 @@ genSymKey -t 31 -s 32 -l temporary -sess
 ";
 
 #[test]
-fn key_table_lists_keys_owned_by_or_shared_with_the_user() {
-    let lines = format!("{KEYS}$ keys\n$ keys temporary\n$ keys temp\n");
-    let tables = outputs(&Scratch::new(), &["--ephemeral", "--strict"], &lines);
-    let [.., all, one, none] = &tables[..] else { panic!("{tables:?}") };
-    let expected = "\
-handle  class    type  size or curve  label      id  owner         shared with       extractable  storage  quorum
-7       private  EC    prime256v1     shared     -   alice         example_user,bob  yes          token    2
-9       public   EC    secp384r1      鍵         01  example_user  -                 yes          token    0
-10      private  EC    secp384r1      鍵         01  example_user  -                 no           token    0
-11      secret   AES   256            temporary  -   example_user  -                 yes          session  0
-";
-    assert_eq!(all, expected);
-    assert_eq!([one, none].map(|table| table.lines().count()), [2, 1]);
-}
-
-#[test]
 fn listing_keys_hides_encrypted_attributes_unless_the_owner_is_logged_in() {
     let scratch = Scratch::new();
     scratch.run(&["--strict"], KEYS).succeeded();

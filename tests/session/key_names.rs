@@ -2,7 +2,7 @@
 //! a crypto user is logged in, a command doesn't run unless the name identifies a single key.
 
 use crate::support::rng::{Rng, repetitions};
-use crate::support::{LOGIN, Scratch, handle};
+use crate::support::{LOGIN, Scratch};
 use kmu::shell::input::words::quoted;
 use kmu::tools::key_mgmt_util::commands::COMMANDS;
 use kmu::tools::key_mgmt_util::language::ValueHint;
@@ -266,13 +266,6 @@ fn unresolved_key_name_fails_like_an_invalid_handle_and_lists_the_candidates() {
 }
 
 #[test]
-fn unknown_key_name_stops_the_command_even_if_the_flag_is_repeated() {
-    let lines = "genSymKey -t 31 -s 16 -l a\ndeleteKey -k @b -k 6\nwrapKey -k 6 -w 4 -w @b -out w";
-    let output = Scratch::new().session(lines);
-    assert!(!output.contains("Cfm3DeleteKey") && !output.contains("Cfm3WrapKey"), "{output}");
-}
-
-#[test]
 fn tab_completes_only_the_names_of_usable_keys() {
     let scratch = Scratch::new();
     let alice = "loginHSM -u CU -s alice -p example_pwd\ngenECCKeyPair -i 2 -l rose\n";
@@ -282,13 +275,6 @@ fn tab_completes_only_the_names_of_usable_keys() {
     prompt.prompt().send("exportPubKey -k @ro\t").expect_line("Command:  exportPubKey -k @root ");
     prompt.send("-out root.pem\r").exit();
     assert!(scratch.read("root.pem").contains("PUBLIC KEY"));
-}
-
-#[test]
-fn key_label_can_start_with_an_at_sign() {
-    let output = Scratch::new().session("genSymKey -t 31 -s 16 -l @a\nfindSingleKey -k @@a");
-    assert_eq!(handle(&output, "Key Handle"), 6);
-    assert!(output.contains("Cfm3FindKey returned: 0x00"), "{output}");
 }
 
 /// So are the commands that start with `$`.

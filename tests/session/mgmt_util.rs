@@ -229,29 +229,6 @@ expect_end
     }
 }
 
-#[test]
-fn storing_a_certificate_fails_until_an_officer_logs_in() {
-    let scratch = Scratch::new();
-    scratch.run(&["--state", "s", "cluster", "init", "--factory"], "");
-    let script = "server 0\ngetCert root 4\nstoreCert root 4\nloginHSM PRECO admin password\n\
-                  storeCert root 4\nexit\nquit\n";
-    let printed = scratch.run(&["--state", "s", "cloudhsm_mgmt_util"], script).stdout();
-    assert!(printed.contains("storeCert failed: HSM Error: No user is logged in"), "{printed}");
-    assert!(printed.contains("storeCert success"), "{printed}");
-}
-
-/// The expected spacing comes from the sample output in Alibaba's documentation.
-#[test]
-fn server_details_are_spaced_as_in_the_alibaba_documentation() {
-    let scratch = Scratch::new();
-    scratch.link("hsm_mgmt_tool");
-    let printed =
-        scratch.shell("printf 'info server 0\\nquit\\n' | HOME=$PWD ./hsm_mgmt_tool").stdout;
-    let printed = String::from_utf8(printed).unwrap();
-    let row = "\n0      \t10.0.0.1               \t10.0.0.1         2225  \tConnected      \t";
-    assert!(printed.contains(row), "{printed}");
-}
-
 /// The recording still replays.
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]

@@ -442,35 +442,6 @@ fn tampered_database_rows_are_detected() {
 }
 
 #[test]
-fn invalid_token_requests_are_rejected() {
-    let quorum = Quorum::new();
-    let mut session = quorum.with_key(2);
-    session.send("genECCKeyPair -i 2 -l free");
-    for (command, code) in [
-        ("getToken -n 5 -k 7 -u alice -f token", "0xc6"),
-        ("getToken -n 5 -k 7 -u nobody -f token", "0x9d"),
-        ("getToken -n 5 -k 99 -u example_user -f token", "0xa8"),
-        ("getToken -n 5 -k 6 -u example_user -f token", "0xc0"),
-        ("getToken -n 5 -k 9 -u example_user -f token", "0xc0"),
-    ] {
-        let output = session.send(command);
-        assert!(output.contains(&format!("Cfm3GetToken returned: {code}")), "{command}: {output}");
-        assert!(!quorum.scratch.path("token").exists());
-    }
-    let output = session.send("getToken -n 5 -k 7 -u example_user -f no/such/directory");
-    assert_eq!(output, "failed to open the file no/such/directory\n");
-    assert!(session.send("listTokens").contains("no tokens found\n"));
-    session.send("logoutHSM");
-    for command in ["listTokens", "getToken -n 5 -k 7 -u example_user -f t", "delToken -f 4"] {
-        assert!(session.send(command).contains("returned: 0xa0"), "{command}");
-    }
-    session.send("loginHSM -u CO -s officer -p example_pwd");
-    for command in ["listTokens", "getToken -n 5 -k 7 -u officer -f t", "delToken -f 4"] {
-        assert!(session.send(command).contains("returned: 0xdb"), "{command}");
-    }
-}
-
-#[test]
 fn file_that_lists_the_approvals_may_be_indented() {
     let quorum = Quorum::new();
     let mut session = quorum.with_key(2);

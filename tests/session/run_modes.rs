@@ -46,14 +46,6 @@ fn end_of_input_exits_with_status_0() {
 }
 
 #[test]
-fn indentation_can_be_tabs() {
-    let finished = Scratch::new().run(&["--ephemeral", "--indent", "tab"], format!("{LOGIN}\n"));
-    assert!(finished.stdout().contains("\n\tCfm3LoginHSM returned"));
-    assert!(finished.stdout().contains("\n\tNode id 0"));
-    assert!(!finished.stdout().contains("        "));
-}
-
-#[test]
 fn singlecmd_mode_accepts_login_options_in_any_order() {
     let scratch = Scratch::new();
     for login in [

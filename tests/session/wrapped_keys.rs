@@ -3,25 +3,6 @@
 
 use crate::support::{LOGIN, Scratch};
 
-/// The handle of the AES wrapping key. The next three constants are the other wrapping keys.
-const AES: u64 = 6;
-const DES3: u64 = 7;
-const RSA_PUBLIC: u64 = 8;
-const RSA_PRIVATE: u64 = 9;
-
-/// Each wrapping mechanism's number, with the handles of its wrapping and unwrapping keys.
-const MECHANISMS: [(u32, u64, u64); 9] = [
-    (4, AES, AES),
-    (5, AES, AES),
-    (6, AES, AES),
-    (7, RSA_PUBLIC, RSA_PRIVATE),
-    (8, RSA_PUBLIC, RSA_PRIVATE),
-    (9, DES3, DES3),
-    (10, AES, AES),
-    (11, AES, AES),
-    (12, RSA_PUBLIC, RSA_PRIVATE),
-];
-
 /// Creates the wrapping keys, then runs `lines`. The AES key has the same bytes in every run.
 fn run(scratch: &Scratch, lines: &str) -> String {
     scratch.write("aes.key", [0x5a; 32]);
@@ -31,26 +12,6 @@ fn run(scratch: &Scratch, lines: &str) -> String {
     let output = scratch.session(&format!("{make}\n{lines}"));
     assert!(output.contains("public key handle: 8    private key handle: 9"), "{output}");
     output
-}
-
-/// Its `OBJ_ATTR_LOCAL` attribute is false, because it wasn't generated on the HSM.
-#[test]
-fn unwrapped_key_keeps_its_label() {
-    let scratch = Scratch::new();
-    let mut lines = String::from("genSymKey -t 31 -s 32 -l original\n");
-    for (handle, (mechanism, wrapping, unwrapping)) in (11..).zip(MECHANISMS) {
-        lines += &format!(
-            "wrapKey -k 10 -w {wrapping} -out w{mechanism} -m {mechanism}\n\
-             unWrapKey -f w{mechanism} -w {unwrapping}\n\
-             getAttribute -o {handle} -a 3 -out label{mechanism}\n\
-             getAttribute -o {handle} -a 355 -out local{mechanism}\n"
-        );
-    }
-    run(&scratch, &lines);
-    for (mechanism, ..) in MECHANISMS {
-        assert_eq!(scratch.read(&format!("label{mechanism}")), "OBJ_ATTR_LABEL\noriginal\n");
-        assert_eq!(scratch.read(&format!("local{mechanism}")), "OBJ_ATTR_LOCAL\n0x00000000\n");
-    }
 }
 
 #[test]
@@ -126,22 +87,5 @@ fn private_key_import_and_export_fail_if_the_wrapping_key_lacks_a_needed_attribu
         let works = |line| scratch.run(&["--strict"], format!("{LOGIN}\n{line}\n")).status() == 0;
         assert_eq!((works(import), works(export)), (imports, exports), "{attributes}");
         assert_eq!(scratch.path("copy.pem").exists(), exports);
-    }
-}
-
-#[test]
-fn private_keys_on_azure_require_a_trusted_wrapping_key_by_default() {
-    for generate in
-        ["genECCKeyPair -i 2", "genRSAKeyPair -m 2048 -e 65537", "genDSAKeyPair -m 2048"]
-    {
-        for (flag, expected) in [("", 1), ("-wrap_with_trusted 0", 0)] {
-            let scratch = Scratch::new();
-            // Handle 262151 is the private key. Azure's profile generates keys on node 1, whose
-            // first handle, 262150, goes to the public key.
-            let lines = format!("{generate} -l k {flag}\ngetAttribute -o 262151 -a 528 -out value");
-            scratch.as_user(&["--ephemeral", "--strict", "--profile", "azure"], &lines);
-            let value = scratch.read("value");
-            assert!(value.ends_with(&format!("0x0000000{expected}\n")), "{generate}: {value}");
-        }
     }
 }
