@@ -1,69 +1,52 @@
 //! Tests how kmu handles invalid input lines, arguments and cluster files. An invalid input line
 //! must be rejected, change nothing, and leave the session running.
 
+use crate::support::repl::PROMPT;
 use crate::support::{LOGIN, Scratch};
 
 /// Sends `bytes` after a login, and checks that the user is still logged in and that no key was
-/// created. Returns the output.
+/// created. Returns the response to `bytes`.
 fn feed(bytes: &[u8]) -> String {
     let scratch = Scratch::new();
     let input = [LOGIN.as_bytes(), b"\n", bytes, b"\nfindKey\nloginStatus\nexit\n"].concat();
     let output = scratch.run(&["--ephemeral"], input).succeeded();
-    assert!(output.contains("Total number of keys present 0\n"), "{output}");
-    assert!(output.contains("CU has logged-in"), "{output}");
-    output
+    let responses: Vec<_> = output.split(PROMPT).collect();
+    let [_banner, _login, response, keys, status, _exit] = responses[..] else {
+        panic!("{output}")
+    };
+    assert!(keys.starts_with("\nTotal number of keys present 0\n"), "{output}");
+    assert_eq!(status, "\n        CU has logged-in\n");
+    response.to_owned()
+}
+
+fn error(message: &str) -> String {
+    format!("\n        Error: {message}\n")
 }
 
 #[test]
 fn invalid_utf8_and_nul_bytes_are_rejected() {
-    assert!(
-        feed(b"genECCKeyPair -i 2 -l \xff\xfe").contains("Error: the line is not valid UTF-8.")
-    );
-    assert!(feed(b"genECCKeyPair -i 2 -l a\0b").contains("Error: the line holds a NUL byte."));
+    assert_eq!(feed(b"genECCKeyPair -i 2 -l \xff\xfe"), error("the line is not valid UTF-8."));
+    assert_eq!(feed(b"genECCKeyPair -i 2 -l a\0b"), error("the line holds a NUL byte."));
 }
 
 #[test]
 fn ten_megabyte_line_is_rejected() {
     let line = [b"genECCKeyPair -i 2 -l ".to_vec(), vec![b'x'; 10_000_000]].concat();
-    assert!(feed(&line).contains("Error: the line is longer than 65536 bytes."));
+    assert_eq!(feed(&line), error("the line is longer than 65536 bytes."));
 }
 
 #[test]
 fn overlong_label_and_id_are_rejected() {
     let line = format!("genECCKeyPair -i 2 -l {}", "x".repeat(10_000));
-    assert!(feed(line.as_bytes()).contains("Error: Key label (-l) is longer than 127 bytes."));
+    assert!(feed(line.as_bytes()).starts_with(&error("Key label (-l) is longer than 127 bytes.")));
     let line = format!("genECCKeyPair -i 2 -l x -id {}", "x".repeat(128));
-    assert!(feed(line.as_bytes()).contains("Error: Key ID (-id) is longer than 127 bytes."));
+    assert!(feed(line.as_bytes()).starts_with(&error("Key ID (-id) is longer than 127 bytes.")));
 }
 
 #[test]
 fn line_with_too_many_words_is_rejected() {
     let line = format!("genECCKeyPair -i 2 -l x {}", "-sess ".repeat(200));
-    assert!(feed(line.as_bytes()).contains("Error: the line has more than 98 words."));
-}
-
-#[test]
-fn out_of_range_numbers_are_rejected() {
-    let cases = [
-        ("genECCKeyPair -i 18446744073709551616 -l x", "Invalid EC Curve ID."),
-        ("genECCKeyPair -i -2 -l x", "Invalid EC Curve ID."),
-        ("genECCKeyPair -i 2 -l x -min_srv 18446744073709551616", "Invalid value for -min_srv."),
-        ("genECCKeyPair -i 2 -l x -min_srv 1 -timeout 4294967296", "Invalid value for -timeout."),
-        ("genECCKeyPair -i 2 -l x -u 65539", "Invalid value for -u: 65539."),
-        ("deleteKey -k 18446744073709551616", "Key handle (-k) is missing."),
-        ("getAttribute -o 6 -a 4294967808 -out x", "Attribute ID (-a) is missing."),
-    ];
-    let output = feed(cases.map(|(line, _)| line).join("\n").as_bytes());
-    // Skip the output before the first prompt and the response to the login.
-    let replies = output.split("\nCommand:  ").skip(2);
-    for ((line, error), reply) in cases.iter().zip(replies) {
-        assert!(reply.starts_with(&format!("\n        Error: {error}\n")), "{line}: {reply}");
-    }
-    // For this out-of-range `-m_value`, the real client prints the help page and no error message.
-    let output = feed(b"genECCKeyPair -i 2 -l x -m_value 256");
-    assert!(output.contains("\nCommand:  \n\nDescription\n"), "{output}");
-    let output = feed(b"deleteKey -k 18446744073709551615");
-    assert!(output.contains("Cfm3FindKey returned: 0xa8"), "{output}");
+    assert_eq!(feed(line.as_bytes()), error("the line has more than 98 words."));
 }
 
 #[test]

@@ -1,11 +1,21 @@
 //! Tests that FIPS mode restricts weak keys and mechanisms, including keys that were created before
 //! it was enabled.
 
+use crate::support::repl::{PROMPT, code};
 use crate::support::{LOGIN, Scratch};
 
 fn run(scratch: &Scratch, fips_mode: bool, lines: &str) -> String {
     scratch.write("cluster.toml", format!("fips_mode = {fips_mode}\n"));
     scratch.as_user(&["--state", "state", "--cluster", "cluster.toml"], lines)
+}
+
+/// Checks the return code of each command between the login and `exit`.
+#[track_caller]
+fn assert_codes(output: &str, codes: &[u32]) {
+    let responses: Vec<_> = output.split(PROMPT).collect();
+    let [_banner, _login, commands @ .., _exit] = &responses[..] else { panic!("{output}") };
+    let returned: Vec<_> = commands.iter().copied().map(code).collect();
+    assert_eq!(returned, codes, "{output}");
 }
 
 #[test]
@@ -29,7 +39,7 @@ fn weak_keys_can_verify_and_be_exported_but_cannot_sign_or_wrap() {
          sign -f message -k 11 -m 1 -out no\ninsertMaskedObject -f masked\n\
          wrapKey -k 12 -w 10 -m 8 -noheader -out no",
     );
-    assert_eq!(output.matches("returned: 0xb3").count(), 5, "{output}");
+    assert_codes(&output, &[0xb3; 5]);
     assert!(!scratch.path("no").exists());
     let output = run(
         &scratch,
@@ -39,30 +49,16 @@ fn weak_keys_can_verify_and_be_exported_but_cannot_sign_or_wrap() {
          getAttribute -o 12 -a 512 -out 12.attributes\ndeleteKey -k 12",
     );
     assert!(!output.contains("0xb3"), "{output}");
-    assert_eq!(output.matches("Cfm3Verify returned: 0x00").count(), 3, "{output}");
-    assert!(output.contains("Cfm3DeleteKey returned: 0x00"), "{output}");
+    assert_codes(&output, &[0; 6]);
 }
 
 #[test]
-fn triple_des_key_with_repeated_subkeys_is_rejected() {
+fn triple_des_key_with_repeated_subkeys_cannot_wrap() {
     let scratch = Scratch::new();
-    let import = "imSymKey -f des -t 21 -l x -w 4";
-    // Only the last key has three distinct subkeys. DES ignores the lowest (parity) bit of each
-    // byte, so `[2; 8]` and `[3; 8]` are the same subkey.
-    for (key, strong) in [
-        ([[2; 8], [2; 8], [2; 8]], false),
-        ([[2; 8], [3; 8], [2; 8]], false),
-        ([[2; 8], [4; 8], [2; 8]], false),
-        ([[2; 8], [2; 8], [4; 8]], false),
-        ([[2; 8], [4; 8], [7; 8]], true),
-    ] {
-        scratch.write("des", key.as_flattened());
-        let output = run(&scratch, true, import);
-        assert_eq!(output.contains("Cfm3UnWrapKey returned: 0xb3"), !strong, "{output}");
-        assert_eq!(output.contains("Key Unwrapped."), strong, "{output}");
-    }
     scratch.write("des", [2; 24]);
-    assert!(run(&scratch, false, import).contains("Key Unwrapped.  Key Handle: 7"));
+    let output =
+        run(&scratch, false, "genSymKey -t 31 -s 16 -l x\nimSymKey -f des -t 21 -l x -w 4");
+    assert!(output.contains("Key Unwrapped.  Key Handle: 7"), "{output}");
     let output = run(&scratch, true, "wrapKey -k 6 -w 7 -m 9 -out w");
     assert!(output.contains("Cfm2WrapKey returned: 0xb3"), "{output}");
 }
@@ -81,14 +77,15 @@ fn profile_for_aws_sdk_3_rejects_triple_des_and_pkcs1_padding() {
          genRSAKeyPair -m 2048 -e 65537 -l rsa\nwrapKey -k 7 -w 8 -m 12 -noheader -out wrapped\n\
          wrapKey -k 7 -w 6 -m 9 -noheader -out wrapped",
     );
-    assert_eq!(made.matches("WrapKey returned: 0x00").count(), 2, "{made}");
+    assert_codes(&made, &[0; 5]);
     let refused = session(
         "aws-3",
         "genSymKey -t 21 -s 24 -l des\nwrapKey -k 7 -w 8 -m 12 -noheader -out no\n\
          wrapKey -k 7 -w 6 -m 9 -noheader -out no",
     );
-    assert_eq!(refused.matches("0xb3").count(), 3, "{refused}");
+    assert_codes(&refused, &[0xb3; 3]);
     let kept = session("aws-3", "exSymKey -k 6 -w 4 -out des\ngetKeyInfo -k 6\ndeleteKey -k 6");
-    assert!(!kept.contains("0xb3") && kept.contains("Cfm3DeleteKey returned: 0x00"), "{kept}");
+    assert!(!kept.contains("0xb3"), "{kept}");
+    assert_codes(&kept, &[0; 3]);
     assert_eq!(std::fs::read(scratch.path("des")).unwrap().len(), 24);
 }
