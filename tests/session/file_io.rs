@@ -1,5 +1,6 @@
 //! Tests that commands read and write files without losing data or exposing it to other users.
 
+use crate::support::repl::PROMPT;
 use crate::support::{LOGIN, Scratch};
 
 /// Commands that generate an AES wrapping key (handle 6) and an AES key to wrap (handle 7).
@@ -168,8 +169,11 @@ fn signature_covers_all_of_a_large_file_and_files_over_64_mib_are_rejected() {
                  sign -f long -k 7 -m 17 -out never\nverify -f long -s signature -k 6 -m 17\n";
     let finished = scratch.run(&["--ephemeral"], format!("{LOGIN}\n{lines}"));
     let printed = finished.stdout();
-    assert_eq!(printed.matches("Cfm3Verify returned: 0x00").count(), 1, "{printed}");
-    assert_eq!(printed.matches("Cfm3Verify returned: 0x1b").count(), 1, "{printed}");
+    // Skip the banner and the responses to the login, `genECCKeyPair` and `sign`.
+    let responses: Vec<_> = printed.split(PROMPT).skip(4).collect();
+    assert!(responses[0].contains("Cfm3Verify returned: 0x00"), "{printed}");
+    assert!(responses[1].contains("Cfm3Verify returned: 0x1b"), "{printed}");
+    assert_eq!(printed.matches("Cfm3Verify returned").count(), 2, "{printed}");
     let reason = "long: it is longer than 67108864 bytes";
     assert_eq!(finished.stderr().matches(reason).count(), 2, "{}", finished.stderr());
     assert!(!scratch.path("never").exists());

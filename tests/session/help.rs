@@ -59,8 +59,10 @@ fn every_command_and_alias_has_a_help_page() {
 
 #[test]
 fn unknown_command_prints_the_help_table() {
+    let table = output_of("help");
+    assert!(table.contains(TABLE), "{table}");
     for word in ["shareKey", "registerMofnPubKey", "HELP", "findkey", "findKe"] {
-        assert!(output_of(word).contains(TABLE), "{word}");
+        assert_eq!(output_of(word), table, "{word}");
     }
 }
 
