@@ -24,4 +24,4 @@ jobs:
       - uses: actions/checkout@v6
       - run: . .ci/rust
       - uses: Swatinem/rust-cache@v2
-      - run: .ci/run umask
+      - run: .ci/run cargo-test
