@@ -1,7 +1,7 @@
 //! Turns a run's journal into the list of calls that its program made: the tools' commands, and
 //! the libraries' functions that sent a request.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::path::{Path, PathBuf};
 
 use super::differences::{DIFFERENCES, KnownDifference};
@@ -88,11 +88,27 @@ impl Calls {
         requests.sort_by_key(|(request, _)| request.number);
         requests
     }
+
+    /// A warning for each distinct command that a tool rejected.
+    pub fn rejections(&self) -> Vec<String> {
+        let mut seen = HashSet::new();
+        let rejected =
+            self.list.iter().filter(|call| call.is_rejected() && seen.insert(&call.text));
+        let warning = |Call { text, client, .. }: &Call| {
+            format!("{text}: {client} rejected this command; run it by hand to see why")
+        };
+        rejected.map(warning).collect()
+    }
 }
 
 impl Call {
     fn requests_with_self(&self) -> impl Iterator<Item = (&SentRequest, &Self)> {
         self.requests.iter().map(move |request| (request, self))
+    }
+
+    /// Whether the tool refused the command without contacting the cluster, as for a missing flag.
+    pub fn is_rejected(&self) -> bool {
+        self.result == Some(CallResult::Rejected) && self.requests.is_empty()
     }
 
     pub fn has_failed(&self) -> bool {
@@ -106,7 +122,7 @@ impl Call {
         String::from(match result {
             CallResult::Ok | CallResult::Unlisted => "ok",
             CallResult::Failed => "failed",
-            CallResult::Rejected if self.requests.is_empty() => "rejected",
+            CallResult::Rejected if self.is_rejected() => "rejected",
             CallResult::Rejected => "failed",
             CallResult::TooFewHsms => "on too few HSMs",
             CallResult::Skipped => "skipped",

@@ -69,6 +69,9 @@ impl Report {
             added: only_in(&after.users, &before.users),
         };
 
+        if status == Status::SUCCESS {
+            warnings.extend(calls.rejections());
+        }
         let mut notes = Vec::new();
         for (known, command) in &calls.differences {
             let text = known.text;

@@ -120,6 +120,11 @@ fn each_known_difference_is_reported_and_only_warnings_can_be_denied() {
         (session("findKey"), "warnings", "prompts forever"),
         (format!("hsm genECCKeyPair -i 15 -l k; {}", sign(10)), "warnings", "signs only on"),
         (format!("{users} one.cfg"), "warnings", "only on the HSMs in its configuration file"),
+        (
+            String::from("hsm wrapKey -k 7 -w 8 -out w; hsm wrapKey -k 7 -w 8 -out w; :"),
+            "warnings",
+            "wrapKey -k 7 -w 8 -out w: key_mgmt_util rejected",
+        ),
         (String::from("true"), "warnings", "the program made no request"),
         (sign(7), "notes", "pads ECDSA signatures"),
         (format!("hsm findKey -l 'a b'; {users}"), "", ""),

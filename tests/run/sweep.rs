@@ -192,6 +192,11 @@ fn programs_that_cannot_be_judged_are_refused() {
         ),
         ("echo oops", &[], "made no request"),
         ("key_mgmt_util singlecmd findKey; :", &[], "no request succeeded (findKey: 0xa0)"),
+        (
+            "must findKey; hsm genSymKey; :",
+            &["--deny-warnings"],
+            "genSymKey: key_mgmt_util rejected",
+        ),
         ("sleep 600", &["--timeout", "1"], "didn't exit within 1 s"),
         ("must findKey", &["--check", "echo oops; false"], "the --check command failed"),
         ("must genSymKey -t 31 -s 16 -l key-$$", &[], "different outcomes"),

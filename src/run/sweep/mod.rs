@@ -106,6 +106,10 @@ impl Sweep<'_> {
             }
             warnings.push(format!("a call fails even without a fault ({failure})"));
         }
+        // A failed call may be a deliberate check, but a rejected one is a step that isn't tested.
+        if let Some(rejection) = calls.rejections().first().filter(|_| self.options.deny_warnings) {
+            return Err(Error::Invalid(format!("{rejection} (--deny-warnings)")));
+        }
         warnings.extend((!self.rehearsal.inspector.is_unlocked()).then(|| LOCKED_NOTE.to_owned()));
         let outcome = attempt.outcome()?;
         match attempt.failed_check()? {
