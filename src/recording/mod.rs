@@ -49,7 +49,9 @@ pub enum Error {
         "the line contains the control character 0x{code:02x}, but a recording must be plain text"
     )]
     ControlCharacter { line: usize, code: u32 },
-    #[error("kmu record was interrupted or is still running; record the session again")]
+    #[error(
+        "kmu record was interrupted, stopped by --strict, or is still running; record the session again"
+    )]
     Unfinished { line: usize },
 }
 

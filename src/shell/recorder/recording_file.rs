@@ -107,7 +107,10 @@ impl RecordingFile {
             Ending::Complete => {}
             Ending::Empty => warn(&format_args!("no command was recorded, so {consequence}")),
             Ending::StoppedEarly => {
-                warn(&format_args!("the session stopped early, so {consequence}"));
+                warn(&format_args!(
+                    "the session stopped early, so {consequence}; to record a command that fails, \
+                     omit --strict"
+                ));
             }
         }
         Ok(())
