@@ -6,6 +6,7 @@
 
 mod calls;
 pub mod differences;
+mod key_state;
 mod options;
 mod process;
 mod rehearsal;

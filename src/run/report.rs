@@ -4,6 +4,7 @@ use serde_json::{Value, json};
 
 use super::calls::{Call, Calls};
 use super::differences::Severity;
+use super::key_state::KeyState;
 use super::process::Status;
 use super::rehearsal::{Rehearsal, Trial};
 use super::snapshot::{LOCKED_NOTE, User};
@@ -54,8 +55,8 @@ impl Report {
         let before = &rehearsal.before;
         let after = rehearsal.inspector.snapshot(&trial.run.cluster(), Some(before))?;
         let only_in = |keys: &Keys, others: &Keys| {
-            let differing = keys.iter().filter(|(handle, row)| others.get(handle) != Some(row));
-            differing.map(|(_, row)| row.clone()).collect()
+            let differing = keys.iter().filter(|(handle, key)| others.get(handle) != Some(key));
+            differing.map(|(_, key)| key.row.clone()).collect()
         };
         let keys = Changes {
             removed: only_in(&before.keys, &after.keys),
@@ -73,6 +74,13 @@ impl Report {
             warnings.extend(calls.rejections());
         }
         let mut notes = Vec::new();
+        for (handle, old) in &before.keys {
+            // The table has no column for most attributes.
+            if let Some(new) = after.keys.get(handle).filter(|new| *new != old) {
+                let names = new.attributes.differing_from(&old.attributes);
+                notes.push(format!("key {handle} has changed ({names})"));
+            }
+        }
         for (known, command) in &calls.differences {
             let text = known.text;
             let list = if known.severity == Severity::Warning { &mut warnings } else { &mut notes };
@@ -181,7 +189,7 @@ impl Report {
     }
 }
 
-type Keys = std::collections::BTreeMap<u64, Row>;
+type Keys = std::collections::BTreeMap<u64, KeyState>;
 
 impl<T> Changes<T> {
     fn is_empty(&self) -> bool {

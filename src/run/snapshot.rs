@@ -8,10 +8,11 @@ use std::time::Duration;
 use serde::Serialize;
 
 use super::Error;
+use super::key_state::KeyState;
 use crate::administration;
 use crate::tools::environment_login::known_credentials;
 use crate::tools::greeting::DocumentedPasswords;
-use crate::tools::key_table::{KeyTable, Layout, Row};
+use crate::tools::key_table::{KeyTable, Layout};
 use kmu_hsm::settings::Settings;
 use kmu_hsm::store::{KeyFilter, Location, UserRow, known_to};
 use kmu_hsm::user::{MAX_LOGIN_FAILURES, UserType};
@@ -30,7 +31,7 @@ pub struct Inspector {
 
 pub struct Snapshot {
     /// The keys by handle.
-    pub keys: BTreeMap<u64, Row>,
+    pub keys: BTreeMap<u64, KeyState>,
     pub users: Vec<User>,
     user_rows: Vec<UserRow>,
 }
@@ -84,7 +85,7 @@ impl Inspector {
             // Skip a key that a background process has deleted meanwhile.
             let Some(row) = view.key(handle)? else { continue };
             let key = self.reader.as_ref().and_then(|reader| reader.read(&row));
-            keys.insert(handle, table.row(&row.index, key.as_ref()));
+            keys.insert(handle, KeyState::new(table.row(&row.index, key.as_ref()), key.as_ref()));
         }
         let users = self.users(&user_rows, before.map_or(&user_rows, |it| &it.user_rows));
         Ok(Snapshot { keys, users, user_rows })

@@ -56,9 +56,9 @@ impl Row {
         self.0[4].as_str().unwrap_or_default()
     }
 
-    /// All cells but the handle, for comparing keys.
-    pub fn attributes(&self) -> String {
-        Value::from(&self.0[1..]).to_string()
+    /// All cells but the handle, with the titles of their columns.
+    pub fn attributes(&self) -> impl Iterator<Item = (&'static str, &Value)> {
+        COLUMNS.iter().map(|(title, _)| *title).zip(&self.0).skip(1)
     }
 }
 

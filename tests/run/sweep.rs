@@ -4,9 +4,11 @@ use std::process::Stdio;
 
 use kmu_test_support::rng::{Rng, repetitions};
 use kmu_test_support::{Finished, LOGIN, Scratch, with_default_signals};
-use serde_json::Value;
+use serde_json::{Value, json};
 
-use crate::{command, kmu, on_script, scratch_with, temporary_files, wait_for, write_script};
+use crate::{
+    command, kmu, on_script, report, scratch_with, temporary_files, wait_for, write_script,
+};
 
 /// Sweeps `script`, and returns the exit status and the findings.
 fn sweep(scratch: &Scratch, options: &[&str]) -> (i32, Vec<Value>) {
@@ -131,7 +133,10 @@ fn other_attributes_users_and_empty_files_make_a_different_outcome() {
         mkdir d; : > d/out; hsm listUsers | grep alice > d/out; :"
     ));
     let (_, found) = verdicts(&scratch, &[]);
-    assert_eq!(found[0], "2, session lost: false success [different: the secret key new]");
+    assert_eq!(
+        found[0],
+        "2, session lost: false success [different: the secret key new (extractable, never_extractable)]"
+    );
     assert_eq!(found.last().unwrap(), "4, session lost: false success [missing: the file d/out]");
 
     write_script(
@@ -141,6 +146,48 @@ fn other_attributes_users_and_empty_files_make_a_different_outcome() {
     let (_, found) = verdicts(&scratch, &[]);
     let partial = "6, stop before: false success [extra: the user bob (CU, only on node 2)]";
     assert!(found.iter().any(|it| it == partial), "{found:?}");
+}
+
+#[test]
+fn every_attribute_is_part_of_the_outcome() {
+    let set = |name, value| {
+        format!(
+            "cloudhsm-cli key set-attribute --filter attr.label=backup --name {name} --value {value}"
+        )
+    };
+    let trust = "printf '%s\\n' 'loginHSM CO admin admin_pwd' 'setAttribute 8 134 1' y quit | cloudhsm_mgmt_util";
+    for (command, name) in [
+        (set("destroyable", false), "destroyable"),
+        (set("decrypt", false), "decrypt"),
+        (set("wrap-with-trusted", true), "wrap_with_trusted"),
+        (set("modifiable", false), "attribute 368"),
+        (format!("hsm findKey | grep -q 'keys present' && {trust}"), "trusted"),
+    ] {
+        let login = "export CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN=example_user:example_pwd";
+        let scratch = scratch_with(&format!("{login}; {command}; :"));
+        let (status, found) = verdicts(&scratch, &[]);
+        let expected =
+            format!("1, stop before: false success [different: the secret key backup ({name})]");
+        assert_eq!((status, found.first()), (1, Some(&expected)));
+        let report = report(&scratch, &[]);
+        assert_eq!(report["notes"], json!([format!("key 8 has changed ({name})")]));
+        assert_eq!(
+            [&report["keys"]["removed"][0]["handle"], &report["keys"]["added"][0]["handle"]],
+            [8, 8]
+        );
+    }
+}
+
+#[test]
+fn key_material_is_not_part_of_the_outcome_but_an_exponent_is() {
+    let scratch = scratch_with(
+        "mkdir started || exit 1; e=65537; (must logoutHSM) || e=65539
+        must genRSAKeyPair -m 2048 -e $e -l rsa",
+    );
+    let (_, found) = verdicts(&scratch, &[]);
+    let expected = "false success [different: the private key rsa (public_exponent),\
+                    different: the public key rsa (public_exponent)]";
+    assert!(!found.is_empty() && found.iter().all(|it| it.ends_with(expected)), "{found:?}");
 }
 
 #[test]

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::path::PathBuf;
 
+use crate::run::key_state::{Attributes, KeyState};
 use crate::run::snapshot::Snapshot;
-use crate::tools::key_table::Row;
 
 pub struct Outcome {
     pub snapshot: Snapshot,
@@ -27,25 +27,27 @@ pub enum Flaw {
 
 impl Outcome {
     pub fn differences_from(&self, expected: &Self) -> Vec<Flaw> {
-        // How many more of each item the run has than expected. The second part of a map key tells
-        // apart items with the same description.
-        let mut surplus: BTreeMap<(String, String), isize> = BTreeMap::new();
+        // How many more of each item the run has than expected.
+        let mut surplus: BTreeMap<(String, Attributes), isize> = BTreeMap::new();
         for (outcome, step) in [(self, 1), (expected, -1)] {
             outcome.items().for_each(|item| *surplus.entry(item).or_default() += step);
         }
         let (mut missing, mut extra) = (Vec::new(), Vec::new());
-        for ((description, _), count) in surplus {
+        for (item, count) in surplus {
             let list = if count < 0 { &mut missing } else { &mut extra };
-            list.extend(std::iter::repeat_n(description, count.unsigned_abs()));
+            list.extend(std::iter::repeat_n(item, count.unsigned_abs()));
         }
         let mut flaws = Vec::new();
-        for description in missing {
-            flaws.push(match extra.iter().position(|other| *other == description) {
-                Some(index) => Flaw::Different(extra.remove(index)),
+        for (description, attributes) in missing {
+            flaws.push(match extra.iter().position(|(other, _)| *other == description) {
+                Some(index) => {
+                    let names = extra.remove(index).1.differing_from(&attributes);
+                    Flaw::Different(format!("{description} ({names})"))
+                }
                 None => Flaw::Missing(description),
             });
         }
-        flaws.extend(extra.into_iter().map(Flaw::Extra));
+        flaws.extend(extra.into_iter().map(|(description, _)| Flaw::Extra(description)));
         flaws
     }
 
@@ -55,19 +57,19 @@ impl Outcome {
             expected.snapshot.keys.contains_key(handle) && !self.snapshot.keys.contains_key(handle)
         };
         let lost = before.keys.iter().filter(|(handle, _)| is_lost(handle));
-        lost.map(|(_, row)| Flaw::Lost(describe(row))).collect()
+        lost.map(|(_, key)| Flaw::Lost(describe(key))).collect()
     }
 
-    fn items(&self) -> impl Iterator<Item = (String, String)> {
-        let keys = self.snapshot.keys.values().map(|row| (describe(row), row.attributes()));
+    fn items(&self) -> impl Iterator<Item = (String, Attributes)> {
+        let keys = self.snapshot.keys.values().map(|key| (describe(key), key.attributes.clone()));
         let users = self.snapshot.users.iter().map(|user| format!("the {user}"));
         let files = self.files.iter().map(|file| format!("the file {}", file.display()));
-        keys.chain(users.chain(files).map(|description| (description, String::new())))
+        keys.chain(users.chain(files).map(|description| (description, Attributes::default())))
     }
 }
 
-fn describe(key: &Row) -> String {
-    format!("the {} key {:?}", key.class(), key.label())
+fn describe(key: &KeyState) -> String {
+    format!("the {} key {:?}", key.row.class(), key.row.label())
 }
 
 impl fmt::Display for Flaw {
