@@ -125,6 +125,19 @@ fn lost_key_is_a_failure_whatever_the_status_but_an_intended_deletion_is_not() {
 }
 
 #[test]
+fn key_that_the_second_run_deletes_is_lost_too() {
+    for (status, options) in [(1, &[][..]), (0, &[]), (0, &["--check", "true"])] {
+        let scratch = scratch_with(&format!(
+            "mkdir started || {{ hsm deleteKey -k 8; exit {status}; }}; must findKey"
+        ));
+        let (status, findings) = sweep(&scratch, options);
+        assert!(status == 1 && findings.len() == 5, "{findings:?}");
+        assert!(findings.iter().all(|it| it["verdict"] == "lost key"), "{findings:?}");
+        assert!(reproduce(&scratch, &findings[0]).stderr().contains("\n  - 8 "));
+    }
+}
+
+#[test]
 fn other_attributes_users_and_empty_files_make_a_different_outcome() {
     let generate = "genSymKey -t 31 -s 16 -l new";
     let scratch = scratch_with(&format!(

@@ -198,28 +198,26 @@ impl Sweep<'_> {
     fn judge(
         &self,
         attempt: &mut Attempt<'_>,
-        status: Option<Status>,
+        mut status: Option<Status>,
         baseline: &Baseline,
     ) -> Result<Option<(Verdict, bool)>, Error> {
-        let Some(status) = status else { return Ok(Some((Verdict::Hang, false))) };
-        let outcome = attempt.outcome()?;
-        let lost = outcome.lost_keys(&self.rehearsal.before, &baseline.outcome);
-        if !lost.is_empty() {
-            return Ok(Some((Verdict::LostKey(lost), false)));
-        }
-        if status == Status::SUCCESS {
-            let flaws = attempt.flaws(&outcome, &baseline.outcome)?;
-            return Ok(flaws.map(|flaws| (Verdict::FalseSuccess(flaws), false)));
-        }
-        // The program reported the failure, so an operator would run it again.
-        let verdict = match attempt.run_program(None)? {
-            None => Some(Verdict::Hang),
-            Some(Status::SUCCESS) => {
-                let outcome = attempt.outcome()?;
-                attempt.flaws(&outcome, &baseline.outcome)?.map(Verdict::UnsafeRerun)
+        for is_rerun in [false, true] {
+            if is_rerun {
+                // The program reported the failure, so an operator would run it again.
+                status = attempt.run_program(None)?;
             }
-            Some(_) => None,
-        };
-        Ok(verdict.map(|verdict| (verdict, true)))
+            let Some(status) = status else { return Ok(Some((Verdict::Hang, is_rerun))) };
+            let outcome = attempt.outcome()?;
+            let lost = outcome.lost_keys(&self.rehearsal.before, &baseline.outcome);
+            if !lost.is_empty() {
+                return Ok(Some((Verdict::LostKey(lost), is_rerun)));
+            }
+            if status == Status::SUCCESS {
+                let verdict = if is_rerun { Verdict::UnsafeRerun } else { Verdict::FalseSuccess };
+                let flaws = attempt.flaws(&outcome, &baseline.outcome)?;
+                return Ok(flaws.map(|flaws| (verdict(flaws), is_rerun)));
+            }
+        }
+        Ok(None)
     }
 }
