@@ -7,7 +7,7 @@ use super::differences::Severity;
 use super::key_state::KeyState;
 use super::process::Status;
 use super::rehearsal::{Rehearsal, Trial};
-use super::snapshot::{LOCKED_NOTE, User};
+use super::snapshot::{LOCKED, User};
 use super::{Error, untriggered};
 use crate::shell::output::escape::{escape_controls, escape_json};
 use crate::shell::presentation::Format;
@@ -94,7 +94,7 @@ impl Report {
             warnings.push(NO_REQUEST.to_owned());
         }
         if !rehearsal.inspector.is_unlocked() && !keys.is_empty() {
-            notes.push(LOCKED_NOTE.to_owned());
+            notes.push(format!("some attributes are shown as ?, because {LOCKED}"));
         }
         Ok(Self { calls: calls.list, keys, users, warnings, notes, status })
     }

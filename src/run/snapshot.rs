@@ -18,9 +18,9 @@ use kmu_hsm::store::{KeyFilter, Location, UserRow, known_to};
 use kmu_hsm::user::{MAX_LOGIN_FAILURES, UserType};
 use kmu_hsm::{Clock, Cluster, KeyReader, NodeId};
 
-/// The note for a cluster that [`Inspector`] couldn't unlock.
-pub const LOCKED_NOTE: &str = "some attributes are shown as ?, because kmu couldn't unlock the \
-    cluster; set KMU_USER and KMU_PASSWORD to a crypto user's credentials";
+/// The reason and the advice if [`Inspector`] couldn't unlock the cluster.
+pub const LOCKED: &str =
+    "kmu couldn't unlock the cluster; set KMU_USER and KMU_PASSWORD to a crypto user's credentials";
 
 /// Takes snapshots of a cluster and its copies.
 pub struct Inspector {

@@ -160,6 +160,9 @@ fn attributes_are_unknown_if_the_cluster_cannot_be_unlocked() {
     let report = kmu(&scratch, &["run", "--cluster", "cluster.toml", "./script"]).stderr();
     assert!(report.contains("  + 6       secret  AES   ?  "), "{report}");
     assert!(report.contains("note: some attributes are shown as ?"), "{report}");
+    let sweep = ["sweep", "--deny-warnings", "--cluster", "cluster.toml", "./script"];
+    let refused = kmu(&scratch, &sweep);
+    assert!(refused.status() == 2 && refused.stderr().contains("attributes can't be compared"));
 }
 
 #[test]

@@ -14,7 +14,7 @@ use indicatif::{ProgressBar, ProgressStyle};
 use super::process::{Signals, Status};
 use super::rehearsal::Rehearsal;
 use super::report::NO_REQUEST;
-use super::snapshot::LOCKED_NOTE;
+use super::snapshot::LOCKED;
 use super::{Error, Scenario, SweepOptions, untriggered};
 use crate::shell::presentation::Format;
 use crate::shell::{print, warn};
@@ -99,19 +99,25 @@ impl Sweep<'_> {
         }
         let mut warnings = untriggered::warnings(&self.rehearsal.scenario, &attempt.progress()?);
         // A program that already fails, as with a wrong password, survives every fault.
-        if let Some(call) = calls.list.iter().find(|call| call.has_failed()) {
+        if let Some(call) = calls.list.iter().find(|call| call.has_failed() && !call.is_rejected())
+        {
             let failure = format!("{}: {}", call.text, call.result_text());
             if calls.requests().iter().all(|(_, call)| call.has_failed()) {
                 return Err(refuse(&format!("no request succeeded ({failure})"), &output));
             }
             warnings.push(format!("a call fails even without a fault ({failure})"));
         }
-        // A failed call may be a deliberate check, but a rejected one is a step that isn't tested.
-        if let Some(rejection) = calls.rejections().first().filter(|_| self.options.deny_warnings) {
-            return Err(Error::Invalid(format!("{rejection} (--deny-warnings)")));
-        }
-        warnings.extend((!self.rehearsal.inspector.is_unlocked()).then(|| LOCKED_NOTE.to_owned()));
         let outcome = attempt.outcome()?;
+        // What the sweep can't test. A call that fails is no such gap: it may be a deliberate check.
+        let mut gaps = calls.rejections();
+        let compares_keys = self.options.check.is_none() && !outcome.snapshot.keys.is_empty();
+        if compares_keys && !self.rehearsal.inspector.is_unlocked() {
+            gaps.push(format!("most attributes can't be compared, because {LOCKED}"));
+        }
+        if let Some(gap) = gaps.first().filter(|_| self.options.deny_warnings) {
+            return Err(Error::Invalid(format!("{gap} (--deny-warnings)")));
+        }
+        warnings.extend(gaps);
         match attempt.failed_check()? {
             Some(output) => Err(refuse("the --check command failed", &output)),
             None => Ok(Baseline { requests, outcome, warnings }),
