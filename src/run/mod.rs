@@ -19,7 +19,7 @@ mod untriggered;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
-use crate::files::write_file::{Readers, write_file};
+use crate::files::write_file::{Readers, is_same_file, write_file};
 use crate::replay::diff_texts;
 use crate::shell::output::workflow_commands::escape_commands;
 use crate::shell::presentation::Format;
@@ -78,6 +78,12 @@ pub fn run(options: &RunOptions, scenario: Scenario, format: Format) -> Result<u
     let expected = options.expect.as_deref().map(read_expected).transpose()?;
     if let Some(file) = &options.report {
         check_destination(file)?;
+        if options.expect.as_ref().is_some_and(|expected| is_same_file(expected, file)) {
+            return Err(Error::Invalid(format!(
+                "--report would overwrite {}, which --expect reads; give it another file",
+                file.display()
+            )));
+        }
     }
     let signals = Signals::catch()?;
     let rehearsal = Rehearsal::prepare(scenario, &signals)?;

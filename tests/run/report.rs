@@ -61,6 +61,18 @@ fn expect_passes_in_another_directory_and_notices_each_change_to_the_script() {
 }
 
 #[test]
+fn expected_report_is_never_overwritten() {
+    let scratch = scratch_with("hsm findKey");
+    scratch.write("expected", "old\n");
+    std::os::unix::fs::symlink("expected", scratch.path("link")).unwrap();
+    for name in ["expected", "./expected", "link"] {
+        let refused = on_script(&scratch, "run", &["--expect", "expected", "--report", name]);
+        assert!(refused.status() == 125 && refused.stderr().contains("would overwrite"), "{name}");
+        assert_eq!(scratch.read("expected"), "old\n");
+    }
+}
+
+#[test]
 fn repeats_are_collapsed() {
     let scratch = scratch_with(&format!(
         "exec > /dev/null; for i in 1 2 3; do hsm findKey; done
