@@ -1,7 +1,7 @@
 //! One run of a sweep, on its own cluster and in its own working directory.
 
 use std::fs::File;
-use std::io;
+use std::io::{self, Write};
 use std::os::unix::fs::FileExt;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
@@ -76,7 +76,11 @@ impl<'a> Attempt<'a> {
         let Some(check) = &self.sweep.options.check else { return Ok(None) };
         let (command, output) =
             (self.trial.command_without_faults(&["sh", "-c", check])?, Output::new()?);
-        Ok((self.run(command, Some(&output))? != Some(Status::SUCCESS)).then_some(output))
+        let status = self.run(command, Some(&output))?;
+        if status.is_none() {
+            writeln!(&output.0, "\nno exit within {} s", self.sweep.options.timeout)?;
+        }
+        Ok((status != Some(Status::SUCCESS)).then_some(output))
     }
 
     fn run(
