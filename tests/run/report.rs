@@ -1,6 +1,6 @@
 //! What the report of `kmu run` says, and how `--expect` compares it.
 
-use kmu_test_support::{LOGIN, user_entry};
+use kmu_test_support::{LOGIN, keys, user_entry};
 use serde_json::json;
 
 use crate::{kmu, on_script, report, results, scratch_with, write_script};
@@ -61,6 +61,17 @@ fn expect_passes_in_another_directory_and_notices_each_change_to_the_script() {
 }
 
 #[test]
+fn expected_report_must_be_whole() {
+    let scratch = scratch_with("hsm findKey");
+    on_script(&scratch, "run", &["--report", "whole"]).succeeded();
+    let whole = scratch.read("whole");
+    for text in ["", &whole[..whole.find("Changes").unwrap()], &whole.repeat(2)] {
+        scratch.write("expected", text);
+        assert_eq!(on_script(&scratch, "run", &["--expect", "expected"]).status(), 1, "{text}");
+    }
+}
+
+#[test]
 fn expected_report_is_never_overwritten() {
     let scratch = scratch_with("hsm findKey");
     scratch.write("expected", "old\n");
@@ -91,6 +102,38 @@ Changes
 The program exited with 0.
 ";
     assert_eq!(report, expected);
+}
+
+#[test]
+fn repeats_are_kept_apart_if_their_results_or_faults_differ() {
+    let scratch = scratch_with(&format!(
+        "printf '%s\\n' '{LOGIN}' 'deleteKey -k 8' 'deleteKey -k 8' 'deleteKey -k 8' exit | key_mgmt_util"
+    ));
+    let report = report(&scratch, &["--fault", "request 4: code 0xa8"]);
+    assert_eq!(results(&report), ["ok", "0xa8", "0xa8"].map(|it| format!("deleteKey -k 8: {it}")));
+    assert_eq!([2, 3].map(|at| report["requests"][at]["injected"].clone()), [false, true]);
+}
+
+#[test]
+fn every_change_to_a_user_is_listed() {
+    let scratch = scratch_with(
+        "echo example_pwd | kmu cluster register-key alice new.pub
+        for i in 1 2 3 4 5; do key_mgmt_util singlecmd loginHSM -u CU -s bob -p wrong_pwd; done
+        printf '%s\\n' 'loginHSM CO admin admin_pwd' 'deleteUser CU trent' \\
+            'createUser CU trent example_pwd' y quit | cloudhsm_mgmt_util",
+    );
+    scratch.write("old.pub", keys::file("alice.pub"));
+    scratch.write("new.pub", keys::file("bob.pub"));
+    scratch.run(&["--state", "base", "cluster", "init"], "").succeeded();
+    let register = ["--state", "base", "cluster", "register-key", "alice", "old.pub"];
+    scratch.run(&register, "example_pwd\n").succeeded();
+    let report = on_script(&scratch, "run", &["--from", "base"]).stderr();
+    let changes = "
+  + user alice (CU, quorum key, new quorum key)
+  + user bob (CU, locked)
+  + user trent (CU, recreated, new password)
+";
+    assert!(report.contains(changes), "{report}");
 }
 
 #[test]
@@ -138,6 +181,13 @@ fn each_known_difference_is_reported_and_only_warnings_can_be_denied() {
             "wrapKey -k 7 -w 8 -out w: key_mgmt_util rejected",
         ),
         (String::from("true"), "warnings", "the program made no request"),
+        (String::from("key_mgmt_util singlecmd Error2String -r 0"), "warnings", "made no request"),
+        (
+            String::from("echo unreachable > f; KMU_FAULTS=f hsm findKey; :"),
+            "notes",
+            "no HSM was up",
+        ),
+        (users.replace(" quit", ""), "", ""),
         (sign(7), "notes", "pads ECDSA signatures"),
         (format!("hsm findKey -l 'a b'; {users}"), "", ""),
     ] {

@@ -230,6 +230,34 @@ fn hang_is_a_failure() {
 }
 
 #[test]
+fn hang_in_the_second_run_is_a_failure() {
+    let scratch = scratch_with(&format!(
+        "mkdir started || sleep 600; ! key_mgmt_util singlecmd {LOGIN} | grep -q 0x90"
+    ));
+    assert_eq!(
+        verdicts(&scratch, &["--timeout", "10"]),
+        (1, vec![String::from("1, session lost: hang []")])
+    );
+}
+
+#[test]
+fn check_that_hangs_has_failed() {
+    let options = ["--timeout", "10", "--check", "sleep 600"];
+    let refused = on_script(&scratch_with("must findKey"), "sweep", &options);
+    let expected = "kmu: without a fault, the --check command failed\n  | no exit within 10 s\n";
+    assert_eq!((refused.status(), refused.stderr().as_str()), (2, expected));
+}
+
+#[test]
+fn each_duplicate_is_listed() {
+    let generate = "must genSymKey -t 31 -s 16 -l new";
+    let scratch = scratch_with(&format!("(must logoutHSM) || {{ {generate}; {generate}; }}"));
+    let (_, found) = verdicts(&scratch, &[]);
+    let extra = "extra: the secret key new";
+    assert_eq!(found[0], format!("1, stop before: false success [{extra},{extra}]"));
+}
+
+#[test]
 fn check_replaces_the_comparison_and_runs_without_faults() {
     let scratch = scratch_with("hsm genSymKey -t 31 -s 16 -l key-$$");
     let check = "kmu --login --strict findKey > /dev/null && kmu cluster keys | grep -q key- || { echo no key; exit 1; }";
@@ -257,6 +285,16 @@ fn programs_that_cannot_be_judged_are_refused() {
             &["--deny-warnings"],
             "genSymKey: key_mgmt_util rejected",
         ),
+        (
+            "CLOUDHSM_ROLE=admin CLOUDHSM_PIN=admin:wrong_pwd cloudhsm-cli key list; :",
+            &[],
+            "no request succeeded (key list: failed)",
+        ),
+        (
+            "must findKey",
+            &["--cluster", "pass.toml"],
+            "\"request 2: stop before\" was never triggered",
+        ),
         ("sleep 600", &["--timeout", "1"], "didn't exit within 1 s"),
         ("must findKey", &["--check", "echo oops; false"], "the --check command failed"),
         ("must genSymKey -t 31 -s 16 -l key-$$", &[], "different outcomes"),
@@ -269,7 +307,9 @@ fn programs_that_cannot_be_judged_are_refused() {
         ),
         ("must findKey", &["--copy", "nothing"], "nothing: No such file"),
     ] {
-        let finished = on_script(&scratch_with(body), "sweep", options);
+        let scratch = scratch_with(body);
+        scratch.write("pass.toml", "faults = ['findKey: pass']");
+        let finished = on_script(&scratch, "sweep", options);
         let errors = finished.stderr();
         assert!(finished.status() == 2 && errors.contains(message), "{body}: {errors}");
         assert_eq!(errors.contains("  | oops"), format!("{body}{options:?}").contains("oops"));

@@ -12,10 +12,12 @@ const FAKE_PEM: &str = "getCaviumPrivKey -k private@k -out f\n$ cat f";
 const IMPORTED: &str = "exportPrivateKey -k @k -w 4 -out f\nimportPrivateKey -f f -l i -w 4";
 
 /// A command, values for its last argument, and commands whose output differs for each value.
-const CASES: [(&str, &[&str], &[&str]); 7] = [
+const CASES: [(&str, &[&str], &[&str]); 8] = [
     ("genSymKey -t 16 -l k -s", &["32", "299", "300", "512", "513", "800"], &[LENGTH]),
     ("genECCKeyPair -l k -i", &["2", "14", "16"], &[PUBLIC_KEY, FAKE_PEM, PRIVATE_LENGTH]),
     ("genECCKeyPair -l k -i", &["2", "14"], &[MODULUS, IMPORTED]),
+    // The encodings of these two differ by only three bytes.
+    ("genECCKeyPair -l k -i", &["2", "16"], &[IMPORTED]),
     (
         "genRSAKeyPair -e 65537 -l k -m",
         &["2048", "2304"],

@@ -28,6 +28,16 @@ fn replay_ignores_trailing_spaces_by_default() {
 }
 
 #[test]
+fn empty_lines_that_end_an_output_are_optional_only_at_the_end_of_the_file() {
+    let scratch = Scratch::new();
+    let recording = record(&scratch, &[], "getHSMInfo\nexit");
+    let (start, _) = recording.split_once("\n\n\nCommand:  exit").unwrap();
+    let start = start.trim_end();
+    assert_eq!(replayed(&scratch, format!("{start}\n")).0, 0);
+    assert_eq!(replayed(&scratch, format!("{start}\nCommand:  exit\n")).0, 1);
+}
+
+#[test]
 fn misspelled_setting_is_reported_but_an_ordinary_comment_is_ignored() {
     let scratch = Scratch::new();
     for line in ["#fault: node 1 down", "# Fault : node 1 down", "# fault node 1 down"] {
