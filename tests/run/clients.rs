@@ -2,7 +2,7 @@
 
 use kmu_test_support::{LOGIN, library_path};
 
-use crate::{report, results, scratch_with};
+use crate::{on_script, report, results, scratch_with};
 
 #[test]
 #[ignore = "needs python3-pexpect"]
@@ -32,6 +32,17 @@ fn pkcs11_functions_are_reported_and_share_the_faults() {
     assert_eq!(generated, ["C_GenerateKey: CKR_DEVICE_ERROR", "C_GenerateKey: ok"], "{report}");
     assert_eq!(report["requests"][0]["client"], "PKCS#11");
     assert_eq!(report["keys"]["added"][0]["label"], "k");
+}
+
+#[test]
+#[ignore = "needs opensc"]
+fn pkcs11_program_whose_requests_all_fail_cannot_be_swept() {
+    let library = library_path();
+    let login =
+        format!("pkcs11-tool --module {} --login --pin bob:wrong_pwd -O", library.display());
+    let refused = on_script(&scratch_with(&format!("{login}; :")), "sweep", &[]);
+    let reason = "no request succeeded (C_Login: CKR_PIN_INCORRECT)";
+    assert!(refused.status() == 2 && refused.stderr().contains(reason), "{}", refused.stderr());
 }
 
 #[test]

@@ -155,6 +155,17 @@ mod tests {
     }
 
     #[test]
+    fn allocator_stays_consistent_with_its_own_preset_handles_only() {
+        let first = [Handle(7), Handle(9)];
+        let mut allocator = HandleAllocator::new(&first);
+        for _ in 0..4 {
+            assert!(allocator.is_consistent_with(&first, &[]), "{allocator:?}");
+            assert!(!allocator.is_consistent_with(&[Handle(7), Handle(99)], &[]), "{allocator:?}");
+            allocator.take(0);
+        }
+    }
+
+    #[test]
     fn first_key_handle_is_6_by_default() {
         assert_eq!(HandleAllocator::new(&[]).take(0), Handle(6));
     }
