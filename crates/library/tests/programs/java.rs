@@ -18,6 +18,13 @@ const CLIENT_3: &str = "cloudhsm-3.jar";
 
 const PROVIDER: &str = "com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider";
 
+/// The class path of Debian's Bouncy Castle packages.
+const BOUNCY_CASTLE: &str =
+    "/usr/share/java/bcprov.jar:/usr/share/java/bcpkix.jar:/usr/share/java/bcutil.jar";
+
+/// Turns off the optimizing compiler, which only slows down a short-lived JDK tool.
+const SHORT_LIVED: &str = "-J-XX:TieredStopAtLevel=1";
+
 /// A temporary home directory that has the jars in `java` and the library in `lib`, like the
 /// package that `kmu install` creates.
 struct Home(TempDir);
@@ -78,11 +85,11 @@ impl Home {
     /// necessary. `machine` is the `java` executable to use.
     fn java_on_jvm(&self, machine: &Path, jar: &str, name: &str) -> Command {
         let jar = self.path("java").join(jar).display().to_string();
-        // Debian installs Bouncy Castle in /usr/share/java.
-        let classes = format!("{jar}:/usr/share/java/*:programs");
+        let classes = format!("{jar}:{BOUNCY_CASTLE}:programs");
         if !self.path("programs").join(name).with_extension("class").exists() {
             let sources = Path::new(PACKAGE).join("tests/java");
             let mut javac = self.command("javac");
+            javac.arg(SHORT_LIVED);
             javac.args(["--release", "11", "-proc:none", "-d", "programs", "-cp", &classes]);
             run_successfully(
                 javac.args([name, "Checks"].map(|it| sources.join(it).with_extension("java"))),
@@ -111,7 +118,7 @@ impl Home {
             "keytool" => tool.arg("-providerpath").arg(jar),
             _ => tool.arg("-J-cp").arg(format!("-J{}", jar.display())),
         };
-        tool.args(["-providerClass", PROVIDER]);
+        tool.args([SHORT_LIVED, "-providerClass", PROVIDER]);
         tool.args(["-storetype", "CLOUDHSM", "-keystore", "store", "-storepass", "secret1"]);
         tool.args(line.split(' '));
         tool
