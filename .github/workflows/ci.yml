@@ -16,7 +16,7 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
-  # Together, `lint` and `test` run all of .ci/run, with the minimum supported Rust version.
+  # Together, `lint` and `test` run the default steps of .ci/run, with the minimum supported Rust version.
   lint:
     runs-on: ubuntu-24.04
     timeout-minutes: 30
@@ -36,6 +36,15 @@ jobs:
       - run: . .ci/rust
       - uses: Swatinem/rust-cache@v2
       - run: .ci/run test
+
+  sources:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v6
+      - run: . .ci/rust
+      - uses: Swatinem/rust-cache@v2
+      - run: .ci/run sources
 
   arm:
     runs-on: ubuntu-24.04-arm

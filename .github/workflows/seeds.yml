@@ -17,11 +17,11 @@ env:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 90
     steps:
       - name: Print the seed
         run: echo "To reproduce this run, use PROPTEST_RNG_SEED=$PROPTEST_RNG_SEED cargo test" | tee -a "$GITHUB_STEP_SUMMARY"
       - uses: actions/checkout@v6
       - run: . .ci/rust
       - uses: Swatinem/rust-cache@v2
-      - run: .ci/run cargo-test
+      - run: .ci/run cargo-test thorough
