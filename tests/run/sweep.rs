@@ -286,6 +286,11 @@ fn programs_that_cannot_be_judged_are_refused() {
             "genSymKey: key_mgmt_util rejected",
         ),
         (
+            "must findKey",
+            &["--deny-warnings", "--fault", "sign: down"],
+            "\"sign: down\" was never triggered (--deny-warnings)",
+        ),
+        (
             "CLOUDHSM_ROLE=admin CLOUDHSM_PIN=admin:wrong_pwd cloudhsm-cli key list; :",
             &[],
             "no request succeeded (key list: failed)",

@@ -97,7 +97,7 @@ impl Sweep<'_> {
         if requests.is_empty() {
             return Err(refuse(NO_REQUEST, &output));
         }
-        let mut warnings = untriggered::warnings(&self.rehearsal.scenario, &attempt.progress()?);
+        let mut warnings = Vec::new();
         // A program that already fails, as with a wrong password, survives every fault.
         if let Some(call) = calls.list.iter().find(|call| call.has_failed() && !call.is_rejected())
         {
@@ -109,7 +109,8 @@ impl Sweep<'_> {
         }
         let outcome = attempt.outcome()?;
         // What the sweep can't test. A call that fails is no such gap: it may be a deliberate check.
-        let mut gaps = calls.rejections();
+        let mut gaps = untriggered::warnings(&self.rehearsal.scenario, &attempt.progress()?);
+        gaps.extend(calls.rejections());
         let compares_keys = self.options.check.is_none() && !outcome.snapshot.keys.is_empty();
         if compares_keys && !self.rehearsal.inspector.is_unlocked() {
             gaps.push(format!("most attributes can't be compared, because {LOCKED}"));
