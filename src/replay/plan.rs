@@ -84,6 +84,8 @@ pub fn read(recording: &Recording) -> Result<Plan, Diagnostic> {
                 continue;
             }
             LineKind::Comment(name, value) => {
+                let warning = settings::missing_value(&name, &value);
+                plan.warnings.extend(warning.map(|it| Diagnostic::at(at + 1, it)));
                 match MatchMode::from_name(&name) {
                     Some(mode) => modes.set(&value, mode),
                     None => plan.add_comment(&mut step, (at + 1, name, value), &lines[at]),
@@ -138,6 +140,7 @@ fn is_output(text: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::recording::settings::MODE_SETTINGS;
 
     fn plan(text: &str) -> Result<Plan, Diagnostic> {
         read(&Recording::parse(text.as_bytes()).unwrap())
@@ -151,6 +154,18 @@ mod tests {
         let lines = |step: &ReplayStep| step.trimmed(0).iter().map(|it| it.0).collect::<Vec<_>>();
         let steps: Vec<_> = plan.steps.iter().map(|step| (step.line, lines(step))).collect();
         assert_eq!(steps, [(0, vec![]), (3, vec![3, 5]), (8, vec![]), (9, vec![9])]);
+    }
+
+    #[test]
+    fn setting_without_a_value_gets_a_warning() {
+        let warnings = |line: &str| plan(&format!("{line}\nCommand: a\n")).unwrap().warnings.len();
+        for name in SETUP_SETTINGS.into_iter().chain(MODE_SETTINGS) {
+            for blanks in ["", " ", "   "] {
+                let expected = usize::from(name != "cluster");
+                assert_eq!(warnings(&format!("# {name}:{blanks}")), expected, "{name}{blanks:?}");
+            }
+        }
+        assert_eq!(warnings("# note:") + warnings("# fault: sign: down"), 0);
     }
 
     #[test]

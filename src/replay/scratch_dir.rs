@@ -73,6 +73,7 @@ impl ScratchDir {
         }
         let (name, text) = value.split_once(' ').unwrap_or((value, ""));
         match kind {
+            _ if name.is_empty() => Err(format!("expected a file name after \"# {kind}:\"")),
             "hex" => {
                 let bytes = hexadecimal::decode(text);
                 let bytes = bytes.or_else(|| text.is_empty().then(Vec::new));

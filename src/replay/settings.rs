@@ -25,6 +25,13 @@ pub fn unknown(name: &str) -> Option<String> {
     ))
 }
 
+/// Returns a warning if a setting has no value. `# cluster:` is exempt, because it stands for a
+/// blank line of the cluster file.
+pub fn missing_value(name: &str, value: &str) -> Option<String> {
+    let is_missing = value.trim().is_empty() && name != "cluster" && names().any(|it| it == name);
+    is_missing.then(|| format!("\"# {name}:\" has no effect; add a value, or delete the line"))
+}
+
 /// Returns a warning if the text after a `#` looks like a malformed setting.
 pub fn near_miss(comment: &str) -> Option<String> {
     let comment = comment.trim_start();
