@@ -5,9 +5,9 @@ use std::io::{self, Write};
 use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::Path;
 
+use aws_lc_rs::digest::{SHA256, digest};
 use serde::Serialize;
 use serde_json::Value;
-use sha2::{Digest, Sha256};
 use tempfile::NamedTempFile;
 
 use crate::hexadecimal;
@@ -78,7 +78,7 @@ fn fingerprint_of_link(target: &Path) -> String {
 }
 
 fn fingerprint_of_content(content: &[u8]) -> String {
-    hexadecimal::encode(&Sha256::digest(content))
+    hexadecimal::encode(digest(&SHA256, content).as_ref())
 }
 
 /// Writes a file atomically, because a partial file would look like a user's modification.

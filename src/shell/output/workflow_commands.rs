@@ -6,7 +6,7 @@
 //! turns commands off with `::stop-commands::`. Standard error can't do that too, because the
 //! runner reads the two streams in no fixed order, so it uses [`escape_commands`].
 
-use sha2::{Digest, Sha256};
+use aws_lc_rs::digest::{SHA256, digest};
 
 use crate::hexadecimal;
 
@@ -44,7 +44,7 @@ pub fn fence_commands(lines: &str) -> String {
     }
     // Use the hash of `lines` as the stop token. Text can't contain its own hash, so nothing in
     // `lines` can re-enable workflow commands.
-    let token = hexadecimal::encode(&Sha256::digest(lines));
+    let token = hexadecimal::encode(digest(&SHA256, lines.as_bytes()).as_ref());
     format!("::stop-commands::{token}\n{lines}::{token}::\n")
 }
 

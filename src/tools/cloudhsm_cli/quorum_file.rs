@@ -3,9 +3,9 @@
 
 use std::path::Path;
 
+use aws_lc_rs::digest::{SHA256, digest};
 use base64ct::{Base64, Encoding};
 use serde::{Deserialize, Serialize};
-use sha2::{Digest, Sha256};
 
 use super::context::Context;
 use super::fault_names::APPROVAL;
@@ -70,7 +70,7 @@ impl QuorumFile {
             service: service.to_owned(),
             key_reference,
             approval_data: Base64::encode_string(token),
-            token: Base64::encode_string(&Sha256::digest(token)),
+            token: Base64::encode_string(digest(&SHA256, token).as_ref()),
             signatures: Vec::new(),
         }
     }
@@ -97,7 +97,7 @@ impl RegistrationFile {
     pub fn new(messages: &[Vec<u8>]) -> Self {
         let token = |message: &Vec<u8>| RegistrationToken {
             approval_data: Base64::encode_string(message),
-            unsigned: Base64::encode_string(&Sha256::digest(message)),
+            unsigned: Base64::encode_string(digest(&SHA256, message).as_ref()),
             signed: String::new(),
         };
         let tokens = messages.iter().map(token).collect();
