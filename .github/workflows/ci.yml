@@ -31,20 +31,27 @@ jobs:
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v6
-      # The tests and the chroot of .ci/newcomer need more disk space than a runner has free.
+      # The tests need more disk space than a runner has free.
       - run: sudo rm -rf /usr/local/lib/android /usr/share/dotnet
       - run: . .ci/rust
       - uses: Swatinem/rust-cache@v2
       - run: .ci/run test
 
-  sources:
+  optional-step:
+    strategy:
+      fail-fast: false
+      matrix:
+        step: [newcomer, cross, sources]
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v6
+      - run: sudo rm -rf /usr/local/lib/android /usr/share/dotnet
       - run: . .ci/rust
       - uses: Swatinem/rust-cache@v2
-      - run: .ci/run sources
+        with:
+          key: ${{ matrix.step }}
+      - run: .ci/run ${{ matrix.step }}
 
   arm:
     runs-on: ubuntu-24.04-arm
