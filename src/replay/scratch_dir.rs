@@ -72,8 +72,10 @@ impl ScratchDir {
             });
         }
         let (name, text) = value.split_once(' ').unwrap_or((value, ""));
+        if name.is_empty() {
+            return Err(format!("expected a file name after \"# {kind}:\""));
+        }
         match kind {
-            _ if name.is_empty() => Err(format!("expected a file name after \"# {kind}:\"")),
             "hex" => {
                 let bytes = hexadecimal::decode(text);
                 let bytes = bytes.or_else(|| text.is_empty().then(Vec::new));
