@@ -59,6 +59,16 @@ fn misspelled_setting_is_reported_but_an_ordinary_comment_is_ignored() {
 }
 
 #[test]
+fn file_setting_without_a_name_is_an_error() {
+    let scratch = Scratch::new();
+    for setting in ["# file:", "# hex:"] {
+        let (status, _, errors) = replayed(&scratch, format!("{setting}\n{SESSION}"));
+        let expected = format!("s.txt, line 1: expected a file name after \"{setting}\"");
+        assert!(status == 2 && errors.contains(&expected), "{errors}");
+    }
+}
+
+#[test]
 fn failed_replay_points_out_non_breaking_spaces_and_curly_quotes() {
     let scratch = Scratch::new();
     for (text, cause) in [
