@@ -61,7 +61,7 @@ fn expect_passes_in_another_directory_and_notices_each_change_to_the_script() {
 }
 
 #[test]
-fn expected_report_must_be_whole() {
+fn expect_fails_unless_the_entire_report_matches() {
     let scratch = scratch_with("hsm findKey");
     on_script(&scratch, "run", &["--report", "whole"]).succeeded();
     let whole = scratch.read("whole");
@@ -105,7 +105,7 @@ The program exited with 0.
 }
 
 #[test]
-fn repeats_are_kept_apart_if_their_results_or_faults_differ() {
+fn repeats_are_not_collapsed_if_their_results_or_faults_differ() {
     let scratch = scratch_with(&format!(
         "printf '%s\\n' '{LOGIN}' 'deleteKey -k 8' 'deleteKey -k 8' 'deleteKey -k 8' exit | key_mgmt_util"
     ));

@@ -125,7 +125,7 @@ fn lost_key_is_a_failure_whatever_the_status_but_an_intended_deletion_is_not() {
 }
 
 #[test]
-fn key_that_the_second_run_deletes_is_lost_too() {
+fn key_deleted_by_the_second_run_is_reported_as_lost() {
     for (status, options) in [(1, &[][..]), (0, &[]), (0, &["--check", "true"])] {
         let scratch = scratch_with(&format!(
             "mkdir started || {{ hsm deleteKey -k 8; exit {status}; }}; must findKey"
@@ -241,7 +241,7 @@ fn hang_in_the_second_run_is_a_failure() {
 }
 
 #[test]
-fn check_that_hangs_has_failed() {
+fn check_fails_if_it_times_out() {
     let options = ["--timeout", "10", "--check", "sleep 600"];
     let refused = on_script(&scratch_with("must findKey"), "sweep", &options);
     let expected = "kmu: without a fault, the --check command failed\n  | no exit within 10 s\n";

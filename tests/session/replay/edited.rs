@@ -28,7 +28,7 @@ fn replay_ignores_trailing_spaces_by_default() {
 }
 
 #[test]
-fn empty_lines_that_end_an_output_are_optional_only_at_the_end_of_the_file() {
+fn trailing_blank_lines_are_optional_only_at_the_end_of_the_file() {
     let scratch = Scratch::new();
     let recording = record(&scratch, &[], "getHSMInfo\nexit");
     let (start, _) = recording.split_once("\n\n\nCommand:  exit").unwrap();

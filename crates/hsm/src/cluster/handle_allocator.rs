@@ -155,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn allocator_stays_consistent_with_its_own_preset_handles_only() {
+    fn allocator_is_consistent_only_with_its_own_preset_handles() {
         let first = [Handle(7), Handle(9)];
         let mut allocator = HandleAllocator::new(&first);
         for _ in 0..4 {

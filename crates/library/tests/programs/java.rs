@@ -23,7 +23,7 @@ const BOUNCY_CASTLE: &str =
     "/usr/share/java/bcprov.jar:/usr/share/java/bcpkix.jar:/usr/share/java/bcutil.jar";
 
 /// Turns off the optimizing compiler, which only slows down a short-lived JDK tool.
-const SHORT_LIVED: &str = "-J-XX:TieredStopAtLevel=1";
+const NO_OPTIMIZING_JIT: &str = "-J-XX:TieredStopAtLevel=1";
 
 /// A temporary home directory that has the jars in `java` and the library in `lib`, like the
 /// package that `kmu install` creates.
@@ -89,7 +89,7 @@ impl Home {
         if !self.path("programs").join(name).with_extension("class").exists() {
             let sources = Path::new(PACKAGE).join("tests/java");
             let mut javac = self.command("javac");
-            javac.arg(SHORT_LIVED);
+            javac.arg(NO_OPTIMIZING_JIT);
             javac.args(["--release", "11", "-proc:none", "-d", "programs", "-cp", &classes]);
             run_successfully(
                 javac.args([name, "Checks"].map(|it| sources.join(it).with_extension("java"))),
@@ -118,7 +118,7 @@ impl Home {
             "keytool" => tool.arg("-providerpath").arg(jar),
             _ => tool.arg("-J-cp").arg(format!("-J{}", jar.display())),
         };
-        tool.args([SHORT_LIVED, "-providerClass", PROVIDER]);
+        tool.args([NO_OPTIMIZING_JIT, "-providerClass", PROVIDER]);
         tool.args(["-storetype", "CLOUDHSM", "-keystore", "store", "-storepass", "secret1"]);
         tool.args(line.split(' '));
         tool
