@@ -18,7 +18,7 @@ use kmu_hsm::store::{KeyFilter, Location, UserRow, known_to};
 use kmu_hsm::user::{MAX_LOGIN_FAILURES, UserType};
 use kmu_hsm::{Clock, Cluster, KeyReader, NodeId};
 
-/// The reason and the advice if [`Inspector`] couldn't unlock the cluster.
+/// The message for a cluster that [`Inspector`] couldn't unlock.
 pub const LOCKED: &str =
     "kmu couldn't unlock the cluster; set KMU_USER and KMU_PASSWORD to a crypto user's credentials";
 

@@ -108,7 +108,7 @@ impl Sweep<'_> {
             warnings.push(format!("a call fails even without a fault ({failure})"));
         }
         let outcome = attempt.outcome()?;
-        // What the sweep can't test. A call that fails is no such gap: it may be a deliberate check.
+        // Gaps in the sweep's coverage. A failed call doesn't count, because it may be deliberate.
         let mut gaps = untriggered::warnings(&self.rehearsal.scenario, &attempt.progress()?);
         gaps.extend(calls.rejections());
         let compares_keys = self.options.check.is_none() && !outcome.snapshot.keys.is_empty();
