@@ -1,19 +1,19 @@
 //! `kmu run` and `kmu sweep`, which test the user's own program.
 //!
-//! A `Rehearsal` prepares a cluster once. Each trial copies that cluster and starts the program,
-//! whose processes share faults and a clock through [`kmu_cluster_setup::run`], and note what they
-//! do in its journal. `kmu run` turns one trial into a report, and `kmu sweep` compares many.
+//! A `Testbed` prepares a cluster once, and the program runs on a `ClusterCopy` of it. The program's
+//! processes share faults and a clock through [`kmu_cluster_setup::run`], and note what they do in
+//! its journal. `kmu run` turns one run into a report, and `kmu sweep` compares many.
 
 mod calls;
 pub mod differences;
 mod key_state;
 mod options;
 mod process;
-mod rehearsal;
 mod report;
 mod snapshot;
 pub mod sudo;
 pub mod sweep;
+mod testbed;
 mod untriggered;
 
 use std::io::{self, Write};
@@ -27,8 +27,8 @@ use crate::shell::warn;
 use kmu_cluster_setup::read_whole::read_text;
 pub use options::{ClusterOptions, RunOptions, Scenario, SweepOptions};
 use process::Signals;
-use rehearsal::Rehearsal;
 use report::Report;
+use testbed::Testbed;
 
 /// Why a run or a sweep couldn't be carried out.
 #[derive(Debug, thiserror::Error)]
@@ -86,10 +86,10 @@ pub fn run(options: &RunOptions, scenario: Scenario, format: Format) -> Result<u
         }
     }
     let signals = Signals::catch()?;
-    let rehearsal = Rehearsal::prepare(scenario, &signals)?;
-    let trial = rehearsal.trial(None)?;
-    let status = signals.run_in_foreground(&mut trial.command(&options.program))?;
-    let report = Report::new(&rehearsal, &trial, status)?;
+    let testbed = Testbed::prepare(scenario, &signals)?;
+    let copy = testbed.copy_cluster(None)?;
+    let status = signals.run_in_foreground(&mut copy.command(&options.program))?;
+    let report = Report::new(&testbed, &copy, status)?;
     let text = report.render(format);
     if let Some(file) = &options.report {
         write_file(file, text.as_bytes(), Readers::Unrestricted).map_err(Error::in_file(file))?;

@@ -6,8 +6,8 @@ use super::calls::{Call, Calls};
 use super::differences::Severity;
 use super::key_state::KeyState;
 use super::process::Status;
-use super::rehearsal::{Rehearsal, Trial};
 use super::snapshot::{LOCKED, User};
+use super::testbed::{ClusterCopy, Testbed};
 use super::{Error, untriggered};
 use crate::shell::output::escape::{escape_controls, escape_json};
 use crate::shell::presentation::Format;
@@ -48,12 +48,12 @@ struct Loop<'a> {
 }
 
 impl Report {
-    pub fn new(rehearsal: &Rehearsal, trial: &Trial, status: Status) -> Result<Self, Error> {
-        let mut warnings = untriggered::warnings(&rehearsal.scenario, &trial.run.progress()?);
-        trial.run.end()?;
-        let calls = Calls::new(trial.run.events()?, &rehearsal.working_directory);
-        let before = &rehearsal.before;
-        let after = rehearsal.inspector.snapshot(&trial.run.cluster(), Some(before))?;
+    pub fn new(testbed: &Testbed, copy: &ClusterCopy, status: Status) -> Result<Self, Error> {
+        let mut warnings = untriggered::warnings(&testbed.scenario, &copy.run.progress()?);
+        copy.run.end()?;
+        let calls = Calls::new(copy.run.events()?, &testbed.working_directory);
+        let before = &testbed.before;
+        let after = testbed.inspector.snapshot(&copy.run.cluster(), Some(before))?;
         let only_in = |keys: &Keys, others: &Keys| {
             let differing = keys.iter().filter(|(handle, key)| others.get(handle) != Some(key));
             differing.map(|(_, key)| key.row.clone()).collect()
@@ -93,7 +93,7 @@ impl Report {
         } else if calls.requests().is_empty() {
             warnings.push(NO_REQUEST.to_owned());
         }
-        if !rehearsal.inspector.is_unlocked() && !keys.is_empty() {
+        if !testbed.inspector.is_unlocked() && !keys.is_empty() {
             notes.push(format!("some attributes are shown as ?, because {LOCKED}"));
         }
         Ok(Self { calls: calls.list, keys, users, warnings, notes, status })

@@ -1,10 +1,10 @@
 //! `kmu sweep`: fails each of a program's requests in turn, and looks for a failure that the
 //! program doesn't survive. A run without such a fault is the standard that the others must meet.
 
-mod attempt;
 mod finding;
 mod outcome;
 mod working_directory;
+mod workspace;
 
 use std::path::{self, Path};
 use std::time::Duration;
@@ -12,16 +12,16 @@ use std::time::Duration;
 use indicatif::{ProgressBar, ProgressStyle};
 
 use super::process::{Signals, Status};
-use super::rehearsal::Rehearsal;
 use super::report::NO_REQUEST;
 use super::snapshot::LOCKED;
+use super::testbed::Testbed;
 use super::{Error, Scenario, SweepOptions, untriggered};
 use crate::shell::presentation::Format;
 use crate::shell::{print, warn};
-use attempt::{Attempt, Output};
 use finding::{Failure, Finding, Summary, Verdict};
 use kmu_cluster_setup::run::journal::SentRequest;
 use outcome::Outcome;
+use workspace::{Output, Workspace};
 
 /// The most requests that a program may make. Each costs up to six runs of it.
 const MAX_REQUESTS: usize = 1000;
@@ -32,7 +32,7 @@ struct Sweep<'a> {
     /// The program and its arguments. A relative path is resolved from the original directory.
     program: Vec<std::ffi::OsString>,
     timeout: Duration,
-    rehearsal: Rehearsal,
+    testbed: Testbed,
     signals: &'a Signals,
 }
 
@@ -50,10 +50,10 @@ pub fn run(options: &SweepOptions, scenario: Scenario, format: Format) -> Result
     if let Some(path) = program.first_mut().filter(|it| it.as_encoded_bytes().contains(&b'/')) {
         *path = path::absolute(Path::new(path))?.into();
     }
-    let rehearsal = Rehearsal::prepare(scenario, &signals)?;
-    working_directory::prepare(&options.copy, &rehearsal)?;
+    let testbed = Testbed::prepare(scenario, &signals)?;
+    working_directory::prepare(&options.copy, &testbed)?;
     let timeout = Duration::from_secs(options.timeout.into());
-    let sweep = Sweep { options, program, timeout, rehearsal, signals: &signals };
+    let sweep = Sweep { options, program, timeout, testbed, signals: &signals };
 
     let baseline = sweep.baseline()?;
     let requests = baseline.requests.len();
@@ -66,7 +66,7 @@ pub fn run(options: &SweepOptions, scenario: Scenario, format: Format) -> Result
     baseline.warnings.iter().for_each(|warning| warn(warning));
     let findings = sweep.findings(&baseline)?;
     sweep.check_agreement(&baseline, &sweep.baseline()?)?;
-    let summary = Summary { findings, requests, runs: sweep.rehearsal.trials() };
+    let summary = Summary { findings, requests, runs: sweep.testbed.copies() };
     print(&summary.render(format))?;
     Ok(summary.failures() == 0 && !(options.deny_warnings && summary.warnings() > 0))
 }
@@ -74,9 +74,9 @@ pub fn run(options: &SweepOptions, scenario: Scenario, format: Format) -> Result
 impl Sweep<'_> {
     /// Runs the program without a fault of the sweep. It must succeed and make requests.
     fn baseline(&self) -> Result<Baseline, Error> {
-        let mut attempt = Attempt::new(self, None)?;
+        let mut workspace = Workspace::new(self, None)?;
         let output = Output::new()?;
-        let status = attempt.run_program(Some(&output))?;
+        let status = workspace.run_program(Some(&output))?;
         let refuse = |what: &str, output: &Output| {
             Error::Invalid(format!("without a fault, {what}{}", output.quoted()))
         };
@@ -92,7 +92,7 @@ impl Sweep<'_> {
                 return Err(refuse(&what, &output));
             }
         }
-        let calls = attempt.calls()?;
+        let calls = workspace.calls()?;
         let requests: Vec<_> = calls.requests().into_iter().map(|(it, _)| it.clone()).collect();
         if requests.is_empty() {
             return Err(refuse(NO_REQUEST, &output));
@@ -107,19 +107,19 @@ impl Sweep<'_> {
             }
             warnings.push(format!("a call fails even without a fault ({failure})"));
         }
-        let outcome = attempt.outcome()?;
+        let outcome = workspace.outcome()?;
         // Gaps in the sweep's coverage. A failed call doesn't count, because it may be deliberate.
-        let mut gaps = untriggered::warnings(&self.rehearsal.scenario, &attempt.progress()?);
+        let mut gaps = untriggered::warnings(&self.testbed.scenario, &workspace.progress()?);
         gaps.extend(calls.rejections());
         let compares_keys = self.options.check.is_none() && !outcome.snapshot.keys.is_empty();
-        if compares_keys && !self.rehearsal.inspector.is_unlocked() {
+        if compares_keys && !self.testbed.inspector.is_unlocked() {
             gaps.push(format!("most attributes can't be compared, because {LOCKED}"));
         }
         if let Some(gap) = gaps.first().filter(|_| self.options.deny_warnings) {
             return Err(Error::Invalid(format!("{gap} (--deny-warnings)")));
         }
         warnings.extend(gaps);
-        match attempt.failed_check()? {
+        match workspace.failed_check()? {
             Some(output) => Err(refuse("the --check command failed", &output)),
             None => Ok(Baseline { requests, outcome, warnings }),
         }
@@ -172,10 +172,10 @@ impl Sweep<'_> {
         baseline: &Baseline,
     ) -> Result<Option<Finding>, Error> {
         let fault = format!("request {number}: {}", failure.action());
-        let mut attempt = Attempt::new(self, Some(fault.clone()))?;
-        let status = attempt.run_program(None)?;
-        let calls = attempt.calls()?;
-        let (requests, progress) = (calls.requests(), attempt.progress()?);
+        let mut workspace = Workspace::new(self, Some(fault.clone()))?;
+        let status = workspace.run_program(None)?;
+        let calls = workspace.calls()?;
+        let (requests, progress) = (calls.requests(), workspace.progress()?);
         let failed = requests.iter().find(|(request, _)| request.number == number);
         let Some((request, call)) = failed.filter(|_| progress.has_triggered_request(number))
         else {
@@ -184,10 +184,10 @@ impl Sweep<'_> {
                  in every run, and no fault in the cluster file may match them first"
             )));
         };
-        let Some((verdict, is_rerun)) = self.judge(&mut attempt, status, baseline)? else {
+        let Some((verdict, is_rerun)) = self.judge(&mut workspace, status, baseline)? else {
             return Ok(None);
         };
-        let scenario = &self.rehearsal.scenario;
+        let scenario = &self.testbed.scenario;
         Ok(Some(Finding {
             request: (*request).clone(),
             call: call.text.clone(),
@@ -204,24 +204,24 @@ impl Sweep<'_> {
     /// Returns the verdict on a run with a fault, and whether it took a second run to reach it.
     fn judge(
         &self,
-        attempt: &mut Attempt<'_>,
+        workspace: &mut Workspace<'_>,
         mut status: Option<Status>,
         baseline: &Baseline,
     ) -> Result<Option<(Verdict, bool)>, Error> {
         for is_rerun in [false, true] {
             if is_rerun {
                 // The program reported the failure, so an operator would run it again.
-                status = attempt.run_program(None)?;
+                status = workspace.run_program(None)?;
             }
             let Some(status) = status else { return Ok(Some((Verdict::Hang, is_rerun))) };
-            let outcome = attempt.outcome()?;
-            let lost = outcome.lost_keys(&self.rehearsal.before, &baseline.outcome);
+            let outcome = workspace.outcome()?;
+            let lost = outcome.lost_keys(&self.testbed.before, &baseline.outcome);
             if !lost.is_empty() {
                 return Ok(Some((Verdict::LostKey(lost), is_rerun)));
             }
             if status == Status::SUCCESS {
                 let verdict = if is_rerun { Verdict::UnsafeRerun } else { Verdict::FalseSuccess };
-                let flaws = attempt.flaws(&outcome, &baseline.outcome)?;
+                let flaws = workspace.flaws(&outcome, &baseline.outcome)?;
                 return Ok(flaws.map(|flaws| (verdict(flaws), is_rerun)));
             }
         }

@@ -6,16 +6,16 @@ use std::io;
 use std::os::unix::fs::symlink;
 use std::path::{Component, Path, PathBuf};
 
-use crate::run::rehearsal::Rehearsal;
+use crate::run::testbed::Testbed;
 use crate::run::{Error, SweepOptions};
 
-/// The name of the rehearsal's directory that each working directory is a copy of.
+/// The name of the testbed's directory that each working directory is a copy of.
 const TEMPLATE: &str = "files";
 
 /// Copies `paths` once, so that every run starts with the same files. A path within the current
 /// directory keeps its place, and any other is copied under its last component.
-pub fn prepare(paths: &[PathBuf], rehearsal: &Rehearsal) -> Result<(), Error> {
-    let template = rehearsal.path(TEMPLATE);
+pub fn prepare(paths: &[PathBuf], testbed: &Testbed) -> Result<(), Error> {
+    let template = testbed.path(TEMPLATE);
     fs::create_dir(&template)?;
     for path in paths {
         let source = path.canonicalize().map_err(Error::in_file(path))?;
@@ -25,13 +25,13 @@ pub fn prepare(paths: &[PathBuf], rehearsal: &Rehearsal) -> Result<(), Error> {
         let place: PathBuf = name.filter(|_| !is_within).unwrap_or(path).components().collect();
         let destination = template.join(place);
         fs::create_dir_all(destination.parent().unwrap_or(&template))?;
-        copy(&source, &destination, rehearsal)?;
+        copy(&source, &destination, testbed)?;
     }
     Ok(())
 }
 
-pub fn create(directory: &Path, rehearsal: &Rehearsal) -> Result<(), Error> {
-    copy(&rehearsal.path(TEMPLATE), directory, rehearsal)
+pub fn create(directory: &Path, testbed: &Testbed) -> Result<(), Error> {
+    copy(&testbed.path(TEMPLATE), directory, testbed)
 }
 
 /// The relative paths of the files in `directory` and below it that aren't empty.
@@ -66,7 +66,7 @@ pub fn advice(options: &SweepOptions) -> &'static str {
 }
 
 /// Copies a file or a directory. Links within a directory stay links.
-fn copy(source: &Path, destination: &Path, rehearsal: &Rehearsal) -> Result<(), Error> {
+fn copy(source: &Path, destination: &Path, testbed: &Testbed) -> Result<(), Error> {
     let failed = || Error::in_file(source);
     let kind = source.symlink_metadata().map_err(failed())?.file_type();
     if kind.is_dir() {
@@ -74,8 +74,8 @@ fn copy(source: &Path, destination: &Path, rehearsal: &Rehearsal) -> Result<(), 
         for entry in fs::read_dir(source).map_err(failed())? {
             let entry = entry?;
             // The directory may contain the sweep's own temporary files.
-            if entry.path() != rehearsal.path("") {
-                copy(&entry.path(), &destination.join(entry.file_name()), rehearsal)?;
+            if entry.path() != testbed.path("") {
+                copy(&entry.path(), &destination.join(entry.file_name()), testbed)?;
             }
         }
         return Ok(());

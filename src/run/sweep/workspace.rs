@@ -11,50 +11,50 @@ use super::{Sweep, working_directory};
 use crate::run::Error;
 use crate::run::calls::Calls;
 use crate::run::process::{Group, Status};
-use crate::run::rehearsal::Trial;
+use crate::run::testbed::ClusterCopy;
 use kmu_cluster_setup::run::Progress;
 
 /// How much of a program's output an error shows.
 const TAIL_BYTES: u64 = 4096;
 const TAIL_LINES: usize = 20;
 
-pub struct Attempt<'a> {
+pub struct Workspace<'a> {
     sweep: &'a Sweep<'a>,
     directory: PathBuf,
-    /// The processes started so far. They come before `trial`, so that they are killed before its
+    /// The processes started so far. They come before `copy`, so that they are killed before its
     /// files are deleted.
     groups: Vec<Group>,
-    trial: Trial,
+    copy: ClusterCopy,
 }
 
 /// A program's standard output and error, in a file without a name.
 pub struct Output(File);
 
-impl<'a> Attempt<'a> {
+impl<'a> Workspace<'a> {
     pub fn new(sweep: &'a Sweep<'a>, fault: Option<String>) -> Result<Self, Error> {
-        let trial = sweep.rehearsal.trial(fault)?;
-        let directory = trial.run.directory().join("work");
-        working_directory::create(&directory, &sweep.rehearsal)?;
-        Ok(Self { sweep, directory, groups: Vec::new(), trial })
+        let copy = sweep.testbed.copy_cluster(fault)?;
+        let directory = copy.run.directory().join("work");
+        working_directory::create(&directory, &sweep.testbed)?;
+        Ok(Self { sweep, directory, groups: Vec::new(), copy })
     }
 
     /// Runs the program. Returns `None` if it hangs.
     pub fn run_program(&mut self, output: Option<&Output>) -> Result<Option<Status>, Error> {
-        self.run(self.trial.command(&self.sweep.program), output)
+        self.run(self.copy.command(&self.sweep.program), output)
     }
 
     pub fn calls(&self) -> io::Result<Calls> {
-        Ok(Calls::new(self.trial.run.events()?, &self.directory))
+        Ok(Calls::new(self.copy.run.events()?, &self.directory))
     }
 
     pub fn progress(&self) -> io::Result<Progress> {
-        self.trial.run.progress()
+        self.copy.run.progress()
     }
 
     pub fn outcome(&self) -> Result<Outcome, Error> {
-        let rehearsal = &self.sweep.rehearsal;
-        let cluster = self.trial.run.cluster();
-        let snapshot = rehearsal.inspector.snapshot(&cluster, Some(&rehearsal.before))?;
+        let testbed = &self.sweep.testbed;
+        let cluster = self.copy.run.cluster();
+        let snapshot = testbed.inspector.snapshot(&cluster, Some(&testbed.before))?;
         Ok(Outcome { snapshot, files: working_directory::nonempty_files(&self.directory)? })
     }
 
@@ -75,7 +75,7 @@ impl<'a> Attempt<'a> {
     pub fn failed_check(&mut self) -> Result<Option<Output>, Error> {
         let Some(check) = &self.sweep.options.check else { return Ok(None) };
         let (command, output) =
-            (self.trial.command_without_faults(&["sh", "-c", check])?, Output::new()?);
+            (self.copy.command_without_faults(&["sh", "-c", check])?, Output::new()?);
         let status = self.run(command, Some(&output))?;
         if status.is_none() {
             writeln!(&output.0, "\nno exit within {} s", self.sweep.options.timeout)?;

@@ -20,23 +20,23 @@ use kmu_cluster_setup::run::{Conditions, Run};
 use kmu_cluster_setup::{Options, read_settings};
 use kmu_hsm::store::Store;
 
-/// A prepared cluster, from which any number of trials can start.
-pub struct Rehearsal {
+/// A prepared cluster, from which any number of copies can start.
+pub struct Testbed {
     pub scenario: Scenario,
     pub inspector: Inspector,
-    /// The keys and users that every trial starts with.
+    /// The keys and users that every copy starts with.
     pub before: Snapshot,
     /// The directory that kmu was started in.
     pub working_directory: PathBuf,
     /// The state directory of the prepared cluster.
     template: PathBuf,
     variables: Vec<(&'static str, OsString)>,
-    trials: Cell<usize>,
+    copies: Cell<usize>,
     directory: PrivateDir,
 }
 
 /// One run, on its own copy of the cluster. Dropping it ends the run and deletes its files.
-pub struct Trial {
+pub struct ClusterCopy {
     pub run: Run,
     variables: Vec<(&'static str, OsString)>,
     _directory: PrivateDir,
@@ -45,7 +45,7 @@ pub struct Trial {
 /// A directory that only the user can enter, and that is deleted when this is dropped.
 struct PrivateDir(PathBuf);
 
-impl Rehearsal {
+impl Testbed {
     /// Checks the scenario, creates its cluster and runs its setup script.
     pub fn prepare(scenario: Scenario, signals: &Signals) -> Result<Self, Error> {
         installation::check_conflicts(Path::new("/"))?;
@@ -54,7 +54,7 @@ impl Rehearsal {
         let variables = variables(&scenario, &link_programs(&directory.0)?)?;
         let settings = read_settings(&scenario.cluster()).map_err(Error::Invalid)?;
 
-        let setup = Trial::new(directory.0.join("setup"), &variables, Conditions::default())?;
+        let setup = ClusterCopy::new(directory.0.join("setup"), &variables, Conditions::default())?;
         let cluster = setup.run.cluster();
         let options = Options { state: Some(cluster.clone().into()), ..scenario.cluster() };
         match &scenario.from {
@@ -76,20 +76,23 @@ impl Rehearsal {
             working_directory,
             template,
             variables,
-            trials: Cell::new(0),
+            copies: Cell::new(0),
             directory,
         })
     }
 
     /// Starts a run. `first_fault` takes precedence over the scenario's own `--fault` options.
-    pub fn trial(&self, first_fault: Option<String>) -> Result<Trial, Error> {
-        self.trials.set(self.trials.get() + 1);
+    pub fn copy_cluster(&self, first_fault: Option<String>) -> Result<ClusterCopy, Error> {
+        self.copies.set(self.copies.get() + 1);
         let faults = first_fault.into_iter().chain(self.scenario.session.fault.iter().cloned());
         let conditions =
             Conditions { faults: Some(faults.collect()), waits: self.scenario.waits() };
-        let trial =
-            Trial::new(self.path(self.trials.get().to_string()), &self.variables, conditions)?;
-        let cluster = trial.run.cluster();
+        let copy = ClusterCopy::new(
+            self.path(self.copies.get().to_string()),
+            &self.variables,
+            conditions,
+        )?;
+        let cluster = copy.run.cluster();
         DirBuilder::new().mode(0o700).create(&cluster)?;
         // No process has the prepared cluster open, so copying its files is safe.
         for (from, to) in Store::files(&self.template).into_iter().zip(Store::files(&cluster)) {
@@ -97,21 +100,21 @@ impl Rehearsal {
                 fs::copy(from, to)?;
             }
         }
-        Ok(trial)
+        Ok(copy)
     }
 
-    /// The number of trials so far.
-    pub fn trials(&self) -> usize {
-        self.trials.get()
+    /// The number of copies so far.
+    pub fn copies(&self) -> usize {
+        self.copies.get()
     }
 
-    /// A path in the directory that is deleted with this rehearsal.
+    /// A path in the directory that is deleted with this testbed.
     pub fn path(&self, name: impl AsRef<Path>) -> PathBuf {
         self.directory.0.join(name)
     }
 }
 
-impl Trial {
+impl ClusterCopy {
     fn new(
         directory: PathBuf,
         variables: &[(&'static str, OsString)],
@@ -123,7 +126,7 @@ impl Trial {
         Ok(Self { run, variables: variables.to_vec(), _directory: directory })
     }
 
-    /// A command that runs a program and its arguments on this trial's cluster.
+    /// A command that runs a program and its arguments on this copy's cluster.
     pub fn command(&self, words: &[impl AsRef<OsStr>]) -> Command {
         let mut words = words.iter().map(AsRef::as_ref);
         let mut command = Command::new(words.next().unwrap_or_default());
@@ -133,7 +136,7 @@ impl Trial {
         command
     }
 
-    /// Like [`Trial::command`], but turns off the faults for the rest of the run.
+    /// Like [`ClusterCopy::command`], but turns off the faults for the rest of the run.
     pub fn command_without_faults(&self, words: &[impl AsRef<OsStr>]) -> io::Result<Command> {
         self.run.clear_faults()?;
         let mut command = self.command(words);
@@ -142,7 +145,7 @@ impl Trial {
     }
 }
 
-impl Drop for Trial {
+impl Drop for ClusterCopy {
     fn drop(&mut self) {
         // If this fails, deleting the directory ends the run too.
         let _ = self.run.end();
@@ -214,9 +217,9 @@ fn variables(scenario: &Scenario, bin: &Path) -> Result<Vec<(&'static str, OsStr
     Ok(variables)
 }
 
-fn run_setup(script: &Path, trial: &Trial, signals: &Signals) -> Result<(), Error> {
+fn run_setup(script: &Path, copy: &ClusterCopy, signals: &Signals) -> Result<(), Error> {
     let input = File::open(script).map_err(Error::in_file(script))?;
-    let mut kmu = trial.command_without_faults(&[installation::PROGRAM, "--login", "--strict"])?;
+    let mut kmu = copy.command_without_faults(&[installation::PROGRAM, "--login", "--strict"])?;
     let status = signals.run_in_foreground(kmu.stdin(input).stdout(Stdio::null()))?;
     match status {
         Status::SUCCESS => Ok(()),
