@@ -85,8 +85,11 @@ impl Testbed {
     pub fn copy_cluster(&self, first_fault: Option<String>) -> Result<ClusterCopy, Error> {
         self.copies.set(self.copies.get() + 1);
         let faults = first_fault.into_iter().chain(self.scenario.session.fault.iter().cloned());
-        let conditions =
-            Conditions { faults: Some(faults.collect()), waits: self.scenario.waits() };
+        let conditions = Conditions {
+            faults: faults.collect(),
+            waits: self.scenario.waits(),
+            ..Conditions::default()
+        };
         let copy = ClusterCopy::new(
             self.path(self.copies.get().to_string()),
             &self.variables,

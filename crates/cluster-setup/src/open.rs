@@ -71,9 +71,10 @@ pub fn open(options: Options) -> Result<Opened, Error> {
         warn(&format_args!("the faults file {} doesn't exist yet", file.display()));
     }
     let (firmware, vendor) = (settings.firmware, settings.vendor);
+    let run = options.run();
     let failed = |error| match error {
         StartError::Unreachable => {
-            Run::of(&options).inspect(|_| journal::note(|| Event::Unreachable));
+            run.inspect(|_| journal::note(|| Event::Unreachable));
             Error::Unreachable { firmware, vendor }
         }
         StartError::NotSeeded => Error::Invalid(String::from(
@@ -84,37 +85,16 @@ pub fn open(options: Options) -> Result<Opened, Error> {
     };
     let location = (!options.ephemeral).then(|| options.location());
     let location = location.transpose().map_err(Error::Invalid)?;
-    let run = Run::of(&options);
-    let in_run = |error: std::io::Error| Error::Invalid(error.to_string());
-    let store = match &location {
-        None => Store::in_memory(),
-        Some(location) => {
-            sudo::work_for_caller();
-            own::keep(local_directory(location).iter().flat_map(|it| Store::files(it)).collect());
-            // Keep the run from ending meanwhile, or this would recreate its directory.
-            let _lock = run.map(Run::lock).transpose().map_err(in_run)?;
-            location.open(options.lock_timeout)
-        }
-    };
-    let store = store.map_err(|error| failed(error.into()))?;
+    let store = open_store(location.as_ref(), &options)?;
     if seed.is_some() {
         warn(&SEED_WARNING);
     }
     if let Some(location) = location.as_ref().filter(|_| store.is_new()) {
         warn_of_risks(location, &published_users(&settings), warn);
     }
-    for warning in ineffective::faults(&store, &settings).map_err(|error| failed(error.into()))? {
-        warn(&warning);
-    }
+    warn_of_ineffective(&store, &settings, &options, source.extras.has_users)?;
     let mut current = settings.clone();
     if !store.is_new() {
-        if let Some(file) = &options.cluster_file {
-            let users = if source.extras.has_users { &settings.users[..] } else { &[] };
-            let ignored = ineffective::in_stored_cluster(&store, users, &settings.first_handles);
-            for setting in ignored.map_err(|error| failed(error.into()))? {
-                warn(&setting.warning(file));
-            }
-        }
         // Initial users are only for creating a cluster, so don't pass them for an existing one.
         // `Cluster::open` could fail if one of them isn't in the database.
         current.users.clear();
@@ -130,6 +110,45 @@ pub fn open(options: Options) -> Result<Opened, Error> {
     }
     cluster.watch(Box::new(move || source.changed()));
     Ok(Opened { cluster, settings, location, clients: clients.or(options.clients) })
+}
+
+/// Opens the database at `location`, or one in memory.
+fn open_store(location: Option<&Location>, options: &Options) -> Result<Store, Error> {
+    let store = match location {
+        None => Store::in_memory(),
+        Some(location) => {
+            sudo::work_for_caller();
+            own::keep(local_directory(location).iter().flat_map(|it| Store::files(it)).collect());
+            // Keep the run from ending meanwhile, or this would recreate its directory.
+            let _lock = options.run().map(Run::lock).transpose().map_err(in_run)?;
+            location.open(options.lock_timeout)
+        }
+    };
+    store.map_err(|error| Error::Start(error.into()))
+}
+
+/// Warns about faults and settings that have no effect on this cluster. `has_users` is true if the
+/// cluster file defines users.
+fn warn_of_ineffective(
+    store: &Store,
+    settings: &Settings,
+    options: &Options,
+    has_users: bool,
+) -> Result<(), StartError> {
+    for warning in ineffective::faults(store, settings)? {
+        (options.warn)(&warning);
+    }
+    if let Some(file) = options.cluster_file.as_ref().filter(|_| !store.is_new()) {
+        let users = if has_users { &settings.users[..] } else { &[] };
+        for setting in ineffective::in_stored_cluster(store, users, &settings.first_handles)? {
+            (options.warn)(&setting.warning(file));
+        }
+    }
+    Ok(())
+}
+
+fn in_run(error: std::io::Error) -> Error {
+    Error::Invalid(error.to_string())
 }
 
 /// Returns the directory for local files such as the command history. This is the cluster's

@@ -2,7 +2,7 @@
 
 use std::ffi::OsString;
 use std::fmt::Display;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use kmu_hsm::clock::Clock;
@@ -153,7 +153,7 @@ impl Options {
     /// is set without a valid `cluster_id`. Also if the cluster belonged to a `kmu run` that has
     /// ended.
     pub fn location(&self) -> Result<Location, String> {
-        Run::of(self).map(Run::lock).transpose().map_err(|error| error.to_string())?;
+        self.run().map(Run::lock).transpose().map_err(|error| error.to_string())?;
         let default = self.default_location()?;
         if !self.is_further {
             return Ok(default);
@@ -161,6 +161,14 @@ impl Options {
         let id = self.cluster_id.as_deref();
         default
             .further(id.ok_or("only the first cluster of the configuration can lack a cluster_id")?)
+    }
+
+    /// The run that started this process, unless these options select a cluster outside of it.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn run(&self) -> Option<&'static Run> {
+        let state = self.state.as_ref().filter(|_| !self.ephemeral)?;
+        Run::current().filter(|run| run.cluster() == Path::new(state))
     }
 
     /// Where the default cluster is stored.

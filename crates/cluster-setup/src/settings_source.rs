@@ -100,12 +100,12 @@ impl SettingsSource {
             }
         };
         let settings = &mut description.settings;
-        let conditions = Run::of(&self.options).map(Run::conditions).transpose();
-        let of_run = conditions.map_err(|error| error.to_string())?.map(|it| it.faults);
-        if of_run == Some(None) {
+        let conditions = self.options.run().map(Run::conditions).transpose();
+        let conditions = conditions.map_err(|error| error.to_string())?.unwrap_or_default();
+        if conditions.ignores_configured_faults {
             clear_faults(settings);
         }
-        for option in of_run.iter().flatten().flatten().chain(&self.options.faults) {
+        for option in conditions.faults.iter().chain(&self.options.faults) {
             fault_words::apply(option, settings, self.options.find_command)
                 .map_err(|reason| format!("--fault: {reason}"))?;
         }

@@ -18,9 +18,9 @@ use kmu_hsm::coordinator::{Coordinator, Request};
 use kmu_hsm::fault::{Fault, Target};
 use kmu_hsm::{Clock, Milliseconds};
 use serde::{Deserialize, Serialize};
+use serde_json::json;
 
 use crate::environment::{self, variable};
-use crate::options::Options;
 use journal::{Event, SentRequest};
 
 /// The start of the fault target `request N`.
@@ -40,8 +40,10 @@ pub struct Run {
 /// How every process of a run sets up the cluster.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub struct Conditions {
-    /// The lines of `--fault`, or `None` to ignore the cluster file's faults too.
-    pub faults: Option<Vec<String>>,
+    /// The lines of `--fault`.
+    pub faults: Vec<String>,
+    /// Whether the cluster file's faults are turned off.
+    pub ignores_configured_faults: bool,
     /// Whether waits take real time.
     pub waits: bool,
 }
@@ -119,12 +121,6 @@ impl Run {
         CURRENT.get_or_init(find).as_ref()
     }
 
-    /// The current run, unless `options` select a cluster outside of it.
-    pub(crate) fn of(options: &Options) -> Option<&'static Self> {
-        let state = options.state.as_ref().filter(|_| !options.ephemeral)?;
-        Self::current().filter(|run| run.cluster() == Path::new(state))
-    }
-
     /// The value of [`environment::RUN`] for the run's processes.
     #[must_use]
     pub fn directory(&self) -> &Path {
@@ -152,7 +148,8 @@ impl Run {
     pub fn clear_faults(&self) -> io::Result<()> {
         let lock = self.lock()?;
         let mut state = lock.read()?;
-        state.conditions.faults = None;
+        state.conditions.faults.clear();
+        state.conditions.ignores_configured_faults = true;
         lock.0.set_len(0)?;
         lock.write(&state)
     }
@@ -257,7 +254,14 @@ impl State {
 fn fault_keys(faults: &[Fault]) -> impl Iterator<Item = String> {
     faults.iter().enumerate().map(|(index, fault)| {
         let copies = faults[..index].iter().filter(|earlier| *earlier == fault).count();
-        format!("{fault:?} {copies}")
+        let Fault { target, node, user, times, code, delay, down, stop } = fault;
+        let target = match *target {
+            Target::Any => json!(null),
+            Target::Operation(operation) => json!(operation as u8),
+            Target::Command(name) => json!(name),
+        };
+        let (code, stop) = (code.map(|code| code.0), stop.map(|stop| stop as u8));
+        json!([target, node, user, times, code, delay, down, stop, copies]).to_string()
     })
 }
 
