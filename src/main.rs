@@ -100,10 +100,13 @@ fn run(cli: &Cli) -> io::Result<Exit> {
             replayed.map(Exit::Replayed).or_else(|error| replay_failed(cli, error))
         }
         Some(TopCommand::Run(options)) => {
-            let ran =
-                cli.scenario(&options.cluster).and_then(|it| run::run(options, it, cli.output));
+            let ran = cli
+                .scenario(&options.cluster)
+                .and_then(|it| run::run(options, it, cli.output))
+                .map(run::Status::pass_on);
             Ok(Exit::Ran(
-                ran.inspect_err(|error| report_error(error)).unwrap_or_else(|error| error.status()),
+                ran.inspect_err(|error| report_error(error))
+                    .unwrap_or_else(|error| error.status().pass_on()),
             ))
         }
         Some(TopCommand::Sweep(options)) => {
@@ -112,7 +115,7 @@ fn run(cli: &Cli) -> io::Result<Exit> {
                 .and_then(|it| run::sweep::run(options, it, cli.output));
             Ok(Exit::Ran(match passed.inspect_err(|error| fail(cli, error)) {
                 Ok(passed) => u8::from(!passed),
-                Err(error @ run::Error::Interrupted(_)) => error.status(),
+                Err(error @ run::Error::Interrupted(_)) => error.status().pass_on(),
                 Err(_) => 2,
             }))
         }

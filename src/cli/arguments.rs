@@ -85,7 +85,17 @@ impl Cli {
             _ => option,
         };
         let parse = |arguments: &[OsString]| {
-            Self::command().mut_args(without_empty).try_get_matches_from(arguments)
+            let command = || Self::command().mut_args(without_empty);
+            let matches = command().try_get_matches_from(arguments)?;
+            let state = matches.get_one::<OsString>("state").map(OsString::as_os_str);
+            let Some(variables) = environment::dropped_variables(state) else { return Ok(matches) };
+            let with_default =
+                |option: Arg| match option.get_env().and_then(|name| variables.get(name.to_str()?))
+                {
+                    Some(value) => option.default_value(value.as_os_str()),
+                    None => option,
+                };
+            command().mut_args(with_default).try_get_matches_from(arguments)
         };
         let (mut matches, mut arguments) = (parse(arguments), arguments);
         let reordered;

@@ -55,7 +55,7 @@ impl Cli {
 
     /// Returns an error if `kmu run` or `kmu sweep` was given an option that can't apply to it.
     pub(super) fn run_option_error(&self) -> Option<String> {
-        let state = self.state != std::env::var_os(environment::STATE);
+        let state = self.state != environment::variable(environment::STATE);
         let (option, advice, _) = [
             ("--state", "; to start from a copy of that cluster, use --from", state),
             (

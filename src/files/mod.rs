@@ -3,6 +3,7 @@
 
 pub mod descriptor;
 pub mod journal;
+pub mod private_dir;
 mod temporary;
 pub mod write_file;
 

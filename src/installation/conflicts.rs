@@ -54,6 +54,12 @@ pub fn check_conflicts(root: &Path) -> Result<(), Conflict> {
     Ok(())
 }
 
+/// Whether `kmu install` has put the tools in AWS's directory.
+pub fn is_installed() -> bool {
+    let prefix = Path::new("/").join(Layout::for_package(Package::Aws).prefix);
+    matches!(Manifest::read(&prefix), Ok(Some(_)))
+}
+
 fn has_this_version(program: &Path) -> bool {
     let output = Command::new(program).arg("--version").stdin(Stdio::null()).output();
     output.is_ok_and(|output| output.stdout == VERSION.as_bytes())

@@ -24,7 +24,7 @@ use clap::ValueEnum;
 
 use crate::shell::warn;
 use configure_client::TOOLS;
-pub use conflicts::{Conflict, check_conflicts};
+pub use conflicts::{Conflict, check_conflicts, is_installed};
 pub use file::PROGRAM;
 use layout::{LOGS, Layout, SDK_3_FILES};
 use manifest::{FileState, Manifest};

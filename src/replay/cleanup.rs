@@ -2,23 +2,19 @@
 //! keys.
 
 use std::io;
-use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use signal_hook::consts::SIGINT;
 use signal_hook::low_level;
 
-use crate::shell::output::messages::{report_error, warn};
+use crate::files::private_dir::PrivateDir;
+use crate::shell::output::messages::report_error;
 use crate::shell::signals;
-
-/// How many times to try deleting a scratch directory. An attempt can fail if the replay is still
-/// creating files in it.
-const ATTEMPTS: usize = 100;
 
 pub struct Cleanup {
     is_watching: bool,
     /// The current scratch directory, if a replay is running.
-    pub directory: Option<PathBuf>,
+    pub directory: Option<PrivateDir>,
 }
 
 static CLEANUP: Mutex<Cleanup> = Mutex::new(Cleanup { is_watching: false, directory: None });
@@ -39,25 +35,9 @@ impl Cleanup {
     }
 }
 
-/// Deletes a scratch directory, or warns that it is left behind.
-pub fn delete(directory: &Path) {
-    let attempt = || match std::fs::remove_dir_all(directory) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
-        deleted => deleted,
-    };
-    if let Err(error) = (1..ATTEMPTS).fold(attempt(), |deleted, _| deleted.or_else(|_| attempt())) {
-        warn(&format_args!(
-            "can't delete {}: {error}; delete it yourself, because it may contain exported keys",
-            directory.display()
-        ));
-    }
-}
-
 fn clean_up(signal: i32) {
-    let cleanup = lock();
-    if let Some(directory) = &cleanup.directory {
-        delete(directory);
-    }
+    let mut cleanup = lock();
+    drop(cleanup.directory.take());
     // Never release the lock, so that no other replay can start.
     std::mem::forget(cleanup);
     if signal == SIGINT {

@@ -3,7 +3,7 @@
 //! describes the format.
 
 mod bless;
-pub(crate) mod cleanup;
+mod cleanup;
 mod compare;
 mod corrections;
 mod diff;

@@ -1,25 +1,25 @@
 //! The temporary directory that a replay runs in. It holds the session's input files, and `$` lines
 //! inspect the files that the session writes there.
 
-use std::fs::{File, Permissions};
+use std::fs::File;
 use std::io::{self, Read};
-use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
-
-use tempfile::TempDir;
 
 use super::cleanup;
 use super::input::check_path;
 use super::run::RunContext;
+use crate::files::private_dir::{PrivateDir, temp_dir};
 use crate::hexadecimal;
 use crate::shell::input::words;
 use crate::shell::inspect::{self, Inspection};
 use crate::shell::tool::Outcome;
+use crate::shell::warn;
 use kmu_cluster_setup::own;
 
 /// A private temporary directory. It is the current directory until it is dropped.
 pub struct ScratchDir {
-    directory: TempDir,
+    /// The path of the directory, which `cleanup` owns.
+    directory: PathBuf,
     start_dir: PathBuf,
 }
 
@@ -29,12 +29,10 @@ impl ScratchDir {
     pub fn enter(start_dir: &Path) -> io::Result<Self> {
         let mut cleanup = cleanup::lock();
         cleanup.watch_signals()?;
-        let mut builder = tempfile::Builder::new();
-        builder.prefix(".kmu-replay-").permissions(Permissions::from_mode(0o700));
-        let directory =
-            builder.tempdir().or_else(|error| builder.tempdir_in(start_dir).or(Err(error)))?;
+        let create = |parent: &Path| PrivateDir::new(parent, ".kmu-replay-", warn);
+        let directory = create(&temp_dir()).or_else(|error| create(start_dir).or(Err(error)))?;
         std::env::set_current_dir(directory.path())?;
-        cleanup.directory = Some(directory.path().to_owned());
+        let directory = cleanup.directory.insert(directory).path().to_owned();
         Ok(Self { directory, start_dir: start_dir.to_owned() })
     }
 
@@ -50,7 +48,7 @@ impl ScratchDir {
             return copied_names(value).iter().try_for_each(|name| {
                 check_path(name)?;
                 if name.ends_with('/') {
-                    let made = std::fs::create_dir_all(self.directory.path().join(name));
+                    let made = std::fs::create_dir_all(self.directory.join(name));
                     return made.map_err(|error| named(name, &error));
                 }
                 let found = |path: &Path| path.canonicalize().map_err(|error| named(name, &error));
@@ -87,7 +85,7 @@ impl ScratchDir {
 
     fn write(&self, name: &str, mut content: impl Read) -> Result<(), String> {
         check_path(name)?;
-        let path = self.directory.path().join(name);
+        let path = self.directory.join(name);
         let made = path.parent().map_or(Ok(()), std::fs::create_dir_all);
         let copied = made.and_then(|()| io::copy(&mut content, &mut File::create(&path)?));
         copied.map(drop).map_err(|error| {
@@ -124,7 +122,7 @@ impl ScratchDir {
     fn openssl(&self, words: &[&str]) -> Result<(String, Outcome), String> {
         let output = std::process::Command::new("openssl")
             .args(words)
-            .current_dir(self.directory.path())
+            .current_dir(&self.directory)
             .stdin(std::process::Stdio::null())
             .output()
             .map_err(|error| named("openssl", &error))?;
@@ -145,9 +143,7 @@ impl Drop for ScratchDir {
         let mut cleanup = cleanup::lock();
         // `drop` can't return an error. If this fails, the next use of a relative path reports one.
         let _ = std::env::set_current_dir(&self.start_dir);
-        cleanup::delete(self.directory.path());
-        self.directory.disable_cleanup(true);
-        cleanup.directory = None;
+        drop(cleanup.directory.take());
     }
 }
 

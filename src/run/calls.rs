@@ -5,6 +5,7 @@ use std::collections::{HashMap, HashSet};
 use std::path::{Path, PathBuf};
 
 use super::differences::{DIFFERENCES, KnownDifference};
+use crate::files::private_dir::temp_dir;
 use crate::shell::input::secrets::MASK;
 use crate::shell::input::words::quoted;
 use kmu_cluster_setup::cryptoki;
@@ -149,7 +150,7 @@ struct FileNames<'a> {
 
 impl<'a> FileNames<'a> {
     fn new(directory: &'a Path) -> Self {
-        let temporary = std::env::temp_dir().canonicalize().ok();
+        let temporary = temp_dir().canonicalize().ok();
         let temporary = temporary.filter(|temporary| temporary.starts_with(directory));
         Self { directory, temporary, others: Vec::new() }
     }

@@ -10,6 +10,7 @@ mod key_state;
 mod options;
 mod process;
 mod report;
+mod setup;
 mod snapshot;
 pub mod sudo;
 pub mod sweep;
@@ -19,6 +20,8 @@ mod untriggered;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
+use signal_hook::consts::SIGINT;
+
 use crate::files::write_file::{Readers, is_same_file, write_file};
 use crate::replay::diff_texts;
 use crate::shell::output::workflow_commands::escape_commands;
@@ -26,7 +29,7 @@ use crate::shell::presentation::Format;
 use crate::shell::warn;
 use kmu_cluster_setup::read_whole::read_text;
 pub use options::{ClusterOptions, RunOptions, Scenario, SweepOptions};
-use process::Signals;
+pub use process::Status;
 use report::Report;
 use testbed::Testbed;
 
@@ -38,6 +41,8 @@ pub enum Error {
     Invalid(String),
     #[error("{}: {cause}", path.display())]
     File { path: PathBuf, cause: io::Error },
+    #[error("can't copy {} to {}: {cause}", from.display(), to.display())]
+    Copy { from: PathBuf, to: PathBuf, cause: io::Error },
     /// The program couldn't be started.
     #[error("can't run {}: {cause}{}", program.display(), process::advice(program, cause))]
     Start { program: PathBuf, cause: io::Error },
@@ -59,12 +64,14 @@ impl Error {
     pub const STATUS: u8 = 125;
 
     /// The exit status of `kmu run`, which follows `timeout` and `env`.
-    pub fn status(&self) -> u8 {
+    pub fn status(&self) -> Status {
         match self {
-            Self::Start { cause, .. } if cause.kind() == io::ErrorKind::NotFound => 127,
-            Self::Start { .. } => 126,
-            Self::Interrupted(signal) => process::Status::Killed(*signal).number(),
-            _ => Self::STATUS,
+            Self::Start { cause, .. } if cause.kind() == io::ErrorKind::NotFound => {
+                Status::Exited(127)
+            }
+            Self::Start { .. } => Status::Exited(126),
+            Self::Interrupted(signal) => Status::Killed(*signal),
+            _ => Status::Exited(Self::STATUS),
         }
     }
 
@@ -74,28 +81,28 @@ impl Error {
 }
 
 /// Runs the program on a temporary cluster, reports what it did, and returns kmu's exit status.
-pub fn run(options: &RunOptions, scenario: Scenario, format: Format) -> Result<u8, Error> {
+pub fn run(options: &RunOptions, scenario: Scenario, format: Format) -> Result<Status, Error> {
     let expected = options.expect.as_deref().map(read_expected).transpose()?;
     if let Some(file) = &options.report {
         check_destination(file)?;
-        if options.expect.as_ref().is_some_and(|expected| is_same_file(expected, file)) {
-            return Err(Error::Invalid(format!(
-                "--report would overwrite {}, which --expect reads; give it another file",
-                file.display()
-            )));
-        }
+        check_inputs_survive(file, options, &scenario)?;
     }
-    let signals = Signals::catch()?;
-    let testbed = Testbed::prepare(scenario, &signals)?;
+    let testbed = Testbed::prepare(scenario)?;
     let copy = testbed.copy_cluster(None)?;
-    let status = signals.run_in_foreground(&mut copy.command(&options.program))?;
+    let (status, received) =
+        testbed.signals.run_in_foreground(&options.program, &|command| copy.configure(command))?;
     let report = Report::new(&testbed, &copy, status)?;
     let text = report.render(format);
-    if let Some(file) = &options.report {
+    // Compare numbers, because a trap may clean up and then exit with 128 plus the signal.
+    let is_interrupted = received.iter().any(|it| Status::Killed(*it).number() == status.number());
+    if let Some(file) = options.report.as_ref().filter(|file| is_interrupted && file.is_file()) {
+        print_to_stderr(&text);
+        warn(&format_args!("the program was interrupted, so {} is unchanged", file.display()));
+    } else if let Some(file) = &options.report {
         write_file(file, text.as_bytes(), Readers::Unrestricted).map_err(Error::in_file(file))?;
     }
     let is_denied = options.deny_warnings && !report.warnings.is_empty();
-    let status = match options.expect.as_ref().zip(expected) {
+    let number = match options.expect.as_ref().zip(expected) {
         Some((file, expected)) if expected != text => {
             let diff = diff_texts(&expected, &text, false);
             print_to_stderr(&format!("The report differs from {}:\n{diff}", file.display()));
@@ -109,7 +116,10 @@ pub fn run(options: &RunOptions, scenario: Scenario, format: Format) -> Result<u
     } else if is_denied {
         report.warnings.iter().for_each(|warning| warn(warning));
     }
-    Ok(if status == 0 && is_denied { 1 } else { status })
+    Ok(match status {
+        Status::Killed(SIGINT) if is_interrupted => status,
+        _ => Status::Exited(if number == 0 && is_denied { 1 } else { number }),
+    })
 }
 
 fn read_expected(file: &Path) -> Result<String, Error> {
@@ -131,6 +141,31 @@ fn check_destination(file: &Path) -> Result<(), Error> {
     }
     let directory = file.parent().filter(|directory| !directory.as_os_str().is_empty());
     directory.map_or(Ok(()), |it| it.metadata().map(drop).map_err(Error::in_file(it)))
+}
+
+/// Rejects a report file that is also one of the run's inputs.
+fn check_inputs_survive(
+    file: &Path,
+    options: &RunOptions,
+    scenario: &Scenario,
+) -> Result<(), Error> {
+    let inputs = [
+        ("--expect reads", options.expect.as_deref()),
+        ("--setup reads", scenario.setup.as_deref()),
+        ("--cluster reads", scenario.session.cluster.as_deref()),
+        ("--faults reads", scenario.session.faults.as_deref()),
+        (
+            "is the program",
+            options.program.first().map(Path::new).filter(|it| it.iter().count() > 1),
+        ),
+    ];
+    match inputs.iter().find(|(_, input)| input.is_some_and(|input| is_same_file(input, file))) {
+        Some((role, _)) => Err(Error::Invalid(format!(
+            "--report would overwrite {}, which {role}; give it another file",
+            file.display()
+        ))),
+        None => Ok(()),
+    }
 }
 
 fn print_to_stderr(text: &str) {

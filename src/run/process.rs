@@ -1,32 +1,35 @@
 //! Starts the user's program, and handles signals while it runs.
 
-use std::fmt;
-use std::io::{self, Read};
-use std::os::unix::net::UnixStream;
-use std::os::unix::process::{CommandExt, ExitStatusExt};
+use std::ffi::OsString;
+use std::fs::File;
+use std::os::unix::process::ExitStatusExt;
 use std::path::Path;
 use std::process::{Child, Command, ExitStatus};
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::mpsc::{self, Receiver};
+use std::sync::{Arc, PoisonError, RwLock};
 use std::time::{Duration, Instant};
+use std::{fmt, io, thread};
 
-use kmu_client::posix::is_ignored;
+use kmu_client::posix::start_in_new_session;
+use nix::errno::Errno;
 use nix::sys::signal::{self, Signal};
-use nix::unistd::Pid;
-use signal_hook::consts::SIGCHLD;
-use signal_hook::{flag, low_level};
+use nix::unistd::{Pid, getpgrp, tcgetpgrp};
+use rustix::process::{WaitId, WaitIdOptions, waitid};
+use signal_hook::consts::{SIGCHLD, SIGINT, SIGQUIT};
+use signal_hook::flag;
 
 use super::Error;
-use crate::shell::signals::take_over;
+use crate::shell::signals::{fatal_signals_with, take_default_action, take_over};
 
-/// The signals that a terminal sends to the whole process group, and so to the program too.
-const FROM_TERMINAL: [Signal; 2] = [Signal::SIGINT, Signal::SIGQUIT];
+/// How often to check for signals while a program runs.
+const POLL_INTERVAL: Duration = Duration::from_millis(25);
 
-const FORWARDED: [Signal; 5] =
-    [Signal::SIGTERM, Signal::SIGHUP, Signal::SIGALRM, Signal::SIGUSR1, Signal::SIGUSR2];
+/// How long a process group has to exit, both before SIGTERM and before SIGKILL.
+const GRACE_PERIOD: Duration = Duration::from_secs(1);
 
-/// How often to check on the program anyway, in case kmu was started with SIGCHLD blocked.
-const POLL_INTERVAL: Duration = Duration::from_millis(250);
+/// Locked for writing while a program starts. See [`while_none_starts`].
+static STARTING: RwLock<()> = RwLock::new(());
 
 /// How a program ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -44,6 +47,15 @@ impl Status {
             Self::Exited(status) => status,
             Self::Killed(signal) => u8::try_from(128 + signal).unwrap_or(u8::MAX),
         }
+    }
+
+    /// Returns kmu's own exit status, or dies of SIGINT. A shell stops its loop on Ctrl-C only if
+    /// the command was killed by that signal.
+    pub fn pass_on(self) -> u8 {
+        if self == Self::Killed(SIGINT) {
+            take_default_action(SIGINT);
+        }
+        self.number()
     }
 }
 
@@ -67,105 +79,174 @@ impl fmt::Display for Status {
 }
 
 /// Catches the signals that would end kmu before it has deleted its temporary files.
-pub struct Signals {
-    received: Vec<(Signal, Arc<AtomicBool>)>,
-    /// Gets a byte for each signal, including SIGCHLD.
-    wakeups: UnixStream,
-}
+pub struct Signals(Vec<(i32, Arc<AtomicBool>)>);
+
+/// Sets up a program's environment and standard streams.
+pub type Configure<'a> = &'a dyn Fn(&mut Command) -> io::Result<()>;
 
 impl Signals {
     /// Installs the handlers. A signal that is ignored stays ignored, for the program too.
     pub fn catch() -> io::Result<Self> {
-        let (wakeups, waker) = UnixStream::pair()?;
-        let mut received = Vec::new();
-        for signal in FROM_TERMINAL.into_iter().chain(FORWARDED) {
-            if !is_ignored(signal as i32) {
-                let is_received = Arc::default();
-                flag::register(signal as i32, Arc::clone(&is_received))?;
-                low_level::pipe::register(signal as i32, waker.try_clone()?)?;
-                take_over(signal as i32);
-                received.push((signal, is_received));
-            }
+        let mut flags = Vec::new();
+        for signal in fatal_signals_with(&[SIGINT]) {
+            let is_pending = Arc::default();
+            flag::register(signal, Arc::clone(&is_pending))?;
+            take_over(signal);
+            flags.push((signal, is_pending));
         }
-        low_level::pipe::register(SIGCHLD, waker)?;
-        Ok(Self { received, wakeups })
+        // If SIGCHLD stayed ignored, the system would discard the program's exit status.
+        flag::register(SIGCHLD, Arc::default())?;
+        Ok(Self(flags))
     }
 
-    /// Fails if a signal has arrived while no program was there to get it.
+    /// Fails if a signal has arrived that wasn't passed on to a program.
     pub fn check(&self) -> Result<(), Error> {
-        self.take().map_or(Ok(()), |signal| Err(Error::Interrupted(signal as i32)))
+        let pending = self.0.iter().find(|(_, flag)| flag.load(Ordering::SeqCst));
+        pending.map_or(Ok(()), |(signal, _)| Err(Error::Interrupted(*signal)))
     }
 
-    /// Runs a program in kmu's process group, and lets it decide what a signal means.
-    pub fn run_in_foreground(&self, command: &mut Command) -> Result<Status, Error> {
+    /// Runs a program in kmu's process group, and lets it decide what a signal means. Also returns
+    /// the signals that kmu received meanwhile.
+    pub fn run_in_foreground(
+        &self,
+        words: &[OsString],
+        configure: Configure<'_>,
+    ) -> Result<(Status, Vec<i32>), Error> {
         self.check()?;
-        let mut child = spawn(command)?;
+        let mut process = Process::start(words, configure)?;
+        let mut received = Vec::new();
         loop {
-            if let Some(status) = child.try_wait()? {
-                return Ok(status.into());
-            }
-            while let Some(signal) = self.take() {
-                if FORWARDED.contains(&signal) {
+            let status = process.wait(POLL_INTERVAL)?;
+            for (signal, _) in self.0.iter().filter(|(_, flag)| flag.swap(false, Ordering::SeqCst))
+            {
+                received.push(*signal);
+                if status.is_none() && !is_from_terminal(*signal) {
                     // This fails only if the program has changed its user. Keep waiting for it.
-                    let _ = signal::kill(pid(&child), signal);
+                    let _ = signal::kill(process.pid(), Signal::try_from(*signal).ok());
                 }
             }
-            self.sleep(POLL_INTERVAL)?;
+            if let Some(status) = status {
+                return Ok((status, received));
+            }
         }
     }
 
-    /// Runs a program in a process group of its own. The status is `None` if it hasn't exited
-    /// within `timeout`. A signal interrupts kmu.
-    pub fn run_in_group(
+    /// Runs a program in a session of its own. The status is `None` if it hasn't exited within
+    /// `timeout`. A signal interrupts kmu.
+    pub fn run_in_session(
         &self,
-        command: &mut Command,
+        words: &[OsString],
+        configure: Configure<'_>,
         timeout: Duration,
     ) -> Result<(Option<Status>, Group), Error> {
-        let mut group = Group(spawn(command.process_group(0))?);
+        self.check()?;
+        let mut group = Group(Process::start(words, &|command| {
+            start_in_new_session(command);
+            configure(command)
+        })?);
         let deadline = Instant::now() + timeout;
         loop {
+            let status = group.0.wait(POLL_INTERVAL)?;
             self.check()?;
-            let status = group.0.try_wait()?;
-            let left = deadline.saturating_duration_since(Instant::now());
-            if status.is_some() || left.is_zero() {
-                return Ok((status.map(Status::from), group));
+            if status.is_some() || Instant::now() >= deadline {
+                return Ok((status, group));
             }
-            self.sleep(left.min(POLL_INTERVAL))?;
         }
-    }
-
-    fn take(&self) -> Option<Signal> {
-        let mut received = self.received.iter();
-        received.find(|(_, flag)| flag.swap(false, Ordering::SeqCst)).map(|(signal, _)| *signal)
-    }
-
-    /// Sleeps until a signal arrives or `time` has passed.
-    fn sleep(&self, time: Duration) -> io::Result<()> {
-        self.wakeups.set_read_timeout(Some(time))?;
-        // A timeout and an interruption are both errors here, and both end the sleep.
-        let _ = (&self.wakeups).read(&mut [0; 64]);
-        Ok(())
     }
 }
 
-/// A program's process group, which is killed when this is dropped.
-pub struct Group(Child);
+/// Whether kmu's terminal can have sent `signal`, in which case the program has received it too.
+fn is_from_terminal(signal: i32) -> bool {
+    [SIGINT, SIGQUIT].contains(&signal)
+        && File::open("/dev/tty").is_ok_and(|terminal| tcgetpgrp(terminal) == Ok(getpgrp()))
+}
+
+/// A program's process group, which is ended when this is dropped.
+pub struct Group(Process);
+
+impl Group {
+    /// Waits up to [`GRACE_PERIOD`] for all processes to exit, and returns whether they have.
+    fn wait_until_empty(&mut self) -> bool {
+        let deadline = Instant::now() + GRACE_PERIOD;
+        while self.0.is_running() || signal::killpg(self.0.pid(), None).is_ok() {
+            if Instant::now() >= deadline {
+                return false;
+            }
+            thread::sleep(Duration::from_millis(2));
+        }
+        true
+    }
+}
 
 impl Drop for Group {
     fn drop(&mut self) {
-        // These fail if the processes have already exited. The program may have left its group.
-        let _ = signal::killpg(pid(&self.0), Signal::SIGKILL);
-        let _ = self.0.kill();
-        let _ = self.0.wait();
+        // A process such as `tee` may still be writing after the program has exited.
+        if !self.0.is_running() && self.wait_until_empty() {
+            return;
+        }
+        // These calls fail if the processes have exited meanwhile.
+        let _ = signal::killpg(self.0.pid(), Signal::SIGTERM);
+        if !self.wait_until_empty() {
+            let _ = signal::killpg(self.0.pid(), Signal::SIGKILL);
+            let _ = self.0.wait(GRACE_PERIOD);
+        }
     }
 }
 
-fn spawn(command: &mut Command) -> Result<Child, Error> {
-    command.spawn().map_err(|cause| Error::Start { program: command.get_program().into(), cause })
+/// A child process that can be waited for with a timeout.
+struct Process {
+    child: Child,
+    /// Disconnects when the child exits.
+    exit: Receiver<()>,
 }
 
-fn pid(child: &Child) -> Pid {
-    Pid::from_raw(child.id().cast_signed())
+impl Process {
+    fn start(words: &[OsString], configure: Configure<'_>) -> Result<Self, Error> {
+        let spawn = |prefix: &[&str]| {
+            let mut words = prefix.iter().map(OsString::from).chain(words.iter().cloned());
+            let mut command = Command::new(words.next().unwrap_or_default());
+            configure(command.args(words))?;
+            let _starting = STARTING.write().unwrap_or_else(PoisonError::into_inner);
+            command.spawn()
+        };
+        let child = match spawn(&[]) {
+            // The shell interprets a script without `#!`, but rejects a binary for another system.
+            Err(error) if error.raw_os_error() == Some(Errno::ENOEXEC as i32) => {
+                spawn(&["/bin/sh", "-c", r#"exec "$0" "$@""#])
+            }
+            child => child,
+        };
+        let program = words.first().cloned().unwrap_or_default().into();
+        let child = child.map_err(|cause| Error::Start { program, cause })?;
+        let (pid, (sender, exit)) = (rustix::process::Pid::from_child(&child), mpsc::channel());
+        thread::Builder::new().spawn(move || {
+            // Leave the child for `wait` to reap, so that its ID stays valid until then.
+            let options = WaitIdOptions::EXITED | WaitIdOptions::NOWAIT;
+            let _ = rustix::io::retry_on_intr(|| waitid(WaitId::Pid(pid), options));
+            drop(sender);
+        })?;
+        Ok(Self { child, exit })
+    }
+
+    fn wait(&mut self, timeout: Duration) -> io::Result<Option<Status>> {
+        let _ = self.exit.recv_timeout(timeout);
+        Ok(self.child.try_wait()?.map(Status::from))
+    }
+
+    fn is_running(&mut self) -> bool {
+        matches!(self.child.try_wait(), Ok(None))
+    }
+
+    fn pid(&self) -> Pid {
+        Pid::from_raw(self.child.id().cast_signed())
+    }
+}
+
+/// Calls `write` while no other thread starts a program. A new process briefly inherits kmu's open
+/// files, and a script can't be executed while it is open for writing.
+pub fn while_none_starts<T>(write: impl FnOnce() -> T) -> T {
+    let _guard = STARTING.read().unwrap_or_else(PoisonError::into_inner);
+    write()
 }
 
 /// Returns advice to append to the error for a program that couldn't be started.
@@ -177,9 +258,6 @@ pub fn advice(program: &Path, cause: &io::Error) -> String {
         io::ErrorKind::NotFound if is_bare_name => format!("; did you mean ./{name}?"),
         io::ErrorKind::NotFound => String::from("; check its #! line, and its line endings"),
         io::ErrorKind::PermissionDenied => String::from("; make it executable with chmod +x"),
-        _ if cause.raw_os_error() == Some(nix::errno::Errno::ENOEXEC as i32) => {
-            String::from("; a script needs a first line such as #!/bin/sh")
-        }
         _ => String::new(),
     }
 }

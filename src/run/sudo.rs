@@ -6,41 +6,80 @@ use std::os::unix::process::CommandExt;
 use std::path::Path;
 use std::process::{Command, ExitCode};
 
+use clap::Parser;
+use clap::error::ContextKind;
+use nix::unistd::{User, geteuid};
+
 use crate::shell::output::messages::report_error;
 use kmu_cluster_setup::run::Run;
 
 pub(super) const NAME: &str = "sudo";
 
-/// The short options that make no difference without a change of user.
-const IGNORED: &str = "EHn";
+/// The options that make no difference without a change of user.
+#[derive(Parser)]
+#[command(disable_help_flag = true, args_override_self = true)]
+struct Sudo {
+    #[arg(short = 'E', short_aliases = ['H', 'n', 'S'])]
+    _ignored: bool,
+    #[arg(long = "preserve-env", num_args = 0..=1, require_equals = true)]
+    _preserved: Vec<OsString>,
+    /// `-v` and `-k` manage cached credentials, and need no command.
+    #[arg(short = 'v', short_alias = 'k')]
+    manages_credentials: bool,
+    #[arg(short, long)]
+    user: Option<String>,
+    #[arg(trailing_var_arg = true)]
+    command: Vec<OsString>,
+}
 
 /// Acts as `sudo` if kmu was invoked under that name in a run. Otherwise, returns `None`.
 pub fn run_as_named(arguments: &[OsString]) -> Option<ExitCode> {
-    let (name, mut words) = arguments.split_first()?;
-    if Path::new(name).file_name()? != NAME || Run::current().is_none() {
+    if Path::new(arguments.first()?).file_name()? != NAME || Run::current().is_none() {
         return None;
     }
-    let fail = |reason: String| {
-        report_error(&format_args!("sudo in kmu run: {reason}"));
-        Some(ExitCode::FAILURE)
+    let Err(reason) = sudo(arguments) else { return Some(ExitCode::SUCCESS) };
+    report_error(&format_args!("sudo in kmu run: {reason}"));
+    Some(ExitCode::FAILURE)
+}
+
+fn sudo(arguments: &[OsString]) -> Result<(), String> {
+    let unsupported = |option: String| {
+        format!(
+            "{option} isn't supported; commands run as the current user, and the only options are \
+             -E, -H, -k, -n, -S, -v, --preserve-env, and -u with root or that user"
+        )
     };
-    while let Some((word, rest)) = words.split_first() {
-        let word = word.to_string_lossy();
-        let Some(letters) = word.strip_prefix('-') else { break };
-        words = rest;
-        if letters == "-" {
-            break;
-        } else if letters.is_empty() || !letters.chars().all(|letter| IGNORED.contains(letter)) {
-            return fail(format!(
-                "{word} isn't supported; commands run as the current user, and the only options \
-                 are -E, -H and -n"
-            ));
-        }
+    let Sudo { manages_credentials, user, command, .. } =
+        Sudo::try_parse_from(arguments).map_err(|error| {
+            let option = error.get(ContextKind::InvalidArg);
+            unsupported(option.map_or_else(|| "an argument".to_owned(), ToString::to_string))
+        })?;
+    if let Some(user) = user.filter(|user| !is_root_or_current(user)) {
+        return Err(unsupported(format!("-u {user}")));
     }
-    if words.is_empty() {
-        return fail(String::from("expected a command"));
+    if command.is_empty() && !manages_credentials {
+        return Err(String::from("expected a command"));
+    }
+    if command.is_empty() || controls_daemon(&command) {
+        return Ok(());
     }
     // Like sudo, env accepts NAME=VALUE words before the command.
-    let error = Command::new("/usr/bin/env").arg("--").args(words).exec();
-    fail(format!("can't run /usr/bin/env: {error}"))
+    let error = Command::new("/usr/bin/env").arg("--").args(command).exec();
+    Err(format!("can't run /usr/bin/env: {error}"))
+}
+
+fn is_root_or_current(user: &str) -> bool {
+    let id = geteuid();
+    ["root", "#0", &format!("#{id}")].contains(&user)
+        || User::from_uid(id).ok().flatten().is_some_and(|current| current.name == user)
+}
+
+/// Whether a command manages the client daemon of Client SDK 3, which kmu doesn't need.
+fn controls_daemon(command: &[OsString]) -> bool {
+    let names = command.iter().filter_map(|word| Path::new(word).file_name()?.to_str());
+    matches!(
+        names.filter(|word| !word.starts_with('-')).collect::<Vec<_>>()[..],
+        ["service", "cloudhsm-client", _]
+            | ["systemctl", _, "cloudhsm-client" | "cloudhsm-client.service"]
+    )
 }

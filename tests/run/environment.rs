@@ -1,8 +1,6 @@
-//! The cluster, `PATH`, signals and exit status of a run.
+//! The cluster, `PATH` and exit status of a run.
 
-use std::process::Stdio;
-
-use kmu_test_support::{Finished, with_default_signals};
+use kmu_test_support::{Finished, LOGIN, library_path};
 use serde_json::json;
 
 use crate::{command, kmu, on_script, report, results, scratch_with, temporary_files, wait_for};
@@ -27,6 +25,8 @@ fn exit_status_is_that_of_the_program_or_tells_why_it_did_not_run() {
         ("run --faults nothing ./script", 125, "nothing: No such file"),
         ("run --fault sing:down ./script", 125, "unknown command \"sing\""),
         ("run --expect nothing ./script", 125, "create it with --report"),
+        ("run --report script ./script", 125, "which is the program"),
+        ("run --report keys.txt --setup keys.txt ./script", 125, "which --setup reads"),
         ("run --report no/report ./script", 125, "no: No such file"),
     ] {
         let finished = kmu(&scratch, &arguments.split(' ').collect::<Vec<_>>());
@@ -37,7 +37,8 @@ fn exit_status_is_that_of_the_program_or_tells_why_it_did_not_run() {
 
 #[test]
 fn run_leaves_the_users_cluster_alone_even_through_sudo_and_from() {
-    let scratch = scratch_with("sudo -E -Hn A=b kmu --login deleteKey -k 6 && ! sudo -u root true");
+    let scratch =
+        scratch_with("sudo -E -Hn A=b kmu --login deleteKey -k 6 && ! sudo -u someone true");
     scratch
         .run(&["--state", "mine", "--login", "genSymKey", "-t", "31", "-s", "16", "-l", "k"], "");
     let keys = || scratch.run(&["--state", "mine", "cluster", "keys"], "").succeeded();
@@ -46,7 +47,7 @@ fn run_leaves_the_users_cluster_alone_even_through_sudo_and_from() {
     let finished = Finished(run.env("KMU_STATE", scratch.path("mine")).output().unwrap());
     finished.succeeded();
     assert!(finished.stderr().contains("  - 6       secret  AES   128 "), "{}", finished.stderr());
-    assert!(finished.stderr().contains("-u isn't supported"));
+    assert!(finished.stderr().contains("-u someone isn't supported"));
     assert_eq!(keys(), before);
 }
 
@@ -63,18 +64,86 @@ fn setup_runs_without_faults_and_its_keys_are_on_every_node() {
 }
 
 #[test]
-fn kmu_outlives_interrupts_and_forwards_termination() {
-    for (signal, status) in [("TERM", 143), ("HUP", 129), ("ALRM", 142)] {
-        let scratch = scratch_with("echo > started; exec sleep 600");
-        let mut run = command(&scratch, &["run", "./script"]);
-        let child = with_default_signals(&mut run).stderr(Stdio::piped()).spawn().unwrap();
-        wait_for(&scratch, "started");
-        scratch.shell(&format!("for s in INT QUIT {signal}; do kill -$s {}; done", child.id()));
-        let finished = Finished(child.wait_with_output().unwrap());
-        assert_eq!(finished.status(), status);
-        assert!(finished.stderr().ends_with(&format!("The program was killed by SIG{signal}.\n")));
-        assert_eq!(temporary_files(&scratch), 0);
+fn setup_warns_about_commands_after_exit() {
+    let scratch = scratch_with("must findKey");
+    let warning =
+        "kmu: keys.txt: the commands after line 2 don't run, because it exits; remove that line\n";
+    for (script, expected) in [
+        ("findKey\nexit\nfindKey\n", warning),
+        ("\u{feff}\r\nCommand:  quit\r\nfindKey", warning),
+        ("findKey -l exit\nfindKey\nexit\n\n# Done.\nexit\n", ""),
+    ] {
+        scratch.write("keys.txt", script);
+        assert_eq!(on_script(&scratch, "run", &["--report", "report"]).stderr(), expected);
     }
+}
+
+#[test]
+fn sudo_accepts_harmless_options_and_the_client_service() {
+    let scratch = scratch_with("");
+    for (words, status) in [
+        ("-v", 0),
+        ("-k", 0),
+        ("-k sh -c 'exit 7'", 7),
+        ("-H -S -n -u root sh -c 'exit 7'", 7),
+        ("-Eu\"#$(id -u)\" -- sh -c 'exit 7'", 7),
+        ("--preserve-env=A,B --preserve-env sh -c 'exit 7'", 7),
+        ("service cloudhsm-client start", 0),
+        ("systemctl restart cloudhsm-client.service", 0),
+        ("./systemctl restart nginx", 127),
+        ("-i true", 1),
+        ("-n", 1),
+    ] {
+        let finished = kmu(&scratch, &["run", "sh", "-c", &format!("sudo {words}")]);
+        assert_eq!(finished.status(), status, "{words}: {}", finished.stderr());
+    }
+}
+
+#[test]
+fn path_alone_leads_to_the_cluster_and_settings_of_the_run() {
+    for filter in ["-i PATH=$PATH HOME=$HOME", "-u KMU_STATE", "-u KMU_RUN -u KMU_FAULTS"] {
+        let delete = format!("env {filter} key_mgmt_util singlecmd {LOGIN} deleteKey -k 8");
+        let scratch =
+            scratch_with(&format!("{delete}; {delete}; env {filter} kmu cluster keys > keys"));
+        scratch.write("faults", "deleteKey: code 0xa8");
+        let report = report(&scratch, &["--faults", "faults"]);
+        assert_eq!(results(&report), ["deleteKey -k 8: 0xa8", "deleteKey -k 8: ok"]);
+        assert!(scratch.read("keys").contains("v1") && !scratch.path(".local").exists());
+    }
+}
+
+#[test]
+#[ignore = "needs opensc"]
+fn library_finds_the_run_on_its_path() {
+    let scratch = scratch_with(&format!(
+        "env -i PATH=$PATH HOME=$HOME pkcs11-tool --module {} --login --pin example_user:example_pwd \
+         --delete-object --type secrkey --label backup",
+        library_path().display()
+    ));
+    assert_eq!(report(&scratch, &[])["keys"]["removed"][0]["label"], "backup");
+}
+
+#[test]
+fn another_state_takes_nothing_from_the_run() {
+    let scratch = scratch_with(
+        "env -i PATH=$PATH KMU_STATE=own kmu --login findKey && env -i PATH=$PATH kmu --login findKey --state own",
+    );
+    scratch.write("faults", "any: down always");
+    let report = report(&scratch, &["--faults", "faults"]);
+    assert_eq!((&report["status"], &report["requests"]), (&json!(0), &json!([])));
+}
+
+#[test]
+fn path_of_an_ended_run_is_an_error_but_a_similar_entry_is_ignored() {
+    let scratch = scratch_with("printf %s ${PATH%%:*}");
+    let entry = on_script(&scratch, "run", &[]).succeeded();
+    let with_path = |path: &str| {
+        Finished(command(&scratch, &["--login", "findKey"]).env("PATH", path).output().unwrap())
+    };
+    let late = with_path(&format!("/bin:{entry}"));
+    assert!(late.stderr().contains(&format!("remove {entry} from PATH")), "{}", late.stderr());
+    assert_eq!((late.status(), temporary_files(&scratch)), (255, 0));
+    with_path(&format!("{}:/srv/kmu-run-tests/bin", &entry[1..])).succeeded();
 }
 
 #[test]

@@ -2,8 +2,10 @@
 #![allow(clippy::unwrap_used, clippy::panic)]
 
 mod clients;
+mod copy;
 mod environment;
 mod faults;
+mod processes;
 mod report;
 mod sweep;
 

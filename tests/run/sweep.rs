@@ -1,14 +1,10 @@
 //! The verdicts of `kmu sweep`, and what it refuses.
 
-use std::process::Stdio;
-
 use kmu_test_support::rng::{Rng, repetitions};
-use kmu_test_support::{Finished, LOGIN, Scratch, with_default_signals};
+use kmu_test_support::{Finished, LOGIN, Scratch};
 use serde_json::{Value, json};
 
-use crate::{
-    command, kmu, on_script, report, scratch_with, temporary_files, wait_for, write_script,
-};
+use crate::{kmu, on_script, report, scratch_with, write_script};
 
 /// Sweeps `script`, and returns the exit status and the findings.
 fn sweep(scratch: &Scratch, options: &[&str]) -> (i32, Vec<Value>) {
@@ -276,7 +272,7 @@ fn programs_that_cannot_be_judged_are_refused() {
         (
             "must findKey; echo oops; exit 3",
             &[][..],
-            "the program exited with 3; it runs in an empty directory",
+            "the program exited with 3; its standard input was empty",
         ),
         ("echo oops", &[], "made no request"),
         ("key_mgmt_util singlecmd findKey; :", &[], "no request succeeded (findKey: 0xa0)"),
@@ -331,20 +327,4 @@ fn each_run_gets_its_own_copy_of_the_files() {
     kmu(&scratch, &[&["sweep"], &copies[..], &["sh", "script"]].concat()).succeeded();
     kmu(&scratch, &["sweep", "--copy", ".", "sh", "script"]).succeeded();
     assert_eq!(scratch.read("data/input"), "text");
-}
-
-#[test]
-fn interrupt_kills_the_process_group_and_deletes_the_files() {
-    let scratch = scratch_with(
-        "mkfifo \"$HOME/pipe\"; echo > \"$HOME/started\"; sleep 600 > \"$HOME/pipe\" & wait",
-    );
-    let mut sweep = command(&scratch, &["sweep", "./script"]);
-    let child = with_default_signals(&mut sweep).stderr(Stdio::piped()).spawn().unwrap();
-    wait_for(&scratch, "started");
-    let pipe = std::fs::File::open(scratch.path("pipe")).unwrap();
-    scratch.shell(&format!("kill -INT {}", child.id()));
-    assert_eq!(Finished(child.wait_with_output().unwrap()).status(), 130);
-    // The pipe ends only when the background process is gone.
-    assert_eq!(std::io::read_to_string(pipe).unwrap(), "");
-    assert_eq!(temporary_files(&scratch), 0);
 }

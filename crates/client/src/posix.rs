@@ -1,10 +1,12 @@
-//! POSIX calls that inspect this process. They have no safe wrappers, because they take descriptor
-//! numbers that may be closed, or use C structs. Unlike `/proc`, they also work on macOS.
+//! POSIX calls that have no safe wrappers, for example because they take descriptor numbers that may
+//! be closed, or use C structs. Unlike `/proc`, they also work on macOS.
 
 use std::ffi::c_int;
 use std::fs::File;
 use std::mem::MaybeUninit;
 use std::os::fd::{FromRawFd, RawFd};
+use std::os::unix::process::CommandExt;
+use std::process::Command;
 
 /// The number of descriptors to scan if `/dev/fd` is missing. The system's own limit can be as high
 /// as a billion.
@@ -19,6 +21,18 @@ pub fn is_ignored(signal: c_int) -> bool {
     // SAFETY: `action` started out zeroed, which is a valid `sigaction`, so it is initialized even
     // if the call failed.
     result == 0 && unsafe { action.assume_init() }.sa_sigaction == libc::SIG_IGN
+}
+
+/// Makes a command start in a session and process group of its own, without a terminal.
+pub fn start_in_new_session(command: &mut Command) {
+    // SAFETY: the closure runs between fork and exec. It calls only the async-signal-safe `setsid`,
+    // which takes no arguments, and reads `errno`.
+    unsafe {
+        command.pre_exec(|| match libc::setsid() {
+            -1 => Err(std::io::Error::last_os_error()),
+            _ => Ok(()),
+        });
+    }
 }
 
 /// Duplicates a descriptor if the process inherited it and it is open for writing. Files that

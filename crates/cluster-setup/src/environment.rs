@@ -2,6 +2,10 @@
 
 use std::env;
 use std::ffi::{OsStr, OsString};
+use std::path::Path;
+use std::sync::OnceLock;
+
+use crate::run_directory::{RunDirectory, Variables};
 
 /// The clock: `system`, or `virtual` for simulated time.
 pub const CLOCK: &str = "KMU_CLOCK";
@@ -41,9 +45,43 @@ pub(crate) const NAMES: [&str; 14] = [
     PKCS11, PKCS11_LOG, PROFILE, STATE, USER,
 ];
 
-/// The value of a variable, unless it [counts as unset](counts_as_unset).
+/// The value of a variable, unless it [counts as unset](counts_as_unset). In a `kmu run`, a variable
+/// that was dropped from the environment has the run's value.
 #[must_use]
 pub fn variable(name: impl AsRef<OsStr>) -> Option<OsString> {
+    let name = name.as_ref();
+    let of_run = || dropped_variables(env::var_os(STATE).as_deref())?.get(name.to_str()?).cloned();
+    exported(name).or_else(of_run)
+}
+
+/// The variables of the run that started this process, if the process has lost them. Returns `None`
+/// if `state` selects a cluster outside the run.
+#[doc(hidden)]
+#[must_use]
+pub fn dropped_variables(state: Option<&OsStr>) -> Option<&'static Variables> {
+    static SAVED: OnceLock<Variables> = OnceLock::new();
+    let run = run_directory()?;
+    let is_intact = exported(RUN).is_some() && exported(STATE).is_some();
+    if is_intact || state.is_some_and(|state| Path::new(state) != run.cluster()) {
+        return None;
+    }
+    Some(SAVED.get_or_init(|| {
+        // If the run has ended, opening its cluster reports that.
+        let mut variables = run.saved_variables().unwrap_or_default();
+        variables.insert(STATE.to_owned(), run.cluster().into());
+        variables
+    }))
+}
+
+/// The directory of the run that started this process, if any. The result is cached, because some
+/// programs clear their environment.
+pub(crate) fn run_directory() -> Option<&'static RunDirectory> {
+    static FOUND: OnceLock<Option<RunDirectory>> = OnceLock::new();
+    let named = || exported(RUN).map(|path| RunDirectory::new(path.into()));
+    FOUND.get_or_init(|| named().or_else(RunDirectory::on_path)).as_ref()
+}
+
+fn exported(name: impl AsRef<OsStr>) -> Option<OsString> {
     env::var_os(&name).filter(|_| !counts_as_unset(name))
 }
 

@@ -20,6 +20,8 @@ mod profile;
 pub mod read_whole;
 #[doc(hidden)]
 pub mod run;
+#[doc(hidden)]
+pub mod run_directory;
 mod settings_source;
 mod sudo;
 pub mod text;

@@ -6,16 +6,15 @@ mod outcome;
 mod working_directory;
 mod workspace;
 
-use std::path::{self, Path};
 use std::time::Duration;
 
 use indicatif::{ProgressBar, ProgressStyle};
 
-use super::process::{Signals, Status};
-use super::report::NO_REQUEST;
+use super::process::Status;
 use super::snapshot::LOCKED;
 use super::testbed::Testbed;
 use super::{Error, Scenario, SweepOptions, untriggered};
+use crate::installation;
 use crate::shell::presentation::Format;
 use crate::shell::{print, warn};
 use finding::{Failure, Finding, Summary, Verdict};
@@ -29,11 +28,9 @@ const MAX_REQUESTS: usize = 1000;
 /// What all runs of a sweep have in common.
 struct Sweep<'a> {
     options: &'a SweepOptions,
-    /// The program and its arguments. A relative path is resolved from the original directory.
-    program: Vec<std::ffi::OsString>,
+    files: working_directory::Template,
     timeout: Duration,
     testbed: Testbed,
-    signals: &'a Signals,
 }
 
 /// What a run without a fault does.
@@ -45,15 +42,14 @@ struct Baseline {
 
 /// Sweeps the program, prints the findings, and returns whether it passed.
 pub fn run(options: &SweepOptions, scenario: Scenario, format: Format) -> Result<bool, Error> {
-    let signals = Signals::catch()?;
-    let mut program = options.program.clone();
-    if let Some(path) = program.first_mut().filter(|it| it.as_encoded_bytes().contains(&b'/')) {
-        *path = path::absolute(Path::new(path))?.into();
-    }
-    let testbed = Testbed::prepare(scenario, &signals)?;
-    working_directory::prepare(&options.copy, &testbed)?;
+    let testbed = Testbed::prepare(scenario)?;
+    let files = working_directory::Template::new(
+        &options.copy,
+        &options.program,
+        testbed.directory.path(),
+    )?;
     let timeout = Duration::from_secs(options.timeout.into());
-    let sweep = Sweep { options, program, timeout, testbed, signals: &signals };
+    let sweep = Sweep { options, files, timeout, testbed };
 
     let baseline = sweep.baseline()?;
     let requests = baseline.requests.len();
@@ -66,7 +62,7 @@ pub fn run(options: &SweepOptions, scenario: Scenario, format: Format) -> Result
     baseline.warnings.iter().for_each(|warning| warn(warning));
     let findings = sweep.findings(&baseline)?;
     sweep.check_agreement(&baseline, &sweep.baseline()?)?;
-    let summary = Summary { findings, requests, runs: sweep.testbed.copies() };
+    let summary = Summary { findings, requests, runs: sweep.testbed.copies.get() };
     print(&summary.render(format))?;
     Ok(summary.failures() == 0 && !(options.deny_warnings && summary.warnings() > 0))
 }
@@ -83,7 +79,7 @@ impl Sweep<'_> {
         match status {
             Some(Status::SUCCESS) => {}
             Some(status) => {
-                let advice = working_directory::advice(self.options);
+                let advice = self.advice();
                 return Err(refuse(&format!("the program {status}{advice}"), &output));
             }
             None => {
@@ -95,7 +91,7 @@ impl Sweep<'_> {
         let calls = workspace.calls()?;
         let requests: Vec<_> = calls.requests().into_iter().map(|(it, _)| it.clone()).collect();
         if requests.is_empty() {
-            return Err(refuse(NO_REQUEST, &output));
+            return Err(refuse(&format!("the program made no request{}", self.advice()), &output));
         }
         let mut warnings = Vec::new();
         // A program that already fails, as with a wrong password, survives every fault.
@@ -123,6 +119,19 @@ impl Sweep<'_> {
             Some(output) => Err(refuse("the --check command failed", &output)),
             None => Ok(Baseline { requests, outcome, warnings }),
         }
+    }
+
+    /// How a sweep differs from the user's shell, for a program that doesn't work in one.
+    fn advice(&self) -> String {
+        let mut advice = String::from("; its standard input was empty, and it had no terminal");
+        if self.options.copy.is_empty() {
+            advice +=
+                "\nIt runs in a new directory, so add the files that it needs with --copy PATH.";
+        }
+        if !installation::is_installed() {
+            advice += "\nIf it uses the tools in /opt/cloudhsm, run kmu install as root.";
+        }
+        advice
     }
 
     /// Fails unless two runs without a fault did the same, because the findings would mean nothing.

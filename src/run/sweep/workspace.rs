@@ -1,5 +1,6 @@
 //! One run of a sweep, on its own cluster and in its own working directory.
 
+use std::ffi::OsString;
 use std::fs::File;
 use std::io::{self, Write};
 use std::os::unix::fs::FileExt;
@@ -10,7 +11,7 @@ use super::outcome::{Flaw, Outcome};
 use super::{Sweep, working_directory};
 use crate::run::Error;
 use crate::run::calls::Calls;
-use crate::run::process::{Group, Status};
+use crate::run::process::Status;
 use crate::run::testbed::ClusterCopy;
 use kmu_cluster_setup::run::Progress;
 
@@ -21,9 +22,6 @@ const TAIL_LINES: usize = 20;
 pub struct Workspace<'a> {
     sweep: &'a Sweep<'a>,
     directory: PathBuf,
-    /// The processes started so far. They come before `copy`, so that they are killed before its
-    /// files are deleted.
-    groups: Vec<Group>,
     copy: ClusterCopy,
 }
 
@@ -33,14 +31,14 @@ pub struct Output(File);
 impl<'a> Workspace<'a> {
     pub fn new(sweep: &'a Sweep<'a>, fault: Option<String>) -> Result<Self, Error> {
         let copy = sweep.testbed.copy_cluster(fault)?;
-        let directory = copy.run.directory().join("work");
-        working_directory::create(&directory, &sweep.testbed)?;
-        Ok(Self { sweep, directory, groups: Vec::new(), copy })
+        let directory = copy.directory().join("work");
+        sweep.files.copy_to(&directory)?;
+        Ok(Self { sweep, directory, copy })
     }
 
     /// Runs the program. Returns `None` if it hangs.
     pub fn run_program(&mut self, output: Option<&Output>) -> Result<Option<Status>, Error> {
-        self.run(self.copy.command(&self.sweep.program), output)
+        self.run(&self.sweep.files.command(&self.sweep.options.program, &self.directory)?, output)
     }
 
     pub fn calls(&self) -> io::Result<Calls> {
@@ -74,9 +72,9 @@ impl<'a> Workspace<'a> {
     /// Runs the `--check` command, if there is one. Returns its output if it fails.
     pub fn failed_check(&mut self) -> Result<Option<Output>, Error> {
         let Some(check) = &self.sweep.options.check else { return Ok(None) };
-        let (command, output) =
-            (self.copy.command_without_faults(&["sh", "-c", check])?, Output::new()?);
-        let status = self.run(command, Some(&output))?;
+        self.copy.clear_faults()?;
+        let output = Output::new()?;
+        let status = self.run(&["sh", "-c", check].map(OsString::from), Some(&output))?;
         if status.is_none() {
             writeln!(&output.0, "\nno exit within {} s", self.sweep.options.timeout)?;
         }
@@ -85,16 +83,16 @@ impl<'a> Workspace<'a> {
 
     fn run(
         &mut self,
-        mut command: Command,
+        words: &[OsString],
         output: Option<&Output>,
     ) -> Result<Option<Status>, Error> {
         let sink =
             || output.map_or(Ok(Stdio::null()), |output| output.0.try_clone().map(Stdio::from));
-        command.current_dir(&self.directory).env("PWD", &self.directory);
-        command.stdin(Stdio::null()).stdout(sink()?).stderr(sink()?);
-        let (status, group) = self.sweep.signals.run_in_group(&mut command, self.sweep.timeout)?;
-        self.groups.push(group);
-        Ok(status)
+        let configure = |command: &mut Command| {
+            command.current_dir(&self.directory).env("PWD", &self.directory);
+            self.copy.configure(command.stdin(Stdio::null()).stdout(sink()?).stderr(sink()?))
+        };
+        Ok(self.sweep.testbed.signals.run_in_session(words, &configure, self.sweep.timeout)?.0)
     }
 }
 

@@ -17,7 +17,8 @@ use kmu_client::posix::is_ignored;
 use signal_hook::consts::{SIGALRM, SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2};
 use signal_hook::{flag, low_level};
 
-use default_action::{register_default_action, take_default_action};
+use default_action::register_default_action;
+pub use default_action::take_default_action;
 
 /// The usual termination signals, except SIGINT, which doesn't end an interactive session.
 const FATAL: [i32; 6] = [SIGTERM, SIGHUP, SIGQUIT, SIGALRM, SIGUSR1, SIGUSR2];

@@ -20,7 +20,8 @@ use kmu_hsm::{Clock, Milliseconds};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use crate::environment::{self, variable};
+use crate::environment;
+use crate::run_directory::RunDirectory;
 use journal::{Event, SentRequest};
 
 /// The start of the fault target `request N`.
@@ -31,10 +32,10 @@ thread_local! {
     static LATEST: Cell<u64> = const { Cell::new(0) };
 }
 
-/// The directory of a run, which holds its cluster and its shared state.
+/// A handle to a run's shared state.
 #[derive(Clone)]
 pub struct Run {
-    directory: PathBuf,
+    directory: RunDirectory,
 }
 
 /// How every process of a run sets up the cluster.
@@ -104,7 +105,7 @@ impl Run {
     /// # Errors
     /// If the state can't be written.
     pub fn create(directory: &Path, conditions: Conditions) -> io::Result<Self> {
-        let run = Self { directory: directory.to_owned() };
+        let run = Self { directory: RunDirectory::new(directory.to_owned()) };
         let start = Clock::System.now();
         let state = State { conditions, start, now: start + 1, ..State::default() };
         File::create(run.journal_file())?;
@@ -112,25 +113,24 @@ impl Run {
         Ok(run)
     }
 
-    /// The run that started this process, if any. The result is cached, because some programs
-    /// clear their environment.
+    /// The run that started this process, if any.
     #[must_use]
     pub fn current() -> Option<&'static Self> {
         static CURRENT: OnceLock<Option<Run>> = OnceLock::new();
-        let find = || Some(Self { directory: variable(environment::RUN)?.into() });
+        let find = || Some(Self { directory: environment::run_directory()?.clone() });
         CURRENT.get_or_init(find).as_ref()
     }
 
-    /// The value of [`environment::RUN`] for the run's processes.
+    /// The run's directory.
     #[must_use]
-    pub fn directory(&self) -> &Path {
+    pub fn directory(&self) -> &RunDirectory {
         &self.directory
     }
 
     /// The state directory of the run's cluster.
     #[must_use]
     pub fn cluster(&self) -> PathBuf {
-        self.directory.join("cluster")
+        self.directory.cluster()
     }
 
     /// Returns how far the run has come.
@@ -177,26 +177,22 @@ impl Run {
 
     /// Locks the state. The run can't end while the lock is held.
     pub(crate) fn lock(&self) -> io::Result<Lock> {
-        let ended = || io::Error::other("the kmu run that started this process has ended");
-        let file = match File::options().read(true).write(true).open(self.state_file()) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => return Err(ended()),
-            file => file?,
-        };
+        let file = self.directory.open(&self.state_file())?;
         while let Err(error) = file.lock() {
             if error.kind() != io::ErrorKind::Interrupted {
                 return Err(error);
             }
         }
         let lock = Lock(file);
-        if lock.0.metadata()?.nlink() == 0 { Err(ended()) } else { Ok(lock) }
+        if lock.0.metadata()?.nlink() == 0 { Err(self.directory.ended()) } else { Ok(lock) }
     }
 
     fn state_file(&self) -> PathBuf {
-        self.directory.join("state.json")
+        self.directory.path().join("state.json")
     }
 
     fn journal_file(&self) -> PathBuf {
-        self.directory.join("journal.json")
+        self.directory.path().join("journal.json")
     }
 }
 

@@ -118,6 +118,11 @@ pub fn find(name: &str) -> Option<&'static Command> {
 /// The names of the built-in commands, which aren't in `COMMANDS`.
 pub const BUILT_IN_COMMANDS: [&str; 3] = ["exit", "help", "quit"];
 
+/// Whether the command `name` ends the session.
+pub fn is_exit(name: &str) -> bool {
+    matches!(name, "exit" | "quit")
+}
+
 /// Returns true if `word` names a built-in command: `exit`, `quit`, `help` or an alias of `help`.
 pub fn is_built_in_command(word: &str) -> bool {
     // Aliases such as `?` are kept out of `BUILT_IN_COMMANDS` so that tab completion doesn't offer
@@ -136,7 +141,7 @@ pub fn run(
 ) -> Outcome {
     let (name, words) =
         words.split_first().map_or(("help", words), |(name, rest)| (name.as_str(), rest));
-    if matches!(name, "exit" | "quit") {
+    if is_exit(name) {
         return Outcome::Exit;
     }
     let Some(command) = find(name) else {
