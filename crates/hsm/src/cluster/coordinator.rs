@@ -2,6 +2,7 @@
 //! for `kmu-cluster-setup` only, and isn't part of this crate's stable interface.
 
 use std::io;
+use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::sync::Mutex;
 use std::sync::atomic::Ordering;
 
@@ -10,7 +11,9 @@ use super::locked;
 use crate::types::{Clock, Milliseconds};
 
 /// The state that a cluster shares with other processes.
-pub trait Coordinator: Send + Sync {
+///
+/// A `Cluster` holds one, and would lose any auto trait that is missing from these bounds.
+pub trait Coordinator: Send + Sync + UnwindSafe + RefUnwindSafe {
     /// The time from which node outages are scheduled. Keys that exist by then are on every node.
     fn start(&self) -> Milliseconds;
 
