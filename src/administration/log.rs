@@ -7,8 +7,8 @@ use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use serde_json::json;
 
 use super::Error;
-use crate::cli::Format;
 use crate::shell::output::escape::{escape_controls, escape_json};
+use crate::shell::presentation::Format;
 use kmu_cluster_setup::{Options, keeps_audit_log, own, read_settings};
 use kmu_hsm::audit_log::{LogEvent, Reader, Stream, is_kept};
 use kmu_hsm::names::NodeId;

@@ -1,6 +1,7 @@
 //! The `kmu cluster` subcommands, which create, inspect, copy and delete a cluster, unlock
 //! accounts, and register quorum keys. They work on the cluster directly, without a client tool.
 
+mod action;
 mod describe;
 mod keys;
 mod log;
@@ -13,12 +14,13 @@ use std::time::Duration;
 
 use serde_json::Value;
 
-use crate::cli::{ClusterAction, Format};
 use crate::shell::input::words::Word;
 use crate::shell::output::messages::warn;
+use crate::shell::presentation::Format;
 use crate::shell::{Hint, Presentation, ask_hidden, check_password};
 use crate::tools::error_hints;
 use crate::tools::key_table::Layout;
+pub use action::ClusterAction;
 use kmu_cluster_setup::cluster_file::Description;
 use kmu_cluster_setup::text::Utf8;
 use kmu_cluster_setup::{

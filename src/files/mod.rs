@@ -1,9 +1,11 @@
 //! File output for kmu's commands: replacing files safely, tracking writes for recording and
 //! replay, and mapping paths such as `/dev/stdout` to open descriptors.
 
+pub(crate) mod blocking;
 pub mod descriptor;
 pub mod journal;
 pub mod private_dir;
+pub(crate) mod readiness;
 mod temporary;
 pub mod write_file;
 

@@ -16,10 +16,10 @@ use std::path::{Path, PathBuf};
 
 use zeroize::Zeroizing;
 
+use super::blocking::Blocking;
 use super::descriptor;
 use super::journal;
 use super::temporary::TempFile;
-use crate::shell::Blocking;
 use kmu_client::posix;
 use kmu_cluster_setup::own::{self, directory};
 

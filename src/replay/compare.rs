@@ -1,13 +1,18 @@
 //! Compares a command's actual output with the output in the recording.
 
-use similar::DiffTag;
+use std::time::{Duration, Instant};
+
+use similar::{Algorithm, DiffOp, DiffTag, capture_diff_slices_deadline};
 
 use super::match_mode::{MatchMode, MatchModes};
 use super::roles::RoleMap;
 use super::step::{ReplayStep, abridged};
 use super::tokenize::{Segment, tokenize};
-use super::{corrections, diff, shape};
+use super::{corrections, shape};
 use crate::tools::key_mgmt_util::output::Item;
+
+/// How long to search for a minimal diff before settling for an approximate one.
+const TIMEOUT: Duration = Duration::from_secs(1);
 
 /// A group of consecutive lines in a diff.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -34,6 +39,11 @@ impl Hunk {
 
 pub fn has_differences(hunks: &[Hunk]) -> bool {
     hunks.iter().any(|hunk| !matches!(hunk, Hunk::Same(_)))
+}
+
+/// Returns the edits that turn `old` into `new`.
+pub fn operations(old: &[&str], new: &[&str]) -> Vec<DiffOp> {
+    capture_diff_slices_deadline(Algorithm::Myers, old, new, Some(Instant::now() + TIMEOUT))
 }
 
 /// Compares a step's output with its expected output. The hunks index into the recording's lines.
@@ -81,7 +91,7 @@ fn compare(
     let wanted = tokenize(expected, modes);
     let got = if printed == expected { wanted.clone() } else { tokenize(printed, modes) };
     let mut parts = Vec::new();
-    for operation in diff::operations(&skeletons(&wanted), &skeletons(&got)) {
+    for operation in operations(&skeletons(&wanted), &skeletons(&got)) {
         let (old, new) = (operation.old_range(), operation.new_range());
         if operation.tag() == DiffTag::Equal {
             for (wanted, got) in wanted[old].iter().zip(&got[new]) {

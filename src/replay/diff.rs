@@ -1,19 +1,13 @@
 //! Builds the diff between a recording and its replay.
 
-use std::time::{Duration, Instant};
+use similar::ChangeTag;
 
-use similar::{Algorithm, ChangeTag, DiffOp, capture_diff_slices_deadline};
-
-use super::compare::{Hunk, has_differences};
+use super::compare::{Hunk, has_differences, operations};
 use super::plan::Plan;
-use super::report::text;
 use super::run::StepResult;
 use super::step::ReplayStep;
 use crate::recording::Recording;
 use crate::tools::passwords::TranscriptMask;
-
-/// How long to search for a minimal diff before settling for an approximate one.
-const TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The diff for one step of a recording, such as a command, that didn't print the expected output.
 #[derive(Default)]
@@ -38,12 +32,6 @@ pub enum Row<'a> {
     Kept(usize),
     Missing(usize),
     Added(&'a str),
-}
-
-/// Formats the lines in which two texts differ, with context and the line numbers of `expected`.
-pub fn diff_texts(expected: &str, actual: &str, is_colored: bool) -> String {
-    let [expected, actual] = [expected, actual].map(|it| Vec::from_iter(it.split_terminator('\n')));
-    text::diff(&Difference::default().with_changes(&expected, &actual), is_colored)
 }
 
 impl Difference {
@@ -80,17 +68,12 @@ impl Difference {
         self.text.extend([&line, "\n"]);
     }
 
-    fn with_changes(mut self, old: &[&str], new: &[&str]) -> Self {
+    pub fn with_changes(mut self, old: &[&str], new: &[&str]) -> Self {
         for change in operations(old, new).iter().flat_map(|it| it.iter_changes(old, new)) {
             self.push(change.tag(), change.value());
         }
         self
     }
-}
-
-/// Returns the edits that turn `old` into `new`.
-pub fn operations(old: &[&str], new: &[&str]) -> Vec<DiffOp> {
-    capture_diff_slices_deadline(Algorithm::Myers, old, new, Some(Instant::now() + TIMEOUT))
 }
 
 /// Returns the diff of each step whose output doesn't match the recording.

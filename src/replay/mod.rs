@@ -5,6 +5,7 @@
 mod bless;
 mod cleanup;
 mod compare;
+mod context;
 mod corrections;
 mod diff;
 mod discovery;
@@ -34,10 +35,10 @@ use std::time::Instant;
 
 use crate::recording::{self, Recording};
 use crate::session_options::SessionOptions;
-pub use diff::diff_texts;
 use discovery::Action;
 pub use header::header;
 pub use report::ReportStyle;
+pub use report::text::diff_texts;
 use report::{ReplayReport, ReplayStatus, Reporter};
 use step::{ReplayStep, StepAction};
 
@@ -213,7 +214,7 @@ fn replay_one(
     let files = start_dir.join(options.files_of(&report.file));
     let (path, allow_shell) = (start_dir.join(&report.file), options.allow_shell);
     let context =
-        run::RunContext { start_dir, recording: &path, files: &files, session, allow_shell };
+        context::RunContext { start_dir, recording: &path, files: &files, session, allow_shell };
     let ran = run::run(&plan, &context).map_err(explained)?;
     report.warnings.extend(ran.warnings.iter().map(Diagnostic::without_line));
     report.add_faults(&ran.faults);

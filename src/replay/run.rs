@@ -4,6 +4,7 @@ use std::path::Path;
 
 use super::Diagnostic;
 use super::compare::{Hunk, compare_step, has_differences};
+use super::context::RunContext;
 use super::faults::UntriggeredFaults;
 use super::input::{self, CommandInput};
 use super::match_mode::{MatchMode, MatchModes};
@@ -19,7 +20,6 @@ use super::tokenize::{created_handles, handles_in, long_value_lengths, tokenize}
 use crate::files::journal;
 use crate::files::write_file::Readers;
 use crate::hexadecimal;
-use crate::session_options::SessionOptions;
 use crate::shell::input::line::Line;
 use crate::shell::input::words::{self, Word};
 use crate::shell::inspect::{self, Inspection};
@@ -43,17 +43,6 @@ pub const MGMT_UTIL: &str = "cloudhsm_mgmt_util ";
 /// How many times `run` retries a recording with different guesses about its key handles (see
 /// `PreparedKeys`).
 const MAX_RETRIES: usize = 50;
-
-/// The command-line settings that a replay uses.
-pub struct RunContext<'a> {
-    /// The directory in which kmu was started.
-    pub start_dir: &'a Path,
-    pub recording: &'a Path,
-    /// The source directory for `# copy:` lines.
-    pub files: &'a Path,
-    pub session: SessionOptions,
-    pub allow_shell: bool,
-}
 
 pub struct RunResult {
     pub steps: Vec<StepResult>,

@@ -6,8 +6,8 @@ use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
 use super::cleanup;
+use super::context::RunContext;
 use super::input::check_path;
-use super::run::RunContext;
 use crate::files::private_dir::{PrivateDir, temp_dir};
 use crate::hexadecimal;
 use crate::shell::input::words;

@@ -8,11 +8,11 @@ use clap::{CommandFactory, FromArgMatches, Parser};
 use tempfile::NamedTempFile;
 
 use super::Diagnostic;
+use super::context::RunContext;
 use super::faults::InjectedFaults;
 use super::header::{faults_in, option_words};
 use super::input::check_path;
 use super::plan::Plan;
-use super::run::RunContext;
 use super::scratch_dir::ScratchDir;
 use crate::session_options::{ClockChoice, SessionOptions};
 use crate::shell::input::words;

@@ -5,6 +5,7 @@ mod recording;
 
 use std::fmt::Display;
 use std::io::{self, Read, Write};
+use std::os::fd::AsFd;
 
 use super::current_line::CurrentLine;
 use super::input::line::{self, Line};
@@ -27,6 +28,7 @@ use super::terminal::Terminal;
 use super::terminal::password;
 use super::terminal::typed_input::TypedInput;
 use super::tool::{Console, NoAnswer, Tool};
+use crate::files::blocking::Blocking;
 use kmu_cluster_setup::text::Utf8;
 use kmu_hsm::user::PASSWORD_LENGTH;
 
@@ -42,6 +44,19 @@ pub enum LineSource {
 }
 
 impl LineSource {
+    /// Opens standard input for a session that isn't interactive, bypassing the standard library's
+    /// buffer (which isn't wiped) if possible.
+    pub fn standard_input(presentation: Presentation) -> io::Result<Self> {
+        if let Some(typed) = TypedInput::open(presentation)? {
+            return Ok(Self::Typed(typed));
+        }
+        Ok(match io::stdin().as_fd().try_clone_to_owned() {
+            Ok(descriptor) => Self::piped(Blocking(std::fs::File::from(descriptor))),
+            // If `dup` fails, fall back to the standard library's buffered reader, which isn't wiped.
+            Err(_) => Self::piped(Blocking(io::stdin())),
+        })
+    }
+
     /// Reads lines from a pipe or a file.
     pub fn piped(text: impl Read + 'static) -> Self {
         Self::Piped(WipingReader::new(Box::new(Utf8::new(text))))

@@ -4,7 +4,7 @@ use std::path::{self, Path, PathBuf};
 
 use super::input::secrets::Secrecy;
 use super::input::words::Word;
-use super::tool::Outcome;
+use super::outcome::Outcome;
 use kmu_cluster_setup::run::journal::{self, Argument, CallResult, Difference, Event};
 
 /// A word of a command that the report doesn't show as it was typed.

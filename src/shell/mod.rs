@@ -10,7 +10,6 @@
 //! | [`recorder`] | writing recordings |
 //! | [`signals`] | Ctrl-C, Ctrl-Z and fatal signals |
 
-mod blocking;
 pub mod completion;
 mod console;
 mod current_line;
@@ -22,6 +21,7 @@ mod outcome;
 pub mod output;
 mod pasted;
 pub mod presentation;
+pub(crate) mod quoting;
 pub mod recorder;
 mod script;
 pub mod signals;
@@ -34,7 +34,6 @@ pub mod tool;
 use std::io::{self, BufRead, Write};
 use std::path::Path;
 
-pub(crate) use blocking::Blocking;
 pub use output::hint::Hint;
 pub use output::messages::warn;
 pub use output::standard_output::StandardOutput;
@@ -140,7 +139,7 @@ impl Shell {
     ) -> io::Result<Self> {
         let Presentation { input, terminal_mode, screen, verbosity, .. } = options.presentation;
         let source = match input {
-            Input::Script | Input::Keyboard => standard_input::open(options.presentation)?,
+            Input::Script | Input::Keyboard => LineSource::standard_input(options.presentation)?,
             Input::Terminal => LineSource::Terminal(Terminal::plain(terminal_mode)?),
             Input::Editor(editing) => {
                 // Inline hints need color, or they would look like typed text.

@@ -8,8 +8,8 @@ use rustix::fs::{FileType, fstat};
 
 use super::output::color;
 use super::output::messages;
-use super::terminal;
 use super::terminal::editing::Editing;
+use super::terminal::{self, TerminalMode};
 
 /// A session's input and output style. The default suits a pipe: plain text, with warnings on
 /// standard error.
@@ -57,16 +57,6 @@ pub enum Input {
     Terminal,
     /// A terminal with the line editor. Holds the editing mode from `--editing`, if given.
     Editor(Option<Editing>),
-}
-
-/// Who edits and echoes the lines that are typed at a terminal.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum TerminalMode {
-    /// kmu does, so a line can be as long as in a pipe.
-    #[default]
-    Raw,
-    /// The kernel does, as for the real `key_mgmt_util` and `cloudhsm_mgmt_util`.
-    Canonical,
 }
 
 /// Whether and how kmu echoes input when the session isn't interactive.

@@ -2,31 +2,13 @@
 //! passwords.
 
 use std::io::{self, BufRead, Read};
-use std::os::fd::AsFd;
 use std::time::Duration;
 
 use zeroize::{Zeroize, Zeroizing};
 
-use super::Blocking;
-use super::console::LineSource;
-use super::presentation::Presentation;
-use super::terminal::readiness::is_readable;
-use super::terminal::typed_input::TypedInput;
+use crate::files::readiness::is_readable;
 
 const BUFFER_LENGTH: usize = 8 * 1024;
-
-/// Opens standard input for a session that isn't interactive, bypassing the standard library's
-/// buffer (which isn't wiped) if possible.
-pub fn open(presentation: Presentation) -> io::Result<LineSource> {
-    if let Some(typed) = TypedInput::open(presentation)? {
-        return Ok(LineSource::Typed(typed));
-    }
-    Ok(match io::stdin().as_fd().try_clone_to_owned() {
-        Ok(descriptor) => LineSource::piped(Blocking(std::fs::File::from(descriptor))),
-        // If `dup` fails, fall back to the standard library's buffered reader, which isn't wiped.
-        Err(_) => LineSource::piped(Blocking(io::stdin())),
-    })
-}
 
 /// Whether a read from standard input would return immediately, including at end of file.
 pub fn is_ready() -> bool {

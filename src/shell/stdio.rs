@@ -3,7 +3,8 @@
 use std::ffi::OsString;
 use std::io::{self, IsTerminal, Write};
 
-use super::console::ShellConsole;
+use super::StandardOutput;
+use super::console::{LineSource, ShellConsole};
 use super::input::typography::password_remark;
 use super::input::words::Word;
 use super::output::escape;
@@ -11,7 +12,6 @@ use super::presentation::{Echo, Format, Presentation};
 use super::signals::interrupt::Interrupts;
 use super::terminal::password;
 use super::tool::Console;
-use super::{StandardOutput, standard_input};
 
 /// Prints to standard output without buffering.
 pub fn print(text: &str) -> io::Result<()> {
@@ -28,7 +28,7 @@ pub fn run_standalone(
     // echo so that the user's replies aren't printed.
     let presentation =
         Presentation { format: Format::Text, echo: Echo::Off, ..presentation.without_prompt() };
-    let source = standard_input::open(presentation)?;
+    let source = LineSource::standard_input(presentation)?;
     let mut console = ShellConsole::new(source, Box::new(StandardOutput), presentation, interrupts);
     command(&mut console);
     console.take_write_error()

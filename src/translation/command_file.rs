@@ -1,8 +1,9 @@
 //! Translates a file of commands for an SDK 3 tool.
 
+use super::legacy_tool::LegacyTool;
 use super::prose;
 use super::script::ScriptWriter;
-use super::session::{LegacyTool, Session};
+use super::session::Session;
 
 pub fn translate(script: &mut ScriptWriter<'_>, lines: &[String]) {
     let tool = lines.iter().find_map(|line| LegacyTool::of(line)).unwrap_or(LegacyTool::Keys);

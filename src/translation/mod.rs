@@ -6,6 +6,7 @@ mod command_file;
 mod flag_values;
 mod heredocs;
 mod key_use;
+mod legacy_tool;
 mod line;
 mod login;
 mod login_state;
@@ -27,8 +28,6 @@ mod word;
 mod wrapped_keys;
 
 use std::path::Path;
-
-pub(crate) use word::quoted;
 
 use crate::recording::Recording;
 use crate::tools::command_names;

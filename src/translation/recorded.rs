@@ -5,8 +5,9 @@ use std::collections::HashMap;
 use std::iter::repeat;
 use std::path::Path;
 
+use super::legacy_tool::LegacyTool;
 use super::script::ScriptWriter;
-use super::session::{LegacyTool, Session, asks_to_confirm};
+use super::session::{Session, asks_to_confirm};
 use super::shell_scripts::markdown::{self, Line, Place};
 use super::shell_scripts::{self, KMU_ONLY, SHEBANG, TODO_GUARD, session_tool};
 use super::syntax::is_complete;

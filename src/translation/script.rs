@@ -6,8 +6,9 @@ use std::path::Path;
 
 use super::login_state::{LoginState, needs_login};
 use super::syntax::Tree;
-use super::word::{ShellWord, quoted};
+use super::word::ShellWord;
 use crate::shell::output::wrap::{break_at, fill};
+use crate::shell::quoting::quoted;
 use kmu_cluster_setup::typography;
 use kmu_hsm::settings::InitialUser;
 

@@ -2,8 +2,8 @@
 
 use super::command_names::is_known;
 use super::flag_values::Flags;
+use super::legacy_tool::LegacyTool;
 use super::script::ScriptWriter;
-use super::session::LegacyTool;
 use super::syntax::Tree;
 use super::word::ShellWord;
 use super::{key_use, login, mgmt_util, new_keys, placeholders, signatures, wrapped_keys};

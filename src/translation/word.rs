@@ -1,5 +1,7 @@
 //! A command argument with its shell syntax and, if known, its value.
 
+use crate::shell::quoting::quoted;
+
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ShellWord {
     /// The value, or `None` if it is only known at run time.
@@ -38,25 +40,5 @@ impl ShellWord {
 impl AsRef<str> for ShellWord {
     fn as_ref(&self) -> &str {
         self.value.as_deref().unwrap_or(&self.written)
-    }
-}
-
-/// Quotes `text` as a single shell word, if necessary.
-pub fn quoted(text: &str) -> String {
-    let is_plain =
-        |character: char| character.is_ascii_alphanumeric() || "-_./:=,+@%".contains(character);
-    if !text.is_empty() && text.chars().all(is_plain) {
-        return text.to_owned();
-    }
-    format!("'{}'", text.replace('\'', r"'\''"))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn text_is_shell_quoted_only_when_needed() {
-        assert_eq!([quoted("a-b"), quoted("it's"), quoted("")], ["a-b", r"'it'\''s'", "''"]);
     }
 }

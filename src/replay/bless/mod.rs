@@ -8,9 +8,10 @@ mod warnings;
 use std::path::Path;
 
 use super::compare::has_differences;
+use super::context::RunContext;
 use super::diff::{self, Difference, Row};
 use super::plan::{self, Plan};
-use super::run::{self, RunContext, RunResult};
+use super::run::{self, RunResult};
 use super::step::{ReplayStep, StepAction};
 use super::{Diagnostic, hints};
 use crate::files::write_file::{Readers, write_file};

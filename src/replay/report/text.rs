@@ -12,10 +12,16 @@ use crate::replay::{ReplayOptions, ReplayResult};
 use crate::session_options::SessionOptions;
 use crate::shell::output::color::{BOLD, GREEN, RED, RESET, YELLOW};
 use crate::shell::output::escape::escape_controls;
-use crate::translation::quoted;
+use crate::shell::quoting::quoted;
 
 /// The number of lines shown around a difference.
 const CONTEXT: usize = 3;
+
+/// Formats the lines in which two texts differ, with context and the line numbers of `expected`.
+pub fn diff_texts(expected: &str, actual: &str, is_colored: bool) -> String {
+    let [expected, actual] = [expected, actual].map(|it| Vec::from_iter(it.split_terminator('\n')));
+    diff(&Difference::default().with_changes(&expected, &actual), is_colored)
+}
 
 /// Formats one recording's transcript (with `--verbose`), differences and status line.
 pub fn report(report: &ReplayReport, is_colored: bool) -> String {

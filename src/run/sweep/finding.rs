@@ -9,7 +9,7 @@ use crate::shell::output::escape::{escape_controls, escape_json};
 use crate::shell::output::messages::without_passwords;
 use crate::shell::output::workflow_commands::{escape_commands, escape_commands_in_json};
 use crate::shell::presentation::Format;
-use crate::translation::quoted;
+use crate::shell::quoting::quoted;
 use kmu_cluster_setup::run::journal::SentRequest;
 
 /// A way for a request to fail.

@@ -6,7 +6,7 @@ use std::io::{self, Write};
 use super::escape::escape_controls;
 use super::workflow_commands::escape_commands;
 use super::wrap;
-use crate::shell::Blocking;
+use crate::files::blocking::Blocking;
 
 const PREFIX: &str = "kmu: ";
 

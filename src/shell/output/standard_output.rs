@@ -8,8 +8,8 @@ use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 
 use rustix::io::Errno;
 
-use crate::shell::Blocking;
-use crate::shell::terminal::readiness::Direction;
+use crate::files::blocking::Blocking;
+use crate::files::readiness::Direction;
 
 /// Roughly how many input lines may run after standard output is closed. A script keeps running
 /// without output, so endless input would otherwise never stop.

@@ -8,8 +8,8 @@ use zeroize::Zeroizing;
 
 use super::keyboard::{CANONICAL_LIMIT, PASTE_END, PASTE_START};
 use super::raw_mode::RawMode;
-use super::readiness::{TICK, is_readable};
-use crate::shell::Blocking;
+use crate::files::blocking::Blocking;
+use crate::files::readiness::{TICK, is_readable};
 use crate::shell::input::line::{self, Line, MAX_LINE_LENGTH, Unreadable};
 use crate::shell::signals::interrupt::Interrupts;
 use crate::shell::signals::saved_terminal;

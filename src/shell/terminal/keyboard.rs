@@ -16,7 +16,7 @@ use rustix::termios::{LocalModes, SpecialCodeIndex, Termios};
 use zeroize::Zeroizing;
 
 use super::raw_mode::{RawMode, SpecialKeys};
-use super::readiness::{TICK, is_readable};
+use crate::files::readiness::{TICK, is_readable};
 use crate::shell::input::line::{self, Line, MAX_LINE_LENGTH, Unreadable};
 use crate::shell::signals::saved_terminal;
 

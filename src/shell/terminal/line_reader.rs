@@ -9,10 +9,19 @@ use super::canonical;
 use super::keyboard::Keyboard;
 use super::plain::{self, Echo};
 use super::raw_mode::SpecialKeys;
-use super::readiness::is_readable;
+use crate::files::readiness::is_readable;
 use crate::shell::input::line::Line;
-use crate::shell::presentation::TerminalMode;
 use crate::shell::signals::interrupt::Interrupts;
+
+/// Who edits and echoes the lines that are typed at a terminal.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum TerminalMode {
+    /// kmu does, so a line can be as long as in a pipe.
+    #[default]
+    Raw,
+    /// The kernel does, as for the real `key_mgmt_util` and `cloudhsm_mgmt_util`.
+    Canonical,
+}
 
 pub enum LineReader {
     Canonical(File),

@@ -9,7 +9,7 @@ use signal_hook::consts::SIGINT;
 use super::line_reader::LineReader;
 use super::plain::Echo;
 use super::typed_input::echo_stream;
-use crate::shell::Blocking;
+use crate::files::blocking::Blocking;
 use crate::shell::input::line::Line;
 use crate::shell::input::words::Word;
 use crate::shell::presentation::Presentation;

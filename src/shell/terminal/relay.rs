@@ -17,7 +17,7 @@ use zeroize::Zeroizing;
 
 use super::keyboard::{ESCAPE, Key, Keyboard};
 use super::raw_mode::SpecialKeys;
-use super::readiness::is_readable;
+use crate::files::readiness::is_readable;
 use crate::shell::input::line::Line;
 use crate::shell::signals::interrupt::Interrupts;
 

@@ -8,10 +8,11 @@ use std::os::fd::AsFd;
 use rustix::fs::{OFlags, fcntl_getfl};
 
 use super::line_reader::LineReader;
+use super::line_reader::TerminalMode;
 use super::plain::Echo;
-use crate::shell::Blocking;
+use crate::files::blocking::Blocking;
 use crate::shell::input::line::Line;
-use crate::shell::presentation::{Input, Presentation, TerminalMode};
+use crate::shell::presentation::{Input, Presentation};
 use crate::shell::signals::interrupt::Interrupts;
 
 /// Standard input, when it is a terminal.

@@ -3,10 +3,11 @@
 
 use std::collections::HashMap;
 
+use crate::shell::quoting::quoted;
+use crate::translation::legacy_tool::LegacyTool;
 use crate::translation::login;
 use crate::translation::script::ScriptWriter;
-use crate::translation::session::LegacyTool;
-use crate::translation::word::{ShellWord, quoted};
+use crate::translation::word::ShellWord;
 
 pub const TOOLS: [(&str, LegacyTool); 3] = [
     ("key_mgmt_util", LegacyTool::Keys),

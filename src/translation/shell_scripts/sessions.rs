@@ -3,11 +3,12 @@
 
 use super::encoding::CARRIAGE_RETURN;
 use crate::recording::prompt;
+use crate::translation::legacy_tool::LegacyTool;
 use crate::translation::line::is_literal;
 use crate::translation::login_state::LoginState;
 use crate::translation::prose;
 use crate::translation::script::{ScriptWriter, command_lines, comment_lines};
-use crate::translation::session::{LegacyTool, Session};
+use crate::translation::session::Session;
 use crate::translation::values::unescaped;
 
 /// Translates the SDK 3 commands in `text` to a subshell of `cloudhsm-cli` commands. `program` is

@@ -4,7 +4,7 @@
 use std::io::{self, Read, Write};
 use std::os::fd::AsFd;
 
-use super::terminal::readiness::{Direction, TICK, is_ready};
+use super::readiness::{Direction, TICK, is_ready};
 
 /// A stream that waits instead of failing with [`io::ErrorKind::WouldBlock`].
 pub struct Blocking<S>(pub S);
