@@ -2,8 +2,6 @@
 
 use std::path::Path;
 
-use super::command::Command;
-use super::commands::nearest_name;
 use super::parameter::HIDDEN;
 use super::servers::{Server, Servers};
 use super::wording::{FAREWELL, INVALID_CHOICE, NO_PASSWORD, PASSWORDS_DIFFER};
@@ -24,7 +22,12 @@ const USER_CHANGES: [&str; 5] =
 
 pub struct Context<'a> {
     pub servers: &'a mut Servers,
-    pub command: &'static Command,
+    /// The running command's name and request type.
+    pub request: RequestInfo<'static>,
+    pub usage: String,
+    pub questions: &'static [Question],
+    /// Finds the command that a word resembles.
+    pub nearest_name: fn(&str) -> Option<&'static str>,
     /// The user who is logging in, for matching per-user faults.
     pub user: Option<String>,
     /// Whether `--strict` ends the session at the first failure.
@@ -61,14 +64,14 @@ impl Context<'_> {
     }
 
     pub fn show_usage(&mut self) -> Outcome {
-        self.reject(&format!("Syntax: {}", self.command.usage()))
+        self.reject(&format!("Syntax: {}", self.usage))
     }
 
     /// Warns that the change won't be synchronized to nodes that miss it, and asks whether to
     /// continue. A canceled prompt or the end of input counts as no.
     pub fn confirm(&mut self) -> bool {
         let question = Question::Confirmation;
-        debug_assert!(self.command.questions.contains(&question));
+        debug_assert!(self.questions.contains(&question));
         let again = format!("{INVALID_CHOICE}{}", question.prompt());
         let answer = self.choose(question, &self.servers.wording.caution(), &again);
         answer.is_some_and(|answer| question.is_yes(&answer) == Some(true))
@@ -80,7 +83,7 @@ impl Context<'_> {
     fn choose(&mut self, question: Question, first: &str, again: &str) -> Option<Word> {
         let mut answer = self.console.ask(first).ok()?;
         while !question.is_answered_by(&answer) {
-            if question.report_lost_command(&answer, nearest_name, self.console)
+            if question.report_lost_command(&answer, self.nearest_name, self.console)
                 && self.stops_at_failure
             {
                 return None;
@@ -103,7 +106,7 @@ impl Context<'_> {
             return Some(word.clone());
         }
         let mut typed: Option<Word> = None;
-        for question in self.command.questions {
+        for question in self.questions {
             let Question::Password(prompt) = question else { continue };
             let Ok(again) = self.console.ask_password(prompt) else {
                 self.reject(NO_PASSWORD);
@@ -141,8 +144,8 @@ impl Context<'_> {
             loop {
                 let Server { session, is_listed, .. } = &mut self.servers.list[number];
                 let is_listed = *is_listed;
-                let Command { name, operation, .. } = *self.command;
-                let request = RequestInfo { command: name, operation, user: self.user.as_deref() };
+                let RequestInfo { command: name, operation, .. } = self.request;
+                let request = RequestInfo { user: self.user.as_deref(), ..self.request };
                 // The real tool sends nothing to a hidden server, so a run doesn't count or fail that
                 // request.
                 let answer = match is_listed || !journal::is_kept() {
@@ -182,7 +185,7 @@ impl Context<'_> {
     /// Prints a failure. In global mode, asks whether to retry, ignore or abort. Aborts in server
     /// mode, or if there is no answer.
     fn fail(&mut self, number: usize, status: &Status) -> Recovery {
-        let name = self.command.name;
+        let name = self.request.command;
         let mut text = format!("{name} failed: {}\n", self.failure(status.code));
         if self.servers.selected.is_none() {
             text += &format!("{name} failed on {}\n", self.server_name(number));
@@ -204,7 +207,7 @@ impl Context<'_> {
 
     /// Formats the success message for server `number`.
     pub fn success(&self, number: usize) -> String {
-        let name = self.command.name;
+        let name = self.request.command;
         match self.servers.selected {
             Some(_) => format!("{name} success\n"),
             None => format!("{name} success on {}\n", self.server_name(number)),
@@ -238,7 +241,7 @@ impl Context<'_> {
 
     /// The error message for `code`. Scripts match on this exact wording.
     fn failure(&self, code: ReturnCode) -> String {
-        let is_login = self.command.operation == Operation::Login;
+        let is_login = self.request.operation == Operation::Login;
         match code {
             // The real tool doesn't distinguish an unknown user, a wrong password and a locked
             // account.

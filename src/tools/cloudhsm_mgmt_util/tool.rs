@@ -24,6 +24,7 @@ use crate::shell::tool::{
 };
 use crate::tools::completion_source::CompletionSource;
 use crate::tools::passwords;
+use kmu_hsm::fault::RequestInfo;
 
 pub struct CloudhsmMgmtUtil {
     servers: Servers,
@@ -170,8 +171,20 @@ impl Tool for CloudhsmMgmtUtil {
                 let values: Vec<_> =
                     command.values(words).map(|(at, _)| words[at].clone()).collect();
                 let (servers, stops_at_failure) = (&mut self.servers, self.stops_at_failure);
-                let mut context =
-                    Context { servers, command, user: None, stops_at_failure, console };
+                let mut context = Context {
+                    servers,
+                    request: RequestInfo {
+                        command: command.name,
+                        operation: command.operation,
+                        user: None,
+                    },
+                    usage: command.usage(),
+                    questions: command.questions,
+                    nearest_name: commands::nearest_name,
+                    user: None,
+                    stops_at_failure,
+                    console,
+                };
                 (command.run)(&mut context, &values)
             }
             Err(reason) => {

@@ -2,7 +2,6 @@
 
 use std::fmt::Display;
 
-use super::commands::nearest_name;
 use super::language::arguments::Usage;
 use super::reply::Reply;
 use crate::shell::input::words::Word;
@@ -29,6 +28,8 @@ pub struct Context<'a> {
     pub request: RequestInfo<'static>,
     pub console: &'a mut dyn Console,
     pub presenter: &'a mut dyn Presenter,
+    /// Finds the command that a word resembles.
+    pub nearest_name: fn(&str) -> Option<&'static str>,
 }
 
 impl Context<'_> {
@@ -50,7 +51,7 @@ impl Context<'_> {
             answer = self.console.ask("")?;
         }
         Question::Boolean.is_yes(&answer).ok_or_else(|| {
-            Question::Boolean.report_lost_command(&answer, nearest_name, self.console);
+            Question::Boolean.report_lost_command(&answer, self.nearest_name, self.console);
             NoAnswer::Unusable
         })
     }

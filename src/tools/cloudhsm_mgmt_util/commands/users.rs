@@ -128,7 +128,7 @@ fn credentials(context: &mut Context<'_>, words: &[Word], what: &str) -> Option<
             ReturnCode::INVALID_PASSWORD => String::from("min pswd len 7 and max pswd len 32"),
             _ => answer.status.to_string(),
         };
-        context.reject(&format!("{} failed: HSM Error: {reason}", context.command.name));
+        context.reject(&format!("{} failed: HSM Error: {reason}", context.request.command));
     }
     answer.value
 }

@@ -160,7 +160,7 @@ pub fn run(
         return Outcome::Refused;
     };
     let request = RequestInfo { command: command.name(), operation: command.operation, user: None };
-    let context = &mut Context { session, request, console, presenter };
+    let context = &mut Context { session, request, console, presenter, nearest_name };
     match parse_and_run(command, words, context, is_extended) {
         Ok(code) => Outcome::Ran(code),
         Err(usage) => reject(command, usage, context),
