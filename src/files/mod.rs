@@ -3,11 +3,11 @@
 
 pub(crate) mod blocking;
 pub mod descriptor;
-pub mod journal;
 pub mod private_dir;
 pub(crate) mod readiness;
 mod temporary;
 pub mod write_file;
+pub mod write_tracker;
 
 /// The default size limit, in bytes, for a file read by a `key_mgmt_util` command or by one of
 /// kmu's `$`-prefixed inspection commands. Some files, such as quorum approvals, have a lower

@@ -18,8 +18,8 @@ use zeroize::Zeroizing;
 
 use super::blocking::Blocking;
 use super::descriptor;
-use super::journal;
 use super::temporary::TempFile;
+use super::write_tracker;
 use kmu_client::posix;
 use kmu_cluster_setup::own::{self, directory};
 
@@ -86,7 +86,7 @@ impl NewFile {
                 let file = open_in_place(&target, readers)?;
                 return Ok(Self::InPlace(file, target, readers, Zeroizing::default()));
             }
-            created => created.inspect_err(journal::note_error)?,
+            created => created.inspect_err(write_tracker::note_error)?,
         };
         if let Some(existing) = existing.filter(|_| readers == Readers::Unrestricted) {
             file.file().set_permissions(inherited_permissions(existing.permissions()))?;
@@ -95,7 +95,7 @@ impl NewFile {
     }
 
     pub fn write(&mut self, content: &[u8]) -> io::Result<()> {
-        self.write_to_target(content).inspect_err(journal::note_error)
+        self.write_to_target(content).inspect_err(write_tracker::note_error)
     }
 
     fn write_to_target(&mut self, content: &[u8]) -> io::Result<()> {
@@ -125,8 +125,8 @@ impl NewFile {
                         Self::InPlace(file, target, readers, content).commit()
                     }
                     done => {
-                        done.inspect_err(journal::note_error)?;
-                        journal::note_written(&target, readers);
+                        done.inspect_err(write_tracker::note_error)?;
+                        write_tracker::note_written(&target, readers);
                         sync_directory(&target);
                         Ok(())
                     }
@@ -136,8 +136,8 @@ impl NewFile {
                 let written = file.write_all(&content);
                 let cut = written.and_then(|()| file.set_len(content.len() as u64));
                 let synced = cut.and_then(|()| file.sync_all());
-                synced.inspect_err(journal::note_error).map_err(incomplete)?;
-                journal::note_written(&target, readers);
+                synced.inspect_err(write_tracker::note_error).map_err(incomplete)?;
+                write_tracker::note_written(&target, readers);
                 Ok(())
             }
             Self::Stream(_) => Ok(()),
@@ -298,9 +298,9 @@ mod tests {
         let existing = tempfile::NamedTempFile::new().unwrap();
         let path = existing.path().to_owned();
         let commit = |file| {
-            journal::start();
+            write_tracker::start();
             let new = NewFile::InPlace(file, path.clone(), Readers::Owner, vec![1].into());
-            (new.commit().is_ok(), journal::finish())
+            (new.commit().is_ok(), write_tracker::finish())
         };
         let (is_written, noted) = commit(existing.reopen().unwrap());
         assert!(is_written && noted.system_error.is_none());

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use crate::session_options::SessionOptions;
 
-pub struct RunContext<'a> {
+pub struct ReplayContext<'a> {
     /// The directory in which kmu was started.
     pub start_dir: &'a Path,
     pub recording: &'a Path,

@@ -8,7 +8,7 @@ use super::match_mode::MatchMode;
 use super::mgmt_input;
 use super::plan::Plan;
 use super::roles::RoleMap;
-use super::run::{MGMT_UTIL, RunResult, StepResult};
+use super::run::{MGMT_UTIL, Playback, StepResult};
 use super::step::{ReplayStep, StepAction};
 use crate::recording::lookalike::{Lookalike, conflict_markers};
 use crate::recording::{Recording, prompt};
@@ -40,7 +40,7 @@ const CONFLICT: &str = "this is a conflict marker; resolve the merge conflict fi
 type Failure<'a> = (&'a ReplayStep, &'a StepResult);
 
 /// Returns hints for a failed replay. A hint may span several lines.
-pub fn hints(recording: &Recording, plan: &Plan, ran: &RunResult) -> Vec<String> {
+pub fn hints(recording: &Recording, plan: &Plan, ran: &Playback) -> Vec<String> {
     let failures = plan.steps.iter().zip(&ran.steps).filter(|(_, it)| has_differences(&it.hunks));
     let failures: Vec<Failure<'_>> = failures.take(MAX_EXAMINED_FAILURES).collect();
     let first =
@@ -59,7 +59,7 @@ pub fn hints(recording: &Recording, plan: &Plan, ran: &RunResult) -> Vec<String>
 
 /// Finds a line that was parsed as expected output but is probably a mistyped command, a mistyped
 /// setting or a conflict marker. Only lines that the replay didn't print are considered.
-pub fn misplaced_line(recording: &Recording, ran: &RunResult) -> Option<Diagnostic> {
+pub fn misplaced_line(recording: &Recording, ran: &Playback) -> Option<Diagnostic> {
     let markers = conflict_markers(recording.lines());
     let hunks = ran.steps.iter().flat_map(|result| &result.hunks);
     hunks.flat_map(Hunk::missing).find_map(|&index| {

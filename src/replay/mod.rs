@@ -214,7 +214,7 @@ fn replay_one(
     let files = start_dir.join(options.files_of(&report.file));
     let (path, allow_shell) = (start_dir.join(&report.file), options.allow_shell);
     let context =
-        context::RunContext { start_dir, recording: &path, files: &files, session, allow_shell };
+        context::ReplayContext { start_dir, recording: &path, files: &files, session, allow_shell };
     let ran = run::run(&plan, &context).map_err(explained)?;
     report.warnings.extend(ran.warnings.iter().map(Diagnostic::without_line));
     report.add_faults(&ran.faults);

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use super::Diagnostic;
 use super::compare::{Hunk, compare_step, has_differences};
-use super::context::RunContext;
+use super::context::ReplayContext;
 use super::faults::UntriggeredFaults;
 use super::input::{self, CommandInput};
 use super::match_mode::{MatchMode, MatchModes};
@@ -17,8 +17,8 @@ use super::setup::{self, Setup, cluster_start_error};
 use super::step::{ReplayStep, StepAction};
 use super::system_error;
 use super::tokenize::{created_handles, handles_in, long_value_lengths, tokenize};
-use crate::files::journal;
 use crate::files::write_file::Readers;
+use crate::files::write_tracker;
 use crate::hexadecimal;
 use crate::shell::input::line::Line;
 use crate::shell::input::words::{self, Word};
@@ -44,7 +44,7 @@ pub const MGMT_UTIL: &str = "cloudhsm_mgmt_util ";
 /// `PreparedKeys`).
 const MAX_RETRIES: usize = 50;
 
-pub struct RunResult {
+pub struct Playback {
     pub steps: Vec<StepResult>,
     pub users: Vec<InitialUser>,
     /// Warnings about the command-line options that had no effect.
@@ -77,7 +77,7 @@ pub struct StepResult {
 /// Keys from setup commands (`# before:` lines) may have other handles than in the recording, so
 /// the replay may have to guess which is which. After a mismatch, it starts over with another
 /// guess. The result is the attempt that got furthest before its first mismatch.
-pub fn run(plan: &Plan, context: &RunContext<'_>) -> Result<RunResult, Diagnostic> {
+pub fn run(plan: &Plan, context: &ReplayContext<'_>) -> Result<Playback, Diagnostic> {
     let mut best = run_once(plan, context, Guesses::default())?;
     let mut guesses = best.next_guesses(plan);
     for _ in 0..MAX_RETRIES {
@@ -93,9 +93,9 @@ pub fn run(plan: &Plan, context: &RunContext<'_>) -> Result<RunResult, Diagnosti
 
 fn run_once(
     plan: &Plan,
-    context: &RunContext<'_>,
+    context: &ReplayContext<'_>,
     guesses: Guesses,
-) -> Result<RunResult, Diagnostic> {
+) -> Result<Playback, Diagnostic> {
     let directory = ScratchDir::enter(context.start_dir).map_err(|error| {
         Diagnostic::without_line(format!(
             "can't create a temporary directory (set TMPDIR): {error}"
@@ -104,18 +104,18 @@ fn run_once(
     let setup = setup::start(plan, context, &directory)?;
     let clock = setup.opened.cluster.clock();
     let start = clock.now();
-    let mut run = Run::new(plan, &setup)?;
-    run.prepared.guesses = guesses;
-    run.prepare(plan).or_else(|error| {
-        system_error::check(run.system_error.take(), error.line).and(Err(error))
+    let mut player = Player::new(plan, &setup)?;
+    player.prepared.guesses = guesses;
+    player.prepare(plan).or_else(|error| {
+        system_error::check(player.system_error.take(), error.line).and(Err(error))
     })?;
     let mut steps = Vec::with_capacity(plan.steps.len());
     for step in &plan.steps {
         let mut result = match &step.action {
-            StepAction::Begin => run.begin(step)?,
-            StepAction::Command(line) => run.command(line, step)?,
+            StepAction::Begin => player.begin(step)?,
+            StepAction::Command(line) => player.command(line, step)?,
             StepAction::Inspect(inspect) => {
-                let (printed, outcome) = match run.list_keys(step.line, inspect)? {
+                let (printed, outcome) = match player.list_keys(step.line, inspect)? {
                     Some(listed) => listed,
                     None => directory
                         .inspect(inspect, context.allow_shell)
@@ -124,23 +124,23 @@ fn run_once(
                 StepResult::new(format!("\n$ {inspect}\n"), &printed, Some(outcome))
             }
         };
-        let modes = run.modes_for(step, &result.printed);
-        result.hunks = compare_step(step, &result.printed, &modes, &mut run.roles);
+        let modes = player.modes_for(step, &result.printed);
+        result.hunks = compare_step(step, &result.printed, &modes, &mut player.roles);
         if has_differences(&result.hunks) {
-            system_error::check(run.system_error.take(), Some(step.line.max(1)))?;
-            result.unrecordable = run.why_unrecordable(step, &result);
+            system_error::check(player.system_error.take(), Some(step.line.max(1)))?;
+            result.unrecordable = player.why_unrecordable(step, &result);
         }
-        if !run.prepared.is_empty() {
-            run.prepared.note_output(&handles_in(&step.texts()), step.line, &run.roles);
+        if !player.prepared.is_empty() {
+            player.prepared.note_output(&handles_in(&step.texts()), step.line, &player.roles);
         }
         steps.push(result);
     }
     let faults = setup.faults.untriggered_in(&setup.opened, clock.now().saturating_sub(start));
     let warnings = setup.warnings;
-    Ok(RunResult { steps, users: run.users, warnings, faults, guesses: run.prepared.guesses })
+    Ok(Playback { steps, users: player.users, warnings, faults, guesses: player.prepared.guesses })
 }
 
-impl RunResult {
+impl Playback {
     /// Formats a transcript of this run, including the recording's comments, with passwords masked.
     pub fn transcript(&self, plan: &Plan) -> String {
         let (mut text, mut comments) = (String::new(), String::new());
@@ -199,7 +199,8 @@ impl ConfinedShell {
     }
 }
 
-struct Run {
+/// Feeds a recording's steps to the tools.
+struct Player {
     active: ConfinedShell,
     /// The shell of whichever tool isn't active: `key_mgmt_util` or `cloudhsm_mgmt_util`. `None` if
     /// the recording doesn't use `cloudhsm_mgmt_util`.
@@ -221,7 +222,7 @@ struct Run {
     ended: bool,
 }
 
-impl Run {
+impl Player {
     fn new(plan: &Plan, setup: &Setup) -> Result<Self, Diagnostic> {
         let (cluster, settings, output) =
             (&setup.opened.cluster, &setup.opened.settings, setup.output);
@@ -469,11 +470,11 @@ impl Run {
         self.memory.feed(&lines, typed.passwords.clone());
         let prompt = self.active.shell.prompt();
         let checked = self.active.read_checked_line(line, answers)?;
-        journal::start();
+        write_tracker::start();
         let ran = self.active.shell.run_line(checked);
-        let journal = journal::finish();
-        journal.written.iter().for_each(|(path, readers)| self.public.note(path, *readers));
-        self.system_error = self.system_error.take().or(journal.system_error);
+        let writes = write_tracker::finish();
+        writes.written.iter().for_each(|(path, readers)| self.public.note(path, *readers));
+        self.system_error = self.system_error.take().or(writes.system_error);
         let printed = String::from_utf8_lossy(&self.memory.take_output()).into_owned();
         if self.memory.overflowed() {
             let reason = format!("the command prints more than {MAX_OUTPUT_LENGTH} bytes");

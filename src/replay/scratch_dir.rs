@@ -6,7 +6,7 @@ use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
 use super::cleanup;
-use super::context::RunContext;
+use super::context::ReplayContext;
 use super::input::check_path;
 use crate::files::private_dir::{PrivateDir, temp_dir};
 use crate::hexadecimal;
@@ -42,7 +42,7 @@ impl ScratchDir {
         &self,
         kind: &str,
         value: &str,
-        context: &RunContext<'_>,
+        context: &ReplayContext<'_>,
     ) -> Result<(), String> {
         if kind == "copy" {
             return copied_names(value).iter().try_for_each(|name| {

@@ -8,7 +8,7 @@ use clap::{CommandFactory, FromArgMatches, Parser};
 use tempfile::NamedTempFile;
 
 use super::Diagnostic;
-use super::context::RunContext;
+use super::context::ReplayContext;
 use super::faults::InjectedFaults;
 use super::header::{faults_in, option_words};
 use super::input::check_path;
@@ -54,7 +54,7 @@ struct RecordedOptions {
 /// except that faults are combined.
 pub fn start(
     plan: &Plan,
-    context: &RunContext<'_>,
+    context: &ReplayContext<'_>,
     directory: &ScratchDir,
 ) -> Result<Setup, Diagnostic> {
     let session = context.session.clone();

@@ -8,10 +8,10 @@ mod warnings;
 use std::path::Path;
 
 use super::compare::has_differences;
-use super::context::RunContext;
+use super::context::ReplayContext;
 use super::diff::{self, Difference, Row};
 use super::plan::{self, Plan};
-use super::run::{self, RunResult};
+use super::run::{self, Playback};
 use super::step::{ReplayStep, StepAction};
 use super::{Diagnostic, hints};
 use crate::files::write_file::{Readers, write_file};
@@ -37,8 +37,8 @@ pub struct Blessed {
 pub fn bless(
     original: &Recording,
     plan: &Plan,
-    ran: &RunResult,
-    context: &RunContext<'_>,
+    ran: &Playback,
+    context: &ReplayContext<'_>,
 ) -> Result<Blessed, Diagnostic> {
     if let Some(Diagnostic { line, reason }) = hints::misplaced_line(original, ran) {
         return Err(refusal(line.unwrap_or(1), &reason));
@@ -87,12 +87,7 @@ fn refusal(line: usize, reason: &str) -> Diagnostic {
 
 /// Checks that the update keeps the input that a recording stores within its output: the answers to
 /// questions, and the fact that a hidden password was wrong.
-fn check_input(
-    old: &Plan,
-    ran: &RunResult,
-    new: &Plan,
-    rerun: &RunResult,
-) -> Result<(), Diagnostic> {
+fn check_input(old: &Plan, ran: &Playback, new: &Plan, rerun: &Playback) -> Result<(), Diagnostic> {
     let results = ran.steps.iter().zip(&rerun.steps);
     for ((old, new), (first, last)) in old.steps.iter().zip(&new.steps).zip(results) {
         let lost = if !last.answers.starts_with(first.answers.trim_end()) {
@@ -120,7 +115,7 @@ fn hides_wrong_password(step: &ReplayStep) -> bool {
 fn with_actual_output(
     recording: &Recording,
     plan: &Plan,
-    ran: &RunResult,
+    ran: &Playback,
 ) -> Result<Recording, Diagnostic> {
     let mut lines = Vec::new();
     for (step, result) in plan.steps.iter().zip(&ran.steps) {

@@ -6,7 +6,7 @@ use std::collections::HashMap;
 use crate::replay::Diagnostic;
 use crate::replay::compare::has_differences;
 use crate::replay::plan::Plan;
-use crate::replay::run::{RunResult, StepResult};
+use crate::replay::run::{Playback, StepResult};
 use crate::replay::step::{ReplayStep, StepAction};
 use crate::replay::tokenize::created_handles;
 use crate::session_options::SessionOptions;
@@ -24,9 +24,9 @@ type Origin = (usize, usize);
 /// `old` and `new` are the recording before and after the update, and must have the same steps.
 pub fn collect(
     old: &Plan,
-    old_run: &RunResult,
+    old_run: &Playback,
     new: &Plan,
-    new_run: &RunResult,
+    new_run: &Playback,
     session: &SessionOptions,
 ) -> Vec<Diagnostic> {
     let mut warnings = retargeted_handles(old, new, new_run);
@@ -69,7 +69,7 @@ fn is_new_failure(step: &ReplayStep, result: &StepResult, is_mgmt_util: bool) ->
 
 /// Warns about handle arguments that refer to a different key after `--bless`. For example, `-k 7`
 /// may have meant the first key created, and now mean the second.
-fn retargeted_handles(old: &Plan, new: &Plan, new_run: &RunResult) -> Vec<Diagnostic> {
+fn retargeted_handles(old: &Plan, new: &Plan, new_run: &Playback) -> Vec<Diagnostic> {
     let mut warnings = Vec::new();
     let mut recorded_origins: HashMap<String, Origin> = HashMap::new();
     let mut actual_origins: HashMap<String, Origin> = HashMap::new();

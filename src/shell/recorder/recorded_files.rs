@@ -6,8 +6,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Component, Path, PathBuf};
 use std::time::SystemTime;
 
-use crate::files::journal;
 use crate::files::write_file::Readers;
+use crate::files::write_tracker;
 use crate::recording::line;
 use crate::shell::input::words::{self, Word};
 use crate::shell::inspect::FileInspection;
@@ -128,7 +128,7 @@ impl RecordedFiles {
     /// Snapshots a command's file arguments before it runs.
     pub fn begin(&mut self, named: Vec<NamedFile>) {
         self.command_files = named.into_iter().map(versioned).collect();
-        journal::start();
+        write_tracker::start();
     }
 
     /// Registers `files` as inputs of the running command, in addition to those passed to `begin`.
@@ -142,7 +142,7 @@ impl RecordedFiles {
     /// instead of `end` if the command is left out of the recording.
     pub fn cancel(&mut self) {
         self.command_files.clear();
-        journal::finish();
+        write_tracker::finish();
     }
 
     /// Finishes tracking the current command, and returns the `# copy:` lines to add to the
@@ -166,9 +166,9 @@ impl RecordedFiles {
                 self.initial.extend(first_component(Path::new(&needed)));
             }
         }
-        // Remember which files the command wrote. `journal` logs each write as it happens, so this
+        // Remember which files the command wrote. `write_tracker` logs each write as it happens, so this
         // includes files that no argument names, such as the default `wrapped_key`.
-        for (path, readers) in journal::finish().written {
+        for (path, readers) in write_tracker::finish().written {
             self.public.note(&path, readers);
             // Skip a file that no longer exists, because a later command can't read it.
             let written = version(&path).map(|version| (FileUse::Written, version));
