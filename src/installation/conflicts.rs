@@ -7,6 +7,7 @@ use super::file::PROGRAM;
 use super::layout::Layout;
 use super::manifest::Manifest;
 use super::{Package, TOOL_NAMES, library};
+use crate::files;
 
 /// What `kmu --version` prints.
 const VERSION: &str = concat!("kmu ", env!("KMU_VERSION"), "\n");
@@ -38,7 +39,7 @@ pub fn check_conflicts(root: &Path) -> Result<(), Conflict> {
                 return Err(Conflict::Vendor(prefix.join(name)));
             }
         }
-        let mut checked = std::env::current_exe().ok();
+        let mut checked = files::executable().ok();
         for tool in TOOL_NAMES.map(|name| prefix.join("bin").join(name)) {
             let Ok(program) = tool.canonicalize() else { continue };
             // Never run the vendor's program, not even to ask for its version.

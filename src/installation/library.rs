@@ -21,8 +21,6 @@ const PYTHON: [&str; 2] = ["../lib", "../lib64"];
 /// Finds the newest PKCS#11 library that was built or installed with the binary at `program`. If
 /// there is none, the error says how to install it.
 pub fn find(program: &Path) -> Result<PathBuf, String> {
-    // Resolve symbolic links, so that the search starts from the real binary.
-    let program = program.canonicalize().map_err(|error| error.to_string())?;
     let directory = program.parent().unwrap_or(Path::new("/"));
     let paths = SEARCH_DIRECTORIES.iter().map(|path| directory.join(path).join(NAME));
     let newest = paths

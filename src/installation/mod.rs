@@ -22,6 +22,7 @@ use std::process::ExitCode;
 
 use clap::ValueEnum;
 
+use crate::files;
 use crate::shell::warn;
 use configure_client::TOOLS;
 pub use conflicts::{Conflict, check_conflicts, is_installed};
@@ -119,7 +120,7 @@ pub fn install(package: Package, only: Option<Sdk>, root: &Path) -> Result<Strin
     };
     let layout = Layout::for_package(package);
     let prefix = root.join(layout.prefix);
-    let program = std::env::current_exe().map_err(failed(Path::new("kmu")))?;
+    let program = files::executable().map_err(failed(Path::new("kmu")))?;
     let content = fs::read(&program).map_err(failed(&program))?;
     let mut files = layout.files(&content).map_err(failed(&prefix))?;
     let library = library::find(&program);
@@ -194,7 +195,7 @@ fn link_for_openssl(root: &Path, layout: &Layout, report: &mut String) {
 /// If this binary can't be located, or the library is missing. In the latter case, the message says
 /// how to install it.
 pub fn library_path() -> Result<PathBuf, String> {
-    let program = std::env::current_exe().map_err(|error| error.to_string())?;
+    let program = files::executable().map_err(|error| error.to_string())?;
     library::find(&program)
 }
 

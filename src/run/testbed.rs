@@ -13,6 +13,7 @@ use super::process::{Signals, Status};
 use super::snapshot::{Inspector, Snapshot};
 use super::{Error, Scenario, setup, sudo};
 use crate::administration;
+use crate::files;
 use crate::files::private_dir::{PrivateDir, temp_dir};
 use crate::installation;
 use crate::shell::warn;
@@ -117,7 +118,7 @@ impl ClusterCopy {
         let directory = PrivateDir::new(parent, PREFIX, warn)?;
         let run = Run::create(directory.path(), conditions)?;
         run.directory().save_variables(variables)?;
-        let (bin, kmu) = (run.directory().bin(), env::current_exe()?);
+        let (bin, kmu) = (run.directory().bin(), files::executable()?);
         fs::create_dir(&bin)?;
         for name in installation::TOOL_NAMES.into_iter().chain([installation::PROGRAM, sudo::NAME])
         {

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use super::environment_login::user_name;
 use super::greeting::{LoginSyntax, greeting};
 use super::untriggered::untriggered;
+use crate::files;
 use crate::shell::output::messages::report_error;
 use crate::shell::recorder::Header;
 use crate::shell::{self, Ended, Shell};
@@ -116,6 +117,6 @@ pub fn sdk3_session(cluster: &Arc<Cluster>) -> Result<Session, Error> {
 /// The configuration directory: `../etc` relative to the executable's directory, as in the vendors'
 /// packages. `None` if the executable can't be located.
 pub fn configuration_directory() -> Option<PathBuf> {
-    let program = std::env::current_exe().ok()?;
+    let program = files::executable().ok()?;
     Some(program.parent().and_then(Path::parent)?.join("etc"))
 }
