@@ -71,21 +71,14 @@ fn run(cli: &Cli) -> io::Result<Exit> {
     {
         return replay_failed(cli, error);
     }
-    if let None | Some(TopCommand::Record { .. } | TopCommand::Replay { .. }) = &cli.command
-        && let Some(reason) = cli.fault_option_error()
-    {
+    if let Some((reason, ended)) = option_error(cli) {
         fail(cli, &reason);
-        return Ok(Exit::Shell(match cli.mode() {
-            RunMode::CloudhsmCli(_) => Ended::CommandFailed,
-            _ => Ended::NotStarted,
-        }));
+        return Ok(Exit::Shell(ended));
     }
-    if !matches!(cli.command, Some(TopCommand::Run(_) | TopCommand::Sweep(_)))
-        && let Some(reason) = cli.login_option_error()
-    {
-        fail(cli, &reason);
-        return Ok(Exit::Shell(Ended::Refused));
-    }
+    dispatch(cli)
+}
+
+fn dispatch(cli: &Cli) -> io::Result<Exit> {
     match &cli.command {
         None | Some(TopCommand::Record { .. }) => run_tool(cli),
         Some(TopCommand::Cluster { action }) => administer(cli, action),
@@ -134,6 +127,20 @@ fn run(cli: &Cli) -> io::Result<Exit> {
         Some(TopCommand::Completions { shell }) => {
             print_manual(|sink| manual::completions(*shell, sink))
         }
+    }
+}
+
+/// Returns why the fault or login options are invalid, and how kmu then exits.
+fn option_error(cli: &Cli) -> Option<(String, Ended)> {
+    if let None | Some(TopCommand::Record { .. } | TopCommand::Replay { .. }) = &cli.command
+        && let Some(reason) = cli.fault_option_error()
+    {
+        let is_sdk_5 = matches!(cli.mode(), RunMode::CloudhsmCli(_));
+        return Some((reason, if is_sdk_5 { Ended::CommandFailed } else { Ended::NotStarted }));
+    }
+    match cli.command {
+        Some(TopCommand::Run(_) | TopCommand::Sweep(_)) => None,
+        _ => Some((cli.login_option_error()?, Ended::Refused)),
     }
 }
 

@@ -67,69 +67,7 @@ fn find_keys(
     request: &mut Admitted<'_>,
     template: &[TemplateAttribute<'_>],
 ) -> Result<Vec<Handle>> {
-    let mut filter = FindKey::default();
-    let mut others = Vec::new();
-    for (at, entry) in template.iter().enumerate() {
-        // Look for an earlier entry that gives this attribute a different value. No key can match
-        // both.
-        let other = |before: &TemplateAttribute<'_>| {
-            before.attribute == entry.attribute && before.value != entry.value
-        };
-        if template[..at].iter().any(other) {
-            return Ok(Vec::new());
-        }
-        let number = || entry.number().ok().and_then(|number| u32::try_from(number).ok());
-        match entry.attribute {
-            CKA_CLASS => filter.class = Some(number().unwrap_or(u32::MAX)),
-            CKA_KEY_TYPE if number() == Some(vendor::ML_DSA_KEY as u32) => {
-                filter.key_type = Some(kmu_hsm::key::ML_DSA.into());
-            }
-            // The cluster stores `CKK_EC` and `CKK_EC_EDWARDS` keys as the same type, so `filter`
-            // finds both. Also add the attribute to `others`, which is compared with each key
-            // below.
-            CKA_KEY_TYPE
-                if rules.is_standard && matches!(entry.number(), Ok(CKK_EC | CKK_EC_EDWARDS)) =>
-            {
-                filter.key_type = Some(KeyType::Ec.number().into());
-                others.push(entry);
-            }
-            CKA_KEY_TYPE => {
-                let is_known = entry.number().is_ok_and(KeyKind::has_type);
-                filter.key_type = Some(number().filter(|_| is_known).unwrap_or(u32::MAX));
-            }
-            // An empty value is neither true nor false, so it matches no key.
-            CKA_TOKEN if entry.value.is_empty() => return Ok(Vec::new()),
-            CKA_TOKEN => filter.session = Some(!entry.boolean()?),
-            CKA_ID => filter.id = Some(entry.value.to_vec()),
-            CKA_LABEL if entry.value.is_empty() && !rules.finds_empty_labels => {
-                let reason =
-                    "Client SDK 3 can't search for an empty CKA_LABEL: remove it from the template";
-                return Err(Error::new(CKR_TEMPLATE_INCONSISTENT, reason));
-            }
-            CKA_LABEL => match std::str::from_utf8(entry.value) {
-                Ok(label) => filter.label = Some(label.to_owned()),
-                // No key can match, because stored labels are valid UTF-8.
-                Err(_) => return Ok(Vec::new()),
-            },
-            // For the next three attributes, `filter` narrows the search. It can also find keys
-            // that don't have the attribute in PKCS#11, so compare each result too.
-            CKA_MODULUS => {
-                filter.modulus = Some(entry.value.to_vec());
-                others.push(entry);
-            }
-            CKA_CHECK_VALUE => {
-                filter.check_value = Some(entry.value.to_vec());
-                others.push(entry);
-            }
-            CKA_EC_POINT => {
-                if let [0x04, 0x81, _, point @ ..] | [0x04, _, point @ ..] = entry.value {
-                    filter.modulus = Some(point.to_vec());
-                }
-                others.push(entry);
-            }
-            _ => others.push(entry),
-        }
-    }
+    let Some((filter, others)) = split_template(rules, template)? else { return Ok(Vec::new()) };
     // Exclude unsupported key types, because programs stop iterating when they reach an object
     // whose attributes they can't read.
     let candidates = request.find_other_keys(&filter, &HIDDEN_KEY_TYPES).into_result()?;
@@ -155,6 +93,77 @@ fn find_keys(
         }
     }
     Ok(found)
+}
+
+/// Splits `template` into a filter for the cluster and the entries to compare with each key that it
+/// finds. Returns `None` if no key can match.
+fn split_template<'a, 'v>(
+    rules: &Rules,
+    template: &'a [TemplateAttribute<'v>],
+) -> Result<Option<(FindKey, Vec<&'a TemplateAttribute<'v>>)>> {
+    let mut filter = FindKey::default();
+    let mut others = Vec::new();
+    for (at, entry) in template.iter().enumerate() {
+        // Look for an earlier entry that gives this attribute a different value. No key can match
+        // both.
+        let other = |before: &TemplateAttribute<'_>| {
+            before.attribute == entry.attribute && before.value != entry.value
+        };
+        if template[..at].iter().any(other) {
+            return Ok(None);
+        }
+        let number = || entry.number().ok().and_then(|number| u32::try_from(number).ok());
+        match entry.attribute {
+            CKA_CLASS => filter.class = Some(number().unwrap_or(u32::MAX)),
+            CKA_KEY_TYPE if number() == Some(vendor::ML_DSA_KEY as u32) => {
+                filter.key_type = Some(kmu_hsm::key::ML_DSA.into());
+            }
+            // The cluster stores `CKK_EC` and `CKK_EC_EDWARDS` keys as the same type, so `filter`
+            // finds both. Also add the attribute to `others`, which is compared with each key.
+            CKA_KEY_TYPE
+                if rules.is_standard && matches!(entry.number(), Ok(CKK_EC | CKK_EC_EDWARDS)) =>
+            {
+                filter.key_type = Some(KeyType::Ec.number().into());
+                others.push(entry);
+            }
+            CKA_KEY_TYPE => {
+                let is_known = entry.number().is_ok_and(KeyKind::has_type);
+                filter.key_type = Some(number().filter(|_| is_known).unwrap_or(u32::MAX));
+            }
+            // An empty value is neither true nor false, so it matches no key.
+            CKA_TOKEN if entry.value.is_empty() => return Ok(None),
+            CKA_TOKEN => filter.session = Some(!entry.boolean()?),
+            CKA_ID => filter.id = Some(entry.value.to_vec()),
+            CKA_LABEL if entry.value.is_empty() && !rules.finds_empty_labels => {
+                let reason =
+                    "Client SDK 3 can't search for an empty CKA_LABEL: remove it from the template";
+                return Err(Error::new(CKR_TEMPLATE_INCONSISTENT, reason));
+            }
+            CKA_LABEL => match std::str::from_utf8(entry.value) {
+                Ok(label) => filter.label = Some(label.to_owned()),
+                // No key can match, because stored labels are valid UTF-8.
+                Err(_) => return Ok(None),
+            },
+            // For the next three attributes, `filter` narrows the search. It can also find keys
+            // that don't have the attribute in PKCS#11, so compare each result too.
+            CKA_MODULUS => {
+                filter.modulus = Some(entry.value.to_vec());
+                others.push(entry);
+            }
+            CKA_CHECK_VALUE => {
+                filter.check_value = Some(entry.value.to_vec());
+                others.push(entry);
+            }
+            CKA_EC_POINT => {
+                if let [0x04, 0x81, _, point @ ..] | [0x04, _, point @ ..] = entry.value {
+                    filter.modulus = Some(point.to_vec());
+                }
+                others.push(entry);
+            }
+            _ => others.push(entry),
+        }
+    }
+    Ok(Some((filter, others)))
 }
 
 /// Returns whether `key` matches all of `entries`. Values are compared as `C_GetAttributeValue`
