@@ -6,6 +6,7 @@
 
 mod calls;
 pub mod differences;
+mod item;
 mod key_state;
 mod options;
 mod process;

@@ -4,6 +4,7 @@ use serde_json::{Value, json};
 
 use super::calls::{Call, Calls};
 use super::differences::Severity;
+use super::item::Item;
 use super::key_state::KeyState;
 use super::process::Status;
 use super::snapshot::{LOCKED, User};
@@ -29,6 +30,7 @@ pub struct Report {
     calls: Vec<Call>,
     keys: Changes<Row>,
     users: Changes<User>,
+    items: Changes<Item>,
     pub warnings: Vec<String>,
     notes: Vec<String>,
     status: Status,
@@ -62,13 +64,8 @@ impl Report {
             removed: only_in(&before.keys, &after.keys),
             added: only_in(&after.keys, &before.keys),
         };
-        let only_in = |users: &[User], others: &[User]| {
-            users.iter().filter(|user| !others.contains(user)).cloned().collect()
-        };
-        let users = Changes {
-            removed: only_in(&before.users, &after.users),
-            added: only_in(&after.users, &before.users),
-        };
+        let users = Changes::between(&before.users, &after.users);
+        let items = Changes::between(&before.items, &after.items);
 
         if status == Status::SUCCESS {
             warnings.extend(calls.rejections());
@@ -78,7 +75,10 @@ impl Report {
             // The table has no column for most attributes.
             if let Some(new) = after.keys.get(handle).filter(|new| *new != old) {
                 let names = new.attributes.differing_from(&old.attributes);
-                notes.push(format!("key {handle} has changed ({names})"));
+                notes.push(match names.is_empty() {
+                    true => format!("key {handle} has changed, or was replaced"),
+                    false => format!("key {handle} has changed ({names})"),
+                });
             }
         }
         for (known, command) in &calls.differences {
@@ -96,7 +96,10 @@ impl Report {
         if !testbed.inspector.is_unlocked() && !keys.is_empty() {
             notes.push(format!("some attributes are shown as ?, because {LOCKED}"));
         }
-        Ok(Self { calls: calls.list, keys, users, warnings, notes, status })
+        if !testbed.inspector.is_unlocked() && items.marked().any(|(_, it)| it.is_unreadable()) {
+            notes.push(format!("some records are unreadable, because {LOCKED}"));
+        }
+        Ok(Self { calls: calls.list, keys, users, items, warnings, notes, status })
     }
 
     pub fn render(&self, format: Format) -> String {
@@ -158,6 +161,7 @@ impl Report {
             lines.extend(marked.map(|(mark, line)| format!("  {mark} {line}")));
         }
         lines.extend(self.users.marked().map(|(mark, user)| format!("  {mark} {user}")));
+        lines.extend(self.items.marked().map(|(mark, item)| format!("  {mark} {item}")));
         lines
     }
 
@@ -178,20 +182,31 @@ impl Report {
             requests.extend(repeated.body.iter().map(|call| entry(call, repeated.times())));
         }
         let keys = |rows: &[Row]| KeyTable::of_rows(Layout::Full, rows.to_vec()).to_json();
-        json!({
+        let mut report = json!({
             "requests": requests,
             "keys": { "removed": keys(&self.keys.removed), "added": keys(&self.keys.added) },
             "users": { "removed": self.users.removed, "added": self.users.added },
             "warnings": self.warnings,
             "notes": self.notes,
             "status": self.status.number(),
-        })
+        });
+        if !self.items.is_empty() {
+            report["others"] = json!({ "removed": self.items.removed, "added": self.items.added });
+        }
+        report
     }
 }
 
 type Keys = std::collections::BTreeMap<u64, KeyState>;
 
-impl<T> Changes<T> {
+impl<T: Clone + PartialEq> Changes<T> {
+    fn between(before: &[T], after: &[T]) -> Self {
+        let only_in = |list: &[T], other: &[T]| {
+            list.iter().filter(|it| !other.contains(it)).cloned().collect()
+        };
+        Self { removed: only_in(before, after), added: only_in(after, before) }
+    }
+
     fn is_empty(&self) -> bool {
         self.removed.is_empty() && self.added.is_empty()
     }

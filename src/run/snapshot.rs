@@ -1,4 +1,4 @@
-//! The persistent keys and the users of a cluster at one moment.
+//! Everything in a cluster that a program can change for good, at one moment.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -8,7 +8,8 @@ use std::time::Duration;
 use serde::Serialize;
 
 use super::Error;
-use super::key_state::KeyState;
+use super::item::{Item, OnlyOn};
+use super::key_state::{Attributes, KeyState};
 use crate::administration;
 use crate::tools::environment_login::known_credentials;
 use crate::tools::greeting::DocumentedPasswords;
@@ -16,7 +17,7 @@ use crate::tools::key_table::{KeyTable, Layout};
 use kmu_hsm::settings::Settings;
 use kmu_hsm::store::{KeyFilter, Location, UserRow, known_to};
 use kmu_hsm::user::{MAX_LOGIN_FAILURES, UserType};
-use kmu_hsm::{Clock, Cluster, KeyReader, NodeId};
+use kmu_hsm::{Clock, Cluster, KeyReader, NodeId, inventory};
 
 /// The message for a cluster that [`Inspector`] couldn't unlock.
 pub const LOCKED: &str =
@@ -33,6 +34,9 @@ pub struct Snapshot {
     /// The keys by handle.
     pub keys: BTreeMap<u64, KeyState>,
     pub users: Vec<User>,
+    pub items: Vec<Item>,
+    /// The `items` as a sweep compares them.
+    compared: Vec<(String, Attributes)>,
     user_rows: Vec<UserRow>,
 }
 
@@ -44,8 +48,8 @@ pub struct User {
     user_type: &'static str,
     /// What has changed since the run began, and what is unusual, such as `locked`.
     details: Vec<&'static str>,
-    /// The HSMs that know the account in this state, or `None` if all do.
-    only_on: Option<Vec<NodeId>>,
+    /// The HSMs that know the account in this state.
+    only_on: OnlyOn,
 }
 
 impl Inspector {
@@ -72,7 +76,7 @@ impl Inspector {
         self.reader.is_some()
     }
 
-    /// Reads the keys and users. Passwords and quorum keys are compared with those `before`.
+    /// Reads the cluster. Passwords, quorum keys and certificates are compared with those `before`.
     pub fn snapshot(&self, cluster: &Path, before: Option<&Snapshot>) -> Result<Snapshot, Error> {
         let store = Location::Directory(cluster.to_owned()).open(self.lock_timeout)?;
         let view = store.read();
@@ -85,10 +89,17 @@ impl Inspector {
             // Skip a key that a background process has deleted meanwhile.
             let Some(row) = view.key(handle)? else { continue };
             let key = self.reader.as_ref().and_then(|reader| reader.read(&row));
-            keys.insert(handle, KeyState::new(table.row(&row.index, key.as_ref()), key.as_ref()));
+            keys.insert(
+                handle,
+                KeyState::new(table.row(&row.index, key.as_ref()), &row, key.as_ref()),
+            );
         }
         let users = self.users(&user_rows, before.map_or(&user_rows, |it| &it.user_rows));
-        Ok(Snapshot { keys, users, user_rows })
+        let entries = inventory::read(&view, self.reader.as_ref())?.into_iter();
+        let items: Vec<_> = entries.map(|it| Item::new(it, &user_rows, &self.nodes)).collect();
+        let old_items = before.map_or(&items, |it| &it.items);
+        let compared = items.iter().map(|item| item.compared(old_items)).collect();
+        Ok(Snapshot { keys, users, items, compared, user_rows })
     }
 
     fn users(&self, rows: &[UserRow], before: &[UserRow]) -> Vec<User> {
@@ -101,10 +112,18 @@ impl Inspector {
             }
         }
         let placed = |(user, nodes): (User, Vec<NodeId>)| User {
-            only_on: (nodes != self.nodes).then_some(nodes),
+            only_on: OnlyOn::new(&nodes, &self.nodes),
             ..user
         };
         nodes_of.into_iter().map(placed).collect()
+    }
+}
+
+impl Snapshot {
+    /// Everything but the keys, as a sweep describes and compares it.
+    pub fn others(&self) -> impl Iterator<Item = (String, Attributes)> {
+        let users = self.users.iter().map(|user| (format!("the {user}"), Attributes::default()));
+        users.chain(self.compared.iter().cloned())
     }
 }
 
@@ -132,7 +151,7 @@ impl User {
                 .into_iter()
                 .filter_map(|(text, holds)| holds.then_some(text))
                 .collect(),
-            only_on: None,
+            only_on: OnlyOn::default(),
         }
     }
 }
@@ -141,11 +160,6 @@ impl fmt::Display for User {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(formatter, "user {} ({}", self.name, self.user_type)?;
         self.details.iter().try_for_each(|detail| write!(formatter, ", {detail}"))?;
-        if let Some(nodes) = &self.only_on {
-            let ids: Vec<_> = nodes.iter().map(ToString::to_string).collect();
-            let noun = if ids.len() == 1 { "node" } else { "nodes" };
-            write!(formatter, ", only on {noun} {}", ids.join(" and "))?;
-        }
-        formatter.write_str(")")
+        write!(formatter, "{})", self.only_on)
     }
 }

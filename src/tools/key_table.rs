@@ -56,6 +56,11 @@ impl Row {
         self.0[4].as_str().unwrap_or_default()
     }
 
+    pub fn with_id(mut self, id: String) -> Self {
+        self.0[5] = id.into();
+        self
+    }
+
     /// All cells but the handle, with the titles of their columns.
     pub fn attributes(&self) -> impl Iterator<Item = (&'static str, &Value)> {
         COLUMNS.iter().map(|(title, _)| *title).zip(&self.0).skip(1)

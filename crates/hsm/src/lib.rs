@@ -19,6 +19,8 @@ pub use cluster::{Cluster, StartError, Watch, audit_log, fault, set_up, settings
 pub use operations::certificates::attestation;
 pub use operations::certificates::mutual_tls::{ClientCertificate, TrustAnchor};
 pub use operations::certificates::stored::{MAX_CERTIFICATES, StoredCertificate};
+#[doc(hidden)]
+pub use operations::inventory;
 pub use operations::keys::generate::{
     GeneratePasswordBasedKey, PairKind, dsa_modulus_allowed, rsa_modulus_allowed,
 };

@@ -62,9 +62,9 @@ impl Outcome {
 
     fn items(&self) -> impl Iterator<Item = (String, Attributes)> {
         let keys = self.snapshot.keys.values().map(|key| (describe(key), key.attributes.clone()));
-        let users = self.snapshot.users.iter().map(|user| format!("the {user}"));
         let files = self.files.iter().map(|file| format!("the file {}", file.display()));
-        keys.chain(users.chain(files).map(|description| (description, Attributes::default())))
+        keys.chain(self.snapshot.others())
+            .chain(files.map(|description| (description, Attributes::default())))
     }
 }
 

@@ -4,6 +4,7 @@
 pub mod certificates;
 mod guest;
 pub mod information;
+pub mod inventory;
 pub mod keys;
 pub mod quorum;
 pub mod search;

@@ -67,7 +67,7 @@ impl Holder {
 
 /// Returns the name of the database record for a certificate that the customer issued. `subject` is
 /// 4 for the customer's root certificate, or 8 for the cluster's certificate.
-fn stored_certificate(subject: u32) -> String {
+pub(crate) fn stored_certificate(subject: u32) -> String {
     format!("certificate {subject}")
 }
 

@@ -19,7 +19,7 @@ const MAX_LENGTH: usize = 6980;
 
 /// The name of the database record that holds the mutual TLS settings. The record isn't encrypted,
 /// because trust anchors are public.
-const RECORD: &str = "mutual TLS";
+pub(crate) const RECORD: &str = "mutual TLS";
 
 /// The tag of the "mutual TLS is enforced" flag in the database record. The record's other entries
 /// are trust anchors, tagged with their reference numbers.
@@ -49,9 +49,9 @@ pub struct TrustAnchor {
 pub struct ClientCertificate(Vec<Vec<u8>>);
 
 #[derive(Default)]
-struct MutualTls {
-    is_enforced: bool,
-    anchors: Vec<TrustAnchor>,
+pub(crate) struct MutualTls {
+    pub is_enforced: bool,
+    pub anchors: Vec<TrustAnchor>,
 }
 
 impl ClientCertificate {
@@ -273,7 +273,7 @@ fn read_chain(text: &str) -> Outcome<String> {
     Ok(written.collect::<Result<_, _>>()?)
 }
 
-fn load(state: &View<'_>) -> Outcome<MutualTls> {
+pub(crate) fn load(state: &View<'_>) -> Outcome<MutualTls> {
     let Some(stored) = state.blob(RECORD)? else { return Ok(MutualTls::default()) };
     decode(&stored).ok_or_else(|| ReturnCode::RECORD_DAMAGED.into())
 }

@@ -39,7 +39,7 @@ const LAST_HANDLE_TAG: AttributeNumber = AttributeNumber::MAX;
 /// A group of objects stored in one database record: the certificates, or one user's private
 /// objects.
 #[derive(Clone, Copy)]
-enum Collection {
+pub(crate) enum Collection {
     /// Certificates, stored unencrypted.
     Public,
     /// The private objects of the user with this ID, stored encrypted under the cluster key.
@@ -65,14 +65,14 @@ impl Collection {
         }
     }
 
-    fn name(self) -> Cow<'static, str> {
+    pub(crate) fn name(self) -> Cow<'static, str> {
         match self {
             Self::Public => "certificates".into(),
             Self::Private(owner) => format!("private objects of {owner}").into(),
         }
     }
 
-    fn load(self, state: &View<'_>, key: Option<&SealingKey>) -> Outcome<Certificates> {
+    pub(crate) fn load(self, state: &View<'_>, key: Option<&SealingKey>) -> Outcome<Certificates> {
         match self.read(state, key)? {
             Some(record) => decode(&record).ok_or_else(|| ReturnCode::RECORD_DAMAGED.into()),
             None => Ok(Certificates { last: self.start(), all: Vec::new() }),
@@ -109,9 +109,9 @@ impl Collection {
     }
 }
 
-struct Certificates {
+pub(crate) struct Certificates {
     last: u64,
-    all: Vec<StoredCertificate>,
+    pub all: Vec<StoredCertificate>,
 }
 
 /// A certificate with its attributes.

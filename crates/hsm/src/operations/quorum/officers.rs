@@ -36,7 +36,7 @@ const SUBJECTS: [QuorumSubject; 3] = [USERS, QUORUM, MUTUAL_TLS];
 
 /// The name of the encrypted database record that holds the quorum sizes (the M in "M of N"). The
 /// name is also the record's encryption context.
-const M_VALUES_RECORD: &str = "m values";
+pub(crate) const M_VALUES_RECORD: &str = "m values";
 
 /// The name of the database setting that holds an unencrypted copy of the quorum sizes, so that
 /// clients can read them without logging in.
@@ -222,7 +222,10 @@ fn officers_with_keys(view: &View<'_>) -> Outcome<Vec<UserRow>> {
 
 /// The number of officers who must approve each kind of change. By default it is 1: only the
 /// officer who makes the change.
-fn m_values(view: &View<'_>, cluster_key: &SealingKey) -> Outcome<[(QuorumSubject, u8); 3]> {
+pub(crate) fn m_values(
+    view: &View<'_>,
+    cluster_key: &SealingKey,
+) -> Outcome<[(QuorumSubject, u8); 3]> {
     let mut values = SUBJECTS.map(|subject| (subject, 1));
     if let Some(sealed) = view.blob(M_VALUES_RECORD)? {
         let record = seal::unseal(cluster_key, &sealed, M_VALUES_RECORD.as_bytes())?;
@@ -242,7 +245,7 @@ fn format_published_m_values(sealed: &[u8], values: [u8; 3]) -> String {
     values.iter().fold(record, |text, value| format!("{text} {value}"))
 }
 
-fn published_m_values(view: &View<'_>) -> Outcome<[u8; 3]> {
+pub(crate) fn published_m_values(view: &View<'_>) -> Outcome<[u8; 3]> {
     let Some(sealed) = view.blob(M_VALUES_RECORD)? else { return Ok([1; 3]) };
     let text = view.setting(PUBLISHED_M_VALUES_SETTING)?.unwrap_or_default();
     let read = |number: &str| number.parse().ok();

@@ -9,7 +9,7 @@ use crate::types::{Key, LoginType};
 
 /// Decrypts the records of one cluster and its copies. It isn't part of this crate's stable
 /// interface.
-pub struct KeyReader(Box<SealingKey>);
+pub struct KeyReader(pub(crate) Box<SealingKey>);
 
 impl KeyReader {
     /// The attributes of a token key, or `None` if its record is damaged.

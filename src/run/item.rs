@@ -1,0 +1,164 @@
+//! What a run shows and compares about everything in a cluster that is neither a key nor a user.
+
+use std::fmt;
+
+use serde::Serialize;
+
+use super::key_state::{Attributes, id_text};
+use kmu_hsm::attribute::{Attribute, AttributeNumber};
+use kmu_hsm::inventory::Entry;
+use kmu_hsm::store::UserRow;
+use kmu_hsm::{NodeId, StoredCertificate};
+
+/// PKCS#11's `CKA_VALUE`.
+const VALUE: AttributeNumber = 0x11;
+
+/// The attributes of an object that a sweep compares. The others, such as a serial number, may
+/// differ each time that a certificate is issued.
+const COMPARED: [(AttributeNumber, &str); 8] = [
+    (0x10, "application"),
+    (0x12, "object_id"),
+    (0x86, "trusted"),
+    (0x87, "certificate_category"),
+    (0x102, "id"),
+    (0x170, "modifiable"),
+    (0x171, "copyable"),
+    (0x172, "destroyable"),
+];
+
+#[derive(Clone, PartialEq, Eq, Serialize)]
+#[serde(transparent)]
+pub struct Item {
+    summary: Summary,
+    #[serde(skip)]
+    entry: Entry,
+}
+
+/// The part of an item that a report shows.
+#[derive(Clone, PartialEq, Eq, Serialize)]
+#[serde(tag = "kind", rename_all = "snake_case")]
+enum Summary {
+    Object { class: &'static str, label: String, id: String, owner: Option<String> },
+    QuorumValue { service: &'static str, value: u8 },
+    TrustAnchor { reference: u8, only_on: OnlyOn },
+    MutualTls { enforced: bool },
+    ClusterCertificate { subject: u32 },
+    Unreadable { record: String },
+}
+
+/// The HSMs that have something, or `None` if all do.
+#[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+pub struct OnlyOn(Option<Vec<NodeId>>);
+
+impl Item {
+    pub fn new(entry: Entry, users: &[UserRow], nodes: &[NodeId]) -> Self {
+        let summary = match &entry {
+            Entry::Object(object, owner) => {
+                let text = |it: Attribute| attribute(object, it.number()).map(id_text);
+                Summary::Object {
+                    // Only a data object stores its class.
+                    class: text(Attribute::Class).map_or("certificate", |_| "data object"),
+                    label: text(Attribute::Label).unwrap_or_default(),
+                    id: text(Attribute::Id).unwrap_or_default(),
+                    owner: users.iter().find(|it| Some(it.id) == *owner).map(|it| it.name.clone()),
+                }
+            }
+            &Entry::QuorumValue(service, value) => Summary::QuorumValue { service, value },
+            Entry::TrustAnchor(anchor) => Summary::TrustAnchor {
+                reference: anchor.reference,
+                only_on: OnlyOn::new(&anchor.nodes, nodes),
+            },
+            &Entry::MutualTls(enforced) => Summary::MutualTls { enforced },
+            &Entry::ClusterCertificate(subject, _) => Summary::ClusterCertificate { subject },
+            Entry::Unreadable(name, _) => Summary::Unreadable { record: name.clone() },
+        };
+        Self { summary, entry }
+    }
+
+    pub fn is_unreadable(&self) -> bool {
+        matches!(self.entry, Entry::Unreadable(..))
+    }
+
+    /// Describes the item for a sweep. New contents may vary from run to run, so only those that
+    /// existed `before` the run are compared.
+    pub fn compared(&self, before: &[Self]) -> (String, Attributes) {
+        let mut attributes = Attributes::default();
+        if before.iter().any(|old| old.contents() == self.contents()) {
+            attributes.set("value", self.contents());
+        }
+        if let Entry::Object(object, _) = &self.entry {
+            for (number, name) in COMPARED {
+                attributes.set(name, attribute(object, number).unwrap_or_default());
+            }
+        }
+        let description = match &self.summary {
+            Summary::Object { class, label, owner, .. } => {
+                attributes.set("owner", owner.clone().unwrap_or_default());
+                format!("the {class} {label:?}")
+            }
+            Summary::TrustAnchor { only_on, .. } => format!("a trust anchor{only_on}"),
+            _ => format!("the {self}"),
+        };
+        (description, attributes)
+    }
+
+    fn contents(&self) -> &[u8] {
+        match &self.entry {
+            Entry::Object(object, _) => attribute(object, VALUE).unwrap_or_default(),
+            Entry::TrustAnchor(anchor) => anchor.certificate.as_bytes(),
+            Entry::ClusterCertificate(_, bytes) | Entry::Unreadable(_, bytes) => bytes,
+            Entry::QuorumValue(..) | Entry::MutualTls(_) => &[],
+        }
+    }
+}
+
+impl fmt::Display for Item {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match &self.summary {
+            Summary::Object { class, label, id, owner } => {
+                write!(formatter, "{class} {label:?}")?;
+                if !id.is_empty() {
+                    write!(formatter, ", ID {id}")?;
+                }
+                owner.iter().try_for_each(|owner| write!(formatter, ", private to {owner}"))
+            }
+            Summary::QuorumValue { service, value } => {
+                write!(formatter, "quorum value {value} for the {service} service")
+            }
+            Summary::TrustAnchor { reference, only_on } => {
+                write!(formatter, "trust anchor {reference}{only_on}")
+            }
+            Summary::MutualTls { enforced } => {
+                write!(
+                    formatter,
+                    "mutual TLS enforcement ({})",
+                    if *enforced { "on" } else { "off" }
+                )
+            }
+            Summary::ClusterCertificate { subject } => {
+                write!(formatter, "cluster certificate {subject}")
+            }
+            Summary::Unreadable { record } => write!(formatter, "unreadable record {record:?}"),
+        }
+    }
+}
+
+impl OnlyOn {
+    pub fn new(some: &[NodeId], all: &[NodeId]) -> Self {
+        let nodes: Vec<_> = all.iter().copied().filter(|node| some.contains(node)).collect();
+        Self((nodes != all).then_some(nodes))
+    }
+}
+
+impl fmt::Display for OnlyOn {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Some(nodes) = &self.0 else { return Ok(()) };
+        let ids: Vec<_> = nodes.iter().map(ToString::to_string).collect();
+        let noun = if ids.len() == 1 { "node" } else { "nodes" };
+        write!(formatter, ", only on {noun} {}", ids.join(" and "))
+    }
+}
+
+fn attribute(object: &StoredCertificate, number: AttributeNumber) -> Option<&[u8]> {
+    object.attributes.iter().find(|(it, _)| *it == number).map(|(_, value)| value.as_slice())
+}
