@@ -2,15 +2,20 @@
 //! the libraries' functions that sent a request.
 
 use std::collections::{HashMap, HashSet};
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 
-use super::differences::{DIFFERENCES, KnownDifference};
+use super::differences::{DIFFERENCES, KnownDifference, Severity};
 use crate::files::private_dir::temp_dir;
 use crate::shell::input::secrets::MASK;
 use crate::shell::input::words::quoted;
 use kmu_cluster_setup::cryptoki;
 use kmu_cluster_setup::run::journal::{Argument, CallResult, Event, SentRequest, Thread};
 use kmu_hsm::return_code::ReturnCode;
+
+/// The message for a program whose calls overlapped.
+pub const PARALLEL: &str = "the program made requests in parallel, so their order and numbers may \
+    vary from run to run";
 
 #[derive(Default)]
 pub struct Call {
@@ -31,6 +36,8 @@ pub struct Calls {
     pub differences: Vec<(&'static KnownDifference, Option<String>)>,
     /// Whether a process couldn't connect, because no HSM was up.
     pub was_unreachable: bool,
+    /// Whether calls that sent requests overlapped in time.
+    pub overlapped: bool,
 }
 
 impl Calls {
@@ -40,7 +47,13 @@ impl Calls {
         let mut files = FileNames::new(directory);
         // The index in `list` of each thread's unfinished call.
         let mut open: HashMap<Thread, usize> = HashMap::new();
-        for (thread, event) in events {
+        // The positions in the journal of each call's first and last event.
+        let mut spans: Vec<Range<usize>> = Vec::new();
+        for (position, (thread, event)) in events.into_iter().enumerate() {
+            if let Some(index) = open.get(&thread).filter(|_| !matches!(event, Event::Command(..)))
+            {
+                spans[*index].end = position;
+            }
             let list = &mut calls.list;
             let mut current = |text: &str| {
                 *open.entry(thread).or_insert_with(|| {
@@ -78,7 +91,10 @@ impl Calls {
                     calls.differences.extend(known.filter(|_| is_new).map(|it| (it, command)));
                 }
             }
+            spans.resize(calls.list.len(), position..position);
         }
+        let sending = spans.iter().zip(&calls.list).filter(|(_, call)| !call.requests.is_empty());
+        calls.overlapped = !sending.flat_map(|(span, _)| [span.start, span.end]).is_sorted();
         calls.list.retain(|it| it.result != Some(CallResult::Unlisted) || !it.requests.is_empty());
         calls
     }
@@ -92,13 +108,32 @@ impl Calls {
 
     /// A warning for each distinct command that a tool rejected.
     pub fn rejections(&self) -> Vec<String> {
-        let mut seen = HashSet::new();
-        let rejected =
-            self.list.iter().filter(|call| call.is_rejected() && seen.insert(&call.text));
         let warning = |Call { text, client, .. }: &Call| {
             format!("{text}: {client} rejected this command; run it by hand to see why")
         };
-        rejected.map(warning).collect()
+        self.distinct(Call::is_rejected).map(warning).collect()
+    }
+
+    /// A warning for each distinct call that never ended.
+    pub fn unfinished(&self) -> Vec<String> {
+        let warning = |Call { text, .. }: &Call| {
+            format!("{text}: the program killed or abandoned this call; wait for it to finish")
+        };
+        self.distinct(|call| call.result.is_none()).map(warning).collect()
+    }
+
+    /// A message for each difference from AWS with this severity that the program relied on.
+    pub fn difference_messages(&self, severity: Severity) -> Vec<String> {
+        let message = |(known, command): &(&KnownDifference, Option<String>)| match command {
+            Some(command) => format!("{command}: {}", known.text),
+            None => known.text.to_owned(),
+        };
+        self.differences.iter().filter(|(it, _)| it.severity == severity).map(message).collect()
+    }
+
+    fn distinct(&self, is_wanted: fn(&Call) -> bool) -> impl Iterator<Item = &Call> {
+        let mut seen = HashSet::new();
+        self.list.iter().filter(move |call| is_wanted(call) && seen.insert(&call.text))
     }
 }
 

@@ -24,11 +24,13 @@ use std::path::{Path, PathBuf};
 use signal_hook::consts::SIGINT;
 
 use crate::files::write_file::{Readers, is_same_file, write_file};
+use crate::recording;
 use crate::replay::diff_texts;
 use crate::shell::output::workflow_commands::escape_commands;
 use crate::shell::presentation::Format;
 use crate::shell::warn;
-use kmu_cluster_setup::read_whole::read_text;
+use kmu_cluster_setup::read_whole::read_whole;
+use kmu_cluster_setup::{own, text};
 pub use options::{ClusterOptions, RunOptions, Scenario, SweepOptions};
 pub use process::Status;
 use report::Report;
@@ -107,6 +109,9 @@ pub fn run(options: &RunOptions, scenario: Scenario, format: Format) -> Result<S
         Some((file, expected)) if expected != text => {
             let diff = diff_texts(&expected, &text, false);
             print_to_stderr(&format!("The report differs from {}:\n{diff}", file.display()));
+            if report.calls.overlapped {
+                warn(&calls::PARALLEL);
+            }
             1
         }
         Some(_) => 0,
@@ -124,7 +129,8 @@ pub fn run(options: &RunOptions, scenario: Scenario, format: Format) -> Result<S
 }
 
 fn read_expected(file: &Path) -> Result<String, Error> {
-    match read_text(file) {
+    let bytes = own::open(file).and_then(|file| read_whole(file, recording::MAX_LENGTH));
+    match bytes.and_then(|bytes| text::text(&bytes)) {
         // Accept the line endings that Git or an editor may have given the file.
         Ok(text) => Ok(text.lines().flat_map(|line| [line, "\n"]).collect()),
         Err(error) if error.kind() == io::ErrorKind::NotFound => Err(Error::Invalid(format!(

@@ -27,7 +27,7 @@ const LONGEST_LOOP: usize = 8;
 const COMMAND_WIDTH: usize = 44;
 
 pub struct Report {
-    calls: Vec<Call>,
+    pub calls: Calls,
     keys: Changes<Row>,
     users: Changes<User>,
     items: Changes<Item>,
@@ -81,13 +81,9 @@ impl Report {
                 });
             }
         }
-        for (known, command) in &calls.differences {
-            let text = known.text;
-            let list = if known.severity == Severity::Warning { &mut warnings } else { &mut notes };
-            list.push(
-                command.as_ref().map_or_else(|| text.to_owned(), |it| format!("{it}: {text}")),
-            );
-        }
+        warnings.extend(calls.unfinished());
+        warnings.extend(calls.difference_messages(Severity::Warning));
+        notes.extend(calls.difference_messages(Severity::Note));
         if calls.was_unreachable {
             notes.push(UNREACHABLE.to_owned());
         } else if calls.requests().is_empty() {
@@ -99,7 +95,7 @@ impl Report {
         if !testbed.inspector.is_unlocked() && items.marked().any(|(_, it)| it.is_unreadable()) {
             notes.push(format!("some records are unreadable, because {LOCKED}"));
         }
-        Ok(Self { calls: calls.list, keys, users, items, warnings, notes, status })
+        Ok(Self { calls, keys, users, items, warnings, notes, status })
     }
 
     pub fn render(&self, format: Format) -> String {
@@ -124,7 +120,7 @@ impl Report {
     }
 
     fn request_lines(&self) -> Vec<String> {
-        let width = self.calls.iter().map(|call| call.client.len()).max().unwrap_or(0);
+        let width = self.calls.list.iter().map(|call| call.client.len()).max().unwrap_or(0);
         let line = |numbers: &[Call], call: &Call| {
             let injected = if call.is_injected { " (injected)" } else { "" };
             let (numbers, result) = (number_range(numbers), call.result_text());
@@ -134,7 +130,7 @@ impl Report {
             )
         };
         let mut lines = Vec::new();
-        for repeated in loops(&self.calls) {
+        for repeated in loops(&self.calls.list) {
             let (Loop { body, all }, times) = (&repeated, repeated.times());
             if let [call] = body
                 && times > 1
@@ -178,7 +174,7 @@ impl Report {
             })
         };
         let mut requests = Vec::new();
-        for repeated in loops(&self.calls) {
+        for repeated in loops(&self.calls.list) {
             requests.extend(repeated.body.iter().map(|call| entry(call, repeated.times())));
         }
         let keys = |rows: &[Row]| KeyTable::of_rows(Layout::Full, rows.to_vec()).to_json();
