@@ -1,6 +1,7 @@
 //! Translates a file of commands for an SDK 3 tool.
 
 use super::legacy_tool::LegacyTool;
+use super::new_command::NewCommand;
 use super::prose;
 use super::script::ScriptWriter;
 use super::session::Session;
@@ -31,6 +32,6 @@ pub fn translate(script: &mut ScriptWriter<'_>, lines: &[String]) {
              them separately if they must run.",
             lines.len() - session.input.len()
         ));
-        script.write_command("");
+        script.write_command(&NewCommand::default());
     }
 }

@@ -1,6 +1,7 @@
 //! Translates the commands that find, describe, modify, export and delete keys.
 
 use super::flag_values::Flags;
+use super::new_command::NewCommand;
 use super::script::ScriptWriter;
 use super::word::ShellWord;
 use crate::hexadecimal;
@@ -36,7 +37,7 @@ fn filter(script: &mut ScriptWriter<'_>, flags: &Flags, flag: &str) -> String {
 }
 
 /// Translates `findKey`.
-pub fn find(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
+pub fn find(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<NewCommand, String> {
     let mut filter = String::new();
     for (flag, attribute, names) in [("-c", "class", &CLASSES[..]), ("-t", "key-type", &TYPES)] {
         if flags.has(flag) {
@@ -76,27 +77,24 @@ pub fn find(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, Stri
         );
     }
     let filter = if filter.is_empty() { filter } else { format!(" --filter{filter}") };
-    Ok(format!("cloudhsm-cli key list {EVERY_KEY}{filter}"))
+    Ok(NewCommand::cli(&format!("key list {EVERY_KEY}{filter}")))
 }
 
 /// Translates `findSingleKey` or `getKeyInfo` into a `key list --verbose` command that describes
 /// the key.
-pub fn describe(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
-    Ok(format!("cloudhsm-cli key list --verbose {}", filter(script, flags, "-k")))
+pub fn describe(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<NewCommand, String> {
+    Ok(NewCommand::cli(&format!("key list --verbose {}", filter(script, flags, "-k"))))
 }
 
 /// Translates `getAttribute`.
-pub fn get_attribute(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
+pub fn get_attribute(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<NewCommand, String> {
     let query = attribute_query(flags.literal_value("-a")?)?;
     script.warn_of_file(
         "The file now contains only the value, without a heading, and values are words such as \
          true.",
     );
-    Ok(format!(
-        "cloudhsm-cli key list --verbose {} | jq -r '{query}' > {}",
-        filter(script, flags, "-o"),
-        flags.written("-out")?
-    ))
+    let list = format!("key list --verbose {} | jq -r '{query}'", filter(script, flags, "-o"));
+    Ok(NewCommand::cli(&list).redirected(flags.written("-out")?))
 }
 
 /// The `jq` expression that selects an attribute from the output of `key list --verbose`.
@@ -118,20 +116,20 @@ pub fn attribute_name(number: &str) -> Result<&'static str, String> {
 
 /// Translates `setAttribute`. Making a session key persistent needs no command, because the new
 /// script creates only persistent keys.
-pub fn set_attribute(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
+pub fn set_attribute(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<NewCommand, String> {
     if attribute_name(flags.literal_value("-a")?)? != "token" {
         return Err(String::from("The old tool rejected every attribute except 1."));
     }
     script.note("setAttribute: Not needed, because this script creates only persistent keys.");
-    Ok(String::new())
+    Ok(NewCommand::default())
 }
 
-pub fn delete(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
-    Ok(format!("cloudhsm-cli key delete {}", filter(script, flags, "-k")))
+pub fn delete(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<NewCommand, String> {
+    Ok(NewCommand::cli(&format!("key delete {}", filter(script, flags, "-k"))))
 }
 
 /// Translates `exportPubKey`.
-pub fn public_key_file(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
+pub fn public_key_file(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<NewCommand, String> {
     key_file(script, flags, "pem")
 }
 
@@ -139,7 +137,7 @@ pub fn public_key_file(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<S
 pub fn private_key_reference(
     script: &mut ScriptWriter<'_>,
     flags: &Flags,
-) -> Result<String, String> {
+) -> Result<NewCommand, String> {
     key_file(script, flags, "reference-pem")
 }
 
@@ -147,10 +145,10 @@ fn key_file(
     script: &mut ScriptWriter<'_>,
     flags: &Flags,
     encoding: &str,
-) -> Result<String, String> {
+) -> Result<NewCommand, String> {
     let filter = filter(script, flags, "-k");
     let file = flags.written("-out")?;
-    Ok(format!("cloudhsm-cli key generate-file --encoding {encoding} --path {file} {filter}"))
+    Ok(NewCommand::cli(&format!("key generate-file --encoding {encoding} --path {file} {filter}")))
 }
 
 /// Parses a boolean as the SDK 3 tools write it: 0 or 1.

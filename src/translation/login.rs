@@ -5,6 +5,7 @@ use std::sync::LazyLock;
 use regex::{Captures, Regex};
 
 use super::flag_values::Flags;
+use super::new_command::{CommandKind, NewCommand};
 use super::script::ScriptWriter;
 use super::word::ShellWord;
 use crate::tools::key_mgmt_util::commands;
@@ -21,8 +22,9 @@ static LITERAL_DEFAULT: LazyLock<Option<Regex>> = LazyLock::new(|| {
 });
 
 /// Translates `loginHSM` into an `export` that applies to all later commands.
-pub fn log_in(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
-    Ok(format!("export {}", translate_login_flags(script, flags)?))
+pub fn log_in(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<NewCommand, String> {
+    let variables = translate_login_flags(script, flags)?;
+    Ok(NewCommand::new(CommandKind::Login, format!("export {variables}")))
 }
 
 /// Translates the `loginHSM` prefix of a `singlecmd` call. Returns the variable assignments to put

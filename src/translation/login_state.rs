@@ -2,6 +2,7 @@
 //! password, but every `cloudhsm-cli` command logs in again, so later commands need the new
 //! password.
 
+use super::new_command::CommandKind;
 use super::word::ShellWord;
 
 #[derive(Default)]
@@ -16,10 +17,6 @@ pub struct LoginState {
     /// change must still log in with the old password. It then moves to `next_login`.
     new_login: Option<String>,
 }
-
-/// Commands that need no login, and therefore work before `cluster activate`.
-const NO_LOGIN_COMMANDS: [&str; 3] =
-    ["cloudhsm-cli user list", "cloudhsm-cli cluster ", "token-sign list-quorum-values"];
 
 impl LoginState {
     pub fn begin(&mut self, role: &'static str, name: &ShellWord) {
@@ -37,8 +34,8 @@ impl LoginState {
     }
 
     /// Whether `command` can't run until the cluster is activated.
-    pub fn needs_activation(&self, command: &str) -> bool {
-        self.is_preco && needs_login(command)
+    pub fn needs_activation(&self, command: CommandKind) -> bool {
+        self.is_preco && command == CommandKind::Authenticated
     }
 
     /// Returns a shell prefix that makes a command run only if `name` is logged in with `role`,
@@ -66,18 +63,9 @@ impl LoginState {
 
     /// Returns the `export` command to write before `command`, if the previous command changed the
     /// logged-in user's own password. If `command` sets or clears the credentials itself, the
-    /// `export` is dropped. Otherwise it waits for a command that runs `cloudhsm-cli`.
-    pub fn login_before(&mut self, command: &str) -> Option<String> {
-        let is_replaced = ["export ", "unset "].iter().any(|it| command.starts_with(it));
-        if !is_replaced && !command.contains("cloudhsm-cli ") {
-            return None;
-        }
+    /// `export` is dropped.
+    pub fn login_before(&mut self, command: CommandKind) -> Option<String> {
         let login = std::mem::replace(&mut self.next_login, self.new_login.take());
-        login.filter(|_| !is_replaced)
+        login.filter(|_| !matches!(command, CommandKind::Login | CommandKind::Logout))
     }
-}
-
-pub fn needs_login(command: &str) -> bool {
-    command.contains("cloudhsm-cli ")
-        && !NO_LOGIN_COMMANDS.iter().any(|public| command.contains(public))
 }

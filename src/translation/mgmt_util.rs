@@ -2,6 +2,7 @@
 
 use super::key_use::{EVERY_KEY, attribute_name, attribute_query, boolean};
 use super::login::{password, role, variables};
+use super::new_command::{CommandKind, NewCommand};
 use super::placeholders::contains_placeholder;
 use super::script::ScriptWriter;
 use super::word::ShellWord;
@@ -16,7 +17,7 @@ pub fn translate(
     script: &mut ScriptWriter<'_>,
     name: &str,
     words: &[ShellWord],
-) -> Option<Result<String, String>> {
+) -> Option<Result<NewCommand, String>> {
     let Lookup::Command(command) = find(name) else {
         return Some(Err(script.with_location("doesn't start with a known command. Check it.")));
     };
@@ -39,7 +40,7 @@ pub fn translate(
 
 /// The result of translating a command. `Ok(None)` means that there is no rule for it, and an error
 /// explains why it can't be translated.
-type Equivalent = Result<Option<String>, String>;
+type Equivalent = Result<Option<NewCommand>, String>;
 
 fn equivalent(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord]) -> Equivalent {
     let decisive = match name {
@@ -53,13 +54,13 @@ fn equivalent(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord]) ->
     let mut translations = [user_command, key_command, cluster_command].into_iter();
     let found = translations.find_map(|translate| translate(script, name, words).transpose());
     let Some(command) = found.transpose()? else { return Ok(None) };
-    if script.login_state.needs_activation(&command) {
+    if script.login_state.needs_activation(command.kind) {
         return Err(String::from(
             "cloudhsm-cli can't do this until the cluster is activated. Run changePswd PRECO \
              first.",
         ));
     }
-    if command.contains(" > ") {
+    if command.redirects {
         script.warn_of_file("The file now contains JSON. Update the commands that parse it.");
     }
     Ok(Some(command))
@@ -71,13 +72,13 @@ fn user_command(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord]) 
         // A PRECO login translates to nothing, because `cluster activate` needs no login.
         "loginHSM" if value(words, 0) == "PRECO" => {
             script.login_state.begin_preco(&words[1]);
-            String::new()
+            NewCommand::default()
         }
         "loginHSM" => {
             let role = role(value(words, 0))?;
             let login = variables(script, role, &words[1], password_argument(words))?;
             script.login_state.begin(role, &words[1]);
-            format!("export {login}")
+            NewCommand::new(CommandKind::Login, format!("export {login}"))
         }
         "createUser" if value(words, 0) == "PCO" => {
             return Err(String::from("The old tool rejected this user type. Use CO."));
@@ -85,13 +86,13 @@ fn user_command(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord]) 
         "createUser" => {
             let password = password(script, &words[1], password_argument(words), "PASSWORD");
             let user = user(value(words, 0), written(words, 1))?;
-            format!("cloudhsm-cli user create {user} --password {password}")
+            NewCommand::cli(&format!("user create {user} --password {password}"))
         }
         "changePswd" => {
             change_password(script, value(words, 0), &words[1], password_argument(words))?
         }
         "deleteUser" => {
-            format!("cloudhsm-cli user delete {}", user(value(words, 0), written(words, 1))?)
+            NewCommand::cli(&format!("user delete {}", user(value(words, 0), written(words, 1))?))
         }
         "unlockUser" => {
             return Err(String::from("To unlock a user, run user change-password as an admin."));
@@ -103,7 +104,8 @@ fn user_command(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord]) 
             let user =
                 quoted(&format!(".data.users[] | select(.username == \"{}\")", value(words, 0)));
             // With `-e`, a missing user is a failure, as it was in the old tool.
-            format!("cloudhsm-cli user list | jq -e {user}{}", to_file(words, 1))
+            let list = format!("user list | jq -e {user}");
+            to_file(NewCommand::anonymous(&list), words.get(1))
         }
         _ => return Ok(None),
     }))
@@ -116,35 +118,36 @@ fn key_command(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord]) -
             script.add_todo(
                 "key list shows every key that the user can access, and can't filter by owner.",
             );
-            format!("cloudhsm-cli key list {EVERY_KEY}{}", to_file(words, 2))
+            let list = format!("key list {EVERY_KEY}");
+            to_file(NewCommand::cli(&list), words.get(2))
         }
         "getKeyInfo" | "getAttribute" if script.login_state.is_admin() => {
             return Err(String::from("This failed for an officer, which ended the session."));
         }
         "getKeyInfo" => {
             let key = script.key(&words[0]);
-            format!(
-                "cloudhsm-cli key list --verbose --filter {key} | jq -e '.data.matched_keys[0]'{}",
-                to_file(words, 1)
-            )
+            let list = format!("key list --verbose --filter {key} | jq -e '.data.matched_keys[0]'");
+            to_file(NewCommand::cli(&list), words.get(1))
         }
         "getAttribute" => {
             let key = script.key(&words[0]);
             let query = attribute_query(value(words, 1))?;
-            format!(
-                "cloudhsm-cli key list --verbose --filter {key} | jq -r '{query}'{}",
-                to_file(words, 2)
-            )
+            let list = format!("key list --verbose --filter {key} | jq -r '{query}'");
+            to_file(NewCommand::cli(&list), words.get(2))
         }
         "setAttribute" => {
             let (key, name) = (script.key(&words[0]), attribute_name(value(words, 1))?);
             let value = boolean(&words[2])?;
-            format!("cloudhsm-cli key set-attribute --filter {key} --name {name} --value {value}")
+            NewCommand::cli(&format!(
+                "key set-attribute --filter {key} --name {name} --value {value}"
+            ))
         }
         "shareKey" => {
             let verb = if boolean(&words[2])? { "share" } else { "unshare" };
             let (key, user) = (script.key(&words[0]), script.user(value(words, 1))?);
-            format!("cloudhsm-cli key {verb} --filter {key} --username {user} --role crypto-user")
+            NewCommand::cli(&format!(
+                "key {verb} --filter {key} --username {user} --role crypto-user"
+            ))
         }
         _ => return Ok(None),
     }))
@@ -156,11 +159,11 @@ fn cluster_command(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord
         "setMValue" => {
             let service = if words[0].is("3") { "user" } else { "quorum" };
             let number = written(words, 1);
-            format!(
-                "cloudhsm-cli quorum token-sign set-quorum-value --service {service} --value {number}"
-            )
+            NewCommand::cli(&format!(
+                "quorum token-sign set-quorum-value --service {service} --value {number}"
+            ))
         }
-        "getMValue" => String::from("cloudhsm-cli quorum token-sign list-quorum-values"),
+        "getMValue" => NewCommand::anonymous("quorum token-sign list-quorum-values"),
         "registerQuorumPubKey" => {
             return Err(String::from(
                 "Users must register their own keys. Generate a token with quorum token-sign \
@@ -182,7 +185,7 @@ fn cluster_command(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord
         }
         "enable_e2e" | "info" | "getClusterInfo" => {
             script.note(&format!("{name} isn't needed: cloudhsm-cli always talks to all HSMs."));
-            String::new()
+            NewCommand::default()
         }
         _ => return Ok(None),
     }))
@@ -197,10 +200,9 @@ fn written(words: &[ShellWord], at: usize) -> &str {
     words.get(at).map_or("", |word| &word.written)
 }
 
-/// Returns ` > FILE`, where `FILE` is the argument at index `at`, or an empty string if that
-/// argument is missing.
-fn to_file(words: &[ShellWord], at: usize) -> String {
-    words.get(at).map(|file| format!(" > {}", file.written)).unwrap_or_default()
+fn to_file(command: NewCommand, file: Option<&ShellWord>) -> NewCommand {
+    let Some(file) = file else { return command };
+    command.redirected(&file.written)
 }
 
 fn change_password(
@@ -208,7 +210,7 @@ fn change_password(
     user_type: &str,
     name: &ShellWord,
     new: Option<&ShellWord>,
-) -> Result<String, String> {
+) -> Result<NewCommand, String> {
     let is_preco = user_type == "PRECO";
     let role = if is_preco { "admin" } else { role(user_type)? };
     if new.is_none() {
@@ -226,10 +228,10 @@ fn change_password(
     }
     let name = &name.written;
     Ok(match is_preco {
-        true => format!("cloudhsm-cli cluster activate --password {password}"),
-        false => format!(
-            "cloudhsm-cli user change-password --username {name} --role {role} --password {password}"
-        ),
+        true => NewCommand::anonymous(&format!("cluster activate --password {password}")),
+        false => NewCommand::cli(&format!(
+            "user change-password --username {name} --role {role} --password {password}"
+        )),
     })
 }
 

@@ -11,6 +11,7 @@ mod line;
 mod login;
 mod login_state;
 mod mgmt_util;
+mod new_command;
 mod new_keys;
 mod placeholders;
 mod prompts;

@@ -5,6 +5,7 @@ use std::path::Path;
 
 use super::flag_values::Flags;
 use super::key_use::boolean;
+use super::new_command::NewCommand;
 use super::script::ScriptWriter;
 use crate::tools::cloudhsm_cli::attributes::{self, BOOLEANS};
 use crate::tools::key_mgmt_util::language::read;
@@ -28,22 +29,22 @@ const SYMMETRIC_KEYS: [(&str, (&str, KeyType)); 2] =
     [("31", ("aes", KeyType::Aes)), ("16", ("generic-secret", KeyType::GenericSecret))];
 
 /// Translates `genSymKey`.
-pub fn symmetric_key(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
+pub fn symmetric_key(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<NewCommand, String> {
     let (name, key_type) = flags.choice("-t", "", &SYMMETRIC_KEYS, "Use AES.")?;
     match key_type {
         KeyType::Aes => flags.check("-s", "16, 24 or 32", |size| matches!(size, 16 | 24 | 32))?,
         _ => flags.check("-s", "14 to 800 in FIPS mode", |size| (14..=800).contains(&size))?,
     }
     let (size, label) = (flags.written("-s")?, flags.written("-l")?);
-    Ok(format!(
-        "cloudhsm-cli key generate-symmetric {name} --label {label} --key-length-bytes {size} --attributes {}{}",
+    Ok(NewCommand::cli(&format!(
+        "key generate-symmetric {name} --label {label} --key-length-bytes {size} --attributes {}{}",
         attributes(flags, Class::Secret, key_type)?,
         options(script, flags, "")?
-    ))
+    )))
 }
 
 /// Translates `genRSAKeyPair`.
-pub fn rsa_pair(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
+pub fn rsa_pair(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<NewCommand, String> {
     flags.check("-m", "2048 to 4096, in steps of 256", |bits| rsa_modulus_allowed(true, bits))?;
     flags.check("-e", "odd numbers from 65537", |number| number >= 65537 && number % 2 == 1)?;
     let size = format!(
@@ -55,7 +56,7 @@ pub fn rsa_pair(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, 
 }
 
 /// Translates `genECCKeyPair`.
-pub fn ec_pair(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
+pub fn ec_pair(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<NewCommand, String> {
     let curve = flags.choice("-i", "", &CURVES, "Use prime256v1 or another prime curve.")?;
     pair(script, flags, &format!("ec --curve {curve}"), KeyType::Ec)
 }
@@ -65,19 +66,19 @@ fn pair(
     flags: &Flags,
     size: &str,
     key_type: KeyType,
-) -> Result<String, String> {
+) -> Result<NewCommand, String> {
     let label = flags.written("-l")?;
-    Ok(format!(
-        "cloudhsm-cli key generate-asymmetric-pair {size} --public-label {label} --private-label {label} \
+    Ok(NewCommand::cli(&format!(
+        "key generate-asymmetric-pair {size} --public-label {label} --private-label {label} \
          --public-attributes {} --private-attributes {}{}",
         attributes(flags, Class::Public, key_type)?,
         attributes(flags, Class::Private, key_type)?,
         options(script, flags, "private-")?
-    ))
+    )))
 }
 
 /// Translates `importPubKey`. Reads the key file, because `cloudhsm-cli` needs the key type.
-pub fn public_key(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
+pub fn public_key(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<NewCommand, String> {
     let file = flags.get("-f").and_then(|file| file.value.as_deref()).unwrap_or_default();
     // Treat an unreadable file as empty. It then fails to parse below, which produces a TODO.
     let content = read::key_text(Path::new(file)).unwrap_or_default();
@@ -98,13 +99,13 @@ pub fn public_key(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String
         }
     };
     let class = if key_type == KeyType::Ec { "ec-public" } else { "rsa-public" };
-    Ok(format!(
-        "cloudhsm-cli key import pem --path {} --label {} --key-type-class {class} --attributes {}{}",
+    Ok(NewCommand::cli(&format!(
+        "key import pem --path {} --label {} --key-type-class {class} --attributes {}{}",
         flags.written("-f")?,
         flags.written("-l")?,
         attributes(flags, Class::Public, key_type)?,
         options(script, flags, "")?
-    ))
+    )))
 }
 
 /// Returns the `cloudhsm-cli` attributes for a new key, such as `extractable=false`. They permit

@@ -6,6 +6,7 @@ use std::iter::repeat;
 use std::path::Path;
 
 use super::legacy_tool::LegacyTool;
+use super::new_command::{CommandKind, NewCommand};
 use super::script::ScriptWriter;
 use super::session::{Session, asks_to_confirm};
 use super::shell_scripts::markdown::{self, Line, Place};
@@ -89,7 +90,7 @@ pub fn translate(script: &mut ScriptWriter<'_>, file: &Path, source: &Recording)
                 let command = script.or_todo(command, line);
                 let is_used = |handle: &str| last_uses.get(handle).is_some_and(|last| *last > at);
                 let used: Vec<_> = handles.iter().filter(|(handle, _)| is_used(handle)).collect();
-                write_command(script, &command, &used);
+                write_command(script, command, &used);
             }
             Step::Shell(command) => translate_for_shell(script, command),
             Step::Comment(comment) => script.write(comment),
@@ -199,11 +200,11 @@ fn text_step(line: &str, is_in_shell: bool) -> Step {
 }
 
 /// Writes a translated command, and saves the references of the `used` keys that it creates.
-fn write_command(script: &mut ScriptWriter<'_>, command: &str, used: &[&(String, &str)]) {
-    if used.is_empty() || command.is_empty() {
-        return script.write_command(command);
+fn write_command(script: &mut ScriptWriter<'_>, command: NewCommand, used: &[&(String, &str)]) {
+    if used.is_empty() || command.kind == CommandKind::Nothing {
+        return script.write_command(&command);
     }
-    script.write_command(&format!("answer=$({command})"));
+    script.write_command(&NewCommand { text: format!("answer=$({})", command.text), ..command });
     for (handle, position) in used {
         let variable = format!("key_{handle}");
         script.write(&format!(

@@ -4,7 +4,8 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::path::Path;
 
-use super::login_state::{LoginState, needs_login};
+use super::login_state::LoginState;
+use super::new_command::{CommandKind, NewCommand};
 use super::syntax::Tree;
 use super::word::ShellWord;
 use crate::shell::output::wrap::{break_at, fill};
@@ -98,14 +99,14 @@ impl<'a> ScriptWriter<'a> {
     }
 
     /// Returns the translation of `line`. If there is none, adds a TODO that says why and returns an
-    /// empty string.
-    pub fn or_todo(&mut self, translation: Result<String, String>, line: &str) -> String {
+    /// empty command.
+    pub fn or_todo(&mut self, translation: Result<NewCommand, String>, line: &str) -> NewCommand {
         translation.unwrap_or_else(|reason| {
             self.add_todo(&reason);
             if let Some(cause) = typography::in_line(line) {
                 self.add_todo(&self.with_location(&format!("{cause}.")));
             }
-            String::new()
+            NewCommand::default()
         })
     }
 
@@ -136,20 +137,21 @@ impl<'a> ScriptWriter<'a> {
         }
     }
 
-    /// Writes the queued comments, followed by `command` unless it is an empty string. A
+    /// Writes the queued comments, followed by `command` unless it is empty. A
     /// credentials check or a new login is written first if the command needs one.
-    pub fn write_command(&mut self, command: &str) {
-        if command.is_empty() {
+    pub fn write_command(&mut self, command: &NewCommand) {
+        if command.kind == CommandKind::Nothing {
             return self.write_comments("");
         }
-        if !self.is_for_shell && !self.has_credentials && needs_login(command) {
+        if !self.is_for_shell && !self.has_credentials && command.kind == CommandKind::Authenticated
+        {
             self.has_credentials = true;
             self.text += REQUIRE_LOGIN;
         }
-        if let Some(login) = self.login_state.login_before(command) {
+        if let Some(login) = self.login_state.login_before(command.kind) {
             self.write(&command_lines(&login, ""));
         }
-        self.write(&command_lines(command, ""));
+        self.write(&command_lines(&command.text, ""));
     }
 
     /// Returns the finished script, and whether it contains TODOs.

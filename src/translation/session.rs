@@ -4,6 +4,7 @@
 use std::collections::VecDeque;
 
 use super::legacy_tool::LegacyTool;
+use super::new_command::NewCommand;
 use super::script::ScriptWriter;
 use super::word::ShellWord;
 use super::{line, table};
@@ -37,15 +38,15 @@ impl<'a> Session<'a> {
         if self.has_exited { None } else { self.input.pop_front() }
     }
 
-    /// Translates the command in `line`, and consumes its answers from the input. Returns an empty
-    /// string if the command needs no translation or was declined.
+    /// Translates the command in `line`, and consumes its answers from the input. The result is empty
+    /// if the command needs no translation or was declined.
     pub fn translate(
         &mut self,
         script: &mut ScriptWriter<'_>,
         line: &str,
-    ) -> Result<String, String> {
+    ) -> Result<NewCommand, String> {
         let mut words = self.split(line).map_err(|reason| script.with_location(&reason))?;
-        let Some(first) = words.first() else { return Ok(String::new()) };
+        let Some(first) = words.first() else { return Ok(NewCommand::default()) };
         let mut name = first.value.clone().unwrap_or_default();
         let mut questions = Vec::new();
         match (self.tool, commands::find(&name), find(&name)) {
@@ -74,7 +75,7 @@ impl<'a> Session<'a> {
             script.keep_comment(&format!(
                 "# {name}: Skipped, because the confirmation was answered with n."
             ));
-            return Ok(String::new());
+            return Ok(NewCommand::default());
         }
         if self.tool == LegacyTool::Keys && name != "loginHSM" {
             // Keep an unquoted variable unquoted. A value with spaces then splits into several

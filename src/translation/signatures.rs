@@ -1,6 +1,7 @@
 //! Translates `sign` and `verify`.
 
 use super::flag_values::Flags;
+use super::new_command::NewCommand;
 use super::script::ScriptWriter;
 
 /// The hash functions of the RSA mechanisms, in the order of their `-m` numbers. The same order
@@ -9,9 +10,9 @@ const RSA_HASHES: [&str; 5] = ["sha1", "sha256", "sha384", "sha512", "sha224"];
 /// The hash functions of the ECDSA mechanisms, numbers 15 to 19.
 const ECDSA_HASHES: [&str; 5] = ["sha1", "sha224", "sha256", "sha384", "sha512"];
 
-pub fn sign(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
-    let command = with_key(script, flags, "sign")?;
-    if command.contains(" ecdsa ") {
+pub fn sign(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<NewCommand, String> {
+    let (command, is_ecdsa) = with_key(script, flags, "sign")?;
+    if is_ecdsa {
         script.add_todo(
             "Check what reads this signature: it is now r and s concatenated, instead of DER. To \
              use it with openssl, convert it as described in docs/guides/cloudhsm-cli.md.",
@@ -20,21 +21,27 @@ pub fn sign(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, Stri
     let file = flags.written("-out")?;
     // `read` fails if `cloudhsm-cli` produced no signature, so a failure doesn't create or truncate
     // the `-out` file.
-    Ok(format!(
+    let command = NewCommand::cli(&format!(
         "{command} | jq -r '.data.signature?' | {{ read -r line && printf %s \"$line\" | base64 -d > {file}; }}"
-    ))
+    ));
+    Ok(NewCommand { redirects: true, ..command })
 }
 
-pub fn verify(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
-    let command = with_key(script, flags, "verify")?;
-    if command.contains(" ecdsa ") {
+pub fn verify(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<NewCommand, String> {
+    let (command, is_ecdsa) = with_key(script, flags, "verify")?;
+    if is_ecdsa {
         script
             .warn_of_file("This verifies signatures from cloudhsm-cli, but not DER-encoded ones.");
     }
-    Ok(format!("{command} --signature-path {}", flags.written("-s")?))
+    Ok(NewCommand::cli(&format!("{command} --signature-path {}", flags.written("-s")?)))
 }
 
-fn with_key(script: &mut ScriptWriter<'_>, flags: &Flags, verb: &str) -> Result<String, String> {
+/// Returns the arguments that both commands share, and whether the mechanism is ECDSA.
+fn with_key(
+    script: &mut ScriptWriter<'_>,
+    flags: &Flags,
+    verb: &str,
+) -> Result<(String, bool), String> {
     let number = flags.literal_value("-m")?;
     let unknown = || format!("There is no mechanism {number}.");
     let index: usize = number.parse().map_err(|_| unknown())?;
@@ -46,7 +53,7 @@ fn with_key(script: &mut ScriptWriter<'_>, flags: &Flags, verb: &str) -> Result<
     };
     let key = flags.get("-k").map(|key| script.key(key)).unwrap_or_default();
     let mut command = format!(
-        "cloudhsm-cli crypto {verb} {mechanism} --key-filter {key} --hash-function {hash} --data-path {}",
+        "crypto {verb} {mechanism} --key-filter {key} --hash-function {hash} --data-path {}",
         flags.written("-f")?
     );
     if mechanism == "rsa-pkcs-pss" {
@@ -56,5 +63,5 @@ fn with_key(script: &mut ScriptWriter<'_>, flags: &Flags, verb: &str) -> Result<
         let length = if bits == 1 { 20 } else { bits / 8 };
         command += &format!(" --mgf mgf1-{hash} --salt-length {length}");
     }
-    Ok(command)
+    Ok((command, mechanism == "ecdsa"))
 }

@@ -3,6 +3,7 @@
 use super::command_names::is_known;
 use super::flag_values::Flags;
 use super::legacy_tool::LegacyTool;
+use super::new_command::{CommandKind, NewCommand};
 use super::script::ScriptWriter;
 use super::syntax::Tree;
 use super::word::ShellWord;
@@ -11,15 +12,16 @@ use crate::tools::key_mgmt_util::commands;
 
 pub enum Rule {
     /// A fixed translation that ignores the arguments.
-    Always(&'static str),
+    Always(CommandKind, &'static str),
     /// A function that builds the translation from the command's flags.
-    ByFlags(fn(&mut ScriptWriter<'_>, &Flags) -> Result<String, String>),
+    ByFlags(fn(&mut ScriptWriter<'_>, &Flags) -> Result<NewCommand, String>),
     /// The command is left out of the translated script. The message is added as a comment.
     Unnecessary(&'static str),
     /// `cloudhsm-cli` has no equivalent command. The message says what to do instead.
     Missing(&'static str),
 }
 
+use CommandKind::{Anonymous, Authenticated, Logout};
 use Rule::{Always, ByFlags, Missing, Unnecessary};
 
 const KEY_IN: &str = "cloudhsm-cli can't import a private or secret key in plaintext. Wrap the \
@@ -42,13 +44,13 @@ const INFORMATION: &str = "This command is informational and has no equivalent."
 
 /// How to translate each `key_mgmt_util` command to `cloudhsm-cli`, by canonical command name.
 const COMMANDS: [(&[&str], Rule); 33] = [
-    (&["getHSMInfo"], Always("cloudhsm-cli cluster hsm-info")),
-    (&["listUsers"], Always("cloudhsm-cli user list")),
+    (&["getHSMInfo"], Always(Anonymous, "cloudhsm-cli cluster hsm-info")),
+    (&["listUsers"], Always(Anonymous, "cloudhsm-cli user list")),
     (&["loginHSM"], ByFlags(login::log_in)),
-    (&["logoutHSM"], Always("unset CLOUDHSM_ROLE CLOUDHSM_PIN")),
+    (&["logoutHSM"], Always(Logout, "unset CLOUDHSM_ROLE CLOUDHSM_PIN")),
     (&["getToken", "approveToken"], Missing(APPROVAL)),
-    (&["delToken"], Always("cloudhsm-cli quorum token-sign delete --scope user")),
-    (&["listTokens"], Always("cloudhsm-cli quorum token-sign list")),
+    (&["delToken"], Always(Authenticated, "cloudhsm-cli quorum token-sign delete --scope user")),
+    (&["listTokens"], Always(Authenticated, "cloudhsm-cli quorum token-sign list")),
     (&["genRSAKeyPair"], ByFlags(new_keys::rsa_pair)),
     (
         &["genDSAKeyPair"],
@@ -87,16 +89,16 @@ pub fn translate_words(
     script: &mut ScriptWriter<'_>,
     tool: LegacyTool,
     words: &[ShellWord],
-) -> Result<String, String> {
-    let Some((name, words)) = words.split_first() else { return Ok(String::new()) };
+) -> Result<NewCommand, String> {
+    let Some((name, words)) = words.split_first() else { return Ok(NewCommand::default()) };
     let name = name.value.clone().unwrap_or_default();
     match translate(script, tool, &name, words) {
         Ok(command)
-            if script.is_handwritten && placeholders::has_leftover_placeholder(&command) =>
+            if script.is_handwritten && placeholders::has_leftover_placeholder(&command.text) =>
         {
             Err(format!("{name}: {}", placeholders::UNRESOLVED))
         }
-        Ok(command) => Ok(with_attached_values(&command)),
+        Ok(command) => Ok(NewCommand { text: with_attached_values(&command.text), ..command }),
         Err(reason) if is_known(&name) => Err(format!("{name}: {reason}")),
         // Don't prefix the error with an unknown command name, which may be a password typed in the
         // wrong place.
@@ -124,23 +126,23 @@ fn with_attached_values(command: &str) -> String {
     marked
 }
 
-/// Translates an SDK 3 command to its `cloudhsm-cli` equivalent, or to an empty string if none is
+/// Translates an SDK 3 command to its `cloudhsm-cli` equivalent, or to an empty command if none is
 /// needed. On failure, the error is a message for the user.
 fn translate(
     script: &mut ScriptWriter<'_>,
     tool: LegacyTool,
     name: &str,
     words: &[ShellWord],
-) -> Result<String, String> {
+) -> Result<NewCommand, String> {
     // There is nothing to translate for an exit command, a help request or a reply to a prompt.
     if matches!(name, "exit" | "quit" | "help" | "-h" | "y" | "n" | "0" | "1") {
         if script.is_handwritten && words.len() > usize::from(name == "help") {
             return Err(script.with_location("looks like a sentence. Check it."));
         }
-        return Ok(String::new());
+        return Ok(NewCommand::default());
     }
     if words.iter().any(|it| it.is("-h")) {
-        return Ok(String::new());
+        return Ok(NewCommand::default());
     }
     if name == "$" {
         return Err(script.with_location(DOLLAR_LINE_TODO));
@@ -161,12 +163,12 @@ fn translate(
     };
     let row = COMMANDS.iter().find(|(names, _)| names.contains(&command.name()));
     match row.map(|(_, rule)| rule) {
-        Some(Always(equivalent)) => Ok((*equivalent).to_owned()),
+        Some(Always(kind, text)) => Ok(NewCommand::new(*kind, *text)),
         Some(ByFlags(translate)) => translate(script, &Flags::read(command, words)?),
         Some(Missing(reason)) => Err((*reason).to_owned()),
         Some(Unnecessary(reason)) => {
             script.note(&format!("{}: {reason}", command.name()));
-            Ok(String::new())
+            Ok(NewCommand::default())
         }
         None => Err(String::from("It has no equivalent.")),
     }

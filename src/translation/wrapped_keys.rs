@@ -1,6 +1,7 @@
 //! Translates `wrapKey` and `unWrapKey`.
 
 use super::flag_values::Flags;
+use super::new_command::NewCommand;
 use super::new_keys;
 use super::script::ScriptWriter;
 use kmu_hsm::key::{Class, KeyType};
@@ -29,8 +30,8 @@ const KEY_TYPES: [(&str, (&str, Class, KeyType)); 5] = [
     ("31", ("aes", Class::Secret, KeyType::Aes)),
 ];
 
-pub fn wrap(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
-    let (mechanism, mut options) = mechanism(script, flags)?;
+pub fn wrap(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<NewCommand, String> {
+    let (mechanism, options) = mechanism(script, flags)?;
     let [payload, wrapping] = ["-k", "-w"].map(|flag| flags.get(flag).map(|key| script.key(key)));
     let file = flags.written("-out")?;
     if !flags.has("-noheader") {
@@ -39,20 +40,20 @@ pub fn wrap(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, Stri
              options.",
         );
     }
-    if mechanism == "aes-gcm" {
-        let iv_file = flags.written("-iv_file")?;
-        options += &format!(" | jq -r .data.iv | sed 's/^0x//' | xxd -r -p > {iv_file}");
+    let (payload, wrapping) = (payload.unwrap_or_default(), wrapping.unwrap_or_default());
+    let wrap = format!(
+        "key wrap {mechanism} --payload-filter {payload} --wrapping-filter {wrapping} --path {file}{options}"
+    );
+    if mechanism != "aes-gcm" {
+        return Ok(NewCommand::cli(&wrap));
     }
-    Ok(format!(
-        "cloudhsm-cli key wrap {mechanism} --payload-filter {} --wrapping-filter {} --path {file}{options}",
-        payload.unwrap_or_default(),
-        wrapping.unwrap_or_default()
-    ))
+    let iv = NewCommand::cli(&format!("{wrap} | jq -r .data.iv | sed 's/^0x//' | xxd -r -p"));
+    Ok(iv.redirected(flags.written("-iv_file")?))
 }
 
 /// Translates `unWrapKey`. `key_mgmt_util` can read the key's type and label from the file's
 /// header, but `cloudhsm-cli` needs them as options.
-pub fn unwrap(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
+pub fn unwrap(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<NewCommand, String> {
     let (mechanism, mut options) = mechanism(script, flags)?;
     if mechanism == "aes-gcm" {
         options += &format!(" --iv {}", hexadecimal_of(flags.written("-iv_file")?));
@@ -73,13 +74,13 @@ pub fn unwrap(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, St
         }
     }
     let label = flags.get("-l").map_or("unwrapped", |label| &label.written);
-    Ok(format!(
-        "cloudhsm-cli key unwrap {mechanism} --filter {wrapping} --data-path {} --key-type-class {name} \
+    Ok(NewCommand::cli(&format!(
+        "key unwrap {mechanism} --filter {wrapping} --data-path {} --key-type-class {name} \
          --label {label} --attributes {}{}{options}",
         flags.written("-f")?,
         new_keys::attributes(flags, class, key_type)?,
         new_keys::options(script, flags, "")?
-    ))
+    )))
 }
 
 fn mechanism(

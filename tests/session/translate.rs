@@ -827,3 +827,19 @@ fn sentence_that_mentions_a_pre_tag_does_not_start_a_code_block() {
     let translation = Clusters::new().translate(&runbook).succeeded();
     assert!(translation.contains("# Do not use <pre> tags"), "{translation}");
 }
+
+#[test]
+fn value_that_resembles_a_command_changes_nothing_else_in_the_translation() {
+    let clusters = Clusters::new();
+    for (script, value) in [
+        ("sign -f 'VALUE' -k 7 -m 1 -out signature\n", "my ecdsa notes"),
+        ("verify -f 'VALUE' -k 6 -m 1 -s signature\n", "my ecdsa notes"),
+        ("findKey -l 'VALUE'\n", "cloudhsm-cli user list"),
+        ("#!/bin/sh\nkey_mgmt_util singlecmd findKey -l 'VALUE' > /dev/null\n", "old > new"),
+    ] {
+        let translate = |value: &str| {
+            clusters.translate(&script.replace("VALUE", value)).stdout().replace(value, "VALUE")
+        };
+        assert_eq!(translate(value), translate(&value.replace(|it| it != ' ', "x")));
+    }
+}

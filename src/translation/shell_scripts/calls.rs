@@ -14,6 +14,7 @@ use super::setup::ClientSetup;
 use super::{mentions, sessions, setup};
 use crate::tools::key_mgmt_util::commands;
 use crate::translation::legacy_tool::LegacyTool;
+use crate::translation::new_command::{CommandKind, NewCommand};
 use crate::translation::script::{ScriptWriter, command_lines};
 use crate::translation::syntax::{BLOCKS, Tree};
 use crate::translation::table;
@@ -209,7 +210,7 @@ impl CallTranslator<'_, '_, '_> {
             && matches!(start.kind, InvocationKind::Single(_))
         {
             let new = format!("{}{} {}", start.login, start.program, last.written);
-            self.replace_command(command, &new, None);
+            self.replace_command(command, &new, false, None);
             self.insert_pending_comments(command);
             self.aliases.insert(tree.name(at).to_owned(), start.kind);
             self.is_done[command] = true;
@@ -227,7 +228,7 @@ impl CallTranslator<'_, '_, '_> {
                 _ if is_alone => commands.join(&format!(" &&\n{}  ", self.tree.indent(position))),
                 _ => format!("{{ {}; }}", commands.join(" && ")),
             };
-            self.replace_command(at, &new, None);
+            self.replace_command(at, &new, false, None);
             let note = Some(note.to_owned()).filter(|it| !it.is_empty());
             self.edits.explain(position, note);
             return self.explain_output(at, &self.flow.consumers(at).output, "");
@@ -257,20 +258,21 @@ impl CallTranslator<'_, '_, '_> {
             return self.leave_untranslated(at, CRLF_TODO);
         }
         let new = match words {
-            [] => Ok(String::from("cloudhsm-cli key list --max-items 1")),
+            [] => Ok(NewCommand::cli("key list --max-items 1")),
             _ => table::translate_words(self.script, LegacyTool::Keys, words),
         };
         let new = match new {
-            Ok(new) if new.is_empty() || new.starts_with("unset ") => String::from("true"),
-            Ok(new) => start.login.clone() + &new.replacen("cloudhsm-cli", &start.program, 1),
+            Ok(new) => new,
             Err(reason) => return self.leave_untranslated(at, &reason),
         };
         // A translation that writes to a file prints nothing. In that case, a pipeline or `$(…)`
         // that reads its output gets a TODO instead of being translated.
-        let writes = new.contains(" > ");
-        let prints = !writes && new != "true";
-        let new = command_lines(&new, self.tree.indent(self.tree.start(at)));
-        self.replace_command(at, &new, None);
+        let (text, prints) = match new.kind {
+            CommandKind::Nothing | CommandKind::Logout => (String::from("true"), false),
+            _ => (start.login.clone() + &new.text_with(&start.program), !new.redirects),
+        };
+        let text = command_lines(&text, self.tree.indent(self.tree.start(at)));
+        self.replace_command(at, &text, new.redirects, None);
         self.insert_pending_comments(at);
         let consumers = self.flow.consumers(at);
         let command = words.first().and_then(|word| commands::find(word.value.as_deref()?));
@@ -362,7 +364,7 @@ impl CallTranslator<'_, '_, '_> {
         }
         let position = tree.start(at);
         let new = new.replace('\n', &format!("\n{}", tree.indent(position)));
-        self.replace_command(at, &new, Some(&input));
+        self.replace_command(at, &new, false, Some(&input));
         self.explain_output(at, &consumers.output, "");
         true
     }
@@ -399,12 +401,18 @@ impl CallTranslator<'_, '_, '_> {
     }
 
     /// Replaces the command at node `at` with `new`, keeping its variable assignments and
-    /// redirections.
+    /// redirections. `redirects` says that `new` has a redirection of its own.
     ///
     /// `input` is the here-document or other source that feeds commands to the SDK 3 tool, if any.
     /// In that case, `new` already includes those commands and the assignments, so the originals
     /// are removed.
-    fn replace_command(&mut self, at: usize, new: &str, input: Option<&SessionInput>) {
+    fn replace_command(
+        &mut self,
+        at: usize,
+        new: &str,
+        redirects: bool,
+        input: Option<&SessionInput>,
+    ) {
         let tree = self.tree;
         let (mut before, mut after) = (String::new(), String::new());
         for part in tree.parts(at) {
@@ -419,7 +427,7 @@ impl CallTranslator<'_, '_, '_> {
         }
         let is_redirected =
             !after.is_empty() || tree.kind(tree.parent(at)) == "redirected_statement";
-        let new = match input.is_none() && is_redirected && new.contains(" > ") {
+        let new = match is_redirected && redirects {
             true => format!("({before}{new}){after}"),
             false => format!("{before}{new}{after}"),
         };

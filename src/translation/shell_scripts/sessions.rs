@@ -6,6 +6,7 @@ use crate::recording::prompt;
 use crate::translation::legacy_tool::LegacyTool;
 use crate::translation::line::is_literal;
 use crate::translation::login_state::LoginState;
+use crate::translation::new_command::{CommandKind, NewCommand};
 use crate::translation::prose;
 use crate::translation::script::{ScriptWriter, command_lines, comment_lines};
 use crate::translation::session::Session;
@@ -49,9 +50,10 @@ pub fn translate(
             continue;
         }
         match session.translate(script, line) {
-            Ok(command) if command.is_empty() => {}
+            Ok(command) if command.kind == CommandKind::Nothing => {}
             Ok(command) => {
-                let login = script.login_state.login_before(&command);
+                let login = script.login_state.login_before(command.kind);
+                let login = login.map(|text| NewCommand::new(CommandKind::Login, text));
                 commands.extend(login.map(|login| (Vec::new(), login)));
                 commands.push((script.take_comments(), command));
             }
@@ -67,14 +69,15 @@ pub fn translate(
 
 fn subshell(
     tool: LegacyTool,
-    mut commands: Vec<(Vec<String>, String)>,
+    mut commands: Vec<(Vec<String>, NewCommand)>,
     mut last_comments: Vec<String>,
     program: &str,
     variables: &[String],
 ) -> String {
     // A logout translates to an `unset` of the credential variables. Omit a final one, because the
     // variables are discarded when the subshell exits.
-    if let Some((comments, _)) = commands.pop_if(|(_, command)| command.starts_with("unset ")) {
+    if let Some((comments, _)) = commands.pop_if(|(_, command)| command.kind == CommandKind::Logout)
+    {
         last_comments.splice(0..0, comments);
     }
     let explain = |comments: &[String]| -> String {
@@ -98,7 +101,7 @@ fn subshell(
     for (at, (comments, command)) in commands.iter().enumerate() {
         text += &explain(comments);
         text += "  ";
-        text += &command_lines(&command.replacen("cloudhsm-cli", program, 1), "  ");
+        text += &command_lines(&command.text_with(program), "  ");
         let is_last = at + 1 == commands.len();
         // When a command fails, `cloudhsm_mgmt_util` reads the remaining lines as replies to a
         // prompt and doesn't run them. Join the commands with `&&` to stop in the same way.
@@ -106,7 +109,8 @@ fn subshell(
         // `loginHSM` becomes an `export` of the credentials, which succeeds even with a wrong
         // password. If several commands follow, test the password first so that they don't each
         // attempt a failing login.
-        if tool == LegacyTool::Keys && command.starts_with("export ") && at + 2 < commands.len() {
+        if tool == LegacyTool::Keys && command.kind == CommandKind::Login && at + 2 < commands.len()
+        {
             text += &format!(
                 "  login_result=$({program} key list --max-items 1) ||\n    \
                  {{ printf '%s\\n' \"$login_result\" >&2; exit 1; }}\n"
