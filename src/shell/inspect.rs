@@ -143,8 +143,8 @@ pub fn output(result: &Result<Found, Failure>) -> Zeroizing<String> {
     })
 }
 
-fn read(name: &str) -> Result<Zeroizing<Vec<u8>>, Failure> {
-    let path = Path::new(name);
+pub(super) fn read(path: impl AsRef<Path>) -> Result<Zeroizing<Vec<u8>>, Failure> {
+    let path = path.as_ref();
     let contents = match path.metadata() {
         // Reject pipes and devices. Reading one could block forever, or consume the rest of a piped
         // script.
@@ -153,7 +153,7 @@ fn read(name: &str) -> Result<Zeroizing<Vec<u8>>, Failure> {
         }
         _ => own::open(path).and_then(|file| read_whole(file, MAX_FILE_LENGTH)),
     };
-    contents.map_err(|error| Failure::Unreadable(name.to_owned(), error))
+    contents.map_err(|error| Failure::Unreadable(path.display().to_string(), error))
 }
 
 /// Lists the current directory, sorted by name.

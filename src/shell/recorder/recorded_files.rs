@@ -10,7 +10,7 @@ use crate::files::write_file::Readers;
 use crate::files::write_tracker;
 use crate::recording::line;
 use crate::shell::input::words::{self, Word};
-use crate::shell::inspect::FileInspection;
+use crate::shell::inspect::{FileInspection, read};
 use crate::shell::output::messages::{warn, warn_of_replay};
 use kmu_cluster_setup::own;
 
@@ -231,11 +231,15 @@ impl RecordedFiles {
         if is_own { directory_entry(path.parent()?) } else { Some(file.name.to_string()) }
     }
 
-    /// Warns if a replay won't find this file next to the recording.
+    /// Warns if a replay won't find this file, or an identical copy, next to the recording.
     fn warn_unless_next_to_recording(&self, path: &Path) {
         let directory = self.directory.as_deref().unwrap_or(Path::new("."));
         let found = directory.join(path).canonicalize().ok().filter(|it| it.starts_with(directory));
-        if !path.is_dir() && (found.is_none() || found != path.canonicalize().ok()) {
+        let is_same = |found: PathBuf| {
+            own::identity(&found) == own::identity(path)
+                || matches!((read(found), read(path)), (Ok(copy), Ok(original)) if copy == original)
+        };
+        if !path.is_dir() && !found.is_some_and(is_same) {
             warn(&format_args!(
                 "to replay this recording, copy {} to {} (a link won't work), or pass --files DIR",
                 path.display(),

@@ -340,6 +340,11 @@ fn recording_a_session_warns_if_it_depends_on_existing_files_or_keys() {
     );
     assert_eq!(scratch.run(&["replay", "golden/s.txt"], "").status(), 2);
     assert_eq!(scratch.run(&["replay", "--files", ".", "golden/s.txt"], "").status(), 0);
+    for (copy, is_outdated) in [("a massage", true), ("a message", false)] {
+        scratch.write("golden/message", copy);
+        let told = record(&["--ephemeral"], &sign("message"));
+        assert_eq!(told.contains("to replay this recording, copy"), is_outdated, "{told}");
+    }
     let told = record(&["--ephemeral"], &sign(&path));
     assert!(told.contains(&format!("a replay can't use {path}")), "{told}");
     // Recording on an empty cluster must not warn about replaying. Once the cluster has keys, it
