@@ -10,8 +10,8 @@ pub type HelpRow = (&'static str, &'static str);
 pub const EXAMPLES: [HelpRow; 7] = [
     ("kmu --login", "Open the key_mgmt_util prompt"),
     ("kmu --ephemeral --strict < script.txt", "Run a script on a temporary cluster"),
-    ("kmu --ephemeral record golden.txt", "Record a session as a golden test"),
-    ("kmu replay golden.txt", "Run that test"),
+    ("kmu --ephemeral record golden.txt", "Record a golden test for kmu replay"),
+    ("kmu sweep -- ./script.sh", "Test your own script against HSM failures"),
     ("kmu --login genECCKeyPair -i 2 -l my-key", "Run one command"),
     ("kmu help genECCKeyPair", "Show help for a command"),
     ("kmu cloudhsm-cli user list", "Use another CloudHSM tool"),

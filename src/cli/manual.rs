@@ -82,15 +82,19 @@ const STATUSES: [HelpRow; 5] = [
     (
         "1",
         "A command failed under --strict, an I/O error occurred, a kmu subcommand failed, a \
-         replay differed, or a translation needs manual changes.",
+         replay differed, a sweep found a failure, or a translation needs manual changes.",
     ),
     (
         "2",
         "The command line is invalid (an unknown mode, command, option or value, or a missing \
-         file), or a file can't be replayed or translated. With --strict, an unknown mode or \
-         command exits with 1 instead.",
+         file), or a file can't be replayed, swept or translated. With --strict, an unknown mode \
+         or command exits with 1 instead.",
     ),
-    ("125-127", "kmu run failed, or couldn't start its program. Otherwise, it exits as that does."),
+    (
+        "125-127",
+        "kmu run failed, or couldn't start its program. Otherwise, kmu run exits with the \
+         program's status, or with 1 if a check such as --expect fails.",
+    ),
     ("255", "The tool couldn't start, or the login for --login or singlecmd failed."),
 ];
 
@@ -105,10 +109,28 @@ fn table(heading: &str, rows: &[HelpRow]) -> Roff {
     roff
 }
 
+/// Completes a program after `run --` or `sweep --`, and files after that. clap's function for Bash
+/// would offer kmu's options there.
+const BASH_PROGRAM_COMPLETION: &str = r#"
+_kmu() {
+    local before=" ${COMP_WORDS[*]:0:COMP_CWORD} "
+    COMPREPLY=()
+    if [[ $before != *" run "* && $before != *" sweep "* || $before != *" -- "* ]]; then
+        _kmu_arguments "$@"
+    elif [[ -z ${before#* -- } && $2 != */* ]]; then
+        COMPREPLY=($(compgen -c -- "$2" | sort -u))
+    fi
+}
+"#;
+
 /// Writes the completion script for `shell`.
 pub fn completions(shell: Shell, sink: &mut dyn Write) -> io::Result<()> {
     let mut text = Vec::new();
     clap_complete::generate(shell, &mut with_modes(Cli::command()), "kmu", &mut text);
+    if shell == Shell::Bash {
+        let script = String::from_utf8_lossy(&text).replacen("_kmu()", "_kmu_arguments()", 1);
+        text = (script + BASH_PROGRAM_COMPLETION).into_bytes();
+    }
     sink.write_all(&text)
 }
 

@@ -103,7 +103,7 @@ pub struct Cli {
     #[arg(long, hide_short_help = true)]
     pub echo: bool,
 
-    /// Output format: text, or json for one object per command or recording
+    /// Output format: text or json
     #[arg(
         long,
         hide_short_help = true,

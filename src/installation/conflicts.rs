@@ -22,7 +22,7 @@ pub enum Conflict {
          machine or container without that client", .0.display()
     )]
     Vendor(PathBuf),
-    #[error("{} is another version of kmu; update it with sudo kmu install{}", .0.display(), .1)]
+    #[error("{} is another version of kmu; update it with sudo \"$(command -v kmu)\" install{}", .0.display(), .1)]
     OtherVersion(PathBuf, &'static str),
 }
 

@@ -1,5 +1,6 @@
 //! Checks `kmu --help`, `kmu --version`, the man page and the shell completions.
 
+use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 use std::process::Command;
 
@@ -144,6 +145,11 @@ fn bash_completes_options_and_subcommands() {
     assert_eq!(completed("kmu sing"), "singlecmd");
     assert_eq!(completed("kmu singlecmd genE"), "genECCKeyPair");
     assert_eq!(completed("kmu scr"), "scriptfile");
+    assert_eq!(completed("kmu run --rep"), "--report");
+    assert_eq!(completed("kmu run -- compge"), "compgen");
+    assert_eq!(completed("kmu sweep --copy . -- compge"), "compgen");
+    // Without a suggestion, Bash completes file names.
+    assert_eq!(completed("kmu run -- sh --rep"), "");
 }
 
 /// The version may be followed by a 12-digit commit hash.
@@ -181,6 +187,8 @@ fn help_starts_with_working_examples() {
     std::fs::create_dir(scratch.path("bin")).unwrap();
     scratch.link("bin/kmu");
     scratch.write("script.txt", "listUsers\n");
+    let script = scratch.write("script.sh", "#!/bin/sh\ncloudhsm-cli user list\n");
+    std::fs::set_permissions(script, PermissionsExt::from_mode(0o700)).unwrap();
     for line in screen[3..].iter().take_while(|line| !line.is_empty()) {
         let (example, _) = line.trim().split_once("  ").unwrap();
         let script = format!("echo listUsers | {example}");
