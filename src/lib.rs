@@ -20,9 +20,7 @@
 //! | build a typed reply | `src/tools/key_mgmt_util/commands/finish.rs` |
 //! | write the `Cfm3…` text (`key_pair`) | [`src/tools/key_mgmt_util/output/keys.rs`](tools::key_mgmt_util::output) |
 //!
-//! Imports point one way: [`run`] uses [`replay`] and [`installation`], which use [`tools`], which use
-//! [`shell`], which uses [`files`] and [`recording`]. Any module may use the cluster and
-//! [`kmu_cluster_setup`], which opens it.
+//! Imports point one way, in the order of the tables in docs/dev/architecture.md.
 
 #![deny(unsafe_code)]
 // This crate's public items are used only by the `kmu` binary, the tests and the fuzz targets, so

@@ -11,7 +11,7 @@ pub fn read(name: &str) -> String {
 }
 
 /// All files under `directory`, which is relative to the repository root and ends with a slash.
-fn files(directory: &str) -> Vec<String> {
+pub fn files(directory: &str) -> Vec<String> {
     let entries = std::fs::read_dir(root().join(directory)).unwrap().map(Result::unwrap);
     entries
         .flat_map(|entry| {

@@ -6,6 +6,7 @@ mod cluster_file_reference;
 mod commands_page;
 mod documents;
 mod examples;
+mod layers;
 mod manual;
 mod pages;
 mod pictures;
