@@ -26,6 +26,8 @@ pub const LOCKED: &str =
 /// Takes snapshots of a cluster and its copies.
 pub struct Inspector {
     reader: Option<KeyReader>,
+    /// Whether the first login will re-encrypt the keys, because they have an older format.
+    will_migrate: bool,
     nodes: Vec<NodeId>,
     lock_timeout: Duration,
 }
@@ -56,6 +58,7 @@ impl Inspector {
     /// Tries to unlock the cluster with the credentials that `--login` would use.
     pub fn new(cluster: &Path, settings: &Settings, lock_timeout: Duration) -> Result<Self, Error> {
         let store = Location::Directory(cluster.to_owned()).open(lock_timeout)?;
+        let is_old = store.check_upgraded().is_err();
         // Use default settings, because the configured ones might make the cluster unreachable.
         let reachable = Settings { users: Vec::new(), ..Settings::default() };
         let session =
@@ -66,6 +69,7 @@ impl Inspector {
         let reader = credentials.and_then(|(name, password)| session.key_reader(&name, &password));
         session.wipe_traces();
         Ok(Self {
+            will_migrate: is_old && reader.is_none(),
             reader,
             nodes: settings.nodes.iter().map(|node| node.id).collect(),
             lock_timeout,
@@ -87,7 +91,10 @@ impl Inspector {
         let mut keys = BTreeMap::new();
         for handle in view.find_keys(&KeyFilter::default())? {
             // Skip a key that a background process has deleted meanwhile.
-            let Some(row) = view.key(handle)? else { continue };
+            let Some(mut row) = view.key(handle)? else { continue };
+            if self.will_migrate {
+                row.sealed.clear();
+            }
             let key = self.reader.as_ref().and_then(|reader| reader.read(&row));
             keys.insert(
                 handle,
