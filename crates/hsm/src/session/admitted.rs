@@ -183,6 +183,13 @@ pub(crate) struct Officer<'a> {
 }
 
 impl Admitted<'_> {
+    /// Whether an injected fault fails the request after it has taken effect.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn loses_response(&self) -> bool {
+        self.fault_after.is_some()
+    }
+
     /// Checks that the request can proceed. Fails if, for example, an injected fault rejected it or
     /// no node is reachable.
     pub(crate) fn check(&self) -> Outcome<()> {
@@ -244,6 +251,12 @@ impl Admitted<'_> {
             Some(code) if outcome.is_ok() => Err(code.into()),
             _ => outcome,
         };
+        self.answer_lookup(outcome)
+    }
+
+    /// Like [`Admitted::answer`], for a lookup that may precede a change in the same request. A
+    /// fault that loses the response must wait for that change.
+    pub(crate) fn answer_lookup<T>(&self, outcome: Outcome<(T, Vec<NodeStatus>)>) -> Answer<T> {
         match outcome {
             Ok((value, nodes)) => Answer {
                 status: Status { code: ReturnCode::SUCCESS, nodes: Some(nodes), detail: None },

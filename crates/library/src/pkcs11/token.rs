@@ -271,13 +271,19 @@ impl Token {
         let nodes = self.client.cluster.nodes().into_iter().map(|node| session.companion(node));
         let mut nodes = nodes.collect::<Result<Vec<_>, _>>().map_err(kmu_client::Error::from)?;
         let requests = Session::begin_on_each(&mut nodes, request(function, Operation::Set));
+        // Every node gets the request, even if another node's response is lost.
+        let mut result = Ok(());
         for mut request in requests {
             let mut answer = request.change_password(role, name, &credentials);
             if answer.status.code == ReturnCode::UNKNOWN_USER {
                 answer = request.create_user(UserType::CryptoUser, name, &credentials);
             }
-            answer.into_result()?;
+            match answer.into_result() {
+                Err(status) if request.loses_response() => result = result.and(Err(status)),
+                other => other?,
+            }
         }
+        result?;
         Ok(session.sync().map_err(kmu_client::Error::from)?)
     }
 }

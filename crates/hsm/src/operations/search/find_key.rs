@@ -171,7 +171,7 @@ impl Admitted<'_> {
             let nodes = self.nodes.held_on(&key, ReturnCode::NOT_SYNCHRONIZED);
             Ok((key, nodes))
         };
-        self.answer(describe())
+        self.answer_lookup(describe())
     }
 
     /// Like [`Admitted::find_key`], but returns each key's attributes, without its material. Token
