@@ -13,7 +13,7 @@ use kmu::administration::{self, ClusterAction};
 use kmu::cli::exit::Exit;
 use kmu::cli::manual;
 use kmu::cli::mode::RunMode;
-use kmu::cli::{Cli, TopCommand};
+use kmu::cli::{Cli, TopCommand, note_rejection};
 use kmu::installation;
 use kmu::replay;
 use kmu::run;
@@ -72,6 +72,7 @@ fn run(cli: &Cli) -> io::Result<Exit> {
         return replay_failed(cli, error);
     }
     if let Some((reason, ended)) = option_error(cli) {
+        note_rejection();
         fail(cli, &reason);
         return Ok(Exit::Shell(ended));
     }
@@ -158,6 +159,9 @@ fn run_tool(cli: &Cli) -> io::Result<Exit> {
         let is_new = cli.ephemeral || !administration::warn_if_used(&start.cluster);
         let header = replay::header(&cli.session, &mut start.cluster, is_new);
         start.recording = Some(RecordingTarget { file: file.clone(), force: *force, header });
+    }
+    if let RunMode::Unknown(_) = cli.mode() {
+        note_rejection();
     }
     let ended = match cli.mode() {
         RunMode::KeyMgmtUtil(input) => key_mgmt_util::run::run(&start, input, indent),

@@ -11,8 +11,8 @@ use clap::builder::Resettable;
 use clap::error::{ContextKind, ErrorKind};
 use clap::{Arg, ArgMatches, Command, CommandFactory, FromArgMatches};
 
-use super::Cli;
 use super::mode::{self, MODES, NAME};
+use super::{Cli, rejection};
 use crate::run;
 use crate::shell::inspect;
 use crate::shell::output::messages::{exit_with, exit_with_status};
@@ -127,8 +127,20 @@ impl Cli {
             if subcommand == Some("run") && error.use_stderr() {
                 exit_with_status(&error, run::Error::STATUS.into());
             }
+            if error.use_stderr() {
+                note_rejection();
+            }
             exit_with(&error)
         })
+    }
+}
+
+/// Tells `kmu run` that this process's command line was refused.
+pub fn note_rejection() {
+    let arguments: Vec<_> = std::env::args_os().collect();
+    if let Some((program, rest)) = arguments.split_first() {
+        let (options, words) = split_options(rest, takes_value);
+        rejection::note(program, &options, &words);
     }
 }
 

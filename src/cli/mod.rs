@@ -7,6 +7,7 @@ mod help;
 mod hints;
 pub mod manual;
 pub mod mode;
+mod rejection;
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
@@ -24,6 +25,7 @@ use crate::shell::presentation::{Format, Persona, Preferences, Presentation};
 use crate::shell::terminal::TerminalMode;
 use crate::shell::terminal::editing::Editing;
 use crate::tools::start::Start;
+pub use arguments::note_rejection;
 use kmu_cluster_setup::{Options, environment};
 use mode::RunMode;
 

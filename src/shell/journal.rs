@@ -76,6 +76,17 @@ pub fn end(tool: &str, outcome: Outcome, is_unmet: bool) {
     });
 }
 
+/// Notes a command that `tool` refused without running it.
+pub fn reject(tool: &str, arguments: Vec<Argument>) {
+    begin(tool, || Some(arguments));
+    end(tool, Outcome::Refused, false);
+}
+
+/// A file's name as a word of a command.
+pub fn file(name: &Path) -> Argument {
+    Argument::File(String::new(), resolved(name).into())
+}
+
 /// Notes that `tool` accepted something that the real one may not.
 pub fn forgive(tool: &str, difference: Difference) {
     journal::note(|| Event::Forgave(tool.to_owned(), difference));

@@ -45,7 +45,7 @@ pub use stdio::{
 use console::{LineSource, ShellConsole};
 use input::line::Line;
 use input::words::Word;
-use kmu_cluster_setup::run::journal::Difference;
+use kmu_cluster_setup::run::journal::{Argument, Difference};
 use kmu_hsm::key::Key;
 use kmu_hsm::return_code::ReturnCode;
 use memory_io::MemoryIo;
@@ -283,8 +283,7 @@ impl Shell {
                 }
             }
         };
-        journal::begin(self.tool.name(), || Some(journal::arguments(&[], None, &[])));
-        journal::end(self.tool.name(), Outcome::Refused, false);
+        journal::reject(self.tool.name(), vec![Argument::Secret]);
         self.console.note_error(&reason);
         self.tool.refuse(&reason, &mut self.console);
         self.console.record_end(Outcome::Refused)?;

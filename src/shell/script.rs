@@ -8,15 +8,20 @@ use std::process::Command;
 use super::input::line::{self, Line};
 use super::input::words::{self, Word};
 use super::tool::{Console, Notice, Outcome};
-use super::{Ended, Shell, StandardOutput, pasted};
+use super::{Ended, Shell, StandardOutput, journal, pasted};
 use kmu_cluster_setup::own;
+use kmu_cluster_setup::run::journal::Argument;
 use kmu_cluster_setup::text::Utf8;
 
 impl Shell {
     /// Runs a script file until `exit`, end of file or, in strict mode, the first failed line.
     pub fn run_script(&mut self, file: &Path) -> io::Result<Ended> {
         self.print_text(&self.tool.greeting());
-        let opened = match own::open(file) {
+        let tool = self.tool.name();
+        let reject = |_: &io::Error| {
+            journal::reject(tool, vec![Argument::Text("scriptfile".into()), journal::file(file)]);
+        };
+        let opened = match own::open(file).inspect_err(reject) {
             Ok(opened) => opened,
             Err(error) => {
                 self.print_notice(Notice::ScriptMissing(file));
@@ -32,7 +37,8 @@ impl Shell {
         for number in 1.. {
             StandardOutput::count_line()?;
             self.console.begin_line(Some(number));
-            let (line, has_lone_return) = line::read(&mut input).map_err(named)?;
+            let (line, has_lone_return) =
+                line::read(&mut input).inspect_err(reject).map_err(named)?;
             if has_lone_return {
                 self.console.warn(line::LONE_RETURN);
             }

@@ -7,7 +7,8 @@ use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use super::input::words::{self, Word};
 use super::presentation::Stream;
 use super::tool::{Console, Notice, Outcome};
-use super::{Ended, Hint, Shell};
+use super::{Ended, Hint, Shell, journal};
+use kmu_cluster_setup::run::journal::Argument;
 
 impl Shell {
     /// Runs one command given on the command line. If `words` starts with login arguments, logs in
@@ -33,6 +34,7 @@ impl Shell {
         }
         if command.is_empty() {
             if login.is_empty() {
+                journal::reject(self.tool.name(), vec![Argument::Text("singlecmd".into())]);
                 self.print_notice(Notice::NoCommand);
                 self.console.warn("singlecmd needs a command");
                 self.console.take_write_error()?;

@@ -14,7 +14,7 @@ mod described_key;
 pub mod fault_names;
 mod filter;
 mod invalid_values;
-mod journal;
+pub mod journal;
 mod new_key;
 mod quorum_file;
 mod response;

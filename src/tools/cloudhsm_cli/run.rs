@@ -45,17 +45,28 @@ pub fn run(start: &Start, arguments: RawArguments) -> io::Result<Ended> {
     if let Some(remark) = typography::remark(&words, || secrecy(&words)) {
         start.shell.presentation.warn(&remark);
     }
+    let reject = || {
+        if let Some(run) = start.cluster.run() {
+            run.note_rejection(NAME, super::journal::arguments(&words));
+        }
+    };
+    let exit = |error: clap::Error| -> ! {
+        if error.use_stderr() {
+            reject();
+        }
+        exit_with(&error)
+    };
     let arguments = [OsString::from(NAME)].into_iter().chain(arguments.0);
     let matches = usage_errors::parse(CommandLine::command(), arguments.collect());
-    let matches = matches.unwrap_or_else(|error| exit_with(&error));
-    let (command, name) = command_of(&matches).unwrap_or_else(|error| exit_with(&error));
+    let matches = matches.unwrap_or_else(|error| exit(error));
+    let (command, name) = command_of(&matches).unwrap_or_else(|error| exit(error));
     let is_interactive = matches!(command, Command::Interactive);
     let id = matches.get_one::<String>("cluster_id").map(String::as_str);
     let cluster = match command.replication() {
         Some(ids) => configuration::related_cluster(start.cluster.clone(), &ids.source_cluster_id),
         None => configuration::cluster(start.cluster.clone(), id),
     };
-    let opened = cluster.map_err(Error::Invalid).and_then(|cluster| {
+    let opened = cluster.inspect_err(|_| reject()).map_err(Error::Invalid).and_then(|cluster| {
         let options = cluster.options.clone();
         let start = Start { cluster: options, recording: None, ..*start };
         start.open(is_interactive.then_some(&LOGIN), |opened| {

@@ -33,3 +33,7 @@ pub const NAMES: [(&str, Wording); 4] = [
     ("hsm_mgmt_tool", Wording::Azure),
     ("user_mgmt_util", Wording::Azure),
 ];
+
+pub fn is_command(word: &str) -> bool {
+    matches!(commands::find(word), commands::Lookup::Command(_))
+}

@@ -12,6 +12,7 @@ use crate::shell::{Ended, Shell, print};
 use crate::tools::greeting::LoginSyntax;
 use crate::tools::start::{Start, sdk3_session};
 use kmu_cluster_setup::Error;
+use kmu_cluster_setup::run::journal::Argument;
 use kmu_hsm::store::MGMT_HISTORY_NAME;
 use kmu_hsm::user::LoginType;
 
@@ -27,6 +28,9 @@ const LOGIN: LoginSyntax = LoginSyntax {
 /// that lists the servers.
 pub fn run(start: &Start, wording: Wording, file: Option<&Path>) -> io::Result<Ended> {
     if start.shell.presentation.is_json() {
+        if let Some(run) = start.cluster.run() {
+            run.note_rejection(super::NAME, vec![Argument::Secret]);
+        }
         report_error(&"cloudhsm_mgmt_util only prints text; it doesn't support --output json");
         return Ok(Ended::NotStarted);
     }

@@ -13,11 +13,12 @@ use crate::shell::input::words::quoted;
 use crate::shell::output::messages::report_error;
 use crate::shell::output::workflow_commands::escape_commands_in_json;
 use crate::shell::presentation::{Format, Persona};
-use crate::shell::{self, Ended, Shell, SilentCommand, print};
+use crate::shell::{self, Ended, Shell, SilentCommand, journal, print};
 use crate::tools::environment_login::{self, CompletedLogin};
 use crate::tools::greeting::{DocumentedPasswords, LoginSyntax};
 use crate::tools::start::{RawArguments, Start, configuration_directory, sdk3_session};
 use kmu_client::sdk_3_file::{self, DAEMON_FILE};
+use kmu_cluster_setup::run::journal::Argument;
 use kmu_cluster_setup::{Error, read_settings};
 use kmu_hsm::Session;
 use kmu_hsm::fault::Operation;
@@ -96,6 +97,10 @@ pub fn run(start: &Start, input: InputMode, indent: Option<Indent>) -> io::Resul
         InputMode::Single(RawArguments(words)) => match shell::argument_words(words) {
             Ok(words) => Shell::on_standard_streams(tool, start.shell)?.run_single(&words),
             Err(argument) => {
+                journal::reject(
+                    super::NAME,
+                    vec![Argument::Text("singlecmd".into()), Argument::Secret],
+                );
                 fail(
                     presentation.format,
                     &format_args!("the argument {argument:?} is not valid UTF-8"),

@@ -153,13 +153,7 @@ impl Tool for KeyMgmtUtil {
     }
 
     fn journaled(&self, words: &[Word]) -> Option<Vec<Argument>> {
-        let replaced = |(at, flag): (usize, &Declaration)| match flag.hint {
-            ValueHint::File => Some(Replaced::word(at, ValueKind::File)),
-            ValueHint::Data => Some(Replaced::word(at, ValueKind::Data)),
-            _ => None,
-        };
-        let replaced: Vec<_> = flag_values(words).filter_map(replaced).collect();
-        Some(journal::arguments(words, self.secrecy(words), &replaced))
+        Some(journal_arguments(words, self.secrecy(words)))
     }
 
     fn nearest_command(&self, name: &str) -> Option<&'static str> {
@@ -185,6 +179,17 @@ impl Tool for KeyMgmtUtil {
     fn sync(&mut self) -> io::Result<()> {
         self.session.sync().map_err(io::Error::other)
     }
+}
+
+/// Masks a command for the report of `kmu run`.
+pub fn journal_arguments(words: &[Word], secrecy: Option<Vec<Secrecy>>) -> Vec<Argument> {
+    let replaced = |(at, flag): (usize, &Declaration)| match flag.hint {
+        ValueHint::File => Some(Replaced::word(at, ValueKind::File)),
+        ValueHint::Data => Some(Replaced::word(at, ValueKind::Data)),
+        _ => None,
+    };
+    let replaced: Vec<_> = flag_values(words).filter_map(replaced).collect();
+    journal::arguments(words, secrecy, &replaced)
 }
 
 /// Yields the index of each file name in a command line, with its flag.

@@ -143,6 +143,13 @@ impl Run {
         Ok(lines.map(serde_json::from_slice).collect::<Result<_, _>>()?)
     }
 
+    /// Notes that a tool refused its command line, before it opened the cluster.
+    pub fn note_rejection(&self, tool: &str, arguments: Vec<Argument>) {
+        // If the journal is gone, the run has ended and nobody would read it.
+        let _ = self.append(Event::Command(tool.to_owned(), arguments));
+        let _ = self.append(Event::Ended(tool.to_owned(), CallResult::Rejected));
+    }
+
     pub(super) fn append(&self, event: Event) -> io::Result<()> {
         match event {
             Event::Command(..) | Event::Sent(_) | Event::Injected(_) => IS_IN_CALL.set(true),
