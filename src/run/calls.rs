@@ -82,9 +82,9 @@ impl Calls {
                 }
                 Event::Unreachable => calls.was_unreachable = true,
                 Event::Forgave(tool, difference) => {
-                    let known = DIFFERENCES
-                        .iter()
-                        .find(|it| it.difference == difference && it.tool == tool);
+                    let known = DIFFERENCES.iter().find(|it| {
+                        it.difference == difference && it.tool.is_none_or(|it| it == tool)
+                    });
                     let is_new =
                         calls.differences.iter().all(|(it, _)| it.difference != difference);
                     let command = open.get(&thread).map(|index| list[*index].text.clone());

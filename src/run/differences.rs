@@ -15,51 +15,97 @@ pub enum Severity {
 
 pub struct KnownDifference {
     pub(super) difference: Difference,
-    /// The tool in which it is a difference.
-    pub(super) tool: &'static str,
+    /// The tool in which it is a difference, or `None` for all tools.
+    pub(super) tool: Option<&'static str>,
     pub severity: Severity,
     /// What happens on AWS, and what to do about it.
     pub text: &'static str,
 }
 
-pub const DIFFERENCES: [KnownDifference; 6] = [
+pub const DIFFERENCES: [KnownDifference; 13] = [
     KnownDifference {
         difference: Difference::Quotes,
-        tool: key_mgmt_util::NAME,
+        tool: Some(key_mgmt_util::NAME),
         severity: Severity::Warning,
         text: "the real key_mgmt_util treats quotes as part of a value; remove them, and use \
                singlecmd for a value with spaces",
     },
     KnownDifference {
         difference: Difference::Quit,
-        tool: key_mgmt_util::NAME,
+        tool: Some(key_mgmt_util::NAME),
         severity: Severity::Warning,
         text: "the real key_mgmt_util doesn't accept quit; use exit",
     },
     KnownDifference {
         difference: Difference::NoExit,
-        tool: key_mgmt_util::NAME,
+        tool: Some(key_mgmt_util::NAME),
         severity: Severity::Warning,
         text: "the real key_mgmt_util prompts forever at the end of its input; end the input with \
                exit",
     },
     KnownDifference {
         difference: Difference::Curve,
-        tool: key_mgmt_util::NAME,
+        tool: Some(key_mgmt_util::NAME),
         severity: Severity::Warning,
         text: "the real key_mgmt_util signs only on prime256v1, secp384r1 and secp256k1; use one \
                of these curves",
     },
     KnownDifference {
         difference: Difference::OmittedHsm,
-        tool: cloudhsm_mgmt_util::NAME,
+        tool: Some(cloudhsm_mgmt_util::NAME),
         severity: Severity::Warning,
         text: "the real cloudhsm_mgmt_util changes users only on the HSMs in its configuration \
                file; list them all with configure --cmu IP",
     },
     KnownDifference {
+        difference: Difference::VerificationCurve,
+        tool: Some(key_mgmt_util::NAME),
+        severity: Severity::Warning,
+        text: "the real key_mgmt_util verifies only on prime256v1, secp384r1 and secp256k1; use \
+               one of these curves",
+    },
+    KnownDifference {
+        difference: Difference::EndlessWait,
+        tool: Some(key_mgmt_util::NAME),
+        severity: Severity::Warning,
+        text: "the real key_mgmt_util waits forever for -min_srv, but kmu gave up after a \
+               simulated hour; add -timeout",
+    },
+    KnownDifference {
+        difference: Difference::AutomaticLogin,
+        tool: Some(key_mgmt_util::NAME),
+        severity: Severity::Warning,
+        text: "the real key_mgmt_util doesn't log in from KMU_USER or with --login; use loginHSM",
+    },
+    KnownDifference {
+        difference: Difference::ShellWord,
+        tool: Some(key_mgmt_util::NAME),
+        severity: Severity::Warning,
+        text: "if a script file's command contains the word shell, the real key_mgmt_util passes \
+               the rest of the line to the system shell; avoid that word",
+    },
+    KnownDifference {
+        difference: Difference::Exit,
+        tool: Some(cloudhsm_mgmt_util::NAME),
+        severity: Severity::Warning,
+        text: "exit doesn't end the real cloudhsm_mgmt_util; use quit",
+    },
+    KnownDifference {
+        difference: Difference::PastedPrompt,
+        tool: None,
+        severity: Severity::Warning,
+        text: "the real tools don't skip a pasted prompt at the start of a line; remove it",
+    },
+    KnownDifference {
+        difference: Difference::Encoding,
+        tool: None,
+        severity: Severity::Warning,
+        text: "the real tools don't accept a byte-order mark, UTF-16 or lines that end with CR \
+               alone; save the input as plain UTF-8",
+    },
+    KnownDifference {
         difference: Difference::UnpaddedSignature,
-        tool: key_mgmt_util::NAME,
+        tool: Some(key_mgmt_util::NAME),
         severity: Severity::Note,
         text: "the real key_mgmt_util pads ECDSA signatures with zeros, which OpenSSL rejects; \
                strip them with head -c $(($(od -An -tu1 -j1 -N1 FILE) + 2)) FILE",

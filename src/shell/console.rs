@@ -12,6 +12,7 @@ use super::input::line::{self, Line};
 use super::input::secrets;
 use super::input::typography::password_remark;
 use super::input::words::{self, Word};
+use super::journal::forgive_convenience;
 use super::memory_io::MemoryIo;
 use super::output::color;
 use super::output::escape::{escape_controls, escape_output};
@@ -29,6 +30,7 @@ use super::terminal::password;
 use super::terminal::typed_input::TypedInput;
 use super::tool::{Console, NoAnswer, Tool};
 use crate::files::blocking::Blocking;
+use kmu_cluster_setup::run::journal::Difference;
 use kmu_cluster_setup::text::Utf8;
 use kmu_hsm::user::PASSWORD_LENGTH;
 
@@ -40,7 +42,7 @@ pub enum LineSource {
     /// A terminal in a session that isn't interactive. Its lines are treated like piped ones.
     Typed(TypedInput),
     /// A pipe or a file.
-    Piped(WipingReader<Box<dyn Read>>),
+    Piped(WipingReader<Utf8<Box<dyn Read>>>),
 }
 
 impl LineSource {
@@ -59,7 +61,7 @@ impl LineSource {
 
     /// Reads lines from a pipe or a file.
     pub fn piped(text: impl Read + 'static) -> Self {
-        Self::Piped(WipingReader::new(Box::new(Utf8::new(text))))
+        Self::Piped(WipingReader::new(Utf8::new(Box::new(text))))
     }
 }
 
@@ -135,7 +137,7 @@ impl ShellConsole {
 
     /// Prompts for a command line and reads it.
     pub fn command_line(&mut self, tool: &dyn Tool) -> io::Result<Line> {
-        let prompt = tool.prompt();
+        let (prompt, presentation) = (tool.prompt(), self.presentation);
         // On a terminal, the line reader prints the prompt's last line and echoes the input.
         let last_line = prompt.rfind('\n').map_or(0, |end| end + 1);
         let printed = if self.is_terminal() { last_line } else { prompt.len() };
@@ -148,7 +150,11 @@ impl ShellConsole {
                     secrets::echoed(line, |name| tool.nearest_command(name), |it| tool.secrecy(it))
                 })
             };
-            return self.read_piped(|line| without_prompt(line, tool), masked);
+            let line = self.read_piped(|line| without_prompt(line, tool, presentation), masked);
+            if matches!(&self.source, LineSource::Piped(input) if input.source().has_converted()) {
+                forgive_convenience(tool.name(), presentation, Difference::Encoding);
+            }
+            return line;
         };
         self.interrupts.clear();
         let line =
@@ -158,7 +164,7 @@ impl ShellConsole {
             self.print_unrecorded(if line == Line::End { "\n" } else { "" });
             return Ok(line);
         };
-        let text = without_prompt(text, tool);
+        let text = without_prompt(text, tool, presentation);
         if let Some(command) = tool.whole_command(&text) {
             remember(terminal, &command, tool);
             terminal.leave_raw_mode_if_named_in(&command);

@@ -5,6 +5,7 @@ use std::path::{self, Path, PathBuf};
 use super::input::secrets::Secrecy;
 use super::input::words::Word;
 use super::outcome::Outcome;
+use super::presentation::{Persona, Presentation};
 use kmu_cluster_setup::run::journal::{self, Argument, CallResult, Difference, Event};
 
 /// A word of a command that the report doesn't show as it was typed.
@@ -90,6 +91,13 @@ pub fn file(name: &Path) -> Argument {
 /// Notes that `tool` accepted something that the real one may not.
 pub fn forgive(tool: &str, difference: Difference) {
     journal::note(|| Event::Forgave(tool.to_owned(), difference));
+}
+
+/// Like [`forgive`], for one of kmu's conveniences, which are fine to use under the name `kmu`.
+pub fn forgive_convenience(tool: &str, presentation: Presentation, difference: Difference) {
+    if presentation.persona == Persona::RealTool {
+        forgive(tool, difference);
+    }
 }
 
 /// The absolute path of a file that may not exist yet, without links among its directories.

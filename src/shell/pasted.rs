@@ -1,12 +1,18 @@
 //! Strips the prompt from lines that were pasted from a guide or a transcript.
 
 use super::input::words::Word;
+use super::journal::forgive_convenience;
+use super::presentation::Presentation;
 use super::tool::Tool;
+use kmu_cluster_setup::run::journal::Difference;
 
 /// Strips the tool's prompt from the start of a line, if present.
-pub fn without_prompt(line: Word, tool: &dyn Tool) -> Word {
+pub fn without_prompt(line: Word, tool: &dyn Tool, presentation: Presentation) -> Word {
     match strip_pasted_prompt(&line, tool) {
-        Some(typed) => Word::new(typed.to_owned()),
+        Some(typed) => {
+            forgive_convenience(tool.name(), presentation, Difference::PastedPrompt);
+            Word::new(typed.to_owned())
+        }
         None => line,
     }
 }

@@ -10,7 +10,7 @@ use super::input::words::{self, Word};
 use super::tool::{Console, Notice, Outcome};
 use super::{Ended, Shell, StandardOutput, journal, pasted};
 use kmu_cluster_setup::own;
-use kmu_cluster_setup::run::journal::Argument;
+use kmu_cluster_setup::run::journal::{Argument, Difference};
 use kmu_cluster_setup::text::Utf8;
 
 impl Shell {
@@ -39,6 +39,9 @@ impl Shell {
             self.console.begin_line(Some(number));
             let (line, has_lone_return) =
                 line::read(&mut input).inspect_err(reject).map_err(named)?;
+            if input.get_ref().has_converted() {
+                journal::forgive_convenience(tool, self.options.presentation, Difference::Encoding);
+            }
             if has_lone_return {
                 self.console.warn(line::LONE_RETURN);
             }
@@ -61,7 +64,8 @@ impl Shell {
 
     /// Runs one script line, which may be a comment, a `shell` line or a tool command.
     fn run_script_line(&mut self, text: Word) -> io::Result<Outcome> {
-        let text = pasted::without_prompt(text, &*self.tool);
+        let presentation = self.options.presentation;
+        let text = pasted::without_prompt(text, &*self.tool, presentation);
         if text.is_empty() {
             return Ok(Outcome::Nothing);
         }
@@ -71,6 +75,9 @@ impl Shell {
         }
         if let Some(program) = words::strip_shell_keyword(&text) {
             return self.run_program(program);
+        }
+        if text.contains("shell") {
+            journal::forgive_convenience(self.tool.name(), presentation, Difference::ShellWord);
         }
         self.print_unrecorded_notice(Notice::ScriptLine(&text));
         Ok(self.run_line(Line::Text(text))?.unwrap_or(Outcome::Nothing))

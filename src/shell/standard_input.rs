@@ -29,6 +29,10 @@ impl<R: Read> WipingReader<R> {
         Self { source, buffer: Zeroizing::new(vec![0; BUFFER_LENGTH]), start: 0, end: 0 }
     }
 
+    pub fn source(&self) -> &R {
+        &self.source
+    }
+
     pub fn has_waiting_line(&self) -> bool {
         self.buffer[self.start..self.end].contains(&b'\n')
     }

@@ -83,6 +83,13 @@ impl<R: Read> Utf8<R> {
         Self { source, encoding: None, line_end: None, ready: Vec::new() }
     }
 
+    /// Whether the text that was read so far had a byte-order mark, or lines that end with CR.
+    #[doc(hidden)]
+    pub fn has_converted(&self) -> bool {
+        self.encoding.is_some_and(|it| it != Encoding::Utf8)
+            || self.line_end == Some(LineEnd::CarriageReturn)
+    }
+
     /// Detects a byte-order mark. Reads no more than necessary, because the writer may have sent a
     /// short line and be waiting for a response.
     fn find_encoding(&mut self) -> io::Result<Encoding> {

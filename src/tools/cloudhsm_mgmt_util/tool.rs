@@ -16,6 +16,7 @@ use crate::recording::prompt;
 use crate::shell::completion::Completer;
 use crate::shell::input::secrets::Secrecy;
 use crate::shell::input::words::{Word, is_comment, quoted};
+use crate::shell::journal::forgive_convenience;
 use crate::shell::output::escape::escape_controls;
 use crate::shell::output::messages::warn_of_replay;
 use crate::shell::output::progress::ProgressHook;
@@ -24,6 +25,7 @@ use crate::shell::tool::{
 };
 use crate::tools::completion_source::CompletionSource;
 use crate::tools::passwords;
+use kmu_cluster_setup::run::journal::Difference;
 use kmu_hsm::fault::RequestInfo;
 
 pub struct CloudhsmMgmtUtil {
@@ -144,6 +146,7 @@ impl Tool for CloudhsmMgmtUtil {
             Lookup::Command(command)
                 if command.name == "exit" && self.servers.selected.is_none() =>
             {
+                forgive_convenience(super::NAME, console.presentation(), Difference::Exit);
                 &commands::QUIT
             }
             Lookup::Command(_) if words.first().is_some_and(|it| asks_for_help(it)) => {

@@ -13,12 +13,13 @@ use crate::shell::input::words::quoted;
 use crate::shell::output::messages::report_error;
 use crate::shell::output::workflow_commands::escape_commands_in_json;
 use crate::shell::presentation::{Format, Persona};
+use crate::shell::tool::asks_for_help;
 use crate::shell::{self, Ended, Shell, SilentCommand, journal, print};
 use crate::tools::environment_login::{self, CompletedLogin};
 use crate::tools::greeting::{DocumentedPasswords, LoginSyntax};
 use crate::tools::start::{RawArguments, Start, configuration_directory, sdk3_session};
 use kmu_client::sdk_3_file::{self, DAEMON_FILE};
-use kmu_cluster_setup::run::journal::Argument;
+use kmu_cluster_setup::run::journal::{Argument, Difference};
 use kmu_cluster_setup::{Error, read_settings};
 use kmu_hsm::Session;
 use kmu_hsm::fault::Operation;
@@ -34,6 +35,14 @@ pub enum InputMode {
 }
 
 impl InputMode {
+    /// Whether this is `singlecmd` with a command that fails without a login.
+    fn needs_login(&self) -> bool {
+        let Self::Single(RawArguments(words)) = self else { return false };
+        let words: Vec<_> = words.iter().map(|word| word.to_string_lossy()).collect();
+        let command = words.first().and_then(|word| commands::find(word));
+        command.is_some_and(|it| it.needs_login) && !words.iter().any(|word| asks_for_help(word))
+    }
+
     /// Whether this is `singlecmd` without a leading `loginHSM`.
     fn runs_without_login(&self) -> bool {
         let Self::Single(RawArguments(words)) = self else { return false };
@@ -132,11 +141,17 @@ fn log_in(
     documented: &DocumentedPasswords,
 ) -> Result<Option<CompletedLogin>, String> {
     let presentation = start.shell.presentation;
+    let forgive =
+        || journal::forgive_convenience(super::NAME, presentation, Difference::AutomaticLogin);
     if start.login {
+        forgive();
         return environment_login::log_in_by_option(session, documented, presentation).map(Some);
     }
-    if input.runs_without_login() {
-        environment_login::log_in(session, presentation)?;
+    if input.runs_without_login()
+        && environment_login::log_in(session, presentation)?
+        && input.needs_login()
+    {
+        forgive();
     }
     Ok(None)
 }

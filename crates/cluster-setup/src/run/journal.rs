@@ -102,6 +102,20 @@ pub enum Difference {
     Curve,
     /// Users were changed through a configuration file that omits an HSM.
     OmittedHsm,
+    /// A signature was verified on a curve that the real tool lacks.
+    VerificationCurve,
+    /// A wait for `-min_srv` had no time limit, and kmu gave up.
+    EndlessWait,
+    /// kmu logged in without a `loginHSM` command.
+    AutomaticLogin,
+    /// A command in a script file contained the word `shell`.
+    ShellWord,
+    /// The session ended with `exit`.
+    Exit,
+    /// A line began with a prompt.
+    PastedPrompt,
+    /// The input had a byte-order mark, or lines that end with CR.
+    Encoding,
     /// An ECDSA signature was written without padding.
     UnpaddedSignature,
 }

@@ -15,6 +15,7 @@ static CODE: Flag<ReturnCode> = Flag::required(
 pub static COMMAND: Command = Command {
     names: &["Error2String"],
     group: Group::Helper,
+    needs_login: false,
     summary: &["Converts Error codes to Strings", "save key handle in fake PEM format"],
     purpose: &["Says what a return code means."],
     flags: &[&CODE],

@@ -3,7 +3,10 @@
 
 use super::new_key_flags::{ATTEST, MINIMUM_SERVERS, TIMEOUT};
 use super::prelude::*;
+use crate::shell::journal::forgive;
+use crate::tools::key_mgmt_util::NAME;
 use crate::tools::key_mgmt_util::reply::{KeyCreated, PairAlgorithm, Polled, PolledKey};
+use kmu_cluster_setup::run::journal::Difference;
 use kmu_hsm::{Answer, KeyPair, Status};
 
 /// Prints the reply for a new key pair, including any attestation result, then waits for the pair
@@ -150,6 +153,11 @@ fn wait(
             }
         }
         second += 1;
+    }
+    let has_given_up = timeout.is_some_and(|timeout| second > timeout)
+        && counts.iter().any(|count| *count < wanted);
+    if has_given_up && arguments.get(&TIMEOUT).unwrap_or(0) == 0 {
+        forgive(NAME, Difference::EndlessWait);
     }
     if counts[0] < wanted {
         context.show(&Reply::RollingBack(minimum_servers));

@@ -5,6 +5,7 @@ use super::prelude::*;
 pub static HSM: Command = Command {
     names: &["getHSMInfo"],
     group: Group::Administration,
+    needs_login: false,
     summary: &["Gets the HSM Information"],
     purpose: &["Describes the HSM that the session talks to."],
     words: Words::None,
@@ -15,6 +16,7 @@ pub static HSM: Command = Command {
 pub static PARTITION: Command = Command {
     names: &["getPartitionInfo"],
     group: Group::Administration,
+    needs_login: false,
     summary: &["Gets the Partition Information"],
     purpose: &["Describes the partition: its limits, and how much of them is used."],
     words: Words::None,

@@ -5,6 +5,7 @@ use super::prelude::*;
 pub static COMMAND: Command = Command {
     names: &["listAttributes"],
     group: Group::Helper,
+    needs_login: false,
     summary: &["List all attributes for getAttributes"],
     purpose: &["Lists the attributes that getAttribute reads."],
     words: Words::Ignored,

@@ -5,6 +5,7 @@ use super::prelude::*;
 pub static COMMAND: Command = Command {
     names: &["listECCCurveIds"],
     group: Group::Helper,
+    needs_login: false,
     summary: &["List HSM supported ECC CurveIds"],
     purpose: &["Lists the curves of genECCKeyPair."],
     words: Words::Ignored,

@@ -5,6 +5,7 @@ use super::prelude::*;
 pub static COMMAND: Command = Command {
     names: &["listUsers"],
     group: Group::Administration,
+    needs_login: false,
     summary: &["Lists all users of a partition   "],
     purpose: &["Lists the users of the cluster with their ids and types."],
     words: Words::None,

@@ -48,6 +48,7 @@ static HIDDEN: Flag<()> =
 pub static COMMAND: Command = Command {
     names: &["loginHSM"],
     group: Group::Administration,
+    needs_login: false,
     operation: Operation::Login,
     summary: &["Login to the HSM"],
     purpose: &["Begins a user's session on every HSM of the cluster."],

@@ -5,6 +5,7 @@ use super::prelude::*;
 pub static COMMAND: Command = Command {
     names: &["loginStatus"],
     group: Group::Administration,
+    needs_login: false,
     summary: &["Gets the Login Information"],
     purpose: &["Says which type of user is logged in on this session."],
     words: Words::None,

@@ -149,14 +149,18 @@ fn run_sign(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCo
 
 /// Tells `kmu run` how the real tool's ECDSA signature would differ.
 fn note_differences(context: &mut Context<'_>, key: Handle) {
+    let Some(is_lacking) = lacks_curve(context, key) else { return };
+    forgive(NAME, if is_lacking { Difference::Curve } else { Difference::UnpaddedSignature });
+}
+
+/// Whether the real tool lacks the key's curve, or `None` if it isn't an EC key.
+fn lacks_curve(context: &mut Context<'_>, key: Handle) -> Option<bool> {
     /// The OpenSSL NIDs of prime256v1, secp256k1 and secp384r1.
     const AWS_CURVES: [u32; 3] = [415, 714, 715];
 
     let key = context.session.begin_without_fault().describe_key(key).value;
-    let Some(key) = key.filter(|key| key.key_type == KeyType::Ec) else { return };
-    let is_lacking =
-        context.session.vendor() == Vendor::Aws && !AWS_CURVES.contains(&key.modulus_bits);
-    forgive(NAME, if is_lacking { Difference::Curve } else { Difference::UnpaddedSignature });
+    let key = key.filter(|key| key.key_type == KeyType::Ec)?;
+    Some(context.session.vendor() == Vendor::Aws && !AWS_CURVES.contains(&key.modulus_bits))
 }
 
 fn run_verify(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, Usage> {
@@ -173,6 +177,9 @@ fn run_verify(context: &mut Context<'_>, arguments: &Arguments) -> Result<Return
         }
         Err(status) => Answer { status, value: None },
     };
+    if answer.value.is_some() && journal::is_kept() && lacks_curve(context, key) == Some(true) {
+        forgive(NAME, Difference::VerificationCurve);
+    }
     context.end(&Reply::Verified(answer))
 }
 

@@ -71,6 +71,7 @@ pub struct Command {
     pub group: Group,
     /// The request type, for fault matching.
     pub operation: Operation,
+    pub needs_login: bool,
     pub partition_query: PartitionQuery,
     /// The lines that describe this command in the table that `help` prints.
     pub summary: &'static [&'static str],
@@ -119,6 +120,7 @@ impl Command {
             names: &[],
             group: Group::Helper,
             operation: Operation::Read,
+            needs_login: true,
             partition_query: PartitionQuery::Never,
             summary: &[],
             purpose: &[],
