@@ -6,5 +6,6 @@ mod damaged;
 mod interface;
 mod interrupted;
 mod recordings;
+mod reports;
 
 use kmu_test_support as support;

@@ -1,10 +1,12 @@
 //! Tests of `kmu run` and `kmu sweep`, which run the user's own script.
 #![allow(clippy::unwrap_used, clippy::panic)]
 
+mod changes;
 mod clients;
 mod copy;
 mod environment;
 mod faults;
+mod pkcs11;
 mod processes;
 mod report;
 mod sweep;
@@ -14,6 +16,11 @@ use serde_json::Value;
 
 /// The keys that the scripts start with: a pair with the handles 6 and 7, and an AES key, 8.
 const SETUP: &str = "genECCKeyPair -i 2 -l v1\ngenSymKey -t 31 -s 32 -l backup\n";
+
+#[test]
+fn child_processes_report_output_and_failures() {
+    kmu_test_support::child::self_test(&[pkcs11::PROGRAMS]);
+}
 
 /// A scratch directory with `keys.txt`, an empty `tmp`, and a `script` that runs `body`. The script
 /// can call `hsm COMMAND…` to run a command, and `must COMMAND…` to exit if it fails.

@@ -243,3 +243,135 @@ fn rejected_commands_and_data_are_listed_without_varying_text() {
     assert_eq!(results(&report), expected);
     assert_eq!(report["status"], json!(1));
 }
+
+#[test]
+fn refused_command_line_is_listed_without_its_passwords() {
+    for (body, client, command) in [
+        ("cloudhsm-cli key delete", "cloudhsm-cli", "key delete"),
+        ("cloudhsm-cli key", "cloudhsm-cli", "key"),
+        ("cloudhsm-cli Hunter2xyz", "cloudhsm-cli", "********"),
+        ("cloudhsm-cli --clock bad key list", "cloudhsm-cli", "key list"),
+        (
+            "kmu cloudhsm-cli user create --pasword=Hunter2xyz",
+            "cloudhsm-cli",
+            "user create ********",
+        ),
+        ("env -i PATH=\"$PATH\" key_mgmt_util --bogus", "key_mgmt_util", "********"),
+        (
+            "key_mgmt_util loginHSM -u CU -s bob -p Hunter2xyz",
+            "key_mgmt_util",
+            "loginHSM -u CU -s bob -p ********",
+        ),
+        (
+            "key_mgmt_util -p Hunter2xyz singlecmd findKey",
+            "key_mgmt_util",
+            "******** singlecmd findKey",
+        ),
+        ("key_mgmt_util singlecmd", "key_mgmt_util", "singlecmd"),
+        ("key_mgmt_util singlecmd \"$(printf '\\377')\"", "key_mgmt_util", "singlecmd ********"),
+        ("key_mgmt_util scriptfile", "key_mgmt_util", "scriptfile"),
+        ("key_mgmt_util scriptfile missing", "key_mgmt_util", "scriptfile missing"),
+        ("mkdir d; key_mgmt_util scriptfile d", "key_mgmt_util", "scriptfile d"),
+        ("cloudhsm_mgmt_util --bogus", "cloudhsm_mgmt_util", "********"),
+        (
+            "cloudhsm_mgmt_util a.cfg loginHSM CO admin Hunter2xyz",
+            "cloudhsm_mgmt_util",
+            "loginHSM ********",
+        ),
+    ] {
+        let report = report(&scratch_with(&format!("{body}; exit 0")), &[]);
+        assert_eq!(results(&report), [format!("{command}: rejected")], "{body}");
+        assert_eq!(report["requests"][0]["client"], client, "{body}");
+        assert!(report["warnings"][0].as_str().unwrap().contains("rejected"), "{report}");
+    }
+}
+
+#[test]
+fn help_and_command_lines_for_other_clusters_are_not_listed() {
+    let scratch = scratch_with(
+        "for tool in key_mgmt_util cloudhsm_mgmt_util cloudhsm-cli; do
+            $tool --help; $tool -h; $tool help; $tool --version
+            $tool --ephemeral --bogus; $tool --state other a b; $tool --state=other --bogus
+            KMU_STATE=other $tool --bogus
+        done
+        kmu cluster bogus; kmu --bogus replay; exit 0",
+    );
+    assert_eq!(report(&scratch, &[])["requests"], json!([]));
+}
+
+#[test]
+fn conveniences_are_warnings_only_under_a_real_name() {
+    for (body, text) in [
+        (
+            "KMU_USER=bob KMU_PASSWORD=example_pwd $kmu key_mgmt_util singlecmd findKey",
+            "use loginHSM",
+        ),
+        ("echo exit | $kmu key_mgmt_util --login", "use loginHSM"),
+        ("echo 'Command: exit' | $kmu key_mgmt_util", "pasted prompt"),
+        ("echo 'Command: exit' > f; $kmu key_mgmt_util scriptfile f", "pasted prompt"),
+        ("echo 'aws-cloudhsm > quit' | $kmu cloudhsm-cli interactive", "pasted prompt"),
+        (r"printf '\357\273\277quit\n' | $kmu cloudhsm_mgmt_util", "byte-order mark"),
+        (r"printf '\377\376e\0x\0i\0t\0' > f; $kmu key_mgmt_util scriptfile f", "UTF-16"),
+        (r"printf 'listUsers\rexit\r' | $kmu key_mgmt_util", "CR alone"),
+        ("echo 'findKey -l nutshell' > f; $kmu key_mgmt_util scriptfile f", "the word shell"),
+        ("echo exit | $kmu cloudhsm_mgmt_util", "use quit"),
+    ] {
+        for (kmu, count) in [("", 1), ("kmu", 0)] {
+            let report = report(&scratch_with(&format!("hsm findKey; kmu={kmu}; {body}")), &[]);
+            let warnings = report["warnings"].as_array().unwrap();
+            assert_eq!(warnings.len(), count, "{body}: {report}");
+            assert!(warnings.iter().all(|it| it.as_str().unwrap().contains(text)), "{report}");
+        }
+    }
+}
+
+#[test]
+fn endless_wait_and_verifying_on_a_missing_curve_are_warnings() {
+    let wait = "hsm genSymKey -t 31 -s 32 -l k -min_srv";
+    let verify = "hsm genECCKeyPair -i 15 -l k; hsm sign -f script -k 10 -m 17 -out s
+        hsm verify -f script -k 9 -m 17 -s s";
+    for (body, text, is_expected) in [
+        (format!("{wait} 3"), "waits forever", true),
+        (format!("{wait} 3 -timeout 5"), "waits forever", false),
+        (format!("{wait} 2"), "waits forever", false),
+        (verify.to_owned(), "verifies only on", true),
+    ] {
+        let warnings = &report(&scratch_with(&body), &["--fault", "node 2 down"])["warnings"];
+        assert_eq!(warnings.to_string().contains(text), is_expected, "{body}: {warnings}");
+    }
+}
+
+#[test]
+fn killed_command_is_a_warning_and_only_overlapping_calls_count_as_parallel() {
+    // The injected fault makes the command wait for an answer.
+    let start = "mkfifo input; cloudhsm_mgmt_util < input > output & exec 3> input
+        await() { until grep -qs \"$1\" output; do sleep 0.05; done; }
+        echo listUsers >&3; await Retry";
+    for (rest, is_killed, is_parallel) in [
+        ("kill -9 $!; wait; hsm findKey", true, false),
+        ("hsm findKey; echo A >&3", false, true),
+        ("echo A >&3; echo help >&3; await createUser; hsm findKey", false, false),
+    ] {
+        let scratch = scratch_with(&format!("{start}\n{rest}; exec 3>&-; wait"));
+        scratch.write("old", "");
+        let options = ["--fault", "listUsers: code 0xa8", "--expect", "old", "--report", "new"];
+        let (errors, report) = (on_script(&scratch, "run", &options).stderr(), scratch.read("new"));
+        assert_eq!(
+            report.contains("warning: listUsers: the program killed"),
+            is_killed,
+            "{report}"
+        );
+        assert_eq!(errors.contains("in parallel"), is_parallel, "{errors}");
+        assert!(!report.contains("in parallel"), "{report}");
+    }
+}
+
+#[test]
+fn expect_reads_a_report_of_several_megabytes() {
+    let scratch = scratch_with("kmu --login < commands > /dev/null");
+    let lines: Vec<_> = (0..40).map(|it| format!("findKey -l {it:050000}\n")).collect();
+    scratch.write("commands", lines.concat());
+    on_script(&scratch, "run", &["--report", "report"]).succeeded();
+    assert!(scratch.read("report").len() > 1 << 20);
+    on_script(&scratch, "run", &["--expect", "report"]).succeeded();
+}
