@@ -161,6 +161,7 @@ fn stop_after_makes_the_same_change_as_a_call_that_succeeds() {
         ("C_DestroyObject", "p11 destroy key"),
         ("C_DestroyObject", "p11 destroy site"),
         ("C_CopyObject", "p11 copy key new"),
+        ("C_CopyObject", "p11 copy note new"),
         ("C_SetAttributeValue", "p11 rename key new"),
         ("C_SetAttributeValue", "p11 rename site new"),
         ("C_CreateObject", "p11 certificate new 1"),

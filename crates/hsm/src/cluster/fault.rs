@@ -176,12 +176,20 @@ impl Fault {
             Target::Any | Target::Operation(_) if matches!(recipients, Recipients::ByName(_)) => {
                 false
             }
+            Target::Command(_)
+                if matches!(recipients, Recipients::BeforeChange(_))
+                    && self.stop == Some(Stop::After) =>
+            {
+                false
+            }
             Target::Any => true,
             Target::Operation(operation) => operation == request.operation,
             Target::Command(command) => command == request.command,
         };
         let node = self.node.is_none_or(|node| match recipients {
-            Recipients::Only(id) | Recipients::ByName(id) => node == id,
+            Recipients::Only(id) | Recipients::ByName(id) | Recipients::BeforeChange(id) => {
+                node == id
+            }
             Recipients::First(id) => request.operation.reaches_every_node() || node == id,
         });
         let is_user = |name: &str| request.user.is_some_and(|user| user.eq_ignore_ascii_case(name));
@@ -200,6 +208,9 @@ pub(crate) enum Recipients {
     /// Like `Only`, but a fault triggers only if it names the request's command. This keeps a ping
     /// from using up a fault meant for `any` or `read` requests.
     ByName(NodeId),
+    /// Like `Only`, for a read that precedes a change by the same command. A fault that stops that
+    /// command after it takes effect waits for the change.
+    BeforeChange(NodeId),
 }
 
 /// A fault, and the number of requests that have triggered it.

@@ -48,6 +48,13 @@ impl Session {
         self.begin_with(request.into(), self.recipients(), &mut Common::default())
     }
 
+    /// Begins a read that `command` follows with a second request, which makes its change.
+    #[doc(hidden)]
+    pub fn begin_before_change(&mut self, command: &str) -> Admitted<'_> {
+        let request = RequestInfo { command, operation: Operation::Read, user: None };
+        self.begin_with(request, Recipients::BeforeChange, &mut Common::default())
+    }
+
     /// Fills `bytes` with random data from the session's node. Injected faults apply as they do for
     /// [`Session::ping`].
     #[must_use]

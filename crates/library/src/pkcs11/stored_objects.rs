@@ -159,7 +159,9 @@ pub fn copy(
             "CloudHSM doesn't support C_CopyObject: read the certificate and create a new one";
         return Err(Error::new(CKR_FUNCTION_NOT_SUPPORTED, reason));
     }
-    let mut copy = read(call, handle)?;
+    let mut copy = call.token.client.with(|session| {
+        find_object(call.token, &session.begin_before_change(call.function), handle)
+    })?;
     if rules.is_azure && !template.is_empty() {
         let reason =
             "Azure's library can't modify a certificate while copying it: pass an empty template";
