@@ -104,11 +104,11 @@ fn dispatch(cli: &Cli) -> io::Result<Exit> {
             ))
         }
         Some(TopCommand::Sweep(options)) => {
-            let passed = cli
+            let swept = cli
                 .scenario(&options.cluster)
                 .and_then(|it| run::sweep::run(options, it, cli.output));
-            Ok(Exit::Ran(match passed.inspect_err(|error| fail(cli, error)) {
-                Ok(passed) => u8::from(!passed),
+            Ok(Exit::Ran(match swept.inspect_err(|error| fail(cli, error)) {
+                Ok(status) => status.pass_on(),
                 Err(error @ run::Error::Interrupted(_)) => error.status().pass_on(),
                 Err(_) => 2,
             }))

@@ -1,7 +1,7 @@
 //! What `kmu sweep` adds to each run: `cargo bench --profile dist -p kmu-benches --bench sweep`.
 //!
 //! It sweeps a script, runs that script as often without a sweep, and compares the difference with
-//! the time of one `singlecmd`.
+//! the time of one `singlecmd`. It also compares one job with two.
 #![allow(missing_docs, clippy::unwrap_used)]
 
 use std::process::{Command, Stdio};
@@ -12,8 +12,8 @@ const ROUNDS: usize = 9;
 /// The commands after the login. The script ignores their failures, so no run is repeated.
 const COMMANDS: usize = 10;
 
-/// Two runs without a fault, three for the login, and two for each command.
-const RUNS: usize = 2 + 3 + 2 * COMMANDS;
+/// Three normal runs, four for the login, three for each command, and one with an HSM down.
+const RUNS: usize = 3 + 4 + 3 * COMMANDS + 1;
 
 const LOGIN: &str = "loginHSM -u CU -s example_user -p example_pwd";
 
@@ -44,4 +44,7 @@ fn main() {
     let [added, single] = [added, single].map(|times| kmu_benches::median(times).unwrap());
     println!("a sweep adds {added:.2} ms to each run, and one singlecmd takes {single:.2} ms");
     println!("ratio: {:.2}", added / single);
+    let parallel = [&["sweep", "--jobs", "2"], &sweep[1..]].concat();
+    let speedups = (0..ROUNDS).map(|_| time(&sweep, 1) / time(&parallel, 1)).collect();
+    println!("two jobs are {:.2} times as fast as one", kmu_benches::median(speedups).unwrap());
 }

@@ -32,6 +32,8 @@ pub struct Call {
 #[derive(Default)]
 pub struct Calls {
     pub list: Vec<Call>,
+    /// The number of the request that deleted each key, by handle.
+    pub deletions: HashMap<u64, u64>,
     /// Each difference from AWS that the program relied on, and the first command that did.
     pub differences: Vec<(&'static KnownDifference, Option<String>)>,
     /// Whether a process couldn't connect, because no HSM was up.
@@ -79,6 +81,9 @@ impl Calls {
                     if let Some(call) = open.remove(&thread).map(|index| &mut list[index]) {
                         (call.client, call.result) = (client, Some(result));
                     }
+                }
+                Event::Deleted { handle, request } => {
+                    calls.deletions.insert(handle, request);
                 }
                 Event::Unreachable => calls.was_unreachable = true,
                 Event::Forgave(tool, difference) => {

@@ -31,9 +31,10 @@ use crate::shell::presentation::Format;
 use crate::shell::warn;
 use kmu_cluster_setup::read_whole::read_whole;
 use kmu_cluster_setup::{own, text};
-pub use options::{ClusterOptions, RunOptions, Scenario, SweepOptions};
+pub use options::{ClusterOptions, RunOptions, Scenario};
 pub use process::Status;
 use report::Report;
+pub use sweep::SweepOptions;
 use testbed::Testbed;
 
 /// Why a run or a sweep couldn't be carried out.
@@ -91,10 +92,12 @@ pub fn run(options: &RunOptions, scenario: Scenario, format: Format) -> Result<S
         check_inputs_survive(file, options, &scenario)?;
     }
     let testbed = Testbed::prepare(scenario)?;
-    let copy = testbed.copy_cluster(None)?;
+    let copy = testbed.copy_cluster()?;
     let (status, received) =
         testbed.signals.run_in_foreground(&options.program, &|command| copy.configure(command))?;
-    let report = Report::new(&testbed, &copy, status)?;
+    let progress = copy.run.progress()?;
+    copy.run.end()?;
+    let report = Report::new(&testbed, &copy, &testbed.working_directory, &progress, Some(status))?;
     let text = report.render(format);
     // Compare numbers, because a trap may clean up and then exit with 128 plus the signal.
     let is_interrupted = received.iter().any(|it| Status::Killed(*it).number() == status.number());

@@ -1,4 +1,4 @@
-//! The options of `kmu run` and `kmu sweep`. The doc comments are the text of their help.
+//! The options of `kmu run`, most of which `kmu sweep` shares. The doc comments are their help.
 
 use std::ffi::{OsStr, OsString};
 use std::path::PathBuf;
@@ -7,6 +7,7 @@ use std::time::Duration;
 use crate::session_options::{ClockChoice, SessionOptions};
 use crate::tools::find_target;
 use kmu_cluster_setup::Options;
+use kmu_cluster_setup::run::Conditions;
 
 /// The options that describe the cluster.
 #[derive(Clone, Debug, PartialEq, Eq, clap::Args)]
@@ -54,32 +55,6 @@ pub struct RunOptions {
     pub(super) program: Vec<OsString>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, clap::Args)]
-pub struct SweepOptions {
-    #[command(flatten)]
-    pub cluster: ClusterOptions,
-
-    /// Copy a file or directory into each run's working directory (repeatable)
-    #[arg(long, value_name = "PATH")]
-    pub(super) copy: Vec<PathBuf>,
-
-    /// Judge a successful run by this shell command instead of by its keys, users and files
-    #[arg(long, value_name = "COMMAND", value_parser = clap::builder::NonEmptyStringValueParser::new())]
-    pub(super) check: Option<String>,
-
-    /// How long a run may take before it counts as a hang
-    #[arg(long, value_name = "SECONDS", default_value_t = 60, value_parser = clap::value_parser!(u32).range(1..))]
-    pub(super) timeout: u32,
-
-    /// Exit with 1 if running the program again after a failure is unsafe
-    #[arg(long)]
-    pub(super) deny_warnings: bool,
-
-    /// The program to run, and its arguments
-    #[arg(required = true, trailing_var_arg = true, value_hint = clap::ValueHint::CommandWithArguments)]
-    pub(super) program: Vec<OsString>,
-}
-
 /// The cluster to run a program on, from the options before and after the subcommand.
 pub struct Scenario {
     pub(super) setup: Option<PathBuf>,
@@ -109,12 +84,20 @@ impl Scenario {
         }
     }
 
-    pub(super) fn waits(&self) -> bool {
+    pub(super) fn conditions(&self) -> Conditions {
+        Conditions {
+            faults: self.session.fault.clone(),
+            waits: self.waits(),
+            ..Conditions::default()
+        }
+    }
+
+    fn waits(&self) -> bool {
         self.session.clock == Some(ClockChoice::System)
     }
 
-    /// The options of `kmu run` that give this scenario, with `first_fault` before its own faults.
-    pub(super) fn arguments<'a>(&'a self, first_fault: &'a str) -> Vec<&'a OsStr> {
+    /// The options that give this scenario, with their values.
+    pub(super) fn options<'a>(&'a self) -> Vec<(&'static str, &'a OsStr)> {
         let path = |path: &'a Option<PathBuf>| path.as_ref().map(|path| path.as_os_str());
         let options = [
             ("--cluster", path(&self.session.cluster)),
@@ -124,10 +107,8 @@ impl Scenario {
             ("--from", self.from.as_deref()),
             ("--setup", path(&self.setup)),
             ("--faults", path(&self.session.faults)),
-            ("--fault", Some(OsStr::new(first_fault))),
         ];
         let faults = self.session.fault.iter().map(|fault| ("--fault", Some(OsStr::new(fault))));
-        let pair = |(name, value): (&'a str, Option<&'a OsStr>)| Some([OsStr::new(name), value?]);
-        options.into_iter().chain(faults).filter_map(pair).flatten().collect()
+        options.into_iter().chain(faults).filter_map(|(name, value)| Some((name, value?))).collect()
     }
 }

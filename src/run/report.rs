@@ -1,5 +1,7 @@
 //! The report of `kmu run`: what the program asked for, what changed, and what deserves a warning.
 
+use std::path::Path;
+
 use serde_json::{Value, json};
 
 use super::calls::{Call, Calls};
@@ -13,8 +15,9 @@ use super::{Error, untriggered};
 use crate::shell::output::escape::{escape_controls, escape_json};
 use crate::shell::presentation::Format;
 use crate::tools::key_table::{KeyTable, Layout, Row};
+use kmu_cluster_setup::run::Progress;
 
-pub const NO_REQUEST: &str = "the program made no request; if it calls the tools in /opt/cloudhsm, \
+const NO_REQUEST: &str = "the program made no request; if it calls the tools in /opt/cloudhsm, \
     run sudo kmu install once";
 
 const UNREACHABLE: &str = "a tool or library couldn't connect, because no HSM was up";
@@ -33,7 +36,8 @@ pub struct Report {
     items: Changes<Item>,
     pub warnings: Vec<String>,
     notes: Vec<String>,
-    status: Status,
+    /// `None` if the program is still running at the timeout of a sweep.
+    status: Option<Status>,
 }
 
 /// The difference between two lists. An item that changed is both removed and added.
@@ -50,10 +54,16 @@ struct Loop<'a> {
 }
 
 impl Report {
-    pub fn new(testbed: &Testbed, copy: &ClusterCopy, status: Status) -> Result<Self, Error> {
-        let mut warnings = untriggered::warnings(&testbed.scenario, &copy.run.progress()?);
-        copy.run.end()?;
-        let calls = Calls::new(copy.run.events()?, &testbed.working_directory);
+    /// Reports on a program that was started in `directory`.
+    pub fn new(
+        testbed: &Testbed,
+        copy: &ClusterCopy,
+        directory: &Path,
+        progress: &Progress,
+        status: Option<Status>,
+    ) -> Result<Self, Error> {
+        let mut warnings = untriggered::warnings(&testbed.scenario, progress);
+        let calls = Calls::new(copy.run.events()?, directory);
         let before = &testbed.before;
         let after = testbed.inspector.snapshot(&copy.run.cluster(), Some(before))?;
         let only_in = |keys: &Keys, others: &Keys| {
@@ -67,7 +77,7 @@ impl Report {
         let users = Changes::between(&before.users, &after.users);
         let items = Changes::between(&before.items, &after.items);
 
-        if status == Status::SUCCESS {
+        if status == Some(Status::SUCCESS) {
             warnings.extend(calls.rejections());
         }
         let mut notes = Vec::new();
@@ -115,7 +125,10 @@ impl Report {
         }
         lines.extend(self.warnings.iter().map(|warning| format!("warning: {warning}")));
         lines.extend(self.notes.iter().map(|note| format!("note: {note}")));
-        lines.push(format!("The program {}.", self.status));
+        lines.push(match self.status {
+            Some(status) => format!("The program {status}."),
+            None => String::from("The program didn't exit in time."),
+        });
         lines
     }
 
@@ -184,7 +197,7 @@ impl Report {
             "users": { "removed": self.users.removed, "added": self.users.added },
             "warnings": self.warnings,
             "notes": self.notes,
-            "status": self.status.number(),
+            "status": self.status.map(Status::number),
         });
         if !self.items.is_empty() {
             report["others"] = json!({ "removed": self.items.removed, "added": self.items.added });

@@ -1,6 +1,5 @@
 //! Prepares the cluster and the environment that a program runs in.
 
-use std::cell::Cell;
 use std::env;
 use std::ffi::OsString;
 use std::fs::{self, DirBuilder};
@@ -21,11 +20,13 @@ use kmu_cluster_setup::environment::{self, variable};
 use kmu_cluster_setup::run::{Conditions, Run};
 use kmu_cluster_setup::run_directory::{PREFIX, Variables};
 use kmu_cluster_setup::{Options, read_settings};
+use kmu_hsm::settings::Settings;
 use kmu_hsm::store::Store;
 
 /// A prepared cluster, from which any number of runs can start.
 pub struct Testbed {
     pub scenario: Scenario,
+    pub settings: Settings,
     pub inspector: Inspector,
     /// What every run starts with.
     pub before: Snapshot,
@@ -36,7 +37,6 @@ pub struct Testbed {
     /// The state directory of the prepared cluster.
     template: PathBuf,
     variables: Variables,
-    pub copies: Cell<usize>,
 }
 
 /// A copy of the cluster, and the environment that leads a program to it. Dropping it ends the run
@@ -84,19 +84,12 @@ impl Testbed {
             directory,
             template,
             variables,
-            copies: Cell::new(0),
+            settings,
         })
     }
 
-    /// Starts a run. `first_fault` takes precedence over the scenario's own `--fault` options.
-    pub fn copy_cluster(&self, first_fault: Option<String>) -> Result<ClusterCopy, Error> {
-        self.copies.set(self.copies.get() + 1);
-        let faults = first_fault.into_iter().chain(self.scenario.session.fault.iter().cloned());
-        let conditions = Conditions {
-            faults: faults.collect(),
-            waits: self.scenario.waits(),
-            ..Conditions::default()
-        };
+    pub fn copy_cluster(&self) -> Result<ClusterCopy, Error> {
+        let conditions = self.scenario.conditions();
         let create = || {
             let copy = ClusterCopy::new(self.directory.path(), &self.variables, conditions)?;
             let cluster = copy.run.cluster();

@@ -10,6 +10,7 @@ mod pkcs11;
 mod processes;
 mod report;
 mod sweep;
+mod trials;
 
 use kmu_test_support::{Finished, LOGIN, Scratch};
 use serde_json::Value;

@@ -4,10 +4,11 @@ use kmu_test_support::rng::{Rng, repetitions};
 use kmu_test_support::{Finished, LOGIN, Scratch};
 use serde_json::{Value, json};
 
+use crate::processes::interrupted;
 use crate::{kmu, on_script, report, scratch_with, write_script};
 
 /// Sweeps `script`, and returns the exit status and the findings.
-fn sweep(scratch: &Scratch, options: &[&str]) -> (i32, Vec<Value>) {
+pub fn sweep(scratch: &Scratch, options: &[&str]) -> (i32, Vec<Value>) {
     let finished = on_script(scratch, "sweep", &[options, &["--output", "json"]].concat());
     let summary: Value = serde_json::from_str(&finished.stdout()).unwrap();
     let findings = summary["findings"].as_array().unwrap_or_else(|| panic!("{summary}"));
@@ -23,8 +24,8 @@ fn verdicts(scratch: &Scratch, options: &[&str]) -> (i32, Vec<String>) {
     (status, findings.iter().map(|it| line(it).replace(['"', '\\'], "")).collect())
 }
 
-/// Runs a finding's `kmu run` command.
-fn reproduce(scratch: &Scratch, finding: &Value) -> Finished {
+/// Runs a finding's command.
+pub fn reproduce(scratch: &Scratch, finding: &Value) -> Finished {
     let command = finding["reproduce"].as_str().unwrap().strip_prefix("kmu").unwrap();
     let mut shell = scratch.program("sh");
     Finished(
@@ -71,30 +72,91 @@ fn script_fails_its_sweep_exactly_where_a_check_is_removed() {
                     (&finding["command"], &finding["verdict"]),
                     (&(*step).into(), &"false success".into())
                 );
-                let _ = std::fs::remove_dir(scratch.path("started"));
                 let run = reproduce(&scratch, &finding);
                 let report = run.stderr();
                 let line = report.lines().find(|line| line.contains(step)).unwrap();
-                assert!(run.status() == 0 && line.ends_with("(injected)"), "{report}");
+                assert!(run.status() == 1 && line.ends_with("(injected)"), "{report}");
             }
         }
     }
 }
 
 #[test]
-fn findings_are_grouped_by_request() {
-    let scratch = scratch_with("hsm exportPubKey -k 6 -out v1.pem");
-    let finished = on_script(&scratch, "sweep", &[]);
+fn findings_with_the_same_damage_are_merged_in_the_same_order_for_any_number_of_jobs() {
+    let scratch = scratch_with("hsm exportPubKey -k 6 -out a; hsm exportPubKey -k 6 -out b");
     let expected = "\
 FAIL  exportPubKey (request 2) fails, but the program exits with 0
-      command: exportPubKey -k 6 -out v1.pem
-      missing: the file v1.pem
-      kmu run --setup keys.txt --fault 'request 2: stop before' -- ./script
-      kmu run --setup keys.txt --fault 'request 2: session lost' -- ./script
+      command: loginHSM -u CU -s example_user -p ********
+      command: exportPubKey -k 6 -out a
+      missing: the file a
+      kmu sweep --setup keys.txt --copy . --only 'request 2: stop before' -- ./script
 
-2 requests, 7 runs: 2 failures, 0 warnings
+FAIL  exportPubKey (request 4) fails, but the program exits with 0
+      command: exportPubKey -k 6 -out b
+      missing: the file b
+      kmu sweep --setup keys.txt --copy . --only 'request 4: stop before' -- ./script
+
+4 requests, 14 runs: 2 failures, 0 warnings
 ";
-    assert_eq!((finished.status(), finished.stdout().as_str()), (1, expected));
+    for jobs in ["1", "8"] {
+        let finished = on_script(&scratch, "sweep", &["--copy", ".", "--jobs", jobs]);
+        assert_eq!((finished.status(), finished.stdout().as_str()), (1, expected));
+    }
+}
+
+#[test]
+fn json_has_an_entry_for_a_trial_without_a_request() {
+    let scratch =
+        scratch_with("must genSymKey -t 31 -s 16 -l k; echo deleting; must deleteKey -k 9 2> log");
+    let expected = json!({
+        "trial": "handles", "request": 0, "name": "", "command": "", "fault": "",
+        "verdict": "fixed handles", "severity": "failure",
+        "details": ["the program exited with 1", "last line: deleting"],
+        "reproduce": "kmu sweep --setup keys.txt --only handles -- ./script",
+    });
+    assert_eq!(sweep(&scratch, &["--only", "handles"]), (1, vec![expected]));
+}
+
+#[test]
+fn interrupted_sweep_prints_its_findings_so_far() {
+    let body = "hsm exportPubKey -k 6 -out a; (must findKey) || { echo > ~/started; sleep 600; }";
+    let output = |format| {
+        let arguments = ["sweep", "--setup", "keys.txt", "--output", format, "./script"];
+        let finished = interrupted(&scratch_with(body), &arguments, "TERM");
+        assert_eq!((finished.status(), finished.stderr().as_str()), (143, "kmu: interrupted\n"));
+        finished.stdout()
+    };
+    assert!(output("text").ends_with("\n4 requests, 7 runs: 1 failure, 0 warnings so far\n"));
+    let summary: Value = serde_json::from_str(&output("json")).unwrap();
+    assert_eq!((&summary["failures"], &summary["ok"]), (&json!(5), &json!(false)));
+}
+
+#[test]
+fn difference_from_aws_is_a_warning() {
+    let scratch = scratch_with(&format!("printf '{LOGIN}\\nquit\\n' | key_mgmt_util"));
+    let expected = "warning: quit: the real key_mgmt_util doesn't accept quit; use exit\n\
+        1 request, 8 runs: 0 failures, 1 warning\n";
+    assert_eq!(on_script(&scratch, "sweep", &[]).succeeded(), expected);
+    assert_eq!(on_script(&scratch, "sweep", &["--deny-warnings"]).status(), 1);
+}
+
+#[test]
+fn varying_outcome_is_refused_after_two_runs() {
+    let scratch = scratch_with("echo >> ~/runs; hsm findKey > keys-$$");
+    assert_eq!((on_script(&scratch, "sweep", &[]).status(), &*scratch.read("runs")), (2, "\n\n"));
+}
+
+#[test]
+#[ignore = "needs opensc"]
+fn probing_for_attributes_gets_no_warning() {
+    let library = kmu_test_support::library_path();
+    let list = format!(
+        "pkcs11-tool --module {} -l -p example_user:example_pwd -O -y secrkey",
+        library.display()
+    );
+    let finished = on_script(&scratch_with(&list), "sweep", &["--only", "node 1 down"]);
+    let errors = finished.stderr();
+    assert!(errors.contains("CKR_ATTRIBUTE_") && !errors.contains("even without"), "{errors}");
 }
 
 #[test]
@@ -105,7 +167,7 @@ fn unsafe_rerun_is_a_warning_that_can_be_denied_and_reproduced() {
     let (status, findings) = sweep(&scratch, &["--deny-warnings"]);
     assert_eq!(status, 1);
     let run = reproduce(&scratch, &findings[0]);
-    assert_eq!((run.status(), run.stderr().matches("  + ").count()), (0, 2), "{}", run.stderr());
+    assert_eq!((run.status(), run.stderr().matches("  + ").count()), (1, 3), "{}", run.stderr());
 }
 
 #[test]
@@ -217,18 +279,19 @@ fn deleted_working_directory_counts_as_missing_files() {
 
 #[test]
 fn hang_is_a_failure() {
-    let scratch =
-        scratch_with(&format!("key_mgmt_util singlecmd {LOGIN} | grep -q 0x90 && sleep 600; :"));
+    let scratch = scratch_with(&format!(
+        "key_mgmt_util singlecmd {LOGIN} | grep -q 0x90 && echo waiting && sleep 600; :"
+    ));
     assert_eq!(
         verdicts(&scratch, &["--timeout", "10"]),
-        (1, vec![String::from("1, session lost: hang []")])
+        (1, vec![String::from("1, session lost: hang [last line: waiting]")])
     );
 }
 
 #[test]
 fn hang_in_the_second_run_is_a_failure() {
     let scratch = scratch_with(&format!(
-        "mkdir started || sleep 600; ! key_mgmt_util singlecmd {LOGIN} | grep -q 0x90"
+        "mkdir started 2>&- || sleep 600; ! key_mgmt_util singlecmd {LOGIN} | grep -q 0x90"
     ));
     assert_eq!(
         verdicts(&scratch, &["--timeout", "10"]),
@@ -240,7 +303,7 @@ fn hang_in_the_second_run_is_a_failure() {
 fn check_fails_if_it_times_out() {
     let options = ["--timeout", "10", "--check", "sleep 600"];
     let refused = on_script(&scratch_with("must findKey"), "sweep", &options);
-    let expected = "kmu: without a fault, the --check command failed\n  | no exit within 10 s\n";
+    let expected = "kmu: without a fault, the --check command didn't exit within 10 s\n";
     assert_eq!((refused.status(), refused.stderr().as_str()), (2, expected));
 }
 
@@ -300,12 +363,14 @@ fn programs_that_cannot_be_judged_are_refused() {
         ("must findKey", &["--check", "echo oops; false"], "the --check command failed"),
         ("must genSymKey -t 31 -s 16 -l key-$$", &[], "different outcomes"),
         (&many, &[], "made 1001 requests"),
-        (&format!("{counted}; [ $n -gt 1 ] || must findKey"), &[], "was never triggered"),
+        (&format!("{counted}; [ $n -gt 2 ] || must findKey"), &[], "was never triggered"),
         (
-            &format!("{counted}; must findKey; [ $n -eq 1 ] || must findKey"),
+            &format!("{counted}; must findKey; [ $n -le 2 ] || must findKey"),
             &[],
             "made 2 and 4 requests",
         ),
+        ("must findKey", &["--only", "outage 3"], "has no trial 'outage 3'"),
+        ("must findKey", &["--only", "request 1"], "expected a trial such as"),
         ("must findKey", &["--copy", "nothing"], "nothing: No such file"),
     ] {
         let scratch = scratch_with(body);

@@ -74,6 +74,14 @@ pub fn code_name(number: u32) -> Option<&'static str> {
     CODES.iter().find(|(_, known)| *known == number).map(|(name, _)| *name)
 }
 
+/// Whether a PKCS#11 return code says that an object lacks or hides an attribute.
+#[doc(hidden)]
+#[must_use]
+pub fn is_unavailable_attribute(code: u32) -> bool {
+    [cryptoki_sys::CKR_ATTRIBUTE_TYPE_INVALID, cryptoki_sys::CKR_ATTRIBUTE_SENSITIVE]
+        .contains(&code.into())
+}
+
 /// Converts the PKCS#11 error in an injected fault, such as `CKR_DEVICE_ERROR` or `0x30`, to a
 /// `ReturnCode`. Sets the `PKCS11_TAG` bit to distinguish the result from an HSM return code.
 pub(crate) fn fault_code(word: &str, number: Option<u32>) -> Option<ReturnCode> {

@@ -1,239 +1,237 @@
-//! `kmu sweep`: fails each of a program's requests in turn, and looks for a failure that the
-//! program doesn't survive. A run without such a fault is the standard that the others must meet.
+//! `kmu sweep`: runs a program many times under adverse conditions, and reports those that it
+//! mishandles.
+//!
+//! `trial` chooses the conditions, a `Workspace` runs the program, `judge` compares what happened
+//! with a normal run, and `summary` prints the findings.
 
-mod finding;
+mod jobs;
+mod judge;
+mod normal_run;
+mod observation;
+mod options;
 mod outcome;
+mod output;
+mod summary;
+mod trial;
 mod working_directory;
 mod workspace;
 
-use std::time::Duration;
+use std::sync::OnceLock;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use indicatif::{ProgressBar, ProgressStyle};
 
-use super::process::Status;
-use super::snapshot::LOCKED;
+use super::differences::Severity;
 use super::testbed::Testbed;
-use super::{Error, Scenario, SweepOptions, untriggered};
-use crate::installation;
+use super::{Error, Scenario, Status};
 use crate::shell::presentation::Format;
 use crate::shell::{print, warn};
-use finding::{Failure, Finding, Summary, Verdict};
-use kmu_cluster_setup::run::journal::SentRequest;
-use outcome::Outcome;
-use workspace::{Output, Workspace};
+use judge::{Evidence, Judgment, judge, judge_second_run};
+use observation::Observation;
+pub use options::SweepOptions;
+use summary::{Summary, TrialResult};
+use trial::Trial;
+use working_directory::Template;
+use workspace::Workspace;
 
-/// The most requests that a program may make. Each costs up to six runs of it.
-const MAX_REQUESTS: usize = 1000;
-
-/// What all runs of a sweep have in common.
+/// What all trials of a sweep have in common.
 struct Sweep<'a> {
     options: &'a SweepOptions,
-    files: working_directory::Template,
-    timeout: Duration,
     testbed: Testbed,
+    files: Template,
+    /// The second run, if it changed nothing. It is the standard for second runs with a fault.
+    second_run: OnceLock<Observation>,
+    is_parallel: AtomicBool,
 }
 
-/// What a run without a fault does.
-struct Baseline {
-    requests: Vec<SentRequest>,
-    outcome: Outcome,
-    warnings: Vec<String>,
-}
-
-/// Sweeps the program, prints the findings, and returns whether it passed.
-pub fn run(options: &SweepOptions, scenario: Scenario, format: Format) -> Result<bool, Error> {
+/// Sweeps the program, prints the findings, and returns kmu's exit status.
+pub fn run(options: &SweepOptions, scenario: Scenario, format: Format) -> Result<Status, Error> {
     let testbed = Testbed::prepare(scenario)?;
-    let files = working_directory::Template::new(
-        &options.copy,
-        &options.program,
-        testbed.directory.path(),
-    )?;
-    let timeout = Duration::from_secs(options.timeout.into());
-    let sweep = Sweep { options, files, timeout, testbed };
+    let files = Template::new(&options.copy, &options.program, testbed.directory.path())?;
+    let sweep =
+        Sweep { options, testbed, files, second_run: OnceLock::new(), is_parallel: false.into() };
 
-    let baseline = sweep.baseline()?;
-    let requests = baseline.requests.len();
-    if requests > MAX_REQUESTS {
-        return Err(Error::Invalid(format!(
-            "the program made {requests} requests, but a sweep is limited to {MAX_REQUESTS}; give \
-             it less to do"
-        )));
+    let first_runs = if options.only.is_some() { 1 } else { 2 };
+    let runs = jobs::map(
+        &vec![(); first_runs],
+        options.jobs.into(),
+        |()| sweep.normal_run(),
+        Result::is_err,
+    );
+    let runs = runs.into_iter().collect::<Result<Vec<_>, _>>()?;
+    let normal = &runs[0];
+    runs[1..].iter().try_for_each(|other| normal_run::check_agreement(normal, other, options))?;
+    normal_run::warnings(normal, options, &sweep.testbed)?.iter().for_each(|warning| warn(warning));
+
+    let mut results = Vec::new();
+    let ended = match options.only {
+        Some(trial) => sweep.run_only(trial, normal).map(|result| results.push(result)),
+        None => sweep.run_all(normal, &mut results),
+    };
+    let interruption = match ended {
+        Ok(()) | Err(Error::Interrupted(_)) => ended.err(),
+        Err(error) => return Err(error),
+    };
+    results.sort_by_key(|result| result.trial);
+    let summary = Summary {
+        options,
+        scenario: &sweep.testbed.scenario,
+        results,
+        requests: normal.calls.requests().len(),
+        normal_runs: first_runs + usize::from(options.only.is_none() && interruption.is_none()),
+        differences: normal.calls.difference_messages(Severity::Warning),
+        is_parallel: sweep.is_parallel.load(Ordering::Relaxed),
+        interruption,
+    };
+    let printed = print(&summary.render(format));
+    if let Some(error) = &summary.interruption {
+        warn(error);
+        return Ok(error.status());
     }
-    baseline.warnings.iter().for_each(|warning| warn(warning));
-    let findings = sweep.findings(&baseline)?;
-    sweep.check_agreement(&baseline, &sweep.baseline()?)?;
-    let summary = Summary { findings, requests, runs: sweep.testbed.copies.get() };
-    print(&summary.render(format))?;
-    Ok(summary.failures() == 0 && !(options.deny_warnings && summary.warnings() > 0))
+    printed?;
+    Ok(Status::Exited(u8::from(!summary.has_passed())))
 }
 
 impl Sweep<'_> {
-    /// Runs the program without a fault of the sweep. It must succeed and make requests.
-    fn baseline(&self) -> Result<Baseline, Error> {
-        let mut workspace = Workspace::new(self, None)?;
-        let output = Output::new()?;
-        let status = workspace.run_program(Some(&output))?;
-        let refuse = |what: &str, output: &Output| {
-            Error::Invalid(format!("without a fault, {what}{}", output.quoted()))
-        };
-        match status {
-            Some(Status::SUCCESS) => {}
-            Some(status) => {
-                let advice = self.advice();
-                return Err(refuse(&format!("the program {status}{advice}"), &output));
-            }
-            None => {
-                let seconds = self.options.timeout;
-                let what = format!("the program didn't exit within {seconds} s; raise --timeout");
-                return Err(refuse(&what, &output));
-            }
+    fn normal_run(&self) -> Result<Observation, Error> {
+        let workspace = Workspace::new(self.options, &self.testbed, &self.files)?;
+        let mut run = self.observe(&workspace, "normal run", None)?;
+        if run.has_succeeded() {
+            run.failed_check = workspace.check()?;
         }
-        let calls = workspace.calls()?;
-        let requests: Vec<_> = calls.requests().into_iter().map(|(it, _)| it.clone()).collect();
-        if requests.is_empty() {
-            return Err(refuse(&format!("the program made no request{}", self.advice()), &output));
-        }
-        let mut warnings = Vec::new();
-        // A program that already fails, as with a wrong password, survives every fault.
-        if let Some(call) = calls.list.iter().find(|call| call.has_failed() && !call.is_rejected())
-        {
-            let failure = format!("{}: {}", call.text, call.result_text());
-            if calls.requests().iter().all(|(_, call)| call.has_failed()) {
-                return Err(refuse(&format!("no request succeeded ({failure})"), &output));
-            }
-            warnings.push(format!("a call fails even without a fault ({failure})"));
-        }
-        let outcome = workspace.outcome()?;
-        // Gaps in the sweep's coverage. A failed call doesn't count, because it may be deliberate.
-        let mut gaps = untriggered::warnings(&self.testbed.scenario, &workspace.progress()?);
-        gaps.extend(calls.rejections());
-        let compares_keys = self.options.check.is_none() && !outcome.snapshot.keys.is_empty();
-        if compares_keys && !self.testbed.inspector.is_unlocked() {
-            gaps.push(format!("most attributes can't be compared, because {LOCKED}"));
-        }
-        if let Some(gap) = gaps.first().filter(|_| self.options.deny_warnings) {
-            return Err(Error::Invalid(format!("{gap} (--deny-warnings)")));
-        }
-        warnings.extend(gaps);
-        match workspace.failed_check()? {
-            Some(output) => Err(refuse("the --check command failed", &output)),
-            None => Ok(Baseline { requests, outcome, warnings }),
-        }
+        normal_run::check(&run, self.options).map(|()| run)
     }
 
-    /// How a sweep differs from the user's shell, for a program that doesn't work in one.
-    fn advice(&self) -> String {
-        let mut advice = String::from("; its standard input was empty, and it had no terminal");
-        if self.options.copy.is_empty() {
-            advice +=
-                "\nIt runs in a new directory, so add the files that it needs with --copy PATH.";
-        }
-        if !installation::is_installed() {
-            advice += "\nIf it uses the tools in /opt/cloudhsm, run kmu install as root.";
-        }
-        advice
-    }
-
-    /// Fails unless two runs without a fault did the same, because the findings would mean nothing.
-    fn check_agreement(&self, first: &Baseline, last: &Baseline) -> Result<(), Error> {
-        let counts = [first, last].map(|baseline| baseline.requests.len());
-        if counts[0] != counts[1] {
-            return Err(Error::Invalid(format!(
-                "two runs without a fault made {} and {} requests; the program must not depend on \
-                 chance, or on files outside its working directory",
-                counts[0], counts[1]
-            )));
-        }
-        let differences = last.outcome.differences_from(&first.outcome);
-        if self.options.check.is_some() || differences.is_empty() {
-            return Ok(());
-        }
-        let lines: String = differences.iter().map(|it| format!("\n  {it}")).collect();
-        Err(Error::Invalid(format!(
-            "two runs without a fault had different outcomes; if that is intended, judge the runs \
-             with --check COMMAND{lines}"
-        )))
-    }
-
-    fn findings(&self, baseline: &Baseline) -> Result<Vec<Finding>, Error> {
-        let failures = |request: &SentRequest| {
-            let number = request.number;
-            Failure::ways(request.has_effect).iter().map(move |failure| (number, *failure))
-        };
-        let plan: Vec<_> = baseline.requests.iter().flat_map(failures).collect();
+    /// Runs every trial. The results so far are in `results` even after an error.
+    fn run_all(&self, normal: &Observation, results: &mut Vec<TrialResult>) -> Result<(), Error> {
         // The bar is hidden unless standard error is a terminal, and cleared when it is dropped.
         let style =
-            ProgressStyle::with_template("Sweeping {wide_bar} {pos}/{len} runs, {eta} left");
-        let bar = ProgressBar::new(plan.len() as u64)
-            .with_style(style.unwrap_or_else(|_| ProgressStyle::default_bar()));
-        let mut findings = Vec::new();
-        for (number, failure) in bar.wrap_iter(plan.into_iter()) {
-            findings.extend(self.try_failure(number, failure, baseline)?);
-        }
-        Ok(findings)
+            ProgressStyle::with_template("Sweeping {wide_bar} {pos}/{len} trials, {eta} left");
+        let bar =
+            ProgressBar::new(0).with_style(style.unwrap_or_else(|_| ProgressStyle::default_bar()));
+        let run_each = |trials: Vec<Trial>, results: &mut Vec<TrialResult>| {
+            bar.inc_length(trials.len() as u64);
+            let task = |trial: &Trial| self.run_trial(*trial, normal).inspect(|_| bar.inc(1));
+            // A program that waits out one outage would wait out the others too.
+            let is_last = |result: &Result<TrialResult, Error>| {
+                matches!(
+                    result,
+                    Err(_)
+                        | Ok(TrialResult {
+                            trial: Trial::Outage(_),
+                            judgment: Judgment::StillWaiting,
+                            ..
+                        })
+                )
+            };
+            let new = jobs::map(&trials, self.options.jobs.into(), task, is_last);
+            new.into_iter().try_for_each(|result| result.map(|result| results.push(result)))
+        };
+        run_each(self.plan(normal), results)?;
+        let survived = results.iter().filter(|result| result.judgment == Judgment::Survived);
+        let outages = survived.filter_map(|result| result.trial.outage());
+        // Outages come last, because a timeout ends them.
+        run_each(self.second_run_plan().into_iter().chain(outages).collect(), results)?;
+        // The trials may have changed something outside their directories.
+        normal_run::check_agreement(normal, &self.normal_run()?, self.options)
     }
 
-    /// Fails request `number`, and returns what went wrong in the program, if anything.
-    fn try_failure(
-        &self,
-        number: u64,
-        failure: Failure,
-        baseline: &Baseline,
-    ) -> Result<Option<Finding>, Error> {
-        let fault = format!("request {number}: {}", failure.action());
-        let mut workspace = Workspace::new(self, Some(fault.clone()))?;
-        let status = workspace.run_program(None)?;
-        let calls = workspace.calls()?;
-        let (requests, progress) = (calls.requests(), workspace.progress()?);
-        let failed = requests.iter().find(|(request, _)| request.number == number);
-        let Some((request, call)) = failed.filter(|_| progress.has_triggered_request(number))
-        else {
+    /// Runs the trial of `--only`, provided that it applies to the program.
+    fn run_only(&self, trial: Trial, normal: &Observation) -> Result<TrialResult, Error> {
+        let mut plan = self.plan(normal);
+        if matches!(trial, Trial::SecondRunRequest(..)) && plan.contains(&Trial::SecondRun) {
+            self.run_trial(Trial::SecondRun, normal)?;
+            plan = self.second_run_plan();
+        }
+        if !plan.iter().any(|planned| *planned == trial || planned.outage() == Some(trial)) {
             return Err(Error::Invalid(format!(
-                "the fault {fault:?} was never triggered; the program must make the same requests \
-                 in every run, and no fault in the cluster file may match them first"
+                "a sweep of this program has no trial '{trial}'; sweep without --only, and copy the \
+                 command from a finding"
             )));
-        };
-        let Some((verdict, is_rerun)) = self.judge(&mut workspace, status, baseline)? else {
-            return Ok(None);
-        };
-        let scenario = &self.testbed.scenario;
-        Ok(Some(Finding {
-            request: (*request).clone(),
-            call: call.text.clone(),
-            failure,
-            verdict,
-            reproduction: finding::command(
-                &scenario.arguments(&fault),
-                &self.options.program,
-                is_rerun,
-            ),
-        }))
+        }
+        self.run_trial(trial, normal)
     }
 
-    /// Returns the verdict on a run with a fault, and whether it took a second run to reach it.
-    fn judge(
-        &self,
-        workspace: &mut Workspace<'_>,
-        mut status: Option<Status>,
-        baseline: &Baseline,
-    ) -> Result<Option<(Verdict, bool)>, Error> {
-        for is_rerun in [false, true] {
-            if is_rerun {
-                // The program reported the failure, so an operator would run it again.
-                status = workspace.run_program(None)?;
-            }
-            let Some(status) = status else { return Ok(Some((Verdict::Hang, is_rerun))) };
-            let outcome = workspace.outcome()?;
-            let lost = outcome.lost_keys(&self.testbed.before, &baseline.outcome);
-            if !lost.is_empty() {
-                return Ok(Some((Verdict::LostKey(lost), is_rerun)));
-            }
-            if status == Status::SUCCESS {
-                let verdict = if is_rerun { Verdict::UnsafeRerun } else { Verdict::FalseSuccess };
-                let flaws = workspace.flaws(&outcome, &baseline.outcome)?;
-                return Ok(flaws.map(|flaws| (verdict(flaws), is_rerun)));
-            }
+    fn plan(&self, normal: &Observation) -> Vec<Trial> {
+        trial::plan(normal, &self.testbed.before, &self.testbed.settings)
+    }
+
+    fn second_run_plan(&self) -> Vec<Trial> {
+        let plan =
+            self.second_run.get().map(|run| trial::each_request(run, Trial::SecondRunRequest));
+        plan.unwrap_or_default()
+    }
+
+    fn run_trial(&self, trial: Trial, normal: &Observation) -> Result<TrialResult, Error> {
+        let mut workspace = Workspace::new(self.options, &self.testbed, &self.files)?;
+        workspace.is_shown = self.options.only == Some(trial);
+        let first = trial
+            .is_second_run()
+            .then(|| self.observe(&workspace, "first run", None))
+            .transpose()?;
+        let mut run = self.observe(&workspace, &trial.to_string(), Some(trial))?;
+        if let (Trial::SecondRun, Some(first)) = (trial, &first) {
+            return self.finish_second_run(workspace, first, run);
         }
-        Ok(None)
+        if trial.fault().is_some_and(|(number, _)| !run.progress.has_triggered_request(number)) {
+            return match trial {
+                Trial::Request(..) => Err(Error::Invalid(format!(
+                    "the fault \"{trial}\" was never triggered; the program must make the same \
+                     requests in every run, and no fault in the cluster file may match them first"
+                ))),
+                _ => Ok(TrialResult::new(trial, Judgment::NotRepeatable, &run, None)),
+            };
+        }
+        // If the program reports a failed request, an operator would run it again.
+        let is_reported = trial.fault().is_some() && run.status.is_some() && !run.has_succeeded();
+        let mut rerun = is_reported.then(|| self.observe(&workspace, "rerun", None)).transpose()?;
+        let last = rerun.as_mut().unwrap_or(&mut run);
+        if last.has_succeeded() {
+            last.failed_check = workspace.check()?;
+        }
+        let (before, normal) = match first.as_ref().zip(self.second_run.get()) {
+            Some((first, second)) => (&first.outcome.snapshot, second),
+            None => (&self.testbed.before, normal),
+        };
+        let (run, rerun, has_check) = (&run, rerun.as_ref(), self.options.check.is_some());
+        let judgment = judge(&Evidence { trial, before, normal, run, rerun, has_check });
+        Ok(TrialResult::new(trial, judgment, run, rerun))
+    }
+
+    /// Judges the second run, and keeps it as a standard if it changed nothing.
+    fn finish_second_run(
+        &self,
+        workspace: Workspace<'_>,
+        first: &Observation,
+        mut second: Observation,
+    ) -> Result<TrialResult, Error> {
+        let is_idle =
+            second.status.is_some() && !second.outcome.has_changed_from(&first.outcome.snapshot);
+        if is_idle {
+            second.failed_check = workspace.check()?;
+        }
+        let judgment = judge_second_run(&self.testbed.before, &first.outcome.snapshot, &second);
+        let result = TrialResult::new(Trial::SecondRun, judgment, &second, None);
+        if is_idle && second.failed_check.is_none() {
+            // Only the first run's files are known to have the same names every time.
+            second.outcome.files.retain(|file| first.outcome.files.contains(file));
+            self.second_run.get_or_init(|| second);
+        }
+        Ok(result)
+    }
+
+    fn observe(
+        &self,
+        workspace: &Workspace<'_>,
+        title: &str,
+        trial: Option<Trial>,
+    ) -> Result<Observation, Error> {
+        let mut conditions = self.testbed.scenario.conditions();
+        if let Some(trial) = trial {
+            trial.apply(&mut conditions);
+        }
+        let run = workspace.run(title, conditions)?;
+        self.is_parallel.fetch_or(run.calls.overlapped, Ordering::Relaxed);
+        Ok(run)
     }
 }

@@ -1,10 +1,11 @@
-//! What a run leaves behind: its keys, users and files, apart from handles and contents.
+//! What a run leaves behind: its cluster and files, apart from handles and contents.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::path::PathBuf;
 
 use crate::run::key_state::{Attributes, KeyState};
+use crate::run::process::Status;
 use crate::run::snapshot::Snapshot;
 
 pub struct Outcome {
@@ -12,73 +13,100 @@ pub struct Outcome {
     pub files: BTreeSet<PathBuf>,
 }
 
-/// A way in which a run falls short of one without a fault. Most variants hold a description of a
-/// key, user or file.
+/// A way in which a run falls short of a normal one. Most variants hold a description of a key,
+/// user or file.
 #[derive(Clone, PartialEq, Eq)]
-pub enum Flaw {
+pub enum Damage {
     Missing(String),
     Extra(String),
     /// A key has the expected class and label, but other attributes.
     Different(String),
     Lost(String),
-    /// The `--check` command failed, and this was the last line of its output.
+    Deleted(String),
+    Duplicate(String),
+    /// The program used or created keys less often.
+    UndoneWork,
+    /// The program failed although none of its requests did.
+    Status(Status),
+    /// The `--check` command failed for this reason.
     FailedCheck(String),
 }
 
 impl Outcome {
-    pub fn differences_from(&self, expected: &Self) -> Vec<Flaw> {
+    /// Compares the cluster with the `expected` one.
+    pub fn differences_from(&self, expected: &Snapshot) -> Vec<Damage> {
         // How many more of each item the run has than expected.
         let mut surplus: BTreeMap<(String, Attributes), isize> = BTreeMap::new();
-        for (outcome, step) in [(self, 1), (expected, -1)] {
-            outcome.items().for_each(|item| *surplus.entry(item).or_default() += step);
+        for (snapshot, step) in [(&self.snapshot, 1), (expected, -1)] {
+            let keys = snapshot.keys.values().map(|key| (describe(key), key.attributes.clone()));
+            keys.chain(snapshot.others())
+                .for_each(|item| *surplus.entry(item).or_default() += step);
         }
         let (mut missing, mut extra) = (Vec::new(), Vec::new());
         for (item, count) in surplus {
             let list = if count < 0 { &mut missing } else { &mut extra };
             list.extend(std::iter::repeat_n(item, count.unsigned_abs()));
         }
-        let mut flaws = Vec::new();
+        let mut damage = Vec::new();
         for (description, attributes) in missing {
-            flaws.push(match extra.iter().position(|(other, _)| *other == description) {
+            damage.push(match extra.iter().position(|(other, _)| *other == description) {
                 Some(index) => {
                     let names = extra.remove(index).1.differing_from(&attributes);
-                    Flaw::Different(format!("{description} ({names})"))
+                    Damage::Different(format!("{description} ({names})"))
                 }
-                None => Flaw::Missing(description),
+                None => Damage::Missing(description),
             });
         }
-        flaws.extend(extra.into_iter().map(|(description, _)| Flaw::Extra(description)));
-        flaws
+        damage.extend(extra.into_iter().map(|(description, _)| Damage::Extra(description)));
+        damage
     }
 
-    /// The keys that are gone, although they exist both `before` and after a run without the fault.
-    pub fn lost_keys(&self, before: &Snapshot, expected: &Self) -> Vec<Flaw> {
-        let is_lost = |handle: &u64| {
-            expected.snapshot.keys.contains_key(handle) && !self.snapshot.keys.contains_key(handle)
-        };
-        let lost = before.keys.iter().filter(|(handle, _)| is_lost(handle));
-        lost.map(|(_, key)| Flaw::Lost(describe(key))).collect()
+    /// The `expected` files that are missing. Extra ones, such as an error log, are harmless.
+    pub fn missing_files(&self, expected: &Self) -> Vec<Damage> {
+        let missing = expected.files.difference(&self.files);
+        missing.map(|file| Damage::Missing(format!("the file {}", file.display()))).collect()
     }
 
-    fn items(&self) -> impl Iterator<Item = (String, Attributes)> {
-        let keys = self.snapshot.keys.values().map(|key| (describe(key), key.attributes.clone()));
-        let files = self.files.iter().map(|file| format!("the file {}", file.display()));
-        keys.chain(self.snapshot.others())
-            .chain(files.map(|description| (description, Attributes::default())))
+    /// Whether the cluster has changed, if only by replacing a key with a similar one.
+    pub fn has_changed_from(&self, before: &Snapshot) -> bool {
+        !self.has_handles_of(before) || !self.differences_from(before).is_empty()
+    }
+
+    pub fn has_handles_of(&self, other: &Snapshot) -> bool {
+        self.snapshot.keys.keys().eq(other.keys.keys())
+    }
+
+    pub fn has_key(&self, handle: u64) -> bool {
+        self.snapshot.keys.contains_key(&handle)
+    }
+
+    /// The keys that existed `before` and are gone, with their handles.
+    pub fn deleted_keys<'a>(
+        &self,
+        before: &'a Snapshot,
+    ) -> impl Iterator<Item = (u64, &'a KeyState)> {
+        before.keys.iter().map(|(handle, key)| (*handle, key)).filter(|(it, _)| !self.has_key(*it))
     }
 }
 
-fn describe(key: &KeyState) -> String {
+/// Names a key by its class and label.
+pub fn describe(key: &KeyState) -> String {
     format!("the {} key {:?}", key.row.class(), key.row.label())
 }
 
-impl fmt::Display for Flaw {
+impl fmt::Display for Damage {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Missing(item) => write!(formatter, "missing: {item}"),
             Self::Extra(item) => write!(formatter, "extra: {item}"),
             Self::Different(item) => write!(formatter, "different: {item}"),
             Self::Lost(item) => write!(formatter, "lost: {item}"),
+            Self::Deleted(item) => write!(formatter, "deleted: {item}"),
+            Self::Duplicate(item) => write!(formatter, "duplicate: {item}"),
+            Self::UndoneWork => formatter.write_str(
+                "skipped work: a step that uses or creates a key (if that is intended, use --check)",
+            ),
+            Self::Status(status) => write!(formatter, "the program {status}"),
             Self::FailedCheck(line) if line.is_empty() => formatter.write_str("the check failed"),
             Self::FailedCheck(line) => write!(formatter, "the check failed: {line}"),
         }

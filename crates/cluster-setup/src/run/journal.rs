@@ -36,6 +36,13 @@ pub enum Event {
     Sent(SentRequest),
     /// A request with this name triggered a fault.
     Injected(String),
+    /// The current call deleted a persistent key.
+    Deleted {
+        /// The key's handle.
+        handle: u64,
+        /// The number of the request.
+        request: u64,
+    },
     /// The current call ended in a tool or a library, identified by its name.
     Ended(String, CallResult),
     /// The process couldn't connect, because no HSM was up.
@@ -66,6 +73,21 @@ pub struct SentRequest {
     pub name: String,
     /// Whether losing the response differs from losing the request.
     pub has_effect: bool,
+    /// The request's group.
+    pub kind: RequestKind,
+}
+
+/// The groups of requests that a sweep tells apart.
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum RequestKind {
+    /// The group `create`.
+    Create,
+    /// The group `use`.
+    Use,
+    /// The group `login`.
+    Login,
+    /// Any other group.
+    Other,
 }
 
 /// How a call ended.
@@ -168,7 +190,7 @@ impl Run {
         match event {
             Event::Command(..) | Event::Sent(_) | Event::Injected(_) => IS_IN_CALL.set(true),
             Event::Ended(..) => IS_IN_CALL.set(false),
-            Event::Unreachable | Event::Forgave(..) => {}
+            Event::Deleted { .. } | Event::Unreachable | Event::Forgave(..) => {}
         }
         let thread: Thread = (std::process::id(), THREAD.with(|thread| *thread));
         let mut line = serde_json::to_vec(&(thread, event))?;

@@ -15,14 +15,14 @@ use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
 use kmu_hsm::coordinator::{Coordinator, Request};
-use kmu_hsm::fault::{Fault, Target};
-use kmu_hsm::{Clock, Milliseconds};
+use kmu_hsm::fault::{Fault, Operation, Target};
+use kmu_hsm::{Clock, Handle, Milliseconds};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use crate::environment;
 use crate::run_directory::RunDirectory;
-use journal::{Event, SentRequest};
+use journal::{Event, RequestKind, SentRequest};
 
 /// The start of the fault target `request N`.
 const NUMBERED: &str = "request ";
@@ -47,9 +47,15 @@ pub struct Conditions {
     pub ignores_configured_faults: bool,
     /// Whether waits take real time.
     pub waits: bool,
+    /// The `N` of a fault target `request N` that also matches every later request.
+    pub outage: Option<u64>,
+    /// See [`Coordinator::scatters_handles`].
+    pub scatters_handles: bool,
+    /// See [`Coordinator::pads_signatures`].
+    pub pads_signatures: bool,
 }
 
-/// The contents of the state file. It never gets shorter during a run, so one write replaces it.
+/// The contents of the state file. Only a restart makes it shorter, so one write replaces it.
 #[derive(Default, Serialize, Deserialize)]
 struct State {
     conditions: Conditions,
@@ -146,12 +152,22 @@ impl Run {
     /// # Errors
     /// If the run has ended, or its state can't be written.
     pub fn clear_faults(&self) -> io::Result<()> {
+        let waits = self.conditions()?.waits;
+        self.restart(Conditions { ignores_configured_faults: true, waits, ..Conditions::default() })
+    }
+
+    /// Empties the journal and numbers requests from 1 again, for another program on the same
+    /// cluster. The clock keeps running, and faults that are used up stay so.
+    ///
+    /// # Errors
+    /// If the run has ended, or its state can't be written.
+    pub fn restart(&self, conditions: Conditions) -> io::Result<()> {
         let lock = self.lock()?;
-        let mut state = lock.read()?;
-        state.conditions.faults.clear();
-        state.conditions.ignores_configured_faults = true;
-        lock.0.set_len(0)?;
-        lock.write(&state)
+        let state = State { conditions, requests: 0, numbered: Vec::new(), ..lock.read()? };
+        fs::remove_file(self.journal_file())?;
+        File::create(self.journal_file())?;
+        lock.write(&state)?;
+        lock.0.set_len(serde_json::to_vec(&state)?.len() as u64)
     }
 
     /// Ends the run. From now on, its processes can neither make requests nor open the cluster.
@@ -172,7 +188,7 @@ impl Run {
         let State { conditions, start, .. } = self.lock()?.read()?;
         journal::join(self);
         let clock = if conditions.waits { Clock::System } else { Clock::new_virtual() };
-        Ok((Box::new(Member { run: self, start }), clock))
+        Ok((Box::new(Member { run: self, start, conditions }), clock))
     }
 
     /// Locks the state. The run can't end while the lock is held.
@@ -226,7 +242,8 @@ impl State {
 
     /// Triggers the first fault that matches request `number` and isn't used up.
     fn trigger(&mut self, request: &Request<'_>, number: u64, faults: &[Fault]) -> Option<usize> {
-        let numbered = format!("{NUMBERED}{number}");
+        let target = self.conditions.outage.map_or(number, |start| start.min(number));
+        let numbered = format!("{NUMBERED}{target}");
         let is_numbered =
             |fault: &Fault| matches!(fault.target, Target::Command(it) if it == numbered);
         let matches = |fault: &Fault| match is_numbered(fault) {
@@ -240,7 +257,7 @@ impl State {
             })?;
         let count = self.counts.entry(key).or_default();
         *count = count.saturating_add(1);
-        self.numbered.extend(is_numbered(&faults[index]).then_some(number));
+        self.numbered.extend((target == number && is_numbered(&faults[index])).then_some(number));
         Some(index)
     }
 }
@@ -265,6 +282,7 @@ fn fault_keys(faults: &[Fault]) -> impl Iterator<Item = String> {
 struct Member {
     run: &'static Run,
     start: Milliseconds,
+    conditions: Conditions,
 }
 
 impl Coordinator for Member {
@@ -295,7 +313,14 @@ impl Coordinator for Member {
         let name = request.info.command.to_owned();
         if is_numbered {
             let (number, has_effect) = (state.requests, request.changes_something());
-            self.run.append(Event::Sent(SentRequest { number, name: name.clone(), has_effect }))?;
+            let kind = match request.info.operation {
+                Operation::Create => RequestKind::Create,
+                Operation::Use => RequestKind::Use,
+                Operation::Login => RequestKind::Login,
+                _ => RequestKind::Other,
+            };
+            let sent = SentRequest { number, name: name.clone(), has_effect, kind };
+            self.run.append(Event::Sent(sent))?;
         }
         let acts = |fault: &Fault| {
             fault.code.is_some() || fault.down || fault.stop.is_some() || fault.delay > 0
@@ -304,5 +329,17 @@ impl Coordinator for Member {
             self.run.append(Event::Injected(name))?;
         }
         Ok(index)
+    }
+
+    fn note_deletion(&self, key: Handle) {
+        journal::note(|| Event::Deleted { handle: key.0, request: LATEST.get() });
+    }
+
+    fn scatters_handles(&self) -> bool {
+        self.conditions.scatters_handles
+    }
+
+    fn pads_signatures(&self) -> bool {
+        self.conditions.pads_signatures
     }
 }

@@ -8,7 +8,7 @@ use std::sync::atomic::Ordering;
 
 use super::fault::{Fault, Recipients, RequestInfo};
 use super::locked;
-use crate::types::{Clock, Milliseconds};
+use crate::types::{Clock, Handle, Milliseconds};
 
 /// The state that a cluster shares with other processes.
 ///
@@ -28,6 +28,19 @@ pub trait Coordinator: Send + Sync + UnwindSafe + RefUnwindSafe {
     /// # Errors
     /// As [`Coordinator::advance`]. The request then fails.
     fn admit(&self, request: &Request<'_>, faults: &[Fault]) -> io::Result<Option<usize>>;
+
+    /// Notes that this thread's latest request has deleted a persistent key.
+    fn note_deletion(&self, _key: Handle) {}
+
+    /// Whether new keys get large, scattered handles in descending order.
+    fn scatters_handles(&self) -> bool {
+        false
+    }
+
+    /// Whether the `sign` command's ECDSA signatures end with at least one byte of padding.
+    fn pads_signatures(&self) -> bool {
+        false
+    }
 }
 
 /// A request that is about to be sent to one node.

@@ -64,6 +64,18 @@ impl HandleAllocator {
         }
     }
 
+    /// Refills an empty preset list with large handles on `node`, in descending order and with
+    /// uneven gaps, so that a script can't predict one from another.
+    pub fn scatter(&mut self, node: NodeId) {
+        /// Enough for the longest sweep, even if every request creates a key pair.
+        const COUNT: u64 = 2048;
+        if self.planned.is_empty() {
+            let serial = |index: u64| self.next_serial + 300_000 + 37 * index + index * index % 29;
+            let handles = (0..COUNT).rev().map(|index| Handle::new(node, serial(index)));
+            *self = Self::new(&handles.collect::<Vec<_>>());
+        }
+    }
+
     /// Allocates `count` handles in advance for session keys on `node`. Returns an empty list while
     /// any preset handles remain, because those must go to the next keys that are created.
     pub fn reserve(&mut self, node: NodeId, count: u64) -> Vec<Handle> {

@@ -214,6 +214,10 @@ impl Cluster {
         Arc::clone(&live.snapshot)
     }
 
+    pub(crate) fn coordinator(&self) -> Option<&dyn Coordinator> {
+        Some(&*self.coordinated.as_ref()?.coordinator)
+    }
+
     /// Exchanges the time with the coordinator, if there is one.
     pub(crate) fn synchronize_clock(&self) {
         if let Some(coordinated) = &self.coordinated {
@@ -225,7 +229,7 @@ impl Cluster {
     /// coordinator does.
     pub(crate) fn take_fault(&self, request: Request<'_>) -> std::io::Result<Option<Fault>> {
         let live = locked(&self.live);
-        let Some(Coordinated { coordinator, .. }) = &self.coordinated else {
+        let Some(coordinator) = self.coordinator() else {
             return Ok(live.faults.take(request.info, request.recipients));
         };
         let mut faults = live.faults.all();

@@ -2,7 +2,7 @@
 
 use std::cell::Cell;
 
-use crate::cluster::coordinator::Request;
+use crate::cluster::coordinator::{Coordinator, Request};
 use crate::cluster::fault::{Fault, Operation, Recipients, RequestInfo, Stop};
 use crate::cluster::nodes::Nodes;
 use crate::crypto::seal::SealingKey;
@@ -86,6 +86,10 @@ impl Session {
         let begin =
             |session: &'s mut Self| session.begin_with(request, session.recipients(), &mut common);
         sessions.iter_mut().map(begin).collect()
+    }
+
+    pub(crate) fn coordinator(&self) -> Option<&dyn Coordinator> {
+        self.cluster.coordinator()
     }
 
     /// Returns the `Recipients` variant for this session's requests. A pinned session reaches just

@@ -74,6 +74,12 @@ impl Admitted<'_> {
         } else {
             delete(None, stores.session_keys_mut())?
         };
+        if let Some(coordinator) = self.session.coordinator()
+            && is_deleted
+            && token
+        {
+            coordinator.note_deletion(handle);
+        }
         Ok(is_deleted.then_some(nodes))
     }
 

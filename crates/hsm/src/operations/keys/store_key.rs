@@ -315,12 +315,16 @@ impl Admitted<'_> {
     /// preallocated.
     fn store_in_cluster(&mut self, new: &NewKeys, check: StateCheck<'_>) -> Outcome<Vec<Key>> {
         let reserve_size = self.session.reserve_size();
+        let scatters = self.session.coordinator().is_some_and(|it| it.scatters_handles());
         let LoggedIn { login, stores, random } = self.session.logged_in()?;
         let mac_key = MacKey::new(&login.cluster_key);
         new.prefetch_plan(stores.state(), login);
         let (keys, reserved) = stores.transact(|change, session_keys| {
             let mut allocator =
                 new.plan(&change.read(), &session_keys.read(), login, &mac_key, check)?;
+            if scatters {
+                allocator.scatter(new.node);
+            }
             let handles = new.keys.iter().map(|_| allocator.take(new.node)).collect();
             let Sealed { keys, token_rows, session_rows, copies } =
                 new.seal(handles, login, random)?;

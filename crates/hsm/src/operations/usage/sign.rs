@@ -1,6 +1,7 @@
 //! Creates and verifies signatures and MACs.
 
 use crate::crypto::asymmetric::Algorithm;
+use crate::crypto::curve;
 use crate::crypto::signature::{self, Mechanism, Verdict};
 use crate::operations::usage::signature_scheme::SignatureScheme;
 use crate::session::{Admitted, Session};
@@ -23,12 +24,25 @@ impl Admitted<'_> {
         let mut answer = self.answering(|hsm| {
             let open = hsm.open_key(handle)?;
             let mechanism = compatible_mechanism(mechanism, &open.key, Class::Private)?;
+            let pads = open.key.key_type == KeyType::Ec
+                && hsm.session.coordinator().is_some_and(|it| it.pads_signatures());
+            let padded_length = curve::by_nid(open.key.modulus_bits)
+                .filter(|curve| pads && !curve.is_edwards())
+                .map(signature::padded_length);
             hsm.sign_with_permit(
                 handle,
                 |_| Ok(()),
                 |session, open| {
                     let (key, random) = session.signing_key(handle, &open.material)?;
-                    Ok(key.sign(mechanism, message, random)?)
+                    let mut signature = key.sign(mechanism, message, random)?;
+                    if let Some(length) = padded_length {
+                        // Some signatures fill the whole length, so sign until one doesn't.
+                        while signature.len() >= length {
+                            signature = key.sign(mechanism, message, random)?;
+                        }
+                        signature.resize(length, 0);
+                    }
+                    Ok(signature)
                 },
             )
         });

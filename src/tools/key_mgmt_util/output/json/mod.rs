@@ -110,10 +110,15 @@ impl JsonRecord {
 
 /// Serializes a failure that occurred outside any command, as a newline-terminated line.
 pub fn failure(code: Option<ReturnCode>, message: &str) -> String {
+    line(&failure_object(code, message))
+}
+
+/// The object in the line that [`failure`] returns.
+pub fn failure_object(code: Option<ReturnCode>, message: &str) -> impl Serialize {
     let messages = vec![message.trim().to_owned()];
     let record = JsonRecord { messages, ..JsonRecord::default() };
     let code = code.map(Into::into);
-    line(&Object { schema: SCHEMA, command: None, ok: false, code, record })
+    Object { schema: SCHEMA, command: None, ok: false, code, record }
 }
 
 /// Returns the line of JSON for a `kmu cluster` subcommand that succeeded. It holds `result` if
@@ -142,7 +147,7 @@ pub fn inspection_line(command: &str, result: Result<Value, &str>) -> String {
     line(&Object { schema: SCHEMA, command: Some(command), ok, code: None, record })
 }
 
-fn line(object: &Object<'_>) -> String {
+fn line(object: &impl Serialize) -> String {
     // Serialization can't fail for strings, numbers and collections of them.
     escape_json(&serde_json::to_string(object).unwrap_or_default()) + "\n"
 }

@@ -1,0 +1,167 @@
+//! The trials of a sweep: their names, their conditions, and which of them a program needs.
+
+use std::fmt;
+use std::str::FromStr;
+
+use super::observation::Observation;
+use crate::run::snapshot::Snapshot;
+use kmu_cluster_setup::run::Conditions;
+use kmu_cluster_setup::run::journal::{Difference, RequestKind};
+use kmu_hsm::NodeId;
+use kmu_hsm::settings::Settings;
+
+/// One way in which things can differ from a normal run. Findings are listed in this order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Trial {
+    /// The request with this number fails.
+    Request(u64, Failure),
+    /// Every request from this number on fails.
+    Outage(u64),
+    /// The program runs again on what a normal run left.
+    SecondRun,
+    /// A request of that second run fails.
+    SecondRunRequest(u64, Failure),
+    /// New keys get unpredictable handles.
+    Handles,
+    /// ECDSA signatures are padded.
+    Padding,
+    NodeDown(NodeId),
+}
+
+/// A way for a request to fail.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Failure {
+    StopBefore,
+    SessionLost,
+    StopAfter,
+}
+
+/// The trials that a normal run calls for. Outages and the second run's requests depend on their
+/// results.
+pub fn plan(normal: &Observation, before: &Snapshot, settings: &Settings) -> Vec<Trial> {
+    let calls = &normal.calls;
+    let creates = calls.requests().iter().any(|(request, _)| request.kind == RequestKind::Create);
+    let signs =
+        calls.differences.iter().any(|(it, _)| it.difference == Difference::UnpaddedSignature);
+    let running: Vec<_> =
+        settings.nodes.iter().filter(|node| node.up).map(|node| node.id).collect();
+    // New keys would get other handles if the session's own node were down.
+    let spare = running.iter().find(|id| running.len() > 1 && **id != settings.session_node);
+
+    let mut trials = each_request(normal, Trial::Request);
+    trials.extend(normal.outcome.has_changed_from(before).then_some(Trial::SecondRun));
+    trials.extend((creates && settings.first_handles.is_empty()).then_some(Trial::Handles));
+    trials.extend(signs.then_some(Trial::Padding));
+    trials.extend(spare.map(|id| Trial::NodeDown(*id)));
+    trials
+}
+
+/// A trial for each way in which each request of a run can fail.
+pub fn each_request(run: &Observation, trial: fn(u64, Failure) -> Trial) -> Vec<Trial> {
+    let mut trials = Vec::new();
+    for (request, _) in run.calls.requests() {
+        // If a request has no effect, it doesn't matter when it stops.
+        let ways =
+            Failure::ALL.into_iter().filter(|it| request.has_effect || *it != Failure::StopAfter);
+        trials.extend(ways.map(|failure| trial(request.number, failure)));
+    }
+    trials
+}
+
+impl Trial {
+    /// The number of the first request that fails, and how it fails.
+    pub fn fault(self) -> Option<(u64, Failure)> {
+        match self {
+            Self::Request(number, how) | Self::SecondRunRequest(number, how) => Some((number, how)),
+            Self::Outage(number) => Some((number, Failure::StopBefore)),
+            Self::SecondRun | Self::Handles | Self::Padding | Self::NodeDown(_) => None,
+        }
+    }
+
+    /// Whether this trial keeps the request with this number from taking effect.
+    pub fn blocks(self, number: u64) -> bool {
+        match self {
+            Self::Outage(start) => number >= start,
+            _ => self.fault().is_some_and(|(it, how)| it == number && how != Failure::StopAfter),
+        }
+    }
+
+    /// The outage to try if the program survives this trial.
+    pub fn outage(self) -> Option<Self> {
+        let Self::Request(number, Failure::StopBefore) = self else { return None };
+        Some(Self::Outage(number))
+    }
+
+    pub fn is_second_run(self) -> bool {
+        matches!(self, Self::SecondRun | Self::SecondRunRequest(..))
+    }
+
+    /// Adds this trial to the conditions of a normal run. It takes precedence over their faults.
+    pub fn apply(self, conditions: &mut Conditions) {
+        match self {
+            Self::Request(number, failure) | Self::SecondRunRequest(number, failure) => {
+                conditions.faults.insert(0, Self::Request(number, failure).to_string());
+            }
+            Self::Outage(number) => {
+                let fault = Self::Request(number, Failure::StopBefore);
+                conditions.faults.insert(0, format!("{fault} always"));
+                conditions.outage = Some(number);
+            }
+            Self::SecondRun => {}
+            Self::Handles => conditions.scatters_handles = true,
+            Self::Padding => conditions.pads_signatures = true,
+            Self::NodeDown(_) => conditions.faults.push(self.to_string()),
+        }
+    }
+}
+
+/// A trial's name. Those of `Request` and `NodeDown` are also fault lines.
+impl fmt::Display for Trial {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match *self {
+            Self::Request(number, failure) => {
+                write!(formatter, "request {number}: {}", failure.action())
+            }
+            Self::Outage(number) => write!(formatter, "outage {number}"),
+            Self::SecondRun => formatter.write_str("second run"),
+            Self::SecondRunRequest(number, failure) => {
+                write!(formatter, "{}, {}", Self::SecondRun, Self::Request(number, failure))
+            }
+            Self::Handles => formatter.write_str("handles"),
+            Self::Padding => formatter.write_str("padding"),
+            Self::NodeDown(id) => write!(formatter, "node {id} down"),
+        }
+    }
+}
+
+impl FromStr for Trial {
+    type Err = &'static str;
+
+    fn from_str(name: &str) -> Result<Self, Self::Err> {
+        let number = name.split([' ', ':']).find_map(|word| word.parse().ok()).unwrap_or(0);
+        let requests =
+            Failure::ALL.map(|it| [Self::Request(number, it), Self::SecondRunRequest(number, it)]);
+        [Self::Outage(number), Self::SecondRun, Self::Handles, Self::Padding]
+            .into_iter()
+            .chain(requests.into_iter().flatten())
+            .chain(number.try_into().map(Self::NodeDown))
+            .find(|trial| trial.to_string() == name)
+            .ok_or(
+                "expected a trial such as 'request 4: stop before', 'outage 4', 'second run', \
+                 'handles', 'padding' or 'node 1 down'",
+            )
+    }
+}
+
+impl Failure {
+    const ALL: [Self; 3] = [Self::StopBefore, Self::SessionLost, Self::StopAfter];
+
+    /// The action of the fault that causes this failure.
+    pub fn action(self) -> &'static str {
+        match self {
+            Self::StopBefore => "stop before",
+            Self::SessionLost => "session lost",
+            Self::StopAfter => "stop after",
+        }
+    }
+}
