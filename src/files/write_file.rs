@@ -14,6 +14,7 @@ use std::os::fd::AsFd;
 use std::os::unix::fs::{FileTypeExt, MetadataExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 
+use rustix::fs::{Access, access};
 use zeroize::Zeroizing;
 
 use super::blocking::Blocking;
@@ -56,7 +57,7 @@ impl NewFile {
     /// Opens the file without changing its content.
     ///
     /// # Errors
-    /// If the file can't be opened, is read-only, is in use by kmu itself, or would be created
+    /// If the file can't be opened, isn't writable, is in use by kmu itself, or would be created
     /// directly in `/dev`. It also fails for another user's pipe in a directory that others can
     /// write to.
     ///
@@ -75,7 +76,8 @@ impl NewFile {
             return File::options().write(true).open(path).map(Self::Stream);
         }
         if existing.as_ref().is_some_and(|existing| existing.permissions().readonly()) {
-            return Err(io::ErrorKind::PermissionDenied.into());
+            // Root can overwrite a read-only file, as with any other tool.
+            access(path, Access::WRITE_OK).map_err(|_| io::ErrorKind::PermissionDenied)?;
         }
         own::check_outside_dev(path)?;
         let target = resolved(path)?;

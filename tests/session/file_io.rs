@@ -374,6 +374,17 @@ fn a_file_that_cannot_be_replaced_is_written_in_place() {
 }
 
 #[test]
+fn read_only_file_is_overwritten_only_by_root() {
+    let scratch = Scratch::new();
+    create_dir_with_file(&scratch, "closed", 0o777);
+    scratch.shell("chmod 444 closed/out");
+    let printed = run_as_nobody(&scratch, "", EXPORT);
+    assert!(printed.contains("closed/out: permission denied"), "{printed}");
+    scratch.run(&["--ephemeral", "--login"], &format!("genECCKeyPair -i 2 -l key\n{EXPORT}\n"));
+    assert_eq!(scratch.read("closed/out").starts_with("-----BEGIN"), is_root());
+}
+
+#[test]
 fn failed_in_place_write_warns_that_the_file_may_be_incomplete() {
     let scratch = Scratch::new();
     create_dir_with_file(&scratch, "closed", 0o555);
