@@ -1,7 +1,7 @@
 //! Starts the user's program, and handles signals while it runs.
 
 use std::ffi::OsString;
-use std::fs::File;
+use std::fs::{self, File};
 use std::os::unix::process::ExitStatusExt;
 use std::path::Path;
 use std::process::{Child, Command, ExitStatus};
@@ -14,7 +14,7 @@ use std::{fmt, io, thread};
 use kmu_client::posix::start_in_new_session;
 use nix::errno::Errno;
 use nix::sys::signal::{self, Signal};
-use nix::unistd::{Pid, getpgrp, tcgetpgrp};
+use nix::unistd::{Pid, getpgid, getpgrp, tcgetpgrp};
 use rustix::process::{WaitId, WaitIdOptions, waitid};
 use signal_hook::consts::{SIGCHLD, SIGINT, SIGQUIT};
 use signal_hook::flag;
@@ -168,7 +168,7 @@ impl Group {
     /// Waits up to [`GRACE_PERIOD`] for all processes to exit, and returns whether they have.
     fn wait_until_empty(&mut self) -> bool {
         let deadline = Instant::now() + GRACE_PERIOD;
-        while self.0.is_running() || signal::killpg(self.0.pid(), None).is_ok() {
+        while self.0.is_running() || has_running_members(self.0.pid()) {
             if Instant::now() >= deadline {
                 return false;
             }
@@ -191,6 +191,23 @@ impl Drop for Group {
             let _ = self.0.wait(GRACE_PERIOD);
         }
     }
+}
+
+/// Whether a process group has a member that hasn't exited. Zombies don't count where `/proc` shows
+/// them, because the first process of a container may never reap them.
+fn has_running_members(group: Pid) -> bool {
+    if signal::killpg(group, None).is_err() {
+        return false;
+    }
+    let is_zombie = |process: fs::DirEntry| {
+        let pid = Pid::from_raw(process.file_name().to_str()?.parse().ok()?);
+        getpgid(Some(pid)).ok().filter(|it| *it == group)?;
+        // The state follows the process's name, which is in parentheses.
+        let stat = fs::read(process.path().join("stat")).ok()?;
+        Some(stat.rsplit(|byte| *byte == b')').next()?.starts_with(b" Z"))
+    };
+    let members = fs::read_dir("/proc").into_iter().flatten().flatten().filter_map(is_zombie);
+    members.reduce(|all, next| all && next) != Some(true)
 }
 
 /// A child process that can be waited for with a timeout.
@@ -259,5 +276,25 @@ pub fn advice(program: &Path, cause: &io::Error) -> String {
         io::ErrorKind::NotFound => String::from("; check its #! line, and its line endings"),
         io::ErrorKind::PermissionDenied => String::from("; make it executable with chmod +x"),
         _ => String::new(),
+    }
+}
+
+#[cfg(all(test, target_os = "linux"))]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn group_of_zombies_has_no_running_members() {
+        let words = ["sleep", "600"].map(OsString::from);
+        let mut process = Process::start(&words, &|command| {
+            start_in_new_session(command);
+            Ok(())
+        })
+        .unwrap();
+        assert!(has_running_members(process.pid()));
+        process.child.kill().unwrap();
+        process.exit.recv().unwrap_err();
+        assert_eq!(signal::killpg(process.pid(), None), Ok(()));
+        assert!(!has_running_members(process.pid()));
     }
 }
