@@ -288,6 +288,27 @@ fn hang_is_a_failure() {
     );
 }
 
+/// Starts a command that waits for an answer if its request fails.
+const ASKS: &str = "mkfifo input; cloudhsm_mgmt_util < input > output & exec 3> input
+    echo listUsers >&3; until grep -qsE 'Retry|example_user' output; do sleep 0.05; done";
+
+#[test]
+fn hang_names_its_unfinished_command() {
+    let scratch = scratch_with(&format!("{ASKS}; grep -q Retry output || exec 3>&-; wait"));
+    let options = ["sweep", "--timeout", "10", "--only", "request 1: stop before", "./script"];
+    let printed = kmu(&scratch, &options).stdout();
+    assert!(printed.contains("      unfinished: listUsers\n"), "{printed}");
+}
+
+#[test]
+fn calls_that_overlap_only_in_a_trial_get_a_note() {
+    let scratch =
+        scratch_with(&format!("{ASKS}; cloudhsm-cli user list; echo A >&3; exec 3>&-; wait"));
+    let printed =
+        kmu(&scratch, &["sweep", "--only", "request 1: stop before", "./script"]).stdout();
+    assert!(printed.contains("in parallel"), "{printed}");
+}
+
 #[test]
 fn hang_in_the_second_run_is_a_failure() {
     let scratch = scratch_with(&format!(
