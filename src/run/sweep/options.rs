@@ -40,7 +40,7 @@ pub struct SweepOptions {
     pub(super) deny_warnings: bool,
 
     /// The program to run, and its arguments
-    #[arg(required = true, trailing_var_arg = true)]
+    #[arg(required = true, trailing_var_arg = true, value_hint = clap::ValueHint::CommandWithArguments)]
     pub(super) program: Vec<OsString>,
 }
 
