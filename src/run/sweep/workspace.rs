@@ -28,6 +28,15 @@ pub struct Workspace<'a> {
     pub is_shown: bool,
 }
 
+/// A command that has exited or timed out.
+struct Execution {
+    status: Option<Status>,
+    /// The last lines of its output.
+    output: Vec<String>,
+    /// After a timeout, the command runs until this is dropped, so that the journal shows where it hangs.
+    _hanging: Option<Group>,
+}
+
 impl<'a> Workspace<'a> {
     pub fn new(
         options: &'a SweepOptions,
@@ -46,13 +55,13 @@ impl<'a> Workspace<'a> {
         let Self { testbed, copy, directory, .. } = self;
         let failed = || Error::in_file(copy.directory());
         copy.run.restart(conditions).map_err(failed())?;
-        let started = self.start(title, &self.program).map_err(|error| match error {
+        let execution = self.execute(title, &self.program).map_err(|error| match error {
             Error::Start { cause, .. } => {
                 Error::Start { program: (&self.options.program[0]).into(), cause }
             }
             error => error,
         });
-        let (status, output, _hanging) = started?;
+        let Execution { status, output, _hanging } = execution?;
         let progress = copy.run.progress().map_err(failed())?;
         if self.is_shown {
             let report = Report::new(testbed, copy, directory, &progress, status)?;
@@ -68,18 +77,13 @@ impl<'a> Workspace<'a> {
     pub fn check(mut self) -> Result<Option<FailedCheck>, Error> {
         let Some(check) = &self.options.check else { return Ok(None) };
         self.copy.clear_faults()?;
-        let (status, output, _) = self.start("check", &["sh", "-c", check].map(OsString::from))?;
+        let Execution { status, output, .. } =
+            self.execute("check", &["sh", "-c", check].map(OsString::from))?;
         let exceeded = status.is_none().then_some(self.options.timeout);
         Ok((status != Some(Status::SUCCESS)).then_some(FailedCheck { output, exceeded }))
     }
 
-    /// Runs a command, and returns its status and last lines. If it times out, it keeps running
-    /// until the returned group is dropped, so that the caller can see where it hangs.
-    fn start(
-        &self,
-        title: &str,
-        words: &[OsString],
-    ) -> Result<(Option<Status>, Vec<String>, Option<Group>), Error> {
+    fn execute(&self, title: &str, words: &[OsString]) -> Result<Execution, Error> {
         if self.is_shown {
             print_to_stderr(&format!("== {title}\n"));
         }
@@ -95,6 +99,6 @@ impl<'a> Workspace<'a> {
         let (status, group) = self.testbed.signals.run_in_session(words, &configure, timeout)?;
         let hanging = status.is_none().then_some(group);
         drop(writer);
-        Ok((status, output.last_lines(), hanging))
+        Ok(Execution { status, output: output.last_lines(), _hanging: hanging })
     }
 }
