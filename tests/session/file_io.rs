@@ -380,7 +380,7 @@ fn read_only_file_is_overwritten_only_by_root() {
     scratch.shell("chmod 444 closed/out");
     let printed = run_as_nobody(&scratch, "", EXPORT);
     assert!(printed.contains("closed/out: permission denied"), "{printed}");
-    scratch.run(&["--ephemeral", "--login"], &format!("genECCKeyPair -i 2 -l key\n{EXPORT}\n"));
+    scratch.run(&["--ephemeral", "--login"], format!("genECCKeyPair -i 2 -l key\n{EXPORT}\n"));
     assert_eq!(scratch.read("closed/out").starts_with("-----BEGIN"), is_root());
 }
 
