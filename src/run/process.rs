@@ -1,5 +1,6 @@
 //! Starts the user's program, and handles signals while it runs.
 
+use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::fs::{self, File};
 use std::os::unix::process::ExitStatusExt;
@@ -14,7 +15,7 @@ use std::{fmt, io, thread};
 use kmu_client::posix::start_in_new_session;
 use nix::errno::Errno;
 use nix::sys::signal::{self, Signal};
-use nix::unistd::{Pid, getpgid, getpgrp, tcgetpgrp};
+use nix::unistd::{Pid, getpgid, getpgrp, getsid, tcgetpgrp};
 use rustix::process::{WaitId, WaitIdOptions, waitid};
 use signal_hook::consts::{SIGCHLD, SIGINT, SIGQUIT};
 use signal_hook::flag;
@@ -120,7 +121,7 @@ impl Signals {
             for (signal, _) in self.0.iter().filter(|(_, flag)| flag.swap(false, Ordering::SeqCst))
             {
                 received.push(*signal);
-                if status.is_none() && !is_from_terminal(*signal) {
+                if status.is_none() && !is_from_terminal(*signal, process.pid()) {
                     // This fails only if the program has changed its user. Keep waiting for it.
                     let _ = signal::kill(process.pid(), Signal::try_from(*signal).ok());
                 }
@@ -155,26 +156,36 @@ impl Signals {
     }
 }
 
-/// Whether kmu's terminal can have sent `signal`, in which case the program has received it too.
-fn is_from_terminal(signal: i32) -> bool {
+/// Whether kmu's terminal can have sent `signal` to both kmu and the program.
+fn is_from_terminal(signal: i32, program: Pid) -> bool {
     [SIGINT, SIGQUIT].contains(&signal)
+        && getpgid(Some(program)) == Ok(getpgrp())
         && File::open("/dev/tty").is_ok_and(|terminal| tcgetpgrp(terminal) == Ok(getpgrp()))
 }
 
-/// A program's process group, which is ended when this is dropped.
+/// A program and the other processes of its session, which are ended when this is dropped.
 pub struct Group(Process);
 
 impl Group {
     /// Waits up to [`GRACE_PERIOD`] for all processes to exit, and returns whether they have.
     fn wait_until_empty(&mut self) -> bool {
         let deadline = Instant::now() + GRACE_PERIOD;
-        while self.0.is_running() || has_running_members(self.0.pid()) {
+        while self.0.is_running() || !running_groups(self.0.pid()).is_empty() {
             if Instant::now() >= deadline {
                 return false;
             }
             thread::sleep(Duration::from_millis(2));
         }
         true
+    }
+
+    fn send(&self, signal: Signal) {
+        let mut groups = running_groups(self.0.pid());
+        groups.insert(self.0.pid());
+        for group in groups {
+            // This fails if the processes have exited meanwhile.
+            let _ = signal::killpg(group, signal);
+        }
     }
 }
 
@@ -184,30 +195,29 @@ impl Drop for Group {
         if !self.0.is_running() && self.wait_until_empty() {
             return;
         }
-        // These calls fail if the processes have exited meanwhile.
-        let _ = signal::killpg(self.0.pid(), Signal::SIGTERM);
+        self.send(Signal::SIGTERM);
         if !self.wait_until_empty() {
-            let _ = signal::killpg(self.0.pid(), Signal::SIGKILL);
+            self.send(Signal::SIGKILL);
             let _ = self.0.wait(GRACE_PERIOD);
         }
     }
 }
 
-/// Whether a process group has a member that hasn't exited. Zombies don't count where `/proc` shows
-/// them, because the first process of a container may never reap them.
-fn has_running_members(group: Pid) -> bool {
-    if signal::killpg(group, None).is_err() {
-        return false;
-    }
-    let is_zombie = |process: fs::DirEntry| {
-        let pid = Pid::from_raw(process.file_name().to_str()?.parse().ok()?);
-        getpgid(Some(pid)).ok().filter(|it| *it == group)?;
-        // The state follows the process's name, which is in parentheses.
-        let stat = fs::read(process.path().join("stat")).ok()?;
-        Some(stat.rsplit(|byte| *byte == b')').next()?.starts_with(b" Z"))
+/// The process groups in which a session still has running processes. A command such as `timeout`
+/// starts its own. Without Linux's `/proc`, only the leader's group can be found.
+fn running_groups(session: Pid) -> BTreeSet<Pid> {
+    let Ok(processes) = fs::metadata("/proc/self/stat").and_then(|_| fs::read_dir("/proc")) else {
+        return signal::killpg(session, None).map(|()| session).into_iter().collect();
     };
-    let members = fs::read_dir("/proc").into_iter().flatten().flatten().filter_map(is_zombie);
-    members.reduce(|all, next| all && next) != Some(true)
+    let group = |process: fs::DirEntry| {
+        let pid = Pid::from_raw(process.file_name().to_str()?.parse().ok()?);
+        getsid(Some(pid)).ok().filter(|it| *it == session)?;
+        // Skip zombies, which a container may never reap. The state follows the parenthesized name.
+        let stat = fs::read(process.path().join("stat")).ok()?;
+        let is_zombie = stat.rsplit(|byte| *byte == b')').next()?.starts_with(b" Z");
+        getpgid(Some(pid)).ok().filter(|_| !is_zombie)
+    };
+    processes.flatten().filter_map(group).collect()
 }
 
 /// A child process that can be waited for with a timeout.
@@ -284,17 +294,17 @@ mod tests {
     use super::*;
 
     #[test]
-    fn group_of_zombies_has_no_running_members() {
+    fn zombie_does_not_count_as_running() {
         let words = ["sleep", "600"].map(OsString::from);
         let mut process = Process::start(&words, &|command| {
             start_in_new_session(command);
             Ok(())
         })
         .unwrap();
-        assert!(has_running_members(process.pid()));
+        assert_eq!(running_groups(process.pid()), [process.pid()].into());
         process.child.kill().unwrap();
         process.exit.recv().unwrap_err();
         assert_eq!(signal::killpg(process.pid(), None), Ok(()));
-        assert!(!has_running_members(process.pid()));
+        assert!(running_groups(process.pid()).is_empty());
     }
 }

@@ -80,6 +80,17 @@ fn sweep_ends_background_processes_before_a_rerun() {
 
 #[test]
 #[cfg(target_os = "linux")]
+fn sweep_ends_a_command_that_starts_its_own_process_group() {
+    let scratch = scratch_with(
+        r#"cd "$(dirname "$0")"
+        timeout 600 sh -c 'trap ": > ended" TERM; sleep 600 & echo > started; wait'; exit"#,
+    );
+    interrupted(&scratch, &["sweep", "./script"], "TERM");
+    assert!(scratch.path("ended").exists());
+}
+
+#[test]
+#[cfg(target_os = "linux")]
 fn program_of_a_sweep_leads_its_own_session() {
     let scratch = scratch_with("cloudhsm-cli user list; [ $(cut -d' ' -f6 /proc/$$/stat) = $$ ]");
     kmu(&scratch, &["sweep", "./script"]).succeeded();
