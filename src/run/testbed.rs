@@ -43,6 +43,8 @@ pub struct Testbed {
 /// and deletes its files.
 pub struct ClusterCopy {
     pub run: Run,
+    /// The program's `PATH`, apart from the run's own entry.
+    pub search_path: OsString,
     variables: Variables,
     directory: PrivateDir,
 }
@@ -117,7 +119,9 @@ impl ClusterCopy {
         {
             symlink(&kmu, bin.join(name))?;
         }
-        Ok(Self { run, variables: variables.clone(), directory })
+        let search_path =
+            env::var_os("PATH").unwrap_or_else(|| "/usr/local/bin:/usr/bin:/bin".into());
+        Ok(Self { run, search_path, variables: variables.clone(), directory })
     }
 
     pub fn directory(&self) -> &Path {
@@ -128,7 +132,7 @@ impl ClusterCopy {
     pub fn configure(&self, command: &mut Command) -> io::Result<()> {
         let mut search = self.run.directory().bin().into_os_string();
         search.push(":");
-        search.push(env::var_os("PATH").unwrap_or_else(|| "/usr/local/bin:/usr/bin:/bin".into()));
+        search.push(&self.search_path);
         command.env("PATH", search).env_remove(environment::FAULTS).envs(&self.variables);
         command.env(environment::RUN, self.directory()).env(environment::STATE, self.run.cluster());
         if let Some(file) = variable(environment::PASSWORD_FILE) {

@@ -130,3 +130,21 @@ fn program_runs_from_the_copy_if_its_directory_is_copied_or_it_is_an_argument() 
         );
     }
 }
+
+#[test]
+fn program_on_the_path_runs_from_the_copy() {
+    let scratch =
+        prepared("mkdir tools; mv script tools/job", r#"cd "$(dirname "$0")"; echo > ran"#);
+    let mut sweep = crate::command(&scratch, &["sweep", "--copy", "tools", "env", "job"]);
+    sweep.env("PATH", format!("{}:/usr/bin:/bin", scratch.path("tools").display()));
+    Finished(sweep.output().unwrap()).succeeded();
+    assert!(!scratch.path("tools/ran").exists());
+}
+
+#[test]
+fn second_file_with_the_same_name_replaces_the_first_with_a_warning() {
+    let scratch = prepared("mkdir d; echo first > f; echo second > d/f", "grep second f");
+    let swept = kmu(&scratch, &["sweep", "--copy", "f", "--copy", "d/../d/f", "./script"]);
+    assert!(swept.stderr().contains("/d/f replaces "), "{}", swept.stderr());
+    swept.succeeded();
+}

@@ -37,8 +37,8 @@ use workspace::Workspace;
 /// What all trials of a sweep have in common.
 struct Sweep<'a> {
     options: &'a SweepOptions,
-    testbed: Testbed,
-    files: Template,
+    testbed: &'a Testbed,
+    files: Template<'a>,
     /// The second run, if it changed nothing. It is the standard for second runs with a fault.
     second_run: OnceLock<Observation>,
     is_parallel: AtomicBool,
@@ -46,8 +46,8 @@ struct Sweep<'a> {
 
 /// Sweeps the program, prints the findings, and returns kmu's exit status.
 pub fn run(options: &SweepOptions, scenario: Scenario, format: Format) -> Result<Status, Error> {
-    let testbed = Testbed::prepare(scenario)?;
-    let files = Template::new(&options.copy, &options.program, testbed.directory.path())?;
+    let testbed = &Testbed::prepare(scenario)?;
+    let files = Template::new(&options.copy, &options.program, testbed)?;
     let sweep =
         Sweep { options, testbed, files, second_run: OnceLock::new(), is_parallel: false.into() };
 
@@ -61,7 +61,7 @@ pub fn run(options: &SweepOptions, scenario: Scenario, format: Format) -> Result
     let runs = runs.into_iter().collect::<Result<Vec<_>, _>>()?;
     let normal = &runs[0];
     runs[1..].iter().try_for_each(|other| normal_run::check_agreement(normal, other, options))?;
-    normal_run::warnings(normal, options, &sweep.testbed)?.iter().for_each(|warning| warn(warning));
+    normal_run::warnings(normal, options, testbed)?.iter().for_each(|warning| warn(warning));
 
     let mut results = Vec::new();
     let ended = match options.only {
@@ -75,7 +75,7 @@ pub fn run(options: &SweepOptions, scenario: Scenario, format: Format) -> Result
     results.sort_by_key(|result| result.trial);
     let summary = Summary {
         options,
-        scenario: &sweep.testbed.scenario,
+        scenario: &testbed.scenario,
         results,
         requests: normal.calls.requests().len(),
         normal_runs: first_runs + usize::from(options.only.is_none() && interruption.is_none()),
@@ -94,7 +94,7 @@ pub fn run(options: &SweepOptions, scenario: Scenario, format: Format) -> Result
 
 impl Sweep<'_> {
     fn normal_run(&self) -> Result<Observation, Error> {
-        let workspace = Workspace::new(self.options, &self.testbed, &self.files)?;
+        let workspace = Workspace::new(self.options, self.testbed, &self.files)?;
         let mut run = self.observe(&workspace, "normal run", None)?;
         if run.has_succeeded() {
             run.failed_check = workspace.check()?;
@@ -163,7 +163,7 @@ impl Sweep<'_> {
     }
 
     fn run_trial(&self, trial: Trial, normal: &Observation) -> Result<TrialResult, Error> {
-        let mut workspace = Workspace::new(self.options, &self.testbed, &self.files)?;
+        let mut workspace = Workspace::new(self.options, self.testbed, &self.files)?;
         workspace.is_shown = self.options.only == Some(trial);
         let first = trial
             .is_second_run()

@@ -4,22 +4,26 @@
 //! directory, so copying never overwrites a file or passes through a link.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ffi::OsString;
+use std::ffi::{OsStr, OsString};
 use std::fs::{self, Metadata, Permissions};
-use std::io;
 use std::os::unix::fs::{MetadataExt, PermissionsExt, symlink};
 use std::path::{self, Component, Path, PathBuf};
+use std::{env, io};
 
 use rustix::fs::{AtFlags, CWD, Timespec, Timestamps, utimensat};
 use walkdir::WalkDir;
 
-use crate::run::{Error, process};
+use crate::run::Error;
+use crate::run::process::{self, Signals};
+use crate::run::testbed::Testbed;
+use crate::shell::warn;
 
 /// The longest chain of links to follow, as in Linux.
 const MAX_LINKS: usize = 40;
 
 /// A copy of the user's files, made once so that every run starts with the same ones.
-pub struct Template {
+pub struct Template<'a> {
+    signals: &'a Signals,
     directory: PathBuf,
     /// The entries by *place*: their path relative to the working directory.
     entries: BTreeMap<PathBuf, Entry>,
@@ -33,11 +37,17 @@ struct Entry {
     metadata: Metadata,
 }
 
-impl Template {
-    /// Copies `paths`, and any script that `program` interprets, into kmu's `temporary` directory.
-    pub fn new(paths: &[PathBuf], program: &[OsString], temporary: &Path) -> Result<Self, Error> {
+impl<'a> Template<'a> {
+    /// Copies `paths`, and any script that `program` interprets, into the testbed's directory.
+    pub fn new(
+        paths: &[PathBuf],
+        program: &[OsString],
+        testbed: &'a Testbed,
+    ) -> Result<Self, Error> {
+        let (temporary, signals) = (testbed.directory.path(), &testbed.signals);
         let directory = temporary.join("files");
-        let mut template = Self { directory, entries: BTreeMap::new(), places: BTreeMap::new() };
+        let mut template =
+            Self { signals, directory, entries: BTreeMap::new(), places: BTreeMap::new() };
         for path in paths {
             template.add(path, temporary)?;
         }
@@ -81,6 +91,14 @@ impl Template {
         Ok(words)
     }
 
+    /// Adapts a `PATH` to a run in `directory`, by replacing each copied directory with its copy.
+    pub fn search_path(&self, path: &OsStr, directory: &Path) -> OsString {
+        let copy =
+            |entry: &Path| Some(directory.join(self.places.get(&entry.canonicalize().ok()?)?));
+        let adapt = |entry: PathBuf| copy(&entry).filter(|_| entry.is_absolute()).unwrap_or(entry);
+        env::join_paths(env::split_paths(path).map(adapt)).unwrap_or_else(|_| path.to_owned())
+    }
+
     /// Plans to copy `path`. A path within the current directory keeps its place, and any other is
     /// copied under its last component.
     fn add(&mut self, path: &Path, temporary: &Path) -> Result<(), Error> {
@@ -92,8 +110,10 @@ impl Template {
         let name = || path.file_name().or(root.file_name()).unwrap_or_default().into();
         let top = place_within(path).unwrap_or_else(name);
         // The parents of `top` must be directories.
-        self.entries.retain(|place, entry| entry.is_dir() || !top.starts_with(place));
+        self.entries
+            .retain(|place, entry| entry.is_dir() || *place == top || !top.starts_with(place));
         for found in WalkDir::new(&root).into_iter().filter_entry(|it| it.path() != temporary) {
+            self.signals.check()?;
             let found = found.map_err(walk_error)?;
             let below = found.path().components().skip(root.components().count());
             let place = top.components().chain(below).collect();
@@ -109,6 +129,15 @@ impl Template {
         let next = self.entries.range(place.clone()..).next();
         let is_taken = next.is_some_and(|(other, _)| other.starts_with(&place));
         let kind = entry.metadata.file_type();
+        if let Some(old) = self.entries.get(&place)
+            && !(old.source == entry.source || old.metadata.is_symlink() || kind.is_symlink())
+            && (old.metadata.is_file() || kind.is_file())
+        {
+            let (new, old) = (entry.source.display(), old.source.display());
+            warn(&format_args!(
+                "--copy: {new} replaces {old}; to keep both, copy their directories"
+            ));
+        }
         if kind.is_file() && is_taken {
             self.entries.retain(|other, _| !other.starts_with(&place));
         }
@@ -142,6 +171,7 @@ impl Template {
     ) -> Result<(), Error> {
         fs::create_dir(root).map_err(Error::in_file(root))?;
         for (place, entry) in &self.entries {
+            self.signals.check()?;
             let (from, to) = (source(place, entry), root.join(place));
             let copy = || {
                 let parent = to.parent().unwrap_or(root);

@@ -41,11 +41,12 @@ impl<'a> Workspace<'a> {
     pub fn new(
         options: &'a SweepOptions,
         testbed: &'a Testbed,
-        files: &Template,
+        files: &Template<'_>,
     ) -> Result<Self, Error> {
-        let copy = testbed.copy_cluster()?;
+        let mut copy = testbed.copy_cluster()?;
         let directory = copy.directory().join("work");
         files.copy_to(&directory)?;
+        copy.search_path = files.search_path(&copy.search_path, &directory);
         let program = files.command(&options.program, &directory)?;
         Ok(Self { options, testbed, copy, directory, program, is_shown: false })
     }
