@@ -141,6 +141,22 @@ fn difference_from_aws_is_a_warning() {
 }
 
 #[test]
+fn difference_or_typo_in_an_error_handler_is_reported_with_its_trial() {
+    let scratch = scratch_with(
+        "cloudhsm-cli user list && exit; cloudhsm-cli key list --filtr x; echo help | key_mgmt_util; false",
+    );
+    let swept = kmu(&scratch, &["sweep", "--deny-warnings", "./script"]);
+    for expected in [
+        "warning: in 'request 1: stop before': the real key_mgmt_util prompts forever",
+        "note: in 'request 1: stop before': key list",
+        "0 failures, 1 warning\n",
+    ] {
+        assert!(swept.stdout().contains(expected), "{}", swept.stdout());
+    }
+    assert_eq!(swept.status(), 1);
+}
+
+#[test]
 fn varying_outcome_is_refused_after_two_runs() {
     let scratch = scratch_with("echo >> ~/runs; hsm findKey > keys-$$");
     assert_eq!((on_script(&scratch, "sweep", &[]).status(), &*scratch.read("runs")), (2, "\n\n"));

@@ -21,7 +21,6 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use indicatif::{ProgressBar, ProgressStyle};
 
-use super::differences::Severity;
 use super::testbed::Testbed;
 use super::{Error, Scenario, Status};
 use crate::shell::presentation::Format;
@@ -77,9 +76,8 @@ pub fn run(options: &SweepOptions, scenario: Scenario, format: Format) -> Result
         options,
         scenario: &testbed.scenario,
         results,
-        requests: normal.calls.requests().len(),
+        normal: &normal.calls,
         normal_runs: first_runs + usize::from(options.only.is_none() && interruption.is_none()),
-        differences: normal.calls.difference_messages(Severity::Warning),
         is_parallel: sweep.is_parallel.load(Ordering::Relaxed),
         interruption,
     };

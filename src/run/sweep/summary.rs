@@ -7,7 +7,8 @@ use super::observation::Observation;
 use super::options::SweepOptions;
 use super::outcome::Damage;
 use super::trial::{Failure, Trial};
-use crate::run::calls::PARALLEL;
+use crate::run::calls::{Calls, PARALLEL};
+use crate::run::differences::{DIFFERENCES, KnownDifference, Severity};
 use crate::run::{Error, Scenario};
 use crate::shell::output::escape::{escape_controls, escape_json};
 use crate::shell::output::workflow_commands::{escape_commands, escape_commands_in_json};
@@ -23,6 +24,10 @@ pub struct TrialResult {
     /// The command that was running when the program ended or timed out.
     unfinished: Option<String>,
     last_line: Option<String>,
+    /// The differences from AWS that the trial's runs relied on.
+    differences: Vec<&'static KnownDifference>,
+    /// The commands that a tool rejected in each run.
+    rejections: Vec<String>,
 }
 
 pub struct Summary<'a> {
@@ -30,10 +35,9 @@ pub struct Summary<'a> {
     pub scenario: &'a Scenario,
     /// The results, in the order of their trials.
     pub results: Vec<TrialResult>,
-    pub requests: usize,
+    /// The calls of a normal run.
+    pub normal: &'a Calls,
     pub normal_runs: usize,
-    /// The differences from AWS that `kmu run` would warn about.
-    pub differences: Vec<String>,
     /// Whether calls overlapped in any run.
     pub is_parallel: bool,
     /// What ended the sweep early.
@@ -57,12 +61,15 @@ impl TrialResult {
         let failed = run.calls.requests().into_iter().find(|(it, _)| Some(it.number) == number);
         let last = rerun.unwrap_or(run);
         let unfinished = last.calls.list.iter().rfind(|call| call.result.is_none());
+        let calls = || [run].into_iter().chain(rerun).map(|run| &run.calls);
         Self {
             trial,
             judgment,
             failed: failed.map(|(request, call)| (request.clone(), call.text.clone())),
             unfinished: unfinished.map(|call| call.text.clone()),
             last_line: last.output.last().cloned(),
+            differences: calls().flat_map(|it| &it.differences).map(|(known, _)| *known).collect(),
+            rejections: calls().flat_map(Calls::rejections).collect(),
         }
     }
 }
@@ -70,7 +77,7 @@ impl TrialResult {
 impl Summary<'_> {
     pub fn has_passed(&self) -> bool {
         match self.options.deny_warnings {
-            true => self.findings().next().is_none() && self.differences.is_empty(),
+            true => self.findings().next().is_none() && self.differences().is_empty(),
             false => !self.findings().any(|finding| finding.is_failure()),
         }
     }
@@ -103,15 +110,15 @@ impl Summary<'_> {
             }
         }
         let mut lines: Vec<_> = groups.iter().flat_map(|group| self.group_lines(group)).collect();
-        lines.extend(self.differences.iter().map(|difference| format!("warning: {difference}")));
+        lines.extend(self.differences().iter().map(|difference| format!("warning: {difference}")));
         lines.extend(self.notes().iter().map(|note| format!("note: {note}")));
         let failures = groups.iter().filter(|it| it.iter().any(Finding::is_failure)).count();
         lines.push(format!(
             "{}, {}: {}, {}{}",
-            count(self.requests, "request"),
+            count(self.normal.requests().len(), "request"),
             count(self.runs(), "run"),
             count(failures, "failure"),
-            count(groups.len() - failures + self.differences.len(), "warning"),
+            count(groups.len() - failures + self.differences().len(), "warning"),
             if self.interruption.is_some() { " so far" } else { "" },
         ));
         lines
@@ -141,6 +148,19 @@ impl Summary<'_> {
         lines
     }
 
+    /// The differences from AWS that `kmu run` would warn about, in a normal run or else in a trial.
+    fn differences(&self) -> Vec<String> {
+        let only_in_trial = |known: &KnownDifference| {
+            let is_same = |other: &&KnownDifference| other.difference == known.difference;
+            let result = self.results.iter().find(|it| it.differences.iter().any(is_same))?;
+            let is_usual = self.normal.differences.iter().any(|(it, _)| is_same(it));
+            (!is_usual).then(|| format!("in '{}': {}", result.trial, known.text))
+        };
+        let warnings = DIFFERENCES.iter().filter(|known| known.severity == Severity::Warning);
+        let usual = self.normal.difference_messages(Severity::Warning);
+        usual.into_iter().chain(warnings.filter_map(only_in_trial)).collect()
+    }
+
     fn notes(&self) -> Vec<String> {
         let with = |judgment: Judgment| -> Vec<_> {
             self.results.iter().filter(|it| it.judgment == judgment).map(|it| it.trial).collect()
@@ -167,6 +187,12 @@ impl Summary<'_> {
         }));
         notes.extend(with(Judgment::FailsCheck).iter().map(|trial| {
             format!("in '{trial}', the check failed, so faults in that run weren't tried")
+        }));
+        // This may be a typo in an error handler, or just an empty handle after a failure.
+        let usual = self.normal.rejections();
+        notes.extend(self.results.iter().find_map(|result| {
+            let rejection = result.rejections.iter().find(|it| !usual.contains(it))?;
+            Some(format!("in '{}': {rejection}", result.trial))
         }));
         notes.extend(self.is_parallel.then(|| PARALLEL.to_owned()));
         notes
@@ -195,13 +221,13 @@ impl Summary<'_> {
         };
         let failures = self.findings().filter(Finding::is_failure).count();
         let mut json = json!({
-            "requests": self.requests,
+            "requests": self.normal.requests().len(),
             "runs": self.runs(),
             "failures": failures,
             "warnings": self.findings().count() - failures,
             "findings": self.findings().map(entry).collect::<Vec<_>>(),
         });
-        for (name, list) in [("differences", self.differences.clone()), ("notes", self.notes())] {
+        for (name, list) in [("differences", self.differences()), ("notes", self.notes())] {
             if !list.is_empty() {
                 json[name] = list.into();
             }
