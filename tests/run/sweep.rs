@@ -157,6 +157,14 @@ fn difference_or_typo_in_an_error_handler_is_reported_with_its_trial() {
 }
 
 #[test]
+fn command_of_a_finding_keeps_line_breaks_and_tabs_but_no_other_control_characters() {
+    let script = "cloudhsm-cli user list &&\n\techo > done; true";
+    let printed = kmu(&scratch_with(""), &["sweep", "sh", "-c", script, "\x1b[2J"]).stdout();
+    assert!(printed.contains(&format!(" -- sh -c '{script}' ")), "{printed}");
+    assert!(!printed.contains('\x1b'), "{printed}");
+}
+
+#[test]
 fn varying_outcome_is_refused_after_two_runs() {
     let scratch = scratch_with("echo >> ~/runs; hsm findKey > keys-$$");
     assert_eq!((on_script(&scratch, "sweep", &[]).status(), &*scratch.read("runs")), (2, "\n\n"));

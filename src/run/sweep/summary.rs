@@ -10,7 +10,7 @@ use super::trial::{Failure, Trial};
 use crate::run::calls::{Calls, PARALLEL};
 use crate::run::differences::{DIFFERENCES, KnownDifference, Severity};
 use crate::run::{Error, Scenario};
-use crate::shell::output::escape::{escape_controls, escape_json};
+use crate::shell::output::escape::{escape_controls, escape_json, escape_output};
 use crate::shell::output::workflow_commands::{escape_commands, escape_commands_in_json};
 use crate::shell::presentation::Format;
 use crate::tools::key_mgmt_util::output::json::failure_object;
@@ -84,10 +84,7 @@ impl Summary<'_> {
 
     pub fn render(&self, format: Format) -> String {
         match format {
-            Format::Text => {
-                let lines = self.lines().into_iter().map(|line| escape_controls(&line) + "\n");
-                escape_commands(&lines.collect::<String>())
-            }
+            Format::Text => escape_commands(&(self.lines().join("\n") + "\n")),
             Format::Json => {
                 escape_commands_in_json(&escape_json(&self.to_json().to_string())) + "\n"
             }
@@ -110,8 +107,12 @@ impl Summary<'_> {
             }
         }
         let mut lines: Vec<_> = groups.iter().flat_map(|group| self.group_lines(group)).collect();
-        lines.extend(self.differences().iter().map(|difference| format!("warning: {difference}")));
-        lines.extend(self.notes().iter().map(|note| format!("note: {note}")));
+        lines.extend(
+            self.differences()
+                .iter()
+                .map(|difference| format!("warning: {}", escape_controls(difference))),
+        );
+        lines.extend(self.notes().iter().map(|note| format!("note: {}", escape_controls(note))));
         let failures = groups.iter().filter(|it| it.iter().any(Finding::is_failure)).count();
         lines.push(format!(
             "{}, {}: {}, {}{}",
@@ -140,11 +141,12 @@ impl Summary<'_> {
         }
         details.extend(example.details());
         details.extend(example.advice().map(|advice| format!("hint: {advice}")));
-        details.push(self.options.command_for(example.result.trial, self.scenario));
         let label = if example.is_failure() { "FAIL" } else { "WARN" };
         let mut lines = vec![format!("{label}  {}, {}", example.cause(), example.wording().1)];
-        lines.extend(details.iter().map(|detail| format!("      {detail}")));
-        lines.push(String::new());
+        lines.extend(details.iter().map(|detail| format!("      {}", escape_controls(detail))));
+        // Line breaks and tabs in an argument must survive, so that the command can be pasted.
+        let command = self.options.command_for(example.result.trial, self.scenario);
+        lines.push(format!("      {}\n", escape_output(&command)));
         lines
     }
 
