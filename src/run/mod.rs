@@ -168,6 +168,10 @@ fn check_inputs_survive(
             "is the program",
             options.program.first().map(Path::new).filter(|it| it.iter().count() > 1),
         ),
+        (
+            "is the program's first argument",
+            options.program.get(1).map(Path::new).filter(|it| it.is_file()),
+        ),
     ];
     match inputs.iter().find(|(_, input)| input.is_some_and(|input| is_same_file(input, file))) {
         Some((role, _)) => Err(Error::Invalid(format!(

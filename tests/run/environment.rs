@@ -26,6 +26,7 @@ fn exit_status_is_that_of_the_program_or_tells_why_it_did_not_run() {
         ("run --fault sing:down ./script", 125, "unknown command \"sing\""),
         ("run --expect nothing ./script", 125, "create it with --report"),
         ("run --report script ./script", 125, "which is the program"),
+        ("run --report script sh script", 125, "which is the program's first argument"),
         ("run --report keys.txt --setup keys.txt ./script", 125, "which --setup reads"),
         ("run --report no/report ./script", 125, "no: No such file"),
     ] {
