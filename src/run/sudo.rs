@@ -21,6 +21,8 @@ pub(super) const NAME: &str = "sudo";
 struct Sudo {
     #[arg(short = 'E', short_aliases = ['H', 'n', 'S'])]
     _ignored: bool,
+    #[arg(short = 'p')]
+    _prompt: Option<OsString>,
     #[arg(long = "preserve-env", num_args = 0..=1, require_equals = true)]
     _preserved: Vec<OsString>,
     /// `-v` and `-k` manage cached credentials, and need no command.
@@ -46,7 +48,7 @@ fn sudo(arguments: &[OsString]) -> Result<(), String> {
     let unsupported = |option: String| {
         format!(
             "{option} isn't supported; commands run as the current user, and the only options are \
-             -E, -H, -k, -n, -S, -v, --preserve-env, and -u with root or that user"
+             -E, -H, -k, -n, -p, -S, -v, --preserve-env, and -u with root or that user"
         )
     };
     let Sudo { manages_credentials, user, command, .. } =

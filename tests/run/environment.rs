@@ -87,6 +87,7 @@ fn sudo_accepts_harmless_options_and_the_client_service() {
         ("-k", 0),
         ("-k sh -c 'exit 7'", 7),
         ("-H -S -n -u root sh -c 'exit 7'", 7),
+        ("-H -S -p 'password: ' -u root sh -c 'exit 7'", 7),
         ("-Eu\"#$(id -u)\" -- sh -c 'exit 7'", 7),
         ("--preserve-env=A,B --preserve-env sh -c 'exit 7'", 7),
         ("service cloudhsm-client start", 0),
