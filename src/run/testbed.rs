@@ -201,6 +201,7 @@ fn variables(scenario: &Scenario) -> Result<Variables, Error> {
     ];
     let mut variables: Variables =
         values.into_iter().filter_map(|(name, value)| Some((name.into(), value?.into()))).collect();
+    variables.extend(variable(environment::PKCS11).map(|it| (environment::PKCS11.into(), it)));
     for (name, file) in
         [(environment::CLUSTER, &session.cluster), (environment::FAULTS, &session.faults)]
     {

@@ -126,6 +126,16 @@ fn library_finds_the_run_on_its_path() {
 }
 
 #[test]
+#[ignore = "needs opensc"]
+fn choice_of_library_survives_a_dropped_environment() {
+    let list = format!("pkcs11-tool --module {} --list-mechanisms", library_path().display());
+    let scratch =
+        scratch_with(&format!(r#"[ "$({list})" = "$(env -i PATH=$PATH {list})" ] && {list}"#));
+    let mut run = command(&scratch, &["run", "./script"]);
+    Finished(run.env("KMU_PKCS11", "standard").output().unwrap()).succeeded();
+}
+
+#[test]
 fn another_state_takes_nothing_from_the_run() {
     let scratch = scratch_with(
         "env -i PATH=$PATH KMU_STATE=own kmu --login findKey && env -i PATH=$PATH kmu --login findKey --state own",
