@@ -166,7 +166,7 @@ fn command_of_a_finding_keeps_line_breaks_and_tabs_but_no_other_control_characte
 
 #[test]
 fn varying_outcome_is_refused_after_two_runs() {
-    let scratch = scratch_with("echo >> ~/runs; hsm findKey > keys-$$");
+    let scratch = scratch_with("echo >> ~/runs; hsm findKey > keys-$(echo $$ | tr 0-9 a-j)");
     assert_eq!((on_script(&scratch, "sweep", &[]).status(), &*scratch.read("runs")), (2, "\n\n"));
 }
 

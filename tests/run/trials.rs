@@ -209,6 +209,15 @@ fn deletion_before_the_work_is_done_is_a_failure_if_it_follows_the_fault() {
 }
 
 #[test]
+fn numbers_in_the_name_of_a_file_may_vary_but_it_must_exist() {
+    assert_clean("for i in 9 10; do try findKey && echo > log-$$-$i && exit; done; false", &[]);
+    assert_finds(
+        "echo > part-1; try findKey && echo > part-2 || echo > part-",
+        &["failure in request: false success, missing: the file part-2"],
+    );
+}
+
+#[test]
 fn blind_retry_leaves_a_duplicate() {
     let ensure = |create: String| {
         format!("count new; [ $n = 0 ] || exit 1; {create}; count new; [ $n = 1 ]")

@@ -71,8 +71,8 @@ pub fn check_agreement(
     }
     let lines: String = differences.iter().map(|it| format!("\n  {it}")).collect();
     Err(Error::Invalid(format!(
-        "two runs without a fault had different outcomes; if that is intended, judge the runs \
-         with --check COMMAND{lines}"
+        "two runs without a fault had different outcomes; use fixed names in the sweep, or replace \
+         the comparison of keys, users and files with --check COMMAND{lines}"
     )))
 }
 

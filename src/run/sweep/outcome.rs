@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use crate::run::key_state::{Attributes, KeyState};
 use crate::run::process::Status;
@@ -61,9 +61,15 @@ impl Outcome {
         damage
     }
 
-    /// The `expected` files that are missing. Extra ones, such as an error log, are harmless.
+    /// The `expected` files that are missing. Extra ones, such as an error log, are harmless. A
+    /// file may have other numbers in its name, such as a time, a process ID or a count of attempts.
     pub fn missing_files(&self, expected: &Self) -> Vec<Damage> {
-        let missing = expected.files.difference(&self.files);
+        let mut extra: Vec<_> =
+            self.files.difference(&expected.files).map(|it| without_numbers(it)).collect();
+        let missing = expected.files.difference(&self.files).filter(|file| {
+            let name = without_numbers(file);
+            extra.iter().position(|it| *it == name).map(|index| extra.remove(index)).is_none()
+        });
         missing.map(|file| Damage::Missing(format!("the file {}", file.display()))).collect()
     }
 
@@ -87,6 +93,15 @@ impl Outcome {
     ) -> impl Iterator<Item = (u64, &'a KeyState)> {
         before.keys.iter().map(|(handle, key)| (*handle, key)).filter(|(it, _)| !self.has_key(*it))
     }
+}
+
+/// A path with each run of digits replaced by a zero.
+fn without_numbers(path: &Path) -> Vec<u8> {
+    let runs = path
+        .as_os_str()
+        .as_encoded_bytes()
+        .chunk_by(|a, b| a.is_ascii_digit() && b.is_ascii_digit());
+    runs.map(|run| if run[0].is_ascii_digit() { b'0' } else { run[0] }).collect()
 }
 
 /// Names a key by its class and label.
