@@ -27,6 +27,8 @@ pub struct Call {
     /// `None` if the process ended first.
     pub result: Option<CallResult>,
     pub is_injected: bool,
+    /// The handle of the key that the call wraps, exports or masks.
+    exported: Option<u64>,
 }
 
 #[derive(Default)]
@@ -82,6 +84,11 @@ impl Calls {
                         (call.client, call.result) = (client, Some(result));
                     }
                 }
+                Event::Exported(handle) => {
+                    if let Some(index) = open.get(&thread) {
+                        list[*index].exported = Some(handle);
+                    }
+                }
                 Event::Deleted { handle, request } => {
                     calls.deletions.insert(handle, request);
                 }
@@ -109,6 +116,15 @@ impl Calls {
         let mut requests: Vec<_> = self.list.iter().flat_map(Call::requests_with_self).collect();
         requests.sort_by_key(|(request, _)| request.number);
         requests
+    }
+
+    /// The handles of the keys that were wrapped, exported or masked successfully.
+    pub fn backups(&self) -> HashSet<u64> {
+        self.list
+            .iter()
+            .filter(|call| !call.has_failed())
+            .filter_map(|call| call.exported)
+            .collect()
     }
 
     /// A warning for each distinct command that a tool rejected.

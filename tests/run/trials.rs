@@ -190,11 +190,11 @@ fn key_that_is_deleted_and_never_replaced_is_lost() {
 #[test]
 fn deletion_before_the_work_is_done_is_a_failure_if_it_follows_the_fault() {
     assert_clean(&format!("must {WRAP}; must deleteKey -k 7"), &[]);
-    for backup in
-        [format!("try {WRAP}"), format!("[ -e wrapped ] || {{ : > wrapped; must {WRAP}; }}")]
+    for step in
+        [format!("try {SIGN}"), format!("[ -e signature ] || {{ : > signature; must {SIGN}; }}")]
     {
         assert_finds(
-            &format!("{backup}; must deleteKey -k 7; test -s wrapped"),
+            &format!("{step}; must deleteKey -k 7; test -s signature"),
             &["failure in request: unsafe deletion, deleted: the private key v1"],
         );
     }
@@ -206,6 +206,30 @@ fn deletion_before_the_work_is_done_is_a_failure_if_it_follows_the_fault() {
         ),
         &["warning in request: early deletion, deleted: the private key v1"],
     );
+}
+
+#[test]
+fn deleting_a_key_without_its_backup_is_a_failure_whatever_the_rerun_does() {
+    let careless =
+        |backup: &str| format!("try {backup}; s=$?; must deleteKey -k 7; [ $s = 0 ] || exit");
+    for body in [
+        careless("extractMaskedObject -o 7 -out masked") + "; must deleteKey -k 6",
+        format!(
+            "count v1; [ $n = 2 ] || exit 0; {}",
+            careless("exportPrivateKey -k 7 -w 8 -m 4 -out key")
+        ),
+    ] {
+        assert_finds(
+            &body,
+            &[
+                "failure in request: unsafe deletion, deleted: the private key v1, without its backup",
+            ],
+        );
+    }
+    assert_eq!(sweep(&script(&careless(WRAP)), &["--check", "test -s wrapped"]).0, 1);
+    // Another key's backup may fail.
+    let other = "try extractMaskedObject -o 8 -out masked; s=$?";
+    assert_clean(&format!("once; {other}; must {WRAP}; must deleteKey -k 7; exit $s"), &[]);
 }
 
 #[test]

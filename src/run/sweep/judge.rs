@@ -4,7 +4,7 @@
 //! A false alarm is worse than a miss. So a failure needs proof of damage, a risk is a warning, and
 //! what may be deliberate is only a note.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashSet};
 
 use super::observation::Observation;
 use super::outcome::{Damage, Outcome, describe};
@@ -78,7 +78,9 @@ pub fn judge(evidence: &Evidence<'_>) -> Judgment {
             _ => Judgment::Found(Verdict::Hang, Vec::new()),
         };
     };
-    if let Some(lost) = found(Verdict::LostKey, evidence.lost_keys()) {
+    let lost = found(Verdict::LostKey, evidence.lost_keys())
+        .or_else(|| found(Verdict::UnsafeDeletion, evidence.deleted_without_backup()));
+    if let Some(lost) = lost {
         return lost;
     }
     let verdict = match trial {
@@ -137,6 +139,24 @@ impl Evidence<'_> {
         lost.map(|(_, key)| Damage::Lost(describe(key))).collect()
     }
 
+    /// The existing keys that a normal run backs up, but neither the run nor the rerun did.
+    fn skipped_backups(&self) -> HashSet<u64> {
+        let done = &self.run.calls.backups() | &self.last().calls.backups();
+        let mut skipped = &self.normal.calls.backups() - &done;
+        skipped.retain(|handle| self.before.keys.contains_key(handle));
+        skipped
+    }
+
+    /// The keys that a failing program deleted without their backups, unless `--check` approves.
+    fn deleted_without_backup(&self) -> Vec<Damage> {
+        let is_approved =
+            |it: &Observation| self.has_check && it.has_succeeded() && it.failed_check.is_none();
+        let Some(rerun) = self.rerun.filter(|it| !is_approved(it)) else { return Vec::new() };
+        let skipped = self.skipped_backups();
+        let lost = rerun.outcome.deleted_keys(self.before).filter(|(it, _)| skipped.contains(it));
+        lost.map(|(_, key)| Damage::DeletedWithoutBackup(describe(key))).collect()
+    }
+
     /// How the result falls short of a normal run's.
     fn damage(&self) -> Vec<Damage> {
         let Observation { outcome, failed_check, .. } = self.last();
@@ -154,7 +174,7 @@ impl Evidence<'_> {
         if !has_other_handles || outcome.files.len() < normal.files.len() {
             damage.extend(outcome.missing_files(normal));
         }
-        if damage.is_empty() && self.has_undone_work() {
+        if damage.is_empty() && self.undone_work() > 0 {
             damage.push(Damage::UndoneWork);
         }
         damage
@@ -179,7 +199,12 @@ impl Evidence<'_> {
     /// Finds a program that has done all of its deletions, but not all of its work.
     fn judge_deletions(&self) -> Option<Judgment> {
         let deleted: Vec<_> = self.normal.outcome.deleted_keys(self.before).collect();
-        if !self.has_undone_work() || deleted.iter().any(|(it, _)| self.last().outcome.has_key(*it))
+        // Deleting keys that are backed up doesn't depend on the backups of other keys.
+        let backups = self.normal.calls.backups();
+        let are_backed_up = deleted.iter().all(|(handle, _)| backups.contains(handle));
+        let unrelated = if are_backed_up { self.skipped_backups().len() } else { 0 };
+        if self.undone_work() <= unrelated
+            || deleted.iter().any(|(it, _)| self.last().outcome.has_key(*it))
         {
             return None;
         }
@@ -213,11 +238,11 @@ impl Evidence<'_> {
             .collect()
     }
 
-    /// Whether the run and the rerun together did less work than a normal run. A second run owes none.
-    fn has_undone_work(&self) -> bool {
+    /// How much less work the run and the rerun did than a normal run. A second run owes none.
+    fn undone_work(&self) -> usize {
+        let owed = if self.trial.is_second_run() { 0 } else { work(self.normal, None).count() };
         let rerun = self.rerun.map_or(0, |rerun| work(rerun, None).count());
-        !self.trial.is_second_run()
-            && work(self.run, Some(self.trial)).count() + rerun < work(self.normal, None).count()
+        owed.saturating_sub(work(self.run, Some(self.trial)).count() + rerun)
     }
 }
 

@@ -23,6 +23,7 @@ pub enum Damage {
     Different(String),
     Lost(String),
     Deleted(String),
+    DeletedWithoutBackup(String),
     Duplicate(String),
     /// The program used or created keys less often.
     UndoneWork,
@@ -117,6 +118,7 @@ impl fmt::Display for Damage {
             Self::Different(item) => write!(formatter, "different: {item}"),
             Self::Lost(item) => write!(formatter, "lost: {item}"),
             Self::Deleted(item) => write!(formatter, "deleted: {item}"),
+Self::DeletedWithoutBackup(item) => write!(formatter, "deleted: {item}, without its backup"),
             Self::Duplicate(item) => write!(formatter, "duplicate: {item}"),
             Self::UndoneWork => formatter.write_str(
                 "skipped work: a step that uses or creates a key (if that is intended, use --check)",

@@ -290,11 +290,18 @@ impl Finding<'_> {
         }
     }
 
-    /// What to do about a finding that no failed command explains.
+    /// What to do about a finding, unless its failed command makes that clear.
     fn advice(&self) -> Option<&'static str> {
         match (self.result.trial, self.verdict) {
             (Trial::Handles, _) => {
                 Some("read each handle from the output, or find the key by class and label")
+            }
+            (_, Verdict::UnsafeDeletion | Verdict::EarlyDeletion)
+                if matches!(self.damage, [Damage::Deleted(_), ..]) =>
+            {
+                Some(
+                    "delete keys last, and only if all else worked; if the steps are independent, use --check",
+                )
             }
             (Trial::Padding, _) => Some("strip the padding; kmu run shows how"),
             (Trial::NodeDown(_), Verdict::FalseSuccess) => {

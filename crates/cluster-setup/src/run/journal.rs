@@ -36,6 +36,8 @@ pub enum Event {
     Sent(SentRequest),
     /// A request with this name triggered a fault.
     Injected(String),
+    /// The current call wraps, exports or masks the key with this handle.
+    Exported(u64),
     /// The current call deleted a persistent key.
     Deleted {
         /// The key's handle.
@@ -190,7 +192,10 @@ impl Run {
         match event {
             Event::Command(..) | Event::Sent(_) | Event::Injected(_) => IS_IN_CALL.set(true),
             Event::Ended(..) => IS_IN_CALL.set(false),
-            Event::Deleted { .. } | Event::Unreachable | Event::Forgave(..) => {}
+            Event::Exported(_)
+            | Event::Deleted { .. }
+            | Event::Unreachable
+            | Event::Forgave(..) => {}
         }
         let thread: Thread = (std::process::id(), THREAD.with(|thread| *thread));
         let mut line = serde_json::to_vec(&(thread, event))?;

@@ -335,6 +335,10 @@ impl Coordinator for Member {
         journal::note(|| Event::Deleted { handle: key.0, request: LATEST.get() });
     }
 
+    fn note_export(&self, key: Handle) {
+        journal::note(|| Event::Exported(key.0));
+    }
+
     fn scatters_handles(&self) -> bool {
         self.conditions.scatters_handles
     }

@@ -32,6 +32,9 @@ pub trait Coordinator: Send + Sync + UnwindSafe + RefUnwindSafe {
     /// Notes that this thread's latest request has deleted a persistent key.
     fn note_deletion(&self, _key: Handle) {}
 
+    /// Notes that this thread's latest request wraps, exports or masks a key.
+    fn note_export(&self, _key: Handle) {}
+
     /// Whether new keys get large, scattered handles in descending order.
     fn scatters_handles(&self) -> bool {
         false

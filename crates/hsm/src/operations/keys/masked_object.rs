@@ -31,6 +31,7 @@ impl Admitted<'_> {
             let mut permit = hsm.permit();
             permit.require(&open.key, Service::ManageKey);
             hsm.redeem(&mut permit)?;
+            hsm.note_export(&open.key);
             let record = record::encode(&open.key, &open.material);
             let sealed = seal::seal(&masking_key, &record, FORMAT, hsm.session.random())?;
             Ok([FORMAT, &sealed].concat())

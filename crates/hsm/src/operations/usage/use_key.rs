@@ -6,8 +6,8 @@ use crate::operations::usage::strength;
 use crate::session::Admitted;
 use crate::session::permit::QuorumPermit;
 use crate::types::{
-    Attribute, ClientSdk, Handle, KEY_ENCRYPTION_KEY, Key, KeyType, OpenKey, Outcome, Reason,
-    Refusal, ReturnCode, Service,
+    Attribute, Class, ClientSdk, Handle, KEY_ENCRYPTION_KEY, Key, KeyType, OpenKey, Outcome,
+    Reason, Refusal, ReturnCode, Service,
 };
 
 /// Domain separation label for deriving the key encryption key from the cluster key.
@@ -107,7 +107,18 @@ impl Admitted<'_> {
             }
         }
         permit.require(&open.key, self.session.client().wrapping_service(&open.key));
+        self.note_export(&open.key);
         Ok(open)
+    }
+
+    /// Tells the coordinator, if any, that the user may be backing up this key.
+    pub(crate) fn note_export(&self, key: &Key) {
+        if let Some(coordinator) = self.session.coordinator()
+            && key.token
+            && key.class != Class::Public
+        {
+            coordinator.note_export(key.handle);
+        }
     }
 
     /// Whether a crypto officer has marked a key as trusted. The key encryption key never is.
