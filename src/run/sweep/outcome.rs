@@ -13,11 +13,12 @@ pub struct Outcome {
     pub files: BTreeSet<PathBuf>,
 }
 
-/// A way in which a run falls short of a normal one. Most variants hold a description of a key,
-/// user or file.
+/// A way in which a run falls short of a normal one. Most variants hold a description of a key or
+/// user.
 #[derive(Clone, PartialEq, Eq)]
 pub enum Damage {
     Missing(String),
+    MissingFile(PathBuf),
     Extra(String),
     /// A key has the expected class and label, but other attributes.
     Different(String),
@@ -71,7 +72,7 @@ impl Outcome {
             let name = without_numbers(file);
             extra.iter().position(|it| *it == name).map(|index| extra.remove(index)).is_none()
         });
-        missing.map(|file| Damage::Missing(format!("the file {}", file.display()))).collect()
+        missing.cloned().map(Damage::MissingFile).collect()
     }
 
     /// Whether the cluster has changed, if only by replacing a key with a similar one.
@@ -114,6 +115,7 @@ impl fmt::Display for Damage {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Missing(item) => write!(formatter, "missing: {item}"),
+Self::MissingFile(file) => write!(formatter, "missing: the file {}", file.display()),
             Self::Extra(item) => write!(formatter, "extra: {item}"),
             Self::Different(item) => write!(formatter, "different: {item}"),
             Self::Lost(item) => write!(formatter, "lost: {item}"),

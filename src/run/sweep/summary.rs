@@ -307,6 +307,9 @@ impl Finding<'_> {
             (Trial::NodeDown(_), Verdict::FalseSuccess) => {
                 Some("check that all HSMs respond, as with cloudhsm-cli cluster hsm-info")
             }
+            _ if matches!(self.damage, [Damage::MissingFile(_), ..]) => {
+                Some("if a file is optional, judge the runs with --check instead")
+            }
             _ => None,
         }
     }
