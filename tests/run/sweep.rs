@@ -89,11 +89,13 @@ FAIL  exportPubKey (request 2) fails, but the program exits with 0
       command: loginHSM -u CU -s example_user -p ********
       command: exportPubKey -k 6 -out a
       missing: the file a
+      hint: if a file is optional, judge the runs with --check instead
       kmu sweep --setup keys.txt --copy . --only 'request 2: stop before' -- ./script
 
 FAIL  exportPubKey (request 4) fails, but the program exits with 0
       command: exportPubKey -k 6 -out b
       missing: the file b
+      hint: if a file is optional, judge the runs with --check instead
       kmu sweep --setup keys.txt --copy . --only 'request 4: stop before' -- ./script
 
 4 requests, 14 runs: 2 failures, 0 warnings
