@@ -70,7 +70,8 @@ fn startup_fails_if_a_new_database_stays_locked() {
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn suspended_process_does_not_hold_the_state_lock() {
     let scratch = Scratch::new();
-    let lines = format!("{LOGIN}\n") + &"genSymKey -t 31 -s 16 -l x\n".repeat(100_000);
+    let lines = format!("{LOGIN}\ngenECCKeyPair -i 2 -l x\nexportPubKey -k 6 -out started\n")
+        + &"genSymKey -t 31 -s 16 -l x\n".repeat(100_000);
     scratch.write("lines", lines);
     scratch.write("cluster.toml", "max_keys = 1000000\n");
     let mut other = Repl::logged_in(&scratch, &["--cluster", "cluster.toml"], "alice");
@@ -78,6 +79,11 @@ fn suspended_process_does_not_hold_the_state_lock() {
     // The kernel discards SIGTSTP in an orphaned process group, which the tests' own may be.
     with_default_signals(&mut command).process_group(0);
     let mut busy = command.stdin(Stdio::null()).stdout(Stdio::null()).spawn().unwrap();
+    // Suspension isn't deferred while the store is being opened.
+    while !scratch.path("started").exists() {
+        assert!(busy.try_wait().unwrap().is_none(), "the script ended before the test");
+        std::thread::sleep(Duration::from_millis(1));
+    }
     let pid = Pid::from_child(&busy);
     let is_stopped = || {
         let status = std::fs::read_to_string(format!("/proc/{}/stat", busy.id())).unwrap();
