@@ -165,8 +165,11 @@ impl Evidence<'_> {
         }
         let normal = &self.normal.outcome;
         let mut damage = outcome.differences_from(&normal.snapshot);
-        if self.trial == Trial::Handles && self.labels_contain_handles(outcome) {
-            damage.retain(|_| outcome.snapshot.keys.len() != normal.snapshot.keys.len());
+        if self.trial == Trial::Handles
+            && self.labels_contain_handles(outcome)
+            && outcome.snapshot.keys.len() == normal.snapshot.keys.len()
+        {
+            damage.clear();
         }
         // File names may contain handles, which also change if the program recreates a key.
         let has_other_handles = self.trial == Trial::Handles

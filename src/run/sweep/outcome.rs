@@ -115,15 +115,18 @@ impl fmt::Display for Damage {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Missing(item) => write!(formatter, "missing: {item}"),
-Self::MissingFile(file) => write!(formatter, "missing: the file {}", file.display()),
+            Self::MissingFile(file) => write!(formatter, "missing: the file {}", file.display()),
             Self::Extra(item) => write!(formatter, "extra: {item}"),
             Self::Different(item) => write!(formatter, "different: {item}"),
             Self::Lost(item) => write!(formatter, "lost: {item}"),
             Self::Deleted(item) => write!(formatter, "deleted: {item}"),
-Self::DeletedWithoutBackup(item) => write!(formatter, "deleted: {item}, without its backup"),
+            Self::DeletedWithoutBackup(item) => {
+                write!(formatter, "deleted: {item}, without its backup")
+            }
             Self::Duplicate(item) => write!(formatter, "duplicate: {item}"),
             Self::UndoneWork => formatter.write_str(
-                "skipped work: a step that uses or creates a key (if that is intended, use --check)",
+                "skipped work: a step that uses or creates a key \
+                 (if that is intended, use --check)",
             ),
             Self::Status(status) => write!(formatter, "the program {status}"),
             Self::FailedCheck(line) if line.is_empty() => formatter.write_str("the check failed"),
