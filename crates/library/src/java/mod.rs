@@ -118,18 +118,19 @@ mod tests {
     #[test]
     fn java_and_rust_define_the_same_constants() {
         let operations =
-            constants(include_str!("../java/com/amazonaws/cloudhsm/jce/jni/Operation.java"));
+            constants(include_str!("../../java/com/amazonaws/cloudhsm/jce/jni/Operation.java"));
         let ours = OPERATIONS.map(|(name, _)| name.replace(" a ", "").replace(' ', ""));
         assert_eq!(operations, ours);
 
-        let kinds = constants(include_str!("../java/com/amazonaws/cloudhsm/jce/jni/Refusal.java"));
+        let kinds =
+            constants(include_str!("../../java/com/amazonaws/cloudhsm/jce/jni/Refusal.java"));
         let ours = variants!(
             Unauthenticated WrongPassword Locked LoggedIn Internal Lost Incomplete Other Data Usage
         );
         assert_eq!((1..).zip(kinds).collect::<Vec<_>>(), ours);
 
         let limit =
-            include_str!("../java/com/amazonaws/cloudhsm/jce/provider/CipherOperation.java")
+            include_str!("../../java/com/amazonaws/cloudhsm/jce/provider/CipherOperation.java")
                 .lines()
                 .find_map(|line| {
                     line.trim().strip_prefix("private static final int MAX_SINGLE_PART = ")
