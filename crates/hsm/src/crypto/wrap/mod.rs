@@ -9,7 +9,7 @@ mod semiblock;
 mod triple_des;
 
 #[cfg(test)]
-mod openssl;
+mod openssl_tests;
 #[cfg(test)]
 mod parameter_tests;
 #[cfg(test)]
@@ -17,7 +17,7 @@ mod test_support;
 #[cfg(test)]
 mod tests;
 #[cfg(test)]
-mod vectors;
+mod vector_tests;
 
 pub(crate) use gcm::GENERATED_IV_LENGTH;
 pub use mechanism::{Hash, Mechanism};
