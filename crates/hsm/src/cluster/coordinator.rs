@@ -94,13 +94,15 @@ impl Coordinated {
     /// Publishes the waits that a simulated clock has skipped, and sets it to the shared time.
     pub fn synchronize(&self, clock: &Clock) {
         let Clock::Virtual(now) = clock else { return };
-        let mut synchronized = locked(&self.synchronized);
-        let local = now.load(Ordering::Relaxed);
+        let mut last_synchronized = locked(&self.synchronized);
+        let local_time = now.load(Ordering::Relaxed);
+        let skipped = local_time.saturating_sub(*last_synchronized);
+
         // If the shared state is gone, the next request reports it.
-        if let Ok(shared) = self.coordinator.advance(local.saturating_sub(*synchronized)) {
-            // Add the difference, because another thread may be skipping a wait meanwhile.
-            clock.sleep(shared.saturating_sub(local));
-            *synchronized = shared.max(local);
-        }
+        let Ok(shared_time) = self.coordinator.advance(skipped) else { return };
+
+        // Add the difference, because another thread may be skipping a wait meanwhile.
+        clock.sleep(shared_time.saturating_sub(local_time));
+        *last_synchronized = shared_time.max(local_time);
     }
 }

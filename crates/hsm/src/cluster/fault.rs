@@ -122,17 +122,29 @@ impl Fault {
     /// # Errors
     /// Returns a user-facing message that describes the problem.
     pub fn check(&self) -> Result<(), &'static str> {
-        let responds = !self.loses_session() && (self.code.is_some() || self.stop.is_some());
-        match self {
-            Self { times: Some(0), .. } => Err("times begins at 1"),
-            Self { code: Some(ReturnCode::SUCCESS), .. } => {
-                Err("code 0 means success: choose another code")
-            }
-            Self { down: true, .. } if responds => Err("what is down neither answers nor stops"),
-            Self { node: Some(_), stop: Some(_), .. } => Err("a node does not stop: leave it out"),
-            Self { node: Some(_), code: None, down: false, .. } => Err("a node needs code or down"),
-            _ => Ok(()),
+        if self.times == Some(0) {
+            return Err("times begins at 1");
         }
+        if self.code == Some(ReturnCode::SUCCESS) {
+            return Err("code 0 means success: choose another code");
+        }
+
+        // A lost session also sets `down`, but isn't an outage.
+        let is_outage = self.down && !self.loses_session();
+        let responds = self.code.is_some() || self.stop.is_some();
+        if is_outage && responds {
+            return Err("what is down neither answers nor stops");
+        }
+
+        if self.node.is_some() {
+            if self.stop.is_some() {
+                return Err("a node does not stop: leave it out");
+            }
+            if self.code.is_none() && !self.down {
+                return Err("a node needs code or down");
+            }
+        }
+        Ok(())
     }
 
     /// Returns the error code that the request fails with, and whether it fails before or after
@@ -144,12 +156,16 @@ impl Fault {
             None => self.code.is_some() || self.down || self.stop.is_some(),
             Some(node) => self.code.is_some() && node == session_node,
         };
-        let default = if self.loses_session() {
-            ReturnCode::INVALID_SESSION
-        } else {
-            ReturnCode::DAEMON_UNREACHABLE
+        if !refuses {
+            return None;
+        }
+
+        let code = match self.code {
+            Some(code) => code,
+            None if self.loses_session() => ReturnCode::INVALID_SESSION,
+            None => ReturnCode::DAEMON_UNREACHABLE,
         };
-        refuses.then_some((self.code.unwrap_or(default), self.stop.unwrap_or(Stop::Before)))
+        Some((code, self.stop.unwrap_or(Stop::Before)))
     }
 }
 
@@ -172,29 +188,42 @@ impl From<Operation> for RequestInfo<'_> {
 
 impl Fault {
     pub(crate) fn matches(&self, request: RequestInfo<'_>, recipients: Recipients) -> bool {
-        let target = match self.target {
-            Target::Any | Target::Operation(_) if matches!(recipients, Recipients::ByName(_)) => {
-                false
+        self.matches_target(request, recipients)
+            && self.matches_node(request.operation, recipients)
+            && self.matches_user(request.user)
+    }
+
+    /// Whether the fault's target covers the request.
+    fn matches_target(&self, request: RequestInfo<'_>, recipients: Recipients) -> bool {
+        let must_be_named = matches!(recipients, Recipients::ByName(_));
+        match self.target {
+            Target::Any => !must_be_named,
+            Target::Operation(operation) => !must_be_named && operation == request.operation,
+            Target::Command(command) => {
+                // A fault that stops a command after its change skips the reads that precede it.
+                let precedes_change = matches!(recipients, Recipients::BeforeChange(_));
+                if precedes_change && self.stop == Some(Stop::After) {
+                    return false;
+                }
+                command == request.command
             }
-            Target::Command(_)
-                if matches!(recipients, Recipients::BeforeChange(_))
-                    && self.stop == Some(Stop::After) =>
-            {
-                false
-            }
-            Target::Any => true,
-            Target::Operation(operation) => operation == request.operation,
-            Target::Command(command) => command == request.command,
-        };
-        let node = self.node.is_none_or(|node| match recipients {
+        }
+    }
+
+    /// Whether the request reaches the node that the fault is limited to, if any.
+    fn matches_node(&self, operation: Operation, recipients: Recipients) -> bool {
+        let Some(node) = self.node else { return true };
+        match recipients {
             Recipients::Only(id) | Recipients::ByName(id) | Recipients::BeforeChange(id) => {
                 node == id
             }
-            Recipients::First(id) => request.operation.reaches_every_node() || node == id,
-        });
-        let is_user = |name: &str| request.user.is_some_and(|user| user.eq_ignore_ascii_case(name));
-        let user = self.user.as_deref().is_none_or(is_user);
-        target && node && user
+            Recipients::First(id) => operation.reaches_every_node() || node == id,
+        }
+    }
+
+    fn matches_user(&self, user: Option<&str>) -> bool {
+        let Some(name) = &self.user else { return true };
+        user.is_some_and(|user| user.eq_ignore_ascii_case(name))
     }
 }
 
@@ -214,7 +243,22 @@ pub(crate) enum Recipients {
 }
 
 /// A fault, and the number of requests that have triggered it.
-type CountedFault = (Fault, Arc<AtomicU32>);
+#[derive(Clone, Debug)]
+struct CountedFault {
+    fault: Fault,
+    count: Arc<AtomicU32>,
+}
+
+impl CountedFault {
+    /// Counts one more trigger. Returns false if the fault is already used up.
+    fn try_trigger(&self) -> bool {
+        let update = self.count.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |count| {
+            let is_used_up = self.fault.times.is_some_and(|limit| count >= limit);
+            if is_used_up { None } else { Some(count.saturating_add(1)) }
+        });
+        update.is_ok()
+    }
+}
 
 /// The faults in the order in which they are matched, with their trigger counts.
 #[derive(Debug, Default)]
@@ -236,12 +280,19 @@ impl FaultQueue {
     /// count, so adding a fault doesn't reset the others.
     pub fn replace(&mut self, faults: Vec<Fault>) {
         let mut shared = locked(&self.shared.0);
-        let mut old = VecDeque::from(std::mem::take(&mut *shared));
-        let counted = |fault: Fault| {
-            let known = old.iter().position(|(known, _)| *known == fault);
-            known.and_then(|at| old.remove(at)).unwrap_or_else(|| (fault, Arc::default()))
-        };
-        self.entries = faults.into_iter().map(counted).collect();
+        let mut old_entries = VecDeque::from(std::mem::take(&mut *shared));
+
+        self.entries.clear();
+        for fault in faults {
+            if let Some(index) = old_entries.iter().position(|entry| entry.fault == fault)
+                && let Some(old_entry) = old_entries.remove(index)
+            {
+                self.entries.push(old_entry);
+            } else {
+                self.entries.push(CountedFault { fault, count: Arc::default() });
+            }
+        }
+
         shared.clone_from(&self.entries);
     }
 
@@ -254,37 +305,36 @@ impl FaultQueue {
 
     /// The faults that no request has triggered.
     pub fn unused(&self) -> Vec<Fault> {
-        let unused = self.entries.iter().filter(|(_, count)| count.load(Ordering::Relaxed) == 0);
-        unused.map(|(fault, _)| fault.clone()).collect()
+        let unused = self.entries.iter().filter(|entry| entry.count.load(Ordering::Relaxed) == 0);
+        unused.map(|entry| entry.fault.clone()).collect()
     }
 
     pub fn all(&self) -> Vec<Fault> {
-        self.entries.iter().map(|(fault, _)| fault.clone()).collect()
+        self.entries.iter().map(|entry| entry.fault.clone()).collect()
     }
 
     /// Notes that a coordinator has triggered the fault at `index`, so that it counts as used.
     pub fn mark_used(&self, index: usize) {
-        if let Some((_, count)) = self.entries.get(index) {
-            count.store(1, Ordering::Relaxed);
+        if let Some(entry) = self.entries.get(index) {
+            entry.count.store(1, Ordering::Relaxed);
         }
     }
 
     pub fn targets(&self, command: &str) -> bool {
-        let names = |fault: &Fault| matches!(fault.target, Target::Command(it) if it == command);
-        self.entries.iter().any(|(fault, _)| names(fault))
+        self.entries
+            .iter()
+            .any(|entry| matches!(entry.fault.target, Target::Command(name) if name == command))
     }
 
     /// Returns the first fault that matches `request` and hasn't reached its `times` limit, and
     /// increments that fault's trigger count.
     pub fn take(&self, request: RequestInfo<'_>, recipients: Recipients) -> Option<Fault> {
-        let triggers = |(fault, count): &&CountedFault| {
-            let next = |count: u32| {
-                fault.times.is_none_or(|times| count < times).then(|| count.saturating_add(1))
-            };
-            fault.matches(request, recipients)
-                && count.fetch_update(Ordering::Relaxed, Ordering::Relaxed, next).is_ok()
-        };
-        self.entries.iter().find(triggers).map(|(fault, _)| fault.clone())
+        for entry in &self.entries {
+            if entry.fault.matches(request, recipients) && entry.try_trigger() {
+                return Some(entry.fault.clone());
+            }
+        }
+        None
     }
 }
 

@@ -29,8 +29,11 @@ impl HandleAllocator {
     /// Creates a handle allocator. It assigns the preset handles in `planned` first, in order, and
     /// then continues after their highest serial number.
     pub fn new(planned: &[Handle]) -> Self {
-        let after = planned.iter().map(|handle| handle.serial() + 1).max();
-        Self { next_serial: after.unwrap_or(0).max(FIRST_SERIAL), planned: planned.to_vec() }
+        let after_planned = planned.iter().map(|handle| handle.serial() + 1).max();
+        Self {
+            next_serial: after_planned.unwrap_or(0).max(FIRST_SERIAL),
+            planned: planned.to_vec(),
+        }
     }
 
     /// Loads the handle allocator from the database and verifies its MAC. Fails if an existing key
@@ -39,8 +42,8 @@ impl HandleAllocator {
         let blob = view.blob(RECORD_NAME)?.unwrap_or_default();
         let (tag, text) = blob.split_at_checked(MAC_LENGTH).ok_or(ReturnCode::RECORD_DAMAGED)?;
         mac_key.verify(&mac_input(text), Some(tag))?;
-        let allocator = std::str::from_utf8(text).ok().and_then(Self::parse);
-        let allocator = allocator.ok_or(ReturnCode::RECORD_DAMAGED)?;
+
+        let allocator = Self::from_bytes(text).ok_or(ReturnCode::RECORD_DAMAGED)?;
         if view.highest_serial()? >= allocator.next_serial {
             return Err(ReturnCode::RECORD_DAMAGED.into());
         }
@@ -56,12 +59,13 @@ impl HandleAllocator {
 
     /// Allocates the next handle for a key created on `node`.
     pub fn take(&mut self, node: NodeId) -> Handle {
-        if self.planned.is_empty() {
-            self.next_serial += 1;
-            Handle::new(node, self.next_serial - 1)
-        } else {
-            self.planned.remove(0)
+        if !self.planned.is_empty() {
+            return self.planned.remove(0);
         }
+
+        let handle = Handle::new(node, self.next_serial);
+        self.next_serial += 1;
+        handle
     }
 
     /// Refills an empty preset list with large handles on `node`, in descending order and with
@@ -69,17 +73,30 @@ impl HandleAllocator {
     pub fn scatter(&mut self, node: NodeId) {
         /// Enough for the longest sweep, even if every request creates a key pair.
         const COUNT: u64 = 2048;
-        if self.planned.is_empty() {
-            let serial = |index: u64| self.next_serial + 300_000 + 37 * index + index * index % 29;
-            let handles = (0..COUNT).rev().map(|index| Handle::new(node, serial(index)));
-            *self = Self::new(&handles.collect::<Vec<_>>());
+        const OFFSET: u64 = 300_000;
+        const SPACING: u64 = 37;
+        /// Less than `SPACING`, so that the handles stay distinct and in order.
+        const JITTER_RANGE: u64 = 29;
+
+        if !self.planned.is_empty() {
+            return;
         }
+
+        let mut handles = Vec::new();
+        for index in (0..COUNT).rev() {
+            let jitter = (index * index) % JITTER_RANGE;
+            let serial = self.next_serial + OFFSET + SPACING * index + jitter;
+            handles.push(Handle::new(node, serial));
+        }
+        *self = Self::new(&handles);
     }
 
     /// Allocates `count` handles in advance for session keys on `node`. Returns an empty list while
     /// any preset handles remain, because those must go to the next keys that are created.
     pub fn reserve(&mut self, node: NodeId, count: u64) -> Vec<Handle> {
-        let count = if self.planned.is_empty() { count } else { 0 };
+        if !self.planned.is_empty() {
+            return Vec::new();
+        }
         (0..count).map(|_| self.take(node)).collect()
     }
 
@@ -89,11 +106,18 @@ impl HandleAllocator {
     /// `keys` are the handles of existing keys. The caller must omit keys whose serial number is
     /// above all those in `first`, because they didn't get preset handles.
     fn is_consistent_with(&self, first: &[Handle], keys: &[Handle]) -> bool {
-        let start = Self::new(first).next_serial;
+        // Preset handles are assigned in order, so the remaining ones must be the end of `first`.
         let Some(assigned) = first.strip_suffix(self.planned.as_slice()) else { return false };
-        let has_serial =
-            self.next_serial == start || self.next_serial > start && self.planned.is_empty();
-        has_serial && keys.iter().all(|key| assigned.contains(key))
+
+        // The counter only advances once the preset handles have run out.
+        let initial_serial = Self::new(first).next_serial;
+        let counter_fits = if self.planned.is_empty() {
+            self.next_serial >= initial_serial
+        } else {
+            self.next_serial == initial_serial
+        };
+
+        counter_fits && keys.iter().all(|key| assigned.contains(key))
     }
 
     fn to_text(&self) -> String {
@@ -101,15 +125,22 @@ impl HandleAllocator {
         format!("{} {}", self.next_serial, planned.join(","))
     }
 
+    fn from_bytes(text: &[u8]) -> Option<Self> {
+        Self::parse(std::str::from_utf8(text).ok()?)
+    }
+
+    /// Parses the next serial number and the remaining preset handles, such as `12 7,11`.
     fn parse(text: &str) -> Option<Self> {
         let mut words = text.split(' ');
         let next_serial = words.next()?.parse().ok()?;
         if next_serial > MAX_SERIAL {
             return None;
         }
-        let planned = words.next()?.split(',').filter(|word| !word.is_empty());
-        let planned =
-            planned.map(|word| word.parse().map(Handle)).collect::<Result<_, _>>().ok()?;
+
+        let mut planned = Vec::new();
+        for handle in words.next()?.split(',').filter(|handle| !handle.is_empty()) {
+            planned.push(Handle(handle.parse().ok()?));
+        }
         Some(Self { next_serial, planned })
     }
 }
@@ -125,10 +156,12 @@ pub fn contradicts_first_handles(state: &View<'_>, first: &[Handle]) -> bool {
     // between the two queries would have a handle that still appears to be unassigned.
     let Ok(keys) = state.keys_before(HandleAllocator::new(first).next_serial) else { return false };
     let keys: Vec<_> = keys.into_iter().map(Handle).collect();
-    let blob = state.blob(RECORD_NAME).ok().flatten().unwrap_or_default();
-    let text = blob.get(MAC_LENGTH..).and_then(|text| std::str::from_utf8(text).ok());
-    text.and_then(HandleAllocator::parse)
-        .is_some_and(|allocator| !allocator.is_consistent_with(first, &keys))
+
+    let Ok(Some(blob)) = state.blob(RECORD_NAME) else { return false };
+    let Some(text) = blob.get(MAC_LENGTH..) else { return false };
+    let Some(allocator) = HandleAllocator::from_bytes(text) else { return false };
+
+    !allocator.is_consistent_with(first, &keys)
 }
 
 /// Migrates the key handle allocator from database format 1, which stored it as a setting and kept
@@ -137,14 +170,16 @@ pub fn upgrade(change: &Change<'_>) -> Result<(), store::Error> {
     let view = change.read();
     let tag = store::unless_damaged(view.blob(RECORD_NAME))?.flatten();
     let text = store::unless_damaged(view.setting(RECORD_NAME))?.flatten();
-    match (tag, text) {
-        (Some(tag), Some(text)) if tag.len() == MAC_LENGTH => {
-            change.set_blob(RECORD_NAME, &[&tag, text.as_bytes()].concat())
-        }
-        // Let the upgrade succeed even if the `HandleAllocator` record is missing or damaged.
-        // Existing keys still work, although no new ones can be created.
-        _ => Ok(()),
+
+    // Let the upgrade succeed even if the `HandleAllocator` record is missing or damaged. Existing
+    // keys still work, although no new ones can be created.
+    if let Some(tag) = tag
+        && let Some(text) = text
+        && tag.len() == MAC_LENGTH
+    {
+        change.set_blob(RECORD_NAME, &[&tag, text.as_bytes()].concat())?;
     }
+    Ok(())
 }
 
 fn mac_input(text: &[u8]) -> Vec<u8> {

@@ -44,11 +44,12 @@ impl Cluster {
     /// # Errors
     /// Fails if the database can't be read or written.
     pub fn set_hsm_type(&self, hsm_type: HsmType) -> Result<(), store::Error> {
-        let mut first = locked(&self.initial_store);
-        let Some(state) = first.as_mut().filter(|state| state.is_writable()) else { return Ok(()) };
-        if stored(&state.read())? == Some(hsm_type) {
+        let mut initial_store = locked(&self.initial_store);
+        let Some(state) = initial_store.as_mut() else { return Ok(()) };
+        if !state.is_writable() || stored(&state.read())? == Some(hsm_type) {
             return Ok(());
         }
+
         let change = state.change()?;
         write(&change, hsm_type)?;
         change.commit()

@@ -19,7 +19,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use crate::crypto::random::{self, Random};
 use crate::store::{self, Endpoint, Store};
 use crate::types::clock::instant;
-use crate::types::{Clock, FipsState, Handle, NodeId};
+use crate::types::{Clock, FipsState, Handle, Milliseconds, NodeId};
 use audit_log::AuditStatus;
 use coordinator::{Coordinated, Coordinator, Request};
 use fault::{Fault, FaultQueue, LostSessions};
@@ -126,38 +126,31 @@ impl Cluster {
         seed: Option<u64>,
         coordinator: Option<Box<dyn Coordinator>>,
     ) -> Result<Arc<Self>, StartError> {
-        let clock = match (clock, state.time()?) {
-            (Clock::System, Some(now)) => Clock::Shared(now, instant()),
-            (clock, _) => clock,
+        // A database server has a clock of its own, which all of its clients follow.
+        let clock = match state.time()? {
+            Some(server_time) if matches!(clock, Clock::System) => {
+                Clock::Shared(server_time, instant())
+            }
+            _ => clock,
         };
         let coordinated = coordinator.map(|coordinator| Coordinated::new(coordinator, &clock));
+
         let now = clock.now();
-        let timeline = |node| match &coordinated {
-            Some(coordinated) => Timeline::complete_at(node, coordinated.coordinator.start()),
-            None => Timeline::new(node, now),
-        };
-        let timelines: Vec<_> = settings.nodes.iter().map(timeline).collect();
-        if settings.unreachable || !timelines.iter().any(|timeline| timeline.is_up(now)) {
+        let timelines = initial_timelines(&settings, coordinated.as_ref(), now);
+        let any_node_is_up = timelines.iter().any(|timeline| timeline.is_up(now));
+        if settings.unreachable || !any_node_is_up {
             return Err(StartError::Unreachable);
         }
+
         let (random, _) = set_up(&settings, &mut state, seed)?;
-        // Every initial user must have a row in the database (a deleted user's tombstone counts),
-        // unless the cluster was created unactivated.
-        let users = state.read().user_rows()?;
-        let missing = settings
-            .users
-            .iter()
-            .find(|user| !users.iter().any(|row| row.name.eq_ignore_ascii_case(&user.name)));
-        if let Some(missing) = missing
-            && state.read().setting(set_up::DELIVERED)?.is_none()
-        {
-            return Err(StartError::UnknownUser(missing.name.clone()));
-        }
+        set_up::check_initial_users(&settings, &state)?;
         // The users are stored by now, so their passwords are no longer needed.
         settings.users.clear();
+
         let mut faults = FaultQueue::default();
         faults.replace(std::mem::take(&mut settings.faults));
         let snapshot = Arc::new(Snapshot { settings, timelines });
+
         Ok(Arc::new(Self {
             clock,
             coordinated,
@@ -207,8 +200,11 @@ impl Cluster {
     /// Polls for changed settings, and returns an up-to-date snapshot.
     pub(crate) fn current_snapshot(&self) -> Arc<Snapshot> {
         self.synchronize_clock();
+
         let mut live = locked(&self.live);
-        if let Some(settings) = live.watch.as_mut().and_then(|watch| watch()) {
+        if let Some(watch) = &mut live.watch
+            && let Some(settings) = watch()
+        {
             live.apply(settings, &self.clock);
         }
         Arc::clone(&live.snapshot)
@@ -232,9 +228,11 @@ impl Cluster {
         let Some(coordinator) = self.coordinator() else {
             return Ok(live.faults.take(request.info, request.recipients));
         };
+
         let mut faults = live.faults.all();
-        let index = coordinator.admit(&request, &faults)?;
-        Ok(index.inspect(|index| live.faults.mark_used(*index)).map(|it| faults.swap_remove(it)))
+        let Some(index) = coordinator.admit(&request, &faults)? else { return Ok(None) };
+        live.faults.mark_used(index);
+        Ok(Some(faults.swap_remove(index)))
     }
 
     /// Whether any fault has `command` as its target, even one that is used up.
@@ -261,17 +259,23 @@ impl Cluster {
 
     /// Opens a database connection for one session.
     pub(crate) fn connect(&self) -> Result<Store, store::Error> {
-        let first = locked(&self.initial_store).take_if(|first| first.is_on_disk());
-        first.map_or_else(|| Store::connect(self.endpoint.clone()), Ok)
+        let initial_store = locked(&self.initial_store).take_if(|store| store.is_on_disk());
+        match initial_store {
+            Some(store) => Ok(store),
+            None => Store::connect(self.endpoint.clone()),
+        }
     }
 
     /// Allocates `count` session key handles without writing to the database, for use when it is
     /// read-only. Their serial numbers start at `FIRST_READ_ONLY_SERIAL`, far above the ordinary
     /// ones.
     pub(crate) fn read_only_handles(&self, node: NodeId, count: usize) -> Vec<Handle> {
-        let next =
-            || FIRST_READ_ONLY_SERIAL + self.read_only_handle_count.fetch_add(1, Ordering::Relaxed);
-        (0..count).map(|_| Handle::new(node, next())).collect()
+        let mut handles = Vec::with_capacity(count);
+        for _ in 0..count {
+            let offset = self.read_only_handle_count.fetch_add(1, Ordering::Relaxed);
+            handles.push(Handle::new(node, FIRST_READ_ONLY_SERIAL + offset));
+        }
+        handles
     }
 
     /// A random number generator for one session. No other session gets the same bytes.
@@ -282,22 +286,44 @@ impl Cluster {
     }
 }
 
+/// Schedules each node's outages from `now`, or from the start of the run if there is a
+/// coordinator.
+fn initial_timelines(
+    settings: &Settings,
+    coordinated: Option<&Coordinated>,
+    now: Milliseconds,
+) -> Vec<Timeline> {
+    settings
+        .nodes
+        .iter()
+        .map(|node| match coordinated {
+            Some(coordinated) => Timeline::complete_at(node, coordinated.coordinator.start()),
+            None => Timeline::new(node, now),
+        })
+        .collect()
+}
+
 impl LiveState {
     /// Applies new settings to the open cluster. This updates the existing nodes, the key limit,
     /// reachability and the faults. New nodes are ignored until the cluster is reopened.
-    fn apply(&mut self, new: Settings, clock: &Clock) {
+    fn apply(&mut self, new_settings: Settings, clock: &Clock) {
+        // Date the change later than every key that exists so far.
         clock.tick();
         let now = clock.now();
+
         let Snapshot { settings, timelines } = Arc::make_mut(&mut self.snapshot);
         for (node, timeline) in settings.nodes.iter_mut().zip(timelines) {
-            let new = new.nodes.iter().find(|new| new.id == node.id);
-            if let Some(new) = new.filter(|new| **new != *node) {
-                timeline.apply(new, now);
-                *node = new.clone();
+            if let Some(new_node) =
+                new_settings.nodes.iter().find(|new_node| new_node.id == node.id)
+                && new_node != node
+            {
+                timeline.apply(new_node, now);
+                *node = new_node.clone();
             }
         }
-        settings.max_keys = new.max_keys;
-        settings.unreachable = new.unreachable;
-        self.faults.replace(new.faults);
+
+        settings.max_keys = new_settings.max_keys;
+        settings.unreachable = new_settings.unreachable;
+        self.faults.replace(new_settings.faults);
     }
 }

@@ -63,8 +63,8 @@ impl Nodes {
     /// that node doesn't respond, the session fails over to the next one that does.
     pub fn session_node(&self) -> NodeId {
         let nodes = &self.settings().nodes;
-        let from = nodes.iter().position(|node| node.id == self.last).unwrap_or(0);
-        let (before, after) = nodes.split_at(from);
+        let last_index = nodes.iter().position(|node| node.id == self.last).unwrap_or(0);
+        let (before, after) = nodes.split_at(last_index);
         let next = after.iter().chain(before).find(|node| self.responds(node));
         next.map_or(self.last, |node| node.id)
     }
@@ -103,15 +103,16 @@ impl Nodes {
     /// `POLICY_VIOLATION` lists the first node as unavailable.
     pub fn refused_on(&self, code: ReturnCode) -> Vec<NodeStatus> {
         let node = self.session_node();
+        let is_injected = self.injected_status() == Some(NodeStatus { node, code });
+        if is_injected || code == ReturnCode::WRITE_REFUSED {
+            return vec![NodeStatus { node, code }];
+        }
+
         match code {
-            _ if code == ReturnCode::WRITE_REFUSED || self.faulty_node() == Some((node, code)) => {
-                vec![NodeStatus { node, code }]
-            }
             ReturnCode::ACCESS_DENIED => Vec::new(),
             ReturnCode::POLICY_VIOLATION => {
-                let first = self.settings().nodes.first();
-                let code = ReturnCode::SERVER_UNAVAILABLE;
-                first.map(|node| NodeStatus { node: node.id, code }).into_iter().collect()
+                let Some(first_node) = self.settings().nodes.first() else { return Vec::new() };
+                vec![NodeStatus { node: first_node.id, code: ReturnCode::SERVER_UNAVAILABLE }]
             }
             _ => self.everywhere(code),
         }
@@ -126,20 +127,24 @@ impl Nodes {
 
     /// The status of each node after a key was stored.
     pub fn stored_on(&self, key: &Key) -> Vec<NodeStatus> {
-        self.key_statuses(key, |node| match self.is_read_only(node) {
-            true => ReturnCode::WRITE_REFUSED,
-            false => ReturnCode::NOT_SYNCHRONIZED,
+        self.key_statuses(key, |node| {
+            if self.is_read_only(node) {
+                ReturnCode::WRITE_REFUSED
+            } else {
+                ReturnCode::NOT_SYNCHRONIZED
+            }
         })
     }
 
     /// The status of each node after a key was changed. Read-only nodes report `WRITE_REFUSED`. For
     /// a session key, only its own node is listed.
     pub fn changed_on(&self, handle: Handle, token: bool) -> Vec<NodeStatus> {
-        let mut statuses = self.statuses(|node| match self.is_read_only(node) {
-            true => ReturnCode::WRITE_REFUSED,
-            false => ReturnCode::SUCCESS,
+        let mut statuses = self.statuses(|node| {
+            if self.is_read_only(node) { ReturnCode::WRITE_REFUSED } else { ReturnCode::SUCCESS }
         });
-        statuses.retain(|status| token || status.node == self.home(handle));
+        if !token {
+            statuses.retain(|status| status.node == self.home(handle));
+        }
         statuses
     }
 
@@ -161,8 +166,11 @@ impl Nodes {
 
     /// Whether every node is known to hold every token key, so that per-key checks can be skipped.
     pub fn hold_everything(&self) -> bool {
-        let everywhere = |node: &Node| self.responds(node) && node.synchronization_delay == 0;
-        self.has_no_outages() && self.settings().nodes.iter().all(everywhere)
+        if !self.has_no_outages() {
+            return false;
+        }
+        let nodes = &self.settings().nodes;
+        nodes.iter().all(|node| self.responds(node) && node.synchronization_delay == 0)
     }
 
     /// Whether every node is always up and writable, with no past or scheduled outage.
@@ -184,49 +192,65 @@ impl Nodes {
         let now = self.now();
         let timelines = &self.snapshot.timelines;
         let changes = timelines.iter().filter_map(|timeline| timeline.last_change(now));
+        let until_last_change = changes.max().unwrap_or(now) - now;
+
         let delays = self.settings().nodes.iter().map(|node| node.synchronization_delay);
-        (changes.max().unwrap_or(now) - now).saturating_add(delays.max().unwrap_or(0))
+        let longest_delay = delays.max().unwrap_or(0);
+
+        until_last_change.saturating_add(longest_delay)
     }
 
     /// Returns the node that created a key, which is encoded in the handle. Falls back to the
     /// session's node if a handle from the cluster file refers to a nonexistent node.
     fn home(&self, handle: Handle) -> NodeId {
-        let known = self.settings().nodes.iter().any(|node| node.id == handle.node());
-        if known { handle.node() } else { self.session_node() }
+        let node_exists = self.settings().nodes.iter().any(|node| node.id == handle.node());
+        if node_exists { handle.node() } else { self.session_node() }
     }
 
+    /// Whether `node` answers this request: the session isn't pinned to another node, and neither
+    /// an injected fault nor an outage has taken it down.
     fn responds(&self, node: &Node) -> bool {
-        let unresponsive =
-            self.fault.as_ref().filter(|fault| fault.down).and_then(|fault| fault.node);
+        if self.is_pinned && node.id != self.last {
+            return false;
+        }
+        if let Some(fault) = &self.fault
+            && fault.down
+            && fault.node == Some(node.id)
+        {
+            return false;
+        }
+
+        let Some(timeline) = self.timeline(node) else { return true };
         // Reading the clock is comparatively slow, so skip it if the node has no outages.
-        let is_up = |timeline: &Timeline| timeline.is_empty() || timeline.is_up(self.now());
-        self.timeline(node).is_none_or(is_up)
-            && unresponsive != Some(node.id)
-            && (!self.is_pinned || node.id == self.last)
+        timeline.is_empty() || timeline.is_up(self.now())
     }
 
     /// Returns the node ID and error code of the injected fault, if it specifies both.
-    fn faulty_node(&self) -> Option<(NodeId, ReturnCode)> {
+    fn injected_status(&self) -> Option<NodeStatus> {
         let fault = self.fault.as_ref()?;
-        Some((fault.node?, fault.code?))
+        Some(NodeStatus { node: fault.node?, code: fault.code? })
     }
 
     /// Whether a node responds and holds the key. The node that created the key has it immediately,
     /// and the others get a token key after synchronization. A session key stays on its node, and
     /// is lost when that node goes down.
     fn holds(&self, node: &Node, key: KeyPlacement) -> bool {
-        let Some(timeline) = self.timeline(node).filter(|_| self.responds(node)) else {
+        let Some(timeline) = self.timeline(node) else { return false };
+        if !self.responds(node) {
             return false;
-        };
-        match (node.id == self.home(key.handle), key.token) {
-            (true, true) => true,
-            (true, false) => {
-                timeline.is_empty() || !timeline.went_down_since(key.created, self.now())
-            }
-            (false, token) => {
-                token && timeline.has_received(key.created, node.synchronization_delay, self.now())
-            }
         }
+
+        let is_home = node.id == self.home(key.handle);
+        if key.token {
+            let delay = node.synchronization_delay;
+            return is_home || timeline.has_received(key.created, delay, self.now());
+        }
+
+        if !is_home {
+            return false;
+        }
+        // Reading the clock is comparatively slow, so skip it if the node has no outages.
+        timeline.is_empty() || !timeline.went_down_since(key.created, self.now())
     }
 
     fn is_read_only(&self, node: &Node) -> bool {
@@ -234,8 +258,8 @@ impl Nodes {
     }
 
     fn timeline(&self, node: &Node) -> Option<&Timeline> {
-        let at = self.settings().nodes.iter().position(|known| known.id == node.id)?;
-        self.snapshot.timelines.get(at)
+        let index = self.settings().nodes.iter().position(|candidate| candidate.id == node.id)?;
+        self.snapshot.timelines.get(index)
     }
 
     /// Returns a status for each node: success if it holds `key`, or the code `absent(node)` if it
@@ -245,20 +269,29 @@ impl Nodes {
         let mut statuses = self.statuses(|node| {
             if self.holds(node, key.into()) { ReturnCode::SUCCESS } else { absent(node) }
         });
-        statuses.retain(|status| key.token || status.node == self.home(key.handle));
+        if !key.token {
+            statuses.retain(|status| status.node == self.home(key.handle));
+        }
         statuses
     }
 
     /// Returns each node's status: `SERVER_UNAVAILABLE` if it doesn't respond, the injected return
-    /// code if a fault targets it, and otherwise the result of `code`.
-    fn statuses(&self, code: impl Fn(&Node) -> ReturnCode) -> Vec<NodeStatus> {
-        let fault = self.faulty_node();
-        let code = |node: &Node| match fault {
-            _ if !self.responds(node) => ReturnCode::SERVER_UNAVAILABLE,
-            Some((faulty, code)) if faulty == node.id => code,
-            _ => code(node),
-        };
-        let status = |node: &Node| NodeStatus { node: node.id, code: code(node) };
-        self.settings().nodes.iter().map(status).collect()
+    /// code if a fault targets it, and otherwise the result of `usual_code`.
+    fn statuses(&self, usual_code: impl Fn(&Node) -> ReturnCode) -> Vec<NodeStatus> {
+        let nodes = &self.settings().nodes;
+        let mut statuses = Vec::with_capacity(nodes.len());
+        for node in nodes {
+            let code = if !self.responds(node) {
+                ReturnCode::SERVER_UNAVAILABLE
+            } else if let Some(injected) = self.injected_status()
+                && injected.node == node.id
+            {
+                injected.code
+            } else {
+                usual_code(node)
+            };
+            statuses.push(NodeStatus { node: node.id, code });
+        }
+        statuses
     }
 }

@@ -30,19 +30,27 @@ pub fn set_up(
     seed: Option<u64>,
 ) -> Result<(Random, bool), StartError> {
     if !state.is_new() {
-        let random = seed.map_or_else(from_system, |seed| next_run(state, seed))?;
+        let random = match seed {
+            Some(seed) => next_run(state, seed)?,
+            None => random::from_system()?,
+        };
         return Ok((random, false));
     }
-    let mut random = seed.map_or_else(from_system, |seed| Ok(random::from_seed(seed, 0)))?;
-    let first = write_initial_state(settings, state, seed.is_some(), &mut random)?;
+
+    let mut random = match seed {
+        Some(seed) => random::from_seed(seed, 0),
+        None => random::from_system()?,
+    };
+    let did_initialize = write_initial_state(settings, state, seed.is_some(), &mut random)?;
+
     if let Some(seed) = seed
-        && !first
+        && !did_initialize
     {
         // Another process initialized the database first. If it has the same seed, the two
         // processes would generate the same keys, so take a new run number to get different output.
         random = next_run(state, seed)?;
     }
-    Ok((random, first))
+    Ok((random, did_initialize))
 }
 
 /// The database setting that marks a cluster as created unactivated, with a precrypto officer
@@ -50,8 +58,20 @@ pub fn set_up(
 /// cluster file is missing.
 pub const DELIVERED: &str = "delivered";
 
-fn from_system() -> Result<Random, StartError> {
-    Ok(random::from_system()?)
+/// Checks that every initial user has a row in the database, unless the cluster was created
+/// unactivated. A deleted user's tombstone counts as a row.
+pub(super) fn check_initial_users(settings: &Settings, state: &Store) -> Result<(), StartError> {
+    let rows = state.read().user_rows()?;
+    let has_row = |name: &str| rows.iter().any(|row| row.name.eq_ignore_ascii_case(name));
+    let Some(missing_user) = settings.users.iter().find(|user| !has_row(&user.name)) else {
+        return Ok(());
+    };
+
+    let was_created_unactivated = state.read().setting(DELIVERED)?.is_some();
+    if was_created_unactivated {
+        return Ok(());
+    }
+    Err(StartError::UnknownUser(missing_user.name.clone()))
 }
 
 /// The setting that counts how many times the cluster has been opened with a seed.
@@ -67,6 +87,7 @@ fn next_run(state: &mut Store, seed: u64) -> Result<Random, StartError> {
     let change = state.change()?;
     let runs = change.read().setting(SEEDED_RUNS)?.ok_or(StartError::NotSeeded)?;
     let run: u64 = runs.parse().map_err(|_| StartError::Damaged("its runs are not counted"))?;
+
     change.set_setting(SEEDED_RUNS, &run.saturating_add(1).to_string())?;
     change.commit()?;
     Ok(random::from_seed(seed, run))
@@ -82,36 +103,42 @@ fn write_initial_state(
 ) -> Result<bool, StartError> {
     let mut cluster_key: SealingKey = Zeroizing::new([0; KEY_LENGTH]);
     random.fill_bytes(cluster_key.as_mut());
+
     // Hashing is deliberately slow, so do it before locking the database.
     let mut rows: Vec<UserRow> = Vec::new();
     for (id, user) in (1..=UserId::MAX).zip(&settings.users) {
         rows.push(new_row(id, user, state.is_on_disk(), &cluster_key, random)?);
     }
+
     let change = state.change()?;
-    let first = change.read().user_rows()?.is_empty();
-    if first {
-        if seeded {
-            change.set_setting(SEEDED_RUNS, "1")?;
-        }
-        let is_delivered = |user: &InitialUser| user.user_type == UserType::PrecryptoOfficer;
-        if settings.users.iter().any(is_delivered) {
-            change.set_setting(DELIVERED, "1")?;
-        }
-        change.mark_copied()?;
-        hsm_type::write(&change, HsmType::Hsm2m)?;
-        for row in &rows {
-            change.put_user(row)?;
-        }
-        users::update_mac(&change, &cluster_key)?;
-        HandleAllocator::new(&settings.first_handles).save(&change, &MacKey::new(&cluster_key))?;
-        change.commit()?;
-    } else {
+    let is_already_set_up = !change.read().user_rows()?.is_empty();
+    if is_already_set_up {
         drop(change);
+        state.mark_set_up();
+        return Ok(false);
     }
+
+    if seeded {
+        change.set_setting(SEEDED_RUNS, "1")?;
+    }
+    if settings.users.iter().any(|user| user.user_type == UserType::PrecryptoOfficer) {
+        change.set_setting(DELIVERED, "1")?;
+    }
+    change.mark_copied()?;
+    hsm_type::write(&change, HsmType::Hsm2m)?;
+
+    for row in &rows {
+        change.put_user(row)?;
+    }
+    users::update_mac(&change, &cluster_key)?;
+    HandleAllocator::new(&settings.first_handles).save(&change, &MacKey::new(&cluster_key))?;
+
+    change.commit()?;
     state.mark_set_up();
-    Ok(first)
+    Ok(true)
 }
 
+/// Builds the database row for an initial user, with their key slot and any quorum key.
 fn new_row(
     id: UserId,
     user: &InitialUser,
@@ -119,16 +146,19 @@ fn new_row(
     cluster_key: &SealingKey,
     random: &mut Random,
 ) -> Result<UserRow, StartError> {
-    let unsealed = |_| StartError::Damaged("a user cannot be sealed");
+    let seal_error = |_| StartError::Damaged("a user cannot be sealed");
+
     let password = HashedPassword::hash(&user.password, cost(&user.password, on_disk), random)
         .map_err(|error| StartError::Hashing(error.to_string()))?;
     let name = user.name.to_ascii_lowercase();
-    let mut row = password.row(id, &name, user.user_type, cluster_key, random).map_err(unsealed)?;
-    let quorum_key = user.quorum_key.as_ref();
-    row.quorum_key = quorum_key
-        .map(|key| users::seal_quorum_key(key, id, &name, cluster_key, random))
-        .transpose()
-        .map_err(unsealed)?;
+    let mut row =
+        password.row(id, &name, user.user_type, cluster_key, random).map_err(seal_error)?;
+
+    if let Some(key) = &user.quorum_key {
+        let sealed_key =
+            users::seal_quorum_key(key, id, &name, cluster_key, random).map_err(seal_error)?;
+        row.quorum_key = Some(sealed_key);
+    }
     Ok(row)
 }
 

@@ -58,13 +58,15 @@ impl Node {
         if times.into_iter().flatten().any(|time| time > LONGEST_TIME) {
             return Err("a time is longer than a year");
         }
-        match (self.up, self.down_after, self.up_after) {
-            (false, Some(_), _) => Err("down_after makes no sense on a node that is down"),
-            (_, Some(down), Some(up)) if up <= down => {
-                Err("up_after must be later than down_after")
-            }
-            _ => Ok(()),
+
+        let Some(down_after) = self.down_after else { return Ok(()) };
+        if !self.up {
+            return Err("down_after makes no sense on a node that is down");
         }
+        if self.up_after.is_some_and(|up_after| up_after <= down_after) {
+            return Err("up_after must be later than down_after");
+        }
+        Ok(())
     }
 }
 
@@ -116,7 +118,11 @@ pub enum Vendor {
 impl Vendor {
     /// The curves that the vendor's HSMs support.
     pub fn curves(self) -> impl Iterator<Item = &'static Curve> {
-        CURVES.iter().chain((self == Self::Azure).then_some(&ED25519))
+        let extra_curves = match self {
+            Self::Aws => &[],
+            Self::Azure => std::slice::from_ref(&ED25519),
+        };
+        CURVES.iter().chain(extra_curves)
     }
 
     /// Checks that the vendor's HSMs support the curve of a key, if it has one.
@@ -124,8 +130,9 @@ impl Vendor {
     /// # Errors
     /// [`crypto::Error::UnknownAlgorithm`] if they don't.
     pub fn check_curve(self, key: &PublicKey) -> Result<(), crypto::Error> {
-        let known = key.curve().is_none_or(|curve| self.curves().any(|known| known == curve));
-        if known { Ok(()) } else { Err(crypto::Error::UnknownAlgorithm) }
+        let Some(key_curve) = key.curve() else { return Ok(()) };
+        let is_supported = self.curves().any(|curve| curve == key_curve);
+        if is_supported { Ok(()) } else { Err(crypto::Error::UnknownAlgorithm) }
     }
 }
 
@@ -167,8 +174,16 @@ impl Settings {
 
 /// The default passwords, for both the default cluster and unactivated ones. They appear in the
 /// documentation, so they aren't secret.
-const PUBLISHED_PASSWORDS: [&str; 5] =
-    ["admin_pwd", "app_user_pwd", "example_pwd", "password", "tenantadmin"];
+const PUBLISHED_PASSWORDS: [&str; 5] = [
+    OFFICER_PASSWORD, APPLIANCE_USER_PASSWORD, CRYPTO_USER_PASSWORD, AWS_PRECO_PASSWORD,
+    AZURE_PRECO_PASSWORD,
+];
+
+const OFFICER_PASSWORD: &str = "admin_pwd";
+const APPLIANCE_USER_PASSWORD: &str = "app_user_pwd";
+const CRYPTO_USER_PASSWORD: &str = "example_pwd";
+const AWS_PRECO_PASSWORD: &str = "password";
+const AZURE_PRECO_PASSWORD: &str = "tenantadmin";
 
 fn user(name: &str, user_type: UserType, password: &str) -> InitialUser {
     InitialUser {
@@ -184,11 +199,13 @@ impl Vendor {
     /// cluster.
     #[must_use]
     pub fn first_users(self) -> Vec<InitialUser> {
-        let [_, appliance_user, _, aws, azure] = PUBLISHED_PASSWORDS;
-        let password = if self == Self::Azure { azure } else { aws };
+        let password = match self {
+            Self::Aws => AWS_PRECO_PASSWORD,
+            Self::Azure => AZURE_PRECO_PASSWORD,
+        };
         vec![
             user("admin", UserType::PrecryptoOfficer, password),
-            user("app_user", UserType::ApplianceUser, appliance_user),
+            user("app_user", UserType::ApplianceUser, APPLIANCE_USER_PASSWORD),
         ]
     }
 }
@@ -202,14 +219,13 @@ impl InitialUser {
     /// Returns the password if it is one of the documented defaults, and therefore not secret.
     #[must_use]
     pub fn published_password(&self) -> Option<&str> {
-        Some(self.password.as_str()).filter(|password| is_published(password))
+        if is_published(&self.password) { Some(&self.password) } else { None }
     }
 }
 
 impl Default for Settings {
     /// Three nodes in FIPS mode, with the users that the guide's examples need.
     fn default() -> Self {
-        let [officer, appliance_user, crypto_user, ..] = PUBLISHED_PASSWORDS;
         Self {
             nodes: (0..3).map(Node::new).collect(),
             session_node: 0,
@@ -217,12 +233,12 @@ impl Default for Settings {
             firmware: Firmware::First,
             vendor: Vendor::Aws,
             users: vec![
-                user("admin", UserType::PrimaryCryptoOfficer, officer),
-                user("app_user", UserType::ApplianceUser, appliance_user),
-                user("example_user", UserType::CryptoUser, crypto_user),
-                user("alice", UserType::CryptoUser, crypto_user),
-                user("bob", UserType::CryptoUser, crypto_user),
-                user("trent", UserType::CryptoUser, crypto_user),
+                user("admin", UserType::PrimaryCryptoOfficer, OFFICER_PASSWORD),
+                user("app_user", UserType::ApplianceUser, APPLIANCE_USER_PASSWORD),
+                user("example_user", UserType::CryptoUser, CRYPTO_USER_PASSWORD),
+                user("alice", UserType::CryptoUser, CRYPTO_USER_PASSWORD),
+                user("bob", UserType::CryptoUser, CRYPTO_USER_PASSWORD),
+                user("trent", UserType::CryptoUser, CRYPTO_USER_PASSWORD),
             ],
             first_handles: Vec::new(),
             max_keys: MAX_KEYS_OF_TYPE,

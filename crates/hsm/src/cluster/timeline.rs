@@ -12,6 +12,22 @@ struct Period {
 }
 
 impl Period {
+    /// The outage that a node's settings call for, if any. Their delays count from `now`.
+    fn outage_of(node: &Node, now: Milliseconds) -> Option<Self> {
+        let from = if !node.up {
+            now
+        } else if let Some(delay) = node.down_after {
+            now.saturating_add(delay)
+        } else if node.up_after.is_some() {
+            // A node that is only scheduled to recover is down until then.
+            now
+        } else {
+            return None;
+        };
+        let until = node.up_after.map(|delay| now.saturating_add(delay));
+        Some(Self { from, until })
+    }
+
     fn covers(&self, time: Milliseconds) -> bool {
         self.from <= time && self.until.is_none_or(|until| time < until)
     }
@@ -33,15 +49,21 @@ impl Periods {
     /// `wanted` ends. Otherwise, it ends at `now`.
     fn apply(&mut self, wanted: Option<Period>, now: Milliseconds) {
         self.0.retain(|period| period.from <= now);
-        let current = self.0.last_mut().filter(|period| period.covers(now));
-        match (current, wanted) {
-            (Some(period), Some(wanted)) if wanted.covers(now) => period.until = wanted.until,
-            (period, wanted) => {
-                if let Some(period) = period {
-                    period.until = Some(now);
-                }
-                self.0.extend(wanted);
+
+        if let Some(current) = self.0.last_mut()
+            && current.covers(now)
+        {
+            if let Some(wanted) = wanted
+                && wanted.covers(now)
+            {
+                current.until = wanted.until;
+                return;
             }
+            current.until = Some(now);
+        }
+
+        if let Some(wanted) = wanted {
+            self.0.push(wanted);
         }
     }
 }
@@ -71,15 +93,9 @@ impl Timeline {
 
     /// Applies new node settings from `now` on.
     pub fn apply(&mut self, node: &Node, now: Milliseconds) {
-        let later = |wait: Milliseconds| now.saturating_add(wait);
-        let from = match (node.up, node.down_after, node.up_after) {
-            (true, None, None) => None,
-            (true, Some(wait), _) => Some(later(wait)),
-            _ => Some(now),
-        };
-        let down = from.map(|from| Period { from, until: node.up_after.map(later) });
-        self.down.apply(down, now);
-        let read_only = node.read_only.then_some(Period { from: now, until: None });
+        self.down.apply(Period::outage_of(node, now), now);
+
+        let read_only = if node.read_only { Some(Period { from: now, until: None }) } else { None };
         self.read_only.apply(read_only, now);
     }
 
@@ -111,19 +127,33 @@ impl Timeline {
     ) -> bool {
         // A creation time in the future can come from a process with a different clock. Treat such
         // a key as already synchronized.
-        now < created
-            || self.complete_at.is_some_and(|time| created <= time)
-            || self.arrival(created, delay).is_some_and(|arrival| arrival <= now)
+        if now < created {
+            return true;
+        }
+        if self.complete_at.is_some_and(|complete_at| created <= complete_at) {
+            return true;
+        }
+
+        self.arrival(created, delay).is_some_and(|arrival| arrival <= now)
     }
 
+    /// Returns when a key that another node created at `created` reaches this node, or `None` if an
+    /// open-ended down or read-only period prevents that. Synchronization takes `delay`.
     fn arrival(&self, created: Milliseconds, delay: Milliseconds) -> Option<Milliseconds> {
         let mut periods = [self.down.0.as_slice(), &self.read_only.0].concat();
         periods.sort_by_key(|period| period.from);
+
         let mut arrival = created.saturating_add(delay);
         for period in periods {
-            if period.from <= arrival && period.until.is_none_or(|until| created < until) {
-                arrival = arrival.max(period.until?.saturating_add(delay));
+            let starts_after_arrival = period.from > arrival;
+            let ends_before_creation = period.until.is_some_and(|until| until <= created);
+            if starts_after_arrival || ends_before_creation {
+                continue;
             }
+
+            // The period interrupts the synchronization, which starts over when it ends.
+            let recovery = period.until?;
+            arrival = arrival.max(recovery.saturating_add(delay));
         }
         Some(arrival)
     }

@@ -78,19 +78,31 @@ pub fn put_on(
     others: impl Iterator<Item = NodeId>,
     new: &UserRow,
 ) -> Result<(), store::Error> {
-    let rows = change.read().user_rows()?;
-    let row_of = |node| rows.iter().find(|row| row.id == new.id && row.node == node);
-    let latest = row_of(None);
+    let mut rows = change.read().user_rows()?;
+    rows.retain(|row| row.id == new.id);
+
     // The row with no node holds the user's latest version. This function runs once per node, and
     // only the first run should update that row. The salt shows whether it is up to date, because
     // each new password has a new salt and a deleted user has none.
-    if latest.is_none_or(|latest| latest.salt != new.salt) {
-        for other in others.filter(|other| *other != node && row_of(Some(*other)).is_none()) {
-            let kept = latest.cloned().unwrap_or_else(|| deleted(new));
-            change.put_user(&UserRow { node: Some(other), ..kept })?;
+    let latest = rows.iter().find(|row| row.node.is_none());
+    let is_up_to_date = latest.is_some_and(|latest| latest.salt == new.salt);
+    if !is_up_to_date {
+        // Give each other node its own row with the previous version. For a new user, that is a
+        // tombstone.
+        let previous = match latest {
+            Some(latest) => latest.clone(),
+            None => deleted(new),
+        };
+        for other_node in others {
+            let has_own_row = rows.iter().any(|row| row.node == Some(other_node));
+            if other_node != node && !has_own_row {
+                change.put_user(&UserRow { node: Some(other_node), ..previous.clone() })?;
+            }
         }
         change.put_user(&UserRow { node: None, ..new.clone() })?;
     }
+
+    // Without a row of its own, this node uses the latest version.
     change.delete_user_row(new.id, Some(node))
 }
 
@@ -119,17 +131,19 @@ pub fn open_slot(user: &UserRow, password: &str) -> Outcome<Option<Box<SealingKe
     if user.memory > MAXIMUM_COST.memory || user.passes > MAXIMUM_COST.passes {
         return Err(ReturnCode::RECORD_DAMAGED.into());
     }
+
     let cost = Cost { memory: user.memory, passes: user.passes };
     let key = password::derive_key(password, &user.salt, cost).map_err(unhashable)?;
     let context = slot_context(user.id, &user.name, user.user_type);
-    let Ok(opened) = seal::unseal(&key, &user.sealed, &context) else { return Ok(None) };
-    if opened.len() != KEY_LENGTH {
+    let Ok(plaintext) = seal::unseal(&key, &user.sealed, &context) else { return Ok(None) };
+    if plaintext.len() != KEY_LENGTH {
         return Err(ReturnCode::RECORD_DAMAGED.into());
     }
+
     // Write the cluster key directly into its box. Building it on the stack and then moving it
     // would leave the secret behind in stack memory.
     let mut cluster_key: Box<SealingKey> = Box::default();
-    cluster_key.copy_from_slice(&opened);
+    cluster_key.copy_from_slice(&plaintext);
     Ok(Some(cluster_key))
 }
 
@@ -174,8 +188,12 @@ pub fn check_key_is_unique(
     cluster_key: &SealingKey,
 ) -> Outcome<()> {
     for row in view.user_rows()? {
-        let has_key = row.id != user && !row.sealed.is_empty() && row.quorum_key.is_some();
-        if has_key && quorum_key(&row, cluster_key)?.der() == key.der() {
+        let is_deleted = row.sealed.is_empty();
+        if row.id == user || is_deleted || row.quorum_key.is_none() {
+            continue;
+        }
+
+        if quorum_key(&row, cluster_key)?.der() == key.der() {
             let reason = format!("{} has registered this key: each user needs another", row.name);
             return Err(Refusal::explained(ReturnCode::INVALID_PARAMETERS, reason));
         }
@@ -228,21 +246,27 @@ pub fn update_mac(change: &Change<'_>, cluster_key: &SealingKey) -> Result<(), s
 /// It doesn't detect tampering, because anyone can recompute the digest. [`check`] does, but it
 /// needs the cluster key, which isn't available before login.
 pub fn intact_rows(list: &UserList, node: NodeId) -> Outcome<Vec<UserRow>> {
-    let [digest, _] = &list.records;
-    // A missing digest is accepted. This check is for accidental corruption, which wouldn't delete
-    // the digest.
-    let is_intact =
-        digest.as_ref().is_none_or(|digest| **digest == *Sha256::digest(users_content(&list.rows)));
-    if list.rows.is_empty() || !is_intact {
+    if list.rows.is_empty() {
         return Err(ReturnCode::RECORD_DAMAGED.into());
     }
+
+    // A missing digest is accepted. This check is for accidental corruption, which wouldn't delete
+    // the digest.
+    let [stored_digest, _mac] = &list.records;
+    if let Some(stored_digest) = stored_digest {
+        let actual_digest = Sha256::digest(users_content(&list.rows));
+        if stored_digest.as_slice() != actual_digest.as_slice() {
+            return Err(ReturnCode::RECORD_DAMAGED.into());
+        }
+    }
+
     Ok(store::known_to(&list.rows, Some(node)))
 }
 
 /// Verifies the user list's MAC, which detects changes made outside kmu: a user added, removed or
 /// renamed, or given another type, key slot or public key.
 pub fn check(list: &UserList, cluster_key: &SealingKey) -> Outcome<()> {
-    let [_, tag] = &list.records;
+    let [_digest, tag] = &list.records;
     MacKey::new(cluster_key).verify(&users_content(&list.rows), tag.as_deref())
 }
 
@@ -257,13 +281,14 @@ pub fn check_before_update(change: &Change<'_>, cluster_key: &SealingKey) -> Out
 fn users_content(users: &[UserRow]) -> Vec<u8> {
     let mut content = b"kmu users 1".to_vec();
     for user in users {
-        let numbers = [user.memory.to_be_bytes(), user.passes.to_be_bytes()].concat();
+        let cost = [user.memory.to_be_bytes(), user.passes.to_be_bytes()].concat();
         let slot = slot_context(user.id, &user.name, user.user_type);
         let quorum_key = user.quorum_key.clone().unwrap_or_default();
-        for part in [&slot, &numbers, &user.salt, &user.sealed, &quorum_key] {
+        for part in [&slot, &cost, &user.salt, &user.sealed, &quorum_key] {
             content.extend_from_slice(&(part.len() as u64).to_be_bytes());
             content.extend_from_slice(part);
         }
+
         // Add `n` (node) and `s` (second factor) only if those fields are set, so that a row
         // without them serializes as in database format 1. This is unambiguous, because the next
         // row starts with a zero byte, the top byte of a length.

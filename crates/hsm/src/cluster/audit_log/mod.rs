@@ -13,7 +13,7 @@ use crate::store::{self, Store, View};
 use crate::types::event::{Action, Event};
 use crate::types::names::MAX_CLUSTER_SIZE;
 use crate::types::{NodeId, ReturnCode};
-use messages::{certificate, message, steps};
+use messages::{LogEntry, certificate, entries, message};
 
 const ROWS_PER_QUERY: u64 = 1000;
 
@@ -77,18 +77,23 @@ pub fn is_kept(state: &Store) -> Result<bool, store::Error> {
 #[derive(Clone, Debug)]
 pub struct Reader {
     /// The ID of the last row that was read.
-    last: i64,
-    /// The timestamps of the last database row read (in milliseconds) and of the last log event
-    /// produced from it (in microseconds). One row can produce several events, so events in the
-    /// same millisecond are spaced one microsecond apart.
-    times: [u64; 2],
+    last_row: i64,
+    /// The timestamp of the last row that was read, in milliseconds.
+    last_row_millis: u64,
+    /// The timestamp of the last event produced from that row, in microseconds.
+    last_event_micros: u64,
     /// The number of events in each stream.
     counts: [u64; CLUSTER_STREAM + 1],
 }
 
 impl Default for Reader {
     fn default() -> Self {
-        Self { last: 0, times: [0; 2], counts: [0; CLUSTER_STREAM + 1] }
+        Self {
+            last_row: 0,
+            last_row_millis: 0,
+            last_event_micros: 0,
+            counts: [0; CLUSTER_STREAM + 1],
+        }
     }
 }
 
@@ -100,41 +105,46 @@ impl Reader {
     /// Fails if the database can't be read.
     pub fn read(&mut self, state: &Store) -> Result<Vec<LogEvent>, store::Error> {
         let view = state.read();
-        if self.last == 0 && !view.has_log()? {
+        let is_first_read = self.last_row == 0;
+        if is_first_read && !view.has_log()? {
             return Ok(Vec::new());
         }
+
+        // A batch of rows may produce no events, which must not look like the end of the log.
         let mut events = Vec::new();
-        loop {
-            let rows = view.events(self.last, ROWS_PER_QUERY)?;
-            let is_end = rows.is_empty();
+        while events.is_empty() {
+            let rows = view.events(self.last_row, ROWS_PER_QUERY)?;
+            if rows.is_empty() {
+                break;
+            }
+
             for row in rows {
-                self.last = row.id;
+                self.last_row = row.id;
                 // Skip rows that this version doesn't recognize, such as those written by a newer
                 // kmu.
                 let Some(event) = Event::decode(&row.event) else { continue };
-                self.expand_row(row.at, &event, |event| events.push(event));
-            }
-            if is_end || !events.is_empty() {
-                return Ok(events);
+                self.expand_row(row.at, &event, |log_event| events.push(log_event));
             }
         }
+        Ok(events)
     }
 
     /// Counts the events in the database rows up to and including row `end`, without returning
     /// them. The next read continues after that row, with the correct sequence numbers.
     pub(crate) fn skip_through(&mut self, view: &View<'_>, end: i64) -> Result<(), store::Error> {
         loop {
-            let rows = view.events(self.last, ROWS_PER_QUERY)?;
+            let rows = view.events(self.last_row, ROWS_PER_QUERY)?;
             if rows.is_empty() {
                 return Ok(());
             }
+
             for row in rows {
                 if row.id > end {
                     return Ok(());
                 }
-                self.last = row.id;
+                self.last_row = row.id;
                 if let Some(event) = Event::decode(&row.event) {
-                    self.expand_row(row.at, &event, drop);
+                    self.expand_row(row.at, &event, |_skipped| {});
                 }
             }
         }
@@ -151,42 +161,73 @@ impl Reader {
             session: 0,
             node: 0,
             nodes: 0,
-            numbers: [self.times[1], 0],
+            numbers: [self.last_event_micros, 0],
             name: counts.join(" "),
         };
-        (self.times[0], event)
+        (self.last_row_millis, event)
     }
 
     /// Expands one stored log row into its log events, and passes each to `emit`.
     fn expand_row(&mut self, at: u64, event: &Event, mut emit: impl FnMut(LogEvent)) {
         if event.action == Action::Removed {
-            // This row stands in for old rows that were deleted (see `Self::summary`). Its `name`
-            // field lists each stream's event count. If a count doesn't parse, that stream's
-            // sequence numbers restart at 0.
-            let counts = event.name.split(' ').map(|count| count.parse().unwrap_or(0));
-            self.times = [at, event.numbers[0]];
-            self.counts.iter_mut().zip(counts).for_each(|(current, count)| *current = count);
+            self.resume_from_summary(at, event);
             return;
         }
-        let [last, previous] = self.times;
-        // A request that waited for the lock can have an earlier timestamp than the row before it,
-        // so clamp it. If it is much earlier, a clock was wrong: keep the timestamp.
-        let at = if last.saturating_sub(at) <= LONGEST_WAIT { at.max(last) } else { at };
-        let first = if at == last { previous + 1 } else { at * 1000 };
-        for (time, (stream, step)) in (first..).zip(steps(event)) {
-            let (stream, count) = match stream {
-                Some(node) => (Stream::Hsm(node), &mut self.counts[usize::from(node)]),
-                None => (Stream::Cluster, &mut self.counts[CLUSTER_STREAM]),
+
+        // Events in the same millisecond are spaced one microsecond apart.
+        let row_millis = self.keep_in_order(at);
+        let first_micros = if row_millis == self.last_row_millis {
+            self.last_event_micros + 1
+        } else {
+            row_millis * 1000
+        };
+
+        for (time, LogEntry { node, step }) in (first_micros..).zip(entries(event)) {
+            let stream = match node {
+                Some(node) => Stream::Hsm(node),
+                None => Stream::Cluster,
             };
+            let sequence = self.next_sequence(stream);
             let message = match stream {
-                Stream::Hsm(_) => message(time, *count, event, &step),
-                Stream::Cluster => certificate(at, event, step.operation),
+                Stream::Hsm(_) => message(time, sequence, event, &step),
+                Stream::Cluster => certificate(row_millis, event, step.operation),
             };
-            let sequence = *count;
-            *count += 1;
-            self.times = [at, time];
+
+            self.last_row_millis = row_millis;
+            self.last_event_micros = time;
             emit(LogEvent { stream, sequence, time, message });
         }
+    }
+
+    /// Restores the timestamps and event counts that [`Self::summary`] stored for deleted rows.
+    fn resume_from_summary(&mut self, at: u64, summary: &Event) {
+        let [last_event_micros, _] = summary.numbers;
+        self.last_row_millis = at;
+        self.last_event_micros = last_event_micros;
+
+        // `name` lists each stream's event count. If a count doesn't parse, that stream's sequence
+        // numbers restart at 0.
+        for (count, stored_count) in self.counts.iter_mut().zip(summary.name.split(' ')) {
+            *count = stored_count.parse().unwrap_or(0);
+        }
+    }
+
+    /// Raises a row's timestamp to that of the previous row, which can be later if the request
+    /// waited for the lock. A much earlier timestamp is kept, because then a clock was wrong.
+    fn keep_in_order(&self, at: u64) -> u64 {
+        let step_back = self.last_row_millis.saturating_sub(at);
+        if step_back <= LONGEST_WAIT { at.max(self.last_row_millis) } else { at }
+    }
+
+    /// Counts an event in `stream`, and returns its sequence number.
+    fn next_sequence(&mut self, stream: Stream) -> u64 {
+        let index = match stream {
+            Stream::Hsm(node) => usize::from(node),
+            Stream::Cluster => CLUSTER_STREAM,
+        };
+        let sequence = self.counts[index];
+        self.counts[index] += 1;
+        sequence
     }
 }
 
