@@ -66,7 +66,10 @@ impl fmt::Display for Status {
     /// Writes the return code's message, followed by any details in parentheses.
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.write_str(&self.code.text())?;
-        self.detail.as_ref().map_or(Ok(()), |detail| write!(formatter, " ({detail})"))
+        if let Some(detail) = &self.detail {
+            write!(formatter, " ({detail})")?;
+        }
+        Ok(())
     }
 }
 

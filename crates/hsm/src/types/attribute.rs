@@ -97,7 +97,8 @@ impl Attribute {
     /// The attribute's name, `OBJ_ATTR_…`.
     #[must_use]
     pub fn name(self) -> &'static str {
-        ATTRIBUTES.iter().find(|row| row.0 == self).map_or("INVALID_ATTRIBUTE", |row| row.1)
+        let row = ATTRIBUTES.iter().find(|(attribute, _)| *attribute == self);
+        row.map_or("INVALID_ATTRIBUTE", |(_, name)| name)
     }
 }
 
@@ -165,7 +166,7 @@ impl Booleans {
     }
 
     fn bit(attribute: Attribute) -> Option<u32> {
-        BOOLEANS.iter().position(|row| *row == attribute).map(|place| 1 << place)
+        BOOLEANS.iter().position(|row| *row == attribute).map(|index| 1 << index)
     }
 }
 

@@ -29,12 +29,12 @@ impl AttributeTemplate {
     /// The template's value for an attribute, if it has one.
     #[must_use]
     pub fn value(self, attribute: Attribute) -> Option<bool> {
-        self.named.has(attribute).then(|| self.values.has(attribute))
+        if self.named.has(attribute) { Some(self.values.has(attribute)) } else { None }
     }
 
     /// Iterates over the attributes that the template specifies, with their values.
     pub fn attributes(self) -> impl Iterator<Item = (Attribute, bool)> {
-        BOOLEANS.into_iter().filter_map(move |it| Some((it, self.value(it)?)))
+        BOOLEANS.into_iter().filter_map(move |attribute| Some((attribute, self.value(attribute)?)))
     }
 
     /// Returns whether a key with the boolean attributes `key` has every value that this template
@@ -56,8 +56,11 @@ impl AttributeTemplate {
 
     pub(crate) fn from_bytes(bytes: &[u8]) -> Option<Self> {
         let (named, values) = bytes.split_first_chunk()?;
-        let set = |bits: [u8; 4]| Booleans::from_bits(u32::from_be_bytes(bits));
-        Some(Self { named: set(*named), values: set(values.try_into().ok()?) })
+        let values = values.try_into().ok()?;
+        Some(Self {
+            named: Booleans::from_bits(u32::from_be_bytes(*named)),
+            values: Booleans::from_bits(u32::from_be_bytes(values)),
+        })
     }
 }
 

@@ -25,15 +25,28 @@ const ALWAYS_ON: ClockId = ClockId::CLOCK_MONOTONIC;
 pub(crate) fn instant() -> Instant {
     static START: LazyLock<(Instant, Option<Duration>)> =
         LazyLock::new(|| (Instant::now(), uptime()));
-    match (START.1, uptime()) {
-        (Some(then), Some(now)) => START.0 + now.saturating_sub(then),
-        // Fall back to `Instant::now` if the `ALWAYS_ON` clock can't be read.
-        _ => Instant::now(),
+    let (start, uptime_at_start) = *START;
+
+    if let Some(uptime_at_start) = uptime_at_start
+        && let Some(uptime_now) = uptime()
+    {
+        return start + uptime_now.saturating_sub(uptime_at_start);
     }
+
+    // The `ALWAYS_ON` clock can't be read.
+    Instant::now()
 }
 
 fn uptime() -> Option<Duration> {
     clock_gettime(ALWAYS_ON).ok().map(Duration::from)
+}
+
+/// The system time at the first call, plus the monotonic time since then.
+fn steady_system_time() -> SystemTime {
+    static START: LazyLock<(SystemTime, Instant)> =
+        LazyLock::new(|| (SystemTime::now(), instant()));
+    let (start_time, start_instant) = *START;
+    start_time + instant().saturating_duration_since(start_instant)
 }
 
 /// The cluster's time source, either real or simulated.
@@ -61,16 +74,13 @@ impl Clock {
     pub fn now(&self) -> Milliseconds {
         match self {
             Self::System => {
-                static START: LazyLock<(SystemTime, Instant)> =
-                    LazyLock::new(|| (SystemTime::now(), instant()));
-                let now = START.0 + instant().saturating_duration_since(START.1);
                 // A system clock that is set before 1970 reads as 0.
-                let elapsed = now.duration_since(UNIX_EPOCH).unwrap_or_default();
+                let elapsed = steady_system_time().duration_since(UNIX_EPOCH).unwrap_or_default();
                 Milliseconds::try_from(elapsed.as_millis()).unwrap_or(0)
             }
-            Self::Shared(then, since) => {
-                let elapsed = instant().saturating_duration_since(*since);
-                then + Milliseconds::try_from(elapsed.as_millis()).unwrap_or(0)
+            Self::Shared(reading, taken_at) => {
+                let elapsed = instant().saturating_duration_since(*taken_at);
+                reading + Milliseconds::try_from(elapsed.as_millis()).unwrap_or(0)
             }
             Self::Virtual(now) => now.load(Ordering::Relaxed),
         }
@@ -94,9 +104,10 @@ impl Clock {
                 forks::waiting(|| std::thread::sleep(Duration::from_millis(time)));
             }
             Self::Virtual(now) => {
-                let later = |now: Milliseconds| Some(now.saturating_add(time));
-                // This can't fail, because `later` always returns `Some`.
-                let _ = now.fetch_update(Ordering::Relaxed, Ordering::Relaxed, later);
+                // Unlike `fetch_add`, this saturates. It can't fail: the closure returns `Some`.
+                let _ = now.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |before| {
+                    Some(before.saturating_add(time))
+                });
             }
         }
     }

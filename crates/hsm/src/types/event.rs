@@ -126,32 +126,37 @@ impl Event {
     /// Returns a copy of the event with its result filled in: the return code `code`, and which of
     /// `nodes` returned it.
     pub fn answered(&self, code: ReturnCode, nodes: &[NodeStatus]) -> Self {
-        let answered = nodes.iter().filter(|status| status.code == code);
-        let nodes = answered.fold(0, |nodes, status| nodes | 1 << status.node);
-        Self { code, nodes, ..self.clone() }
+        let mut mask = 0;
+        for status in nodes.iter().filter(|status| status.code == code) {
+            mask |= 1 << status.node;
+        }
+        Self { code, nodes: mask, ..self.clone() }
     }
 
     /// Serializes the event for storage. The name comes last, because it may contain spaces.
     pub fn encode(&self) -> String {
         let Self { action, code, session, node, nodes, numbers: [first, second], name } = self;
-        let (action, code) = (action.word(), code.0);
+        let action = action.word();
+        let ReturnCode(code) = code;
         format!("{action} {code:x} {session:x} {node} {nodes:x} {first} {second} {name}")
     }
 
     /// Parses a stored event. Returns `None` if it is unrecognized, such as one from a later
     /// version.
     pub fn decode(text: &str) -> Option<Self> {
-        let mut parts = text.splitn(8, ' ');
-        let mut next = || parts.next();
-        let hexadecimal = |text: &str| u32::from_str_radix(text, 16).ok();
+        let fields: Vec<_> = text.splitn(8, ' ').collect();
+        let [action, code, session, node, nodes, first, second, name] = fields[..] else {
+            return None;
+        };
+
         Some(Self {
-            action: Action::from_word(next()?)?,
-            code: ReturnCode(hexadecimal(next()?)?),
-            session: hexadecimal(next()?)?,
-            node: next()?.parse().ok()?,
-            nodes: hexadecimal(next()?)?,
-            numbers: [next()?.parse().ok()?, next()?.parse().ok()?],
-            name: next()?.to_owned(),
+            action: Action::from_word(action)?,
+            code: ReturnCode(u32::from_str_radix(code, 16).ok()?),
+            session: u32::from_str_radix(session, 16).ok()?,
+            node: node.parse().ok()?,
+            nodes: u32::from_str_radix(nodes, 16).ok()?,
+            numbers: [first.parse().ok()?, second.parse().ok()?],
+            name: name.to_owned(),
         })
     }
 }

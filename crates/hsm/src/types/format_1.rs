@@ -3,10 +3,9 @@
 
 use zeroize::Zeroizing;
 
-use crate::crypto::check_value::CheckValue;
 use crate::types::attribute::Booleans;
 use crate::types::key::{Class, Key, KeyType, OpenKey};
-use crate::types::names::{Handle, KeyId, Label, UserId};
+use crate::types::names::{Handle, KeyId, Label, UserId, decode_user_ids};
 
 /// The first four bytes of a decrypted masked object in the old storage format 1: the length of its
 /// first field. Masked objects in the current format begin differently.
@@ -14,37 +13,36 @@ pub const BEGINNING: &[u8] = &[0, 0, 0, 4];
 
 /// Decodes a masked object, which is a sequence of fields, each prefixed with its length (4 bytes,
 /// big-endian).
-pub fn decode(mut content: &[u8]) -> Option<OpenKey> {
-    let mut next = || -> Option<&[u8]> {
-        let (length, rest) = content.split_first_chunk()?;
-        let (part, rest) = rest.split_at_checked(u32::from_be_bytes(*length) as usize)?;
-        content = rest;
-        Some(part)
-    };
-    let number = |part: &[u8]| Some(u32::from_be_bytes(part.try_into().ok()?));
-    let user = |part: &[u8]| Some(UserId::from_be_bytes(part.try_into().ok()?));
-    let [class, key_type, m_value, token] = next()?.try_into().ok()?;
+pub fn decode(content: &[u8]) -> Option<OpenKey> {
+    let mut fields = FieldReader { rest: content };
+
+    // The fields are read in the order in which they are stored.
+    let [class, key_type, m_value, token] = fields.array()?;
     let key = Key {
         handle: Handle(0),
         class: Class::from_number(class)?,
         key_type: KeyType::from_number(key_type)?,
         m_value,
         token: token == 1,
-        owner: user(next()?)?,
-        booleans: Booleans::from_bits(number(next()?)?),
-        value_length: number(next()?)?,
-        check_value: CheckValue::try_from(next()?).ok()?,
-        modulus_bits: number(next()?)?,
-        label: Label::new(std::str::from_utf8(next()?).ok()?).ok()?,
-        id: KeyId::new(next()?).ok()?,
-        shared_with: next()?.chunks(2).map(user).collect::<Option<_>>()?,
-        modulus: next()?.to_vec(),
-        public_exponent: next()?.to_vec(),
+        owner: UserId::from_be_bytes(fields.array()?),
+        booleans: Booleans::from_bits(fields.number()?),
+        value_length: fields.number()?,
+        check_value: fields.array()?,
+        modulus_bits: fields.number()?,
+        label: Label::new(fields.text()?).ok()?,
+        id: KeyId::new(fields.bytes()?).ok()?,
+        shared_with: decode_user_ids(fields.bytes()?)?,
+        modulus: fields.bytes()?.to_vec(),
+        public_exponent: fields.bytes()?.to_vec(),
         created: 0,
         others: Vec::new(),
     };
-    let material = Zeroizing::new(next()?.to_vec());
-    content.is_empty().then_some(OpenKey { key, material })
+    let material = Zeroizing::new(fields.bytes()?.to_vec());
+
+    if !fields.rest.is_empty() {
+        return None;
+    }
+    Some(OpenKey { key, material })
 }
 
 /// Builds the associated data for a key's encrypted material from the other columns in its row.
@@ -68,10 +66,37 @@ pub fn seal_context(key: &Key) -> Vec<u8> {
         &key.modulus,
         &key.public_exponent,
     ];
+
     let mut context = b"kmu key 1".to_vec();
     for part in parts {
         context.extend_from_slice(&(part.len() as u64).to_be_bytes());
         context.extend_from_slice(part);
     }
     context
+}
+
+/// Reads length-prefixed fields. Each method consumes one, and returns `None` if it is malformed.
+struct FieldReader<'a> {
+    rest: &'a [u8],
+}
+
+impl<'a> FieldReader<'a> {
+    fn bytes(&mut self) -> Option<&'a [u8]> {
+        let (length, rest) = self.rest.split_first_chunk()?;
+        let (field, rest) = rest.split_at_checked(u32::from_be_bytes(*length) as usize)?;
+        self.rest = rest;
+        Some(field)
+    }
+
+    fn array<const LENGTH: usize>(&mut self) -> Option<[u8; LENGTH]> {
+        self.bytes()?.try_into().ok()
+    }
+
+    fn number(&mut self) -> Option<u32> {
+        self.array().map(u32::from_be_bytes)
+    }
+
+    fn text(&mut self) -> Option<&'a str> {
+        std::str::from_utf8(self.bytes()?).ok()
+    }
 }

@@ -17,7 +17,10 @@ use crate::types::token::Service;
 
 /// Declares an enum whose discriminants are the HSM's numeric codes, with conversions both ways.
 macro_rules! numbered {
-    ($(#[$outer:meta])* $name:ident { $($(#[$doc:meta])* $variant:ident = $number:literal),* $(,)? }) => {
+    (
+        $(#[$outer:meta])*
+        $name:ident { $($(#[$doc:meta])* $variant:ident = $number:literal),* $(,)? }
+    ) => {
         $(#[$outer])*
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
         pub enum $name {
@@ -142,7 +145,7 @@ impl Key {
     #[must_use]
     pub fn attribute(&self, attribute: Attribute) -> Option<AttributeValue> {
         use AttributeValue::{Byte, Bytes, Integer, Number, Text};
-        let asymmetric = !self.modulus.is_empty();
+        let is_asymmetric = !self.modulus.is_empty();
         Some(match attribute {
             Attribute::Class => Byte(self.class.number()),
             Attribute::KeyType => Byte(self.key_type.number()),
@@ -151,8 +154,8 @@ impl Key {
             Attribute::Id => Text(String::from_utf8_lossy(self.id.as_bytes()).into_owned()),
             Attribute::ValueLength => Number(self.value_length),
             Attribute::CheckValue => Integer(self.check_value.to_vec()),
-            Attribute::Modulus if asymmetric => Bytes(self.modulus.clone()),
-            Attribute::ModulusBits if asymmetric => Number(self.modulus_bits),
+            Attribute::Modulus if is_asymmetric => Bytes(self.modulus.clone()),
+            Attribute::ModulusBits if is_asymmetric => Number(self.modulus_bits),
             Attribute::PublicExponent if !self.public_exponent.is_empty() => {
                 Integer(self.public_exponent.clone())
             }
@@ -165,8 +168,10 @@ impl Key {
     /// 65 or 87 in `modulus_bits`.
     #[must_use]
     pub fn parameter_set(&self) -> Option<ParameterSet> {
-        let is_dsa = self.key_type == KeyType::Dsa;
-        is_dsa.then(|| ParameterSet::from_number(self.modulus_bits)).flatten()
+        if self.key_type != KeyType::Dsa {
+            return None;
+        }
+        ParameterSet::from_number(self.modulus_bits)
     }
 
     /// Whether the key may be exported in plaintext: it is extractable, and needs no trusted
@@ -203,9 +208,11 @@ impl Key {
     /// The quorum size for `service`. 0 or 1 means that no other user has to approve.
     #[must_use]
     pub fn m_value_for(&self, service: Service) -> u8 {
-        let separate =
-            if service == Service::ManageKey { self.other(MANAGE_M_VALUE) } else { None };
-        separate.unwrap_or(self.m_value)
+        if service == Service::ManageKey {
+            self.other(MANAGE_M_VALUE).unwrap_or(self.m_value)
+        } else {
+            self.m_value
+        }
     }
 
     /// The larger of the key's usage and management quorum sizes.

@@ -30,11 +30,21 @@ pub type NodeId = u8;
 /// A user's numeric ID. IDs start at 1.
 pub type UserId = u16;
 
+/// Decodes a stored list of big-endian user IDs. Returns `None` if a byte is left over.
+pub(super) fn decode_user_ids(bytes: &[u8]) -> Option<Vec<UserId>> {
+    let (ids, leftover) = bytes.as_chunks();
+    if !leftover.is_empty() {
+        return None;
+    }
+    Some(ids.iter().copied().map(UserId::from_be_bytes).collect())
+}
+
 /// The handle of the HSM's own key encryption key.
 pub const KEY_ENCRYPTION_KEY: Handle = Handle(4);
 
 /// The number of low bits in a handle that hold the serial number. The node ID comes next.
 const SERIAL_BITS: u32 = 18;
+const SERIAL_MASK: u64 = (1 << SERIAL_BITS) - 1;
 
 /// A key handle: `node << 18 | serial`, where `node` created the key and `serial` is a cluster-wide
 /// counter. If the serial number exceeds 18 bits, its high bits go above the node ID, so handles
@@ -47,15 +57,16 @@ impl Handle {
     #[must_use]
     pub fn new(node: NodeId, serial: u64) -> Self {
         let page = serial >> SERIAL_BITS;
-        let low = serial & ((1 << SERIAL_BITS) - 1);
-        Self((page * u64::from(MAX_CLUSTER_SIZE) + u64::from(node)) << SERIAL_BITS | low)
+        let low = serial & SERIAL_MASK;
+        let high = page * u64::from(MAX_CLUSTER_SIZE) + u64::from(node);
+        Self((high << SERIAL_BITS) | low)
     }
 
     /// The key's serial number, which determines the order of key listings.
     #[must_use]
     pub fn serial(self) -> u64 {
         let page = (self.0 >> SERIAL_BITS) / u64::from(MAX_CLUSTER_SIZE);
-        page << SERIAL_BITS | self.0 & ((1 << SERIAL_BITS) - 1)
+        (page << SERIAL_BITS) | (self.0 & SERIAL_MASK)
     }
 
     /// The node that created the key.

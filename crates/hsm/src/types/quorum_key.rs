@@ -24,8 +24,8 @@ impl QuorumKey {
     /// # Errors
     /// [`Unsuitable`] if it isn't an RSA-2048 key.
     pub fn new(key: &PublicKey) -> Result<Self, Unsuitable> {
-        let suits = key.algorithm == Algorithm::Rsa && key.modulus_bits == MODULUS_BITS;
-        if suits { Ok(Self(key.der.clone())) } else { Err(Unsuitable) }
+        let is_suitable = key.algorithm == Algorithm::Rsa && key.modulus_bits == MODULUS_BITS;
+        if is_suitable { Ok(Self(key.der.clone())) } else { Err(Unsuitable) }
     }
 
     /// Verifies a PKCS#1 v1.5 signature with SHA-256.

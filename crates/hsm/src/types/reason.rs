@@ -21,7 +21,10 @@ macro_rules! reasons {
         #[derive(Clone, Debug, PartialEq, Eq)]
         #[non_exhaustive]
         pub enum Reason {
-            $($(#[$doc])* $variant $(($value_type))? $({ $($(#[$field_doc])* $field: $field_type),* })?,)*
+            $(
+                $(#[$doc])*
+                $variant $(($value_type))? $({ $($(#[$field_doc])* $field: $field_type),* })?,
+            )*
         }
 
         impl fmt::Display for Reason {
@@ -41,11 +44,17 @@ macro_rules! reasons {
                 }
             }
 
+            /// Returns the first variant whose message fits `text`, with its fields parsed.
             fn parse(text: &str) -> Option<Self> {
-                None$(.or_else(|| {
-                    let [$($value)? $($($field),*)?] = fields($text, text)?;
-                    Some(Self::$variant $((ReasonField::parse($value)?))? $({ $($field: $field.parse().ok()?),* })?)
-                }))*
+                $(
+                    if let Some([$($value)? $($($field),*)?]) = fields($text, text)
+                        $(&& let Some($value) = ReasonField::parse($value))?
+                        $($(&& let Ok($field) = $field.parse())*)?
+                    {
+                        return Some(Self::$variant $(($value))? $({ $($field),* })?);
+                    }
+                )*
+                None
             }
         }
     };
@@ -135,16 +144,25 @@ impl From<Reason> for Refusal {
 /// Returns the parts of `text` that correspond to the `{}` placeholders in `template`, or `None` if
 /// `text` doesn't fit. For example, `key {} is locked` and `key 6 is locked` give `["6"]`.
 fn fields<'a, const COUNT: usize>(template: &str, text: &'a str) -> Option<[&'a str; COUNT]> {
-    let Some((prefix, rest)) = template.split_once("{}") else {
-        return (template == text).then_some([""; COUNT]);
-    };
-    let (mut text, mut fields) = (text.strip_prefix(prefix)?, [""; COUNT]);
-    for (at, after) in rest.split("{}").enumerate() {
-        let is_last = at + 1 == COUNT;
-        (fields[at], text) =
-            if is_last { (text.strip_suffix(after)?, "") } else { text.split_once(after)? };
+    let mut literals = template.split("{}");
+    let mut rest = text.strip_prefix(literals.next()?)?;
+
+    // Each field extends to the literal that follows its placeholder.
+    let mut fields = [""; COUNT];
+    for (index, literal) in literals.enumerate() {
+        let is_last = index + 1 == COUNT;
+        if is_last {
+            // Match from the end, because the field may itself contain the literal.
+            fields[index] = rest.strip_suffix(literal)?;
+            rest = "";
+        } else {
+            let (field, after_literal) = rest.split_once(literal)?;
+            fields[index] = field;
+            rest = after_literal;
+        }
     }
-    Some(fields)
+
+    if rest.is_empty() { Some(fields) } else { None }
 }
 
 /// A type that can be parsed as the single field of a [`Reason`] variant.

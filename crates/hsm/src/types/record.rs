@@ -13,7 +13,7 @@ use crate::crypto::check_value::CheckValue;
 use crate::types::attribute::{Attribute, AttributeNumber, Booleans};
 use crate::types::format_1;
 use crate::types::key::{Class, Key, KeyType, OpenKey};
-use crate::types::names::{Handle, KeyId, Label, UserId};
+use crate::types::names::{Handle, KeyId, Label, decode_user_ids};
 
 const CLASS: AttributeNumber = Attribute::Class as AttributeNumber;
 const TOKEN: AttributeNumber = Attribute::Token as AttributeNumber;
@@ -39,6 +39,9 @@ const BOOLEANS: AttributeNumber = KMU_BASE + 5;
 /// The first kmu-specific attribute number.
 const KMU_BASE: AttributeNumber = 1 << 31;
 
+/// The bytes before an attribute's value: its number and its length.
+const HEADER_LENGTH: usize = 8;
+
 /// Encodes a key with its material.
 #[must_use]
 pub fn encode(key: &Key, material: &[u8]) -> Zeroizing<Vec<u8>> {
@@ -54,9 +57,10 @@ pub fn encode(key: &Key, material: &[u8]) -> Zeroizing<Vec<u8>> {
         (M_VALUE, key.m_value.into()),
         (CREATED, key.created),
     ];
-    let numbers = numbers.map(|(attribute, value)| (attribute, value.to_be_bytes()));
+    let encoded_numbers = numbers.map(|(attribute, value)| (attribute, value.to_be_bytes()));
+
     let shared_with: Vec<u8> = key.shared_with.iter().flat_map(|id| id.to_be_bytes()).collect();
-    let texts = [
+    let byte_strings = [
         (LABEL, key.label.as_str().as_bytes()),
         (ID, key.id.as_bytes()),
         (SHARED_WITH, &shared_with),
@@ -65,17 +69,26 @@ pub fn encode(key: &Key, material: &[u8]) -> Zeroizing<Vec<u8>> {
         (PUBLIC_EXPONENT, &key.public_exponent),
         (MATERIAL, material),
     ];
-    let numbers = numbers.iter().map(|(attribute, value)| (*attribute, value.as_slice()));
-    let others = key.others.iter().map(|(attribute, value)| (*attribute, value.as_slice()));
-    write(&numbers.chain(texts).chain(others).collect::<Vec<_>>())
+
+    let count = encoded_numbers.len() + byte_strings.len() + key.others.len();
+    let mut attributes = Vec::with_capacity(count);
+    for (attribute, value) in &encoded_numbers {
+        attributes.push((*attribute, value.as_slice()));
+    }
+    attributes.extend(byte_strings);
+    for (attribute, value) in &key.others {
+        attributes.push((*attribute, value.as_slice()));
+    }
+    write(&attributes)
 }
 
 /// Encodes a list of attributes.
 pub(crate) fn write(attributes: &[(AttributeNumber, &[u8])]) -> Zeroizing<Vec<u8>> {
     // Allocate the exact size up front, because reallocating would leave key material in freed
     // memory.
-    let length = attributes.iter().map(|(_, value)| 8 + value.len()).sum();
+    let length = attributes.iter().map(|(_, value)| HEADER_LENGTH + value.len()).sum();
     let mut record = Zeroizing::new(Vec::with_capacity(length));
+
     for (attribute, value) in attributes {
         record.extend_from_slice(&attribute.to_be_bytes());
         // The cast can't truncate, because attribute values are far shorter than 4 GiB.
@@ -91,6 +104,7 @@ pub fn decode(record: &[u8]) -> Option<OpenKey> {
     if record.starts_with(format_1::BEGINNING) {
         return format_1::decode(record);
     }
+
     let mut attributes = attributes(record)?;
     let mut take = |attribute: AttributeNumber| attributes.remove(&attribute);
     let key = Key {
@@ -100,7 +114,7 @@ pub fn decode(record: &[u8]) -> Option<OpenKey> {
         label: Label::new(std::str::from_utf8(take(LABEL)?).ok()?).ok()?,
         id: KeyId::new(take(ID)?).ok()?,
         owner: number(take(OWNER)?)?,
-        shared_with: users(take(SHARED_WITH)?)?,
+        shared_with: decode_user_ids(take(SHARED_WITH)?)?,
         m_value: number(take(M_VALUE)?)?,
         token: number::<u8>(take(TOKEN)?)? == 1,
         booleans: Booleans::from_bits(number(take(BOOLEANS)?)?),
@@ -113,6 +127,8 @@ pub fn decode(record: &[u8]) -> Option<OpenKey> {
         others: Vec::new(),
     };
     let material = Zeroizing::new(take(MATERIAL)?.to_vec());
+
+    // Preserve the attributes that have no field of their own.
     let others = attributes.into_iter().map(|(attribute, value)| (attribute, value.to_vec()));
     Some(OpenKey { key: Key { others: others.collect(), ..key }, material })
 }
@@ -124,20 +140,19 @@ pub(crate) fn attributes(mut record: &[u8]) -> Option<BTreeMap<AttributeNumber, 
         let (attribute, rest) = record.split_first_chunk()?;
         let (length, rest) = rest.split_first_chunk()?;
         let (value, rest) = rest.split_at_checked(u32::from_be_bytes(*length) as usize)?;
-        if attributes.insert(AttributeNumber::from_be_bytes(*attribute), value).is_some() {
+        record = rest;
+
+        let attribute = AttributeNumber::from_be_bytes(*attribute);
+        let is_repeated = attributes.insert(attribute, value).is_some();
+        if is_repeated {
             return None;
         }
-        record = rest;
     }
     Some(attributes)
 }
 
 fn number<T: TryFrom<u64>>(value: &[u8]) -> Option<T> {
     u64::from_be_bytes(value.try_into().ok()?).try_into().ok()
-}
-
-fn users(value: &[u8]) -> Option<Vec<UserId>> {
-    value.chunks(2).map(|id| Some(UserId::from_be_bytes(id.try_into().ok()?))).collect()
 }
 
 #[cfg(test)]

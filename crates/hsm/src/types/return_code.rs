@@ -17,7 +17,10 @@ pub enum Origin {
 /// Defines the `ReturnCode` constants, `ReturnCode::description` and the `RETURN_CODES` table from
 /// a single list of return codes.
 macro_rules! return_codes {
-    ($($(#[$doc:meta])* $name:ident = $number:literal, $prefix:literal $text:literal, $origin:ident;)*) => {
+    ($(
+        $(#[$doc:meta])*
+        $name:ident = $number:literal, $prefix:literal $text:literal, $origin:ident;
+    )*) => {
         impl ReturnCode {
             $($(#[$doc])* pub const $name: Self = Self($number);)*
 
@@ -57,7 +60,8 @@ return_codes! {
     /// The user cancelled the request.
     CANCELLED = 0x36, "CSP Error: " "ERR_CANCELLED", Kmu;
     /// The command isn't possible in the HSM's current state.
-    INVALID_STATE = 0x82, "HSM Error: " "Invalid command in the current state/configuration", Public;
+    INVALID_STATE = 0x82, "HSM Error: "
+        "Invalid command in the current state/configuration", Public;
     /// The password is too short or too long.
     INVALID_PASSWORD = 0x83, "HSM Error: " "min pswd len 7 and max pswd len 32", Kmu;
     /// The parameters are invalid.
@@ -73,7 +77,8 @@ return_codes! {
     /// The user still owns keys.
     USER_OWNS_KEYS = 0x9c, "HSM Error: " "This user owns keys and can't be deleted", Kmu;
     /// There is no user with this name and type.
-    UNKNOWN_USER_NAME = 0x9d, "HSM Error: " "user isn't initialized or user with this name doesn't exist", Public;
+    UNKNOWN_USER_NAME = 0x9d, "HSM Error: "
+        "user isn't initialized or user with this name doesn't exist", Public;
     /// Another user already has this name.
     USER_EXISTS = 0x9e, "HSM Error: " "This user is already created", Kmu;
     /// A user is already logged in to this session.
@@ -85,21 +90,26 @@ return_codes! {
     /// The account is locked after too many wrong passwords.
     USER_LOCKED = 0xa5, "HSM Error: " "This user is locked after too many login failures", Kmu;
     /// The handle doesn't refer to a key or certificate that is visible to the user.
-    INVALID_HANDLE = 0xa8, "HSM Error: " "Invalid object handle is passed to this operation", Public;
+    INVALID_HANDLE = 0xa8, "HSM Error: "
+        "Invalid object handle is passed to this operation", Public;
     /// The key doesn't have this attribute.
-    ATTRIBUTE_NOT_FOUND = 0xa9, "HSM Error: " "This object doesn't have the requested attribute", Kmu;
+    ATTRIBUTE_NOT_FOUND = 0xa9, "HSM Error: "
+        "This object doesn't have the requested attribute", Kmu;
     /// The attribute can't be changed, or not to this value.
-    ATTRIBUTE_READ_ONLY = 0xaa, "HSM Error: " "This attribute value can't be set on this object", Kmu;
+    ATTRIBUTE_READ_ONLY = 0xaa, "HSM Error: "
+        "This attribute value can't be set on this object", Kmu;
     /// The partition has reached its limit for keys or certificates.
     KEY_STORE_FULL = 0xac, "HSM Error: " "No more keys can be stored, MaxKeys is reached", Kmu;
     /// The node is read-only.
     WRITE_REFUSED = 0xad, "HSM Error: " "This HSM is read-only, nothing was changed on it", Kmu;
     /// FIPS mode, or the cluster's configuration, forbids the operation.
-    POLICY_VIOLATION = 0xb3, "HSM Error: " "This operation violates the current configured/FIPS policies", Public;
+    POLICY_VIOLATION = 0xb3, "HSM Error: "
+        "This operation violates the current configured/FIPS policies", Public;
     /// Another key already has this ID.
     DUPLICATE_KEY_ID = 0xb4, "HSM Error: " "A key with this ID already exists", Kmu;
     /// The key's quorum size (M value) exceeds the number of users who could approve.
-    M_VALUE_TOO_LARGE = 0xb5, "HSM Error: " "M value is more than the number of users of the key", Kmu;
+    M_VALUE_TOO_LARGE = 0xb5, "HSM Error: "
+        "M value is more than the number of users of the key", Kmu;
     /// A key can't be shared with its own owner.
     SHARED_WITH_OWNER = 0xb6, "HSM Error: " "A key can't be shared with its own owner", Kmu;
     /// There are no more free handles.
@@ -120,7 +130,8 @@ return_codes! {
     RECORD_DAMAGED = 0xbd, "HSM Error: " "Stored object fails its integrity check", Kmu;
     /// The officers' quorum size (M value) would exceed the number of officers with a registered
     /// key.
-    TOO_FEW_OFFICERS = 0xbf, "HSM Error: " "M value is more than the number of officers with a registered key", Kmu;
+    TOO_FEW_OFFICERS = 0xbf, "HSM Error: "
+        "M value is more than the number of officers with a registered key", Kmu;
     /// A quorum token was requested for an operation that doesn't need approval.
     QUORUM_NOT_ASKED = 0xc0, "HSM Error: " "This key doesn't need approvals", Kmu;
     /// The data isn't a valid quorum token for this cluster. Also returned for an attempt to
@@ -143,11 +154,14 @@ return_codes! {
     /// operation.
     INVALID_USER_TYPE = 0xdb, "HSM Error: " "Invalid User Type.", Public;
     /// The node doesn't respond, or nothing was sent to it.
-    SERVER_UNAVAILABLE = 0x3000_0085, "HSM CLUSTER ERROR: " "Server in cluster is unavailable", Public;
+    SERVER_UNAVAILABLE = 0x3000_0085, "HSM CLUSTER ERROR: "
+        "Server in cluster is unavailable", Public;
     /// The key hasn't reached this node yet.
-    NOT_SYNCHRONIZED = 0x3000_0086, "HSM CLUSTER ERROR: " "Key is not synchronized to this server yet", Kmu;
+    NOT_SYNCHRONIZED = 0x3000_0086, "HSM CLUSTER ERROR: "
+        "Key is not synchronized to this server yet", Kmu;
     /// The key reached fewer nodes than the request requires (RET_CLUSTER_OPERATION_INCOMPLETE).
-    INCOMPLETE = 0x3000_0087, "HSM CLUSTER ERROR: " "Operation is not complete on all the servers", Kmu;
+    INCOMPLETE = 0x3000_0087, "HSM CLUSTER ERROR: "
+        "Operation is not complete on all the servers", Kmu;
     /// None of the cluster's nodes responded, or its database can't be reached. If the connection
     /// broke during a commit, the change may have taken effect.
     DAEMON_UNREACHABLE = 0x4000_0040, "LIQUIDSECURITY: " "Daemon socket connection error", Public;

@@ -76,12 +76,12 @@ impl KeyTemplate {
     /// Like [`KeyTemplate::new`], but with the default attributes for `class` and `key_type`.
     #[must_use]
     pub fn initial(class: Class, key_type: KeyType) -> Self {
-        let is_hidden = class != Class::Public;
+        let is_private_or_secret = class != Class::Public;
         let booleans = Booleans::of(initial_uses(class, key_type))
             .with(Attribute::Destroyable, true)
             .with(Attribute::Extractable, true)
-            .with(Attribute::Private, is_hidden)
-            .with(Attribute::Sensitive, is_hidden);
+            .with(Attribute::Private, is_private_or_secret)
+            .with(Attribute::Sensitive, is_private_or_secret);
         Self::new(booleans)
     }
 }

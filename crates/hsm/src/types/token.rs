@@ -63,7 +63,8 @@ impl Service {
     /// The number that the client uses for this service, such as 3 for `USER_MGMT`.
     #[must_use]
     pub fn number(self) -> u8 {
-        SERVICES.iter().find(|row| row.2 == self).map_or(0, |row| row.0)
+        let row = SERVICES.into_iter().find(|(.., service)| *service == self);
+        row.map_or(0, |(number, ..)| number)
     }
 
     /// Returns whether operations in this category are approved by crypto officers. The others,
@@ -76,13 +77,15 @@ impl Service {
     /// The name that the client uses for this service, such as `USER_MGMT`.
     #[must_use]
     pub fn name(self) -> &'static str {
-        SERVICES.iter().find(|row| row.2 == self).map_or("", |row| row.1)
+        let row = SERVICES.into_iter().find(|(.., service)| *service == self);
+        row.map_or("", |(_, name, _)| name)
     }
 
     /// The service with this number.
     #[must_use]
     pub fn from_number(number: u32) -> Option<Self> {
-        SERVICES.iter().find(|row| u32::from(row.0) == number).map(|row| row.2)
+        let row = SERVICES.into_iter().find(|(row_number, ..)| u32::from(*row_number) == number);
+        row.map(|(.., service)| service)
     }
 }
 
@@ -127,22 +130,25 @@ impl Token {
             &self.nonce,
         ]
         .concat();
-        record.extend_from_slice(&mac::authenticate(&authentication_key(cluster_key), &record));
+
+        let tag = mac::authenticate(&authentication_key(cluster_key), &record);
+        record.extend_from_slice(&tag);
         record
     }
 
     /// Decodes a token. Returns `None` if this cluster didn't create it, or it was changed.
     #[must_use]
     pub fn decode(record: &[u8], cluster_key: &SealingKey) -> Option<Self> {
-        let (signed, code) = record.split_at_checked(SIGNED_LENGTH)?;
-        if !mac::is_authentic(&authentication_key(cluster_key), signed, code) {
+        let (signed, tag) = record.split_at_checked(SIGNED_LENGTH)?;
+        if !mac::is_authentic(&authentication_key(cluster_key), signed, tag) {
             return None;
         }
+
         let mut rest = signed.strip_prefix(FORMAT)?;
-        let service =
-            Service::from_number(u32::from_be_bytes([0, 0, 0, take::<1>(&mut rest)?[0]]))?;
+        let [service_number] = take(&mut rest)?;
+        let service = Service::from_number(service_number.into())?;
         let requester = UserId::from_be_bytes(take(&mut rest)?);
-        let _zero: [u8; 4] = take(&mut rest)?;
+        let _padding: [u8; 4] = take(&mut rest)?;
         Some(Self {
             service,
             requester,

@@ -28,38 +28,44 @@ pub enum UserType {
     PrecryptoOfficer,
 }
 
-/// The numeric code and the abbreviation that the client uses for each user type.
-const USER_TYPES: [(u8, &str, UserType); 5] = [
-    (1, "CU", UserType::CryptoUser),
-    (2, "CO", UserType::CryptoOfficer),
-    (3, "PCO", UserType::PrimaryCryptoOfficer),
-    (5, "AU", UserType::ApplianceUser),
-    (6, "PRECO", UserType::PrecryptoOfficer),
+/// The numeric code and the abbreviation that the client uses for a user type.
+struct UserTypeInfo {
+    number: u8,
+    word: &'static str,
+    user_type: UserType,
+}
+
+const USER_TYPES: [UserTypeInfo; 5] = [
+    UserTypeInfo { number: 1, word: "CU", user_type: UserType::CryptoUser },
+    UserTypeInfo { number: 2, word: "CO", user_type: UserType::CryptoOfficer },
+    UserTypeInfo { number: 3, word: "PCO", user_type: UserType::PrimaryCryptoOfficer },
+    UserTypeInfo { number: 5, word: "AU", user_type: UserType::ApplianceUser },
+    UserTypeInfo { number: 6, word: "PRECO", user_type: UserType::PrecryptoOfficer },
 ];
 
 impl UserType {
     /// The number that the client uses for this type, such as 1 for CU.
     #[must_use]
     pub fn number(self) -> u8 {
-        USER_TYPES.iter().find(|row| row.2 == self).map_or(0, |row| row.0)
+        USER_TYPES.iter().find(|row| row.user_type == self).map_or(0, |row| row.number)
     }
 
     /// The client's abbreviation for this type, such as `CU`.
     #[must_use]
     pub fn word(self) -> &'static str {
-        USER_TYPES.iter().find(|row| row.2 == self).map_or("Unknown", |row| row.1)
+        USER_TYPES.iter().find(|row| row.user_type == self).map_or("Unknown", |row| row.word)
     }
 
     /// The type with this number.
     #[must_use]
     pub fn from_number(number: u8) -> Option<Self> {
-        USER_TYPES.iter().find(|row| row.0 == number).map(|row| row.2)
+        USER_TYPES.iter().find(|row| row.number == number).map(|row| row.user_type)
     }
 
     /// The type with this abbreviation.
     #[must_use]
     pub fn from_word(word: &str) -> Option<Self> {
-        USER_TYPES.iter().find(|row| row.1 == word).map(|row| row.2)
+        USER_TYPES.iter().find(|row| row.word == word).map(|row| row.user_type)
     }
 }
 
