@@ -105,9 +105,9 @@ impl Admitted<'_> {
         signature: &[u8],
     ) -> Answer<bool> {
         Answer::of(|| {
-            let open = self.key_for(key, Attribute::Verify, &mut self.permit())?;
-            scheme.check(&open.key, Class::Public)?;
-            scheme.verify(&open, data, signature)
+            let open_key = self.key_for(key, Attribute::Verify, &mut self.permit())?;
+            scheme.check(&open_key.key, Class::Public)?;
+            scheme.verify(&open_key, data, signature)
         })
     }
 }

@@ -81,10 +81,12 @@ impl Drop for Work {
 fn enter() {
     THREAD.set(ThreadState::Working);
     loop {
+        // Count this thread before checking for a fork, so that `prepare` can't overlook it.
         WORKING_THREADS.fetch_add(1, Ordering::SeqCst);
         if FORKING.load(Ordering::SeqCst) == 0 {
             return;
         }
+
         WORKING_THREADS.fetch_sub(1, Ordering::SeqCst);
         thread::sleep(POLL_INTERVAL);
     }
@@ -105,9 +107,11 @@ pub fn waiting<T>(wait: impl FnOnce() -> T) -> T {
             enter();
         }
     }
+
     if THREAD.get() != ThreadState::Working {
         return wait();
     }
+
     leave(ThreadState::Waiting);
     let _resume = Resume;
     wait()
@@ -155,8 +159,10 @@ pub fn in_parent() {
 /// The handler to run in the child after a fork, where only this thread exists.
 pub fn in_child() {
     let is_torn = THREAD.get() == ThreadState::Working;
+    let working_threads = if is_torn { 1 } else { 0 };
+
     FORKING.store(0, Ordering::SeqCst);
-    WORKING_THREADS.store(usize::from(is_torn), Ordering::SeqCst);
+    WORKING_THREADS.store(working_threads, Ordering::SeqCst);
     CACHED_PID.store(0, Ordering::SeqCst);
     WAS_FORKED_MID_OPERATION.fetch_or(is_torn, Ordering::SeqCst);
 }
@@ -177,15 +183,18 @@ pub fn watch() {
 /// Returns the current process ID, which is cached once `watch` has been called.
 #[must_use]
 pub fn process() -> u32 {
-    match CACHED_PID.load(Ordering::Relaxed) {
-        0 if !HAS_FORK_HANDLERS.load(Ordering::Relaxed) => std::process::id(),
-        0 => {
-            let process = std::process::id();
-            CACHED_PID.store(process, Ordering::Relaxed);
-            process
-        }
-        process => process,
+    let cached_pid = CACHED_PID.load(Ordering::Relaxed);
+    if cached_pid != 0 {
+        return cached_pid;
     }
+
+    if !HAS_FORK_HANDLERS.load(Ordering::Relaxed) {
+        return std::process::id();
+    }
+
+    let pid = std::process::id();
+    CACHED_PID.store(pid, Ordering::Relaxed);
+    pid
 }
 
 #[cfg(test)]
