@@ -12,7 +12,7 @@ use zeroize::Zeroizing;
 use super::curve::{self, Curve, ED25519};
 use super::engine::Engine;
 use super::rsa::RSA;
-use super::{Error, aws_lc_ec, dsa, ec_key, numbers, rsa};
+use super::{Error, dsa, ec_key, numbers, rsa};
 
 /// id-dsa, RFC 3279 section 2.3.2.
 pub(super) const DSA: ObjectIdentifier = ObjectIdentifier::new_unwrap("1.2.840.10040.4.1");
@@ -64,6 +64,7 @@ impl PublicKey {
     pub fn from_der(bytes: &[u8]) -> Result<Self, Error> {
         let info = SubjectPublicKeyInfoRef::from_der(bytes).map_err(|_| Error::InvalidKey)?;
         let key = info.subject_public_key.as_bytes().ok_or(Error::InvalidKey)?;
+
         match info.algorithm.oid {
             RSA => {
                 check_rsa_parameters(&info.algorithm)?;
@@ -74,7 +75,7 @@ impl PublicKey {
                 let curve = ec_key::outer_curve(&info.algorithm)?.ok_or(Error::InvalidKey)?;
                 Self::from_point(curve, key)
             }
-            ed25519 if ed25519 == ED25519.object_identifier => {
+            oid if oid == ED25519.object_identifier => {
                 check_no_parameters(&info.algorithm)?;
                 Self::from_point(&ED25519, key)
             }
@@ -97,10 +98,9 @@ impl PublicKey {
     /// [`Error::InvalidKey`] if the result isn't an RSA key of 1024 to 4096 bits.
     pub fn from_rsa(modulus: &[u8], exponent: &[u8]) -> Result<Self, Error> {
         let der = rsa::public_key_from(modulus, exponent)?;
-        let (modulus, public_exponent) = (
-            rsa::strip_leading_zeros(modulus).to_vec(),
-            rsa::strip_leading_zeros(exponent).to_vec(),
-        );
+
+        let modulus = rsa::strip_leading_zeros(modulus).to_vec();
+        let public_exponent = rsa::strip_leading_zeros(exponent).to_vec();
         let modulus_bits = numbers::bits(&modulus);
         Ok(Self { algorithm: Algorithm::Rsa, modulus, modulus_bits, public_exponent, der })
     }
@@ -140,11 +140,11 @@ impl PublicKey {
     /// The curve of an EC key.
     #[must_use]
     pub fn curve(&self) -> Option<&'static Curve> {
-        (self.algorithm == Algorithm::Ec).then(|| curve::by_nid(self.modulus_bits)).flatten()
+        if self.algorithm == Algorithm::Ec { curve::by_nid(self.modulus_bits) } else { None }
     }
 
     /// Whether `given`, the BIT STRING of a SubjectPublicKeyInfo, encodes this key.
-    fn is(&self, given: &[u8]) -> Result<bool, Error> {
+    fn is_encoded_by(&self, given: &[u8]) -> Result<bool, Error> {
         if let Some(curve) = self.curve() {
             return Ok(curve.uncompressed(given)? == self.modulus);
         }
@@ -179,18 +179,22 @@ impl PrivateKey {
             ec_key::EC_PUBLIC_KEY => {
                 Self::from_sec1(private_key, ec_key::outer_curve(&info.algorithm)?)?
             }
-            ed25519 if ed25519 == ED25519.object_identifier => {
+            oid if oid == ED25519.object_identifier => {
                 check_no_parameters(&info.algorithm)?;
                 let secret = ed25519_secret(private_key)?;
                 Self::from_pair(&ED25519, secret, ED25519.public_point(secret)?)?
             }
             _ => return Err(Error::UnknownAlgorithm),
         };
-        match info.public_key.map(|given| given.as_bytes()) {
-            None => Ok(key),
-            Some(Some(given)) if key.public.is(given)? => Ok(key),
-            Some(_) => Err(Error::Mismatch),
+
+        // PKCS#8 may include the public key, which must then match the computed one.
+        if let Some(included_key) = info.public_key {
+            let bytes = included_key.as_bytes().ok_or(Error::Mismatch)?;
+            if !key.public.is_encoded_by(bytes)? {
+                return Err(Error::Mismatch);
+            }
         }
+        Ok(key)
     }
 
     /// Parses a PKCS#1 RSAPrivateKey.
@@ -212,8 +216,9 @@ impl PrivateKey {
         primes: &[&[u8]],
         others: [Option<&[u8]>; 3],
     ) -> Result<Self, Error> {
-        let (public, private) = (public_exponent, private_exponent);
-        Self::from_rsa(rsa::private_key_from(modulus, public, private, primes, others)?)
+        let der =
+            rsa::private_key_from(modulus, public_exponent, private_exponent, primes, others)?;
+        Self::from_rsa(der)
     }
 
     /// Builds an EC key from its secret scalar, big endian.
@@ -236,17 +241,19 @@ impl PrivateKey {
     /// Same as [`PrivateKey::from_der`]. Returns [`Error::InvalidKey`] if no curve is specified.
     pub fn from_sec1(bytes: &[u8], outer: Option<&'static Curve>) -> Result<Self, Error> {
         let key = ec_key::read(bytes)?;
-        let curve = match (outer, key.curve) {
-            (Some(outer), Some(inner)) if outer != inner => return Err(Error::Mismatch),
-            (outer, inner) => outer.or(inner).ok_or(Error::InvalidKey)?,
-        };
+        let curve = outer.or(key.curve).ok_or(Error::InvalidKey)?;
+        if key.curve.is_some_and(|inner| inner != curve) {
+            return Err(Error::Mismatch);
+        }
+
         let secret = curve.secret(key.scalar)?;
         let point = curve.public_point(&secret)?;
-        if let Some(given) = key.point
-            && curve.uncompressed(given)? != point
+        if let Some(included_point) = key.point
+            && curve.uncompressed(included_point)? != point
         {
             return Err(Error::Mismatch);
         }
+
         Self::from_pair(curve, &secret, point)
     }
 
@@ -287,9 +294,11 @@ impl PrivateKey {
         random: &mut dyn CryptoRng,
     ) -> Result<Self, Error> {
         let der = rsa::generate_weak(bits, exponent, random)?;
+
+        // Assemble the public key here, because `PublicKey::from_der` rejects short moduli.
         let public_der = rsa::public_key_of(&der)?;
-        let modulus =
-            rsa::strip_leading_zeros(&rsa::verifying_key(&public_der)?.n().to_be_bytes()).to_vec();
+        let padded_modulus = rsa::verifying_key(&public_der)?.n().to_be_bytes();
+        let modulus = rsa::strip_leading_zeros(&padded_modulus).to_vec();
         let public = PublicKey {
             algorithm: Algorithm::Rsa,
             modulus_bits: numbers::bits(&modulus),
@@ -320,6 +329,7 @@ impl PrivateKey {
             let secret = ed25519_secret(info.private_key.as_bytes())?;
             return Ok((&ED25519, Zeroizing::new(secret.to_vec())));
         }
+
         if info.algorithm.oid != ec_key::EC_PUBLIC_KEY {
             return Err(Error::InvalidKey);
         }
@@ -339,10 +349,12 @@ impl Engine {
         curve: &Curve,
         random: &mut dyn CryptoRng,
     ) -> Result<PrivateKey, Error> {
-        match curve.aws_lc(self).and_then(aws_lc_ec::AwsLcCurve::generate) {
-            Some((secret, point)) => PrivateKey::from_pair(curve, &secret, point),
-            None => PrivateKey::generate_ec(curve, random),
+        if let Some(aws_lc_curve) = curve.aws_lc(self)
+            && let Some((secret, point)) = aws_lc_curve.generate()
+        {
+            return PrivateKey::from_pair(curve, &secret, point);
         }
+        PrivateKey::generate_ec(curve, random)
     }
 
     /// Generates an RSA key pair, using AWS-LC if it is selected and supports the size and
@@ -356,11 +368,12 @@ impl Engine {
         exponent: u64,
         random: &mut dyn CryptoRng,
     ) -> Result<PrivateKey, Error> {
-        let fast = (self == Self::AwsLc).then(|| rsa::generate_fast(bits, exponent)).flatten();
-        match fast {
-            Some(der) => PrivateKey::from_rsa(der),
-            None => PrivateKey::generate_rsa(bits, exponent, random),
+        if self == Self::AwsLc
+            && let Some(der) = rsa::generate_fast(bits, exponent)
+        {
+            return PrivateKey::from_rsa(der);
         }
+        PrivateKey::generate_rsa(bits, exponent, random)
     }
 }
 

@@ -30,7 +30,10 @@ pub(super) const P384: AwsLcCurve = AwsLcCurve { group: EC_group_p384, length: 4
 pub(super) const P521: AwsLcCurve = AwsLcCurve { group: EC_group_p521, length: 66 };
 
 /// An owned pointer to an AWS-LC object, with the function that frees it.
-struct OwnedPtr<T>(NonNull<T>, unsafe extern "C" fn(*mut T));
+struct OwnedPtr<T> {
+    pointer: NonNull<T>,
+    free: unsafe extern "C" fn(*mut T),
+}
 
 impl<T> OwnedPtr<T> {
     /// Takes ownership of `value`. Returns `None` if it is null.
@@ -39,18 +42,18 @@ impl<T> OwnedPtr<T> {
     /// `value` must be null, or point to a live object that `free` releases. Nothing else may free
     /// the object, unless the `OwnedPtr` is given up with `mem::forget`.
     unsafe fn new(value: *mut T, free: unsafe extern "C" fn(*mut T)) -> Option<Self> {
-        NonNull::new(value).map(|value| Self(value, free))
+        NonNull::new(value).map(|pointer| Self { pointer, free })
     }
 
     fn get(&self) -> *mut T {
-        self.0.as_ptr()
+        self.pointer.as_ptr()
     }
 }
 
 impl<T> Drop for OwnedPtr<T> {
     fn drop(&mut self) {
         // SAFETY: by the contract of `new`, this value owns the object, and the function frees it.
-        unsafe { (self.1)(self.get()) };
+        unsafe { (self.free)(self.get()) };
     }
 }
 
@@ -59,8 +62,9 @@ fn succeeded(returned: c_int) -> Option<()> {
     if returned != 1 {
         // SAFETY: this only clears the calling thread's error queue.
         unsafe { ERR_clear_error() };
+        return None;
     }
-    (returned == 1).then_some(())
+    Some(())
 }
 
 fn number(bytes: &[u8]) -> Option<OwnedPtr<BIGNUM>> {
@@ -75,6 +79,11 @@ impl AwsLcCurve {
         unsafe { (self.group)() }
     }
 
+    /// The length of an uncompressed point: a prefix byte and two coordinates.
+    fn point_length(self) -> usize {
+        1 + 2 * self.length
+    }
+
     /// Allocates an empty key on this curve.
     fn key(self) -> Option<OwnedPtr<EC_KEY>> {
         // SAFETY: `EC_KEY_new` returns null or a newly allocated key, and the group is static.
@@ -87,13 +96,17 @@ impl AwsLcCurve {
 
     /// Reads an uncompressed point, and checks that it is on the curve.
     fn point(self, bytes: &[u8]) -> Option<OwnedPtr<EC_POINT>> {
-        let (start, length) = (bytes.as_ptr(), bytes.len());
-        // SAFETY: the point is newly allocated, and `start` is valid for `length` bytes.
+        let no_context = ptr::null_mut();
+        // SAFETY: the point is newly allocated, and `bytes` is passed with its own length.
         unsafe {
             let point = OwnedPtr::new(EC_POINT_new(self.group()), EC_POINT_free)?;
-            let read =
-                EC_POINT_oct2point(self.group(), point.get(), start, length, ptr::null_mut());
-            succeeded(read)?;
+            succeeded(EC_POINT_oct2point(
+                self.group(),
+                point.get(),
+                bytes.as_ptr(),
+                bytes.len(),
+                no_context,
+            ))?;
             Some(point)
         }
     }
@@ -102,24 +115,34 @@ impl AwsLcCurve {
     pub fn generate(self) -> Option<(Zeroizing<Vec<u8>>, Vec<u8>)> {
         let key = self.key()?;
         let mut secret = Zeroizing::new(vec![0; self.length]);
-        let mut point = vec![0; 1 + 2 * self.length];
+        let mut point = vec![0; self.point_length()];
         let form = point_conversion_form_t::POINT_CONVERSION_UNCOMPRESSED;
-        let (output, length) = (point.as_mut_ptr(), point.len());
-        // SAFETY: `number` and `public` point into `key`, which outlives them. Each output buffer
+        let no_context = ptr::null_mut();
+
+        // SAFETY: `scalar` and `public` point into `key`, which outlives them. Each output buffer
         // is passed with its own length.
         let written = unsafe {
             succeeded(EC_KEY_generate_key(key.get()))?;
-            let number = EC_KEY_get0_private_key(key.get());
-            succeeded(BN_bn2bin_padded(secret.as_mut_ptr(), secret.len(), number))?;
+            let scalar = EC_KEY_get0_private_key(key.get());
+            succeeded(BN_bn2bin_padded(secret.as_mut_ptr(), secret.len(), scalar))?;
             let public = EC_KEY_get0_public_key(key.get());
-            EC_POINT_point2oct(self.group(), public, form, output, length, ptr::null_mut())
+            EC_POINT_point2oct(
+                self.group(),
+                public,
+                form,
+                point.as_mut_ptr(),
+                point.len(),
+                no_context,
+            )
         };
-        (written == length).then_some((secret, point))
+
+        if written == point.len() { Some((secret, point)) } else { None }
     }
 
     /// Loads a private scalar, which is as long as the order.
     pub fn open(self, secret: &[u8]) -> Option<EcKey> {
-        let (key, secret) = (self.key()?, number(secret)?);
+        let key = self.key()?;
+        let secret = number(secret)?;
         // SAFETY: both pointers are valid, and the key copies the scalar.
         succeeded(unsafe { EC_KEY_set_private_key(key.get(), secret.get()) })?;
         Some(EcKey { curve: self, key })
@@ -129,32 +152,54 @@ impl AwsLcCurve {
     /// order.
     pub fn public_point(self, secret: &[u8]) -> Option<Vec<u8>> {
         let secret = number(secret)?;
-        let (group, no_context) = (self.group(), ptr::null_mut());
-        let mut bytes = vec![0; 1 + 2 * self.length];
+        let group = self.group();
+        let no_context = ptr::null_mut();
+        let mut bytes = vec![0; self.point_length()];
         let form = point_conversion_form_t::POINT_CONVERSION_UNCOMPRESSED;
+
         // SAFETY: the point is newly allocated, the group and scalar are valid, and the buffer is
         // passed with its own length.
         let written = unsafe {
             let point = OwnedPtr::new(EC_POINT_new(group), EC_POINT_free)?;
-            let (whole, none) = (point.get(), ptr::null());
-            succeeded(EC_POINT_mul(group, whole, secret.get(), none, ptr::null(), no_context))?;
-            EC_POINT_point2oct(group, whole, form, bytes.as_mut_ptr(), bytes.len(), no_context)
+            // The null arguments omit the optional second point and scalar, leaving `secret` × G.
+            succeeded(EC_POINT_mul(
+                group,
+                point.get(),
+                secret.get(),
+                ptr::null(),
+                ptr::null(),
+                no_context,
+            ))?;
+            EC_POINT_point2oct(
+                group,
+                point.get(),
+                form,
+                bytes.as_mut_ptr(),
+                bytes.len(),
+                no_context,
+            )
         };
-        (written == bytes.len()).then_some(bytes)
+
+        if written == bytes.len() { Some(bytes) } else { None }
     }
 
     /// Verifies the ECDSA signature (r, s) of `hash` against an uncompressed public point.
     pub fn verify(self, point: &[u8], hash: &[u8], r: &[u8], s: &[u8]) -> Option<()> {
-        let (key, point) = (self.key()?, self.point(point)?);
-        let (r, s) = (number(r)?, number(s)?);
+        let key = self.key()?;
+        let point = self.point(point)?;
+        let r = number(r)?;
+        let s = number(s)?;
+
         // SAFETY: all pointers are valid, and `hash` is passed with its own length. The key copies
         // the point. The signature is newly allocated, and takes ownership of `r` and `s`, which
         // are then forgotten.
         unsafe {
             succeeded(EC_KEY_set_public_key(key.get(), point.get()))?;
+
             let signature = OwnedPtr::new(ECDSA_SIG_new(), ECDSA_SIG_free)?;
             succeeded(ECDSA_SIG_set0(signature.get(), r.get(), s.get()))?;
             std::mem::forget((r, s));
+
             succeeded(ECDSA_do_verify(hash.as_ptr(), hash.len(), signature.get(), key.get()))
         }
     }
@@ -172,13 +217,17 @@ unsafe impl Send for EcKey {}
 impl EcKey {
     /// Signs a hash. Returns r and s, each as long as the order.
     pub fn sign(&self, hash: &[u8]) -> Option<(Vec<u8>, Vec<u8>)> {
-        let (mut r, mut s) = (ptr::null(), ptr::null());
-        let (mut r_bytes, mut s_bytes) = (vec![0; self.curve.length], vec![0; self.curve.length]);
+        let mut r_bytes = vec![0; self.curve.length];
+        let mut s_bytes = vec![0; self.curve.length];
+
         // SAFETY: the key is valid, and each buffer is passed with its own length. The signature is
         // null or newly allocated. `r` and `s` point into it, and are read before it is dropped.
         unsafe {
             let signature = ECDSA_do_sign(hash.as_ptr(), hash.len(), self.key.get());
             let signature = OwnedPtr::new(signature, ECDSA_SIG_free)?;
+
+            let mut r = ptr::null();
+            let mut s = ptr::null();
             ECDSA_SIG_get0(signature.get(), &mut r, &mut s);
             succeeded(BN_bn2bin_padded(r_bytes.as_mut_ptr(), r_bytes.len(), r))?;
             succeeded(BN_bn2bin_padded(s_bytes.as_mut_ptr(), s_bytes.len(), s))?;
@@ -190,10 +239,13 @@ impl EcKey {
     pub fn shared_secret(&self, point: &[u8]) -> Option<Zeroizing<Vec<u8>>> {
         let point = self.curve.point(point)?;
         let mut shared = Zeroizing::new(vec![0; self.curve.length]);
-        let (output, length) = (shared.as_mut_ptr().cast(), shared.len());
+
+        let length = shared.len();
+        let output = shared.as_mut_ptr().cast();
         // SAFETY: the point and the key are valid, and `output` is valid for `length` bytes.
         let written =
             unsafe { ECDH_compute_key(output, length, point.get(), self.key.get(), None) };
-        usize::try_from(written).is_ok_and(|written| written == length).then_some(shared)
+
+        if usize::try_from(written) == Ok(length) { Some(shared) } else { None }
     }
 }

@@ -17,16 +17,18 @@ unsafe impl Send for RsaKey {}
 impl RsaKey {
     /// Parses a PKCS#8 key. Returns `None` if AWS-LC doesn't support it.
     pub fn open(private_key: &[u8]) -> Option<Self> {
-        let mut rest = CBS { data: private_key.as_ptr(), len: private_key.len() };
-        // SAFETY: `rest` covers exactly `private_key`, which AWS-LC copies. `EVP_PKEY_get1_RSA`
+        let mut input = CBS { data: private_key.as_ptr(), len: private_key.len() };
+
+        // SAFETY: `input` covers exactly `private_key`, which AWS-LC copies. `EVP_PKEY_get1_RSA`
         // increments the RSA key's reference count, so the key outlives the `EVP_PKEY`.
         unsafe {
-            let key = NonNull::new(EVP_parse_private_key(&mut rest));
-            let rsa = key.and_then(|key| {
-                let rsa = NonNull::new(EVP_PKEY_get1_RSA(key.as_ptr()));
-                EVP_PKEY_free(key.as_ptr());
-                rsa
-            });
+            let Some(key) = NonNull::new(EVP_parse_private_key(&mut input)) else {
+                ERR_clear_error();
+                return None;
+            };
+
+            let rsa = NonNull::new(EVP_PKEY_get1_RSA(key.as_ptr()));
+            EVP_PKEY_free(key.as_ptr());
             ERR_clear_error();
             rsa.map(Self)
         }
@@ -41,14 +43,24 @@ impl RsaKey {
         unsafe {
             let length = usize::try_from(RSA_size(key)).ok()?;
             // AWS-LC requires the input to be as long as the modulus, so left-pad it with zeros.
-            let mut whole = vec![0; length.checked_sub(block.len())?];
-            whole.extend_from_slice(block);
-            let (mut signature, mut written) = (vec![0; length], 0);
-            let (output, data) = (signature.as_mut_ptr(), whole.as_ptr());
-            let signed =
-                RSA_sign_raw(key, &mut written, output, length, data, length, RSA_NO_PADDING);
+            let mut input = vec![0; length.checked_sub(block.len())?];
+            input.extend_from_slice(block);
+
+            let mut signature = vec![0; length];
+            let mut written = 0;
+            let status = RSA_sign_raw(
+                key,
+                &mut written,
+                signature.as_mut_ptr(),
+                length,
+                input.as_ptr(),
+                length,
+                RSA_NO_PADDING,
+            );
             ERR_clear_error();
-            (signed == 1 && written == length).then_some(signature)
+
+            let succeeded = status == 1 && written == length;
+            if succeeded { Some(signature) } else { None }
         }
     }
 }

@@ -16,8 +16,10 @@ pub(super) fn sign(
     block: &[u8],
     random: &mut dyn CryptoRng,
 ) -> Result<Vec<u8>, Error> {
-    let signed = rsa_decrypt_and_check(key, Some(random), &number(key, block)?);
-    Ok(bytes(key, &signed.map_err(|_| Error::InvalidKey)?))
+    let block = number(key, block)?;
+    let signature =
+        rsa_decrypt_and_check(key, Some(random), &block).map_err(|_| Error::InvalidKey)?;
+    Ok(bytes(key, &signature))
 }
 
 /// Verifies a raw RSA signature of `block`. `public_key` is a DER SubjectPublicKeyInfo.
@@ -27,15 +29,19 @@ pub(super) fn sign(
 /// modulus.
 pub fn verify(public_key: &[u8], block: &[u8], signature: &[u8]) -> Result<bool, Error> {
     let key = super::rsa::verifying_key(public_key)?;
-    let (block, signature) = (number(&key, block)?, number(&key, signature)?);
-    Ok(rsa_encrypt(&key, &signature).map_err(|_| Error::InvalidKey)? == block)
+    let block = number(&key, block)?;
+    let signature = number(&key, signature)?;
+
+    let signed_block = rsa_encrypt(&key, &signature).map_err(|_| Error::InvalidKey)?;
+    Ok(signed_block == block)
 }
 
 /// Encrypts a block with raw RSA. `public_key` is a DER SubjectPublicKeyInfo.
 pub(super) fn encrypt(public_key: &[u8], block: &[u8]) -> Result<Vec<u8>, Error> {
     let key = PublicKey::from_public_key_der(public_key).map_err(|_| Error::WrappingKey)?;
     let number = number(&key, block).map_err(|_| Error::PlaintextLength)?;
-    Ok(bytes(&key, &rsa_encrypt(&key, &number).map_err(|_| Error::PlaintextLength)?))
+    let ciphertext = rsa_encrypt(&key, &number).map_err(|_| Error::PlaintextLength)?;
+    Ok(bytes(&key, &ciphertext))
 }
 
 /// Decrypts a block with raw RSA. `private_key` is DER PKCS#8.
@@ -50,8 +56,9 @@ pub(super) fn decrypt(
 
 fn number(key: &impl PublicKeyParts, block: &[u8]) -> Result<BoxedUint, Error> {
     let modulus = key.n().as_ref();
-    let number = BoxedUint::from_be_slice(block, modulus.bits_precision());
-    number.ok().filter(|number| number < modulus).ok_or(Error::InvalidKey)
+    let number =
+        BoxedUint::from_be_slice(block, modulus.bits_precision()).map_err(|_| Error::InvalidKey)?;
+    if number < *modulus { Ok(number) } else { Err(Error::InvalidKey) }
 }
 
 fn bytes(key: &impl PublicKeyParts, number: &BoxedUint) -> Vec<u8> {

@@ -18,21 +18,24 @@ use super::cipher::{CipherScheme, Direction, convert};
 use super::wrap::WrappingKey;
 use super::wrap::aes_key_wrap::with_aes;
 
+const AES_BLOCK_SIZE: usize = 16;
+const DES_BLOCK_SIZE: usize = 8;
+
 /// A function that processes whole blocks in place.
-type Blocks = Box<dyn FnMut(&mut [u8]) + Send>;
+type BlockFunction = Box<dyn FnMut(&mut [u8]) + Send>;
 
 /// A multi-part encryption or decryption operation with a symmetric key.
 pub(crate) struct BlockStream {
-    run: Blocks,
+    process: BlockFunction,
     direction: Direction,
     is_padded: bool,
     /// The block size in bytes, or 1 in CTR mode, which accepts input of any length.
-    block: usize,
+    block_size: usize,
     /// Buffered input that doesn't fill a block yet. When decrypting with padding, the last full
     /// block is held back here too.
     buffer: Zeroizing<Vec<u8>>,
     /// How many more bytes can be processed before the CTR counter wraps around.
-    left: u128,
+    bytes_left: u128,
 }
 
 impl BlockStream {
@@ -42,70 +45,89 @@ impl BlockStream {
         key: WrappingKey<'_>,
         direction: Direction,
     ) -> Result<Self, Error> {
-        let run = match key {
-            WrappingKey::Aes(key) if matches!(scheme, CipherScheme::Counter { .. }) => {
-                counter(scheme, key)
-            }
-            WrappingKey::Aes(key) => match key.len() {
-                16 => blocks::<aes::Aes128>(scheme, key, direction),
-                24 => blocks::<aes::Aes192>(scheme, key, direction),
-                _ => blocks::<aes::Aes256>(scheme, key, direction),
-            },
-            WrappingKey::Des3(key) => blocks::<TdesEde3>(scheme, key, direction),
-            _ => Err(Error::WrappingKey),
-        }?;
-        let (block, left) = match (scheme, key) {
-            (CipherScheme::Counter { block, bits }, _) => (1, counter_capacity(block, *bits)?),
-            (_, WrappingKey::Des3(_)) => (8, u128::MAX),
-            _ => (16, u128::MAX),
+        let process = block_function(scheme, key, direction)?;
+        let block_size = match (scheme, key) {
+            // CTR mode accepts input of any length.
+            (CipherScheme::Counter { .. }, _) => 1,
+            (_, WrappingKey::Des3(_)) => DES_BLOCK_SIZE,
+            _ => AES_BLOCK_SIZE,
         };
+        let bytes_left = match scheme {
+            CipherScheme::Counter { block, bits } => counter_capacity(block, *bits)?,
+            _ => u128::MAX,
+        };
+
         let is_padded = matches!(scheme, CipherScheme::CbcPadded(_));
-        Ok(Self { run, direction, is_padded, block, buffer: Zeroizing::default(), left })
+        Ok(Self {
+            process,
+            direction,
+            is_padded,
+            block_size,
+            buffer: Zeroizing::default(),
+            bytes_left,
+        })
     }
 
     /// Returns the output length for the next part of the input, whose length in bytes is `more`.
     /// The result is exact, except for the last part of a padded decryption, where it is an upper
     /// bound.
     pub fn max_output(&self, more: usize, is_last: bool) -> usize {
-        let all = self.buffer.len() + more;
-        let whole = all - all % self.block;
-        match (self.is_padded, self.direction, is_last) {
-            (true, Direction::Encrypt, true) => whole + self.block,
+        let input_length = self.buffer.len() + more;
+        let leftover = input_length % self.block_size;
+        let aligned_length = input_length - leftover;
+        if !self.is_padded {
+            return aligned_length;
+        }
+
+        match self.direction {
+            // Padding completes the leftover bytes, or else fills a block of its own.
+            Direction::Encrypt if is_last => aligned_length + self.block_size,
             // Hold back the last block, because it contains the padding if no more data follows.
-            (true, Direction::Decrypt, false) if whole == all => whole.saturating_sub(self.block),
-            _ => whole,
+            Direction::Decrypt if !is_last && leftover == 0 => {
+                aligned_length.saturating_sub(self.block_size)
+            }
+            Direction::Encrypt | Direction::Decrypt => aligned_length,
         }
     }
 
     /// Processes the next part of the data, and returns the finished blocks.
     pub fn update(&mut self, part: &[u8]) -> Result<Zeroizing<Vec<u8>>, Error> {
-        self.left = self.left.checked_sub(part.len() as u128).ok_or(Error::PlaintextLength)?;
-        let whole = self.max_output(part.len(), false);
+        self.bytes_left =
+            self.bytes_left.checked_sub(part.len() as u128).ok_or(Error::PlaintextLength)?;
+        let is_last = false;
+        let ready_length = self.max_output(part.len(), is_last);
+
+        // Take the blocks that are ready out of the buffer, and leave the rest for the next call.
         self.buffer.extend_from_slice(part);
-        let buffer = Zeroizing::new(self.buffer[whole..].to_vec());
-        let mut ready = std::mem::replace(&mut self.buffer, buffer);
-        ready.truncate(whole);
-        (self.run)(&mut ready);
+        let rest = Zeroizing::new(self.buffer[ready_length..].to_vec());
+        let mut ready = std::mem::replace(&mut self.buffer, rest);
+        ready.truncate(ready_length);
+
+        (self.process)(&mut ready);
         Ok(ready)
     }
 
     /// Finishes the operation, and returns the remaining output.
     pub fn finish(mut self) -> Result<Zeroizing<Vec<u8>>, Error> {
-        let mut last = std::mem::take(&mut self.buffer);
+        let mut last_block = std::mem::take(&mut self.buffer);
         if self.is_padded && self.direction == Direction::Encrypt {
-            let length = last.len();
-            last.resize(self.block, 0);
-            Pkcs7::raw_pad(&mut last, length);
+            let length = last_block.len();
+            last_block.resize(self.block_size, 0);
+            Pkcs7::raw_pad(&mut last_block, length);
         }
-        if !last.len().is_multiple_of(self.block) || self.is_padded && last.is_empty() {
+
+        let has_partial_block = !last_block.len().is_multiple_of(self.block_size);
+        let lacks_padding = self.is_padded && last_block.is_empty();
+        if has_partial_block || lacks_padding {
             return Err(Error::PlaintextLength);
         }
-        (self.run)(&mut last);
+
+        (self.process)(&mut last_block);
         if self.is_padded && self.direction == Direction::Decrypt {
-            let length = Pkcs7::raw_unpad(&last).map_err(|_| Error::Unwrap)?.len();
-            last.truncate(length);
+            let length = Pkcs7::raw_unpad(&last_block).map_err(|_| Error::Unwrap)?.len();
+            last_block.truncate(length);
         }
-        Ok(last)
+        Ok(last_block)
     }
 }
 
@@ -114,32 +136,58 @@ fn counter_capacity(block: &[u8], bits: u32) -> Result<u128, Error> {
     let block = block.try_into().map_err(|_| Error::WrapParameters)?;
     match bits {
         1..128 => {
-            let counters = 1_u128 << bits;
-            let left = counters - u128::from_be_bytes(block) % counters;
-            Ok(left.saturating_mul(16))
+            let counter_limit = 1_u128 << bits;
+            let counter = u128::from_be_bytes(block) % counter_limit;
+            let blocks_left = counter_limit - counter;
+            Ok(blocks_left.saturating_mul(AES_BLOCK_SIZE as u128))
         }
         128 => Ok(u128::MAX),
         _ => Err(Error::WrapParameters),
     }
 }
 
-fn blocks<C>(scheme: &CipherScheme, key: &[u8], direction: Direction) -> Result<Blocks, Error>
+/// Selects the cipher by the key's type and length, and the mode by `scheme`.
+fn block_function(
+    scheme: &CipherScheme,
+    key: WrappingKey<'_>,
+    direction: Direction,
+) -> Result<BlockFunction, Error> {
+    match (key, scheme) {
+        (WrappingKey::Aes(key), CipherScheme::Counter { block, .. }) => aes_ctr(key, block),
+        (WrappingKey::Aes(key), _) => match key.len() {
+            16 => ecb_or_cbc::<aes::Aes128>(scheme, key, direction),
+            24 => ecb_or_cbc::<aes::Aes192>(scheme, key, direction),
+            _ => ecb_or_cbc::<aes::Aes256>(scheme, key, direction),
+        },
+        (WrappingKey::Des3(key), _) => ecb_or_cbc::<TdesEde3>(scheme, key, direction),
+        _ => Err(Error::WrappingKey),
+    }
+}
+
+/// Creates the block function for cipher `C` in ECB or CBC mode. The caller handles any padding.
+fn ecb_or_cbc<C>(
+    scheme: &CipherScheme,
+    key: &[u8],
+    direction: Direction,
+) -> Result<BlockFunction, Error>
 where
     C: BlockCipherEncrypt + BlockCipherDecrypt + KeyInit + Send + 'static,
 {
     use CipherScheme::{Cbc, CbcPadded, Ecb};
     use Direction::{Decrypt, Encrypt};
+
     let cipher = C::new_from_slice(key).map_err(|_| Error::WrappingKey)?;
-    let invalid = |_| Error::WrapParameters;
+    let invalid_iv = |_| Error::WrapParameters;
+
     Ok(match (scheme, direction) {
         (Ecb, Encrypt) => Box::new(move |data| cipher.encrypt_blocks(as_blocks::<C>(data))),
         (Ecb, Decrypt) => Box::new(move |data| cipher.decrypt_blocks(as_blocks::<C>(data))),
         (Cbc(iv) | CbcPadded(iv), Encrypt) => {
-            let mut mode = Encryptor::inner_iv_slice_init(cipher, iv).map_err(invalid)?;
+            let mut mode = Encryptor::inner_iv_slice_init(cipher, iv).map_err(invalid_iv)?;
             Box::new(move |data| mode.encrypt_blocks(as_blocks::<C>(data)))
         }
         (Cbc(iv) | CbcPadded(iv), Decrypt) => {
-            let mut mode = Decryptor::inner_iv_slice_init(cipher, iv).map_err(invalid)?;
+            let mut mode = Decryptor::inner_iv_slice_init(cipher, iv).map_err(invalid_iv)?;
             Box::new(move |data| mode.decrypt_blocks(as_blocks::<C>(data)))
         }
         _ => return Err(Error::WrappingKey),
@@ -147,12 +195,12 @@ where
 }
 
 /// Creates the block function for AES-CTR.
-fn counter(scheme: &CipherScheme, key: &[u8]) -> Result<Blocks, Error> {
-    let CipherScheme::Counter { block, .. } = scheme else { return Err(Error::WrappingKey) };
+fn aes_ctr(key: &[u8], counter_block: &[u8]) -> Result<BlockFunction, Error> {
     with_aes!(key, cipher => {
-        let core = CtrCore::<_, Ctr128BE>::inner_iv_slice_init(cipher, block);
-        let mut mode = StreamCipherCoreWrapper::from_core(core.map_err(|_| Error::WrapParameters)?);
-        Ok(Box::new(move |data: &mut [u8]| mode.apply_keystream(data)) as Blocks)
+        let core = CtrCore::<_, Ctr128BE>::inner_iv_slice_init(cipher, counter_block)
+            .map_err(|_| Error::WrapParameters)?;
+        let mut mode = StreamCipherCoreWrapper::from_core(core);
+        Ok(Box::new(move |data: &mut [u8]| mode.apply_keystream(data)) as BlockFunction)
     })
 }
 
@@ -172,6 +220,7 @@ pub(crate) fn encrypt_or_decrypt(
     if !scheme.takes_parts() {
         return convert(scheme, key, direction, data, random);
     }
+
     let mut stream = BlockStream::new(scheme, key, direction)?;
     let mut bytes = stream.update(data)?;
     bytes.extend_from_slice(&stream.finish()?);

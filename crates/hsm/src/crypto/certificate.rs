@@ -1,7 +1,9 @@
 //! X.509 certificates (RFC 5280). The cluster's certificates use RSA-2048 with PKCS#1 v1.5 and
 //! SHA-256. Client certificates may also use ECDSA, SHA-384 and SHA-512.
 
+use std::ops::Range;
 use std::str::FromStr;
+use std::time::Duration;
 
 use der::{Decode, Encode};
 use rsa::pkcs1v15::{Signature, SigningKey};
@@ -31,7 +33,7 @@ const SERIAL_LENGTH: usize = 16;
 
 /// The validity period of issued certificates, in Unix time: 2018-01-01 to 2048-01-01. It is fixed
 /// so that a certificate's bytes don't depend on when it is issued.
-const VALIDITY: [u64; 2] = [1_514_764_800, 2_461_449_600];
+const VALIDITY: Range<u64> = 1_514_764_800..2_461_449_600;
 
 /// The signature algorithms accepted in certificates (RFC 8017, appendix C; RFC 5758, section 3.2).
 const SIGNATURES: [(&str, Hash, Scheme); 6] = [
@@ -76,6 +78,7 @@ pub fn issue(statement: &Statement<'_>, issuer: &Issuer<'_>) -> Result<Vec<u8>, 
         SubjectPublicKeyInfoOwned::from_der(statement.public_key).map_err(|_| Error::InvalidKey)?;
     let signer = SigningKey::<Sha256>::from(super::rsa::private(issuer.private_key)?);
     let serial = serial(statement, issuer)?;
+
     CertificateBuilder::new(profile, serial, validity()?, public_key)
         .and_then(|builder| builder.build::<_, Signature>(&signer))
         .map_err(|_| Error::Encoding)?
@@ -90,6 +93,7 @@ pub fn issue(statement: &Statement<'_>, issuer: &Issuer<'_>) -> Result<Vec<u8>, 
 pub fn request(subject: &str, key: &[u8]) -> Result<Vec<u8>, Error> {
     let subject = Name::from_str(subject).map_err(|_| Error::Encoding)?;
     let signer = SigningKey::<Sha256>::from(super::rsa::private(key)?);
+
     RequestBuilder::new(subject)
         .and_then(|builder| builder.build::<_, Signature>(&signer))
         .map_err(|_| Error::Encoding)?
@@ -112,30 +116,44 @@ pub fn public_key(certificate: &[u8]) -> Result<Vec<u8>, Error> {
 /// rejected.
 #[must_use]
 pub fn is_chain(chain: &[&[u8]]) -> bool {
-    !chain.is_empty()
-        && chain.windows(2).all(|pair| is_issued_by(pair[1], pair[0]).unwrap_or(false))
+    if chain.is_empty() {
+        return false;
+    }
+    chain.array_windows().all(|[issuer, certificate]| is_issued_by(certificate, issuer) == Ok(true))
 }
 
+/// Whether `issuer` is a CA that `certificate` names as its issuer, and whose key signed it.
 fn is_issued_by(certificate: &[u8], issuer: &[u8]) -> Result<bool, Error> {
-    let read = |bytes| Certificate::from_der(bytes).map_err(|_| Error::InvalidKey);
-    let (certificate, issuer) = (read(certificate)?, read(issuer)?);
-    let (signed, signer) = (certificate.tbs_certificate(), issuer.tbs_certificate());
-    // An issuer whose basic constraints are missing or malformed isn't a CA.
-    let authority = signer
-        .get_extension::<BasicConstraints>()
-        .ok()
-        .flatten()
-        .is_some_and(|(_, constraints)| constraints.ca);
-    let message = signed.to_der().map_err(|_| Error::Encoding)?;
-    let key = signer.subject_public_key_info().to_der().map_err(|_| Error::Encoding)?;
+    let certificate = Certificate::from_der(certificate).map_err(|_| Error::InvalidKey)?;
+    let issuer = Certificate::from_der(issuer).map_err(|_| Error::InvalidKey)?;
+    let contents = certificate.tbs_certificate();
+    let issuer_contents = issuer.tbs_certificate();
+    if !is_authority(issuer_contents) || contents.issuer() != issuer_contents.subject() {
+        return Ok(false);
+    }
+
+    let Some(mechanism) = signature_mechanism(&certificate) else { return Ok(false) };
+    let message = contents.to_der().map_err(|_| Error::Encoding)?;
+    let key = issuer_contents.subject_public_key_info().to_der().map_err(|_| Error::Encoding)?;
     let signature = certificate.signature().as_bytes().ok_or(Error::InvalidKey)?;
+
+    let verdict = Engine::AwsLc.verify(&key, &mechanism, &message, signature)?;
+    Ok(verdict == Verdict::Valid)
+}
+
+/// Whether a certificate belongs to a CA. False if its basic constraints are missing or malformed.
+fn is_authority(certificate: &TbsCertificate) -> bool {
+    match certificate.get_extension::<BasicConstraints>() {
+        Ok(Some((_critical, constraints))) => constraints.ca,
+        Ok(None) | Err(_) => false,
+    }
+}
+
+/// The mechanism that a certificate was signed with, if it is one of [`SIGNATURES`].
+fn signature_mechanism(certificate: &Certificate) -> Option<Mechanism> {
     let algorithm = certificate.signature_algorithm().oid.to_string();
-    let mechanism = SIGNATURES.iter().find(|(oid, ..)| *oid == algorithm);
-    let Some((_, hash, scheme)) = mechanism else { return Ok(false) };
-    let mechanism = Mechanism { number: 0, name: "", hash: *hash, scheme: *scheme };
-    Ok(authority
-        && signed.issuer() == signer.subject()
-        && Engine::AwsLc.verify(&key, &mechanism, &message, signature)? == Verdict::Valid)
+    let (_, hash, scheme) = SIGNATURES.into_iter().find(|(oid, ..)| *oid == algorithm)?;
+    Some(Mechanism { number: 0, name: "", hash, scheme })
 }
 
 /// Derives a positive serial number from a hash of the names and the public key.
@@ -147,19 +165,22 @@ fn serial(statement: &Statement<'_>, issuer: &Issuer<'_>) -> Result<SerialNumber
         .chain_update([0])
         .chain_update(statement.public_key)
         .finalize();
+
     let mut serial = [0; SERIAL_LENGTH];
     serial.copy_from_slice(&hash[..SERIAL_LENGTH]);
     // Make the number positive, with a nonzero first byte.
-    serial[0] = serial[0] & 0x7f | 0x40;
+    serial[0] = (serial[0] & 0x7f) | 0x40;
     SerialNumber::new(&serial).map_err(|_| Error::Encoding)
 }
 
 fn validity() -> Result<Validity, Error> {
-    let time = |seconds| {
-        let time = der::DateTime::from_unix_duration(std::time::Duration::from_secs(seconds));
-        time.map(|time| Time::GeneralTime(time.into())).map_err(|_| Error::Encoding)
-    };
-    Ok(Validity::new(time(VALIDITY[0])?, time(VALIDITY[1])?))
+    Ok(Validity::new(from_unix_time(VALIDITY.start)?, from_unix_time(VALIDITY.end)?))
+}
+
+fn from_unix_time(seconds: u64) -> Result<Time, Error> {
+    let time = der::DateTime::from_unix_duration(Duration::from_secs(seconds))
+        .map_err(|_| Error::Encoding)?;
+    Ok(Time::GeneralTime(time.into()))
 }
 
 /// The names and extensions of a certificate.
@@ -190,10 +211,12 @@ impl BuilderProfile for CertificateProfile {
         };
         let constraints =
             BasicConstraints { ca: self.authority.is_some(), path_len_constraint: self.authority };
+
         let subject = certificate.subject();
         let mut extensions: Vec<Extension> = Vec::new();
         extensions.push(constraints.to_extension(subject, &extensions)?);
         extensions.push(KeyUsage(usage).to_extension(subject, &extensions)?);
+
         let subject_id = SubjectKeyIdentifier::try_from(holder)?;
         extensions.push(subject_id.to_extension(subject, &extensions)?);
         let authority_id = AuthorityKeyIdentifier::try_from(issuer)?;

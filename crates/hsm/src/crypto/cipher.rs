@@ -67,13 +67,14 @@ pub enum CipherScheme {
 impl CipherScheme {
     /// Validates the IV and tag lengths for AES-GCM. Other schemes always pass.
     pub(crate) fn check(&self) -> Result<(), Error> {
-        let (vector, tag_length) = match self {
+        let (iv_length, tag_length) = match self {
             Self::Gcm { vector, tag_length, .. } => (vector.len(), *tag_length),
             Self::GcmWithVector { tag_length, .. } => (GENERATED_IV_LENGTH, *tag_length),
             _ => return Ok(()),
         };
-        let fits = matches!(vector, 12 | 16) && matches!(tag_length, 4 | 8 | 12..=16);
-        if fits { Ok(()) } else { Err(Error::WrapParameters) }
+
+        let is_valid = matches!(iv_length, 12 | 16) && gcm::allows_tag_length(tag_length);
+        if is_valid { Ok(()) } else { Err(Error::WrapParameters) }
     }
 
     /// Returns the OAEP parameters, or `None` if the scheme isn't OAEP.
@@ -86,6 +87,22 @@ impl CipherScheme {
                 Some(OaepParameters { hash: *hash, mask: *mask, label })
             }
             _ => None,
+        }
+    }
+
+    /// Returns the IV, AAD and tag length for AES-GCM, or the defaults for other schemes.
+    fn parameters(&self) -> Parameters<'_> {
+        match self {
+            Self::Gcm { vector, additional_data, tag_length } => Parameters {
+                initialization_vector: Some(vector),
+                additional_data,
+                tag_length: *tag_length,
+                ..Parameters::default()
+            },
+            Self::GcmWithVector { additional_data, tag_length } => {
+                Parameters { additional_data, tag_length: *tag_length, ..Parameters::default() }
+            }
+            _ => Parameters::default(),
         }
     }
 
@@ -114,57 +131,68 @@ pub(crate) fn convert(
     data: &[u8],
     random: &mut dyn CryptoRng,
 ) -> Result<Zeroizing<Vec<u8>>, Error> {
-    if let Some(oaep) = scheme.oaep() {
-        return match (key, direction) {
-            (WrappingKey::RsaPublic(key), Direction::Encrypt) => {
-                rsa_transport::wrap_oaep(key, oaep, data, random).map(Zeroizing::new)
-            }
-            (WrappingKey::RsaPrivate(key), Direction::Decrypt) => {
-                rsa_transport::unwrap_oaep(key, oaep, data, random)
-            }
-            _ => Err(Error::WrappingKey),
-        };
+    match direction {
+        Direction::Encrypt => encrypt(scheme, key, data, random).map(Zeroizing::new),
+        Direction::Decrypt => decrypt(scheme, key, data, random),
     }
-    let encrypted = match (scheme, key, direction) {
-        (CipherScheme::Gcm { vector, additional_data, tag_length }, WrappingKey::Aes(key), _) => {
-            let parameters = Parameters {
-                initialization_vector: Some(vector),
-                additional_data,
-                tag_length: *tag_length,
-                ..Parameters::default()
-            };
-            if direction == Direction::Decrypt {
-                return gcm::unwrap(key, &parameters, data);
-            }
-            gcm::wrap(key, &parameters, data)
-        }
-        (CipherScheme::GcmWithVector { additional_data, tag_length }, WrappingKey::Aes(key), _) => {
-            let parameters =
-                Parameters { additional_data, tag_length: *tag_length, ..Parameters::default() };
-            if direction == Direction::Decrypt {
-                return gcm::unwrap_with_generated_iv(key, &parameters, data);
-            }
+}
+
+fn encrypt(
+    scheme: &CipherScheme,
+    key: WrappingKey<'_>,
+    data: &[u8],
+    random: &mut dyn CryptoRng,
+) -> Result<Vec<u8>, Error> {
+    if let Some(oaep) = scheme.oaep()
+        && let WrappingKey::RsaPublic(key) = key
+    {
+        return rsa_transport::wrap_oaep(key, oaep, data, random);
+    }
+
+    let parameters = scheme.parameters();
+    match (scheme, key) {
+        (CipherScheme::Gcm { .. }, WrappingKey::Aes(key)) => gcm::wrap(key, &parameters, data),
+        (CipherScheme::GcmWithVector { .. }, WrappingKey::Aes(key)) => {
             gcm::wrap_with_generated_iv(key, &parameters, data, random)
         }
-        (CipherScheme::KeyWrap(mechanism), WrappingKey::Aes(_), Direction::Encrypt) => {
-            wrap::wrap(*mechanism, &Parameters::default(), key, data, random)
+        (CipherScheme::KeyWrap(mechanism), WrappingKey::Aes(_)) => {
+            wrap::wrap(*mechanism, &parameters, key, data, random)
         }
-        (CipherScheme::KeyWrap(mechanism), WrappingKey::Aes(_), Direction::Decrypt) => {
-            return wrap::unwrap(*mechanism, &Parameters::default(), key, data, random);
-        }
-        (CipherScheme::RsaPkcs1, WrappingKey::RsaPublic(key), Direction::Encrypt) => {
+        (CipherScheme::RsaPkcs1, WrappingKey::RsaPublic(key)) => {
             rsa_transport::wrap_pkcs1(key, data, random)
         }
-        (CipherScheme::RsaPkcs1, WrappingKey::RsaPrivate(key), Direction::Decrypt) => {
-            return rsa_transport::unwrap_pkcs1(key, data, random);
+        (CipherScheme::RsaBlock, WrappingKey::RsaPublic(key)) => bare_rsa::encrypt(key, data),
+        _ => Err(Error::WrappingKey),
+    }
+}
+
+fn decrypt(
+    scheme: &CipherScheme,
+    key: WrappingKey<'_>,
+    data: &[u8],
+    random: &mut dyn CryptoRng,
+) -> Result<Zeroizing<Vec<u8>>, Error> {
+    if let Some(oaep) = scheme.oaep()
+        && let WrappingKey::RsaPrivate(key) = key
+    {
+        return rsa_transport::unwrap_oaep(key, oaep, data, random);
+    }
+
+    let parameters = scheme.parameters();
+    match (scheme, key) {
+        (CipherScheme::Gcm { .. }, WrappingKey::Aes(key)) => gcm::unwrap(key, &parameters, data),
+        (CipherScheme::GcmWithVector { .. }, WrappingKey::Aes(key)) => {
+            gcm::unwrap_with_generated_iv(key, &parameters, data)
         }
-        (CipherScheme::RsaBlock, WrappingKey::RsaPublic(key), Direction::Encrypt) => {
-            bare_rsa::encrypt(key, data)
+        (CipherScheme::KeyWrap(mechanism), WrappingKey::Aes(_)) => {
+            wrap::unwrap(*mechanism, &parameters, key, data, random)
         }
-        (CipherScheme::RsaBlock, WrappingKey::RsaPrivate(key), Direction::Decrypt) => {
-            return bare_rsa::decrypt(key, data, random);
+        (CipherScheme::RsaPkcs1, WrappingKey::RsaPrivate(key)) => {
+            rsa_transport::unwrap_pkcs1(key, data, random)
+        }
+        (CipherScheme::RsaBlock, WrappingKey::RsaPrivate(key)) => {
+            bare_rsa::decrypt(key, data, random)
         }
         _ => Err(Error::WrappingKey),
-    };
-    encrypted.map(Zeroizing::new)
+    }
 }

@@ -8,6 +8,7 @@ use spki::ObjectIdentifier;
 use zeroize::Zeroizing;
 
 use super::engine::Engine;
+use super::point_prefix::{COMPRESSED_EVEN, COMPRESSED_ODD, HYBRID_EVEN, HYBRID_ODD, UNCOMPRESSED};
 use super::prime::PrimeCurve;
 use super::{Error, aws_lc_ec, ed25519};
 use binary_curves::BinaryCurve;
@@ -113,6 +114,11 @@ impl Curve {
         self.arithmetic == Edwards
     }
 
+    /// The length in bytes of a private key, and of each half of a signature.
+    pub(super) fn scalar_length(&self) -> usize {
+        usize::from(self.key_bits).div_ceil(8)
+    }
+
     /// Returns AWS-LC's implementation, if `engine` is AWS-LC and it supports this curve.
     pub(super) fn aws_lc(&self, engine: Engine) -> Option<aws_lc_ec::AwsLcCurve> {
         match self.arithmetic {
@@ -137,7 +143,7 @@ impl Curve {
     /// # Errors
     /// [`Error::InvalidSecret`] if the number is too long.
     pub fn secret(&self, number: &[u8]) -> Result<Zeroizing<Vec<u8>>, Error> {
-        let length = usize::from(self.key_bits).div_ceil(8);
+        let length = self.scalar_length();
         fixed_length(number, length).map(Zeroizing::new).ok_or(Error::InvalidSecret)
     }
 
@@ -149,18 +155,34 @@ impl Curve {
     /// [`Error::InvalidPoint`] if the prefix is unknown, or a compressed or hybrid point isn't on
     /// the curve.
     pub fn uncompressed(&self, point: &[u8]) -> Result<Vec<u8>, Error> {
-        match point {
-            // An Ed25519 point has no compressed or uncompressed variants.
-            _ if self.is_edwards() => Ok(point.to_vec()),
-            [4, ..] => Ok(point.to_vec()),
-            [2 | 3, ..] => self.decompress(point),
-            [form @ (6 | 7), coordinates @ ..] if coordinates.len().is_multiple_of(2) => {
-                let (x, _) = coordinates.split_at(coordinates.len() / 2);
-                let whole = self.decompress(&[&[form - 4], x].concat())?;
-                if whole[1..] == *coordinates { Ok(whole) } else { Err(Error::InvalidPoint) }
-            }
+        // An Ed25519 point has no compressed or uncompressed variants.
+        if self.is_edwards() {
+            return Ok(point.to_vec());
+        }
+
+        let (prefix, coordinates) = point.split_first().ok_or(Error::InvalidPoint)?;
+        match *prefix {
+            UNCOMPRESSED => Ok(point.to_vec()),
+            COMPRESSED_EVEN | COMPRESSED_ODD => self.decompress(point),
+            HYBRID_EVEN => self.convert_hybrid(COMPRESSED_EVEN, coordinates),
+            HYBRID_ODD => self.convert_hybrid(COMPRESSED_ODD, coordinates),
             _ => Err(Error::InvalidPoint),
         }
+    }
+
+    /// Converts a hybrid point's `x || y` to uncompressed form. Decompressing x with
+    /// `compressed_prefix` must give the same y.
+    fn convert_hybrid(&self, compressed_prefix: u8, coordinates: &[u8]) -> Result<Vec<u8>, Error> {
+        if !coordinates.len().is_multiple_of(2) {
+            return Err(Error::InvalidPoint);
+        }
+
+        let (x, _y) = coordinates.split_at(coordinates.len() / 2);
+        let compressed = [&[compressed_prefix], x].concat();
+        let point = self.decompress(&compressed)?;
+
+        let computed_coordinates = &point[1..];
+        if computed_coordinates == coordinates { Ok(point) } else { Err(Error::InvalidPoint) }
     }
 
     fn decompress(&self, point: &[u8]) -> Result<Vec<u8>, Error> {
@@ -225,6 +247,7 @@ impl Curve {
         self.verify(Engine::AwsLc, point, hash, r, s)
     }
 
+    /// Like [`Curve::verify_prehash`], but only uses AWS-LC if `engine` selects it.
     pub(super) fn verify(
         &self,
         engine: Engine,
@@ -233,10 +256,10 @@ impl Curve {
         r: &[u8],
         s: &[u8],
     ) -> bool {
-        let length = usize::from(self.key_bits).div_ceil(8);
-        let (Some(r), Some(s)) = (fixed_length(r, length), fixed_length(s, length)) else {
-            return false;
-        };
+        let length = self.scalar_length();
+        let Some(r) = fixed_length(r, length) else { return false };
+        let Some(s) = fixed_length(s, length) else { return false };
+
         if let Some(curve) = self.aws_lc(engine) {
             return curve.verify(point, hash, &r, &s).is_some();
         }
@@ -266,13 +289,16 @@ impl Curve {
 /// Adds or strips leading zeros so that `number` is `length` bytes long. Returns `None` if it is
 /// too large.
 fn fixed_length(number: &[u8], length: usize) -> Option<Vec<u8>> {
-    let leading = number.len().saturating_sub(length);
-    let (zeros, rest) = number.split_at(leading);
-    let fits = zeros.iter().all(|byte| *byte == 0);
-    // Chain the padding and the number so that `collect` allocates just once. Growing a vector
-    // could leave copies of a secret in memory.
-    let padding = std::iter::repeat_n(&0, length - rest.len());
-    fits.then(|| padding.chain(rest).copied().collect())
+    let excess_length = number.len().saturating_sub(length);
+    let (excess, digits) = number.split_at(excess_length);
+    if excess.iter().any(|byte| *byte != 0) {
+        return None;
+    }
+
+    // Allocate just once, because growing a vector could leave copies of a secret in memory.
+    let mut padded = vec![0; length];
+    padded[length - digits.len()..].copy_from_slice(digits);
+    Some(padded)
 }
 
 #[cfg(test)]

@@ -82,21 +82,28 @@ fn x963_kdf(hash: Hash, shared: &[u8], info: &[u8], length: usize) -> Zeroizing<
         if bytes.len() >= length {
             break;
         }
+
         let mut hasher = hash.begin();
-        [shared, &counter.to_be_bytes(), info].into_iter().for_each(|part| hasher.update(part));
+        hasher.update(shared);
+        hasher.update(&counter.to_be_bytes());
+        hasher.update(info);
         bytes.extend_from_slice(&Zeroizing::new(hasher.finish()));
     }
+
     bytes.truncate(length);
     bytes
 }
 
+/// The SP 800-108 KDF in counter mode: concatenates MACs of `input` until there are `length` bytes.
 fn counter_kdf(
     function: MacScheme,
     input: &[CounterInput],
     key: &[u8],
     length: usize,
 ) -> Result<Zeroizing<Vec<u8>>, Error> {
+    let bit_length = 8 * length;
     let mut bytes = Zeroizing::new(Vec::with_capacity(length + function.length()));
+
     let mut counter = 0;
     while bytes.len() < length {
         counter += 1;
@@ -104,12 +111,15 @@ fn counter_kdf(
         for part in input {
             match part {
                 CounterInput::Counter(width) => message.extend(encode_field(counter, *width)?),
-                CounterInput::Bytes(bytes) => message.extend_from_slice(bytes),
-                CounterInput::Length(width) => message.extend(encode_field(8 * length, *width)?),
+                CounterInput::Bytes(data) => message.extend_from_slice(data),
+                CounterInput::Length(width) => message.extend(encode_field(bit_length, *width)?),
             }
         }
-        bytes.extend_from_slice(&Zeroizing::new(function.code(key, &message)?));
+
+        let block = Zeroizing::new(function.code(key, &message)?);
+        bytes.extend_from_slice(&block);
     }
+
     bytes.truncate(length);
     Ok(bytes)
 }

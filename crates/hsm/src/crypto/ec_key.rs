@@ -29,22 +29,45 @@ pub struct EcPrivateKey<'a> {
 /// # Errors
 /// [`Error::InvalidKey`], and the errors of [`outer_curve`].
 pub fn read(bytes: &[u8]) -> Result<EcPrivateKey<'_>, Error> {
-    type Parts<'a> = (&'a OctetStringRef, Option<AnyRef<'a>>, Option<BitStringRef<'a>>);
-    let parts = AnyRef::from_der(bytes).and_then(|key| {
-        key.sequence(|key| -> der::Result<Parts<'_>> {
-            if u8::decode(key)? != 1 {
+    let fields = RawFields::decode(bytes).map_err(|_| Error::InvalidKey)?;
+
+    let point = match fields.point {
+        Some(bits) => Some(bits.as_bytes().ok_or(Error::InvalidKey)?),
+        None => None,
+    };
+    let curve = match fields.parameters {
+        Some(parameters) => Some(named_curve(parameters)?),
+        None => None,
+    };
+    Ok(EcPrivateKey { scalar: fields.scalar.as_bytes(), curve, point })
+}
+
+/// The fields of an ECPrivateKey as ASN.1 values.
+struct RawFields<'a> {
+    scalar: &'a OctetStringRef,
+    parameters: Option<AnyRef<'a>>,
+    point: Option<BitStringRef<'a>>,
+}
+
+impl<'a> RawFields<'a> {
+    /// Decodes `SEQUENCE { version, scalar, [0] parameters OPTIONAL, [1] point OPTIONAL }`.
+    fn decode(bytes: &'a [u8]) -> der::Result<Self> {
+        AnyRef::from_der(bytes)?.sequence(|reader| {
+            let version = u8::decode(reader)?;
+            if version != 1 {
                 return Err(Tag::Integer.value_error().into());
             }
-            let scalar = Decode::decode(key)?;
-            let parameters = ContextSpecific::decode_explicit(key, TagNumber(0))?;
-            let point = ContextSpecific::decode_explicit(key, TagNumber(1))?;
-            Ok((scalar, parameters.map(|part| part.value), point.map(|part| part.value)))
+
+            let scalar = Decode::decode(reader)?;
+            let parameters = ContextSpecific::decode_explicit(reader, TagNumber(0))?;
+            let point = ContextSpecific::decode_explicit(reader, TagNumber(1))?;
+            Ok(Self {
+                scalar,
+                parameters: parameters.map(|field| field.value),
+                point: point.map(|field| field.value),
+            })
         })
-    });
-    let (scalar, parameters, point) = parts.map_err(|_| Error::InvalidKey)?;
-    let point = point.map(|point| point.as_bytes().ok_or(Error::InvalidKey)).transpose()?;
-    let curve = parameters.map(named_curve).transpose()?;
-    Ok(EcPrivateKey { scalar: scalar.as_bytes(), curve, point })
+    }
 }
 
 /// Returns the curve that an AlgorithmIdentifier specifies, or `None` if it has no parameters. Some
@@ -56,7 +79,8 @@ pub fn read(bytes: &[u8]) -> Result<EcPrivateKey<'_>, Error> {
 pub fn outer_curve(
     algorithm: &AlgorithmIdentifierRef<'_>,
 ) -> Result<Option<&'static Curve>, Error> {
-    algorithm.parameters.map(named_curve).transpose()
+    let Some(parameters) = algorithm.parameters else { return Ok(None) };
+    Ok(Some(named_curve(parameters)?))
 }
 
 /// Looks up the named curve in an ECParameters value (RFC 5480 section 2.1.1).
@@ -82,20 +106,22 @@ pub fn private_key_info(
     secret: &[u8],
     point: &[u8],
 ) -> Result<Zeroizing<Vec<u8>>, Error> {
-    let inner = if curve.is_edwards() {
+    let key_der = if curve.is_edwards() {
         OctetStringRef::new(secret).and_then(|secret| secret.to_der())
     } else {
         sec1::EcPrivateKey { private_key: secret, parameters: None, public_key: Some(point) }
             .to_der()
     };
-    let inner = Zeroizing::new(inner.map_err(|_| Error::Encoding)?);
+    let key_der = Zeroizing::new(key_der.map_err(|_| Error::Encoding)?);
+
     let algorithm = algorithm(curve);
-    let algorithm = AlgorithmIdentifier {
+    let algorithm_ref = AlgorithmIdentifierRef {
         oid: algorithm.oid,
         parameters: algorithm.parameters.as_ref().map(Into::into),
     };
-    let private_key = OctetStringRef::new(&inner).map_err(|_| Error::Encoding)?;
-    let info = PrivateKeyInfoRef::new(algorithm, private_key);
+
+    let private_key = OctetStringRef::new(&key_der).map_err(|_| Error::Encoding)?;
+    let info = PrivateKeyInfoRef::new(algorithm_ref, private_key);
     Ok(Zeroizing::new(info.to_der().map_err(|_| Error::Encoding)?))
 }
 

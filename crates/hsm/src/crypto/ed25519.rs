@@ -25,8 +25,8 @@ pub fn public_key(secret: &[u8]) -> Result<Vec<u8>, Error> {
 /// Checks that `public` is a valid public key and not a weak (low-order) one, for which anyone can
 /// forge signatures.
 pub fn check_public(public: &[u8]) -> Result<(), Error> {
-    let key = verifying_key(public).filter(|key| !key.is_weak());
-    key.map(|_| ()).ok_or(Error::InvalidPoint)
+    let key = verifying_key(public).ok_or(Error::InvalidPoint)?;
+    if key.is_weak() { Err(Error::InvalidPoint) } else { Ok(()) }
 }
 
 /// Signs a message directly, without hashing it first.
@@ -49,11 +49,9 @@ pub fn sign_hash(secret: &[u8], hash: &[u8]) -> Result<Vec<u8>, Error> {
 
 /// Verifies the signature of a SHA-512 hash (Ed25519ph).
 pub fn verify_hash(public: &[u8], hash: &[u8], signature: &[u8]) -> bool {
-    let (Some(key), Some(hashed), Ok(signature)) =
-        (verifying_key(public), Hashed::new(hash), Signature::from_slice(signature))
-    else {
-        return false;
-    };
+    let Some(key) = verifying_key(public) else { return false };
+    let Some(hashed) = Hashed::new(hash) else { return false };
+    let Ok(signature) = Signature::from_slice(signature) else { return false };
     key.verify_prehashed_strict(hashed, None, &signature).is_ok()
 }
 

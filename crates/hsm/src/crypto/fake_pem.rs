@@ -5,6 +5,7 @@ use der::{Decode, Encode};
 use pkcs8::PrivateKeyInfoRef;
 
 use super::curve::Curve;
+use super::rsa::PKCS1_FIELDS;
 use super::{Error, numbers, pem};
 
 /// The filler that replaces the private exponent or scalar in a fake PEM file. It is repeated in
@@ -52,8 +53,9 @@ pub fn rsa(modulus: &[u8], exponent: &[u8], handle: u64) -> Result<String, Error
 /// [`Error::Encoding`] if the point is too short for its scalar to hold a handle. The point isn't
 /// validated.
 pub fn ec(curve: &Curve, point: &[u8], handle: u64) -> Result<String, Error> {
-    let field = point.len().saturating_sub(1) / 2;
-    let scalar = fake_value(field.next_multiple_of(8), EC_OFFSET, handle)?;
+    let coordinate_length = point.len().saturating_sub(1) / 2;
+    let scalar = fake_value(coordinate_length.next_multiple_of(8), EC_OFFSET, handle)?;
+
     let key = sec1::EcPrivateKey {
         private_key: &scalar,
         parameters: Some(sec1::EcParameters::NamedCurve(curve.object_identifier)),
@@ -69,15 +71,19 @@ pub fn ec(curve: &Curve, point: &[u8], handle: u64) -> Result<String, Error> {
 /// [`Error::InvalidKey`] or a PEM parsing error if `text` doesn't contain an RSA private key.
 pub fn examine(text: &[u8]) -> Result<Examined, Error> {
     let (label, der) = pem::block(text, &["RSA PRIVATE KEY", "PRIVATE KEY"])?;
-    // The private exponent is the fourth of the nine integers in a PKCS#1 RSAPrivateKey.
-    let [_, _, _, exponent, ..] = if label == "PRIVATE KEY" {
+    let pkcs1 = if label == "PRIVATE KEY" {
         let info = PrivateKeyInfoRef::from_der(&der).map_err(|_| Error::InvalidKey)?;
-        numbers::read::<9>(info.private_key.as_bytes())
+        info.private_key.as_bytes()
     } else {
-        numbers::read::<9>(&der)
+        der.as_slice()
+    };
+
+    let [_version, _modulus, _public_exponent, private_exponent, ..] =
+        numbers::read::<PKCS1_FIELDS>(pkcs1).map_err(|_| Error::InvalidKey)?;
+    match rsa_handle(&private_exponent) {
+        Some(handle) => Ok(Examined::Handle(handle)),
+        None => Ok(Examined::RealKey),
     }
-    .map_err(|_| Error::InvalidKey)?;
-    Ok(rsa_handle(&exponent).map_or(Examined::RealKey, Examined::Handle))
 }
 
 /// Returns the dummy private exponent for a fake RSA key: a repeating pattern with `handle`
@@ -109,18 +115,19 @@ pub fn ec_handle(scalar: &[u8]) -> Option<u64> {
 /// after the handle. Either one is enough. Otherwise, a slightly corrupted fake PEM file would pass
 /// for a real key, and OpenSSL would sign with it.
 fn extract_handle(number: &[u8], offset: usize) -> Option<u64> {
-    let (first, behind) = (number.first_chunk()?, number.get(offset..)?);
-    let (handle, behind) = behind.split_first_chunk()?;
-    let marks =
-        [Some(first), behind.first_chunk()].map(|mark| mark.copied().map(u32::from_le_bytes));
-    let is_fake = marks.iter().flatten().any(|mark| [FILL, IMPORTED_MARKER].contains(mark));
-    is_fake.then_some(u64::from_le_bytes(*handle))
+    let (handle, after_handle) = number.get(offset..)?.split_first_chunk()?;
+    let is_fake = starts_with_marker(number) || starts_with_marker(after_handle);
+    if is_fake { Some(u64::from_le_bytes(*handle)) } else { None }
+}
+
+fn starts_with_marker(bytes: &[u8]) -> bool {
+    bytes.starts_with(&FILL.to_le_bytes()) || bytes.starts_with(&IMPORTED_MARKER.to_le_bytes())
 }
 
 fn fake_value(length: usize, offset: usize, handle: u64) -> Result<Vec<u8>, Error> {
     let mut bytes: Vec<u8> = FILL.to_le_bytes().into_iter().cycle().take(length).collect();
-    let place = bytes.get_mut(offset..offset + 8).ok_or(Error::Encoding)?;
-    place.copy_from_slice(&handle.to_le_bytes());
+    let handle_bytes = bytes.get_mut(offset..offset + size_of::<u64>()).ok_or(Error::Encoding)?;
+    handle_bytes.copy_from_slice(&handle.to_le_bytes());
     Ok(bytes)
 }
 

@@ -7,12 +7,13 @@ use aws_lc_rs::signature::{
     UnparsedPublicKey,
 };
 
-use super::signed_hash::{HashScheme, in_digest_info};
+use super::signed_hash::{HashScheme, parse_digest_info};
 
 /// Signs the result of [`HashScheme::hash`]. Returns `None` if AWS-LC doesn't support the scheme.
 pub(super) fn sign(key: &RsaKeyPair, scheme: HashScheme, hash: &[u8]) -> Option<Vec<u8>> {
-    let (padding, salt, digest) = rsa_padding(scheme, hash)?;
+    let SignatureInput { padding, salt, digest } = signature_input(scheme, hash)?;
     let encoding = RsaSignatureEncoding::get(padding, digest.algorithm())?;
+
     let mut signature = vec![0; key.public_modulus_len()];
     key.sign_digest(&encoding.copy_with_pss_salt_length(salt), &digest, &mut signature).ok()?;
     Some(signature)
@@ -22,32 +23,45 @@ pub(super) fn sign(key: &RsaKeyPair, scheme: HashScheme, hash: &[u8]) -> Option<
 /// cases that AWS-LC doesn't support: SHA-1, short keys, and a PSS salt length other than the hash
 /// length.
 pub(super) fn verify(public_key: &[u8], scheme: HashScheme, hash: &[u8], signature: &[u8]) -> bool {
-    let Some((padding, RsaPssSaltLength::Digest, digest)) = rsa_padding(scheme, hash) else {
+    let Some(input) = signature_input(scheme, hash) else { return false };
+    if !matches!(input.salt, RsaPssSaltLength::Digest) {
+        return false;
+    }
+
+    let algorithm = input.digest.algorithm();
+    let Some(parameters) = RsaParameters::get(input.padding, algorithm, KeySize::Rsa2048) else {
         return false;
     };
-    RsaParameters::get(padding, digest.algorithm(), KeySize::Rsa2048).is_some_and(|parameters| {
-        let key = UnparsedPublicKey::new(parameters, public_key);
-        key.verify_digest(&digest, signature).is_ok()
-    })
+    let key = UnparsedPublicKey::new(parameters, public_key);
+    key.verify_digest(&input.digest, signature).is_ok()
+}
+
+/// What to sign or verify, in AWS-LC's types.
+struct SignatureInput {
+    padding: RsaSignaturePadding,
+    /// The PSS salt length. It is always `Digest` for PKCS#1 v1.5, which has no salt.
+    salt: RsaPssSaltLength,
+    digest: Digest,
 }
 
 /// Converts `scheme` and `hash` to AWS-LC's padding mode, PSS salt length and digest.
-fn rsa_padding(
-    scheme: HashScheme,
-    hash: &[u8],
-) -> Option<(RsaSignaturePadding, RsaPssSaltLength, Digest)> {
-    let (padding, salt, (used, hash)) = match scheme {
+fn signature_input(scheme: HashScheme, hash: &[u8]) -> Option<SignatureInput> {
+    match scheme {
         HashScheme::Pkcs1 => {
-            (RsaSignaturePadding::PKCS1, RsaPssSaltLength::Digest, in_digest_info(hash)?)
+            let (algorithm, bare_hash) = parse_digest_info(hash)?;
+            let digest = Digest::import_less_safe(bare_hash, algorithm.function()).ok()?;
+            let salt = RsaPssSaltLength::Digest;
+            Some(SignatureInput { padding: RsaSignaturePadding::PKCS1, salt, digest })
         }
-        HashScheme::Pss(used, salt) if salt == hash.len() => {
-            (RsaSignaturePadding::PSS, RsaPssSaltLength::Digest, (used, hash))
+        HashScheme::Pss(algorithm, salt_length) => {
+            let digest = Digest::import_less_safe(hash, algorithm.function()).ok()?;
+            let salt = if salt_length == hash.len() {
+                RsaPssSaltLength::Digest
+            } else {
+                RsaPssSaltLength::Custom(u16::try_from(salt_length).ok()?)
+            };
+            Some(SignatureInput { padding: RsaSignaturePadding::PSS, salt, digest })
         }
-        HashScheme::Pss(used, salt) => {
-            let salt = RsaPssSaltLength::Custom(u16::try_from(salt).ok()?);
-            (RsaSignaturePadding::PSS, salt, (used, hash))
-        }
-        HashScheme::Ecdsa | HashScheme::Ed25519ph => return None,
-    };
-    Some((padding, salt, Digest::import_less_safe(hash, used.function()).ok()?))
+        HashScheme::Ecdsa | HashScheme::Ed25519ph => None,
+    }
 }

@@ -27,18 +27,25 @@ impl GcmStream {
     /// a caller-supplied IV.
     pub fn new(scheme: &CipherScheme, direction: Direction) -> Option<Self> {
         let CipherScheme::Gcm { tag_length, .. } = *scheme else { return None };
-        let (data, keystream) = Default::default();
-        Some(Self { scheme: scheme.clone(), direction, tag_length, data, keystream })
+        Some(Self {
+            scheme: scheme.clone(),
+            direction,
+            tag_length,
+            data: Zeroizing::default(),
+            keystream: Zeroizing::default(),
+        })
     }
 
     /// Returns the maximum output length of the next call to `update`, or to `finish` if `is_last`
     /// is true. `more` is the length of that call's input.
     pub fn max_output(&self, more: usize, is_last: bool) -> usize {
-        match (self.direction, is_last) {
-            (Direction::Encrypt, false) => more,
-            (Direction::Encrypt, true) => more + self.tag_length,
-            (Direction::Decrypt, false) => 0,
-            (Direction::Decrypt, true) => (self.data.len() + more).saturating_sub(self.tag_length),
+        match self.direction {
+            Direction::Encrypt if is_last => more + self.tag_length,
+            Direction::Encrypt => more,
+            Direction::Decrypt if is_last => {
+                (self.data.len() + more).saturating_sub(self.tag_length)
+            }
+            Direction::Decrypt => 0,
         }
     }
 
@@ -53,8 +60,11 @@ impl GcmStream {
         self.append(part)?;
         let end = self.data.len();
         if self.direction == Direction::Decrypt {
+            // No plaintext is released until `finish` has verified the tag.
             return Ok(Zeroizing::default());
         }
+
+        // GCM encrypts by XORing with a keystream, which encrypting zeros reveals.
         if self.keystream.len() < end {
             // The keystream is regenerated from the start, so grow it in powers of two to keep the
             // total work linear in the message length.
@@ -64,6 +74,7 @@ impl GcmStream {
             // because revealing two tags for the same IV would allow forgeries.
             self.keystream.truncate(zeros.len());
         }
+
         let encrypted = part.iter().zip(&self.keystream[start..]).map(|(byte, mask)| byte ^ mask);
         Ok(Zeroizing::new(encrypted.collect()))
     }
@@ -75,16 +86,18 @@ impl GcmStream {
         part: &[u8],
         random: &mut dyn CryptoRng,
     ) -> Result<Zeroizing<Vec<u8>>, Error> {
-        let before = self.data.len();
+        let buffered_length = self.data.len();
         // If nothing is buffered, `part` is the whole message. Process it directly, without the
         // buffer's `MAX_LENGTH` limit.
-        if before == 0 {
+        if buffered_length == 0 {
             return convert(&self.scheme, key, self.direction, part, random);
         }
+
         self.append(part)?;
         let mut output = convert(&self.scheme, key, self.direction, &self.data, random)?;
         if self.direction == Direction::Encrypt {
-            output.drain(..before);
+            // `update` has already returned the ciphertext of the earlier parts.
+            output.drain(..buffered_length);
         }
         Ok(output)
     }

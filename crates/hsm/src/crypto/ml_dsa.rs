@@ -13,6 +13,8 @@ use zeroize::Zeroizing;
 use super::Error;
 use super::asymmetric::{Algorithm, PrivateKey, PublicKey};
 
+const EMPTY_CONTEXT: &[u8] = &[];
+
 /// A parameter set, which determines the lengths of keys and signatures.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ParameterSet {
@@ -76,15 +78,15 @@ impl ParameterSet {
     /// # Errors
     /// [`Error::Encoding`], but never in practice.
     pub fn generate(self, random: &mut dyn CryptoRng) -> Result<PrivateKey, Error> {
-        let (public, modulus, der) = for_set!(self, generate(random))?;
+        let pair = for_set!(self, generate(random))?;
         let public = PublicKey {
             algorithm: Algorithm::Dsa,
-            modulus,
+            modulus: pair.raw_public_key,
             modulus_bits: self.number(),
             public_exponent: Vec::new(),
-            der: public,
+            der: pair.public_der,
         };
-        Ok(PrivateKey { public, der })
+        Ok(PrivateKey { public, der: pair.private_der })
     }
 
     /// Returns a PKCS#8 key's seed and its FIPS 204 expanded private key.
@@ -121,20 +123,28 @@ impl ParameterSet {
 }
 
 /// A new key pair's encodings: SubjectPublicKeyInfo, raw public key, and PKCS#8 private key.
-type Encoded = (Vec<u8>, Vec<u8>, Zeroizing<Vec<u8>>);
+struct EncodedPair {
+    public_der: Vec<u8>,
+    raw_public_key: Vec<u8>,
+    private_der: Zeroizing<Vec<u8>>,
+}
 
-fn generate<P>(random: &mut dyn CryptoRng) -> Result<Encoded, Error>
+fn generate<P>(random: &mut dyn CryptoRng) -> Result<EncodedPair, Error>
 where
     P: MlDsaParams + AssociatedAlgorithmIdentifier<Params = AnyRef<'static>>,
 {
     let mut seed = Zeroizing::new([0; 32]);
     random.fill_bytes(seed.as_mut());
     let key = SigningKey::<P>::from_seed(&(*seed).into());
-    let public: &VerifyingKey<P> = key.as_ref();
-    let der = public.to_public_key_der().map_err(|_| Error::Encoding)?;
-    let secret = key.to_pkcs8_der().map_err(|_| Error::Encoding)?;
-    let secret = Zeroizing::new(secret.as_bytes().to_vec());
-    Ok((der.into_vec(), public.encode().to_vec(), secret))
+
+    let public_key: &VerifyingKey<P> = key.as_ref();
+    let public_der = public_key.to_public_key_der().map_err(|_| Error::Encoding)?;
+    let private_der = key.to_pkcs8_der().map_err(|_| Error::Encoding)?;
+    Ok(EncodedPair {
+        public_der: public_der.into_vec(),
+        raw_public_key: public_key.encode().to_vec(),
+        private_der: Zeroizing::new(private_der.as_bytes().to_vec()),
+    })
 }
 
 fn seed_and_key<P>(private_key: &[u8]) -> Result<[Zeroizing<Vec<u8>>; 2], Error>
@@ -158,8 +168,9 @@ where
 {
     let key = SigningKey::<P>::from_pkcs8_der(private_key).map_err(|_| Error::InvalidKey)?;
     let key = key.expanded_key();
+
     let signature = match message {
-        Message::Whole(message) => key.sign_randomized(message, &[], random),
+        Message::Whole(message) => key.sign_randomized(message, EMPTY_CONTEXT, random),
         Message::Mu(mu) => {
             let mu = mu.try_into().map_err(|_| Error::InvalidParameters)?;
             key.sign_mu_randomized(mu, random)
@@ -174,10 +185,12 @@ where
 {
     let key = VerifyingKey::<P>::from_public_key_der(public_key).map_err(|_| Error::InvalidKey)?;
     let Ok(signature) = Signature::<P>::try_from(signature) else { return Ok(false) };
+
     Ok(match message {
-        Message::Whole(message) => key.verify_with_context(message, &[], &signature),
+        Message::Whole(message) => key.verify_with_context(message, EMPTY_CONTEXT, &signature),
         Message::Mu(mu) => {
-            key.verify_mu(mu.try_into().map_err(|_| Error::InvalidParameters)?, &signature)
+            let mu = mu.try_into().map_err(|_| Error::InvalidParameters)?;
+            key.verify_mu(mu, &signature)
         }
     })
 }

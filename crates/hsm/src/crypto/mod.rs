@@ -28,6 +28,7 @@ mod openssl_oracle;
 pub mod password;
 pub mod pbe;
 pub mod pem;
+mod point_prefix;
 pub mod prime;
 pub mod random;
 pub mod rsa;
@@ -80,7 +81,8 @@ pub enum Error {
     Encrypted,
     /// A symmetric key has the wrong length for its type, or a KDF can't derive that length.
     #[error(
-        "AES keys have 16, 24 or 32 bytes, 3DES keys 24, RC4 keys 1 to 256, and generic secrets 1 to 3584"
+        "AES keys have 16, 24 or 32 bytes, 3DES keys 24, RC4 keys 1 to 256, and generic secrets 1 \
+         to 3584"
     )]
     KeyLength,
     /// The iteration count of a password-based key is out of range.

@@ -72,6 +72,7 @@ pub fn write(numbers: &[&[u8]]) -> Result<Number, Error> {
     for number in numbers {
         content.extend_from_slice(&write_one(number)?);
     }
+
     Any::new(der::Tag::Sequence, content.as_slice())
         .and_then(|sequence| sequence.to_der())
         .map(Zeroizing::new)
@@ -81,8 +82,8 @@ pub fn write(numbers: &[&[u8]]) -> Result<Number, Error> {
 /// Returns the bit length of `number`, which must not have leading zero bytes.
 #[must_use]
 pub fn bits(number: &[u8]) -> u32 {
-    let leading = number.first().map_or(0, |byte| byte.leading_zeros());
-    u32::try_from(number.len() * 8).unwrap_or(u32::MAX).saturating_sub(leading)
+    let leading_zeros = number.first().map_or(0, |byte| byte.leading_zeros());
+    u32::try_from(number.len() * 8).unwrap_or(u32::MAX).saturating_sub(leading_zeros)
 }
 
 #[cfg(test)]

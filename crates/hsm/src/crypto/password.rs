@@ -35,14 +35,13 @@ pub fn derive_key(
     salt: &[u8],
     cost: Cost,
 ) -> Result<Box<Zeroizing<[u8; 32]>>, argon2::Error> {
-    let parameters = Params::new(cost.memory, cost.passes, 1, Some(32))?;
+    let lanes = 1;
+    let parameters = Params::new(cost.memory, cost.passes, lanes, Some(32))?;
+    let argon2 = Argon2::new(Algorithm::Argon2id, Version::V0x13, parameters);
+
     // Box the key, because moving it by value would leave copies on the stack.
     let mut key = Box::new(Zeroizing::new([0u8; 32]));
-    Argon2::new(Algorithm::Argon2id, Version::V0x13, parameters).hash_password_into(
-        password.as_bytes(),
-        salt,
-        key.as_mut_slice(),
-    )?;
+    argon2.hash_password_into(password.as_bytes(), salt, key.as_mut_slice())?;
     Ok(key)
 }
 

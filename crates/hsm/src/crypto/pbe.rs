@@ -25,6 +25,7 @@ pub fn des3_key(
     if !ITERATIONS.contains(&iterations) {
         return Err(Error::Iterations);
     }
+
     let mut key = Zeroizing::new(vec![0u8; KEY_LENGTH]);
     // HMAC accepts keys of any length, so this can't fail.
     pbkdf2::pbkdf2::<Hmac<Sha1>>(password, salt, iterations, &mut key)

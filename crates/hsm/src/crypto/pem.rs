@@ -66,8 +66,11 @@ pub fn read_certificate(text: &[u8]) -> Result<Vec<u8>, Error> {
 /// [`Error::NoKey`] if there is no certificate, a block is incomplete or the input is too long, and
 /// [`Error::InvalidKey`] for invalid Base64. The DER isn't validated.
 pub fn read_certificates(text: &[u8]) -> Result<Vec<Vec<u8>>, Error> {
-    let found = blocks(text, &["CERTIFICATE"])?.into_iter().map(|(_, der)| der.to_vec());
-    Some(found.collect()).filter(|found: &Vec<_>| !found.is_empty()).ok_or(Error::NoKey)
+    let certificates = blocks(text, &["CERTIFICATE"])?;
+    if certificates.is_empty() {
+        return Err(Error::NoKey);
+    }
+    Ok(certificates.into_iter().map(|(_label, der)| der.to_vec()).collect())
 }
 
 /// Writes a PKCS#8 key as PEM.
@@ -98,9 +101,9 @@ pub fn write(label: &str, der: &[u8]) -> Result<String, Error> {
 /// alone, the lines between them may have any length and end in LF or CRLF, and the text outside
 /// blocks may be anything, even binary data.
 pub(super) fn block(text: &[u8], labels: &[&str]) -> Result<Block, Error> {
-    let mut found = blocks(text, labels)?;
-    let block = found.pop().ok_or(Error::NoKey)?;
-    if found.is_empty() { Ok(block) } else { Err(Error::SeveralKeys) }
+    let mut matching_blocks = blocks(text, labels)?;
+    let block = matching_blocks.pop().ok_or(Error::NoKey)?;
+    if matching_blocks.is_empty() { Ok(block) } else { Err(Error::SeveralKeys) }
 }
 
 /// Finds all blocks with one of these labels, as [`block`] does.
@@ -108,18 +111,18 @@ fn blocks(text: &[u8], labels: &[&str]) -> Result<Vec<Block>, Error> {
     if text.len() > MAX_LENGTH {
         return Err(Error::NoKey);
     }
+
     let text = Zeroizing::new(String::from_utf8_lossy(text).into_owned());
     let mut lines = text.split('\n').map(str::trim_ascii_end);
-    let mut found = Vec::new();
+    let mut matching_blocks = Vec::new();
     while let Some(line) = lines.next() {
         let Some(label) = boundary(line, "-----BEGIN ") else { continue };
-        let body = body(&mut lines, label)?;
-        if !labels.contains(&label) {
-            continue;
+        let body = read_body(&mut lines, label)?;
+        if labels.contains(&label) {
+            matching_blocks.push((label.to_owned(), decode(&body)?));
         }
-        found.push((label.to_owned(), decode(&body)?));
     }
-    Ok(found)
+    Ok(matching_blocks)
 }
 
 /// Extracts the label from a `BEGIN` or `END` line.
@@ -128,7 +131,7 @@ fn boundary<'text>(line: &'text str, start: &str) -> Option<&'text str> {
 }
 
 /// Collects a block's body, up to its `END` line.
-fn body<'text>(
+fn read_body<'text>(
     lines: &mut impl Iterator<Item = &'text str>,
     label: &str,
 ) -> Result<Zeroizing<String>, Error> {
@@ -149,6 +152,7 @@ fn decode(body: &str) -> Result<Zeroizing<Vec<u8>>, Error> {
     if body.starts_with("Proc-Type:") && body.contains("ENCRYPTED") {
         return Err(Error::Encrypted);
     }
+
     let mut digits = Zeroizing::new(String::with_capacity(body.len()));
     digits.extend(body.split_ascii_whitespace());
     Base64::decode_vec(&digits).map(Zeroizing::new).map_err(|_| Error::InvalidKey)
@@ -158,16 +162,19 @@ fn decode(body: &str) -> Result<Zeroizing<Vec<u8>>, Error> {
 /// y matches x.
 fn from_traditional_dsa(bytes: &[u8]) -> Result<PrivateKey, Error> {
     let [version, p, q, g, y, x] = numbers::read(bytes).map_err(|_| Error::InvalidKey)?;
-    if **version != [0] {
+    if version.as_slice() != [0] {
         return Err(Error::InvalidKey);
     }
-    let parameters = numbers::write(&[&p, &q, &g])?;
-    let parameters = Any::from_der(&parameters).map_err(|_| Error::Encoding)?;
+
+    // Repackage the numbers as PKCS#8, whose parser validates them and computes the public key.
+    let parameters_der = numbers::write(&[&p, &q, &g])?;
+    let parameters = Any::from_der(&parameters_der).map_err(|_| Error::Encoding)?;
     let algorithm = AlgorithmIdentifier { oid: DSA, parameters: Some((&parameters).into()) };
-    let x = numbers::write_one(&x)?;
-    let x = OctetStringRef::new(&x).map_err(|_| Error::Encoding)?;
-    let info = PrivateKeyInfoRef::new(algorithm, x);
-    let key = PrivateKey::from_info(&info)?;
-    let y = numbers::write_one(&y)?;
-    if key.public.der.ends_with(&y) { Ok(key) } else { Err(Error::Mismatch) }
+    let x_der = numbers::write_one(&x)?;
+    let private_key = OctetStringRef::new(&x_der).map_err(|_| Error::Encoding)?;
+    let key = PrivateKey::from_info(&PrivateKeyInfoRef::new(algorithm, private_key))?;
+
+    // A DSA key's SubjectPublicKeyInfo ends with y.
+    let y_der = numbers::write_one(&y)?;
+    if key.public.der.ends_with(&y_der) { Ok(key) } else { Err(Error::Mismatch) }
 }

@@ -12,7 +12,7 @@ use elliptic_curve::{CurveArithmetic, FieldBytes, Generate, NonZeroScalar, Publi
 use rand_core::CryptoRng;
 use zeroize::{Zeroize, Zeroizing};
 
-use super::{Error, aws_lc_ec};
+use super::{Error, aws_lc_ec, point_prefix};
 
 /// A curve over a prime field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -98,8 +98,13 @@ impl PrimeCurve {
     /// # Errors
     /// Same as [`PrimeCurve::public_point`] and [`PrimeCurve::check_public`].
     pub fn shared_secret(self, secret: &[u8], point: &[u8]) -> Result<Zeroizing<Vec<u8>>, Error> {
-        let fast = self.aws_lc().and_then(|curve| curve.open(secret)?.shared_secret(point));
-        fast.map_or_else(|| for_curve!(self, shared_secret(secret, point)), Ok)
+        if let Some(curve) = self.aws_lc()
+            && let Some(key) = curve.open(secret)
+            && let Some(shared) = key.shared_secret(point)
+        {
+            return Ok(shared);
+        }
+        for_curve!(self, shared_secret(secret, point))
     }
 
     /// Signs a hash with ECDSA, and returns r and s. Each is big-endian, and padded to the byte
@@ -138,24 +143,33 @@ fn sign_prehash<C: PrimeOrder>(
     secret: &[u8],
     hash: &[u8],
     random: &mut dyn CryptoRng,
-    fast: Option<aws_lc_ec::AwsLcCurve>,
+    aws_lc: Option<aws_lc_ec::AwsLcCurve>,
 ) -> Result<(Vec<u8>, Vec<u8>), Error> {
     let secret = Zeroizing::new(scalar::<C>(secret)?);
     let hash = reduce::<C>(hash);
+
     loop {
         let nonce = Zeroizing::new(NonZeroScalar::<C>::generate_from_rng(random));
-        let point = generator_multiple(&nonce, fast);
+        let point = generator_multiple(&nonce, aws_lc);
+        // r is the point's x coordinate, which follows the prefix byte. `reduce` cuts off y.
         let r = reduce::<C>(&point[1..]);
-        let inverse = Zeroizing::new(nonce.invert());
-        let mut s = **inverse * (hash + r * **secret);
+
+        // s = (hash + r · secret) / nonce
+        let nonce_inverse = Zeroizing::new(nonce.invert());
+        let mut s = **nonce_inverse * (hash + r * **secret);
+
         // Retry with a new nonce in the extremely unlikely case that r or s is zero.
         if bool::from(r.is_zero() | s.is_zero()) {
             continue;
         }
+
         // Both (r, s) and (r, -s) are valid signatures. On secp256k1, which sets `NORMALIZE_S`, the
         // `ecdsa` crate requires the lower s. kmu's signatures can have either, chosen at random.
-        if C::NORMALIZE_S && bool::from(s.is_high()) != (random.next_u32() & 1 == 1) {
-            s = -s;
+        if C::NORMALIZE_S {
+            let wants_high_s = random.next_u32() & 1 == 1;
+            if bool::from(s.is_high()) != wants_high_s {
+                s = -s;
+            }
         }
         return Ok((r.to_repr().to_vec(), s.to_repr().to_vec()));
     }
@@ -172,17 +186,14 @@ fn reduce<C: CurveArithmetic>(bytes: &[u8]) -> Scalar<C> {
 }
 
 fn verify_prehash<C: PrimeOrder>(point: &[u8], hash: &[u8], r: &[u8], s: &[u8]) -> bool {
-    let number = |bytes: &[u8]| FieldBytes::<C>::try_from(bytes).ok();
-    let (Ok(point), Some(r), Some(s)) =
-        (PublicKey::<C>::from_sec1_bytes(point), number(r), number(s))
-    else {
-        return false;
-    };
-    ecdsa::Signature::<C>::from_scalars(r, s).is_ok_and(|signature| {
-        // (r, s) and (r, -s) are both valid, but on some curves the `ecdsa` crate requires low s.
-        let signature = if C::NORMALIZE_S { signature.normalize_s() } else { signature };
-        hazmat::verify_prehashed::<C>(&point.to_projective(), hash, &signature).is_ok()
-    })
+    let Ok(point) = PublicKey::<C>::from_sec1_bytes(point) else { return false };
+    let Ok(r) = FieldBytes::<C>::try_from(r) else { return false };
+    let Ok(s) = FieldBytes::<C>::try_from(s) else { return false };
+    let Ok(signature) = ecdsa::Signature::<C>::from_scalars(r, s) else { return false };
+
+    // (r, s) and (r, -s) are both valid, but on some curves the `ecdsa` crate requires low s.
+    let signature = if C::NORMALIZE_S { signature.normalize_s() } else { signature };
+    hazmat::verify_prehashed::<C>(&point.to_projective(), hash, &signature).is_ok()
 }
 
 fn scalar<C: CurveArithmetic>(secret: &[u8]) -> Result<NonZeroScalar<C>, Error> {
@@ -203,35 +214,39 @@ fn generate_secret<C: CurveArithmetic>(random: &mut dyn CryptoRng) -> Zeroizing<
 
 fn public_point<C: PrimeOrder>(
     secret: &[u8],
-    fast: Option<aws_lc_ec::AwsLcCurve>,
+    aws_lc: Option<aws_lc_ec::AwsLcCurve>,
 ) -> Result<Vec<u8>, Error> {
     let secret = Zeroizing::new(scalar::<C>(secret)?);
-    Ok(generator_multiple(&secret, fast))
+    Ok(generator_multiple(&secret, aws_lc))
 }
 
 /// Multiplies the base point by `scalar`, and returns the uncompressed result.
 fn generator_multiple<C: PrimeOrder>(
     scalar: &NonZeroScalar<C>,
-    fast: Option<aws_lc_ec::AwsLcCurve>,
+    aws_lc: Option<aws_lc_ec::AwsLcCurve>,
 ) -> Vec<u8> {
     let bytes = Zeroizing::new(scalar.to_repr());
-    fast.and_then(|curve| curve.public_point(&bytes)).unwrap_or_else(|| {
-        let point = PublicKey::<C>::from_secret_scalar(scalar);
-        point.as_affine().to_sec1_point(false).as_bytes().to_vec()
-    })
+    if let Some(curve) = aws_lc
+        && let Some(point) = curve.public_point(&bytes)
+    {
+        return point;
+    }
+    encode_uncompressed(&PublicKey::<C>::from_secret_scalar(scalar))
 }
 
 fn shared_secret<C: PrimeOrder>(secret: &[u8], point: &[u8]) -> Result<Zeroizing<Vec<u8>>, Error> {
     let secret = Zeroizing::new(scalar::<C>(secret)?);
     let point = PublicKey::<C>::from_sec1_bytes(point).map_err(|_| Error::InvalidPoint)?;
     let shared = (point.to_projective() * **secret).to_affine();
+
     // The first byte only marks the point as uncompressed.
     let coordinates = Zeroizing::new(shared.to_sec1_point(false).as_bytes()[1..].to_vec());
-    Ok(Zeroizing::new(coordinates[..coordinates.len() / 2].to_vec()))
+    let (x, _y) = coordinates.split_at(coordinates.len() / 2);
+    Ok(Zeroizing::new(x.to_vec()))
 }
 
 fn check_public<C: PrimeOrder>(point: &[u8]) -> Result<(), Error> {
-    if point.first() != Some(&4) {
+    if point.first() != Some(&point_prefix::UNCOMPRESSED) {
         return Err(Error::InvalidPoint);
     }
     PublicKey::<C>::from_sec1_bytes(point).map(drop).map_err(|_| Error::InvalidPoint)
@@ -239,7 +254,11 @@ fn check_public<C: PrimeOrder>(point: &[u8]) -> Result<(), Error> {
 
 fn decompress<C: PrimeOrder>(point: &[u8]) -> Result<Vec<u8>, Error> {
     let point = PublicKey::<C>::from_sec1_bytes(point).map_err(|_| Error::InvalidPoint)?;
-    Ok(point.as_affine().to_sec1_point(false).as_bytes().to_vec())
+    Ok(encode_uncompressed(&point))
+}
+
+fn encode_uncompressed<C: PrimeOrder>(point: &PublicKey<C>) -> Vec<u8> {
+    point.as_affine().to_sec1_point(false).as_bytes().to_vec()
 }
 
 #[cfg(test)]

@@ -27,6 +27,13 @@ pub const MAX_MODULUS_BITS: usize = 4096;
 /// The smallest modulus size that [`generate_weak`] accepts, in bits.
 pub(crate) const MIN_WEAK_MODULUS_BITS: usize = 512;
 
+/// The number of integers in a two-prime PKCS#1 RSAPrivateKey: the version, the modulus, both
+/// exponents, both primes, both CRT exponents, and the CRT coefficient.
+pub(super) const PKCS1_FIELDS: usize = 9;
+
+/// The version of a PKCS#1 RSAPrivateKey with more than two primes.
+const MULTI_PRIME_VERSION: u8 = 1;
+
 /// Generates a two-prime key with a `bits`-bit modulus and the given public exponent. Returns it as
 /// PKCS#8 DER.
 ///
@@ -51,10 +58,12 @@ pub(super) fn generate_weak(
     exponent: u64,
     random: &mut dyn CryptoRng,
 ) -> Result<Zeroizing<Vec<u8>>, Error> {
-    let has_length = (MIN_WEAK_MODULUS_BITS..=MAX_MODULUS_BITS).contains(&bits);
-    if !has_length || exponent.is_multiple_of(2) || exponent < 3 {
+    let is_valid_size = (MIN_WEAK_MODULUS_BITS..=MAX_MODULUS_BITS).contains(&bits);
+    let is_valid_exponent = exponent >= 3 && !exponent.is_multiple_of(2);
+    if !is_valid_size || !is_valid_exponent {
         return Err(Error::InvalidParameters);
     }
+
     let key = PrivateKey::new_with_exp_unchecked(random, bits, BoxedUint::from(exponent))
         .map_err(|_| Error::InvalidParameters)?;
     let document = key.to_pkcs8_der().map_err(|_| Error::Encoding)?;
@@ -68,20 +77,29 @@ pub(super) fn generate_weak(
 /// [`Error::SeveralPrimes`] for a key with more than two primes, [`Error::InvalidKey`] if it isn't
 /// an RSA key of 1024 to 4096 bits, or its numbers contradict each other.
 pub fn from_pkcs1(private_key: &[u8]) -> Result<Zeroizing<Vec<u8>>, Error> {
-    let given = numbers::read::<9>(private_key).map_err(|_| match version(private_key) {
-        Ok(1) => Error::SeveralPrimes,
-        _ => Error::InvalidKey,
-    })?;
+    let Ok(fields) = numbers::read::<PKCS1_FIELDS>(private_key) else {
+        return match version(private_key) {
+            Ok(MULTI_PRIME_VERSION) => Err(Error::SeveralPrimes),
+            _ => Err(Error::InvalidKey),
+        };
+    };
+
     // Check the size first, because the `rsa` crate would process arbitrarily large integers.
-    check_modulus(&given[1])?;
+    let [_version, modulus, ..] = &fields;
+    check_modulus(modulus)?;
     let key = PrivateKey::from_pkcs1_der(private_key).map_err(|_| Error::InvalidKey)?;
     if !key.primes().iter().all(|prime| is_prime(Flavor::Any, prime.as_ref())) {
         return Err(Error::InvalidKey);
     }
-    let computed = key.to_pkcs1_der().map_err(|_| Error::Encoding)?;
-    if numbers::read(computed.as_bytes()).as_ref() != Ok(&given) {
+
+    // The `rsa` crate recomputes the CRT values, so encoding the key again exposes any wrong ones.
+    let encoded = key.to_pkcs1_der().map_err(|_| Error::Encoding)?;
+    let computed_fields =
+        numbers::read::<PKCS1_FIELDS>(encoded.as_bytes()).map_err(|_| Error::InvalidKey)?;
+    if computed_fields != fields {
         return Err(Error::InvalidKey);
     }
+
     let document = key.to_pkcs8_der().map_err(|_| Error::Encoding)?;
     Ok(Zeroizing::new(document.as_bytes().to_vec()))
 }
@@ -100,6 +118,7 @@ pub fn private_key_from(
     others: [Option<&[u8]>; 3],
 ) -> Result<Zeroizing<Vec<u8>>, Error> {
     check_modulus(strip_leading_zeros(modulus))?;
+
     let number = BoxedUint::from_be_slice_vartime;
     let primes = primes.iter().map(|prime| number(prime)).collect();
     let key = PrivateKey::from_components(
@@ -107,39 +126,59 @@ pub fn private_key_from(
         number(public_exponent),
         number(private_exponent),
         primes,
-    );
-    let key = key.map_err(|_| Error::InvalidKey)?.to_pkcs1_der().map_err(|_| Error::Encoding)?;
-    let computed = numbers::read::<9>(key.as_bytes()).map_err(|_| Error::Encoding)?;
-    let is_right = |(given, computed): (Option<&[u8]>, &numbers::Number)| {
-        given.is_none_or(|given| *strip_leading_zeros(given) == ***computed)
-    };
-    if !others.into_iter().zip(&computed[6..]).all(is_right) {
-        return Err(Error::Mismatch);
+    )
+    .map_err(|_| Error::InvalidKey)?;
+    let pkcs1 = key.to_pkcs1_der().map_err(|_| Error::Encoding)?;
+
+    check_crt_values(pkcs1.as_bytes(), others)?;
+    from_pkcs1(pkcs1.as_bytes())
+}
+
+/// Checks that a PKCS#1 key has the CRT exponents and coefficient in `expected_values`. A value of
+/// `None` isn't checked.
+fn check_crt_values(pkcs1: &[u8], expected_values: [Option<&[u8]>; 3]) -> Result<(), Error> {
+    let [.., exponent_1, exponent_2, coefficient] =
+        numbers::read::<PKCS1_FIELDS>(pkcs1).map_err(|_| Error::Encoding)?;
+    let actual_values = [exponent_1, exponent_2, coefficient];
+
+    for (expected, actual) in expected_values.into_iter().zip(actual_values) {
+        if let Some(expected) = expected
+            && strip_leading_zeros(expected) != actual.as_slice()
+        {
+            return Err(Error::Mismatch);
+        }
     }
-    from_pkcs1(key.as_bytes())
+    Ok(())
 }
 
 /// The private components of a PKCS#8 key in PKCS#1 order: the private exponent, both primes, both
 /// CRT exponents, and the CRT coefficient.
 pub(crate) fn secret_numbers(private_key: &[u8]) -> Result<[numbers::Number; 6], Error> {
     let info = PrivateKeyInfoRef::from_der(private_key).map_err(|_| Error::InvalidKey)?;
-    let all = numbers::read::<9>(info.private_key.as_bytes()).map_err(|_| Error::InvalidKey)?;
-    let [_version, _modulus, _exponent, secret @ ..] = all;
+    let fields = numbers::read::<PKCS1_FIELDS>(info.private_key.as_bytes())
+        .map_err(|_| Error::InvalidKey)?;
+    let [_version, _modulus, _exponent, secret @ ..] = fields;
     Ok(secret)
 }
 
 /// Parses a SubjectPublicKeyInfo for verifying signatures. The modulus can be as short as 512 bits,
 /// so that keys from [`generate_weak`] work.
 pub(super) fn verifying_key(public_key: &[u8]) -> Result<PublicKey, Error> {
-    let weak = || {
-        let info = SubjectPublicKeyInfoRef::from_der(public_key).ok()?;
-        info.algorithm.assert_algorithm_oid(RSA).ok()?;
-        let [modulus, exponent] = numbers::read(info.subject_public_key.as_bytes()?).ok()?;
-        let number = BoxedUint::from_be_slice_vartime;
-        let lengths = MIN_WEAK_MODULUS_BITS..=PublicKey::MIN_SIZE;
-        PublicKey::new_with_size_limits(number(&modulus), number(&exponent), lengths).ok()
-    };
-    PublicKey::from_public_key_der(public_key).ok().or_else(weak).ok_or(Error::InvalidKey)
+    if let Ok(key) = PublicKey::from_public_key_der(public_key) {
+        return Ok(key);
+    }
+    weak_verifying_key(public_key).ok_or(Error::InvalidKey)
+}
+
+/// Parses a SubjectPublicKeyInfo whose modulus is too short for the `rsa` crate's own parser.
+fn weak_verifying_key(public_key: &[u8]) -> Option<PublicKey> {
+    let info = SubjectPublicKeyInfoRef::from_der(public_key).ok()?;
+    info.algorithm.assert_algorithm_oid(RSA).ok()?;
+    let [modulus, exponent] = numbers::read(info.subject_public_key.as_bytes()?).ok()?;
+
+    let number = BoxedUint::from_be_slice_vartime;
+    let sizes = MIN_WEAK_MODULUS_BITS..=PublicKey::MIN_SIZE;
+    PublicKey::new_with_size_limits(number(&modulus), number(&exponent), sizes).ok()
 }
 
 /// Reads a PKCS#1 key's version field: 0 for two-prime keys, 1 for multi-prime keys.
@@ -160,7 +199,7 @@ pub(super) fn strip_leading_zeros(number: &[u8]) -> &[u8] {
 fn check_modulus(modulus: &[u8]) -> Result<(), Error> {
     let bits = usize::try_from(numbers::bits(modulus)).unwrap_or(usize::MAX);
     let allowed = PublicKey::MIN_SIZE..=MAX_MODULUS_BITS;
-    allowed.contains(&bits).then_some(()).ok_or(Error::InvalidKey)
+    if allowed.contains(&bits) { Ok(()) } else { Err(Error::InvalidKey) }
 }
 
 /// Extracts the public key from a PKCS#8 key, as a DER SubjectPublicKeyInfo.
@@ -178,6 +217,7 @@ pub fn public_key_of(private_key: &[u8]) -> Result<Vec<u8>, Error> {
 /// [`Error::InvalidKey`] if the result isn't an RSA key of 1024 to 4096 bits.
 pub fn public_key_from(modulus: &[u8], exponent: &[u8]) -> Result<Vec<u8>, Error> {
     check_modulus(strip_leading_zeros(modulus))?;
+
     let number = BoxedUint::from_be_slice_vartime;
     let public =
         PublicKey::new_with_size_limits(number(modulus), number(exponent), 1024..=MAX_MODULUS_BITS)
@@ -230,6 +270,7 @@ pub(super) fn generate_fast(bits: usize, exponent: u64) -> Option<Zeroizing<Vec<
         (4096, 65_537) => KeySize::Rsa4096,
         _ => return None,
     };
+
     let der: Pkcs8V1Der<'_> = RsaKeyPair::generate(size).ok()?.as_der().ok()?;
     Some(Zeroizing::new(der.as_ref().to_vec()))
 }

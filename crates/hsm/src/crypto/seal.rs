@@ -32,6 +32,7 @@ pub fn seal(
 ) -> Result<Vec<u8>, Unsealable> {
     let mut nonce = [0u8; NONCE_LENGTH];
     random.fill_bytes(&mut nonce);
+
     let payload = Payload { msg: secret, aad: context };
     let ciphertext = XChaCha20Poly1305::new((&**key).into())
         .encrypt(&XNonce::from(nonce), payload)

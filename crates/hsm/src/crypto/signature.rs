@@ -58,14 +58,7 @@ impl Hash {
     /// 800-57 part 1, tables 2 and 3). FIPS 186-5 forbids that combination.
     #[must_use]
     pub fn is_weaker_than(self, curve: &Curve) -> bool {
-        let strength = |bits: usize| match bits {
-            512.. => 256,
-            384.. => 192,
-            256.. => 128,
-            224.. => 112,
-            _ => 80,
-        };
-        strength(8 * self.length()) < strength(curve.key_bits.into())
+        security_strength(8 * self.length()) < security_strength(curve.key_bits.into())
     }
 
     /// The maximum PSS salt length in bytes for this hash function and `modulus` (RFC 8017, section
@@ -75,6 +68,17 @@ impl Hash {
         // The encoded message is one bit shorter than the modulus.
         let length = numbers::bits(modulus).saturating_sub(1).div_ceil(8) as usize;
         length.saturating_sub(self.length() + 2)
+    }
+}
+
+/// The security strength, in bits, of a digest or an EC key that is `bits` long.
+fn security_strength(bits: usize) -> usize {
+    match bits {
+        512.. => 256,
+        384.. => 192,
+        256.. => 128,
+        224.. => 112,
+        _ => 80,
     }
 }
 
@@ -229,9 +233,11 @@ pub fn verify(
 #[must_use]
 pub fn padded_length(curve: &Curve) -> usize {
     let bits = if curve.id == SECT233K1 { 231 } else { usize::from(curve.key_bits) };
-    let number = bits / 8 + 1;
-    let integer = 2 + number;
+    let value_length = bits / 8 + 1;
+    // Each of the two INTEGERs starts with a tag byte and a length byte.
+    let content_length = 2 * (2 + value_length);
+
     // In DER, a SEQUENCE with 128 or more bytes of content needs a second length byte.
-    let header = if 2 * integer < 128 { 2 } else { 3 };
-    header + 2 * integer
+    let header_length = if content_length < 128 { 2 } else { 3 };
+    header_length + content_length
 }

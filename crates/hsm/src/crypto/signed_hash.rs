@@ -52,12 +52,16 @@ impl HashScheme {
 }
 
 /// Parses a DigestInfo into its hash function and digest.
-pub(super) fn in_digest_info(info: &[u8]) -> Option<(Hash, &[u8])> {
-    let hashes = [Hash::Sha256, Hash::Sha384, Hash::Sha512, Hash::Sha224, Hash::Sha1];
-    hashes.into_iter().find_map(|used| {
-        let hash = info.strip_prefix(&*with_hash!(used, digest_info_prefix()))?;
-        (hash.len() == used.length()).then_some((used, hash))
-    })
+pub(super) fn parse_digest_info(info: &[u8]) -> Option<(Hash, &[u8])> {
+    for hash in [Hash::Sha256, Hash::Sha384, Hash::Sha512, Hash::Sha224, Hash::Sha1] {
+        let prefix = with_hash!(hash, digest_info_prefix());
+        if let Some(digest) = info.strip_prefix(&*prefix)
+            && digest.len() == hash.length()
+        {
+            return Some((hash, digest));
+        }
+    }
+    None
 }
 
 /// The bytes before the hash in a DigestInfo (RFC 8017 section 9.2).

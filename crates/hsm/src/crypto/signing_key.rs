@@ -37,12 +37,12 @@ enum Signer {
 struct EcSigner {
     curve: &'static Curve,
     secret: Zeroizing<Vec<u8>>,
-    fast: Option<aws_lc_ec::EcKey>,
+    aws_lc: Option<aws_lc_ec::EcKey>,
     engine: Engine,
 }
 
 struct RsaSigner {
-    fast: Option<RsaKeyPair>,
+    aws_lc: Option<RsaKeyPair>,
     /// The key for the portable implementation, parsed lazily. It handles the keys and schemes that
     /// AWS-LC doesn't support, and all signing if the engine isn't AWS-LC.
     portable: OnceCell<rsa::PrivateKey>,
@@ -57,18 +57,10 @@ impl Engine {
     /// [`Error::InvalidKey`] if it is neither an RSA nor an EC key.
     pub fn open(self, private_key: &[u8]) -> Result<SigningKey, Error> {
         let signer = if let Ok((curve, secret)) = PrivateKey::scalar(private_key) {
-            let fast = curve.aws_lc(self).and_then(|curve| curve.open(&secret));
-            Signer::Ec(EcSigner { curve, secret, fast, engine: self })
+            let aws_lc = curve.aws_lc(self).and_then(|curve| curve.open(&secret));
+            Signer::Ec(EcSigner { curve, secret, aws_lc, engine: self })
         } else {
-            // AWS-LC rejects some valid keys, such as short ones, so fall back to the portable
-            // parser.
-            let fast = (self == Self::AwsLc).then(|| RsaKeyPair::from_pkcs8(private_key).ok());
-            let key =
-                RsaSigner { fast: fast.flatten(), portable: OnceCell::new(), raw: OnceCell::new() };
-            if key.fast.is_none() {
-                key.portable(private_key)?;
-            }
-            Signer::Rsa(Box::new(key))
+            Signer::Rsa(Box::new(RsaSigner::open(private_key, self)?))
         };
         Ok(SigningKey { der: Zeroizing::new(private_key.to_vec()), signer })
     }
@@ -81,9 +73,9 @@ impl SigningKey {
         **self.der == *private_key
     }
 
-    /// Signs a message. An RSA signature is as long as the modulus. An ECDSA signature is plain DER,
-    /// so its length varies up to [`padded_length`]. The real client pads it to that length with
-    /// zero bytes, which OpenSSL rejects.
+    /// Signs a message. An RSA signature is as long as the modulus. An ECDSA signature is plain
+    /// DER, so its length varies up to [`padded_length`]. The real client pads it to that length
+    /// with zero bytes, which OpenSSL rejects.
     ///
     /// An Ed25519 key signs the message according to RFC 8032 with every ECDSA mechanism. This is
     /// kmu's choice, because there is no published mechanism number for Ed25519.
@@ -97,18 +89,19 @@ impl SigningKey {
         random: &mut dyn CryptoRng,
     ) -> Result<Vec<u8>, Error> {
         let scheme = HashScheme::of(mechanism);
-        let hash = || scheme.hash(mechanism.hash, message);
         match (&self.signer, mechanism.scheme) {
             (Signer::Rsa(key), Scheme::Pkcs1 | Scheme::Pss) => {
-                key.sign(&self.der, scheme, &hash(), random)
+                let hash = scheme.hash(mechanism.hash, message);
+                key.sign(&self.der, scheme, &hash, random)
             }
             (Signer::Ec(key), Scheme::Ecdsa) if key.curve.is_edwards() => {
                 ed25519::sign(&key.secret, message)
             }
             (Signer::Ec(key), Scheme::Ecdsa) => {
-                let hash = hash();
+                let hash = scheme.hash(mechanism.hash, message);
                 let signature = key.sign_as_der(&hash, random)?;
                 if key.engine == Engine::Portable {
+                    // The keys of a seeded run depend on how many random bytes signing consumes.
                     key.advance_generator(signature.len(), &hash, random)?;
                 }
                 Ok(signature)
@@ -149,23 +142,26 @@ impl SigningKey {
     /// # Errors
     /// [`Error::InvalidKey`] if it isn't an RSA key, or the block isn't below the modulus.
     pub fn sign_block(&self, block: &[u8], random: &mut dyn CryptoRng) -> Result<Vec<u8>, Error> {
-        match &self.signer {
-            Signer::Rsa(key) => match key.raw(&self.der).and_then(|key| key.sign(block)) {
-                Some(signature) => Ok(signature),
-                None => bare_rsa::sign(key.portable(&self.der)?, block, random),
-            },
-            Signer::Ec(_) => Err(Error::InvalidKey),
+        let Signer::Rsa(key) = &self.signer else { return Err(Error::InvalidKey) };
+
+        if let Some(aws_lc_key) = key.raw(&self.der)
+            && let Some(signature) = aws_lc_key.sign(block)
+        {
+            return Ok(signature);
         }
+        bare_rsa::sign(key.portable(&self.der)?, block, random)
     }
 }
 
 impl EcSigner {
     /// Signs a hash. Returns r and s, each as long as the order.
     fn sign(&self, hash: &[u8], random: &mut dyn CryptoRng) -> Result<(Vec<u8>, Vec<u8>), Error> {
-        match self.fast.as_ref().and_then(|key| key.sign(hash)) {
-            Some(signature) => Ok(signature),
-            None => self.curve.sign_prehash(&self.secret, hash, random),
+        if let Some(key) = &self.aws_lc
+            && let Some(signature) = key.sign(hash)
+        {
+            return Ok(signature);
         }
+        self.curve.sign_prehash(&self.secret, hash, random)
     }
 
     fn sign_as_der(&self, hash: &[u8], random: &mut dyn CryptoRng) -> Result<Vec<u8>, Error> {
@@ -195,6 +191,23 @@ impl EcSigner {
 }
 
 impl RsaSigner {
+    /// Parses a PKCS#8 RSA key with `engine`.
+    fn open(der: &[u8], engine: Engine) -> Result<Self, Error> {
+        let aws_lc = match engine {
+            Engine::AwsLc => RsaKeyPair::from_pkcs8(der).ok(),
+            Engine::Portable => None,
+        };
+        let signer = Self { aws_lc, portable: OnceCell::new(), raw: OnceCell::new() };
+
+        // AWS-LC rejects some valid keys, such as short ones, so the portable parser decides
+        // whether the key is invalid.
+        if signer.aws_lc.is_none() {
+            signer.portable(der)?;
+        }
+        Ok(signer)
+    }
+
+    /// Signs a hash with AWS-LC if possible, and otherwise with the portable implementation.
     fn sign(
         &self,
         der: &[u8],
@@ -202,13 +215,17 @@ impl RsaSigner {
         hash: &[u8],
         random: &mut dyn CryptoRng,
     ) -> Result<Vec<u8>, Error> {
-        let fast = self.fast.as_ref().and_then(|key| fast_rsa::sign(key, scheme, hash));
-        if let Some(signature) = fast {
+        if let Some(key) = &self.aws_lc
+            && let Some(signature) = fast_rsa::sign(key, scheme, hash)
+        {
             return Ok(signature);
         }
+
         let key = self.portable(der)?;
         let signature = match scheme {
-            HashScheme::Pss(used, salt) => with_hash!(used, sign_pss(key, salt, hash, random)),
+            HashScheme::Pss(algorithm, salt_length) => {
+                with_hash!(algorithm, sign_pss(key, salt_length, hash, random))
+            }
             _ => key.sign_with_rng(random, Pkcs1v15Sign::new_unprefixed(), hash),
         };
         signature.map_err(|_| Error::InvalidKey)
@@ -216,8 +233,11 @@ impl RsaSigner {
 
     /// The AWS-LC key for raw RSA, or `None` if this signer doesn't use AWS-LC.
     fn raw(&self, der: &[u8]) -> Option<&aws_lc_rsa::RsaKey> {
-        self.fast.as_ref()?;
-        self.raw.get_or_init(|| aws_lc_rsa::RsaKey::open(der)).as_ref()
+        if self.aws_lc.is_some() {
+            self.raw.get_or_init(|| aws_lc_rsa::RsaKey::open(der)).as_ref()
+        } else {
+            None
+        }
     }
 
     fn portable(&self, der: &[u8]) -> Result<&rsa::PrivateKey, Error> {

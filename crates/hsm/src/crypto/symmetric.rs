@@ -1,5 +1,7 @@
 //! Symmetric keys: types, valid lengths, generation and check values.
 
+use std::ops::RangeInclusive;
+
 use super::Error;
 use super::check_value::CheckValue;
 use aes::{Aes128, Aes192, Aes256};
@@ -27,8 +29,10 @@ struct KindInfo {
     kind: Kind,
     number: u32,
     name: &'static str,
-    /// The minimum and maximum length, and the step between lengths, in bytes.
-    lengths: (usize, usize, usize),
+    /// The minimum and maximum length in bytes.
+    lengths: RangeInclusive<usize>,
+    /// The distance between valid lengths.
+    step: usize,
 }
 
 const TABLE: [KindInfo; 4] = [
@@ -36,11 +40,12 @@ const TABLE: [KindInfo; 4] = [
         kind: Kind::GenericSecret,
         number: 16,
         name: "GENERIC_SECRET",
-        lengths: (1, 3584, 1),
+        lengths: 1..=3584,
+        step: 1,
     },
-    KindInfo { kind: Kind::Rc4, number: 18, name: "RC4", lengths: (1, 256, 1) },
-    KindInfo { kind: Kind::Des3, number: 21, name: "DES3", lengths: (24, 24, 1) },
-    KindInfo { kind: Kind::Aes, number: 31, name: "AES", lengths: (16, 32, 8) },
+    KindInfo { kind: Kind::Rc4, number: 18, name: "RC4", lengths: 1..=256, step: 1 },
+    KindInfo { kind: Kind::Des3, number: 21, name: "DES3", lengths: 24..=24, step: 1 },
+    KindInfo { kind: Kind::Aes, number: 31, name: "AES", lengths: 16..=32, step: 8 },
 ];
 
 impl Kind {
@@ -77,8 +82,8 @@ impl Kind {
     /// Whether a key of this type can have `length` bytes.
     #[must_use]
     pub fn allows(self, length: usize) -> bool {
-        let (shortest, longest, step) = self.row().lengths;
-        (shortest..=longest).contains(&length) && (length - shortest).is_multiple_of(step)
+        let KindInfo { lengths, step, .. } = self.row();
+        lengths.contains(&length) && (length - lengths.start()).is_multiple_of(*step)
     }
 }
 
@@ -95,12 +100,15 @@ pub fn generate(
     if !kind.allows(length) {
         return Err(Error::KeyLength);
     }
+
     let mut key = Zeroizing::new(vec![0u8; length]);
+    if kind != Kind::Des3 {
+        random.fill_bytes(&mut key);
+        return Ok(key);
+    }
+
     loop {
         random.fill_bytes(&mut key);
-        if kind != Kind::Des3 {
-            return Ok(key);
-        }
         set_odd_parity(&mut key);
         if has_strong_parts(&key) {
             return Ok(key);
@@ -112,7 +120,9 @@ pub fn generate(
 /// keys (FIPS 46-3).
 pub fn set_odd_parity(key: &mut [u8]) {
     for byte in key {
-        *byte = (*byte & 0xfe) | u8::from((*byte >> 1).count_ones().is_multiple_of(2));
+        let key_bits = *byte & 0xfe;
+        let parity_bit = u8::from(key_bits.count_ones().is_multiple_of(2));
+        *byte = key_bits | parity_bit;
     }
 }
 
@@ -133,6 +143,7 @@ pub fn check_value(kind: Kind, key: &[u8]) -> Result<CheckValue, Error> {
     if !kind.allows(key.len()) {
         return Err(Error::KeyLength);
     }
+
     match (kind, key.len()) {
         (Kind::GenericSecret | Kind::Rc4, _) => Ok(truncate_to_check_value(&Sha1::digest(key))),
         (Kind::Des3, _) => encrypt_zeros::<TdesEde3>(key),

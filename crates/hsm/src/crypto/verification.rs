@@ -33,17 +33,21 @@ impl Engine {
         if mechanism.scheme != Scheme::Ecdsa {
             return self.verify_rsa(public_key, scheme, &hash, signature);
         }
+
         let key = PublicKey::from_der(public_key)?;
         let curve = key.curve().ok_or(Error::InvalidKey)?;
+        let point = &key.modulus;
         if curve.is_edwards() {
-            let valid = ed25519::verify(&key.modulus, message, signature);
-            return Ok(if valid { Verdict::Valid } else { Verdict::Mismatch });
+            // Ed25519 signs the message itself, whichever ECDSA mechanism was chosen.
+            let is_valid = ed25519::verify(point, message, signature);
+            return Ok(if is_valid { Verdict::Valid } else { Verdict::Mismatch });
         }
-        Ok(match from_der(curve, signature) {
-            None => Verdict::Malformed,
-            Some([r, s]) if curve.verify(self, &key.modulus, &hash, &r, &s) => Verdict::Valid,
-            Some(_) => Verdict::Mismatch,
-        })
+
+        let Some([r, s]) = parse_ecdsa_signature(curve, signature) else {
+            return Ok(Verdict::Malformed);
+        };
+        let is_valid = curve.verify(self, point, &hash, &r, &s);
+        Ok(if is_valid { Verdict::Valid } else { Verdict::Mismatch })
     }
 
     /// Verifies a signature over `hash` against a DER SubjectPublicKeyInfo.
@@ -61,19 +65,28 @@ impl Engine {
             let verdict = self.verify_rsa(public_key, scheme, hash, signature)?;
             return Ok(verdict == Verdict::Valid);
         }
+
         let key = PublicKey::from_der(public_key)?;
         let curve = key.curve().ok_or(Error::InvalidKey)?;
-        if curve.is_edwards() != (scheme == HashScheme::Ed25519ph) {
+        let point = &key.modulus;
+        let needs_edwards = scheme == HashScheme::Ed25519ph;
+        if curve.is_edwards() != needs_edwards {
             return Err(Error::InvalidKey);
         }
-        if curve.is_edwards() {
-            return Ok(ed25519::verify_hash(&key.modulus, hash, signature));
+
+        if needs_edwards {
+            return Ok(ed25519::verify_hash(point, hash, signature));
         }
-        let (r, s) = signature.split_at(signature.len() / 2);
-        let length = usize::from(curve.key_bits).div_ceil(8);
-        Ok(signature.len() == 2 * length && curve.verify(self, &key.modulus, hash, r, s))
+
+        if signature.len() != 2 * curve.scalar_length() {
+            return Ok(false);
+        }
+        let (r, s) = signature.split_at(curve.scalar_length());
+        Ok(curve.verify(self, point, hash, r, s))
     }
 
+    /// Verifies an RSA signature. If AWS-LC doesn't accept it, the portable implementation checks
+    /// it again, because that one supports more keys and can tell why a signature is invalid.
     fn verify_rsa(
         self,
         public_key: &[u8],
@@ -84,20 +97,24 @@ impl Engine {
         if self == Self::AwsLc && fast_rsa::verify(public_key, scheme, hash, signature) {
             return Ok(Verdict::Valid);
         }
+
         let key = super::rsa::verifying_key(public_key)?;
-        let is_pkcs1 = scheme == HashScheme::Pkcs1;
-        let verified = match scheme {
-            HashScheme::Pss(used, salt) => {
-                with_hash!(used, verify_pss(&key, salt, hash, signature))
+        let result = match scheme {
+            HashScheme::Pss(algorithm, salt_length) => {
+                with_hash!(algorithm, verify_pss(&key, salt_length, hash, signature))
             }
             _ => key.verify(Pkcs1v15Sign::new_unprefixed(), hash, signature),
         };
-        Ok(match verified {
-            Ok(()) => Verdict::Valid,
-            Err(_) if signature.len() != key.size() => Verdict::WrongLength,
-            Err(_) if is_pkcs1 && has_signature_padding(&key, signature) => Verdict::OtherDigest,
-            Err(_) => Verdict::Mismatch,
-        })
+
+        if result.is_ok() {
+            Ok(Verdict::Valid)
+        } else if signature.len() != key.size() {
+            Ok(Verdict::WrongLength)
+        } else if scheme == HashScheme::Pkcs1 && has_signature_padding(&key, signature) {
+            Ok(Verdict::OtherDigest)
+        } else {
+            Ok(Verdict::Mismatch)
+        }
     }
 }
 
@@ -119,23 +136,32 @@ fn has_signature_padding(key: &rsa::PublicKey, signature: &[u8]) -> bool {
     if number >= *key.n().as_ref() {
         return false;
     }
-    let Ok(message) = rsa::hazmat::rsa_encrypt(key, &number) else { return false };
-    let message = message.to_be_bytes();
+
+    let Ok(decrypted) = rsa::hazmat::rsa_encrypt(key, &number) else { return false };
+    let bytes = decrypted.to_be_bytes();
     // The integer is padded to whole limbs, so it may be longer than the modulus.
-    let message = &message[message.len().saturating_sub(key.size())..];
-    let Some(padded) = message.strip_prefix(&[0, 1]) else { return false };
-    let padding = padded.iter().take_while(|byte| **byte == 255).count();
-    padding >= 8 && padded.get(padding) == Some(&0)
+    let message = &bytes[bytes.len().saturating_sub(key.size())..];
+
+    let Some(rest) = message.strip_prefix(&[0x00, 0x01]) else { return false };
+    let padding_length = rest.iter().take_while(|byte| **byte == 0xff).count();
+    padding_length >= 8 && rest.get(padding_length) == Some(&0x00)
 }
 
 /// Parses r and s from an Ecdsa-Sig-Value (RFC 3279 section 2.2.3). Neither may be longer than the
 /// order. Trailing zero padding is allowed up to the curve's maximum signature length.
-fn from_der(curve: &Curve, signature: &[u8]) -> Option<[Number; 2]> {
-    let (pair, length) = numbers::read_prefix(signature).ok()?;
-    let padding = signature.get(length..)?;
-    let is_padded = padding.iter().all(|byte| *byte == 0)
-        && (padding.is_empty() || signature.len() <= padded_length(curve));
-    let length = usize::from(curve.key_bits).div_ceil(8);
-    let fits = pair.iter().all(|number| number.len() <= length);
-    (is_padded && fits).then_some(pair)
+fn parse_ecdsa_signature(curve: &Curve, signature: &[u8]) -> Option<[Number; 2]> {
+    let ([r, s], der_length) = numbers::read_prefix(signature).ok()?;
+    if r.len() > curve.scalar_length() || s.len() > curve.scalar_length() {
+        return None;
+    }
+
+    let padding = signature.get(der_length..)?;
+    if padding.iter().any(|byte| *byte != 0) {
+        return None;
+    }
+    if !padding.is_empty() && signature.len() > padded_length(curve) {
+        return None;
+    }
+
+    Some([r, s])
 }

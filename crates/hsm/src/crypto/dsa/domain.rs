@@ -36,17 +36,21 @@ pub fn domain_parameters(prime_bits: u32) -> Option<&'static DomainParameters> {
 impl DomainParameters {
     /// Parses p, q and g. They are validated by a test, not at run time.
     pub(super) fn components(&self) -> Result<Components, Error> {
-        let number = |digits, bits| {
-            BoxedUint::from_str_radix_with_precision_vartime(digits, 16, bits)
-                .map_err(|_| Error::InvalidParameters)
-        };
-        let prime = number(self.prime, self.prime_bits)?;
-        let order = number(self.order, 256)?;
-        let generator = number(self.generator, self.prime_bits)?;
+        let prime = parse_hex(self.prime, self.prime_bits)?;
+        let order = parse_hex(self.order, MAX_ORDER_BITS)?;
+        let generator = parse_hex(self.generator, self.prime_bits)?;
         Components::from_components_unchecked(prime, order, generator)
             .map_err(|_| Error::InvalidParameters)
     }
 }
+
+fn parse_hex(digits: &str, precision_bits: u32) -> Result<BoxedUint, Error> {
+    BoxedUint::from_str_radix_with_precision_vartime(digits, 16, precision_bits)
+        .map_err(|_| Error::InvalidParameters)
+}
+
+/// The length of the longest q in [`DOMAIN_PARAMETERS`].
+const MAX_ORDER_BITS: u32 = 256;
 
 static DOMAIN_PARAMETERS: [DomainParameters; 3] = [
     DomainParameters {

@@ -48,7 +48,7 @@ pub fn generate(prime_bits: u32, random: &mut dyn CryptoRng) -> Result<Private, 
     let parameters = domain_parameters(prime_bits).ok_or(Error::InvalidParameters)?;
     let key = SigningKey::try_generate_from_rng_with_components(random, parameters.components()?)
         .map_err(|_| Error::InvalidParameters)?;
-    private(&key)
+    encode_private(&key)
 }
 
 /// Validates a PKCS#8 key, re-encodes it in canonical form, and computes its public key.
@@ -58,16 +58,21 @@ pub fn generate(prime_bits: u32, random: &mut dyn CryptoRng) -> Result<Private, 
 /// [`Error::InvalidSecret`] if the private value x is outside the range 1 to q − 1.
 pub fn read_private(info: &PrivateKeyInfoRef<'_>) -> Result<Private, Error> {
     let components = parameters_of(info.algorithm.parameters)?;
-    let x = numbers::read_one(info.private_key.as_bytes()).map_err(|_| Error::InvalidKey)?;
-    let x = Zeroizing::new(parse_with_width_of(components.p(), &x).ok_or(Error::InvalidSecret)?);
-    if bool::from(x.is_zero()) || *x >= **components.q() {
+
+    let x_bytes = numbers::read_one(info.private_key.as_bytes()).map_err(|_| Error::InvalidKey)?;
+    let x = parse_with_width_of(components.p(), &x_bytes)
+        .map(Zeroizing::new)
+        .ok_or(Error::InvalidSecret)?;
+    let q: &BoxedUint = components.q();
+    if bool::from(x.is_zero()) || *x >= *q {
         return Err(Error::InvalidSecret);
     }
+
     let y = power(components.g(), &x, components.p());
     let public = VerifyingKey::from_components(components, y).map_err(|_| Error::InvalidSecret)?;
     let key =
         SigningKey::from_components(public, (*x).clone()).map_err(|_| Error::InvalidSecret)?;
-    private(&key)
+    encode_private(&key)
 }
 
 /// Validates a SubjectPublicKeyInfo and re-encodes it in canonical form.
@@ -77,19 +82,23 @@ pub fn read_private(info: &PrivateKeyInfoRef<'_>) -> Result<Private, Error> {
 /// value y doesn't have order q.
 pub fn read_public(info: &SubjectPublicKeyInfoRef<'_>) -> Result<Public, Error> {
     let components = parameters_of(info.algorithm.parameters)?;
-    let y = info.subject_public_key.as_bytes().ok_or(Error::InvalidKey)?;
-    let y = numbers::read_one(y).map_err(|_| Error::InvalidKey)?;
-    let y = parse_with_width_of(components.p(), &y).ok_or(Error::InvalidKey)?;
+
+    let y_der = info.subject_public_key.as_bytes().ok_or(Error::InvalidKey)?;
+    let y_bytes = numbers::read_one(y_der).map_err(|_| Error::InvalidKey)?;
+    let y = parse_with_width_of(components.p(), &y_bytes).ok_or(Error::InvalidKey)?;
     if y >= **components.p() {
         return Err(Error::InvalidKey);
     }
+
     // `from_components` checks that y has order q.
-    public(&VerifyingKey::from_components(components, y).map_err(|_| Error::InvalidKey)?)
+    let key = VerifyingKey::from_components(components, y).map_err(|_| Error::InvalidKey)?;
+    encode_public(&key)
 }
 
 fn parameters_of(parameters: Option<AnyRef<'_>>) -> Result<Components, Error> {
-    let parameters = parameters.and_then(|parameters| parameters.to_der().ok());
-    components(&parameters.ok_or(Error::InvalidKey)?)
+    let parameters = parameters.ok_or(Error::InvalidKey)?;
+    let der = parameters.to_der().map_err(|_| Error::InvalidKey)?;
+    components(&der)
 }
 
 /// Parses and validates domain parameters: the sizes must be supported, p and q must be prime, q
@@ -100,25 +109,37 @@ fn components(parameters: &[u8]) -> Result<Components, Error> {
     if !SIZES.contains(&(numbers::bits(&p), numbers::bits(&q))) {
         return Err(Error::InvalidKey);
     }
+
     let p = BoxedUint::from_be_slice_vartime(&p);
     let q = BoxedUint::from_be_slice_vartime(&q);
     let g = parse_with_width_of(&p, &g).ok_or(Error::InvalidKey)?;
-    let odd = Odd::new(p.clone()).into_option().ok_or(Error::InvalidKey)?;
-    let wide_q = (&q).resize(p.bits_precision());
-    let divisor = NonZero::new(wide_q.clone()).into_option().ok_or(Error::InvalidKey)?;
-    let one = BoxedUint::one_with_precision(p.bits_precision());
-    let is_domain = g > one
-        && g < p
-        && bool::from(((&p - &one) % &divisor).is_zero())
-        && power(&g, &wide_q, &odd) == one
-        && is_prime(Flavor::Any, &q)
-        && is_prime(Flavor::Any, &p);
-    if !is_domain {
+    if !generates_subgroup(&p, &q, &g) {
         return Err(Error::InvalidKey);
     }
+    if !is_prime(Flavor::Any, &q) || !is_prime(Flavor::Any, &p) {
+        return Err(Error::InvalidKey);
+    }
+
     // p, q and g were validated above. Skip the `dsa` crate's own check, which would reject some
     // supported sizes.
     Components::from_components_unchecked(p, q, g).map_err(|_| Error::InvalidKey)
+}
+
+/// Whether g generates a subgroup of order q modulo p, assuming that p and q are prime.
+fn generates_subgroup(p: &BoxedUint, q: &BoxedUint, g: &BoxedUint) -> bool {
+    // All operands need the precision of p.
+    let q = q.resize(p.bits_precision());
+    let one = BoxedUint::one_with_precision(p.bits_precision());
+    let Some(odd_p) = Odd::new(p.clone()).into_option() else { return false };
+    let Some(nonzero_q) = NonZero::new(q.clone()).into_option() else { return false };
+
+    if *g <= one || g >= p {
+        return false;
+    }
+
+    // q must divide p − 1, and g^q must be 1 modulo p.
+    let remainder = (p - &one) % &nonzero_q;
+    bool::from(remainder.is_zero()) && power(g, &q, &odd_p) == one
 }
 
 /// Parses the big-endian `number` into an integer with the same bit width as `wide`. Returns `None`
@@ -133,13 +154,13 @@ fn power(base: &BoxedUint, exponent: &BoxedUint, p: &Odd<BoxedUint>) -> BoxedUin
     BoxedMontyForm::new(base.clone(), &parameters).pow(exponent).retrieve()
 }
 
-fn private(key: &SigningKey) -> Result<Private, Error> {
+fn encode_private(key: &SigningKey) -> Result<Private, Error> {
     let document = key.to_pkcs8_der().map_err(|_| Error::Encoding)?;
     let der = Zeroizing::new(document.as_bytes().to_vec());
-    Ok(Private { der, public: public(key.verifying_key())? })
+    Ok(Private { der, public: encode_public(key.verifying_key())? })
 }
 
-fn public(key: &VerifyingKey) -> Result<Public, Error> {
+fn encode_public(key: &VerifyingKey) -> Result<Public, Error> {
     let prime = key.components().p().to_be_bytes_trimmed_vartime().to_vec();
     let der = key.to_public_key_der().map_err(|_| Error::Encoding)?.into_vec();
     Ok(Public { prime, der })

@@ -55,14 +55,18 @@ pub(super) fn wrap_pkcs5(
     iv: Option<&[u8]>,
     plaintext: &[u8],
 ) -> Result<Vec<u8>, Error> {
-    let whole = plaintext.len() - plaintext.len() % PADDED_BLOCK;
-    let mut padded = Zeroizing::new(vec![0u8; whole + PADDED_BLOCK]);
+    let tail_length = plaintext.len() % PADDED_BLOCK;
+    let last_block_start = plaintext.len() - tail_length;
+    let mut padded = Zeroizing::new(vec![0u8; last_block_start + PADDED_BLOCK]);
     padded[..plaintext.len()].copy_from_slice(plaintext);
     // `raw_pad` requires the offset to be less than the block size, which always holds here.
-    Pkcs7::raw_pad(&mut padded[whole..], plaintext.len() - whole);
+    Pkcs7::raw_pad(&mut padded[last_block_start..], tail_length);
+
     if padded.len() > PADDED_BLOCK {
         return wrap(key, iv, &padded);
     }
+
+    // The usual algorithm needs at least two blocks, so a single one is a special case.
     let iv = iv.unwrap_or(&DEFAULT_IV);
     with_aes!(key, cipher => semiblock::wrap_one(&cipher, iv, &padded))
 }
@@ -75,21 +79,25 @@ pub(super) fn unwrap_pkcs5(
     blob: &[u8],
 ) -> Result<Zeroizing<Vec<u8>>, Error> {
     let mut padded = if blob.len() > 2 * PADDED_BLOCK {
-        unwrap(key, iv, blob)
+        unwrap(key, iv, blob)?
     } else {
+        // The blob holds only the IV and a single block, which is a special case.
         let iv = iv.unwrap_or(&DEFAULT_IV);
-        with_aes!(key, cipher => semiblock::unwrap_one(&cipher, iv, blob))
-    }?;
+        with_aes!(key, cipher => semiblock::unwrap_one(&cipher, iv, blob))?
+    };
+
     // The unwrapped data is at least one block long, so this can't underflow.
-    let whole = padded.len() - PADDED_BLOCK;
-    let tail = Pkcs7::raw_unpad(&padded[whole..]).map_err(|_| Error::Unwrap)?.len();
-    padded.truncate(whole + tail);
+    let last_block_start = padded.len() - PADDED_BLOCK;
+    let tail_length =
+        Pkcs7::raw_unpad(&padded[last_block_start..]).map_err(|_| Error::Unwrap)?.len();
+    padded.truncate(last_block_start + tail_length);
     Ok(padded)
 }
 
 /// Wraps with RFC 5649, which pads the plaintext and records its length.
 pub(super) fn wrap_with_length(key: &[u8], plaintext: &[u8]) -> Result<Vec<u8>, Error> {
-    let mut blob = vec![0u8; (plaintext.len().div_ceil(8) + 1) * 8];
+    let padded_length = plaintext.len().next_multiple_of(PADDED_BLOCK);
+    let mut blob = vec![0u8; DEFAULT_IV.len() + padded_length];
     with_aes!(key, cipher => {
         let wrapped = AesKwp::inner_init(cipher).wrap_key(plaintext, &mut blob);
         wrapped.map(drop).map_err(|_| Error::PlaintextLength)

@@ -30,11 +30,15 @@ pub(in crate::crypto) fn wrap(
     let iv = parameters.initialization_vector.ok_or(Error::WrapParameters)?;
     let mut blob = Vec::with_capacity(plaintext.len() + FULL_TAG_LENGTH);
     blob.extend_from_slice(plaintext);
-    if let Some((key, iv)) = aws_lc_key_and_nonce(key, iv, tag_length) {
-        let data = Aad::from(parameters.additional_data);
-        key.seal_in_place_append_tag(iv, data, &mut blob).map_err(|_| Error::PlaintextLength)?;
+
+    if let Some((aws_lc_key, nonce)) = aws_lc_key_and_nonce(key, iv, tag_length) {
+        let aad = Aad::from(parameters.additional_data);
+        aws_lc_key
+            .seal_in_place_append_tag(nonce, aad, &mut blob)
+            .map_err(|_| Error::PlaintextLength)?;
         return Ok(blob);
     }
+
     let tag = encrypt(key, iv, parameters.additional_data, &mut blob)?;
     blob.extend_from_slice(&tag[..tag_length]);
     Ok(blob)
@@ -49,22 +53,17 @@ pub(in crate::crypto) fn unwrap(
     let tag_length = tag_length(parameters)?;
     let iv = parameters.initialization_vector.ok_or(Error::WrapParameters)?;
     let ciphertext_length = blob.len().checked_sub(tag_length).ok_or(Error::Unwrap)?;
-    if let Some((key, iv)) = aws_lc_key_and_nonce(key, iv, tag_length) {
+
+    if let Some((aws_lc_key, nonce)) = aws_lc_key_and_nonce(key, iv, tag_length) {
         let mut plaintext = Zeroizing::new(blob.to_vec());
-        let data = Aad::from(parameters.additional_data);
-        key.open_in_place(iv, data, &mut plaintext).map_err(|_| Error::Unwrap)?;
+        let aad = Aad::from(parameters.additional_data);
+        aws_lc_key.open_in_place(nonce, aad, &mut plaintext).map_err(|_| Error::Unwrap)?;
         plaintext.truncate(ciphertext_length);
         return Ok(plaintext);
     }
+
     let (ciphertext, tag) = blob.split_at(ciphertext_length);
-    // Decrypt with two calls to `encrypt`. The first recovers the plaintext, because counter mode
-    // is its own inverse, but its tag covers the wrong data. The second computes the correct tag.
-    // The blob's tag may be truncated, so compare just `tag_length` bytes.
-    let mut plaintext = Zeroizing::new(ciphertext.to_vec());
-    encrypt(key, iv, parameters.additional_data, &mut plaintext)?;
-    let expected =
-        encrypt(key, iv, parameters.additional_data, &mut Zeroizing::new(plaintext.to_vec()))?;
-    if expected[..tag_length].ct_eq(tag).into() { Ok(plaintext) } else { Err(Error::Unwrap) }
+    decrypt(key, iv, parameters.additional_data, ciphertext, tag)
 }
 
 /// Encrypts with a random IV. Returns `IV || ciphertext || tag`.
@@ -76,9 +75,10 @@ pub(in crate::crypto) fn wrap_with_generated_iv(
 ) -> Result<Vec<u8>, Error> {
     let mut iv = [0u8; GENERATED_IV_LENGTH];
     random.fill_bytes(&mut iv);
+
     let parameters = Parameters { initialization_vector: Some(&iv), ..*parameters };
-    let rest = wrap(key, &parameters, plaintext)?;
-    Ok([&iv[..], &rest].concat())
+    let ciphertext_and_tag = wrap(key, &parameters, plaintext)?;
+    Ok([&iv[..], &ciphertext_and_tag].concat())
 }
 
 /// Decrypts a blob from [`wrap_with_generated_iv`].
@@ -92,12 +92,15 @@ pub(in crate::crypto) fn unwrap_with_generated_iv(
     unwrap(key, &parameters, rest)
 }
 
-/// The requested tag length, if SP 800-38D (section 5.2.1.2) allows it.
+/// Whether SP 800-38D (section 5.2.1.2) allows a tag of `length` bytes.
+pub(in crate::crypto) fn allows_tag_length(length: usize) -> bool {
+    matches!(length, 4 | 8 | 12..=FULL_TAG_LENGTH)
+}
+
+/// The requested tag length, if it is allowed.
 fn tag_length(parameters: &Parameters<'_>) -> Result<usize, Error> {
-    match parameters.tag_length {
-        length @ (4 | 8 | 12..=FULL_TAG_LENGTH) => Ok(length),
-        _ => Err(Error::WrapParameters),
-    }
+    let length = parameters.tag_length;
+    if allows_tag_length(length) { Ok(length) } else { Err(Error::WrapParameters) }
 }
 
 /// The key and nonce for AWS-LC, or `None` unless the IV is 12 bytes and the tag is full-length.
@@ -106,14 +109,40 @@ fn aws_lc_key_and_nonce(
     iv: &[u8],
     tag_length: usize,
 ) -> Option<(LessSafeKey, Nonce12)> {
-    let algorithm = match (key.len(), tag_length) {
-        (16, FULL_TAG_LENGTH) => &AES_128_GCM,
-        (24, FULL_TAG_LENGTH) => &AES_192_GCM,
-        (32, FULL_TAG_LENGTH) => &AES_256_GCM,
+    if tag_length != FULL_TAG_LENGTH {
+        return None;
+    }
+
+    let algorithm = match key.len() {
+        16 => &AES_128_GCM,
+        24 => &AES_192_GCM,
+        32 => &AES_256_GCM,
         _ => return None,
     };
     let key = LessSafeKey::new(UnboundKey::new(algorithm, key).ok()?);
-    Some((key, Nonce12::try_assume_unique_for_key(iv).ok()?))
+    let nonce = Nonce12::try_assume_unique_for_key(iv).ok()?;
+    Some((key, nonce))
+}
+
+/// Decrypts `ciphertext` and verifies `tag`, which may be truncated to any allowed length.
+fn decrypt(
+    key: &[u8],
+    iv: &[u8],
+    additional_data: &[u8],
+    ciphertext: &[u8],
+    tag: &[u8],
+) -> Result<Zeroizing<Vec<u8>>, Error> {
+    // Counter mode is its own inverse, so encrypting recovers the plaintext. The resulting tag
+    // covers the wrong data, and is discarded.
+    let mut plaintext = Zeroizing::new(ciphertext.to_vec());
+    encrypt(key, iv, additional_data, &mut plaintext)?;
+
+    // Encrypting a copy of the plaintext gives the correct tag.
+    let mut copy = Zeroizing::new(plaintext.to_vec());
+    let full_tag = encrypt(key, iv, additional_data, &mut copy)?;
+
+    let is_authentic = bool::from(full_tag[..tag.len()].ct_eq(tag));
+    if is_authentic { Ok(plaintext) } else { Err(Error::Unwrap) }
 }
 
 /// Encrypts `buffer` in place and returns the full tag.

@@ -52,19 +52,21 @@ impl Mechanism {
     /// Looks up a wrapping mechanism by its `-m` option value (4 to 12).
     #[must_use]
     pub fn from_number(number: u32) -> Option<Self> {
-        MECHANISMS.iter().find(|row| row.1 == number).map(|row| row.0)
+        Self::all().find(|mechanism| mechanism.number() == number)
     }
 
     /// The value of the `-m` option in `wrapKey` and `unWrapKey`.
     #[must_use]
     pub fn number(self) -> u32 {
-        self.row().1
+        let (_, number, _) = self.row();
+        *number
     }
 
     /// The name in the shell's help, such as `NIST_AES_WRAP_PAD`.
     #[must_use]
     pub fn name(self) -> &'static str {
-        self.row().2
+        let (_, _, name) = self.row();
+        name
     }
 
     fn row(self) -> &'static (Self, u32, &'static str) {
@@ -106,19 +108,21 @@ impl Hash {
     /// Looks up a hash function by its `-t` option value (2 to 6).
     #[must_use]
     pub fn from_number(number: u32) -> Option<Self> {
-        HASHES.iter().find(|row| row.1 == number).map(|row| row.0)
+        Self::all().find(|hash| hash.number() == number)
     }
 
     /// The value of the `-t` option in `wrapKey` and `unWrapKey`.
     #[must_use]
     pub fn number(self) -> u32 {
-        HASHES[self as usize].1
+        let (_, number, _) = HASHES[self as usize];
+        number
     }
 
     /// The name in the shell's help, such as `SHA256`.
     #[must_use]
     pub fn name(self) -> &'static str {
-        HASHES[self as usize].2
+        let (_, _, name) = HASHES[self as usize];
+        name
     }
 }
 

@@ -86,6 +86,7 @@ pub fn wrap(
     if plaintext.is_empty() || plaintext.len() > MAXIMUM_LENGTH {
         return Err(Error::PlaintextLength);
     }
+
     match (mechanism, key) {
         (Mechanism::AesKeyWrapPadPkcs5, WrappingKey::Aes(key)) => {
             aes_key_wrap::wrap_pkcs5(key, parameters.initialization_vector, plaintext)
@@ -156,6 +157,7 @@ pub fn unwrap(
         }
         _ => Err(Error::WrappingKey),
     }?;
+
     // `wrap` rejects these lengths, so it can't have produced this blob.
     if plaintext.is_empty() || plaintext.len() > MAXIMUM_LENGTH {
         return Err(Error::Unwrap);

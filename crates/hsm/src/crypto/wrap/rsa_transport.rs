@@ -15,9 +15,8 @@ use zeroize::Zeroizing;
 /// The length in bytes of the temporary AES key that `RSA_AES` generates.
 const TRANSPORT_KEY_LENGTH: usize = 32;
 
-/// The minimum number of bytes before the separator in PKCS#1 v1.5 padding: `00 02` and eight
-/// nonzero bytes (RFC 8017, section 7.2.1).
-const SHORTEST_PADDING: usize = 10;
+/// The minimum number of nonzero bytes in PKCS#1 v1.5 padding (RFC 8017, section 7.2.1).
+const SHORTEST_PADDING: usize = 8;
 
 /// The parameters of OAEP (RFC 8017, section 7.1).
 #[derive(Clone, Copy)]
@@ -77,13 +76,15 @@ pub(super) fn wrap_rsa_aes(
 ) -> Result<Vec<u8>, Error> {
     let mut transport_key = Zeroizing::new([0u8; TRANSPORT_KEY_LENGTH]);
     random.fill_bytes(transport_key.as_mut());
-    let first = match wrap_oaep(key, hash.into(), transport_key.as_slice(), random) {
+
+    let encrypted_key = match wrap_oaep(key, hash.into(), transport_key.as_slice(), random) {
+        Ok(encrypted_key) => encrypted_key,
         // The modulus is too short for the hash function, so no plaintext can be wrapped.
-        Err(Error::PlaintextLength) => Err(Error::WrappingKey),
-        other => other,
-    }?;
-    let second = aes_key_wrap::wrap_with_length(transport_key.as_slice(), plaintext)?;
-    Ok([first, second].concat())
+        Err(Error::PlaintextLength) => return Err(Error::WrappingKey),
+        Err(error) => return Err(error),
+    };
+    let wrapped_data = aes_key_wrap::wrap_with_length(transport_key.as_slice(), plaintext)?;
+    Ok([encrypted_key, wrapped_data].concat())
 }
 
 /// Unwraps a blob from [`wrap_rsa_aes`]. Also accepts a 16- or 24-byte temporary AES key.
@@ -94,9 +95,10 @@ pub(super) fn unwrap_rsa_aes(
     random: &mut dyn CryptoRng,
 ) -> Result<Zeroizing<Vec<u8>>, Error> {
     let key = private_key(key)?;
-    let (first, second) = blob.split_at_checked(key.size()).ok_or(Error::Unwrap)?;
-    let transport_key = decrypt_oaep(&key, hash.into(), first, random)?;
-    aes_key_wrap::unwrap_with_length(&transport_key, second).map_err(|_| Error::Unwrap)
+    let (encrypted_key, wrapped_data) = blob.split_at_checked(key.size()).ok_or(Error::Unwrap)?;
+
+    let transport_key = decrypt_oaep(&key, hash.into(), encrypted_key, random)?;
+    aes_key_wrap::unwrap_with_length(&transport_key, wrapped_data).map_err(|_| Error::Unwrap)
 }
 
 /// Encrypts `plaintext` directly with RSA-OAEP.
@@ -140,16 +142,15 @@ pub(in crate::crypto) fn unwrap_pkcs1(
     blob: &[u8],
     random: &mut dyn CryptoRng,
 ) -> Result<Zeroizing<Vec<u8>>, Error> {
-    match &decrypt(&private_key(key)?, blob, random)?[..] {
-        [0, 2, padded @ ..] => {
-            let separator = padded.iter().position(|&byte| byte == 0).ok_or(Error::Unwrap)?;
-            if separator + 2 < SHORTEST_PADDING {
-                return Err(Error::Unwrap);
-            }
-            Ok(Zeroizing::new(padded[separator + 1..].to_vec()))
-        }
-        _ => Err(Error::Unwrap),
+    let message = decrypt(&private_key(key)?, blob, random)?;
+
+    // The message is `00 02 || nonzero padding || 00 || plaintext`.
+    let rest = message.strip_prefix(&[0x00, 0x02]).ok_or(Error::Unwrap)?;
+    let padding_length = rest.iter().position(|&byte| byte == 0).ok_or(Error::Unwrap)?;
+    if padding_length < SHORTEST_PADDING {
+        return Err(Error::Unwrap);
     }
+    Ok(Zeroizing::new(rest[padding_length + 1..].to_vec()))
 }
 
 /// Decrypts a blob to its encoded message, which is as long as the modulus and includes the
@@ -162,11 +163,13 @@ fn decrypt(
     if blob.len() != key.size() {
         return Err(Error::Unwrap);
     }
+
     let ciphertext =
         BoxedUint::from_be_slice(blob, key.n_bits_precision()).map_err(|_| Error::Unwrap)?;
     let message = rsa::hazmat::rsa_decrypt_and_check(key, Some(random), &ciphertext)
         .map(|message| Zeroizing::new(message.to_be_bytes()))
         .map_err(|_| Error::Unwrap)?;
+
     // The integer is padded to whole limbs, so strip it to the length of the modulus.
     let start = message.len().checked_sub(key.size()).ok_or(Error::Unwrap)?;
     Ok(Zeroizing::new(message[start..].to_vec()))
@@ -183,6 +186,7 @@ fn decrypt_oaep(
     if decrypt(key, blob, random)?.first() != Some(&0) {
         return Err(Error::Unwrap);
     }
+
     with_oaep!(oaep, padding => key.decrypt_blinded(random, padding, blob))
         .map(Zeroizing::new)
         .map_err(|_| Error::Unwrap)

@@ -17,23 +17,26 @@ pub(super) fn wrap<C: BlockCipherEncrypt>(
     iv: &[u8],
     plaintext: &[u8],
 ) -> Result<Vec<u8>, Error> {
-    let half = half_block::<C>(iv)?;
+    let half = checked_semiblock_size::<C>(iv)?;
     if !plaintext.len().is_multiple_of(half) || plaintext.len() < MIN_PLAINTEXT_SEMIBLOCKS * half {
         return Err(Error::PlaintextLength);
     }
+
     let mut blob = [iv, plaintext].concat();
-    let (check, rest) = blob.split_at_mut(half);
+    let (check_value, data) = blob.split_at_mut(half);
     let mut block = Zeroizing::new(Block::<C>::default());
+
+    // Each step encrypts the running check value, which starts as the IV, with one semiblock.
     let mut step = 0;
     for _ in 0..ROUNDS {
-        for semiblock in rest.chunks_mut(half) {
+        for semiblock in data.chunks_mut(half) {
             step += 1;
-            block[..half].copy_from_slice(check);
+            block[..half].copy_from_slice(check_value);
             block[half..].copy_from_slice(semiblock);
             cipher.encrypt_block(&mut block);
-            check.copy_from_slice(&block[..half]);
+            check_value.copy_from_slice(&block[..half]);
             semiblock.copy_from_slice(&block[half..]);
-            add_step(check, step);
+            xor_step(check_value, step);
         }
     }
     Ok(blob)
@@ -45,27 +48,33 @@ pub(super) fn unwrap<C: BlockCipherDecrypt>(
     iv: &[u8],
     blob: &[u8],
 ) -> Result<Zeroizing<Vec<u8>>, Error> {
-    let half = half_block::<C>(iv)?;
+    let half = checked_semiblock_size::<C>(iv)?;
     if !blob.len().is_multiple_of(half) || blob.len() < (MIN_PLAINTEXT_SEMIBLOCKS + 1) * half {
         return Err(Error::Unwrap);
     }
-    let (check, rest) = blob.split_at(half);
-    let mut check = Zeroizing::new(check.to_vec());
-    let mut plaintext = Zeroizing::new(rest.to_vec());
+
+    let (check_value, ciphertext) = blob.split_at(half);
+    let mut check_value = Zeroizing::new(check_value.to_vec());
+    let mut plaintext = Zeroizing::new(ciphertext.to_vec());
     let mut block = Zeroizing::new(Block::<C>::default());
-    let mut step = ROUNDS * (rest.len() / half) as u64;
+
+    // Undo the steps of `wrap`, from the last to the first.
+    let semiblock_count = (ciphertext.len() / half) as u64;
+    let mut step = ROUNDS * semiblock_count;
     for _ in 0..ROUNDS {
         for semiblock in plaintext.chunks_mut(half).rev() {
-            add_step(&mut check, step);
+            xor_step(&mut check_value, step);
             step -= 1;
-            block[..half].copy_from_slice(&check);
+            block[..half].copy_from_slice(&check_value);
             block[half..].copy_from_slice(semiblock);
             cipher.decrypt_block(&mut block);
-            check.copy_from_slice(&block[..half]);
+            check_value.copy_from_slice(&block[..half]);
             semiblock.copy_from_slice(&block[half..]);
         }
     }
-    if check.as_slice().ct_eq(iv).into() { Ok(plaintext) } else { Err(Error::Unwrap) }
+
+    let is_authentic = bool::from(check_value.as_slice().ct_eq(iv));
+    if is_authentic { Ok(plaintext) } else { Err(Error::Unwrap) }
 }
 
 /// Wraps a single semiblock: it is encrypted together with the IV as one block (RFC 3394, section
@@ -75,7 +84,8 @@ pub(super) fn wrap_one<C: BlockCipherEncrypt>(
     iv: &[u8],
     plaintext: &[u8],
 ) -> Result<Vec<u8>, Error> {
-    half_block::<C>(iv)?;
+    checked_semiblock_size::<C>(iv)?;
+
     let mut blob = [iv, plaintext].concat();
     cipher.encrypt_block(blob.as_mut_slice().try_into().map_err(|_| Error::PlaintextLength)?);
     Ok(blob)
@@ -87,22 +97,24 @@ pub(super) fn unwrap_one<C: BlockCipherDecrypt>(
     iv: &[u8],
     blob: &[u8],
 ) -> Result<Zeroizing<Vec<u8>>, Error> {
-    let half = half_block::<C>(iv)?;
+    let half = checked_semiblock_size::<C>(iv)?;
     let mut block = Zeroizing::new(blob.to_vec());
     cipher.decrypt_block(block.as_mut_slice().try_into().map_err(|_| Error::Unwrap)?);
-    let (check, plaintext) = block.split_at(half);
-    if check.ct_eq(iv).into() { Ok(plaintext.to_vec().into()) } else { Err(Error::Unwrap) }
+
+    let (check_value, plaintext) = block.split_at(half);
+    let is_authentic = bool::from(check_value.ct_eq(iv));
+    if is_authentic { Ok(Zeroizing::new(plaintext.to_vec())) } else { Err(Error::Unwrap) }
 }
 
 /// Returns the semiblock size, or an error if `iv` isn't exactly that long.
-fn half_block<C: BlockSizeUser>(iv: &[u8]) -> Result<usize, Error> {
+fn checked_semiblock_size<C: BlockSizeUser>(iv: &[u8]) -> Result<usize, Error> {
     let half = C::block_size() / 2;
     if iv.len() == half { Ok(half) } else { Err(Error::WrapParameters) }
 }
 
 /// XORs the big-endian step counter into `semiblock`.
-fn add_step(semiblock: &mut [u8], step: u64) {
-    for (byte, addend) in semiblock.iter_mut().rev().zip(step.to_le_bytes()) {
-        *byte ^= addend;
+fn xor_step(semiblock: &mut [u8], step: u64) {
+    for (byte, step_byte) in semiblock.iter_mut().rev().zip(step.to_le_bytes()) {
+        *byte ^= step_byte;
     }
 }
