@@ -14,6 +14,10 @@ use crate::table::Table;
 /// The prefix byte of an uncompressed point (SEC 1 section 2.3.3).
 const UNCOMPRESSED: u8 = 4;
 
+/// The prefix bytes of a compressed point, which give the lowest bit of y / x.
+const COMPRESSED_EVEN: u8 = 2;
+const COMPRESSED_ODD: u8 = 3;
+
 /// The number of base point multiplications to do with the ladder before building the precomputed
 /// table. Building it costs about as much as this many multiplications.
 const MULTIPLES_WITHOUT_TABLE: u32 = 4;
@@ -36,13 +40,18 @@ pub(super) trait CurveGroup: Sync {
     /// Checks that a point has the same order as the base point.
     fn check(&self, point: &[u8]) -> Result<(), Error>;
 
-    /// Computes the x coordinate of `scalars[0]` · G + `scalars[1]` · `point`, where G is the base
-    /// point. Returns `None` if the sum is the point at infinity. `point` must have the same order
-    /// n as G, and the scalars must be less than n. Variable time.
+    /// Computes the x coordinate of `generator_scalar` · G + `point_scalar` · `point`, where G is
+    /// the base point. Returns `None` if the sum is the point at infinity. `point` must have the
+    /// same order n as G, and the scalars must be less than n. Variable time.
     ///
     /// # Errors
     /// If `point` is malformed, isn't on the curve, or has x = 0.
-    fn combine(&self, scalars: [&[u8]; 2], point: &[u8]) -> Result<Option<Vec<u8>>, Error>;
+    fn combine(
+        &self,
+        generator_scalar: &[u8],
+        point_scalar: &[u8],
+        point: &[u8],
+    ) -> Result<Option<Vec<u8>>, Error>;
 }
 
 /// The domain parameters of the curve y² + xy = x³ + ax² + b, in hexadecimal.
@@ -103,28 +112,43 @@ impl<const WORDS: usize> Curve<WORDS> {
     /// Multiplies the generator by `scalar`. The scalar must be less than the generator's order n,
     /// and be encoded in as many bytes as n.
     fn generator_multiple(&self, scalar: &[u8]) -> Option<Point<WORDS>> {
-        let by_ladder = || self.equation.multiply(scalar, self.generator).into_option();
-        if self.table.get().is_none()
-            && self.multiples.fetch_add(1, Ordering::Relaxed) < MULTIPLES_WITHOUT_TABLE
+        if let Some(table) = self.table_if_worthwhile()
+            && let Some(multiple) = table.multiply(&self.equation, scalar)
         {
-            return by_ladder();
+            return Some(multiple);
         }
-        let table = self
-            .table
-            .get_or_init(|| Table::new(&self.equation, self.generator, 8 * self.order().length()));
+
         // Fall back to the ladder, which has no exceptional cases.
-        table.multiply(&self.equation, scalar).or_else(by_ladder)
+        self.equation.multiply(scalar, self.generator).into_option()
+    }
+
+    /// Returns the precomputed multiples of the generator. Building them is slow, so the first
+    /// [`MULTIPLES_WITHOUT_TABLE`] calls return `None` instead.
+    fn table_if_worthwhile(&self) -> Option<&Table<WORDS>> {
+        if let Some(table) = self.table.get() {
+            return Some(table);
+        }
+
+        let earlier_calls = self.multiples.fetch_add(1, Ordering::Relaxed);
+        if earlier_calls < MULTIPLES_WITHOUT_TABLE {
+            return None;
+        }
+
+        let scalar_bits = 8 * self.order().length();
+        Some(self.table.get_or_init(|| Table::new(&self.equation, self.generator, scalar_bits)))
     }
 
     /// Multiplies a point in the prime-order subgroup by a scalar that is less than the order and
     /// has the same byte length. Variable time.
     fn point_multiple(&self, scalar: &[u8], point: Point<WORDS>) -> Option<Point<WORDS>> {
-        let frobenius = self.frobenius.get_or_init(|| Frobenius::new(&self.equation));
-        frobenius
-            .as_ref()
-            .and_then(|frobenius| frobenius.multiply(&self.equation, scalar, point))
-            // Fall back to the ladder, which has no exceptional cases.
-            .or_else(|| self.equation.multiply(scalar, point).into_option())
+        if let Some(frobenius) = self.frobenius.get_or_init(|| Frobenius::new(&self.equation))
+            && let Some(multiple) = frobenius.multiply(&self.equation, scalar, point)
+        {
+            return Some(multiple);
+        }
+
+        // Fall back to the ladder, which has no exceptional cases.
+        self.equation.multiply(scalar, point).into_option()
     }
 
     /// Decodes an uncompressed point and checks that it is on the curve. Rejects x = 0, because
@@ -136,10 +160,11 @@ impl<const WORDS: usize> Curve<WORDS> {
         if coordinates.len() != 2 * Element::<WORDS>::LENGTH {
             return Err(Error::PointForm);
         }
+
         let (x, y) = coordinates.split_at(Element::<WORDS>::LENGTH);
-        let (Some(x), Some(y)) = (Element::from_bytes(x), Element::from_bytes(y)) else {
-            return Err(Error::CoordinateTooLarge);
-        };
+        let x = Element::from_bytes(x).ok_or(Error::CoordinateTooLarge)?;
+        let y = Element::from_bytes(y).ok_or(Error::CoordinateTooLarge)?;
+
         let point = Point { x, y };
         if !self.equation.contains(point) {
             return Err(Error::NotOnCurve);
@@ -170,14 +195,18 @@ impl<const WORDS: usize> CurveGroup for Curve<WORDS> {
     }
 
     fn decompress(&self, point: &[u8]) -> Result<Vec<u8>, Error> {
-        let Some((form @ (2 | 3), x)) = point.split_first() else {
-            return Err(Error::PointForm);
+        let (prefix, x) = point.split_first().ok_or(Error::PointForm)?;
+        let is_odd = match *prefix {
+            COMPRESSED_EVEN => false,
+            COMPRESSED_ODD => true,
+            _ => return Err(Error::PointForm),
         };
         if x.len() != Element::<WORDS>::LENGTH {
             return Err(Error::PointForm);
         }
+
         let x = Element::from_bytes(x).ok_or(Error::CoordinateTooLarge)?;
-        self.equation.lift(x, *form == 3).map(encode).ok_or(Error::NotOnCurve)
+        self.equation.lift(x, is_odd).map(encode).ok_or(Error::NotOnCurve)
     }
 
     fn check(&self, point: &[u8]) -> Result<(), Error> {
@@ -187,11 +216,16 @@ impl<const WORDS: usize> CurveGroup for Curve<WORDS> {
         if self.equation.has_odd_order(point) { Ok(()) } else { Err(Error::WrongOrder) }
     }
 
-    fn combine(&self, scalars: [&[u8]; 2], point: &[u8]) -> Result<Option<Vec<u8>>, Error> {
+    fn combine(
+        &self,
+        generator_scalar: &[u8],
+        point_scalar: &[u8],
+        point: &[u8],
+    ) -> Result<Option<Vec<u8>>, Error> {
         let point = self.decode(point)?;
-        let multiples =
-            [self.generator_multiple(scalars[0]), self.point_multiple(scalars[1], point)];
-        let sum = self.equation.add(multiples[0], multiples[1]);
+        let generator_multiple = self.generator_multiple(generator_scalar);
+        let point_multiple = self.point_multiple(point_scalar, point);
+        let sum = self.equation.add(generator_multiple, point_multiple);
         Ok(sum.map(|sum| sum.x.to_bytes()))
     }
 }

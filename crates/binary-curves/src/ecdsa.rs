@@ -24,6 +24,7 @@ pub(super) fn sign(
     let order = group.order();
     let secret = order.decode(secret).ok_or(Error::Secret)?;
     let hash = order.reduce_hash(hash);
+
     loop {
         let (nonce_bytes, nonce) = order.random_scalar(rng);
         // Branching is safe here, because the signature reveals the point and whether r is zero.
@@ -41,6 +42,7 @@ pub(super) fn sign(
         let blinded_secret = blind.multiply(&secret);
         let blinded_sum = blind.multiply(&hash).add(&r.multiply(&blinded_secret));
         let s = inverse.multiply(&blinded_sum);
+
         if !r.is_zero() && !s.is_zero() {
             return Ok(Signature { r: r.encode(order).to_vec(), s: s.encode(order).to_vec() });
         }
@@ -58,11 +60,13 @@ pub(super) fn verify(
     let order = group.order();
     let r = order.decode(&signature.r).ok_or(Error::Signature)?;
     let s = order.decode(&signature.s).ok_or(Error::Signature)?;
+
+    // The signature is valid if r is the x coordinate of (hash / s) · G + (r / s) · point.
     let inverse = s.invert_vartime().ok_or(Error::Signature)?;
     let generator_scalar = order.reduce_hash(hash).multiply(&inverse).encode(order);
     let point_scalar = r.multiply(&inverse).encode(order);
-    match group.combine([&generator_scalar, &point_scalar], point)? {
-        Some(x) if *order.reduce(&x).encode(order) == signature.r => Ok(()),
-        _ => Err(Error::Signature),
-    }
+    let x = group.combine(&generator_scalar, &point_scalar, point)?.ok_or(Error::Signature)?;
+
+    let expected_r = order.reduce(&x).encode(order);
+    if *expected_r == signature.r { Ok(()) } else { Err(Error::Signature) }
 }

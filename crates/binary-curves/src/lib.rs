@@ -90,7 +90,8 @@ impl BinaryCurve {
     /// Uses rejection sampling, so it never returns if `rng` produces only out-of-range values.
     #[must_use]
     pub fn generate_secret(self, rng: &mut dyn CryptoRng) -> Zeroizing<Vec<u8>> {
-        self.group().order().random_scalar(rng).0
+        let (bytes, _scalar) = self.group().order().random_scalar(rng);
+        bytes
     }
 
     /// Computes the public key of a private key.

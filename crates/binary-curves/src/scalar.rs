@@ -61,10 +61,15 @@ impl Order {
         if bytes.len() != self.length() {
             return None;
         }
+
         let integer = Zeroizing::new(self.integer(bytes));
         let in_range = !integer.is_zero() & integer.ct_lt(self.parameters.modulus());
+        if !in_range.to_bool() {
+            return None;
+        }
+
         // The scalar takes ownership of the clone's memory, and zeroizes it on drop.
-        in_range.to_bool().then(|| self.scalar(BoxedUint::clone(&integer)))
+        Some(self.scalar(BoxedUint::clone(&integer)))
     }
 
     /// Reduces a big-endian integer modulo n. Variable time, so the input must be public.
