@@ -22,46 +22,85 @@ pub fn read_line(
     is_hidden: bool,
     interrupts: &Interrupts,
 ) -> io::Result<Line> {
-    let hidden = is_hidden.then(|| RawMode::new(terminal.try_clone()?)).transpose()?;
-    hidden.iter().try_for_each(RawMode::hide_input)?;
+    let mut echo_guard = None;
+    if is_hidden {
+        let guard = RawMode::new(terminal.try_clone()?)?;
+        guard.hide_input()?;
+        echo_guard = Some(guard);
+    }
+
     output.write_all(prompt.as_bytes())?;
-    let (mut bytes, mut length) = (Zeroizing::new(Vec::new()), 0);
-    let line = loop {
-        if saved_terminal::take_backgrounded() {
-            hidden.iter().try_for_each(RawMode::hide_input)?;
+    let line = read_to_line_end(terminal, echo_guard.as_ref(), interrupts)?;
+    drop(echo_guard);
+
+    // The terminal shows no newline for Ctrl-C, or for Enter while the echo is off.
+    let needs_newline = match line {
+        Line::Interrupted => true,
+        Line::Text(_) | Line::Unreadable(_) => is_hidden,
+        Line::End => false,
+    };
+    if needs_newline {
+        output.write_all(b"\n")?;
+    }
+    Ok(line)
+}
+
+/// Reads a line one byte at a time, so that the input after it stays in the terminal.
+fn read_to_line_end(
+    terminal: &File,
+    echo_guard: Option<&RawMode>,
+    interrupts: &Interrupts,
+) -> io::Result<Line> {
+    let mut bytes = Zeroizing::new(Vec::new());
+    // Unlike `bytes.len()`, this includes paste markers and the excess of a long line.
+    let mut bytes_received = 0;
+    loop {
+        // Suspending the process turned the echo back on.
+        if saved_terminal::take_backgrounded()
+            && let Some(guard) = echo_guard
+        {
+            guard.hide_input()?;
         }
+
         let has_input = is_readable(terminal, TICK)?;
         if interrupts.pressed() {
-            break Line::Interrupted;
+            return Ok(Line::Interrupted);
         }
         if !has_input {
             continue;
         }
-        // Read one byte at a time, so that the input after this line stays in the terminal.
-        let mut byte = [0];
-        let is_end = Blocking(terminal).read(&mut byte)? == 0;
-        if is_end && bytes.is_empty() {
-            break Line::End;
-        }
-        if is_end || matches!(byte, [b'\n' | b'\r']) {
-            // The user may have lifted the limit with `stty -icanon`.
-            let is_limited = tcgetattr(terminal)?.local_modes.contains(LocalModes::ICANON);
-            break match is_limited && length >= CANONICAL_LIMIT {
-                true => Line::Unreadable(Unreadable::Truncated),
-                false => line::from_bytes(std::mem::take(&mut bytes)),
-            };
-        }
-        length += 1;
+
+        let byte = match read_byte(terminal)? {
+            None if bytes.is_empty() => return Ok(Line::End),
+            None | Some(b'\n' | b'\r') => break,
+            Some(byte) => byte,
+        };
+        bytes_received += 1;
         if bytes.len() <= MAX_LINE_LENGTH {
-            bytes.extend(byte);
+            bytes.push(byte);
         }
-        let text = bytes.strip_suffix(PASTE_START).or(bytes.strip_suffix(PASTE_END));
-        let kept = text.unwrap_or(&bytes).len();
-        bytes.truncate(kept);
-    };
-    drop(hidden);
-    if line == Line::Interrupted || (is_hidden && line != Line::End) {
-        output.write_all(b"\n")?;
+        remove_trailing_paste_marker(&mut bytes);
     }
-    Ok(line)
+
+    // The user may have lifted the limit with `stty -icanon`.
+    let is_limited = tcgetattr(terminal)?.local_modes.contains(LocalModes::ICANON);
+    if is_limited && bytes_received >= CANONICAL_LIMIT {
+        return Ok(Line::Unreadable(Unreadable::Truncated));
+    }
+    Ok(line::from_bytes(std::mem::take(&mut bytes)))
+}
+
+/// Returns `None` at the end of the input.
+fn read_byte(terminal: &File) -> io::Result<Option<u8>> {
+    let mut buffer = [0];
+    match Blocking(terminal).read(&mut buffer)? {
+        0 => Ok(None),
+        _ => Ok(Some(buffer[0])),
+    }
+}
+
+fn remove_trailing_paste_marker(bytes: &mut Vec<u8>) {
+    if let Some(marker) = [PASTE_START, PASTE_END].iter().find(|marker| bytes.ends_with(marker)) {
+        bytes.truncate(bytes.len() - marker.len());
+    }
 }

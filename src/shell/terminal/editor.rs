@@ -24,7 +24,7 @@ use super::inputrc;
 use super::keyboard::{Key, Keyboard};
 use super::plain;
 use super::raw_mode::SpecialKeys;
-use super::relay;
+use super::relay::{self, Abort};
 use super::screen::Screen;
 use crate::shell::completion::{self, Completer};
 use crate::shell::input::line::Line;
@@ -43,32 +43,24 @@ impl LineEditor {
     /// Creates a line editor that loads and saves its history in the file `history`, if given.
     /// `editing` selects Emacs or vi key bindings, and `hints` enables hints after the cursor.
     pub fn new(history: Option<&Path>, editing: Option<Editing>, hints: bool) -> io::Result<Self> {
-        let mut config = Config::builder()
-            .max_history_size(history::MAX_ENTRIES)
-            .and_then(|config| config.history_ignore_dups(true))
-            .map_err(io::Error::other)?
-            .completion_type(CompletionType::List)
-            .edit_mode(editing.map_or_else(inputrc::editing_mode, Into::into))
-            .bracketed_paste(false)
-            // rustyline calls `highlight_prompt`, which `Screen` relies on, only if colors are on.
-            .color_mode(ColorMode::Forced);
-        // With synchronized output, rustyline wraps each redraw in escape sequences. They would
-        // confuse programs such as `expect` that wait for the prompt. Bracketed paste is turned off
-        // above for the same reason.
-        config.enable_synchronized_output(false);
-        let mut editor = Editor::with_config(config.build()).map_err(io::Error::other)?;
+        let mut editor = Editor::with_config(config(editing)?).map_err(io::Error::other)?;
         let screen = Screen::new()?;
         editor.set_helper(Some(EditorHelper { completer: None, hints, screen: screen.clone() }));
+
         // `Keyboard` strips bracketed paste markers unless they arrive too slowly. Ignore a start
         // marker that gets through, or rustyline would wait for the end marker.
         editor.bind_sequence(KeyEvent(KeyCode::BracketedPasteStart, Modifiers::NONE), Cmd::Noop);
-        let keys = KeyHandler { screen: screen.clone() };
-        editor.bind_sequence(Event::Any, EventHandler::Conditional(Box::new(keys)));
-        // Ignore errors when loading the history: the file may not exist yet, and the editor works
-        // without it.
-        for line in history.and_then(|file| history::load(file).ok()).unwrap_or_default() {
-            editor.add_history_entry(line).map_err(io::Error::other)?;
+        let handler = KeyHandler { screen: screen.clone() };
+        editor.bind_sequence(Event::Any, EventHandler::Conditional(Box::new(handler)));
+
+        if let Some(file) = history {
+            // Ignore errors when loading the history: the file may not exist yet, and the editor
+            // works without it.
+            for line in history::load(file).unwrap_or_default() {
+                editor.add_history_entry(line).map_err(io::Error::other)?;
+            }
         }
+
         let history_file = history.map(Path::to_owned);
         Ok(Self { editor, history_file, screen, had_editing_keys: false })
     }
@@ -84,16 +76,19 @@ impl LineEditor {
     ) -> io::Result<Line> {
         print(prompt)?;
         self.had_editing_keys = false;
-        let mut text = String::new();
         let mut key = keyboard.wait_for_key(|| interrupts.pressed())?;
         if key.is_none() {
             print("\n")?;
             return Ok(keyboard.cancel_line());
         }
+
+        // Collect the text that has arrived already. `key` ends up as whatever follows it.
+        let mut text = String::new();
         while let Some(Key::Text(character)) = key {
             text.push(character);
             key = keyboard.queued_key()?;
         }
+
         match key {
             Some(Key::Hangup) => Ok(Line::End),
             Some(Key::Enter) => {
@@ -101,15 +96,21 @@ impl LineEditor {
                 // command.
                 keyboard.enter_raw_mode(SpecialKeys::Kernel)?;
                 let mut echo = String::new();
-                text.chars().for_each(|character| plain::push_echo(&mut echo, character));
+                for character in text.chars() {
+                    plain::push_echo(&mut echo, character);
+                }
                 print(&(echo + "\n"))?;
                 Ok(keyboard.finish_line(text))
             }
+            // The line is unfinished, so rustyline takes over, starting with the keys read so far.
             _ => {
                 if let Some(helper) = self.editor.helper_mut() {
                     helper.completer = completer;
                 }
-                let keys = text.chars().map(Key::Text).chain(key).collect();
+                let mut keys: Vec<_> = text.chars().map(Key::Text).collect();
+                if let Some(key) = key {
+                    keys.push(key);
+                }
                 self.edit(keyboard, prompt, keys, interrupts)
             }
         }
@@ -124,12 +125,13 @@ impl LineEditor {
     pub fn remember(&mut self, line: &str, saved: bool) {
         // Ignore errors: at worst, the line can't be recalled.
         let _ = self.editor.add_history_entry(line);
-        if let Some(file) = self.history_file.as_ref().filter(|_| saved) {
+        if saved && let Some(file) = &self.history_file {
             // Failing to save the history shouldn't end the session.
             let _ = history::append(file, line);
         }
     }
 
+    /// Lets rustyline edit a line that begins with `keys`.
     fn edit(
         &mut self,
         keyboard: &mut Keyboard,
@@ -144,11 +146,16 @@ impl LineEditor {
         let result = relay::run(keyboard, keys, mode, interrupts, || self.editor.readline(prompt));
         self.screen.line_ended();
         fcntl_setfl(io::stdout(), flags)?;
-        let (edited, relayed) = result?;
-        self.had_editing_keys = relayed.has_editing_keys;
+
+        let (edited, report) = result?;
+        self.had_editing_keys = report.has_editing_keys;
+        match report.abort {
+            Some(Abort::Hangup) => return Ok(Line::End),
+            Some(Abort::Interrupt) => return Ok(keyboard.cancel_line()),
+            None => {}
+        }
+
         match edited {
-            _ if relayed.aborted == Some(Line::End) => Ok(Line::End),
-            _ if relayed.aborted == Some(Line::Interrupted) => Ok(keyboard.cancel_line()),
             Ok(text) => Ok(keyboard.finish_line(text)),
             Err(ReadlineError::Interrupted | ReadlineError::Signal(_)) => {
                 Ok(keyboard.cancel_line())
@@ -157,6 +164,29 @@ impl LineEditor {
             Err(error) => Err(io::Error::other(error)),
         }
     }
+}
+
+/// Returns rustyline's settings. Without `editing`, the user's inputrc selects the key bindings.
+fn config(editing: Option<Editing>) -> io::Result<Config> {
+    let edit_mode = match editing {
+        Some(editing) => editing.into(),
+        None => inputrc::editing_mode(),
+    };
+    let mut config = Config::builder()
+        .max_history_size(history::MAX_ENTRIES)
+        .and_then(|config| config.history_ignore_dups(true))
+        .map_err(io::Error::other)?
+        .completion_type(CompletionType::List)
+        .edit_mode(edit_mode)
+        .bracketed_paste(false)
+        // rustyline calls `highlight_prompt`, which `Screen` relies on, only if colors are on.
+        .color_mode(ColorMode::Forced);
+
+    // With synchronized output, rustyline wraps each redraw in escape sequences. They would confuse
+    // programs such as `expect` that wait for the prompt. Bracketed paste is turned off above for
+    // the same reason.
+    config.enable_synchronized_output(false);
+    Ok(config.build())
 }
 
 /// Provides rustyline with completions, hints and the prompt.
@@ -180,23 +210,30 @@ impl rustyline_completion::Completer for EditorHelper {
     ) -> rustyline::Result<(usize, Vec<Pair>)> {
         let Some(completer) = &self.completer else { return Ok((0, Vec::new())) };
         let before_cursor = line.get(..position).unwrap_or(line);
-        let mut found = completion::candidates(before_cursor, completer);
-        if !found.notes.is_empty() {
-            self.screen.print_below(line, before_cursor, &found.notes.join("\n"));
+        let mut candidates = completion::candidates(before_cursor, completer);
+        if !candidates.notes.is_empty() {
+            self.screen.print_below(line, before_cursor, &candidates.notes.join("\n"));
         }
+
         // rustyline inserts the longest common prefix of the replacements, which could get the
-        // quoting wrong. Make them all equal to `found.inserted`, so that it inserts exactly that.
-        found.pairs.iter_mut().for_each(|pair| pair.replacement.clone_from(&found.inserted));
-        Ok((found.start, found.pairs))
+        // quoting wrong. Make them all equal to `inserted`, so that it inserts exactly that.
+        for pair in &mut candidates.pairs {
+            pair.replacement.clone_from(&candidates.inserted);
+        }
+        Ok((candidates.start, candidates.pairs))
     }
 
     /// Replaces the word before the cursor with the completion `text`. If `text` closes the word's
     /// quote, also removes a duplicate closing quote after the cursor.
     fn update(&self, line: &mut LineBuffer, start: usize, text: &str, changes: &mut Changeset) {
-        let open_quote = |text| words::last_word(text).open_quote;
-        let closed = open_quote(&line[start..line.pos()]).filter(|_| open_quote(text).is_none());
-        let is_closed_twice = closed.is_some_and(|quote| line[line.pos()..].starts_with(quote));
-        line.replace(start..line.pos() + usize::from(is_closed_twice), text, changes);
+        let mut end = line.pos();
+        if let Some(quote) = words::last_word(&line[start..end]).open_quote {
+            let closes_quote = words::last_word(text).open_quote.is_none();
+            if closes_quote && line[end..].starts_with(quote) {
+                end += quote.len_utf8();
+            }
+        }
+        line.replace(start..end, text, changes);
     }
 }
 
@@ -206,8 +243,13 @@ impl Hinter for EditorHelper {
     /// Always returns `None` and lets `Screen` draw the hint after a pause, because rustyline would
     /// show it immediately and redraw the line.
     fn hint(&self, line: &str, position: usize, _context: &Context<'_>) -> Option<String> {
-        let completer = self.completer.as_ref().filter(|_| self.hints && position == line.len())?;
-        self.screen.show_after_pause(completion::hint(line, completer)?);
+        let completer = self.completer.as_ref()?;
+        if self.hints
+            && position == line.len()
+            && let Some(hint) = completion::hint(line, completer)
+        {
+            self.screen.show_after_pause(hint);
+        }
         None
     }
 }
@@ -235,10 +277,16 @@ impl ConditionalEventHandler for KeyHandler {
         if relay::acknowledge(key) {
             return Some(Cmd::Noop);
         }
-        let accepts_hint = [KeyEvent(KeyCode::Right, Modifiers::NONE), KeyEvent::ctrl('F')];
-        let hint = self.screen.key_pressed().filter(|_| accepts_hint.contains(key))?;
+
+        // Any key erases a visible hint, and two keys also accept it.
+        let hint = self.screen.key_pressed()?;
+        let accepting_keys = [KeyEvent(KeyCode::Right, Modifiers::NONE), KeyEvent::ctrl('F')];
+        if !accepting_keys.contains(key) {
+            return None;
+        }
+
         // Insert the hint only up to its first placeholder, such as `<label>`.
         let text = hint.split(['<', '[']).next().unwrap_or_default();
-        (!text.is_empty()).then(|| Cmd::Insert(1, text.to_owned()))
+        if text.is_empty() { None } else { Some(Cmd::Insert(1, text.to_owned())) }
     }
 }

@@ -31,14 +31,13 @@ pub fn append(path: &Path, command: &str) -> io::Result<()> {
         .mode(0o600)
         .open(path)?;
     file.lock()?;
+
     let old = read(&mut file)?;
     let mut entries = parse(&old);
     entries.push(command.to_owned());
     entries.dedup();
-    let mut new = format!("{HEADER}\n");
-    for entry in &entries[entries.len().saturating_sub(MAX_ENTRIES)..] {
-        new += &(entry.replace('\\', r"\\") + "\n");
-    }
+    let new = serialize(&entries[entries.len().saturating_sub(MAX_ENTRIES)..]);
+
     if !file.metadata()?.is_file() {
         // The path isn't a regular file, so save nothing. This lets users turn off saving by
         // linking the history file to `/dev/null`.
@@ -46,6 +45,8 @@ pub fn append(path: &Path, command: &str) -> io::Result<()> {
     }
     // This fails if another user owns the file. Ignore that, since the file may still be writable.
     let _ = file.set_permissions(Permissions::from_mode(0o600));
+
+    // Rewrite the file only if entries were dropped from it.
     if let Some(added) = new.as_bytes().strip_prefix(old.as_slice()) {
         return file.write_all(added);
     }
@@ -55,22 +56,35 @@ pub fn append(path: &Path, command: &str) -> io::Result<()> {
 }
 
 fn read(file: &mut File) -> io::Result<Vec<u8>> {
-    let (length, mut bytes) = (file.metadata()?.len(), Vec::new());
+    let length = file.metadata()?.len();
+    let mut bytes = Vec::new();
     file.take(length).read_to_end(&mut bytes)?;
     Ok(bytes)
 }
 
 fn parse(bytes: &[u8]) -> Vec<String> {
-    let is_command = |line: &&str| {
-        !["", HEADER].contains(line) && !line.contains(|it: char| it.is_control() && it != '\t')
-    };
     bytes
         .split(|byte| *byte == b'\n')
         .filter_map(|line| std::str::from_utf8(line).ok())
         .map(|line| line.trim_end_matches('\r'))
-        .filter(is_command)
+        .filter(|line| is_command(line))
         .map(|line| line.replace(r"\\", r"\"))
         .collect()
+}
+
+/// Whether a line of the file is a command, rather than empty, the header or corrupt.
+fn is_command(line: &str) -> bool {
+    let is_corrupt = line.chars().any(|character| character.is_control() && character != '\t');
+    !line.is_empty() && line != HEADER && !is_corrupt
+}
+
+fn serialize(entries: &[String]) -> String {
+    let mut text = format!("{HEADER}\n");
+    for entry in entries {
+        text += &entry.replace('\\', r"\\");
+        text.push('\n');
+    }
+    text
 }
 
 #[cfg(test)]

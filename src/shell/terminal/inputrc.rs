@@ -22,13 +22,15 @@ pub fn editing_mode() -> EditMode {
     let home = std::env::var_os("HOME").map(PathBuf::from);
     let terminal = std::env::var("TERM").unwrap_or_default();
     let mut parser = Parser { mode: EditMode::Emacs, home, terminal, conditions: Vec::new() };
+
     // Like readline, ignore a file that can't be read.
-    let _ = match std::env::var_os("INPUTRC").filter(|file| !file.is_empty()) {
-        Some(file) => parser.read(file.as_ref(), 0),
-        None => parser
-            .read("~/.inputrc".as_ref(), 0)
-            .or_else(|_| parser.read("/etc/inputrc".as_ref(), 0)),
-    };
+    if let Some(file) = std::env::var_os("INPUTRC")
+        && !file.is_empty()
+    {
+        let _ = parser.read(file.as_ref(), 0);
+    } else if parser.read("~/.inputrc".as_ref(), 0).is_err() {
+        let _ = parser.read("/etc/inputrc".as_ref(), 0);
+    }
     parser.mode
 }
 
@@ -41,36 +43,71 @@ struct Parser {
 }
 
 impl Parser {
+    /// Applies the settings in a file. `depth` counts the `$include` directives that led to it.
     fn read(&mut self, path: &Path, depth: usize) -> io::Result<()> {
-        let file = match (path.strip_prefix("~"), &self.home) {
-            (Ok(rest), Some(home)) => File::open(home.join(rest))?,
-            _ => File::open(path)?,
-        };
-        let (length, mut bytes) = (file.metadata()?.len(), Vec::new());
+        let file = File::open(self.expand_tilde(path))?;
+        let length = file.metadata()?.len();
+        let mut bytes = Vec::new();
         file.take(length).read_to_end(&mut bytes)?;
-        String::from_utf8_lossy(&bytes).lines().for_each(|line| self.parse_line(line, depth));
+
+        for line in String::from_utf8_lossy(&bytes).lines() {
+            self.parse_line(line, depth);
+        }
         Ok(())
     }
 
+    fn expand_tilde(&self, path: &Path) -> PathBuf {
+        if let Some(home) = &self.home
+            && let Ok(rest) = path.strip_prefix("~")
+        {
+            return home.join(rest);
+        }
+        path.to_owned()
+    }
+
     fn parse_line(&mut self, line: &str, depth: usize) {
-        let applies = !self.conditions.contains(&false);
-        let directive = line.trim_start().strip_prefix('$');
-        let (keyword, rest) = first_word(directive.unwrap_or(line));
-        match (directive.is_some(), keyword.to_ascii_lowercase().as_str()) {
-            (true, "if") => self.conditions.push(self.holds(&rest.to_ascii_lowercase())),
-            (true, "else") => self.conditions.last_mut().into_iter().for_each(|it| *it = !*it),
-            (true, "endif") => drop(self.conditions.pop()),
-            (true, "include") if applies && depth < MAX_DEPTH => {
-                // An included file that can't be read is skipped.
-                let _ = self.read(rest.as_ref(), depth + 1);
+        if let Some(directive) = line.trim_start().strip_prefix('$') {
+            self.parse_directive(directive, depth);
+            return;
+        }
+
+        let (keyword, assignment) = first_word(line);
+        if keyword.eq_ignore_ascii_case("set") && self.is_in_active_branch() {
+            self.set(&assignment.to_ascii_lowercase());
+        }
+    }
+
+    /// Handles a line such as `$if kmu`, given without its `$`.
+    fn parse_directive(&mut self, directive: &str, depth: usize) {
+        let (keyword, argument) = first_word(directive);
+        match keyword.to_ascii_lowercase().as_str() {
+            "if" => self.conditions.push(self.holds(&argument.to_ascii_lowercase())),
+            "else" => {
+                if let Some(applies) = self.conditions.last_mut() {
+                    *applies = !*applies;
+                }
             }
-            (false, "set") if applies => self.set(&rest.to_ascii_lowercase()),
+            "endif" => {
+                self.conditions.pop();
+            }
+            "include" if self.is_in_active_branch() && depth < MAX_DEPTH => {
+                // An included file that can't be read is skipped.
+                let _ = self.read(argument.as_ref(), depth + 1);
+            }
             _ => {}
         }
     }
 
+    fn is_in_active_branch(&self) -> bool {
+        self.conditions.iter().all(|applies| *applies)
+    }
+
     fn set(&mut self, assignment: &str) {
-        let ("editing-mode", value) = first_word(assignment) else { return };
+        let (variable, value) = first_word(assignment);
+        if variable != "editing-mode" {
+            return;
+        }
+
         // Like readline, skip an opening quote and match just the start of the mode name. That
         // accepts both `"vi"` and `vi # comment`.
         let value = value.strip_prefix('"').unwrap_or(value);
@@ -85,18 +122,18 @@ impl Parser {
     fn holds(&self, condition: &str) -> bool {
         let mode = if self.mode == EditMode::Vi { "vi" } else { "emacs" };
         let (word, rest) = first_word(condition);
+
         if let Some(name) = word.strip_prefix("term=") {
             let terminal = self.terminal.to_ascii_lowercase();
             terminal == name || terminal.split('-').next() == Some(name)
         } else if let Some(name) = word.strip_prefix("mode=") {
             name == mode
         } else if let Some(comparison) = condition.strip_prefix("version") {
-            compare(comparison, |version| {
-                let (major, minor) = version.split_once('.').unwrap_or((version, "0"));
-                Some(VERSION.cmp(&(major.parse().ok()?, minor.parse().unwrap_or(0))))
-            })
+            compare(comparison, compare_version)
         } else if word == "editing-mode" {
-            !rest.starts_with(['<', '>']) && compare(rest, |value| Some(mode.cmp(value)))
+            // Only versions can be less or greater.
+            let tests_order = rest.starts_with(['<', '>']);
+            !tests_order && compare(rest, |value| Some(mode.cmp(value)))
         } else {
             word == APPLICATION
         }
@@ -104,12 +141,15 @@ impl Parser {
 }
 
 /// Evaluates the part of a condition after the variable, such as `>= 7.0` in `version >= 7.0`.
-/// `order` is called with the operand (`7.0`) and returns how the variable compares to it.
-fn compare(comparison: &str, order: impl Fn(&str) -> Option<Ordering>) -> bool {
+/// `compare_to` is called with the operand (`7.0`) and returns how the variable compares to it.
+fn compare(comparison: &str, compare_to: impl Fn(&str) -> Option<Ordering>) -> bool {
     let comparison = comparison.trim_start();
-    let operand = comparison.trim_start_matches(['=', '!', '<', '>']);
-    let Some(order) = order(first_word(operand).0) else { return false };
-    match &comparison[..comparison.len() - operand.len()] {
+    let after_operator = comparison.trim_start_matches(['=', '!', '<', '>']);
+    let operator = &comparison[..comparison.len() - after_operator.len()];
+    let (operand, _) = first_word(after_operator);
+
+    let Some(order) = compare_to(operand) else { return false };
+    match operator {
         "=" | "==" => order.is_eq(),
         "!=" => order.is_ne(),
         "<" => order.is_lt(),
@@ -120,6 +160,15 @@ fn compare(comparison: &str, order: impl Fn(&str) -> Option<Ordering>) -> bool {
     }
 }
 
+/// Compares [`VERSION`] to a version such as `7.0` or `8`.
+fn compare_version(version: &str) -> Option<Ordering> {
+    let (major, minor) = version.split_once('.').unwrap_or((version, "0"));
+    let major = major.parse().ok()?;
+    let minor = minor.parse().unwrap_or(0);
+    Some(VERSION.cmp(&(major, minor)))
+}
+
+/// Splits `text` into its first word and the rest.
 fn first_word(text: &str) -> (&str, &str) {
     let (word, rest) = text.trim().split_once([' ', '\t']).unwrap_or((text.trim(), ""));
     (word, rest.trim_start())

@@ -3,7 +3,7 @@
 //! Commands, answers and passwords are all read through a [`Keyboard`]. It reads one byte at a
 //! time, so the input after a line stays in the terminal for whoever reads next.
 
-use std::fs::{self, File, Metadata};
+use std::fs::{self, File};
 use std::io::ErrorKind::{Interrupted, WouldBlock};
 use std::io::{self, Read};
 use std::os::fd::AsFd;
@@ -21,6 +21,7 @@ use crate::shell::input::line::{self, Line, MAX_LINE_LENGTH, Unreadable};
 use crate::shell::signals::saved_terminal;
 
 pub const ESCAPE: u8 = 0x1b;
+const NUL: u8 = 0;
 
 /// The character inserted in place of input that isn't valid text or exceeds the length limit. The
 /// line is rejected unless the user deletes this character.
@@ -110,7 +111,8 @@ impl Keyboard {
 
     pub fn enter_raw_mode(&mut self, special_keys: SpecialKeys) -> io::Result<()> {
         self.special_keys = special_keys;
-        if self.mode.enter(special_keys)? {
+        let was_canonical = self.mode.enter(special_keys)?;
+        if was_canonical {
             let waiting = ioctl_fionread(&self.mode.terminal)?;
             self.canonical_bytes = usize::try_from(waiting).unwrap_or(usize::MAX);
             // In canonical mode, the kernel truncates a line that fills its whole input buffer.
@@ -123,24 +125,27 @@ impl Keyboard {
     /// Makes Ctrl-C raise SIGINT again after `line` has been read, so that the user can interrupt
     /// the command.
     pub fn end_input(&mut self, line: &Line) -> io::Result<()> {
+        let result = self.enter_raw_mode(SpecialKeys::Kernel);
         // Ignore an error at the end of the input, because the terminal may have hung up.
-        self.enter_raw_mode(SpecialKeys::Kernel).or_else(|error| match line {
-            Line::End => Ok(()),
-            _ => Err(error),
-        })
+        if *line == Line::End { Ok(()) } else { result }
     }
 
     /// Turns raw mode off if `command` names the terminal as a file, as in `-f /dev/stdin`. Ctrl-D
     /// wouldn't signal end of file in raw mode. Reading the next line turns it back on.
     pub fn leave_raw_mode_if_named_in(&self, command: &str) {
-        let device = |file: io::Result<Metadata>| file.ok().map(|file| file.rdev());
-        let is_terminal = |path: &str| {
-            path == "/dev/tty"
-                || device(fs::metadata(path)) == device(self.mode.terminal.metadata())
-        };
-        if command.split([' ', '=', '\'', '"']).any(|it| it.starts_with('/') && is_terminal(it)) {
+        let mut paths = command.split([' ', '=', '\'', '"']).filter(|word| word.starts_with('/'));
+        if paths.any(|path| self.is_terminal_path(path)) {
             self.mode.leave();
         }
+    }
+
+    fn is_terminal_path(&self, path: &str) -> bool {
+        if path == "/dev/tty" {
+            return true;
+        }
+        let named_device = fs::metadata(path).ok().map(|metadata| metadata.rdev());
+        let terminal_device = self.mode.terminal.metadata().ok().map(|metadata| metadata.rdev());
+        named_device == terminal_device
     }
 
     /// The terminal's settings outside raw mode.
@@ -180,6 +185,7 @@ impl Keyboard {
             if let Some(key) = self.queued_key()? {
                 return Ok(Some(key));
             }
+            // Sleep until input arrives, or until it is time to check `is_canceled` again.
             is_readable(&self.mode.terminal, TICK)?;
         }
         Ok(None)
@@ -198,35 +204,18 @@ impl Keyboard {
         if let Some(key) = self.next_key.take() {
             return Ok(Some(key));
         }
+
         while let Some(byte) = self.peek(0, Duration::ZERO)? {
-            let follows_return = FOLLOWS_RETURN.swap(byte == b'\r', Ordering::Relaxed);
             if byte == ESCAPE && self.skip_paste_marker()? {
-                FOLLOWS_RETURN.store(follows_return, Ordering::Relaxed);
                 continue;
             }
             self.consume(1);
-            let text = match byte {
-                b'\n' if follows_return => continue,
-                b'\n' | b'\r' => return Ok(Some(Key::Enter)),
-                // If Ctrl-D (EOF) was typed before raw mode was entered, Linux stored it as a NUL
-                // byte. Turn it back into the EOF character.
-                0 if self.was_canonical => {
-                    return Ok(Some(Key::Control(
-                        self.settings().special_codes[SpecialCodeIndex::VEOF],
-                    )));
-                }
-                _ if byte.is_ascii_control() && !self.is_pasted(byte)? => {
-                    self.line.length = 0;
-                    return Ok(Some(Key::Control(byte)));
-                }
-                0 => Err(Unreadable::Nul),
-                _ => self.decode_character(byte)?.ok_or(Unreadable::NotUtf8),
-            };
-            if let Some(character) = self.line.add(text) {
-                return Ok(Some(Key::Text(character)));
+            if let Some(key) = self.decode_key(byte)? {
+                return Ok(Some(key));
             }
         }
-        Ok(self.is_closed.then_some(Key::Hangup))
+
+        if self.is_closed { Ok(Some(Key::Hangup)) } else { Ok(None) }
     }
 
     /// Ends the current line. `text` is its content after editing.
@@ -239,8 +228,39 @@ impl Keyboard {
 
     /// Ends the current line after Ctrl-C.
     pub fn cancel_line(&mut self) -> Line {
-        (self.line, self.is_in_paste, self.canonical_bytes) = (LineState::default(), false, 0);
+        self.line = LineState::default();
+        self.is_in_paste = false;
+        self.canonical_bytes = 0;
         Line::Interrupted
+    }
+
+    /// Decodes the key that starts with `byte`, which was just consumed. Returns `None` for input
+    /// that is dropped: the LF of a CRLF, and text beyond the length limit.
+    fn decode_key(&mut self, byte: u8) -> io::Result<Option<Key>> {
+        let follows_return = FOLLOWS_RETURN.swap(byte == b'\r', Ordering::Relaxed);
+        if byte == b'\n' && follows_return {
+            return Ok(None);
+        }
+        if byte == b'\n' || byte == b'\r' {
+            return Ok(Some(Key::Enter));
+        }
+
+        // If Ctrl-D (EOF) was typed before raw mode was entered, Linux stored it as a NUL byte.
+        // Turn it back into the EOF character.
+        if byte == NUL && self.was_canonical {
+            let end_of_file = self.settings().special_codes[SpecialCodeIndex::VEOF];
+            return Ok(Some(Key::Control(end_of_file)));
+        }
+        if byte.is_ascii_control() && !self.is_pasted(byte)? {
+            self.line.length = 0;
+            return Ok(Some(Key::Control(byte)));
+        }
+
+        let character = match byte {
+            NUL => Err(Unreadable::Nul),
+            _ => self.decode_character(byte)?.ok_or(Unreadable::NotUtf8),
+        };
+        Ok(self.line.add(character).map(Key::Text))
     }
 
     /// Whether the control character `byte`, just consumed, is pasted text rather than a key press.
@@ -248,20 +268,24 @@ impl Keyboard {
         if self.is_in_paste {
             return Ok(!self.is_assigned(byte, SpecialCodeIndex::VINTR));
         }
-        Ok(matches!(byte, b'\t' | 0) && self.peek(0, Duration::ZERO)?.is_some())
+        // Without paste markers, the only sign of a paste is that more input is already waiting.
+        Ok(matches!(byte, b'\t' | NUL) && self.peek(0, Duration::ZERO)?.is_some())
     }
 
+    /// Consumes a paste marker if the unread [`ESCAPE`] begins one, and returns whether it did.
     fn skip_paste_marker(&mut self) -> io::Result<bool> {
-        for length in 2..=PASTE_START.len() {
-            let gap = if length == 2 { ESCAPE_GAP } else { SEQUENCE_GAP };
-            if self.peek(length - 1, gap)?.is_none() {
+        // Check each byte as it arrives, so that other escape sequences aren't delayed.
+        for offset in 1..PASTE_START.len() {
+            let gap = if offset == 1 { ESCAPE_GAP } else { SEQUENCE_GAP };
+            if self.peek(offset, gap)?.is_none() {
                 return Ok(false);
             }
-            let start = &self.lookahead[..length];
+            let start = &self.lookahead[..=offset];
             if !PASTE_START.starts_with(start) && !PASTE_END.starts_with(start) {
                 return Ok(false);
             }
         }
+
         self.is_in_paste = self.lookahead.starts_with(PASTE_START);
         self.consume(PASTE_START.len());
         Ok(true)
@@ -278,9 +302,12 @@ impl Keyboard {
                 // The character is valid so far, but incomplete.
                 Err(_) => {}
             }
-            let Some(next @ 0x80..=0xbf) = self.peek(0, SEQUENCE_GAP)? else { return Ok(None) };
+
+            let Some(continuation @ 0x80..=0xbf) = self.peek(0, SEQUENCE_GAP)? else {
+                return Ok(None);
+            };
             self.consume(1);
-            bytes[length] = next;
+            bytes[length] = continuation;
             length += 1;
         }
     }
@@ -289,17 +316,15 @@ impl Keyboard {
     /// within `gap`. The timeout is extended while text is being pasted.
     fn peek(&mut self, offset: usize, gap: Duration) -> io::Result<Option<u8>> {
         while self.lookahead.len() <= offset && !self.is_closed {
-            let gap = match self.burst {
-                _ if self.is_in_paste => SEQUENCE_GAP,
-                LONG_BURST.. => gap.max(CHUNK_GAP),
-                _ => gap,
-            };
-            if !is_readable(&self.mode.terminal, gap)? {
+            if !is_readable(&self.mode.terminal, self.extended_for_paste(gap))? {
                 // The input has paused, so treat any paste as finished. Its end marker may never
                 // arrive, because Ctrl-C can discard it.
-                (self.burst, self.is_in_paste, self.canonical_bytes) = (0, false, 0);
+                self.burst = 0;
+                self.is_in_paste = false;
+                self.canonical_bytes = 0;
                 break;
             }
+
             let mut byte = [0];
             match (&self.mode.terminal).read(&mut byte) {
                 Ok(0) => self.is_closed = true,
@@ -310,6 +335,16 @@ impl Keyboard {
             self.burst += 1;
         }
         Ok(self.lookahead.get(offset).copied())
+    }
+
+    fn extended_for_paste(&self, gap: Duration) -> Duration {
+        if self.is_in_paste {
+            SEQUENCE_GAP
+        } else if self.burst >= LONG_BURST {
+            gap.max(CHUNK_GAP)
+        } else {
+            gap
+        }
     }
 
     fn consume(&mut self, count: usize) {
@@ -324,17 +359,26 @@ impl LineState {
     ///
     /// Invalid input becomes `PLACEHOLDER`, as does the first character over the limit. After that
     /// character, this returns `None`, to bound memory use.
-    fn add(&mut self, text: Result<char, Unreadable>) -> Option<char> {
-        let (limit, excess) = match self.may_be_truncated {
-            true => (CANONICAL_LIMIT - 1, Unreadable::Truncated),
-            false => (MAX_LINE_LENGTH, Unreadable::TooLong),
-        };
+    fn add(&mut self, input: Result<char, Unreadable>) -> Option<char> {
+        let limit = if self.may_be_truncated { CANONICAL_LIMIT - 1 } else { MAX_LINE_LENGTH };
         if self.length > limit {
             return None;
         }
-        self.length += text.map_or(1, char::len_utf8);
-        let text = if self.length > limit { Err(excess) } else { text };
-        self.defect = text.err().or(self.defect);
-        Some(text.unwrap_or(PLACEHOLDER))
+
+        self.length += input.map_or(1, char::len_utf8);
+        if self.length > limit {
+            let defect =
+                if self.may_be_truncated { Unreadable::Truncated } else { Unreadable::TooLong };
+            self.defect = Some(defect);
+            return Some(PLACEHOLDER);
+        }
+
+        match input {
+            Ok(character) => Some(character),
+            Err(defect) => {
+                self.defect = Some(defect);
+                Some(PLACEHOLDER)
+            }
+        }
     }
 }

@@ -122,6 +122,7 @@ impl Terminal {
         let (LineReader::Raw(keyboard), Some(editor)) = (&mut self.reader, &mut self.editor) else {
             return self.reader.read(&mut StandardOutput, prompt, Echo::Text, interrupts);
         };
+
         keyboard.enter_raw_mode(SpecialKeys::Reader)?;
         let line = editor.read(keyboard, prompt, completer, interrupts)?;
         keyboard.end_input(&line)?;

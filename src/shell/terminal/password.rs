@@ -27,12 +27,11 @@ pub fn ask(
 ) -> io::Result<Word> {
     let (input, output) = open_terminal()?;
     let echo = Echo::for_password(presentation.shows_password_length());
-    let line = LineReader::new(input, presentation.terminal_mode)?.read(
-        &mut Blocking(output),
-        question,
-        echo,
-        interrupts,
-    )?;
+    let mut reader = LineReader::new(input, presentation.terminal_mode)?;
+    let line = reader.read(&mut Blocking(output), question, echo, interrupts)?;
+    // Restore the terminal's settings before SIGINT can end the process.
+    drop(reader);
+
     match line {
         Line::Text(password) => Ok(password),
         Line::Unreadable(reason) => Err(io::Error::new(io::ErrorKind::InvalidData, reason)),

@@ -12,6 +12,12 @@ use crate::shell::input::words::Word;
 
 const TAB_WIDTH: usize = 8;
 
+const BACKSPACE: u8 = 0x08;
+const DELETE: u8 = 0x7f;
+
+/// The bit that distinguishes a control character from its letter, such as Ctrl-A from `A`.
+const CONTROL_BIT: u8 = 0x40;
+
 /// How a line is shown while it is typed.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Echo {
@@ -37,9 +43,8 @@ pub fn read_line(
     echo: Echo,
     is_interrupted: impl Fn() -> bool,
 ) -> io::Result<Line> {
-    let has_echo = echo != Echo::Text || keyboard.has_echo();
     let mut draft = Draft::new(prompt, echo);
-    let mut previous = None;
+    let mut previous_key = None;
     let line = loop {
         // Read all pending keystrokes before writing their echo. The write could block, because a
         // program that drives kmu might not read any output until it has sent its whole line.
@@ -48,61 +53,111 @@ pub fn read_line(
             draft.flush(output)?;
             key = keyboard.wait_for_key(&is_interrupted)?;
         }
-        draft.is_muted =
-            !has_echo || (echo == Echo::Text && key.is_some() && keyboard.was_echoed());
-        let is_repeated = std::mem::replace(&mut previous, key) == key;
-        let is =
-            |function| matches!(key, Some(Key::Control(it)) if keyboard.is_assigned(it, function));
-        match key.filter(|_| !is(SpecialCodeIndex::VINTR)) {
-            None => {
-                draft.show(if echo == Echo::Text { "^C\n" } else { "\n" });
-                break keyboard.cancel_line();
-            }
-            Some(Key::Hangup) => break Line::End,
-            Some(Key::Enter) => {
+
+        if echo == Echo::Text {
+            let is_already_shown = key.is_some() && keyboard.was_echoed();
+            draft.is_muted = is_already_shown || !keyboard.has_echo();
+        }
+
+        match Action::for_key(key, keyboard, echo) {
+            Action::Insert(character) => draft.push(character),
+            Action::EraseCharacter => draft.erase(),
+            Action::EraseWord => draft.erase_word(),
+            Action::EraseLine => draft.erase_line(),
+            Action::SkipEscapeSequence => skip_escape_sequence(keyboard)?,
+            Action::Ignore => {}
+            Action::Submit => {
                 draft.show("\n");
                 break keyboard.finish_line(std::mem::take(&mut draft.text));
             }
-            Some(Key::Text(character)) => draft.push(character),
-            _ if is(SpecialCodeIndex::VEOF) && draft.text.is_empty() => break Line::End,
-            _ if is(SpecialCodeIndex::VEOF) && is_repeated => {
-                break keyboard.finish_line(std::mem::take(&mut draft.text));
+            Action::Cancel => {
+                draft.show(if echo == Echo::Text { "^C\n" } else { "\n" });
+                break keyboard.cancel_line();
             }
-            _ if is(SpecialCodeIndex::VEOF) => {}
-            _ if is(SpecialCodeIndex::VKILL) => draft.erase_while(|_| true),
-            _ if is(SpecialCodeIndex::VWERASE) => {
-                draft.erase_while(char::is_whitespace);
-                draft.erase_while(|character| !character.is_whitespace());
+            Action::EndOfFile => {
+                if draft.text.is_empty() {
+                    break Line::End;
+                }
+                // As in canonical mode, it takes a second Ctrl-D to end a line that has text.
+                if key == previous_key {
+                    break keyboard.finish_line(std::mem::take(&mut draft.text));
+                }
             }
-            _ if is(SpecialCodeIndex::VERASE) => draft.erase(),
-            Some(Key::Control(0x08 | 0x7f)) => draft.erase(),
-            Some(Key::Control(byte)) if echo == Echo::Text || byte == b'\t' => {
-                draft.push(byte.into());
-            }
-            // In a password, discard escape sequences (such as arrow keys) and the remaining
-            // control characters. The user couldn't see that they had been inserted.
-            Some(Key::Control(ESCAPE)) => skip_escape_sequence(keyboard)?,
-            Some(Key::Control(_)) => {}
+            Action::Hangup => break Line::End,
         }
+        previous_key = key;
     };
+
     draft.flush(output)?;
     Ok(line)
 }
 
 /// Appends a character's echo. As in canonical mode, a control character is shown like `^A`.
 pub fn push_echo(echo: &mut String, character: char) {
-    match u8::try_from(character) {
-        Ok(byte) if byte.is_ascii_control() && byte != b'\t' => {
-            echo.extend(['^', char::from(byte ^ 0x40)]);
+    if character == '\t' || !character.is_control() {
+        echo.push(character);
+    } else if character.is_ascii() {
+        echo.push('^');
+        echo.push(char::from(character as u8 ^ CONTROL_BIT));
+    } else {
+        echo.push('?');
+    }
+}
+
+/// What a key does to the line being typed.
+enum Action {
+    Insert(char),
+    EraseCharacter,
+    EraseWord,
+    EraseLine,
+    SkipEscapeSequence,
+    Ignore,
+    Submit,
+    Cancel,
+    EndOfFile,
+    Hangup,
+}
+
+impl Action {
+    /// Looks up a key in the terminal's settings. `key` is `None` if SIGINT ended the wait for it.
+    fn for_key(key: Option<Key>, keyboard: &Keyboard, echo: Echo) -> Self {
+        let byte = match key {
+            None => return Self::Cancel,
+            Some(Key::Hangup) => return Self::Hangup,
+            Some(Key::Enter) => return Self::Submit,
+            Some(Key::Text(character)) => return Self::Insert(character),
+            Some(Key::Control(byte)) => byte,
+        };
+
+        let special_keys = [
+            (SpecialCodeIndex::VINTR, Self::Cancel),
+            (SpecialCodeIndex::VEOF, Self::EndOfFile),
+            (SpecialCodeIndex::VKILL, Self::EraseLine),
+            (SpecialCodeIndex::VWERASE, Self::EraseWord),
+            (SpecialCodeIndex::VERASE, Self::EraseCharacter),
+        ];
+        for (function, action) in special_keys {
+            if keyboard.is_assigned(byte, function) {
+                return action;
+            }
         }
-        _ if character.is_control() && character != '\t' => echo.push('?'),
-        _ => echo.push(character),
+
+        match byte {
+            BACKSPACE | DELETE => Self::EraseCharacter,
+            b'\t' => Self::Insert('\t'),
+            _ if echo == Echo::Text => Self::Insert(byte.into()),
+            // In a password, discard escape sequences (such as arrow keys) and the remaining
+            // control characters. The user couldn't see that they had been inserted.
+            ESCAPE => Self::SkipEscapeSequence,
+            _ => Self::Ignore,
+        }
     }
 }
 
 /// Skips the rest of an escape sequence, such as an arrow key's.
 fn skip_escape_sequence(keyboard: &mut Keyboard) -> io::Result<()> {
     if let Some(Key::Text('[' | 'O')) = keyboard.queued_key()? {
+        // Skip the parameters. The key that ends this loop is the sequence's final character.
         while let Some(Key::Text(' '..='?')) = keyboard.queued_key()? {}
     }
     Ok(())
@@ -121,8 +176,13 @@ struct Draft {
 
 impl Draft {
     fn new(prompt: &str, echo: Echo) -> Self {
-        let (columns, output) = (vec![prompt.chars().fold(0, advance)], prompt.to_owned().into());
-        Self { text: Word::default(), echo, is_muted: false, columns, output }
+        Self {
+            text: Word::default(),
+            echo,
+            is_muted: false,
+            columns: vec![column_after(prompt, 0)],
+            output: Word::new(prompt.to_owned()),
+        }
     }
 
     fn push(&mut self, character: char) {
@@ -132,8 +192,9 @@ impl Draft {
             Echo::Asterisks => shown.push('*'),
             Echo::Hidden => {}
         }
+
         self.text.push(character);
-        self.columns.push(shown.chars().fold(self.column(), advance));
+        self.columns.push(column_after(&shown, self.column()));
         self.show(&shown);
     }
 
@@ -141,6 +202,17 @@ impl Draft {
         if self.text.pop().is_some() {
             let end = self.columns.pop().unwrap_or_default();
             self.show(&"\x08 \x08".repeat(end.saturating_sub(self.column())));
+        }
+    }
+
+    fn erase_word(&mut self) {
+        self.erase_while(char::is_whitespace);
+        self.erase_while(|character| !character.is_whitespace());
+    }
+
+    fn erase_line(&mut self) {
+        while !self.text.is_empty() {
+            self.erase();
         }
     }
 
@@ -166,10 +238,14 @@ impl Draft {
     }
 }
 
-/// The cursor's column after a character is printed.
-fn advance(column: usize, character: char) -> usize {
-    match character {
-        '\t' => (column + 1).next_multiple_of(TAB_WIDTH),
-        _ => column + character.width().unwrap_or(0),
+/// The cursor's column after `text` is printed at column `start`.
+fn column_after(text: &str, start: usize) -> usize {
+    let mut column = start;
+    for character in text.chars() {
+        column = match character {
+            '\t' => (column + 1).next_multiple_of(TAB_WIDTH),
+            _ => column + character.width().unwrap_or(0),
+        };
     }
+    column
 }

@@ -35,15 +35,19 @@ impl RawMode {
     /// Saves the terminal's settings, without changing them yet.
     pub fn new(terminal: File) -> io::Result<Self> {
         let original = tcgetattr(&terminal)?;
-        if saved_terminal::save(&terminal, &original)? {
+        let is_first_use = saved_terminal::save(&terminal, &original)?;
+        if is_first_use {
             signals::exit_on(signals::fatal_signals_with(&[]))?;
         }
-        Ok(Self { terminal, original, is_nested: saved_terminal::set_raw(true) })
+
+        let was_raw = saved_terminal::set_raw(true);
+        Ok(Self { terminal, original, is_nested: was_raw })
     }
 
     /// Enters raw mode. Returns true if the terminal was in canonical mode.
     pub fn enter(&self, special_keys: SpecialKeys) -> io::Result<bool> {
         let was_canonical = tcgetattr(&self.terminal)?.local_modes.contains(LocalModes::ICANON);
+
         let mut raw = self.original.clone();
         raw.local_modes.remove(LocalModes::ICANON | LocalModes::ECHO | LocalModes::IEXTEN);
         raw.input_modes.remove(InputModes::ICRNL | InputModes::ISTRIP);
@@ -53,6 +57,7 @@ impl RawMode {
         }
         raw.special_codes[SpecialCodeIndex::VMIN] = 1;
         raw.special_codes[SpecialCodeIndex::VTIME] = 0;
+
         self.apply(&raw)?;
         Ok(was_canonical)
     }

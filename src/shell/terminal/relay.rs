@@ -18,7 +18,6 @@ use zeroize::Zeroizing;
 use super::keyboard::{ESCAPE, Key, Keyboard};
 use super::raw_mode::SpecialKeys;
 use crate::files::readiness::is_readable;
-use crate::shell::input::line::Line;
 use crate::shell::signals::interrupt::Interrupts;
 
 /// The byte that is sent to rustyline after a key such as Enter, to find out whether that key ended
@@ -37,11 +36,16 @@ const VI_ESCAPE: [u8; 2] = [ESCAPE, b'h'];
 
 /// What the relay thread saw while forwarding one line.
 #[derive(Default)]
-pub struct RelayOutcome {
+pub struct RelayReport {
     /// Whether the user pressed an editing key, such as an arrow key.
     pub has_editing_keys: bool,
-    /// The result that replaces rustyline's after a hangup or an interrupt.
-    pub aborted: Option<Line>,
+    /// Why the line was abandoned, if it was. This overrides rustyline's result.
+    pub abort: Option<Abort>,
+}
+
+pub enum Abort {
+    Hangup,
+    Interrupt,
 }
 
 /// Whether this system lets kmu open a pseudo-terminal.
@@ -57,27 +61,31 @@ pub fn run<T>(
     mode: EditMode,
     interrupts: &Interrupts,
     edit: impl FnOnce() -> T,
-) -> io::Result<(T, RelayOutcome)> {
+) -> io::Result<(T, RelayReport)> {
     let pty = nix::pty::openpty(None, None)?;
     let mut settings = tcgetattr(&pty.slave)?;
     settings.special_codes = keyboard.settings().special_codes.clone();
     settings.make_raw();
     tcsetattr(&pty.slave, OptionalActions::Now, &settings)?;
+
     let terminal = stdin().try_clone_to_owned()?;
-    let master = File::from(pty.master);
+    let editor = EditorInput { master: File::from(pty.master), batch: Zeroizing::default() };
     thread::scope(|scope| {
-        let relay = thread::Builder::new().name("relay".into());
-        let relay = relay
-            .spawn_scoped(scope, move || relay_line(keyboard, keys, mode, interrupts, master))?;
-        let redirected = dup2_stdin(&pty.slave);
+        let relay = thread::Builder::new()
+            .name("relay".into())
+            .spawn_scoped(scope, move || relay_line(keyboard, keys, mode, interrupts, editor))?;
+
+        // The relay thread runs until the slave side is closed, so close this copy even on failure.
+        let redirection = dup2_stdin(&pty.slave);
         drop(pty.slave);
-        redirected?;
-        let edited = {
-            let _restore = RestoreStdin(terminal);
-            edit()
-        };
-        let relayed = relay.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))?;
-        Ok((edited, relayed))
+        redirection?;
+
+        let stdin_guard = RestoreStdin(terminal);
+        let edited = edit();
+        drop(stdin_guard);
+
+        let report = relay.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))?;
+        Ok((edited, report))
     })
 }
 
@@ -104,77 +112,128 @@ impl Drop for RestoreStdin {
     }
 }
 
+/// Forwards `keys` and then keyboard input to the editor, until the line ends.
 fn relay_line(
     keyboard: &mut Keyboard,
     keys: Vec<Key>,
     mode: EditMode,
     interrupts: &Interrupts,
-    mut editor: File,
-) -> io::Result<RelayOutcome> {
-    let mut relayed = RelayOutcome::default();
+    mut editor: EditorInput,
+) -> io::Result<RelayReport> {
+    let mut report = RelayReport::default();
     let mut keys = keys.into_iter();
-    // Collect keystrokes before sending them, because an escape sequence must reach rustyline in a
-    // single write.
-    let mut batch = Zeroizing::new(Vec::new());
     loop {
-        let mut key = keys.next().map_or_else(|| keyboard.queued_key(), |key| Ok(Some(key)))?;
-        // Once rustyline has finished the line, the other end of the pseudo-terminal is closed. So
-        // an I/O error on `editor` just means that there is nothing more to forward.
-        if key.is_none() && editor.write_all(&std::mem::take(&mut batch)).is_ok() {
-            let is_finished = || is_readable(&editor, Duration::ZERO).unwrap_or(true);
-            key = keyboard.wait_for_key(|| interrupts.pressed() || is_finished())?;
-        }
+        let key = match keys.next() {
+            Some(key) => Some(key),
+            None => read_key(keyboard, &mut editor, interrupts)?,
+        };
+        let Some(key) = key else {
+            if interrupts.pressed() {
+                report.abort = Some(Abort::Interrupt);
+            }
+            return Ok(report);
+        };
+
+        let mut may_end_line = false;
         match key {
-            None => {
-                let aborted = interrupts.pressed().then_some(Line::Interrupted);
-                return Ok(RelayOutcome { aborted, ..relayed });
+            Key::Hangup => return Ok(RelayReport { abort: Some(Abort::Hangup), ..report }),
+            Key::Text(character) => editor.queue_text(character),
+            Key::Control(PROBE) => {}
+            Key::Control(ESCAPE) if mode == EditMode::Vi && !keyboard.is_in_escape_sequence() => {
+                report.has_editing_keys = true;
+                editor.queue(&VI_ESCAPE);
             }
-            Some(Key::Hangup) => return Ok(RelayOutcome { aborted: Some(Line::End), ..relayed }),
-            Some(Key::Text(character)) => {
-                batch.extend(character.is_control().then_some(QUOTE));
-                batch.extend(character.encode_utf8(&mut [0; 4]).bytes());
-                continue;
+            Key::Control(byte) => {
+                report.has_editing_keys = true;
+                editor.queue(&[byte]);
+                may_end_line = is_exit_key(keyboard, byte);
             }
-            Some(Key::Control(PROBE)) => continue,
-            Some(Key::Control(ESCAPE))
-                if mode == EditMode::Vi && !keyboard.is_in_escape_sequence() =>
-            {
-                relayed.has_editing_keys = true;
-                batch.extend(VI_ESCAPE);
-                continue;
-            }
-            Some(Key::Control(byte)) => {
-                relayed.has_editing_keys = true;
-                batch.push(byte);
-                if !may_end_line(keyboard, byte) {
-                    continue;
-                }
-            }
-            Some(Key::Enter) => {
+            Key::Enter => {
                 // Hand Ctrl-C back to the kernel before forwarding Enter, so that it can interrupt
                 // the command that is about to run.
                 keyboard.enter_raw_mode(SpecialKeys::Kernel)?;
-                batch.push(b'\r');
+                editor.queue(b"\r");
+                may_end_line = true;
             }
         }
-        batch.push(PROBE);
-        let written = editor.write_all(&std::mem::take(&mut batch));
-        // If rustyline is still editing, `acknowledge` writes one byte back. If not, the read
-        // fails, which means that the line is finished.
-        if written.and_then(|()| editor.read_exact(&mut [0])).is_err() {
-            return Ok(relayed);
+        if !may_end_line {
+            continue;
+        }
+
+        let is_still_editing = editor.probe().is_ok();
+        if !is_still_editing {
+            return Ok(report);
         }
         // rustyline ignores Ctrl-C at its own questions, such as whether to show a long list.
-        if matches!(key, Some(Key::Control(it)) if keyboard.is_assigned(it, SpecialCodeIndex::VINTR))
+        if let Key::Control(byte) = key
+            && keyboard.is_assigned(byte, SpecialCodeIndex::VINTR)
         {
-            return Ok(RelayOutcome { aborted: Some(Line::Interrupted), ..relayed });
+            return Ok(RelayReport { abort: Some(Abort::Interrupt), ..report });
         }
         keyboard.enter_raw_mode(SpecialKeys::Reader)?;
     }
 }
 
-fn may_end_line(keyboard: &Keyboard, byte: u8) -> bool {
+/// Reads the next key, and flushes the editor's input before waiting for it. Returns `None` after
+/// Ctrl-C, or if the editor has finished the line.
+fn read_key(
+    keyboard: &mut Keyboard,
+    editor: &mut EditorInput,
+    interrupts: &Interrupts,
+) -> io::Result<Option<Key>> {
+    if let Some(key) = keyboard.queued_key()? {
+        return Ok(Some(key));
+    }
+    if editor.flush().is_err() {
+        return Ok(None);
+    }
+    keyboard.wait_for_key(|| interrupts.pressed() || editor.is_closed())
+}
+
+/// Whether `byte` is the terminal's key for interrupt, quit or end of file.
+fn is_exit_key(keyboard: &Keyboard, byte: u8) -> bool {
     [SpecialCodeIndex::VINTR, SpecialCodeIndex::VQUIT, SpecialCodeIndex::VEOF]
         .into_iter()
         .any(|function| keyboard.is_assigned(byte, function))
+}
+
+/// The relay thread's end of the pseudo-terminal.
+///
+/// The other end is closed once rustyline has finished the line, so an I/O error just means that
+/// there is nothing more to forward.
+struct EditorInput {
+    master: File,
+    /// Keystrokes that haven't been sent. An escape sequence must reach rustyline in one write.
+    batch: Zeroizing<Vec<u8>>,
+}
+
+impl EditorInput {
+    fn queue(&mut self, bytes: &[u8]) {
+        self.batch.extend_from_slice(bytes);
+    }
+
+    /// Queues a character that the editor must insert, even if it is also an editing key.
+    fn queue_text(&mut self, character: char) {
+        if character.is_control() {
+            self.queue(&[QUOTE]);
+        }
+        self.queue(character.encode_utf8(&mut [0; 4]).as_bytes());
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        let batch = std::mem::take(&mut self.batch);
+        self.master.write_all(&batch)
+    }
+
+    /// Sends the queued keys and [`PROBE`], and waits for the reply from [`acknowledge`]. Fails if
+    /// the keys finished the line.
+    fn probe(&mut self) -> io::Result<()> {
+        self.queue(&[PROBE]);
+        self.flush()?;
+        self.master.read_exact(&mut [0])
+    }
+
+    fn is_closed(&self) -> bool {
+        is_readable(&self.master, Duration::ZERO).unwrap_or(true)
+    }
 }

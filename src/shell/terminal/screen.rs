@@ -11,7 +11,7 @@
 use std::fs::File;
 use std::io::{self, Write};
 use std::os::fd::AsFd;
-use std::sync::mpsc::{self, Sender};
+use std::sync::mpsc::{self, Receiver, Sender};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread;
 use std::time::Duration;
@@ -24,11 +24,31 @@ use crate::shell::output::escape::escape_controls;
 /// The pause in typing before a hint appears.
 const PAUSE: Duration = Duration::from_millis(300);
 
+/// The width to assume if the terminal doesn't report one. rustyline assumes the same.
+const DEFAULT_COLUMNS: usize = 80;
+
+const CURSOR_UP: &str = "\x1b[A";
+const SAVE_CURSOR: &str = "\x1b7";
+const RESTORE_CURSOR: &str = "\x1b8";
+const ERASE_AFTER_CURSOR: &str = "\x1b[J";
+const WRAPPING_OFF: &str = "\x1b[?7l";
+const WRAPPING_ON: &str = "\x1b[?7h";
+
+/// An escape sequence that has no effect on plain text.
+const NO_OP: &str = "\x1b[m";
+
 /// Controls how the prompt and hints are drawn while rustyline is running.
 #[derive(Clone)]
 pub struct Screen {
     shared: Arc<ScreenInner>,
-    hints: Sender<(u64, String)>,
+    hints: Sender<PendingHint>,
+}
+
+/// A hint that is waiting for a pause in typing.
+struct PendingHint {
+    text: String,
+    /// The value of [`ScreenState::keystrokes`] when the hint was requested.
+    keystrokes: u64,
 }
 
 struct ScreenInner {
@@ -41,7 +61,7 @@ struct ScreenInner {
 struct ScreenState {
     shown: LastLine,
     /// Counts keystrokes, so that a pending hint is dropped if the user has typed since.
-    keys: u64,
+    keystrokes: u64,
     hint: String,
     prompt_width: usize,
 }
@@ -63,16 +83,10 @@ impl Screen {
         let terminal = io::stdout().as_fd().try_clone_to_owned()?.into();
         let dev_null = File::options().write(true).open("/dev/null")?;
         let shared = Arc::new(ScreenInner { terminal, dev_null, state: Mutex::default() });
-        let (hints, received) = mpsc::channel::<(u64, String)>();
-        let shown = Arc::clone(&shared);
-        thread::Builder::new().name("hints".into()).spawn(move || {
-            while let Ok(mut newest) = received.recv() {
-                while let Ok(newer) = received.recv_timeout(PAUSE) {
-                    newest = newer;
-                }
-                shown.draw_hint(newest.0, &newest.1);
-            }
-        })?;
+
+        let (hints, receiver) = mpsc::channel();
+        let screen = Arc::clone(&shared);
+        thread::Builder::new().name("hints".into()).spawn(move || screen.draw_hints(&receiver))?;
         Ok(Self { shared, hints })
     }
 
@@ -87,14 +101,22 @@ impl Screen {
             let _ = redirect(&self.shared.dev_null);
             state.shown = LastLine::Prompt;
         }
-        prompt.chars().flat_map(|letter| [letter, '\x1b', '[', 'm']).collect()
+
+        // Separate the characters, so that expect doesn't take a redraw for a new prompt.
+        let mut separated = String::new();
+        for character in prompt.chars() {
+            separated.push(character);
+            separated.push_str(NO_OP);
+        }
+        separated
     }
 
     /// Called for each key before the editor handles it. Erases and returns any visible hint.
     pub fn key_pressed(&self) -> Option<String> {
         let mut state = self.shared.state();
-        state.keys += 1;
-        let hint = (state.shown == LastLine::Hint).then(|| std::mem::take(&mut state.hint));
+        state.keystrokes += 1;
+
+        let mut hint = None;
         match state.shown {
             LastLine::Prompt => {
                 // `restore` can't fail: it duplicates an open descriptor and raises a valid signal.
@@ -102,7 +124,8 @@ impl Screen {
             }
             LastLine::Hint => {
                 // If the terminal is gone, there is no hint left to erase.
-                let _ = self.shared.print("\x1b[J");
+                let _ = self.shared.print(ERASE_AFTER_CURSOR);
+                hint = Some(std::mem::take(&mut state.hint));
             }
             LastLine::Output | LastLine::Line => {}
         }
@@ -112,22 +135,26 @@ impl Screen {
 
     /// Shows a hint after the cursor once `PAUSE` has passed, unless a key is pressed first.
     pub fn show_after_pause(&self, hint: String) {
-        let keys = self.shared.state().keys;
+        let keystrokes = self.shared.state().keystrokes;
         // This can't fail: the thread that shows hints lives as long as `self`.
-        let _ = self.hints.send((keys, hint));
+        let _ = self.hints.send(PendingHint { text: hint, keystrokes });
     }
 
     /// Prints a note below the line that is being edited, and moves the cursor so that the editor
     /// redraws the line below the note.
     pub fn print_below(&self, line: &str, before_cursor: &str, note: &str) {
         let prompt_width = self.shared.state().prompt_width;
-        let size = rustix::termios::tcgetwinsize(&self.shared.terminal);
-        // If the terminal's width is unavailable, assume 80 columns, as rustyline does.
-        let columns = size.ok().map(|size| size.ws_col).filter(|it| *it > 0).unwrap_or(80);
-        let row = |text: &str| (prompt_width + text.chars().count()) / usize::from(columns);
-        let (last_row, rows_below) = (row(line), row(line) - row(before_cursor));
-        let (down, padding) = ("\n".repeat(rows_below), "\n".repeat(last_row));
-        let up = "\x1b[A".repeat(rows_below);
+        let columns = self.shared.columns();
+        let last_row = (prompt_width + line.chars().count()) / columns;
+        let cursor_row = (prompt_width + before_cursor.chars().count()) / columns;
+        let rows_below_cursor = last_row - cursor_row;
+
+        // The editor erases the line's rows before it redraws them. Leave as many empty rows after
+        // the note, with the cursor in the one where the editor expects it.
+        let down = "\n".repeat(rows_below_cursor);
+        let padding = "\n".repeat(last_row);
+        let up = CURSOR_UP.repeat(rows_below_cursor);
+
         // Ignore a failed write: the note is optional, and the next read detects a closed terminal.
         let _ = self.shared.print(&format!("{down}\n{note}\n{padding}{up}"));
     }
@@ -149,16 +176,38 @@ impl ScreenInner {
         (&self.terminal).write_all(text.as_bytes())
     }
 
-    fn draw_hint(&self, keys: u64, hint: &str) {
-        let mut state = self.state();
-        if state.keys == keys && state.shown == LastLine::Line {
-            // The escape sequences around `shown` turn off wrapping, which clips the hint at the
-            // window's edge, and then put the cursor back.
-            let shown = escape_controls(hint);
-            // A hint is optional, so a failed write is ignored.
-            let _ = self.print(&format!("\x1b7\x1b[?7l{GRAY}{shown}{RESET}\x1b[?7h\x1b8"));
-            (state.shown, state.hint) = (LastLine::Hint, hint.to_owned());
+    fn columns(&self) -> usize {
+        match rustix::termios::tcgetwinsize(&self.terminal) {
+            Ok(size) if size.ws_col > 0 => usize::from(size.ws_col),
+            _ => DEFAULT_COLUMNS,
         }
+    }
+
+    /// Draws the newest hint after each pause, until the channel is closed.
+    fn draw_hints(&self, hints: &Receiver<PendingHint>) {
+        while let Ok(mut newest) = hints.recv() {
+            while let Ok(newer) = hints.recv_timeout(PAUSE) {
+                newest = newer;
+            }
+            self.draw_hint(newest);
+        }
+    }
+
+    /// Draws a hint after the cursor, unless it is out of date.
+    fn draw_hint(&self, hint: PendingHint) {
+        let mut state = self.state();
+        if state.keystrokes != hint.keystrokes || state.shown != LastLine::Line {
+            return;
+        }
+
+        // Turning off wrapping clips the hint at the window's edge.
+        let text = escape_controls(&hint.text);
+        let clipped = format!("{WRAPPING_OFF}{GRAY}{text}{RESET}{WRAPPING_ON}");
+        // A hint is optional, so a failed write is ignored.
+        let _ = self.print(&format!("{SAVE_CURSOR}{clipped}{RESTORE_CURSOR}"));
+
+        state.shown = LastLine::Hint;
+        state.hint = hint.text;
     }
 }
 

@@ -29,6 +29,7 @@ impl TypedInput {
         if !io::stdin().is_terminal() {
             return Ok(None);
         }
+
         let echo = Blocking(echo_stream()?);
         let mut input = Self { reader: None, mode: presentation.terminal_mode, echo };
         // A session that prompts for commands needs its terminal mode before the first prompt.
@@ -42,8 +43,9 @@ impl TypedInput {
     pub fn read_line(&mut self, interrupts: &Interrupts) -> io::Result<Line> {
         let reader = match &mut self.reader {
             Some(reader) => reader,
-            missing => missing.insert(LineReader::new(io::stdin(), self.mode)?),
+            None => self.reader.insert(LineReader::new(io::stdin(), self.mode)?),
         };
+
         let line = reader.read(&mut self.echo, "", Echo::Text, interrupts)?;
         if let Line::Text(text) = &line {
             reader.leave_raw_mode_if_named_in(text);
@@ -53,7 +55,10 @@ impl TypedInput {
 
     /// Whether input for the next line has been typed or pasted already.
     pub fn has_typeahead(&mut self) -> io::Result<bool> {
-        self.reader.as_mut().map_or(Ok(false), LineReader::has_typeahead)
+        match &mut self.reader {
+            Some(reader) => reader.has_typeahead(),
+            None => Ok(false),
+        }
     }
 }
 
@@ -62,6 +67,8 @@ pub(super) fn echo_stream() -> io::Result<File> {
     if fcntl_getfl(io::stdin())?.contains(OFlags::RDWR) {
         return Ok(io::stdin().as_fd().try_clone_to_owned()?.into());
     }
-    let terminal = File::options().write(true).open("/dev/tty");
-    terminal.or_else(|_| Ok(io::stderr().as_fd().try_clone_to_owned()?.into()))
+    match File::options().write(true).open("/dev/tty") {
+        Ok(terminal) => Ok(terminal),
+        Err(_) => Ok(io::stderr().as_fd().try_clone_to_owned()?.into()),
+    }
 }
