@@ -20,8 +20,8 @@ pub fn register_default_action(signal: i32, condition: Arc<AtomicBool>) -> io::R
         }
     };
     // SAFETY: the handler is async-signal-safe. It neither allocates, locks nor panics, and calls
-    // only `tcgetattr`, `tcsetattr`, `tcgetpgrp`, `getpgrp`, `sigaction`, `pthread_sigmask`, `raise`
-    // and `_exit`.
+    // only `tcgetattr`, `tcsetattr`, `tcgetpgrp`, `getpgrp`, `sigaction`, `pthread_sigmask`,
+    // `raise` and `_exit`.
     unsafe { low_level::register(signal, handler) }.map(drop)
 }
 
@@ -32,7 +32,8 @@ pub fn take_default_action(signal: i32) {
         // This fails only for an unknown signal.
         let _ = raise_unhandled(signal);
         if signal != SIGTSTP {
-            // Process 1 survives any signal that it doesn't handle.
+            // Process 1 survives any signal that it doesn't handle, so exit with the status that a
+            // shell would report for the signal.
             low_level::exit(128 + signal);
         }
     });
@@ -43,11 +44,13 @@ fn raise_unhandled(signal: i32) -> nix::Result<()> {
     let signal = Signal::try_from(signal)?;
     let default = SigAction::new(SigHandler::SigDfl, SaFlags::empty(), SigSet::empty());
     // SAFETY: the default action runs no code in this process.
-    let handler = unsafe { sigaction(signal, &default) }?;
+    let previous_action = unsafe { sigaction(signal, &default) }?;
+
     // A signal is blocked while its handler runs.
-    let mask = SigSet::from(signal).thread_swap_mask(SigmaskHow::SIG_UNBLOCK)?;
+    let previous_mask = SigSet::from(signal).thread_swap_mask(SigmaskHow::SIG_UNBLOCK)?;
     raise(signal)?;
-    mask.thread_set_mask()?;
+    previous_mask.thread_set_mask()?;
+
     // SAFETY: this reinstalls the action that was in place, unchanged.
-    unsafe { sigaction(signal, &handler) }.map(drop)
+    unsafe { sigaction(signal, &previous_action) }.map(drop)
 }

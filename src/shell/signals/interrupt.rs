@@ -45,6 +45,7 @@ impl Interrupts {
             interrupts.clear();
             return Ok(interrupts.clone());
         }
+
         let interrupts = Self::default();
         if !is_ignored(SIGINT) {
             // Handlers run in registration order. Register the one that terminates the process if
@@ -52,7 +53,7 @@ impl Interrupts {
             register_default_action(SIGINT, Arc::clone(&interrupts.unchecked))?;
             flag::register(SIGINT, Arc::clone(&interrupts.unchecked))?;
         }
-        let interrupts = interrupts.registered()?;
+        interrupts.register_handlers()?;
         Ok(CAUGHT.get_or_init(|| interrupts).clone())
     }
 
@@ -60,11 +61,13 @@ impl Interrupts {
     /// terminates the process immediately, except between [`Interrupts::begin_wait`] and
     /// [`Interrupts::end_wait`].
     pub fn fatal() -> io::Result<Self> {
-        Self { fatal: Arc::new(true.into()), fatal_by_default: true, ..Self::default() }
-            .registered()
+        let fatal = Arc::new(AtomicBool::new(true));
+        let interrupts = Self { fatal, fatal_by_default: true, ..Self::default() };
+        interrupts.register_handlers()?;
+        Ok(interrupts)
     }
 
-    fn registered(self) -> io::Result<Self> {
+    fn register_handlers(&self) -> io::Result<()> {
         if !is_ignored(SIGINT) {
             // Handlers run in the order they were registered. If `fatal` is set, the first one
             // terminates the process before the second can set `pressed`.
@@ -72,7 +75,7 @@ impl Interrupts {
             flag::register(SIGINT, Arc::clone(&self.pressed))?;
             super::take_over(SIGINT);
         }
-        Ok(self)
+        Ok(())
     }
 
     /// Whether Ctrl-C was pressed since [`Interrupts::clear`].

@@ -41,7 +41,9 @@ pub(super) fn exit_on(signals: Vec<i32>) -> io::Result<()> {
     let mut ends_process = ENDS_PROCESS.lock().unwrap_or_else(PoisonError::into_inner);
     for signal in signals {
         if let Entry::Vacant(entry) = ends_process.entry(signal) {
-            register_default_action(signal, Arc::clone(entry.insert(Arc::new(true.into()))))?;
+            let is_fatal = Arc::new(AtomicBool::new(true));
+            entry.insert(Arc::clone(&is_fatal));
+            register_default_action(signal, is_fatal)?;
         }
     }
     Ok(())
@@ -67,17 +69,21 @@ pub fn before_exit(
     clean_up: impl FnOnce(i32) + Send + 'static,
 ) -> io::Result<()> {
     let (mut wakeups, waker) = UnixStream::pair()?;
+    // The position in `signals` of the one that arrived.
     let received = Arc::new(AtomicUsize::new(0));
-    let (index, watched) = (Arc::clone(&received), signals.clone());
+
+    let thread_received = Arc::clone(&received);
+    let thread_signals = signals.clone();
     thread::Builder::new().name("signals".into()).spawn(move || {
         // Block until a signal handler writes a byte to `waker`. The read fails only if no handler
         // was registered, in which case the thread just exits.
         if wakeups.read_exact(&mut [0]).is_ok() {
-            let signal = watched[index.load(Ordering::SeqCst)];
+            let signal = thread_signals[thread_received.load(Ordering::SeqCst)];
             clean_up(signal);
             take_default_action(signal);
         }
     })?;
+
     for (index, signal) in signals.into_iter().enumerate() {
         // Handlers run in registration order, so `received` identifies the signal before the second
         // handler wakes the cleanup thread.

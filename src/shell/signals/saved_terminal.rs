@@ -16,7 +16,8 @@ static WAS_BACKGROUNDED: AtomicBool = AtomicBool::new(false);
 
 /// Saves the terminal settings on the first call and returns true. Later calls return false.
 pub fn save(terminal: impl AsFd, settings: &Termios) -> io::Result<bool> {
-    Ok(SAVED.set((terminal.as_fd().try_clone_to_owned()?, settings.clone())).is_ok())
+    let terminal = terminal.as_fd().try_clone_to_owned()?;
+    Ok(SAVED.set((terminal, settings.clone())).is_ok())
 }
 
 /// Records whether the terminal is in raw mode, and returns the previous state.
@@ -34,21 +35,30 @@ pub fn take_backgrounded() -> bool {
 /// Leaves raw mode for `action`, which stops or terminates the process. Reenters raw mode if the
 /// process then resumes in the foreground.
 pub fn while_restored(action: impl FnOnce()) {
-    let Some((terminal, original)) = SAVED.get().filter(|_| set_raw(false)) else {
+    let Some((terminal, original_settings)) = SAVED.get() else { return action() };
+    let was_raw = set_raw(false);
+    if !was_raw {
         return action();
-    };
-    // A background process that changes the terminal's settings is stopped by SIGTTOU.
-    let is_background = || tcgetpgrp(terminal).is_ok_and(|group| group != getpgrp());
-    let raw = tcgetattr(terminal);
+    }
+
+    let raw_settings = tcgetattr(terminal);
     // Errors from `tcsetattr`, here and below, are ignored: it fails only if the terminal is gone.
-    if !is_background() {
-        let _ = tcsetattr(terminal, OptionalActions::Now, original);
+    if !is_in_background(terminal) {
+        let _ = tcsetattr(terminal, OptionalActions::Now, original_settings);
     }
+
     action();
-    if is_background() {
+
+    if is_in_background(terminal) {
         WAS_BACKGROUNDED.store(true, Ordering::SeqCst);
-    } else if let Ok(raw) = raw {
+    } else if let Ok(raw_settings) = raw_settings {
         set_raw(true);
-        let _ = tcsetattr(terminal, OptionalActions::Now, &raw);
+        let _ = tcsetattr(terminal, OptionalActions::Now, &raw_settings);
     }
+}
+
+/// Whether this process is a background job, which SIGTTOU would stop if it changed the terminal's
+/// settings.
+fn is_in_background(terminal: &OwnedFd) -> bool {
+    tcgetpgrp(terminal).is_ok_and(|foreground_group| foreground_group != getpgrp())
 }

@@ -34,12 +34,14 @@ pub fn defer_during_transactions() -> io::Result<()> {
     Ok(())
 }
 
+/// Called when a write transaction begins or ends. At the end, carries out a deferred Ctrl-Z.
 fn watch(in_transaction: bool) {
     if in_transaction {
         IS_REQUESTED.store(false, Ordering::Relaxed);
         IS_IDLE.store(false, Ordering::Relaxed);
         return;
     }
+
     let is_requested = IS_REQUESTED.swap(false, Ordering::Relaxed);
     IS_IDLE.store(true, Ordering::Relaxed);
     if is_requested {
