@@ -64,8 +64,8 @@ pub struct Recorder {
     /// `None` if no line is in progress.
     line_state: Option<LineState>,
     has_prompt: bool,
-    /// Whether a command other than `exit` or `quit` has been recorded. If not, the new recording is
-    /// considered empty and doesn't overwrite an existing one.
+    /// Whether a command other than `exit` or `quit` has been recorded. If not, the new recording
+    /// is considered empty and doesn't overwrite an existing one.
     has_commands: bool,
     /// The output that hasn't been written to the file yet.
     pending_output: Zeroizing<String>,
@@ -104,11 +104,13 @@ impl Recorder {
         if !has_suffix(path) && !is_stream(path) {
             warn(&"kmu replay DIR won't find this recording, because its name doesn't end in .txt");
         }
+
+        let spacing = prompt.trim_end_matches(|character| character != '\n');
         let mut recorder = Self {
             file,
             is_seeded: header.replay.is_seeded,
             is_typed: io::stdin().is_terminal(),
-            spacing: prompt.trim_end_matches(|it| it != '\n').to_owned(),
+            spacing: spacing.to_owned(),
             is_spaced: false,
             line_state: None,
             has_prompt: false,
@@ -183,26 +185,35 @@ impl Recorder {
             return self.leave_out("it has control characters");
         }
         self.flush_output()?;
+
         if let Some(comment) = line.trim_start().strip_prefix('#') {
             return self.write_comment(&line::comment(comment));
         }
+        let Ok(words) = words::split(line) else { return self.leave_out(MAY_BE_SECRET) };
+
         // Record a built-in command such as `$ ls`, if the emulated tool supports it. If it
         // doesn't, `secrecy` returns `None` and the line is handled below as an unknown command.
-        if let Ok(words) = words::split(line)
-            && let Some(inspection) =
-                Inspection::parse(&words).filter(|_| secrecy(&words).is_some())
+        if let Some(inspection) = Inspection::parse(&words)
+            && secrecy(&words).is_some()
         {
             return self.write_inspection(inspection, &words);
         }
         if let Some(masked) = secrets::masked(line, &secrecy) {
             return self.write_command(prompt, &masked);
         }
-        let found = words::split(line).ok().and_then(|words| secrecy(&words));
-        if found.is_none_or(|found| found.contains(&Secrecy::Secret)) {
+
+        // The line can't be masked, so it is an unknown command or has an unexpected word.
+        let Some(word_secrecy) = secrecy(&words) else { return self.leave_out(MAY_BE_SECRET) };
+        if word_secrecy.contains(&Secrecy::Secret) {
             return self.leave_out(MAY_BE_SECRET);
         }
-        let (prompt, line) = (prompt.to_owned(), Word::new(line.to_owned()));
-        self.line_state = Some(LineState::Suspect { prompt, line, has_prompted: false });
+
+        // `end_command` decides, once it is known whether the command prompts for its password.
+        self.line_state = Some(LineState::Suspect {
+            prompt: prompt.to_owned(),
+            line: Word::new(line.to_owned()),
+            has_prompted: false,
+        });
         Ok(())
     }
 
@@ -215,49 +226,33 @@ impl Recorder {
 
     /// Records the `# copy:` lines and output for the command that just finished.
     pub fn end_command(&mut self, outcome: Outcome) -> io::Result<()> {
-        match self.line_state.take() {
-            Some(LineState::Suspect { prompt, line, has_prompted: true })
-                if outcome.is_success() =>
-            {
-                self.write_command(&prompt, &line)?;
-            }
-            Some(LineState::Suspect { .. }) => {
-                self.pending_output.clear();
-                self.leave_out(MAY_BE_SECRET)?;
-            }
-            Some(LineState::Keys) => {
-                self.pending_output = self.inspections.own_keys(&self.pending_output);
-            }
-            Some(LineState::Listing) => {
-                self.pending_output.clear();
-                self.inspections.write_listing(&self.files, &mut self.file).map_err(not_written)?;
-            }
-            Some(LineState::Comparison(files)) => self.files.add_inputs(files.into()),
-            line_state => self.line_state = line_state,
-        }
+        self.resolve_line_state(outcome)?;
         let text_file = self.text_file.take();
+        let has_run = matches!(outcome, Outcome::Ran(_));
+
         if matches!(self.line_state, Some(LineState::LeftOut)) {
-            if matches!(outcome, Outcome::Ran(_)) {
+            if has_run {
                 warn_of_replay(&"this command ran but wasn't recorded");
             }
             self.files.cancel();
             return Ok(());
         }
-        let copies = self.files.end();
-        self.write(&copies)?;
-        if !copies.is_empty() {
+
+        let copy_lines = self.files.end();
+        if !copy_lines.is_empty() {
+            self.write(&copy_lines)?;
             self.inspections.update_listings(&self.files, &mut self.file).map_err(not_written)?;
         }
-        if matches!(outcome, Outcome::Ran(_)) {
+
+        if has_run {
             self.inspections.note_output(&self.pending_output);
         }
         self.flush_output()?;
-        let Some((name, text)) = text_file.and_then(|file| RecordedFiles::text_of(&file)) else {
-            return Ok(());
-        };
-        self.write(&line::inspection(&format!("cat {}", words::quoted(&name))))?;
-        self.print(&text);
-        self.flush_output()
+
+        if let Some(path) = text_file {
+            self.write_cat(&path)?;
+        }
+        Ok(())
     }
 
     /// Called when the shell is about to wait for input. On a terminal, this marks a recording in a
@@ -274,17 +269,58 @@ impl Recorder {
             self.flush_output()?;
             self.write_command(prompt, "")?;
         }
+
         let text = self.file.text();
         if text.len() as u64 > MAX_LENGTH || text.lines().count() > MAX_LINES {
             let mebibytes = MAX_LENGTH >> 20;
             warn_of_replay(&format_args!("it is larger than {mebibytes} MiB or {MAX_LINES} lines"));
         }
-        let ending = match (is_complete, self.has_commands) {
-            (false, _) => Ending::StoppedEarly,
-            (true, false) => Ending::Empty,
-            (true, true) => Ending::Complete,
+
+        let ending = if !is_complete {
+            Ending::StoppedEarly
+        } else if self.has_commands {
+            Ending::Complete
+        } else {
+            Ending::Empty
         };
         self.file.close(ending).map_err(not_written)
+    }
+
+    /// Does the part of recording a line that had to wait until its command had finished.
+    fn resolve_line_state(&mut self, outcome: Outcome) -> io::Result<()> {
+        let Some(state) = self.line_state.take() else { return Ok(()) };
+        match state {
+            LineState::Suspect { prompt, line, has_prompted } => {
+                // If the password came from a prompt and worked, the unexpected word wasn't one.
+                if has_prompted && outcome.is_success() {
+                    self.write_command(&prompt, &line)?;
+                } else {
+                    self.pending_output.clear();
+                    self.leave_out(MAY_BE_SECRET)?;
+                }
+            }
+            LineState::Keys => {
+                self.pending_output = self.inspections.own_keys(&self.pending_output);
+            }
+            LineState::Listing => {
+                self.pending_output.clear();
+                self.inspections.write_listing(&self.files, &mut self.file).map_err(not_written)?;
+            }
+            LineState::Comparison(files) => self.files.add_inputs(files.into()),
+            // These states last until the next line.
+            LineState::Recorded | LineState::LeftOut => self.line_state = Some(state),
+        }
+        Ok(())
+    }
+
+    /// Records a `$ cat` of an output file, if a replay can show it.
+    fn write_cat(&mut self, path: &Path) -> io::Result<()> {
+        let Some(name) = path.to_str() else { return Ok(()) };
+        let Some(text) = RecordedFiles::text_of(path) else { return Ok(()) };
+
+        self.write(&line::inspection(&format!("cat {}", words::quoted(name))))?;
+        self.print(&text);
+        self.flush_output()
     }
 
     /// Writes `comment` to the recording, and leaves out the current input line and its output.
@@ -296,10 +332,15 @@ impl Recorder {
     fn write_command(&mut self, prompt: &str, line: &str) -> io::Result<()> {
         let prompt = prompt.trim_start_matches('\n');
         self.write_spaced(&format!("{prompt}{}\n", with_trailing_tab_quoted(line)))?;
-        let name = line.split_whitespace().next();
-        self.has_commands |= name.is_some_and(|name| !["exit", "quit"].contains(&name));
-        (self.line_state, self.has_prompt, self.is_spaced) =
-            (Some(LineState::Recorded), true, false);
+
+        if let Some(name) = line.split_whitespace().next()
+            && !matches!(name, "exit" | "quit")
+        {
+            self.has_commands = true;
+        }
+        self.line_state = Some(LineState::Recorded);
+        self.has_prompt = true;
+        self.is_spaced = false;
         Ok(())
     }
 
@@ -307,6 +348,7 @@ impl Recorder {
         if let Some(reason) = self.inspections.reason_to_omit(inspection, &self.files) {
             return self.leave_out(reason);
         }
+
         self.line_state = Some(match inspection {
             Inspection::Keys(_) => LineState::Keys,
             Inspection::Files(FileInspection::Ls) => LineState::Listing,
@@ -315,12 +357,16 @@ impl Recorder {
             }
             Inspection::Files(_) => LineState::Recorded,
         });
-        (self.has_commands, self.is_spaced) = (true, false);
+        self.has_commands = true;
+        self.is_spaced = false;
+
+        // The first word is the `$`.
         self.write(&line::inspection(&words::join(&words[1..])))
     }
 
     fn write_spaced(&mut self, text: &str) -> io::Result<()> {
-        let spacing = if std::mem::replace(&mut self.is_spaced, true) { "" } else { &self.spacing };
+        let spacing = if self.is_spaced { "" } else { &self.spacing };
+        self.is_spaced = true;
         self.write(&format!("{spacing}{text}"))
     }
 
@@ -346,9 +392,12 @@ fn not_written(error: io::Error) -> io::Error {
 
 /// Quotes the last word if it ends with a tab, which a replay would otherwise trim.
 fn with_trailing_tab_quoted(line: &str) -> String {
+    if !line.trim_end_matches(' ').ends_with('\t') {
+        return line.to_owned();
+    }
+
     let mut words = words::split(line).unwrap_or_default();
-    let is_unquoted = line.trim_end_matches(' ').ends_with('\t');
-    let Some(last) = words.pop().filter(|_| is_unquoted) else { return line.to_owned() };
+    let Some(last) = words.pop() else { return line.to_owned() };
     format!("{} \"{}\"", *words::join(&words), last.replace('"', "\\\""))
 }
 

@@ -21,11 +21,10 @@ pub struct RecordedFiles {
     /// The files whose settings were copied into the recording's header, such as the cluster file.
     /// Each has its metadata from the start of the session, so that changes can be detected.
     embedded: Vec<(PathBuf, Option<Version>)>,
-    /// The files named in the running command's arguments, each with its metadata (`Version`) from
-    /// before the command ran.
-    command_files: Vec<(NamedFile, Option<Version>)>,
-    /// The files that commands have read or written, each with its metadata after the last use.
-    used: BTreeMap<PathBuf, (FileUse, Version)>,
+    /// The files named in the running command's arguments.
+    command_files: Vec<CommandFile>,
+    /// The files that commands have read or written, by canonical path.
+    used: BTreeMap<PathBuf, UsedFile>,
     /// The paths that have already been reported, either in a `# copy:` line or in a warning, so
     /// that they aren't reported again.
     reported: BTreeSet<String>,
@@ -45,6 +44,22 @@ pub struct NamedFile {
     pub is_output: bool,
 }
 
+/// A file that the running command names.
+struct CommandFile {
+    name: Word,
+    is_output: bool,
+    /// The file's metadata before the command ran, or `None` if it didn't exist.
+    before: Option<Version>,
+}
+
+#[derive(Clone, Copy)]
+struct UsedFile {
+    /// `Written` if any command of the session has written the file.
+    access: FileUse,
+    /// The file's metadata after its last use.
+    version: Version,
+}
+
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum FileUse {
     Read,
@@ -52,12 +67,19 @@ enum FileUse {
 }
 
 /// A file's identity, size and modification time, used to detect writes.
-type Version = ((u64, u64), u64, Option<SystemTime>);
+#[derive(Clone, Copy, PartialEq, Eq)]
+struct Version {
+    /// The device and inode numbers.
+    identity: (u64, u64),
+    size: u64,
+    modified: Option<SystemTime>,
+}
 
 impl PublicFiles {
     /// Notes that the session has just written a file.
     pub fn note(&mut self, path: &Path, readers: Readers) {
-        let Some((path, version)) = path.canonicalize().ok().zip(version(path)) else { return };
+        let Some(version) = version(path) else { return };
+        let Ok(path) = path.canonicalize() else { return };
         match readers {
             Readers::Unrestricted => self.0.insert(path, version),
             Readers::Owner => self.0.remove(&path),
@@ -71,15 +93,24 @@ impl PublicFiles {
             return None;
         };
         let path = Path::new(name);
-        let written = std::env::current_dir().ok().and_then(|it| self.0.get(&it.join(path)));
-        if !is_plain(path) || written.is_none_or(|written| version(path) != Some(*written)) {
+        if !is_plain(path) || !self.contains_unchanged(path) {
             return Some("only files that the session wrote, and that hold no secret, are saved");
         }
+
         // `$ cat` of a binary file can be recorded, because it prints the same error in a replay.
         let text = std::fs::read_to_string(path).ok()?;
-        let has_controls = text.lines().any(|it| line::control_character(it).is_some());
-        (has_controls && inspection == FileInspection::Cat(name))
-            .then_some("the file has control characters, which only $ hex can show")
+        let has_controls = text.lines().any(|row| line::control_character(row).is_some());
+        if has_controls && matches!(inspection, FileInspection::Cat(_)) {
+            return Some("the file has control characters, which only $ hex can show");
+        }
+        None
+    }
+
+    /// Whether `path` is one of these files, and is still as the session wrote it.
+    fn contains_unchanged(&self, path: &Path) -> bool {
+        let Ok(directory) = std::env::current_dir() else { return false };
+        let Some(written_version) = self.0.get(&directory.join(path)) else { return false };
+        version(path) == Some(*written_version)
     }
 }
 
@@ -93,14 +124,22 @@ impl RecordedFiles {
         // find, so failing to resolve it isn't an error.
         let directory = own::directory(recording).canonicalize().ok();
         let embedded = embedded.iter().map(|file| (file.clone(), version(file))).collect();
-        let (command_files, used, reported, public) = Default::default();
-        Self { directory, embedded, command_files, used, reported, public, initial }
+        Self {
+            directory,
+            embedded,
+            command_files: Vec::new(),
+            used: BTreeMap::new(),
+            reported: BTreeSet::new(),
+            public: PublicFiles::default(),
+            initial,
+        }
     }
 
     /// Whether a replay can use the path `name`. It must be relative, have no `..`, and not be a
     /// special file or one that kmu itself is using. It doesn't have to exist.
     pub fn is_usable(name: &str) -> bool {
-        why_unusable(Path::new(name), true).is_none()
+        let path = Path::new(name);
+        why_unusable(path).is_none() && own::check(path).is_ok()
     }
 
     pub fn initial_listing(&self) -> &BTreeSet<String> {
@@ -110,32 +149,41 @@ impl RecordedFiles {
     /// Returns the names that will be in the replay's working directory at this point in the
     /// recording: its input files plus what the session has written so far.
     pub fn replay_listing(&self) -> BTreeSet<String> {
-        let current = std::env::current_dir().unwrap_or_default();
-        let written = self.used.iter().filter(|(_, (access, _))| *access == FileUse::Written);
-        let written =
-            written.filter_map(|(path, _)| first_component(path.strip_prefix(&current).ok()?));
-        written.chain(self.initial.iter().cloned()).collect()
+        let directory = std::env::current_dir().unwrap_or_default();
+        let mut names = self.initial.clone();
+        for (path, file) in &self.used {
+            if file.access == FileUse::Written
+                && let Ok(relative) = path.strip_prefix(&directory)
+                && let Some(name) = first_component(relative)
+            {
+                names.insert(name);
+            }
+        }
+        names
     }
 
-    /// Returns an output file's name and contents, if a replay can show it with `$ cat`.
-    pub fn text_of(path: &Path) -> Option<(String, String)> {
-        let name = path.to_str().filter(|_| is_plain(path) && path.is_file())?;
+    /// Returns an output file's contents, if a replay can show it with `$ cat`.
+    pub fn text_of(path: &Path) -> Option<String> {
+        if !is_plain(path) || !path.is_file() {
+            return None;
+        }
         let text = std::fs::read_to_string(path).ok()?;
-        let is_binary = text.split('\n').any(|it| line::control_character(it).is_some());
-        (!is_binary).then(|| (name.to_owned(), text))
+        let is_binary = text.split('\n').any(|row| line::control_character(row).is_some());
+        if is_binary { None } else { Some(text) }
     }
 
     /// Snapshots a command's file arguments before it runs.
     pub fn begin(&mut self, named: Vec<NamedFile>) {
-        self.command_files = named.into_iter().map(versioned).collect();
+        self.command_files = named.into_iter().map(CommandFile::new).collect();
         write_tracker::start();
     }
 
     /// Registers `files` as inputs of the running command, in addition to those passed to `begin`.
     pub fn add_inputs(&mut self, files: Vec<PathBuf>) {
-        let names = files.iter().map(|file| Word::new(file.to_string_lossy().into_owned()));
-        self.command_files
-            .extend(names.map(|name| versioned(NamedFile { name, is_output: false })));
+        for file in files {
+            let name = Word::new(file.to_string_lossy().into_owned());
+            self.command_files.push(CommandFile::new(NamedFile { name, is_output: false }));
+        }
     }
 
     /// Stops tracking the current command and discards the list of files that it used. Call this
@@ -149,32 +197,51 @@ impl RecordedFiles {
     /// recording. They name the new files and directories that a replay will need. Also warns about
     /// files that a replay won't find.
     pub fn end(&mut self) -> String {
-        for (file, _) in self.embedded.extract_if(.., |(file, first)| version(file) != *first) {
-            warn_of_replay(&format_args!("{} changed during the session", file.display()));
-        }
+        self.warn_of_changed_settings();
+
         let command_files = std::mem::take(&mut self.command_files);
         let mut lines = String::new();
-        for (file, before) in &command_files {
+        for file in &command_files {
             // If the same file appears in two arguments, the command may both read and write it.
             let is_named_twice =
-                command_files.iter().filter(|it| it.0.name == file.name).count() > 1;
-            if let Some(needed) = self.required_path(file, *before, is_named_twice)
-                && self.reported.insert(needed.clone())
-            {
-                lines += &line::setting("copy", &words::quoted(&needed));
-                self.warn_unless_next_to_recording(Path::new(&needed));
-                self.initial.extend(first_component(Path::new(&needed)));
+                command_files.iter().filter(|other| other.name == file.name).count() > 1;
+            let Some(path) = self.required_path(file, is_named_twice) else { continue };
+            let is_new = self.reported.insert(path.clone());
+            if !is_new {
+                continue;
+            }
+
+            lines += &line::setting("copy", &words::quoted(&path));
+            self.warn_unless_next_to_recording(Path::new(&path));
+            if let Some(name) = first_component(Path::new(&path)) {
+                self.initial.insert(name);
             }
         }
-        // Remember which files the command wrote. `write_tracker` logs each write as it happens, so this
-        // includes files that no argument names, such as the default `wrapped_key`.
+
+        self.note_written_files();
+        lines
+    }
+
+    /// Warns once about each settings file that has changed since it was copied into the header.
+    fn warn_of_changed_settings(&mut self) {
+        let changed = self.embedded.extract_if(.., |(file, original)| version(file) != *original);
+        for (file, _) in changed {
+            warn_of_replay(&format_args!("{} changed during the session", file.display()));
+        }
+    }
+
+    /// Remembers which files the command wrote. `write_tracker` logs each write as it happens, so
+    /// this includes files that no argument names, such as the default `wrapped_key`.
+    fn note_written_files(&mut self) {
         for (path, readers) in write_tracker::finish().written {
             self.public.note(&path, readers);
             // Skip a file that no longer exists, because a later command can't read it.
-            let written = version(&path).map(|version| (FileUse::Written, version));
-            self.used.extend(path.canonicalize().ok().zip(written));
+            if let Some(version) = version(&path)
+                && let Ok(canonical) = path.canonicalize()
+            {
+                self.used.insert(canonical, UsedFile { access: FileUse::Written, version });
+            }
         }
-        lines
     }
 
     /// Returns the path that a replay must set up before it can use `file`. The caller writes it to
@@ -182,14 +249,9 @@ impl RecordedFiles {
     ///
     /// For an input file or a directory, this is the path itself. For an output file, which the
     /// replay will write again, it is the parent directory, if any. Directories end with a slash.
-    fn required_path(
-        &mut self,
-        file: &NamedFile,
-        before: Option<Version>,
-        is_named_twice: bool,
-    ) -> Option<String> {
-        let path = Path::new(file.name.as_str());
-        if let Some(reason) = why_unusable(path, file.is_output) {
+    fn required_path(&mut self, file: &CommandFile, is_named_twice: bool) -> Option<String> {
+        let path = file.path();
+        if let Some(reason) = file.why_unusable() {
             if self.reported.insert(file.name.to_string()) {
                 warn(&format_args!("a replay can't use {}: {reason}", path.display()));
             }
@@ -201,45 +263,35 @@ impl RecordedFiles {
         if file.is_output && path.is_symlink() {
             warn_of_replay(&format_args!("{} is a link here, but not in a replay", path.display()));
         }
+
         let after = version(path)?;
-        let has_changed = before != Some(after);
-        let may_be_read = before.is_some() && !file.is_output && (!has_changed || is_named_twice);
-        let access = match may_be_read {
-            // A replay doesn't need an unreadable file, because the command couldn't read it
-            // either.
-            true => own::open(path).ok().map(|_| FileUse::Read)?,
-            false => has_changed.then_some(FileUse::Written)?,
-        };
-        // This is unlikely to fail, because the file existed when `after` was read above.
-        let canonical = path.canonicalize().unwrap_or_default();
-        let last = self.used.get(&canonical).copied();
-        let is_own = access == FileUse::Written || matches!(last, Some((FileUse::Written, _)));
-        self.used.insert(canonical, (if is_own { FileUse::Written } else { access }, after));
-        match (last, access) {
-            (Some((FileUse::Read, _)), FileUse::Written) => warn(&format_args!(
-                "the session overwrites {} after reading it; to replay, put the original file \
-                 next to the recording",
-                path.display()
-            )),
-            (Some((_, last)), FileUse::Read) if before != Some(last) && !has_changed => {
-                warn_of_replay(&format_args!("another program changed {}", path.display()));
-            }
-            _ => {}
+        let access = file.infer_access(after, is_named_twice)?;
+        match self.note_use(file, UsedFile { access, version: after }) {
+            FileUse::Read => Some(file.name.to_string()),
+            FileUse::Written => directory_entry(path.parent()?),
         }
-        // A replay recreates a file that the session wrote, but needs its parent directory to
-        // exist.
-        if is_own { directory_entry(path.parent()?) } else { Some(file.name.to_string()) }
+    }
+
+    /// Remembers the command's use of a file. Returns `Written` if this command or an earlier one
+    /// wrote it.
+    fn note_use(&mut self, file: &CommandFile, mut current: UsedFile) -> FileUse {
+        // This is unlikely to fail, because the caller has just read the file's metadata.
+        let canonical = file.path().canonicalize().unwrap_or_default();
+        if let Some(&previous) = self.used.get(&canonical) {
+            file.warn_of_conflict(previous, current);
+            if previous.access == FileUse::Written {
+                current.access = FileUse::Written;
+            }
+        }
+
+        self.used.insert(canonical, current);
+        current.access
     }
 
     /// Warns if a replay won't find this file, or an identical copy, next to the recording.
     fn warn_unless_next_to_recording(&self, path: &Path) {
         let directory = self.directory.as_deref().unwrap_or(Path::new("."));
-        let found = directory.join(path).canonicalize().ok().filter(|it| it.starts_with(directory));
-        let is_same = |found: PathBuf| {
-            own::identity(&found) == own::identity(path)
-                || matches!((read(found), read(path)), (Ok(copy), Ok(original)) if copy == original)
-        };
-        if !path.is_dir() && !found.is_some_and(is_same) {
+        if !path.is_dir() && !has_copy(directory, path) {
             warn(&format_args!(
                 "to replay this recording, copy {} to {} (a link won't work), or pass --files DIR",
                 path.display(),
@@ -249,20 +301,85 @@ impl RecordedFiles {
     }
 }
 
-fn versioned(file: NamedFile) -> (NamedFile, Option<Version>) {
-    let version = version(Path::new(&*file.name));
-    (file, version)
+impl CommandFile {
+    fn new(NamedFile { name, is_output }: NamedFile) -> Self {
+        let before = version(Path::new(name.as_str()));
+        Self { name, is_output, before }
+    }
+
+    fn path(&self) -> &Path {
+        Path::new(self.name.as_str())
+    }
+
+    /// Returns the reason that this argument won't work in a replay, if there is one.
+    fn why_unusable(&self) -> Option<&'static str> {
+        if let Some(reason) = why_unusable(self.path()) {
+            return Some(reason);
+        }
+        if self.is_output && own::check(self.path()).is_err() {
+            return Some("kmu itself is using it");
+        }
+        None
+    }
+
+    /// Infers how the command used the file from its metadata `after` the command. Returns `None`
+    /// if the command didn't use it.
+    fn infer_access(&self, after: Version, is_named_twice: bool) -> Option<FileUse> {
+        let has_changed = self.before != Some(after);
+        let may_be_input = self.before.is_some() && !self.is_output;
+        if !may_be_input {
+            return if has_changed { Some(FileUse::Written) } else { None };
+        }
+
+        // A change makes this argument an output, unless another argument may account for it.
+        if has_changed && !is_named_twice {
+            return Some(FileUse::Written);
+        }
+
+        // A replay doesn't need an unreadable file, because the command couldn't read it either.
+        let is_readable = own::open(self.path()).is_ok();
+        if is_readable { Some(FileUse::Read) } else { None }
+    }
+
+    /// Warns if the file has changed between two uses in a way that would break a replay.
+    fn warn_of_conflict(&self, previous: UsedFile, current: UsedFile) {
+        let path = self.path().display();
+        if previous.access == FileUse::Read && current.access == FileUse::Written {
+            warn(&format_args!(
+                "the session overwrites {path} after reading it; to replay, put the original file \
+                 next to the recording"
+            ));
+        }
+
+        let is_only_read = current.access == FileUse::Read && self.before == Some(current.version);
+        if is_only_read && current.version != previous.version {
+            warn_of_replay(&format_args!("another program changed {path}"));
+        }
+    }
+}
+
+/// Whether `directory` has the file at the relative `path`, or an identical copy, under the same
+/// name. A link that leads out of `directory` doesn't count.
+fn has_copy(directory: &Path, path: &Path) -> bool {
+    let Ok(candidate) = directory.join(path).canonicalize() else { return false };
+    if !candidate.starts_with(directory) {
+        return false;
+    }
+    if own::identity(&candidate) == own::identity(path) {
+        return true;
+    }
+
+    let Ok(copy) = read(candidate) else { return false };
+    read(path).is_ok_and(|original| original == copy)
 }
 
 /// Returns the reason that `path` won't work in a replay, such as being absolute or naming a
 /// device. Returns `None` if it is usable.
-fn why_unusable(path: &Path, is_output: bool) -> Option<&'static str> {
+fn why_unusable(path: &Path) -> Option<&'static str> {
     if path.exists() && !path.is_file() && !path.is_dir() {
         Some("it isn't a regular file")
     } else if !is_plain(path) {
         Some("it is outside the replay's directory, so use a relative path without \"..\"")
-    } else if is_output && own::check(path).is_err() {
-        Some("kmu itself is using it")
     } else {
         None
     }
@@ -276,8 +393,10 @@ fn first_component(path: &Path) -> Option<String> {
 
 /// Formats a directory for `# copy:`. Returns `None` for the current directory.
 fn directory_entry(path: &Path) -> Option<String> {
-    let is_below = path.components().any(|part| part != Component::CurDir);
-    is_below.then(|| format!("{}/", path.to_string_lossy().trim_end_matches('/')))
+    if path.components().all(|part| part == Component::CurDir) {
+        return None;
+    }
+    Some(format!("{}/", path.to_string_lossy().trim_end_matches('/')))
 }
 
 /// Whether a path is relative and has no `..` components.
@@ -288,6 +407,13 @@ pub fn is_plain(path: &Path) -> bool {
 /// Returns a file's identity, size and modification time, or `None` if it is missing or is a
 /// directory.
 fn version(path: &Path) -> Option<Version> {
-    let found = path.metadata().ok().filter(|found| !found.is_dir())?;
-    Some((own::identity(path)?, found.len(), found.modified().ok()))
+    let metadata = path.metadata().ok()?;
+    if metadata.is_dir() {
+        return None;
+    }
+    Some(Version {
+        identity: own::identity(path)?,
+        size: metadata.len(),
+        modified: metadata.modified().ok(),
+    })
 }

@@ -46,26 +46,39 @@ impl RecordedInspections {
         Self { replay, created_keys: HashSet::new(), listings: Vec::new() }
     }
 
+    /// Returns why a built-in command must be left out of the recording, if it must.
     pub fn reason_to_omit(
         &self,
         inspection: Inspection<'_>,
         files: &RecordedFiles,
     ) -> Option<&'static str> {
         let Inspection::Files(inspection) = inspection else { return None };
-        files.public.why_unrecordable(inspection).or_else(|| match inspection {
+        if let Some(reason) = files.public.why_unrecordable(inspection) {
+            return Some(reason);
+        }
+
+        match inspection {
             FileInspection::Cmp(one, other) => {
-                let is_usable = RecordedFiles::is_usable(one) && RecordedFiles::is_usable(other);
-                (!is_usable).then_some("a replay can't read one of the files")
+                let are_usable = RecordedFiles::is_usable(one) && RecordedFiles::is_usable(other);
+                if are_usable { None } else { Some("a replay can't read one of the files") }
             }
-            FileInspection::Hex(name) if !(self.replay.is_seeded && self.replay.is_new) => {
-                let text = std::fs::read_to_string(name).ok();
-                let varies = text.is_none_or(|it| (self.replay.has_varying_values)(&lines_of(&it)));
-                varies.then_some(
-                    "the bytes are the same in a replay only with --seed on a new cluster",
-                )
+            FileInspection::Hex(name) if self.may_differ_in_replay(name) => {
+                Some("the bytes are the same in a replay only with --seed on a new cluster")
             }
             _ => None,
-        })
+        }
+    }
+
+    /// Whether a replay may write different bytes to the file `name`.
+    fn may_differ_in_replay(&self, name: &str) -> bool {
+        if self.replay.is_seeded && self.replay.is_new {
+            return false;
+        }
+        match std::fs::read_to_string(name) {
+            Ok(text) => (self.replay.has_varying_values)(&lines_of(&text)),
+            // Assume that a binary file is random.
+            Err(_) => true,
+        }
     }
 
     /// Remembers the handles of any keys that a command's `output` reports as created, so that
@@ -80,11 +93,18 @@ impl RecordedInspections {
     /// Returns the table printed by the built-in `$ keys` command, without the rows for keys that
     /// this session didn't create. A replay won't have those keys.
     pub fn own_keys(&self, table: &str) -> Zeroizing<String> {
-        let is_foreign = |row: &str| {
-            let handle = row.split(' ').next().filter(|it| it.parse::<u64>().is_ok());
-            !self.replay.is_new && handle.is_some_and(|it| !self.created_keys.contains(it))
-        };
-        Zeroizing::new(table.split_inclusive('\n').filter(|row| !is_foreign(row)).collect())
+        let rows = table.split_inclusive('\n').filter(|row| !self.lists_earlier_key(row));
+        Zeroizing::new(rows.collect())
+    }
+
+    /// Whether a row of `$ keys` shows a key that this session didn't create.
+    fn lists_earlier_key(&self, row: &str) -> bool {
+        if self.replay.is_new {
+            return false;
+        }
+        let first_column = row.split(' ').next().unwrap_or_default();
+        let is_handle = first_column.parse::<u64>().is_ok();
+        is_handle && !self.created_keys.contains(first_column)
     }
 
     /// Appends the output of `$ ls`.
@@ -107,17 +127,30 @@ impl RecordedInspections {
         files: &RecordedFiles,
         file: &mut RecordingFile,
     ) -> io::Result<()> {
-        let mut inserted = 0;
-        for Listing { offset, names } in &mut self.listings {
-            *offset += inserted;
-            for name in &(files.initial_listing() - &*names) {
-                let before = names.iter().take_while(|other| *other < name);
-                file.insert(*offset + before.map(|it| row(it).len()).sum::<usize>(), &row(name))?;
-                inserted += row(name).len();
-                names.insert(name.clone());
+        let mut bytes_inserted = 0;
+        for listing in &mut self.listings {
+            // The rows added to earlier listings have moved this one.
+            listing.offset += bytes_inserted;
+
+            for name in files.initial_listing() {
+                if listing.names.contains(name) {
+                    continue;
+                }
+                let new_row = row(name);
+                file.insert(listing.offset_of(name), &new_row)?;
+                bytes_inserted += new_row.len();
+                listing.names.insert(name.clone());
             }
         }
         Ok(())
+    }
+}
+
+impl Listing {
+    /// The byte offset in the recording at which the row for `name` belongs.
+    fn offset_of(&self, name: &str) -> usize {
+        let earlier_names = self.names.iter().take_while(|other| other.as_str() < name);
+        self.offset + earlier_names.map(|other| row(other).len()).sum::<usize>()
     }
 }
 

@@ -56,19 +56,20 @@ impl RecordingFile {
         self.insert(self.text.len(), text)
     }
 
+    /// Inserts `text` at a byte offset. Only a new file is updated now; `close` writes the others.
     pub fn insert(&mut self, offset: usize, text: &str) -> io::Result<()> {
-        self.text.insert_str(offset, text);
-        match &self.target {
-            Target::New(file) if !text.is_empty() => {
-                let rest = format!("{}{UNFINISHED}\n", &self.text[offset..]);
-                // Extend the file first, which pads it with NUL bytes. If the process dies
-                // mid-write, after overwriting the old `UNFINISHED` line, those bytes still make
-                // `kmu replay` reject the file.
-                file.set_len((offset + rest.len()) as u64)?;
-                file.write_all_at(rest.as_bytes(), offset as u64)
-            }
-            _ => Ok(()),
+        if text.is_empty() {
+            return Ok(());
         }
+        self.text.insert_str(offset, text);
+        let Target::New(file) = &self.target else { return Ok(()) };
+
+        let rest = format!("{}{UNFINISHED}\n", &self.text[offset..]);
+        // Extend the file first, which pads it with NUL bytes. If the process dies mid-write, after
+        // overwriting the old `UNFINISHED` line, those bytes still make `kmu replay` reject the
+        // file.
+        file.set_len((offset + rest.len()) as u64)?;
+        file.write_all_at(rest.as_bytes(), offset as u64)
     }
 
     /// Removes the trailing [`UNFINISHED`] line, so that `kmu replay` accepts the file. The next
@@ -80,40 +81,53 @@ impl RecordingFile {
         }
     }
 
+    /// Finishes writing the recording, and warns if it is empty or incomplete.
     pub fn close(self, ending: Ending) -> io::Result<()> {
-        let is_stopped = ending == Ending::StoppedEarly;
-        let consequence = match self.target {
-            Target::Replacement(mut file) if ending == Ending::Complete => {
-                file.write(self.text.as_bytes())?;
-                return file.commit();
+        let warning = self.warning(ending);
+        match self.target {
+            Target::New(ref file) => {
+                if ending != Ending::StoppedEarly {
+                    // Some file systems report a full disk only on sync.
+                    file.sync_data()?;
+                    self.mark_complete()?;
+                }
             }
-            Target::Replacement(_) => "the existing recording was not replaced",
-            _ if is_stopped => "the recording is incomplete, and kmu replay will reject it",
-            _ => "the recording tests nothing",
-        };
-        match &self.target {
-            Target::New(file) if !is_stopped => {
-                // Some file systems report a full disk only on sync.
-                file.sync_data()?;
-                self.mark_complete()?;
+            Target::Replacement(mut file) => {
+                if ending == Ending::Complete {
+                    file.write(self.text.as_bytes())?;
+                    file.commit()?;
+                }
             }
-            Target::Stream(stream) => {
-                let end = if is_stopped { UNFINISHED } else { STREAM_END };
-                (&*stream).write_all(format!("{STREAM_START}\n{}{end}\n", self.text).as_bytes())?;
+            Target::Stream(mut stream) => {
+                let end = if ending == Ending::StoppedEarly { UNFINISHED } else { STREAM_END };
+                stream.write_all(format!("{STREAM_START}\n{}{end}\n", self.text).as_bytes())?;
             }
-            Target::New(_) | Target::Replacement(_) => {}
         }
-        match ending {
-            Ending::Complete => {}
-            Ending::Empty => warn(&format_args!("no command was recorded, so {consequence}")),
-            Ending::StoppedEarly => {
-                warn(&format_args!(
-                    "the session stopped early, so {consequence}; to record a command that fails, \
-                     omit --strict"
-                ));
-            }
+
+        if let Some(warning) = warning {
+            warn(&warning);
         }
         Ok(())
+    }
+
+    /// Explains what an empty or incomplete session means for this file.
+    fn warning(&self, ending: Ending) -> Option<String> {
+        let consequence = if matches!(self.target, Target::Replacement(_)) {
+            "the existing recording was not replaced"
+        } else if ending == Ending::StoppedEarly {
+            "the recording is incomplete, and kmu replay will reject it"
+        } else {
+            "the recording tests nothing"
+        };
+
+        match ending {
+            Ending::Complete => None,
+            Ending::Empty => Some(format!("no command was recorded, so {consequence}")),
+            Ending::StoppedEarly => Some(format!(
+                "the session stopped early, so {consequence}; to record a command that fails, \
+                 omit --strict"
+            )),
+        }
     }
 }
 
@@ -125,21 +139,16 @@ impl Target {
             let reason = "this file is also standard input; record to a different file";
             return Err(io::Error::other(reason));
         }
-        if path.metadata().is_ok_and(|found| found.is_file() && found.len() > 0) {
+
+        let has_content = path.metadata().is_ok_and(|file| file.is_file() && file.len() > 0);
+        if has_content {
             if !force {
                 let reason = "the file already exists; use --force to replace it";
                 return Err(io::Error::new(io::ErrorKind::AlreadyExists, reason));
             }
-            let mut file = NewFile::open(path, Readers::Owner)?;
-            if let NewFile::Replacement(_, _, readers, _) = &mut file {
-                // Make `commit` replace the old recording with an atomic rename. For
-                // `Readers::Owner`, it may delete the old file first, to avoid leaving a secret
-                // under a temporary name. This doesn't affect the new file's permissions, which
-                // stay owner-only.
-                *readers = Readers::Unrestricted;
-            }
-            return Ok(Self::Replacement(file));
+            return Self::replacing(path);
         }
+
         let file =
             File::options().write(true).create(true).truncate(false).mode(0o600).open(path)?;
         if !file.metadata()?.is_file() {
@@ -147,5 +156,16 @@ impl Target {
         }
         file.set_permissions(Permissions::from_mode(0o600))?;
         Ok(Self::New(file))
+    }
+
+    fn replacing(path: &Path) -> io::Result<Self> {
+        let mut file = NewFile::open(path, Readers::Owner)?;
+        if let NewFile::Replacement(_, _, readers, _) = &mut file {
+            // Make `commit` replace the old recording with an atomic rename. For `Readers::Owner`,
+            // it may delete the old file first, to avoid leaving a secret under a temporary name.
+            // This doesn't affect the new file's permissions, which stay owner-only.
+            *readers = Readers::Unrestricted;
+        }
+        Ok(Self::Replacement(file))
     }
 }
