@@ -38,10 +38,7 @@ pub enum Unreadable {
 /// Reads up to the next newline or the end of the input, dropping all carriage returns as the
 /// real tools do. Also returns whether one of them stood between two pieces of text.
 pub fn read(input: &mut impl BufRead) -> io::Result<(Line, bool)> {
-    let mut bytes = Vec::new();
-    let mut too_long = false;
-    let mut any = false;
-    let (mut has_return, mut has_lone_return) = (false, false);
+    let mut line = PartialLine::default();
     loop {
         let available = match input.fill_buf() {
             Ok(available) => available,
@@ -51,34 +48,19 @@ pub fn read(input: &mut impl BufRead) -> io::Result<(Line, bool)> {
         if available.is_empty() {
             break;
         }
-        let newline = available.iter().position(|byte| *byte == b'\n');
-        let part = &available[..newline.unwrap_or(available.len())];
-        any = true;
-        bytes.reserve(part.len().min(MAX_LINE_LENGTH));
-        for byte in part {
-            if *byte == b'\r' {
-                has_return = !bytes.is_empty();
-                continue;
-            }
-            has_lone_return |= has_return;
-            if bytes.len() < MAX_LINE_LENGTH {
-                bytes.push(*byte);
-            } else {
-                too_long = true;
-            }
-        }
-        let used = part.len() + usize::from(newline.is_some());
-        input.consume(used);
-        if newline.is_some() {
+
+        if let Some(newline) = available.iter().position(|byte| *byte == b'\n') {
+            line.append(&available[..newline]);
+            input.consume(newline + 1);
             break;
         }
+        let length = available.len();
+        line.append(available);
+        input.consume(length);
     }
-    let line = match (any, too_long) {
-        (false, _) => Line::End,
-        (true, true) => Line::Unreadable(Unreadable::TooLong),
-        (true, false) => from_bytes(bytes),
-    };
-    Ok((line, has_lone_return))
+
+    let has_lone_return = line.has_lone_return;
+    Ok((line.finish(), has_lone_return))
 }
 
 pub fn from_bytes(bytes: Vec<u8>) -> Line {
@@ -91,6 +73,51 @@ pub fn from_bytes(bytes: Vec<u8>) -> Line {
     match String::from_utf8(bytes) {
         Ok(text) => Line::Text(Word::new(text)),
         Err(_) => Line::Unreadable(Unreadable::NotUtf8),
+    }
+}
+
+/// The part of a line that has been read so far.
+#[derive(Default)]
+struct PartialLine {
+    bytes: Vec<u8>,
+    /// Distinguishes an empty line from the end of the input.
+    has_input: bool,
+    is_too_long: bool,
+    has_return_after_text: bool,
+    /// Whether a carriage return stood between two pieces of text.
+    has_lone_return: bool,
+}
+
+impl PartialLine {
+    /// Appends `part`, except for carriage returns and anything beyond the length limit.
+    fn append(&mut self, part: &[u8]) {
+        self.has_input = true;
+        self.bytes.reserve(part.len().min(MAX_LINE_LENGTH));
+
+        for &byte in part {
+            if byte == b'\r' {
+                self.has_return_after_text = !self.bytes.is_empty();
+                continue;
+            }
+            if self.has_return_after_text {
+                self.has_lone_return = true;
+            }
+            if self.bytes.len() < MAX_LINE_LENGTH {
+                self.bytes.push(byte);
+            } else {
+                self.is_too_long = true;
+            }
+        }
+    }
+
+    fn finish(self) -> Line {
+        if !self.has_input {
+            Line::End
+        } else if self.is_too_long {
+            Line::Unreadable(Unreadable::TooLong)
+        } else {
+            from_bytes(self.bytes)
+        }
     }
 }
 

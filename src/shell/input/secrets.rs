@@ -33,8 +33,8 @@ pub fn for_history(
     secrecy: impl Fn(&[Word]) -> Option<Vec<Secrecy>>,
 ) -> Option<String> {
     let words = words::split(line).ok()?;
-    let secrecy = secrecy(&words)?;
-    Some(without_secrets(line, &words, &secrecy))
+    let word_secrecy = secrecy(&words)?;
+    Some(without_secrets(line, &words, &word_secrecy))
 }
 
 /// Removes possible passwords from a line with a misspelled command or an unclosed quote, so that
@@ -46,21 +46,27 @@ pub fn mistyped_for_history(
     secrecy: impl Fn(&[Word]) -> Option<Vec<Secrecy>>,
 ) -> Option<String> {
     let words = split_leniently(line);
-    Some(without_secrets(line, &words, &secrecy(&corrected(&words, nearest)?)?))
+    let corrected_words = corrected(&words, nearest)?;
+    let word_secrecy = secrecy(&corrected_words)?;
+    Some(without_secrets(line, &words, &word_secrecy))
 }
 
 /// Splits a line into words, falling back to splitting at whitespace if that fails. Otherwise, an
 /// unclosed quote would merge the rest of the line into one word, along with any password in it.
 fn split_leniently(line: &str) -> Vec<Word> {
-    let split = |_| line.split_whitespace().map(|word| Word::new(word.to_owned())).collect();
-    words::split(line).unwrap_or_else(split)
+    match words::split(line) {
+        Ok(words) => words,
+        Err(_) => line.split_whitespace().map(|word| Word::new(word.to_owned())).collect(),
+    }
 }
 
 /// Corrects a misspelled command name, the first of `words`, by calling `nearest` on it. Returns
 /// `None` if there is no similar command.
 fn corrected(words: &[Word], nearest: impl Fn(&str) -> Option<&'static str>) -> Option<Vec<Word>> {
     let (first, rest) = words.split_first()?;
-    Some([&[Word::new(nearest(first)?.to_owned())], rest].concat())
+    let mut corrected = vec![Word::new(nearest(first)?.to_owned())];
+    corrected.extend_from_slice(rest);
+    Some(corrected)
 }
 
 fn without_secrets(line: &str, words: &[Word], secrecy: &[Secrecy]) -> String {
@@ -79,14 +85,19 @@ pub fn masked(line: &str, secrecy: impl Fn(&[Word]) -> Option<Vec<Secrecy>>) -> 
     if line.contains(['\n', '\r']) {
         return None;
     }
-    let secrecy = if words.is_empty() { Vec::new() } else { secrecy(&words)? };
-    if secrecy.contains(&Secrecy::Suspect) {
-        return None;
-    }
-    if !secrecy.contains(&Secrecy::Secret) {
+    if words.is_empty() {
         return Some(line.to_owned());
     }
-    let shown = words.iter().zip(secrecy).map(|(word, secrecy)| match secrecy {
+
+    let word_secrecy = secrecy(&words)?;
+    if word_secrecy.contains(&Secrecy::Suspect) {
+        return None;
+    }
+    if !word_secrecy.contains(&Secrecy::Secret) {
+        return Some(line.to_owned());
+    }
+
+    let shown = words.iter().zip(word_secrecy).map(|(word, kind)| match kind {
         Secrecy::Secret => words::quoted(&mask(word)),
         _ => words::quoted(word),
     });
@@ -101,18 +112,33 @@ pub fn echoed(
     secrecy: impl Fn(&[Word]) -> Option<Vec<Secrecy>>,
 ) -> String {
     let words = split_leniently(line);
-    let Some(secrecy) = secrecy(&words).or_else(|| secrecy(&corrected(&words, nearest)?)) else {
-        return if words.is_empty() { line } else { MASK }.to_owned();
-    };
-    let is_masked = |word: &Word| word.bytes().all(|byte| byte == b'*');
-    if words.iter().zip(&secrecy).all(|(word, it)| *it == Secrecy::Plain || is_masked(word)) {
+    if words.is_empty() {
         return line.to_owned();
     }
-    let shown = words.iter().zip(secrecy).map(|(word, secrecy)| match secrecy {
+
+    let mut word_secrecy = secrecy(&words);
+    if word_secrecy.is_none()
+        && let Some(corrected_words) = corrected(&words, nearest)
+    {
+        word_secrecy = secrecy(&corrected_words);
+    }
+    // A line that resembles no command may itself be a password.
+    let Some(word_secrecy) = word_secrecy else { return MASK.to_owned() };
+
+    if words.iter().zip(&word_secrecy).all(|(word, kind)| is_safe_to_show(word, *kind)) {
+        return line.to_owned();
+    }
+
+    let shown = words.iter().zip(word_secrecy).map(|(word, kind)| match kind {
         Secrecy::Plain => words::quoted(word),
         Secrecy::Secret | Secrecy::Suspect => MASK.to_owned(),
     });
     shown.collect::<Vec<_>>().join(" ")
+}
+
+fn is_safe_to_show(word: &str, secrecy: Secrecy) -> bool {
+    let is_masked = word.bytes().all(|byte| byte == b'*');
+    secrecy == Secrecy::Plain || is_masked
 }
 
 /// Returns the asterisks that stand in for `password` in a recording.

@@ -10,16 +10,31 @@ use kmu_cluster_setup::typography::{in_line, is_dash, is_invisible, is_quote};
 /// has an invisible character or trailing whitespace. `secrecy` identifies possible passwords,
 /// which the warning never quotes.
 pub fn remark(words: &[Word], secrecy: impl Fn() -> Option<Vec<Secrecy>>) -> Option<String> {
-    let (index, what) =
-        words.iter().enumerate().find_map(|(index, word)| Some((index, describe(word)?)))?;
-    let flag = index.checked_sub(1).filter(|flag| {
-        let is_plain = |secrecy: Vec<_>| secrecy.get(*flag) == Some(&Secrecy::Plain);
-        words[*flag].starts_with('-') && secrecy().is_some_and(is_plain)
-    });
-    Some(match flag {
-        Some(flag) => format!("the value of {} {what}", words[flag].as_str()),
-        None => format!("word {} {what}", index + 1),
-    })
+    for (index, word) in words.iter().enumerate() {
+        let Some(problem) = describe(word) else { continue };
+        return Some(match flag_before(words, index, secrecy) {
+            Some(flag) => format!("the value of {flag} {problem}"),
+            None => format!("word {} {problem}", index + 1),
+        });
+    }
+    None
+}
+
+/// Returns the word before `words[index]` if it is a flag, and certainly not a password.
+fn flag_before(
+    words: &[Word],
+    index: usize,
+    secrecy: impl Fn() -> Option<Vec<Secrecy>>,
+) -> Option<&str> {
+    let previous = index.checked_sub(1)?;
+    if !words[previous].starts_with('-') {
+        return None;
+    }
+
+    match secrecy()?.get(previous)? {
+        Secrecy::Plain => Some(&words[previous]),
+        Secrecy::Secret | Secrecy::Suspect => None,
+    }
 }
 
 fn describe(word: &str) -> Option<String> {
@@ -30,10 +45,10 @@ fn describe(word: &str) -> Option<String> {
     if first != '-' && is_dash(first) {
         return Some(format!("starts with a typographic dash ({first}) instead of -"));
     }
-    match word.chars().find(|character| is_invisible(*character)) {
-        Some(it) => Some(format!("contains an invisible character (U+{:04X})", u32::from(it))),
-        None => trailing_space(word).map(str::to_owned),
+    if let Some(invisible) = word.chars().find(|character| is_invisible(*character)) {
+        return Some(format!("contains an invisible character (U+{:04X})", u32::from(invisible)));
     }
+    trailing_space(word).map(str::to_owned)
 }
 
 fn trailing_space(value: &str) -> Option<&'static str> {
@@ -47,8 +62,11 @@ fn trailing_space(value: &str) -> Option<&'static str> {
 /// Returns a warning if a password supplied separately from a command has trailing whitespace or a
 /// typographic character. `source` is how the warning refers to the password.
 pub fn password_remark(source: &str, password: &str) -> Option<String> {
-    let what = trailing_space(password).map(str::to_owned).or_else(|| in_line(password))?;
-    Some(format!("{source} {what}"))
+    let problem = match trailing_space(password) {
+        Some(problem) => problem.to_owned(),
+        None => in_line(password)?,
+    };
+    Some(format!("{source} {problem}"))
 }
 
 #[cfg(test)]

@@ -8,6 +8,9 @@ pub type Word = Zeroizing<String>;
 /// The maximum number of words on a line, as in the real client.
 pub const MAX_WORDS: usize = 98;
 
+/// How a double quote is written between double quotes.
+const ESCAPED_QUOTE: &str = r#"\""#;
+
 /// Why a line can't be split.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum SplitError {
@@ -27,7 +30,11 @@ pub fn split(line: &str) -> Result<Vec<Word>, SplitError> {
     if open_quote.is_some() {
         return Err(SplitError::OpenQuote);
     }
-    words.extend((start < line.len()).then_some(text));
+
+    let ends_with_word = start < line.len();
+    if ends_with_word {
+        words.push(text);
+    }
     if words.len() > MAX_WORDS {
         return Err(SplitError::TooManyWords);
     }
@@ -50,19 +57,28 @@ pub struct LastWord {
 /// [`split`], except that an unclosed quote is allowed.
 pub fn last_word(line: &str) -> LastWord {
     let mut last = LastWord::default();
-    let mut characters = line.char_indices().peekable();
+    let mut characters = line.char_indices();
     while let Some((offset, character)) = characters.next() {
-        match (last.open_quote, character) {
-            (Some('"'), '\\') if characters.next_if(|(_, next)| *next == '"').is_some() => {
+        let is_word_start = offset == last.start;
+        if let Some(quote) = last.open_quote {
+            if character == quote {
+                last.open_quote = None;
+            } else if quote == '"' && line[offset..].starts_with(ESCAPED_QUOTE) {
                 last.text.push('"');
+                characters.next();
+            } else {
+                last.text.push(character);
             }
-            (Some(open), closing) if open == closing => last.open_quote = None,
-            (None, '"' | '\'') if offset == last.start => last.open_quote = Some(character),
-            (None, ' ') => {
-                last.before.extend((offset > last.start).then(|| std::mem::take(&mut last.text)));
-                last.start = offset + 1;
+        } else if character == ' ' {
+            if !is_word_start {
+                let word = std::mem::take(&mut last.text);
+                last.before.push(word);
             }
-            _ => last.text.push(character),
+            last.start = offset + 1;
+        } else if is_word_start && matches!(character, '"' | '\'') {
+            last.open_quote = Some(character);
+        } else {
+            last.text.push(character);
         }
     }
     last
@@ -70,18 +86,23 @@ pub fn last_word(line: &str) -> LastWord {
 
 /// Puts a word in quotes if [`split`] needs them to read it back.
 pub fn quoted(word: &str) -> String {
-    if !word.is_empty() && !word.contains(' ') && !word.starts_with(['\'', '"']) {
+    let needs_quotes = word.is_empty() || word.contains(' ') || word.starts_with(['\'', '"']);
+    if !needs_quotes {
         return word.to_owned();
     }
     if !word.contains('\'') {
         return format!("'{word}'");
     }
+
     // If the word ends with a backslash, quoting all of it would end in `\"`, an escaped quote. So
     // quote it only through its last space: `it's a\` becomes `"it's "a\`.
-    let end =
-        if word.ends_with('\\') { word.rfind(' ').map_or(0, |last| last + 1) } else { word.len() };
-    let (inside, rest) = word.split_at(end);
-    format!("\"{}\"{rest}", inside.replace('"', "\\\""))
+    let inside = if word.ends_with('\\') {
+        word.trim_end_matches(|character| character != ' ')
+    } else {
+        word
+    };
+    let outside = &word[inside.len()..];
+    format!("\"{}\"{outside}", inside.replace('"', ESCAPED_QUOTE))
 }
 
 /// Joins words into a line, quoting as needed. The inverse of [`split`].
@@ -92,7 +113,8 @@ pub fn join(words: &[Word]) -> Word {
 /// Returns the rest of the line if its first word is `shell`.
 pub fn strip_shell_keyword(line: &str) -> Option<&str> {
     let rest = line.trim_start_matches(' ').strip_prefix("shell")?;
-    (rest.is_empty() || rest.starts_with(' ')).then(|| rest.trim_start_matches(' '))
+    let is_whole_word = rest.is_empty() || rest.starts_with(' ');
+    if is_whole_word { Some(rest.trim_start_matches(' ')) } else { None }
 }
 
 /// Whether a line is a comment, which may be indented.
