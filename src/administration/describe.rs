@@ -16,36 +16,31 @@ pub fn describe(
 ) -> Result<ActionOutput, Error> {
     state.check()?;
     let view = state.read();
-    let (users, tokens) = (view.users()?, view.tokens()?.len());
+    let users = view.users()?;
+    let tokens = view.tokens()?.len();
     let counts = view.keys_by_class()?;
-    let count = |class: Class| {
-        let found = counts.iter().find(|(number, _)| *number == class.number());
-        found.map_or(0, |(_, count)| *count)
-    };
-    let keys = [Class::Public, Class::Private, Class::Secret].map(count);
+    let public = key_count(&counts, Class::Public);
+    let private = key_count(&counts, Class::Private);
+    let secret = key_count(&counts, Class::Secret);
     let size = location.directory().map(Store::size);
-    let bytes = size.map_or_else(String::new, |size| format!(", {size} bytes"));
+
+    let mut text = format!("Cluster state in {location}\n  format {}", Store::FORMAT);
+    if let Some(size) = size {
+        text += &format!(", {size} bytes");
+    }
+    text += &format!("\n\nUsers\n{}", user_table(&users));
+    text += &format!("\nKeys\n  {public} public, {private} private, {secret} secret\n");
+    text += &format!("\nQuorum tokens\n  {tokens}\n");
     let mode = if settings.fips_mode { "FIPS mode" } else { "no FIPS mode" };
-    let text = [
-        format!("Cluster state in {location}\n"),
-        format!("  format {}{bytes}\n\nUsers\n", Store::FORMAT),
-        format!(
-            "  {:>5}  {:<5}  {:<31}  {:<10}  {}\n",
-            "id", "type", "name", "public key", "login failures"
-        ),
-        users.iter().map(user).collect(),
-        format!("\nKeys\n  {} public, {} private, {} secret\n", keys[0], keys[1], keys[2]),
-        format!("\nQuorum tokens\n  {tokens}\n"),
-        format!("\nNodes ({mode}, sessions talk to {})\n", settings.session_node),
-        settings.nodes.iter().map(node).collect(),
-    ]
-    .concat();
+    text += &format!("\nNodes ({mode}, sessions talk to {})\n", settings.session_node);
+    text.extend(settings.nodes.iter().map(node_line));
+
     let cluster = json!({
         "directory": location.to_string(),
         "format": Store::FORMAT,
         "bytes": size,
         "users": users.iter().map(user_object).collect::<Value>(),
-        "keys": { "public": keys[0], "private": keys[1], "secret": keys[2] },
+        "keys": { "public": public, "private": private, "secret": secret },
         "tokens": tokens,
         "fips_mode": settings.fips_mode,
         "session_node": settings.session_node,
@@ -54,11 +49,26 @@ pub fn describe(
     Ok(ActionOutput { text, result: Some(json!({ "cluster": cluster })) })
 }
 
+/// Looks up a class in the store's pairs of class number and key count.
+fn key_count(counts: &[(u8, u64)], class: Class) -> u64 {
+    let entry = counts.iter().find(|(number, _)| *number == class.number());
+    entry.map_or(0, |(_, count)| *count)
+}
+
 fn type_word(row: &UserRow) -> &'static str {
     UserType::from_number(row.user_type).map_or("?", UserType::word)
 }
 
-fn user(row: &UserRow) -> String {
+fn user_table(users: &[UserRow]) -> String {
+    let mut table = format!(
+        "  {:>5}  {:<5}  {:<31}  {:<10}  {}\n",
+        "id", "type", "name", "public key", "login failures"
+    );
+    table.extend(users.iter().map(user_line));
+    table
+}
+
+fn user_line(row: &UserRow) -> String {
     let key = if row.quorum_key.is_some() { "yes" } else { "no" };
     let locked = if row.login_failures >= MAX_LOGIN_FAILURES { " (locked)" } else { "" };
     format!(
@@ -80,7 +90,7 @@ fn user_object(row: &UserRow) -> Value {
     })
 }
 
-fn node(node: &Node) -> String {
+fn node_line(node: &Node) -> String {
     let mut text = format!("  {:>5}  {}", node.id, if node.up { "up" } else { "down" });
     if node.synchronization_delay > 0 {
         text += &format!(", keys arrive after {} ms", node.synchronization_delay);

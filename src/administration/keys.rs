@@ -34,6 +34,7 @@ pub fn list(
     } else {
         environment_login::log_in(&mut session, presentation).map_err(Error::Refused)?;
     }
+
     let view = state.read();
     let users = view.users()?.into_iter().map(|user| (user.id, user.name));
     let mut table = KeyTable::new(layout, users.collect());
@@ -46,6 +47,7 @@ pub fn list(
         };
         table.add(&row.index, key.as_ref());
     }
+
     Ok(ActionOutput { text: table.to_text(), result: Some(json!({ "keys": table.to_json() })) })
 }
 
@@ -56,6 +58,7 @@ fn opened_key(session: &mut Session, handle: Handle) -> Result<Option<Key>, Erro
         Ok(key) => return Ok(Some(key)),
         Err(status) => status,
     };
+
     match status.code {
         ReturnCode::INVALID_HANDLE | ReturnCode::INVALID_USER_TYPE => {}
         // Warn instead of failing, because users rely on `kmu cluster keys` to find damaged keys.

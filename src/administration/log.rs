@@ -30,44 +30,45 @@ pub fn print(
         return Err(Error::NoLog);
     }
     let settings = read_settings(options).map_err(Error::Refused)?;
-    // Returns the file system identity of the database file, or `None` if there is no such file.
-    // `--follow` stops when the identity changes, since the cluster was then deleted.
-    let database = || {
-        let location = options.location().ok()?;
-        own::identity(Store::files(location.directory()?).first()?)
-    };
-    let (output, opened) = (io::stdout(), database());
+    let original_database = database_identity(options);
+
+    let output = io::stdout();
     let mut reader = Reader::default();
-    let is_wanted = |event: &LogEvent| hsm.is_none_or(|node| event.stream == Stream::Hsm(node));
     loop {
         let mut page = EventPage { output: BufWriter::new(output.lock()), format, hsm, events: 0 };
-        loop {
-            let events = reader.read(state)?;
-            if events.is_empty() {
-                break;
-            }
-            events.iter().filter(|event| is_wanted(event)).try_for_each(|event| page.add(event))?;
-        }
-        let is_empty = page.events == 0;
+        page.add_unread(&mut reader, state)?;
+
         // Reject an `--hsm` ID that isn't in the settings, unless it has events (it may be a
         // removed HSM) or may still get some (`--follow`).
-        if let Some(unknown) = hsm.filter(|_| is_empty && !follows)
-            && !settings.nodes.iter().any(|node| node.id == unknown)
-        {
-            return Err(Error::UnknownHsm(unknown));
+        if let Some(id) = hsm {
+            let is_configured = settings.nodes.iter().any(|node| node.id == id);
+            let may_have_events = page.events > 0 || follows;
+            if !is_configured && !may_have_events {
+                return Err(Error::UnknownHsm(id));
+            }
         }
+
         page.end(follows)?;
         if !follows {
             return Ok(());
         }
+
         std::thread::sleep(INTERVAL);
         if is_closed(&output) {
             return Err(io::Error::from(io::ErrorKind::BrokenPipe).into());
         }
-        if database() != opened {
+        if database_identity(options) != original_database {
             return Err(Error::Refused(String::from("the cluster was deleted")));
         }
     }
+}
+
+/// Returns the file system identity of the database file, or `None` if there is no such file. The
+/// identity changes when the cluster is deleted.
+fn database_identity(options: &Options) -> Option<(u64, u64)> {
+    let location = options.location().ok()?;
+    let files = Store::files(location.directory()?);
+    own::identity(files.first()?)
 }
 
 /// Returns true if the reader has closed the output. Returns false if `poll` fails, since the
@@ -89,19 +90,46 @@ struct EventPage<W> {
 }
 
 impl<W: Write> EventPage<W> {
-    fn add(&mut self, event: &LogEvent) -> io::Result<()> {
-        let is_first = self.events == 0;
-        self.events += 1;
-        if self.format == Format::Text {
-            if self.hsm.is_none() {
-                writeln!(self.output, "{}", event.stream)?;
+    /// Writes the events that `reader` hasn't returned yet.
+    fn add_unread(&mut self, reader: &mut Reader, state: &Store) -> Result<(), Error> {
+        loop {
+            let events = reader.read(state)?;
+            if events.is_empty() {
+                return Ok(());
             }
-            event
-                .message
-                .lines()
-                .try_for_each(|line| writeln!(self.output, "{}", escape_controls(line)))?;
-            return writeln!(self.output);
+            for event in &events {
+                self.add(event)?;
+            }
         }
+    }
+
+    /// Writes an event, unless `--hsm` excludes it.
+    fn add(&mut self, event: &LogEvent) -> io::Result<()> {
+        if let Some(id) = self.hsm
+            && event.stream != Stream::Hsm(id)
+        {
+            return Ok(());
+        }
+
+        match self.format {
+            Format::Text => self.write_text(event)?,
+            Format::Json => self.write_json(event)?,
+        }
+        self.events += 1;
+        Ok(())
+    }
+
+    fn write_text(&mut self, event: &LogEvent) -> io::Result<()> {
+        if self.hsm.is_none() {
+            writeln!(self.output, "{}", event.stream)?;
+        }
+        for line in event.message.lines() {
+            writeln!(self.output, "{}", escape_controls(line))?;
+        }
+        writeln!(self.output)
+    }
+
+    fn write_json(&mut self, event: &LogEvent) -> io::Result<()> {
         let milliseconds = event.time / 1000;
         let object = json!({
             "logStreamName": event.stream.to_string(),
@@ -110,7 +138,8 @@ impl<W: Write> EventPage<W> {
             "ingestionTime": milliseconds,
             "eventId": format!("{:020}{:020}", event.time, event.sequence),
         });
-        let before = if is_first { "{\"events\":[" } else { "," };
+
+        let before = if self.events == 0 { "{\"events\":[" } else { "," };
         write!(self.output, "{before}{}", escape_json(&object.to_string()))
     }
 
@@ -118,10 +147,10 @@ impl<W: Write> EventPage<W> {
     /// `events` list, except with `--follow`, where it prints nothing.
     fn end(mut self, follows: bool) -> io::Result<()> {
         if self.format == Format::Json {
-            match self.events {
-                0 if follows => {}
-                0 => writeln!(self.output, "{{\"events\":[],\"searchedLogStreams\":[]}}")?,
-                _ => writeln!(self.output, "],\"searchedLogStreams\":[]}}")?,
+            if self.events > 0 {
+                writeln!(self.output, "],\"searchedLogStreams\":[]}}")?;
+            } else if !follows {
+                writeln!(self.output, "{{\"events\":[],\"searchedLogStreams\":[]}}")?;
             }
         }
         self.output.flush()

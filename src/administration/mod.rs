@@ -107,34 +107,33 @@ pub fn run(
     kmu_cluster_setup::work_for_caller();
     let location = &options.location().map_err(Error::Refused)?;
     let lock_timeout = options.lock_timeout;
-    let settings = || read_settings(&options).map_err(Error::Refused);
-    let report = match action {
-        ClusterAction::Init { factory } => init(&options, *factory).map(ActionOutput::from),
+
+    let output = match action {
+        ClusterAction::Init { factory } => init(&options, *factory)?.into(),
         ClusterAction::Show => {
-            describe::describe(&open(location, lock_timeout)?, location, &settings()?)
+            let state = open(location, lock_timeout)?;
+            let settings = read_settings(&options).map_err(Error::Refused)?;
+            describe::describe(&state, location, &settings)?
         }
         ClusterAction::Keys { verbose } => {
             let layout = if *verbose { Layout::Full } else { Layout::Brief };
-            keys::list(&open(location, lock_timeout)?, options, login, layout)
+            keys::list(&open(location, lock_timeout)?, options, login, layout)?
         }
         ClusterAction::Log { hsm, follow } => {
             let state = open(location, lock_timeout)?;
             log::print(&state, &options, *hsm, *follow, format)?;
             return Ok(None);
         }
-        ClusterAction::Reset { yes } => {
-            reset::reset(location, lock_timeout, *yes).map(ActionOutput::from)
-        }
-        ClusterAction::Unlock { name } => {
-            unlock(open(location, lock_timeout)?, name).map(ActionOutput::from)
-        }
-        ClusterAction::Copy { from, to } => copy(from, to, lock_timeout).map(ActionOutput::from),
+        ClusterAction::Reset { yes } => reset::reset(location, lock_timeout, *yes)?.into(),
+        ClusterAction::Unlock { name } => unlock(open(location, lock_timeout)?, name)?.into(),
+        ClusterAction::Copy { from, to } => copy(from, to, lock_timeout)?.into(),
         ClusterAction::RegisterKey { name, file } => {
+            // Fail if there is no cluster, because `register_key` would create one.
             open(location, lock_timeout)?;
-            register_key(options, name, file).map(ActionOutput::from)
+            register_key(options, name, file)?.into()
         }
     };
-    report.map(Some)
+    Ok(Some(output))
 }
 
 /// Warns before recording on a cluster that has keys, modified users or failed logins. A replay
@@ -147,29 +146,40 @@ pub fn warn_if_used(options: &Options) -> bool {
     // the cluster.
     let Ok(location) = options.location() else { return false };
     let Ok(state) = open(&location, options.lock_timeout) else { return false };
-    let Ok(settings) = read_settings(options) else { return true };
-    let view = state.read();
-    let has_keys = view.keys_by_class().is_ok_and(|counts| counts.iter().any(|it| it.1 > 0));
-    let has_other_users = view.users().is_ok_and(|users| {
-        let is_known = |row: &UserRow| {
-            let first =
-                settings.users.iter().find(|user| user.name.eq_ignore_ascii_case(&row.name));
-            first
-                .is_some_and(|it| it.published_password().is_none() || row.has_published_password())
-        };
-        let is_unchanged = |row: &UserRow| is_known(row) && row.login_failures == 0;
-        users.len() != settings.users.len() || !users.iter().all(is_unchanged)
-    });
-    let found = match (has_keys, has_other_users) {
-        (true, _) => "keys",
-        (false, true) => "modified users or failed logins",
-        (false, false) => return true,
-    };
-    warn(&format_args!(
-        "this cluster has {found}, but a replay starts from a new cluster, so its output may \
-         differ; to record on a new cluster, use kmu --ephemeral record"
-    ));
+
+    if let Ok(settings) = read_settings(options)
+        && let Some(signs) = signs_of_use(&state, &settings)
+    {
+        warn(&format_args!(
+            "this cluster has {signs}, but a replay starts from a new cluster, so its output may \
+             differ; to record on a new cluster, use kmu --ephemeral record"
+        ));
+    }
     true
+}
+
+/// Describes what a cluster has that a new one wouldn't. Ignores anything that can't be read.
+fn signs_of_use(state: &Store, settings: &Settings) -> Option<&'static str> {
+    let view = state.read();
+    let key_counts = view.keys_by_class().unwrap_or_default();
+    if key_counts.iter().any(|(_, count)| *count > 0) {
+        return Some("keys");
+    }
+
+    let users = view.users().ok()?;
+    let has_initial_users = users.len() == settings.users.len()
+        && users.iter().all(|user| is_in_initial_state(user, settings));
+    if has_initial_users { None } else { Some("modified users or failed logins") }
+}
+
+/// Whether a stored user appears unchanged since the cluster was created from `settings`.
+fn is_in_initial_state(row: &UserRow, settings: &Settings) -> bool {
+    let initial = settings.users.iter().find(|user| user.name.eq_ignore_ascii_case(&row.name));
+    let Some(initial) = initial else { return false };
+
+    // A password change is detected only if the initial password is a published one.
+    let has_new_password = initial.published_password().is_some() && !row.has_published_password();
+    !has_new_password && row.login_failures == 0
 }
 
 /// Creates a cluster with the cluster file's users or, if `factory` is set, in factory state.
@@ -183,7 +193,9 @@ pub(crate) fn init(options: &Options, factory: bool) -> Result<String, Error> {
     if options.seed.is_some() {
         warn(&SEED_WARNING);
     }
-    initialize(location.open(options.lock_timeout)?, location, &settings, hsm_type, options.seed)
+
+    let state = location.open(options.lock_timeout)?;
+    initialize(state, location, &settings, hsm_type, options.seed)
 }
 
 fn initialize(
@@ -196,12 +208,14 @@ fn initialize(
     if !state.is_new() {
         return Err(Error::Exists(location.to_string()));
     }
-    let (_, first) = kmu_hsm::set_up(settings, &mut state, seed)?;
+
+    let (_, is_creator) = kmu_hsm::set_up(settings, &mut state, seed)?;
     state.sync()?;
-    if !first {
+    if !is_creator {
         // Another process created the cluster first.
         return Err(Error::Exists(location.to_string()));
     }
+
     if let Some(hsm_type) = hsm_type {
         // Use default settings, because the configured ones might make the cluster unreachable.
         // Don't pass the seed: opening with one increments the cluster's run counter, which would
@@ -211,6 +225,7 @@ fn initialize(
         cluster.set_hsm_type(hsm_type)?;
         cluster.session()?.sync()?;
     }
+
     warn_of_risks(location, &published_users(settings), warn);
     Ok(format!(
         "A cluster of {} nodes with {} users was created in {location}\n",
@@ -231,14 +246,16 @@ fn open(location: &Location, lock_timeout: Duration) -> Result<Store, Error> {
 }
 
 pub(crate) fn copy(from: &OsStr, to: &OsStr, lock_timeout: Duration) -> Result<String, Error> {
-    let parse = |text| Location::parse(text).map_err(Error::Refused);
-    let (from, to) = (parse(from)?, parse(to)?);
+    let from = Location::parse(from).map_err(Error::Refused)?;
+    let to = Location::parse(to).map_err(Error::Refused)?;
+
     let mut source = open(&from, lock_timeout)?;
     // Keys in the old storage format can be copied to a directory, but not to a database URL. Check
     // for them first, because just opening the target would write to that database.
     if to.directory().is_none() {
         source.check_upgraded()?;
     }
+
     let mut target = to.open(lock_timeout)?;
     if !target.is_new() {
         return Err(Error::Exists(to.to_string()));
@@ -247,10 +264,14 @@ pub(crate) fn copy(from: &OsStr, to: &OsStr, lock_timeout: Duration) -> Result<S
         store::Error::NotEmpty => Error::Exists(to.to_string()),
         other => Error::Store(other),
     })?;
-    let mut users = target.read().users()?;
-    users.retain(UserRow::has_published_password);
-    let users: Vec<_> = users.iter().map(|user| user.name.as_str()).collect();
-    warn_of_risks(&to, &users, warn);
+
+    let users = target.read().users()?;
+    let exposed_users: Vec<_> = users
+        .iter()
+        .filter(|user| user.has_published_password())
+        .map(|user| user.name.as_str())
+        .collect();
+    warn_of_risks(&to, &exposed_users, warn);
     Ok(format!("The cluster in {from} was copied to {to}\n"))
 }
 
@@ -258,9 +279,10 @@ pub(crate) fn copy(from: &OsStr, to: &OsStr, lock_timeout: Duration) -> Result<S
 fn unlock(mut state: Store, name: &str) -> Result<String, Error> {
     let change = state.change()?;
     let users = change.read().users()?;
-    let unknown = || Error::UnknownUser(name.to_owned());
-    let user =
-        users.iter().find(|user| user.name.eq_ignore_ascii_case(name)).ok_or_else(unknown)?;
+    let Some(user) = users.iter().find(|user| user.name.eq_ignore_ascii_case(name)) else {
+        return Err(Error::UnknownUser(name.to_owned()));
+    };
+
     change.set_login_failures(user.id, 0)?;
     change.commit()?;
     state.sync()?;
@@ -272,6 +294,7 @@ fn register_key(options: Options, name: &str, file: &Path) -> Result<String, Err
         .map_err(|reason| Error::PublicKey { file: file.to_owned(), reason })?;
     let mut session = kmu_cluster_setup::open(options)?.cluster.session()?;
     let password = ask_password(name)?;
+
     let status = session.begin_without_fault().register_quorum_key(name, &password, &key).status;
     // Sync even if the password was wrong, because the failed login count has changed.
     session.sync()?;
@@ -286,10 +309,12 @@ fn ask_password(name: &str) -> io::Result<Word> {
     if io::stdin().is_terminal() {
         return ask_hidden(&format!("Password for {name}: "), Presentation::default());
     }
+
     let mut line = String::new();
     if BufReader::new(Utf8::new(io::stdin())).read_line(&mut line)? == 0 {
         return Err(io::Error::other("expected a password on standard input"));
     }
+
     let password = line.trim_end_matches(['\r', '\n']);
     if password.is_empty() {
         // Trying an empty password would count toward the account lockout.
@@ -304,9 +329,11 @@ fn confirm(question: &str) -> Result<(), Error> {
     if !io::stdin().is_terminal() {
         return Err(Error::NoTerminal);
     }
+
     let mut output = io::stdout();
     write!(output, "{question} Type yes to continue: ")?;
     output.flush()?;
+
     let mut answer = String::new();
     io::stdin().lock().read_line(&mut answer)?;
     if answer.trim() == "yes" { Ok(()) } else { Err(Error::NotConfirmed) }

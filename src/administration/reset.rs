@@ -10,6 +10,7 @@ pub fn reset(location: &Location, lock_timeout: Duration, yes: bool) -> Result<S
     if !location.exists(lock_timeout)? {
         return Err(Error::Missing(location.to_string()));
     }
+
     let contents = location.examine(lock_timeout)?;
     if !yes {
         confirm(&format!(
@@ -18,8 +19,13 @@ pub fn reset(location: &Location, lock_timeout: Duration, yes: bool) -> Result<S
         ))?;
     }
     location.delete(lock_timeout)?;
-    // Keep the directory if it contains other files.
-    let emptied = location.directory().is_none_or(|path| std::fs::remove_dir(path).is_ok());
-    let rest = if emptied { "" } else { "; other files there were left alone" };
-    Ok(format!("The cluster in {location} was deleted{rest}\n"))
+
+    // Removing the directory fails if it contains other files.
+    let mut remark = "";
+    if let Some(directory) = location.directory()
+        && std::fs::remove_dir(directory).is_err()
+    {
+        remark = "; other files there were left alone";
+    }
+    Ok(format!("The cluster in {location} was deleted{remark}\n"))
 }
