@@ -60,69 +60,104 @@ impl Serialize for Attributes {
 
 impl Attributes {
     pub fn from_key(key: &Key) -> Self {
-        let mut all: Vec<(&str, Value)> = vec![
-            ("key-type", name_of(&KEY_TYPES, key.type_number()).into()),
-            ("label", key.label.as_str().into()),
-            ("id", hexadecimal(key.id.as_bytes()).into()),
-        ];
+        let mut attributes = Self(Vec::new());
+        attributes.add("key-type", name_of(&KEY_TYPES, key.type_number()));
+        attributes.add("label", key.label.as_str());
+        attributes.add("id", hexadecimal(key.id.as_bytes()));
         if key.key_type != KeyType::GenericSecret {
-            all.push(("check-value", hexadecimal(&key.check_value).into()));
+            attributes.add("check-value", hexadecimal(&key.check_value));
         }
-        all.push(("class", name_of(&CLASSES, key.class.number()).into()));
-        all.extend(BOOLEANS.iter().map(|(name, attribute)| {
+        attributes.add("class", name_of(&CLASSES, key.class.number()));
+
+        for (name, attribute) in BOOLEANS {
+            // The ML-DSA algorithm is listed among the booleans, just before `sensitive`.
+            if name == "sensitive"
+                && let Some(set) = key.parameter_set()
+            {
+                attributes.add("mldsa-algorithm", format!("ML-DSA-{}", set.number()));
+            }
             let value = match attribute {
                 Some(Attribute::Token) => key.token,
-                Some(attribute) => key.booleans.has(*attribute),
+                Some(attribute) => key.booleans.has(attribute),
                 None => key.is_modifiable(),
             };
-            (*name, value.into())
-        }));
-        if let Some(set) = key.parameter_set() {
-            let index = all.iter().position(|(name, _)| *name == "sensitive").unwrap_or(all.len());
-            all.insert(index, ("mldsa-algorithm", format!("ML-DSA-{}", set.number()).into()));
+            attributes.add(name, value);
         }
-        all.push(("key-length-bytes", length(key).into()));
+
+        attributes.add("key-length-bytes", length(key));
         match key.key_type {
-            KeyType::Rsa => all.extend([
-                ("public-exponent", hexadecimal(&key.public_exponent).into()),
-                ("modulus", hexadecimal(&key.modulus).into()),
-                ("modulus-size-bits", key.modulus_bits.into()),
-            ]),
+            KeyType::Rsa => {
+                attributes.add("public-exponent", hexadecimal(&key.public_exponent));
+                attributes.add("modulus", hexadecimal(&key.modulus));
+                attributes.add("modulus-size-bits", key.modulus_bits);
+            }
             KeyType::Ec => {
+                // An EC key keeps its curve's NID in `modulus_bits`, and its point in `modulus`.
                 let curve = curve::by_nid(key.modulus_bits).map_or("", |curve| curve.openssl_name);
-                all.push(("ec-point", hexadecimal(&octet_string(&key.modulus)).into()));
-                all.push(("curve", curve.to_lowercase().into()));
+                attributes.add("ec-point", hexadecimal(&octet_string(&key.modulus)));
+                attributes.add("curve", curve.to_lowercase());
             }
             _ => {}
         }
-        Self(all)
+        attributes
     }
 
     /// An attribute's value in filter syntax, or `None` if the key doesn't have the attribute.
     pub fn text(&self, name: &str) -> Option<String> {
         let (_, value) = self.0.iter().find(|(actual, _)| *actual == name)?;
-        Some(value.as_str().map_or_else(|| value.to_string(), str::to_owned))
+        match value {
+            Value::String(text) => Some(text.clone()),
+            other => Some(other.to_string()),
+        }
+    }
+
+    fn add(&mut self, name: &'static str, value: impl Into<Value>) {
+        self.0.push((name, value.into()));
     }
 }
 
 /// Splits `NAME=VALUE`. The value may be in quotes, as in `attr.label="my key"`.
 pub fn pair(word: &str) -> Option<(&str, &str)> {
     let (name, value) = word.split_once('=')?;
-    let in_quotes = |quote| value.strip_prefix(quote)?.strip_suffix(quote);
-    Some((name, ['"', '\''].into_iter().find_map(in_quotes).unwrap_or(value)))
+    for quote in ['"', '\''] {
+        if let Some(rest) = value.strip_prefix(quote)
+            && let Some(unquoted) = rest.strip_suffix(quote)
+        {
+            return Some((name, unquoted));
+        }
+    }
+    Some((name, value))
+}
+
+/// Like [`pair`], but fails unless `word` has that form and names a known key attribute.
+pub fn parse(word: &str) -> Result<(&str, &str), Failure> {
+    let Some((name, value)) = pair(word) else {
+        return Err(Failure::new(format!(
+            "{word:?} is not an attribute. Use KEY_ATTRIBUTE_NAME=KEY_ATTRIBUTE_VALUE."
+        )));
+    };
+    check_name(name)?;
+    Ok((name, value))
 }
 
 /// Checks that `word` has the form `NAME=VALUE` and names a known key attribute. A boolean
 /// attribute's value must be `true` or `false`.
 pub fn check(word: &str) -> Result<(), Failure> {
-    let (name, value) = pair(word).ok_or_else(|| {
-        Failure::new(format!(
-            "{word:?} is not an attribute. Use KEY_ATTRIBUTE_NAME=KEY_ATTRIBUTE_VALUE."
-        ))
-    })?;
-    check_name(name)?;
-    let is_boolean = BOOLEANS.iter().any(|(boolean, _)| *boolean == name);
-    if is_boolean { boolean(name, value).map(|_| ()) } else { Ok(()) }
+    let (name, value) = parse(word)?;
+    if is_boolean(name) {
+        boolean(name, value)?;
+    }
+    Ok(())
+}
+
+pub fn is_boolean(name: &str) -> bool {
+    BOOLEANS.iter().any(|(boolean, _)| *boolean == name)
+}
+
+/// Returns the HSM's boolean attribute of this name. There is none for `modifiable`.
+pub fn hsm_boolean(name: &str) -> Option<Attribute> {
+    let (_, attribute) = BOOLEANS.iter().find(|(boolean, _)| *boolean == name)?;
+    *attribute
 }
 
 /// Checks that an attribute of this name exists.
@@ -170,8 +205,8 @@ fn values_of(name: &str) -> &'static [(&'static str, u8)] {
 
 /// Looks up the numeric code for a `class` or `key-type` value, ignoring case.
 pub fn number(name: &str, value: &str) -> Option<u32> {
-    let found = values_of(name).iter().find(|(known, _)| known.eq_ignore_ascii_case(value));
-    found.map(|(_, number)| u32::from(*number))
+    let entry = values_of(name).iter().find(|(known, _)| known.eq_ignore_ascii_case(value));
+    entry.map(|(_, number)| u32::from(*number))
 }
 
 /// If the attribute is an enumeration, checks that `value` is one of its values.
@@ -198,31 +233,43 @@ pub fn hexadecimal(bytes: &[u8]) -> String {
 pub fn bytes(text: &str) -> Option<Vec<u8>> {
     match text.strip_prefix("0x").unwrap_or(text) {
         "" => Some(Vec::new()),
-        digits => hexadecimal::decode(digits).filter(|_| digits.len().is_multiple_of(2)),
+        digits if digits.len().is_multiple_of(2) => hexadecimal::decode(digits),
+        _ => None,
     }
 }
+
+const OCTET_STRING_TAG: u8 = 4;
+
+/// In DER, this byte precedes a length of 128 to 255.
+const LONG_LENGTH: u8 = 0x81;
 
 /// Encodes a DER OCTET STRING, which is how hsm2m.medium reports an EC point.
 fn octet_string(content: &[u8]) -> Vec<u8> {
     // The cast can't truncate, because no EC point is longer than 255 bytes.
     let length = content.len() as u8;
-    let header = if length < 128 { vec![4, length] } else { vec![4, 0x81, length] };
+    let header = if length < 128 {
+        vec![OCTET_STRING_TAG, length]
+    } else {
+        vec![OCTET_STRING_TAG, LONG_LENGTH, length]
+    };
     [&header, content].concat()
 }
 
 /// Removes the header that `octet_string` adds, without checking it.
 pub fn octet_string_content(encoded: Vec<u8>) -> Vec<u8> {
-    let header = if encoded.get(1) == Some(&0x81) { 3 } else { 2 };
-    encoded.into_iter().skip(header).collect()
+    let header_length = if encoded.get(1) == Some(&LONG_LENGTH) { 3 } else { 2 };
+    encoded.into_iter().skip(header_length).collect()
 }
 
 /// The length of a key in bytes. The ML-DSA private key sizes are from FIPS 204, table 2.
 fn length(key: &Key) -> u32 {
-    match (key.parameter_set(), key.class) {
-        (None, _) => key.value_length,
-        (Some(_), Class::Public) => key.modulus.len() as u32,
-        (Some(ParameterSet::MlDsa44), _) => 2560,
-        (Some(ParameterSet::MlDsa65), _) => 4032,
-        (Some(ParameterSet::MlDsa87), _) => 4896,
+    let Some(set) = key.parameter_set() else { return key.value_length };
+    if key.class == Class::Public {
+        return key.modulus.len() as u32;
+    }
+    match set {
+        ParameterSet::MlDsa44 => 2560,
+        ParameterSet::MlDsa65 => 4032,
+        ParameterSet::MlDsa87 => 4896,
     }
 }

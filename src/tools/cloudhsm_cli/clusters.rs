@@ -38,18 +38,21 @@ impl ClusterConnections {
 
     /// Makes the cluster with this ID the current one.
     pub fn choose(&mut self, id: &str) -> Result<(), Failure> {
-        self.current = self.index(id, |options, id| configuration::cluster(options, Some(id)))?;
+        self.current = self.connect(id, |options, id| configuration::cluster(options, Some(id)))?;
         Ok(())
     }
 
-    fn pair(
+    /// Returns the connection that `command` runs on and, for a replication, its destination.
+    fn connections_for(
         &mut self,
-        first: &str,
-        second: &str,
+        command: &Command,
     ) -> Result<(&mut Connection, Option<&mut Connection>), Failure> {
-        let indexes = [self.index(first, related_cluster)?, self.index(second, related_cluster)?];
-        match self.all.get_disjoint_mut(indexes) {
-            Ok([first, second]) => Ok((first, Some(second))),
+        let Some(ids) = command.replication() else { return Ok((self.current_mut(), None)) };
+
+        let source_index = self.connect(&ids.source_cluster_id, related_cluster)?;
+        let destination_index = self.connect(&ids.destination_cluster_id, related_cluster)?;
+        match self.all.get_disjoint_mut([source_index, destination_index]) {
+            Ok([source, destination]) => Ok((source, Some(destination))),
             Err(_) => Err(Failure::new("The source and the destination are the same cluster.")),
         }
     }
@@ -64,17 +67,14 @@ impl ClusterConnections {
         name: &'static str,
         log_in: impl FnOnce(&mut Context<'_>, bool) -> Result<(), Failure>,
     ) -> bool {
-        let pair = match command.replication() {
-            Some(ids) => self.pair(&ids.source_cluster_id, &ids.destination_cluster_id),
-            None => Ok((self.current_mut(), None)),
-        };
-        let (connection, destination) = match pair {
-            Ok(pair) => pair,
+        let (connection, destination) = match self.connections_for(&command) {
+            Ok(connections) => connections,
             Err(failure) => {
                 failure.print(console);
                 return false;
             }
         };
+
         Context { connection, destination, console }.execute(name, |context| {
             log_in(context, command.needs_no_login())?;
             command.run(context)
@@ -84,25 +84,29 @@ impl ClusterConnections {
     /// Flushes each open cluster's committed changes to disk.
     pub fn sync(&mut self) -> io::Result<()> {
         // A cluster's sessions write to the same database, so syncing one of them is enough.
-        let mut all = self.all.iter_mut();
-        all.try_for_each(|connection| connection.session().sync()).map_err(io::Error::other)
+        for connection in &mut self.all {
+            connection.session().sync().map_err(io::Error::other)?;
+        }
+        Ok(())
     }
 
     /// Returns the index in `all` of the connection to cluster `id`. If there is none yet, looks up
     /// the cluster with `find` and connects to it.
-    fn index(
+    fn connect(
         &mut self,
         id: &str,
         find: fn(Options, &str) -> Result<ClusterConfig, String>,
     ) -> Result<usize, Failure> {
-        // A cluster configured by address has no known ID, so it matches any ID.
-        let is_match =
-            |known: &Connection| known.client.cluster_id.as_deref().is_none_or(|known| known == id);
-        if let Some(index) = self.all.iter().position(is_match) {
-            return Ok(index);
+        for (index, connection) in self.all.iter().enumerate() {
+            // A cluster configured by address has no known ID, so it matches any ID.
+            if connection.client.cluster_id.as_deref().is_none_or(|known_id| known_id == id) {
+                return Ok(index);
+            }
         }
+
         let cluster = find(self.options.clone(), id).map_err(Failure::new)?;
-        self.all.push(Connection::new(Client::open(&cluster, configuration::TOOL), &self.options)?);
+        let client = Client::open(&cluster, configuration::TOOL);
+        self.all.push(Connection::new(client, &self.options)?);
         Ok(self.all.len() - 1)
     }
 }

@@ -1,6 +1,6 @@
 //! Tab completion of commands, options and values.
 
-use clap::{Arg, Command};
+use clap::{Arg, Command, ValueHint};
 
 use super::commands::prompt_commands;
 use crate::shell::completion::{Choice, Expected, NextWord};
@@ -11,38 +11,60 @@ use crate::tools::completion_source::CompletionSource;
 pub fn next(words: &[Word], known: &CompletionSource) -> NextWord {
     let mut root = prompt_commands();
     root.build();
-    let (command, rest) = command_of(&root, words);
-    let option = rest.iter().rev().find_map(|word| option_of(command, word));
-    let is_open = rest.last().is_some_and(|word| option_of(command, word).is_some());
-    let takes_more =
-        |option: &&Arg| option.get_action().takes_values() && (is_open || takes_several(option));
-    let shares = matches!(command.get_name(), "share" | "unshare");
+    let (command, arguments) = command_of(&root, words);
+    NextWord { expected: expected_after(command, arguments, known), hint: None }
+}
+
+/// Returns what can follow the `arguments` that have been typed for `command`.
+fn expected_after(command: &Command, arguments: &[Word], known: &CompletionSource) -> Expected {
+    let last_option = arguments.iter().rev().find_map(|word| option_of(command, word));
+    let ends_with_option = arguments.last().is_some_and(|word| option_of(command, word).is_some());
+
     let mut choices = Vec::new();
-    if let Some(option) = option.filter(takes_more) {
-        if let Expected::File = value(option, shares, known, &mut choices) {
-            return NextWord { expected: Expected::File, hint: None };
+    if let Some(option) = last_option
+        && option.get_action().takes_values()
+    {
+        let accepts_value = ends_with_option || takes_several(option);
+        if accepts_value {
+            if option.get_value_hint() == ValueHint::AnyPath {
+                return Expected::File;
+            }
+            choices = option_values(command, option, known);
         }
-        if is_open {
-            return NextWord { expected: Expected::Names(choices), hint: None };
+        // The option needs a value before anything else can follow.
+        if ends_with_option {
+            return Expected::Names(choices);
         }
     }
-    let subcommands = command.get_subcommands().filter(|_| rest.is_empty());
-    choices.extend(subcommands.map(|it| Choice::new(it.get_name(), "")));
-    let names = command.get_arguments().filter(|it| !it.is_hide_set()).filter_map(Arg::get_long);
-    let options = names.map(|name| format!("--{name}"));
-    let missing = options.filter(|option| rest.iter().all(|word| word.as_str() != option));
-    choices.extend(missing.map(|option| Choice::new(option, "")));
-    NextWord { expected: Expected::Names(choices), hint: None }
+
+    if arguments.is_empty() {
+        for subcommand in command.get_subcommands() {
+            choices.push(Choice::new(subcommand.get_name(), ""));
+        }
+    }
+    choices.extend(unused_options(command, arguments));
+    Expected::Names(choices)
+}
+
+fn unused_options(command: &Command, arguments: &[Word]) -> Vec<Choice> {
+    command
+        .get_arguments()
+        .filter(|option| !option.is_hide_set())
+        .filter_map(Arg::get_long)
+        .map(|name| format!("--{name}"))
+        .filter(|option| arguments.iter().all(|word| word.as_str() != option))
+        .map(|option| Choice::new(option, ""))
+        .collect()
 }
 
 /// Returns the deepest subcommand that `words` start with, and the remaining words.
 pub fn command_of<'c, 'w>(root: &'c Command, words: &'w [Word]) -> (&'c Command, &'w [Word]) {
     let mut command = root;
     for (at, word) in words.iter().enumerate() {
-        let Some(found) = command.find_subcommand(word.as_str()) else {
+        let Some(subcommand) = command.find_subcommand(word.as_str()) else {
             return (command, &words[at..]);
         };
-        command = found;
+        command = subcommand;
     }
     (command, &[])
 }
@@ -56,24 +78,13 @@ pub fn takes_several(option: &Arg) -> bool {
     option.get_num_args().is_some_and(|range| range.max_values() > 1)
 }
 
-/// Adds the Tab completions for an option's value to `choices`, or returns `Expected::File` if the
-/// option takes a path.
-///
-/// `shares` is true for `key share` and `key unshare`. It limits `--username` to the users that a
-/// key can be shared with.
-fn value(
-    option: &Arg,
-    shares: bool,
-    known: &CompletionSource,
-    choices: &mut Vec<Choice>,
-) -> Expected {
-    let name = option.get_long().unwrap_or_default();
-    let is_path = matches!(option.get_value_hint(), clap::ValueHint::AnyPath);
-    if is_path {
-        return Expected::File;
-    }
+/// Returns the Tab completions for the value of an option that doesn't take a path.
+fn option_values(command: &Command, option: &Arg, known: &CompletionSource) -> Vec<Choice> {
     let values = option.get_possible_values();
-    choices.extend(values.iter().map(|value| Choice::new(value.get_name(), "")));
+    let mut choices: Vec<_> =
+        values.iter().map(|value| Choice::new(value.get_name(), "")).collect();
+
+    let name = option.get_long().unwrap_or_default();
     if name.ends_with("filter") {
         let labels = known.keys.iter().map(|(.., label)| format!("attr.label={label}"));
         let mut labels: Vec<_> = labels.collect();
@@ -81,14 +92,16 @@ fn value(
         labels.dedup();
         choices.extend(labels.into_iter().map(|label| Choice::new(label, "")));
     }
+
+    let is_sharing = matches!(command.get_name(), "share" | "unshare");
     let users = match name {
         "share-crypto-users" => &known.other_crypto_users[..],
-        "username" if shares => &known.other_crypto_users,
+        "username" if is_sharing => &known.other_crypto_users,
         "username" => &known.users,
         _ => &[],
     };
-    choices.extend(users.iter().map(|(_, name)| Choice::new(name, "")));
-    Expected::Unknown
+    choices.extend(users.iter().map(|(_, user)| Choice::new(user, "")));
+    choices
 }
 
 #[cfg(test)]

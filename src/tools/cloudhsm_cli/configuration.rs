@@ -26,23 +26,27 @@ pub fn file() -> Option<PathBuf> {
 /// returns the cluster that `options` describes.
 pub fn cluster(options: Options, id: Option<&str>) -> Result<ClusterConfig, String> {
     let Some(file) = file().filter(|file| file.exists()) else { return Ok(options.into()) };
-    let failed = |reason: String| format!("{}: {reason}", file.display());
-    let mut clusters =
-        kmu_client::clusters_in(&ClientFile::read(&file)?, &options).map_err(failed)?;
-    let has_id = |cluster: &ClusterConfig| match (&cluster.options.cluster_id, id) {
-        (Some(known), Some(id)) => known == id,
-        // Any cluster matches if no ID was requested. A cluster that `cloudhsm-cli.cfg` lists by
-        // address has no ID to compare, so it matches too.
-        _ => true,
-    };
-    match (clusters.iter().position(has_id), id) {
-        (Some(_), None) if clusters.len() > 1 => Err(AMBIGUOUS_CLUSTER.to_owned()),
-        (Some(index), _) => Ok(clusters.swap_remove(index)),
-        (None, _) => Err(failed(format!(
-            "there is no cluster {}: configure-cli add-cluster adds it",
-            id.unwrap_or_default()
-        ))),
+    let mut clusters = kmu_client::clusters_in(&ClientFile::read(&file)?, &options)
+        .map_err(|reason| format!("{}: {reason}", file.display()))?;
+    if id.is_none() && clusters.len() > 1 {
+        return Err(AMBIGUOUS_CLUSTER.to_owned());
     }
+
+    match clusters.iter().position(|cluster| matches_id(cluster, id)) {
+        Some(index) => Ok(clusters.swap_remove(index)),
+        None => Err(format!(
+            "{}: there is no cluster {}: configure-cli add-cluster adds it",
+            file.display(),
+            id.unwrap_or_default()
+        )),
+    }
+}
+
+/// Any cluster matches if no ID was requested. A cluster that `cloudhsm-cli.cfg` lists by address
+/// has no ID to compare, so it matches too.
+fn matches_id(cluster: &ClusterConfig, requested: Option<&str>) -> bool {
+    let configured = cluster.options.cluster_id.as_deref();
+    requested.is_none() || configured.is_none() || configured == requested
 }
 
 /// Returns the source or destination cluster of a replication.
@@ -51,17 +55,19 @@ pub fn cluster(options: Options, id: Option<&str>) -> Result<ClusterConfig, Stri
 /// to be a copy of the other, so a missing one should be made with `kmu cluster copy`. The check is
 /// skipped for ephemeral clusters, and for those without a cluster ID in their configuration.
 pub fn related_cluster(options: Options, id: &str) -> Result<ClusterConfig, String> {
-    let found = cluster(options, Some(id))?;
-    let Options { cluster_id, ephemeral, lock_timeout, .. } = &found.options;
+    let config = cluster(options, Some(id))?;
+    let Options { cluster_id, ephemeral, lock_timeout, .. } = &config.options;
     if cluster_id.is_none() || *ephemeral {
-        return Ok(found);
+        return Ok(config);
     }
-    let location = found.options.location()?;
-    match location.exists(*lock_timeout).map_err(|error| error.to_string())? {
-        true => Ok(found),
-        false => Err(format!(
-            "the cluster {id} doesn't exist yet: make it a copy of the other one, with kmu cluster copy \
-             FROM {location}"
-        )),
+
+    let location = config.options.location()?;
+    let exists = location.exists(*lock_timeout).map_err(|error| error.to_string())?;
+    if !exists {
+        return Err(format!(
+            "the cluster {id} doesn't exist yet: make it a copy of the other one, with kmu cluster \
+             copy FROM {location}"
+        ));
     }
+    Ok(config)
 }

@@ -27,6 +27,9 @@ pub struct Connection {
 /// delete doesn't.
 const UP_TO_DATE: [ReturnCode; 2] = [ReturnCode::USER_EXISTS, ReturnCode::UNKNOWN_USER];
 
+/// The operations that leave the nodes out of sync if one of them misses the request.
+const CHANGES: [Operation; 3] = [Operation::Create, Operation::Set, Operation::Delete];
+
 impl Connection {
     /// Wraps the result of opening a cluster. The real tool doesn't say why mutual TLS failed, so
     /// the cause is reported as a warning.
@@ -48,12 +51,15 @@ impl Connection {
 
     /// Sets whether the HSMs refuse clients without mutual TLS.
     pub fn enforce_mutual_tls(&mut self, is_enforced: bool) -> Result<(), Failure> {
+        // Take the certificate out for the duration of the call, which borrows all of `self`.
         let certificate = self.client.certificate.take();
-        let enforce =
-            |node: &mut Admitted<'_>| node.enforce_mutual_tls(is_enforced, certificate.as_ref());
-        let enforced = self.on_each_node(Operation::Set, enforce);
+        let result = self.on_each_node(Operation::Set, |node| {
+            node.enforce_mutual_tls(is_enforced, certificate.as_ref())
+        });
         self.client.certificate = certificate;
-        enforced.map(|_| ())
+
+        result?;
+        Ok(())
     }
 
     pub fn log_in(&mut self, role: LoginType, name: &str, password: &str) -> Result<(), Failure> {
@@ -68,6 +74,8 @@ impl Connection {
         password: &str,
         factors: &[(&[u8], &[u8])],
     ) -> Result<(), Failure> {
+        // A login checks one signature. The main session gets the first, so check each of the
+        // others in a temporary session.
         for factor in factors.iter().skip(1) {
             let session = self.client.cluster.session();
             let mut session = session.map_err(|error| Failure::new(error.to_string()))?;
@@ -75,15 +83,17 @@ impl Connection {
             let mut request = session.begin_without_fault();
             request.log_in_with(role, name, password, attempt).into_result()?;
         }
-        let factor = factors.first().copied();
-        let request = request(fault_names::LOGIN, Operation::Login);
-        let request = RequestInfo { user: Some(name), ..request };
-        let attempt = Attempt { factor, ..Attempt::default() };
-        let answer = self.session().begin(request).log_in_with(role, name, password, attempt);
+
+        let login =
+            RequestInfo { user: Some(name), ..request(fault_names::LOGIN, Operation::Login) };
+        let attempt = Attempt { factor: factors.first().copied(), ..Attempt::default() };
+        let answer = self.session().begin(login).log_in_with(role, name, password, attempt);
         if answer.status.code == ReturnCode::UNKNOWN_USER {
             return Err(Status::local(ReturnCode::LOGIN_FAILURE).into());
         }
         answer.into_result()?;
+
+        // The nodes' sessions are reopened with the new login when they are next needed.
         self.nodes.clear();
         Ok(())
     }
@@ -94,15 +104,16 @@ impl Connection {
         Ok(self.session().begin(request).log_out().into_result()?)
     }
 
-    /// Returns one session per node, opening them if necessary.
-    pub fn nodes(&mut self) -> Result<&mut [Session], Failure> {
+    /// Opens one session per node, unless they are open already.
+    fn open_node_sessions(&mut self) -> Result<(), Failure> {
         if self.nodes.is_empty() {
-            let (ids, session) = (self.node_ids(), self.session());
+            let ids = self.node_ids();
+            let session = self.session();
             let sessions: Result<_, _> =
                 ids.into_iter().map(|node| session.companion(node)).collect();
             self.nodes = sessions.map_err(|error| Failure::new(error.to_string()))?;
         }
-        Ok(&mut self.nodes)
+        Ok(())
     }
 
     /// Sends the running command's request to each node, and returns the successful results. Fails
@@ -123,39 +134,40 @@ impl Connection {
         mut send: impl FnMut(&mut Admitted<'_>) -> Answer<T>,
     ) -> Result<Vec<T>, Failure> {
         let ids = self.node_ids();
-        self.nodes()?;
-        let Self { client, nodes, .. } = self;
-        let requests = match request {
-            Some(request) => Session::begin_on_each(nodes, request),
-            None => nodes.iter_mut().map(Session::begin_without_fault).collect(),
+        self.open_node_sessions()?;
+        let node_requests = match request {
+            Some(request) => Session::begin_on_each(&mut self.nodes, request),
+            None => self.nodes.iter_mut().map(Session::begin_without_fault).collect(),
         };
+
         let mut values = Vec::new();
-        let (mut failure, mut missed) = (None, Vec::new());
-        for (node, mut request) in ids.into_iter().zip(requests) {
-            let answer = send(&mut request);
+        let mut first_error = None;
+        let mut missed = Vec::new();
+        for (node, mut node_request) in ids.into_iter().zip(node_requests) {
+            let answer = send(&mut node_request);
             let code = answer.status.code;
-            let needs_approval = code == ReturnCode::QUORUM_NOT_MET;
             if !code.is_success() && !UP_TO_DATE.contains(&code) {
                 missed.push(node);
             }
-            // Check whether another admin has deleted the logged-in user on this node. If so, the
-            // remaining nodes are skipped, because the deletion will reach them too.
-            let is_deleted = code == ReturnCode::NOT_LOGGED_IN
-                && client.session().begin_without_fault().login_status().value == Some(None);
             match answer.into_result() {
-                Err(status) if is_deleted => return Err(status.into()),
                 Ok(value) => values.push(value),
-                Err(_) if needs_approval => {
-                    return Err(Failure::new("Quorum approval is required for this operation"));
+                Err(status) => {
+                    check_can_continue(&mut self.client, &status)?;
+                    if first_error.is_none() {
+                        first_error = Some(status);
+                    }
                 }
-                Err(status) => failure = failure.or(Some(status.into())),
             }
         }
-        if let Some(failure) = failure.filter(|_| values.is_empty()) {
-            return Err(failure);
+
+        if values.is_empty()
+            && let Some(status) = first_error
+        {
+            return Err(status.into());
         }
-        let changes = [Operation::Create, Operation::Set, Operation::Delete];
-        if request.is_some_and(|request| changes.contains(&request.operation)) {
+        if let Some(request) = request
+            && CHANGES.contains(&request.operation)
+        {
             self.missed = missed;
         }
         Ok(values)
@@ -165,6 +177,25 @@ impl Connection {
     /// this connection's sessions.
     pub fn wipe_traces(&mut self) {
         self.session().wipe_traces();
-        self.nodes.iter_mut().for_each(Session::wipe_traces);
+        for session in &mut self.nodes {
+            session.wipe_traces();
+        }
     }
+}
+
+/// Fails if one node's error means that the remaining nodes must be skipped.
+fn check_can_continue(client: &mut Client, status: &Status) -> Result<(), Failure> {
+    match status.code {
+        ReturnCode::QUORUM_NOT_MET => {
+            Err(Failure::new("Quorum approval is required for this operation"))
+        }
+        // Another admin has deleted the logged-in user, which will reach the other nodes too.
+        ReturnCode::NOT_LOGGED_IN if is_logged_out(client) => Err(status.clone().into()),
+        _ => Ok(()),
+    }
+}
+
+fn is_logged_out(client: &mut Client) -> bool {
+    let answer = client.session().begin_without_fault().login_status();
+    answer.value.is_some_and(|user_type| user_type.is_none())
 }

@@ -43,11 +43,13 @@ impl Context<'_> {
         if let Some(destination) = &mut self.destination {
             destination.wipe_traces();
         }
+
         for node in std::mem::take(&mut self.connection.missed) {
             self.console.warn(&format!(
                 "node {node} missed this change; run the command again once the node is reachable"
             ));
         }
+
         let succeeded = result.is_ok();
         match result {
             Ok(text) => self.console.print(&text),
@@ -58,18 +60,31 @@ impl Context<'_> {
 
     /// Combines the results of validating two options. If both failed, returns the first error, as
     /// the real tool does. If a user is logged in, the second error is then also printed as a
-    /// warning.
+    /// warning, which calls that option `second_name`.
     pub fn combine<A, B>(
         &mut self,
         first: Result<A, Failure>,
-        (option, second): (&str, Result<B, Failure>),
+        second: Result<B, Failure>,
+        second_name: &str,
     ) -> Result<(A, B), Failure> {
-        match (first, second) {
-            (Err(first), Err(second)) if self.connection.client.role().is_some() => {
-                self.console.warn(&format!("{option} is also invalid: {}", second.reason()));
-                Err(first)
-            }
-            (first, second) => Ok((first?, second?)),
+        let first_error = match first {
+            Ok(first) => return Ok((first, second?)),
+            Err(error) => error,
+        };
+
+        if let Err(second_error) = second
+            && self.connection.client.role().is_some()
+        {
+            self.console.warn(&format!("{second_name} is also invalid: {}", second_error.reason()));
+        }
+        Err(first_error)
+    }
+
+    /// The name of the logged-in user, or an empty string if there is none.
+    pub fn user_name(&mut self) -> String {
+        match self.connection.session().user() {
+            Some((_, name)) => name.to_owned(),
+            None => String::new(),
         }
     }
 
@@ -114,19 +129,22 @@ impl Context<'_> {
         if names.is_empty() {
             return Ok(Vec::new());
         }
+
         let users = self.users()?;
-        let id = |name: &String| {
-            let matches = |user: &&User| {
-                user.name.eq_ignore_ascii_case(name) && user.user_type == UserType::CryptoUser
-            };
-            users.iter().find(matches).map(|user| user.id)
-        };
-        let unknown = names.iter().filter(|name| id(name).is_none());
-        let unknown: Vec<_> = unknown.map(|name| format!("{name:?}")).collect();
+        let mut ids = Vec::new();
+        let mut unknown = Vec::new();
+        for name in names {
+            let mut crypto_users =
+                users.iter().filter(|user| user.user_type == UserType::CryptoUser);
+            match crypto_users.find(|user| user.name.eq_ignore_ascii_case(name)) {
+                Some(user) => ids.push(user.id),
+                None => unknown.push(format!("{name:?}")),
+            }
+        }
         if !unknown.is_empty() {
             return Err(Failure::new(format!("There is no crypto user {}.", unknown.join(" or "))));
         }
-        let mut ids: Vec<_> = names.iter().filter_map(id).collect();
+
         ids.sort_unstable();
         ids.dedup();
         Ok(ids)
@@ -171,8 +189,8 @@ impl Context<'_> {
 }
 
 fn read(path: &Path, limit: u64) -> Result<Vec<u8>, Failure> {
-    let content = own::open(path).and_then(|file| read_whole(file, limit));
-    content
-        .map(|mut content| std::mem::take(&mut *content))
-        .map_err(|error| Failure::new(format!("{} can't be read: {error}", path.display())))
+    match own::open(path).and_then(|file| read_whole(file, limit)) {
+        Ok(mut content) => Ok(std::mem::take(&mut *content)),
+        Err(error) => Err(Failure::new(format!("{} can't be read: {error}", path.display()))),
+    }
 }

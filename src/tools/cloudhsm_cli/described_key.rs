@@ -54,43 +54,46 @@ impl Context<'_> {
     pub fn describe(&mut self, handles: &[Handle]) -> Result<Vec<DescribedKey>, Failure> {
         let users = self.users()?;
         let request = self.connection.session().begin_without_fault();
-        let describe = |handle: &Handle| {
-            let answer = request.describe_key(*handle);
-            let mut nodes = answer.status.nodes.iter().flatten();
-            let is_everywhere = nodes.all(|node| node.code.is_success());
+
+        let mut keys = Vec::new();
+        for &handle in handles {
+            let answer = request.describe_key(handle);
+            let nodes = answer.status.nodes.as_deref().unwrap_or_default();
+            let is_everywhere = nodes.iter().all(|node| node.code.is_success());
             let coverage = if is_everywhere { "full" } else { "inconsistent" };
-            let key = unless_deleted(answer)?;
-            Some(key.map(|key| DescribedKey::new(&key, &users, coverage)))
-        };
-        handles.iter().filter_map(describe).collect()
+            if let Some(key) = unless_deleted(answer)? {
+                keys.push(DescribedKey::new(&key, &users, coverage));
+            }
+        }
+        Ok(keys)
     }
 
     pub fn describe_one(&mut self, handle: Handle) -> Result<OneKey, Failure> {
-        let key = self.describe(&[handle])?.pop();
-        key.map(|key| OneKey { key }).ok_or_else(|| Failure::new("The key is gone."))
+        match self.describe(&[handle])?.pop() {
+            Some(key) => Ok(OneKey { key }),
+            None => Err(Failure::new("The key is gone.")),
+        }
     }
 }
 
 /// Returns the key or error in `answer`, or `None` if another process has deleted the key since the
 /// search found it.
-pub fn unless_deleted(answer: Answer<Key>) -> Option<Result<Key, Failure>> {
-    let is_deleted = answer.status.code == ReturnCode::INVALID_HANDLE;
-    (!is_deleted).then(|| answer.into_result().map_err(Failure::from))
+pub fn unless_deleted(answer: Answer<Key>) -> Result<Option<Key>, Failure> {
+    if answer.status.code == ReturnCode::INVALID_HANDLE {
+        return Ok(None);
+    }
+    Ok(Some(answer.into_result()?))
 }
 
 impl DescribedKey {
     fn new(key: &Key, users: &[User], coverage: &'static str) -> Self {
         let coverage = if key.token { coverage } else { "session" };
-        let user = |id: &UserId| {
-            let name =
-                users.iter().find(|user| user.id == *id).map(|user| user.name.to_lowercase());
-            KeyUser { username: name.unwrap_or_default(), key_coverage: "full" }
-        };
+
         Self {
             key_reference: reference(key.handle),
             key_info: KeyAccess {
-                key_owners: vec![user(&key.owner)],
-                shared_users: key.shared_with.iter().map(user).collect(),
+                key_owners: vec![KeyUser::new(key.owner, users)],
+                shared_users: key.shared_with.iter().map(|id| KeyUser::new(*id, users)).collect(),
                 key_quorum_values: KeyQuorumValues {
                     manage_key_quorum_value: key.m_value_for(Service::ManageKey),
                     use_key_quorum_value: key.m_value_for(Service::UseKey),
@@ -99,5 +102,12 @@ impl DescribedKey {
             },
             attributes: Attributes::from_key(key),
         }
+    }
+}
+
+impl KeyUser {
+    fn new(id: UserId, users: &[User]) -> Self {
+        let name = users.iter().find(|user| user.id == id).map(|user| user.name.to_lowercase());
+        Self { username: name.unwrap_or_default(), key_coverage: "full" }
     }
 }

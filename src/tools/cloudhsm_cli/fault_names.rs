@@ -61,15 +61,21 @@ pub fn for_command(mut matches: &ArgMatches) -> &'static str {
         words.push(word);
         matches = rest;
     }
-    let begins = |command: &str| words.starts_with(&command.split(' ').collect::<Vec<_>>());
-    NAMES.iter().find(|(command, _)| begins(command)).map_or("", |(_, name)| name)
+
+    for (command, name) in NAMES {
+        let command_words: Vec<_> = command.split(' ').collect();
+        if words.starts_with(&command_words) {
+            return name;
+        }
+    }
+    ""
 }
 
 /// Converts a `cloudhsm-cli` command named in a `--fault` to its request name, e.g. `crypto sign`
 /// to `sign`.
 pub fn find(text: &str) -> Option<&'static str> {
-    let words = || text.split_whitespace();
-    NAMES.iter().find(|(command, _)| command.split(' ').eq(words())).map(|(_, name)| *name)
+    let normalized = text.split_whitespace().collect::<Vec<_>>().join(" ");
+    NAMES.iter().find(|(command, _)| *command == normalized).map(|(_, name)| *name)
 }
 
 #[cfg(test)]

@@ -1,6 +1,6 @@
 //! Describes a command for the report of `kmu run`.
 
-use clap::{Arg, ValueHint};
+use clap::{Arg, Command, ValueHint};
 
 use super::commands::prompt_commands;
 use super::completion::{command_of, option_of, takes_several};
@@ -15,36 +15,58 @@ const DATA_OPTIONS: [&str; 4] = ["aad", "data", "iv", "signature"];
 /// The filters whose values depend on the key material.
 const DATA_FILTERS: [&str; 3] = ["attr.check-value=", "attr.ec-point=", "attr.modulus="];
 
+/// Converts a command's words for the report, marking the values that are files or data.
 pub fn arguments(words: &[Word]) -> Vec<Argument> {
     let mut root = prompt_commands();
     root.build();
     let (command, _) = command_of(&root, words);
-    // Split `--option=value`, so that both spellings give the same report.
-    let split = |word: &Word| match word.split_once('=') {
-        Some((name, value)) if option_of(command, name).is_some() => {
-            vec![Word::new(name.to_owned()), Word::new(value.to_owned())]
-        }
-        _ => vec![word.clone()],
-    };
-    let words: Vec<_> = words.iter().flat_map(split).collect();
-    let (mut replaced, mut expected) = (Vec::new(), None);
-    for (at, word) in words.iter().enumerate() {
+    let words = split_inline_values(command, words);
+
+    let mut replaced = Vec::new();
+    // The option that the next word is a value of.
+    let mut open_option = None;
+    for (index, word) in words.iter().enumerate() {
         if let Some(option) = option_of(command, word) {
-            expected = Some(option).filter(|option| option.get_action().takes_values());
-        } else if let Some(option) = expected {
-            replaced.extend(kind(option, word).map(|(prefix, kind)| Replaced { at, prefix, kind }));
-            expected = expected.filter(|option| takes_several(option));
+            open_option = if option.get_action().takes_values() { Some(option) } else { None };
+        } else if let Some(option) = open_option {
+            if let Some(replacement) = replacement(option, word, index) {
+                replaced.push(replacement);
+            }
+            if !takes_several(option) {
+                open_option = None;
+            }
         }
     }
+
     journal::arguments(&words, secrecy(&words), &replaced)
 }
 
-/// The kind of an option's value, with the length of its prefix, unless the value is plain text.
-fn kind(option: &Arg, value: &str) -> Option<(usize, ValueKind)> {
-    if option.get_value_hint() == ValueHint::AnyPath {
-        return Some((0, ValueKind::File));
+/// Splits each `--option=value` into two words, so that both spellings give the same report.
+fn split_inline_values(command: &Command, words: &[Word]) -> Vec<Word> {
+    let mut split = Vec::new();
+    for word in words {
+        if let Some((name, value)) = word.split_once('=')
+            && option_of(command, name).is_some()
+        {
+            split.push(Word::new(name.to_owned()));
+            split.push(Word::new(value.to_owned()));
+        } else {
+            split.push(word.clone());
+        }
     }
-    let is_data = option.get_long().is_some_and(|name| DATA_OPTIONS.contains(&name));
-    let filter = DATA_FILTERS.into_iter().find(|filter| value.starts_with(filter));
-    Some((filter.map(str::len).or(is_data.then_some(0))?, ValueKind::Data))
+    split
+}
+
+/// Returns how the report replaces the option value at index `at`, or `None` if it is plain text.
+fn replacement(option: &Arg, value: &str, at: usize) -> Option<Replaced> {
+    if option.get_value_hint() == ValueHint::AnyPath {
+        return Some(Replaced { at, prefix: 0, kind: ValueKind::File });
+    }
+    if let Some(filter) = DATA_FILTERS.into_iter().find(|filter| value.starts_with(filter)) {
+        return Some(Replaced { at, prefix: filter.len(), kind: ValueKind::Data });
+    }
+    if option.get_long().is_some_and(|name| DATA_OPTIONS.contains(&name)) {
+        return Some(Replaced { at, prefix: 0, kind: ValueKind::Data });
+    }
+    None
 }

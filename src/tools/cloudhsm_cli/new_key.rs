@@ -17,27 +17,24 @@ const SETTABLE: [&str; 14] = [
 /// Builds the template for a new key of `class`. `words` are attributes in the form `NAME=VALUE`.
 pub fn template(class: Class, label: &str, words: &[String]) -> Result<KeyTemplate, Failure> {
     let mut template = KeyTemplate::new(defaults(class));
-    let label = Label::new(label).ok().filter(|label| !label.as_str().contains('\0'));
-    template.label = label
-        .ok_or_else(|| Failure::new("A label has at most 127 bytes, and none of them is 0."))?;
+    template.label = match Label::new(label) {
+        Ok(label) if !label.as_str().contains('\0') => label,
+        _ => return Err(Failure::new("A label has at most 127 bytes, and none of them is 0.")),
+    };
+
     for word in words {
-        let Some((name, value)) = attributes::pair(word) else {
-            attributes::check(word)?;
-            continue;
-        };
-        attributes::check_name(name)?;
+        let (name, value) = attributes::parse(word)?;
         if !is_settable(class, name) {
             return Err(attributes::unsettable(name, value));
         }
-        if name == "id" {
+
+        if let Some(attribute) = attributes::hsm_boolean(name) {
+            template.booleans = template.booleans.with(attribute, boolean(name, value)?);
+        } else if name == "id" {
             template.id = key_id(value)?;
-            continue;
-        }
-        let value = boolean(name, value)?;
-        let row = attributes::BOOLEANS.iter().find(|(boolean, _)| *boolean == name);
-        match row.and_then(|(_, attribute)| *attribute) {
-            Some(attribute) => template.booleans = template.booleans.with(attribute, value),
-            None => template.modifiable = value,
+        } else {
+            // The only other settable attribute is `modifiable`.
+            template.modifiable = boolean(name, value)?;
         }
     }
     Ok(template)
@@ -49,9 +46,8 @@ pub fn key_id(value: &str) -> Result<KeyId, Failure> {
 }
 
 fn defaults(class: Class) -> Booleans {
-    let hidden = class != Class::Public;
     Booleans::of(&[Attribute::Private, Attribute::Extractable, Attribute::Destroyable])
-        .with(Attribute::Sensitive, hidden)
+        .with(Attribute::Sensitive, class != Class::Public)
         .with(Attribute::Sign, class == Class::Secret)
         .with(Attribute::Verify, class == Class::Secret)
 }

@@ -19,6 +19,8 @@ use kmu_hsm::{Admitted, Answer, Approval, Status};
 
 const VERSION: &str = "2.0";
 
+const NO_SIGNATURES: &str = "No token signatures provided";
+
 /// The contents of a quorum token file: a token and its approvers' signatures.
 #[derive(Serialize, Deserialize)]
 pub struct QuorumFile {
@@ -63,6 +65,12 @@ struct RegistrationToken {
 
 pub type SignedMessage = (Vec<u8>, Vec<u8>);
 
+/// The decoded contents of a [`QuorumFile`].
+struct ApprovedToken {
+    token: Vec<u8>,
+    approvals: Vec<Approval>,
+}
+
 impl QuorumFile {
     pub fn new(service: &str, key_reference: Option<String>, token: &[u8]) -> Self {
         Self {
@@ -75,39 +83,42 @@ impl QuorumFile {
         }
     }
 
-    fn approvals(&self) -> Result<(Vec<u8>, Vec<Approval>), Failure> {
-        let approval = |it: &ApproverSignature| {
-            let user_type = match it.role.as_deref() {
+    fn decode(&self) -> Result<ApprovedToken, Failure> {
+        let mut approvals = Vec::new();
+        for approver in &self.signatures {
+            let user_type = match approver.role.as_deref() {
                 Some("crypto-user") => UserType::CryptoUser,
                 Some("admin") => UserType::CryptoOfficer,
+                Some(role) => return Err(Failure::new(format!("There is no role {role:?}."))),
                 None if self.key_reference.is_some() => UserType::CryptoUser,
                 None => UserType::CryptoOfficer,
-                Some(role) => return Err(Failure::new(format!("There is no role {role:?}."))),
             };
-            let signature = decoded(&it.signature)?;
-            Ok(Approval { user_type, name: it.username.clone(), signature })
-        };
-        let approvals = self.signatures.iter().map(approval).collect::<Result<_, _>>()?;
-        Ok((decoded(&self.approval_data)?, approvals))
+            let signature = decoded(&approver.signature)?;
+            approvals.push(Approval { user_type, name: approver.username.clone(), signature });
+        }
+        Ok(ApprovedToken { token: decoded(&self.approval_data)?, approvals })
     }
 }
 
 impl RegistrationFile {
     /// Creates a file with one unsigned token per message.
     pub fn new(messages: &[Vec<u8>]) -> Self {
-        let token = |message: &Vec<u8>| RegistrationToken {
+        let tokens = messages.iter().map(|message| RegistrationToken {
             approval_data: Base64::encode_string(message),
             unsigned: Base64::encode_string(digest(&SHA256, message).as_ref()),
             signed: String::new(),
-        };
-        let tokens = messages.iter().map(token).collect();
-        Self { version: VERSION.to_owned(), tokens, signatures: Vec::new() }
+        });
+        Self { version: VERSION.to_owned(), tokens: tokens.collect(), signatures: Vec::new() }
     }
 
     pub fn signed(&self) -> Result<Vec<SignedMessage>, Failure> {
-        let signed =
-            |it: &RegistrationToken| Ok((decoded(&it.approval_data)?, decoded(&it.signed)?));
-        self.tokens.iter().map(signed).collect()
+        let mut signed = Vec::new();
+        for token in &self.tokens {
+            let message = decoded(&token.approval_data)?;
+            let signature = decoded(&token.signed)?;
+            signed.push((message, signature));
+        }
+        Ok(signed)
     }
 }
 
@@ -133,7 +144,7 @@ impl Context<'_> {
     /// Submits the approvals in `file`, if any, for the next key operation.
     pub fn approve(&mut self, file: Option<&Path>) -> Result<(), Failure> {
         let Some(file) = file else { return Ok(()) };
-        let (token, approvals) = self.approvals(file)?;
+        let ApprovedToken { token, approvals } = self.read_approved_token(file)?;
         let mut request = self.connection.session().begin(APPROVAL);
         Ok(approve_once(&mut request, &token, &approvals).into_result()?)
     }
@@ -143,39 +154,41 @@ impl Context<'_> {
     /// node separately.
     pub fn approve_admins(&mut self, file: Option<&Path>) -> Result<(), Failure> {
         let Some(file) = file else { return Ok(()) };
-        let (token, approvals) = self.approvals(file)?;
-        let approve = |request: &mut Admitted<'_>| approve_once(request, &token, &approvals);
-        self.connection.on_nodes(Some(APPROVAL), approve).map(|_| ())
+        let ApprovedToken { token, approvals } = self.read_approved_token(file)?;
+        self.connection.on_nodes(Some(APPROVAL), |node| approve_once(node, &token, &approvals))?;
+        Ok(())
     }
 
     /// Reads the token and its approvals from a signed quorum file.
-    fn approvals(&self, file: &Path) -> Result<(Vec<u8>, Vec<Approval>), Failure> {
+    fn read_approved_token(&self, file: &Path) -> Result<ApprovedToken, Failure> {
         // The user may have passed a registration token file by mistake. It has no approver
-        // signatures, so fail with "No token signatures provided" rather than a parse error.
+        // signatures, so report that rather than a parse error.
         let is_registration_file = self.read_token::<RegistrationFile>(file).is_ok();
-        let (token, approvals) = match self.read_token::<QuorumFile>(file) {
-            Err(_) if is_registration_file => (Vec::new(), Vec::new()),
-            file => file?.approvals()?,
+        let token = match self.read_token::<QuorumFile>(file) {
+            Ok(contents) => contents.decode()?,
+            Err(_) if is_registration_file => return Err(Failure::new(NO_SIGNATURES)),
+            Err(failure) => return Err(failure),
         };
-        if approvals.is_empty() {
-            return Err(Failure::new("No token signatures provided"));
+
+        if token.approvals.is_empty() {
+            return Err(Failure::new(NO_SIGNATURES));
         }
-        Ok((token, approvals))
+        Ok(token)
     }
 }
 
 /// Submits each approval, ignoring those that an earlier attempt already submitted.
 fn approve_once(request: &mut Admitted<'_>, token: &[u8], approvals: &[Approval]) -> Answer<()> {
-    let mut last = Answer { value: Some(()), status: Status::local(ReturnCode::SUCCESS) };
-    for approval in approvals.chunks(1) {
-        let answer = request.approve_tokens(token, approval);
+    let mut last_success = Answer { value: Some(()), status: Status::local(ReturnCode::SUCCESS) };
+    for approval in approvals {
+        let answer = request.approve_tokens(token, std::slice::from_ref(approval));
         if answer.status.code == ReturnCode::ALREADY_APPROVED {
             continue;
         }
         if !answer.status.code.is_success() {
             return answer;
         }
-        last = answer;
+        last_success = answer;
     }
-    last
+    last_success
 }

@@ -10,14 +10,18 @@ use super::response::Failure;
 impl Context<'_> {
     /// Writes tokens to a file, waits for the signatures, and returns them.
     pub fn signed_tokens(&mut self, file: &Path) -> Result<Vec<SignedMessage>, Failure> {
-        let hsms = self.connection.node_ids();
-        let messages = hsms.iter().map(|_| self.connection.session().challenge().0.to_vec());
-        let messages: Vec<_> = messages.collect();
+        let mut messages = Vec::new();
+        for _ in self.connection.node_ids() {
+            let (message, _) = self.connection.session().challenge();
+            messages.push(message.to_vec());
+        }
         self.write_token(file, &RegistrationFile::new(&messages))?;
+
         let question =
             "Enter signed token file path (press enter if same as the unsigned token file):";
-        let signed = self.ask_path(question)?.unwrap_or_else(|| file.to_owned());
-        let signed = self.read_token::<RegistrationFile>(&signed)?.signed()?;
+        let signed_file = self.ask_path(question)?.unwrap_or_else(|| file.to_owned());
+        let signed = self.read_token::<RegistrationFile>(&signed_file)?.signed()?;
+
         // The signed file must hold the challenges that were just generated, so that signatures
         // from an earlier login can't be reused.
         let is_new = signed.iter().map(|(message, _)| message).eq(&messages);
@@ -34,6 +38,9 @@ impl Context<'_> {
     pub fn ask_path(&mut self, question: &str) -> Result<Option<PathBuf>, Failure> {
         let answer = self.console.ask(question);
         let answer = answer.map_err(|_| Failure::new("There is no answer on standard input."))?;
-        Ok(Some(answer.trim()).filter(|path| !path.is_empty()).map(PathBuf::from))
+        match answer.trim() {
+            "" => Ok(None),
+            path => Ok(Some(PathBuf::from(path))),
+        }
     }
 }

@@ -1,9 +1,11 @@
 //! `user change-mfa` registers or removes the key with which a user signs each login.
 
+use std::path::Path;
+
 use super::prelude::*;
 use super::{NamedUser, Role};
 use kmu_hsm::QuorumKey;
-use kmu_hsm::user::{LoginType, User};
+use kmu_hsm::user::LoginType;
 
 #[derive(Subcommand)]
 pub enum ChangeMfa {
@@ -49,20 +51,12 @@ impl TokenSignArgs {
         let key = match &self.token {
             Some(token) => {
                 self.check_quorum_key(context)?;
-                let signed = context.signed_tokens(token)?;
-                let path = context.ask_path("Enter public key PEM file path:")?.unwrap_or_default();
-                let key = QuorumKey::new(&context.read_public_key(&path)?).map_err(|_| {
-                    Failure::new("A second factor needs an RSA public key of 2048 bits.")
-                })?;
-                if !signed.iter().all(|(message, signature)| key.verifies(message, signature)) {
-                    let reason = "The tokens are not signed with the private key of the pair.";
-                    return Err(Failure::new(reason));
-                }
-                Some(key)
+                Some(ask_for_proven_key(context, token)?)
             }
             None => None,
         };
         context.approve_admins(self.approval.as_deref())?;
+
         let credentials = context.connection.session().new_credentials(&password, key);
         let credentials = credentials.into_result()?;
         context.connection.on_each_node(Operation::Set, |request| {
@@ -74,13 +68,17 @@ impl TokenSignArgs {
     /// Requires `--change-quorum` if the user has a quorum key but no MFA yet. MFA and quorum
     /// approvals share one key, so registering would replace it.
     fn check_quorum_key(&self, context: &mut Context<'_>) -> Result<(), Failure> {
-        let is_lost = |user: &User| {
-            user.name.eq_ignore_ascii_case(&self.username)
-                && LoginType::of(user.user_type) == self.role.login_type()
-                && user.has_quorum_key
-                && !user.has_second_factor
-        };
-        if !self.change_quorum && context.users()?.iter().any(is_lost) {
+        if self.change_quorum {
+            return Ok(());
+        }
+
+        let users = context.users()?;
+        let would_lose_key = users
+            .iter()
+            .filter(|user| user.name.eq_ignore_ascii_case(&self.username))
+            .filter(|user| LoginType::of(user.user_type) == self.role.login_type())
+            .any(|user| user.has_quorum_key && !user.has_second_factor);
+        if would_lose_key {
             return Err(Failure::new(
                 "This user has a key for quorum authentication, and one key serves both purposes. \
                  Use --change-quorum to replace it.",
@@ -88,4 +86,18 @@ impl TokenSignArgs {
         }
         Ok(())
     }
+}
+
+/// Has the user sign the tokens in `token_file`, asks for the public key, and checks the signatures
+/// against it.
+fn ask_for_proven_key(context: &mut Context<'_>, token_file: &Path) -> Result<QuorumKey, Failure> {
+    let signed = context.signed_tokens(token_file)?;
+    let path = context.ask_path("Enter public key PEM file path:")?.unwrap_or_default();
+    let key = QuorumKey::new(&context.read_public_key(&path)?)
+        .map_err(|_| Failure::new("A second factor needs an RSA public key of 2048 bits."))?;
+
+    if !signed.iter().all(|(message, signature)| key.verifies(message, signature)) {
+        return Err(Failure::new("The tokens are not signed with the private key of the pair."));
+    }
+    Ok(key)
 }

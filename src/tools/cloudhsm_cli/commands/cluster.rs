@@ -41,24 +41,37 @@ fn activate(context: &mut Context<'_>, password: Option<String>) -> CommandResul
     // Read the password before checking the cluster's state. Otherwise, a failed check would leave
     // an already typed password in the input, where it would run as the next command.
     let password = context.password(password, true)?;
-    let mut users = context.users()?.into_iter();
-    let first = users.find(|user| user.user_type == UserType::PrecryptoOfficer);
-    let first = first.ok_or_else(|| Failure::new("Cluster has already been activated"))?;
-    let mut users = context.connection.session().vendor().first_users().into_iter();
-    let initial = users.find(|user| user.user_type == UserType::PrecryptoOfficer);
-    let initial = initial.map(|user| user.password).unwrap_or_default();
-    let role = LoginType::PrecryptoOfficer;
-    context.connection.log_in(role, &first.name, &initial)?;
-    let credentials = context.connection.session().new_credentials(&password, None).into_result();
-    let activated = credentials.map_err(Failure::from).and_then(|credentials| {
-        let request = |request: &mut kmu_hsm::Admitted<'_>| {
-            request.change_password(role, &first.name, &credentials)
-        };
-        context.connection.on_each_node(Operation::Set, request)
-    });
+
+    let users = context.users()?;
+    let Some(officer) = users.iter().find(|user| user.user_type == UserType::PrecryptoOfficer)
+    else {
+        return Err(Failure::new("Cluster has already been activated"));
+    };
+    let factory_users = context.connection.session().vendor().first_users();
+    let factory_password = factory_users
+        .into_iter()
+        .find(|user| user.user_type == UserType::PrecryptoOfficer)
+        .map(|user| user.password)
+        .unwrap_or_default();
+
+    context.connection.log_in(LoginType::PrecryptoOfficer, &officer.name, &factory_password)?;
+    let result = set_first_password(context, &officer.name, &password);
+    // Log out even if the password was rejected.
     context.connection.log_out()?;
-    activated?;
+    result?;
     success("Cluster activation successful")
+}
+
+fn set_first_password(
+    context: &mut Context<'_>,
+    name: &str,
+    password: &str,
+) -> Result<(), Failure> {
+    let credentials = context.connection.session().new_credentials(password, None).into_result()?;
+    context.connection.on_each_node(Operation::Set, |request| {
+        request.change_password(LoginType::PrecryptoOfficer, name, &credentials)
+    })?;
+    Ok(())
 }
 
 #[derive(Serialize)]
@@ -82,38 +95,48 @@ struct Hsm {
 }
 
 fn list_hsms(context: &mut Context<'_>) -> CommandResult {
-    let send = |request: &mut kmu_hsm::Admitted<'_>| request.hsm_information();
-    let found = context.connection.on_each_node(Operation::Read, send)?;
+    let hsms = context.connection.on_each_node(Operation::Read, |node| node.hsm_information())?;
     let hsm_type = context.connection.session().hsm_type();
     let hsm_type = hsm_type.map_err(|error| Failure::new(error.to_string()))?;
-    success(Hsms { hsms: found.into_iter().map(|hsm| Hsm::new(hsm_type, hsm)).collect() })
+    success(Hsms { hsms: hsms.into_iter().map(|hsm| Hsm::new(hsm_type, hsm)).collect() })
 }
 
 impl Hsm {
     fn new(hsm_type: HsmType, hsm: HsmInformation) -> Self {
-        let (model, [hardware, revision], [major, minor, build], firmware_id) =
-            if hsm_type == HsmType::Hsm1 {
-                let firmware_id = "CNN35XX-NFBE-FW-2.06-16";
-                ("NITROX-III CNN35XX-NFBE", ["5", "3"], ["2", "6", "16"], firmware_id)
-            } else {
-                // The zeros are placeholders: the real hardware version and firmware build number
-                // haven't been published.
-                ("LS2", ["0", "0"], ["10", "23", "0"], "MARVELL-LS2-FW-10.23-0")
-            };
-        Self {
-            vendor: "Marvell Semiconductors, Inc.",
-            model,
-            serial_number: hsm.serial_number,
-            hardware_version_major: hardware,
-            hardware_version_minor: revision,
-            firmware_version_major: major,
-            firmware_version_minor: minor,
-            firmware_build_number: build,
-            firmware_id,
-            fips_state: match hsm.fips_state {
-                FipsState::SingleFactor => "2 [FIPS mode with single factor authentication]",
-                FipsState::Off => "0 [non-FIPS mode with single factor authentication]",
-            },
+        let vendor = "Marvell Semiconductors, Inc.";
+        let fips_state = match hsm.fips_state {
+            FipsState::SingleFactor => "2 [FIPS mode with single factor authentication]",
+            FipsState::Off => "0 [non-FIPS mode with single factor authentication]",
+        };
+
+        if hsm_type == HsmType::Hsm1 {
+            Self {
+                vendor,
+                model: "NITROX-III CNN35XX-NFBE",
+                serial_number: hsm.serial_number,
+                hardware_version_major: "5",
+                hardware_version_minor: "3",
+                firmware_version_major: "2",
+                firmware_version_minor: "6",
+                firmware_build_number: "16",
+                firmware_id: "CNN35XX-NFBE-FW-2.06-16",
+                fips_state,
+            }
+        } else {
+            // The zeros are placeholders: the real hardware version and firmware build number
+            // haven't been published.
+            Self {
+                vendor,
+                model: "LS2",
+                serial_number: hsm.serial_number,
+                hardware_version_major: "0",
+                hardware_version_minor: "0",
+                firmware_version_major: "10",
+                firmware_version_minor: "23",
+                firmware_build_number: "0",
+                firmware_id: "MARVELL-LS2-FW-10.23-0",
+                fips_state,
+            }
         }
     }
 }

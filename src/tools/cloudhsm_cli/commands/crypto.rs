@@ -167,26 +167,31 @@ impl SignCommand {
 
 impl VerifyCommand {
     fn run(self, context: &mut Context<'_>) -> CommandResult {
-        let (VerifyArgs { message, signature }, scheme) = match self {
-            Self::Ecdsa(signed) => (signed, HashScheme::Ecdsa),
-            Self::Ed25519ph(signed) => (signed, HashScheme::Ed25519ph),
+        match self {
+            Self::Ecdsa(signed) => signed.verify(context, HashScheme::Ecdsa),
+            Self::Ed25519ph(signed) => signed.verify(context, HashScheme::Ed25519ph),
             Self::Ed25519 { message, signature } => {
                 let request =
                     message.request(context, MessageScheme::Ed25519, ApprovalArgs::default())?;
-                return request.verify(context, &signature);
+                request.verify(context, &signature)
             }
             Self::MlDsa { message, options, signature } => {
                 let request =
                     message.request(context, options.scheme(), ApprovalArgs::default())?;
-                return request.verify(context, &signature);
+                request.verify(context, &signature)
             }
-            Self::RsaPkcs(signed) => (signed, HashScheme::Pkcs1),
+            Self::RsaPkcs(signed) => signed.verify(context, HashScheme::Pkcs1),
             Self::RsaPkcsPss { signed, pss } => {
                 let scheme = pss.scheme(signed.message.hash_function)?;
-                (signed, scheme)
+                signed.verify(context, scheme)
             }
-        };
-        message.request(context, scheme)?.verify(context, &signature)
+        }
+    }
+}
+
+impl VerifyArgs {
+    fn verify(self, context: &mut Context<'_>, scheme: HashScheme) -> CommandResult {
+        self.message.request(context, scheme)?.verify(context, &self.signature)
     }
 }
 
@@ -209,23 +214,26 @@ impl SignArgs {
         if scheme == HashScheme::Ed25519ph && self.hash_function != HashFunction::Sha512 {
             return Err(Failure::new("Ed25519ph needs --hash-function sha512."));
         }
+
         let data = self.data.read(context)?;
         let hash = self.hash_function.hash();
-        let length = scheme.hash(hash, b"").len();
-        match self.data_type {
-            DataType::Raw => Ok(scheme.hash(hash, &data)),
-            DataType::Digest if data.len() == length => Ok(data),
-            DataType::Digest => Err(match scheme {
-                HashScheme::Pkcs1 => {
-                    Failure::new("The data is not a DigestInfo of this hash function.")
-                }
-                _ => Failure::new(format!(
-                    "A digest of this hash function has {length} bytes, but the data has {}. Write \
-                     it in binary, as openssl dgst -binary does, and not in hexadecimal digits.",
-                    data.len()
-                )),
-            }),
+        if self.data_type == DataType::Raw {
+            return Ok(scheme.hash(hash, &data));
         }
+
+        // Every digest has the same length, so measure that of an empty message.
+        let length = scheme.hash(hash, b"").len();
+        if data.len() == length {
+            return Ok(data);
+        }
+        if scheme == HashScheme::Pkcs1 {
+            return Err(Failure::new("The data is not a DigestInfo of this hash function."));
+        }
+        Err(Failure::new(format!(
+            "A digest of this hash function has {length} bytes, but the data has {}. Write it in \
+             binary, as openssl dgst -binary does, and not in hexadecimal digits.",
+            data.len()
+        )))
     }
 }
 

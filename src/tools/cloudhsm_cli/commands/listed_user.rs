@@ -15,7 +15,7 @@ pub struct ListedUser {
     cluster_coverage: &'static str,
 }
 
-#[derive(Serialize)]
+#[derive(PartialEq, Eq, Serialize)]
 struct Strategy {
     strategy: &'static str,
     status: &'static str,
@@ -27,34 +27,47 @@ const INCONSISTENT: &str = "inconsistent";
 impl ListedUser {
     /// Describes a user whose record is identical on every HSM.
     pub fn new(user: &User) -> Self {
-        Self::from_versions(user, &[], true)
-    }
-
-    /// Merges `user` with its copies on the other HSMs, marking the fields that differ.
-    pub fn from_versions(user: &User, others: &[&User], is_everywhere: bool) -> Self {
-        let common = |value: fn(&User) -> &'static str| {
-            let is_same = others.iter().all(|other| value(other) == value(user));
-            if is_same { value(user) } else { INCONSISTENT }
-        };
-        let strategy = |status: &'static str| {
-            let strategy = Strategy { strategy: "token-sign", status };
-            (!status.is_empty()).then_some(strategy).into_iter().collect()
-        };
         Self {
             username: user.name.to_lowercase(),
-            role: common(|user| match user.user_type {
+            role: match user.user_type {
                 UserType::CryptoUser => "crypto-user",
                 UserType::CryptoOfficer | UserType::PrimaryCryptoOfficer => "admin",
                 UserType::ApplianceUser => "internal(APPLIANCE_USER)",
                 UserType::PrecryptoOfficer => "unactivated-admin",
-            }),
-            locked: common(|user| match user.login_failures >= MAX_LOGIN_FAILURES {
-                true => "true",
-                false => "false",
-            }),
-            mfa: strategy(common(|user| if user.has_second_factor { "enabled" } else { "" })),
-            quorum: strategy(common(|user| if user.has_quorum_key { "enabled" } else { "" })),
-            cluster_coverage: if is_everywhere { "full" } else { INCONSISTENT },
+            },
+            locked: if user.login_failures >= MAX_LOGIN_FAILURES { "true" } else { "false" },
+            mfa: if user.has_second_factor { token_sign("enabled") } else { Vec::new() },
+            quorum: if user.has_quorum_key { token_sign("enabled") } else { Vec::new() },
+            cluster_coverage: "full",
         }
     }
+
+    /// Merges `user` with its copies on the other HSMs, marking the fields that differ.
+    pub fn from_versions(user: &User, others: &[&User], is_everywhere: bool) -> Self {
+        let mut merged = Self::new(user);
+        for other in others {
+            let other = Self::new(other);
+            if other.role != merged.role {
+                merged.role = INCONSISTENT;
+            }
+            if other.locked != merged.locked {
+                merged.locked = INCONSISTENT;
+            }
+            if other.mfa != merged.mfa {
+                merged.mfa = token_sign(INCONSISTENT);
+            }
+            if other.quorum != merged.quorum {
+                merged.quorum = token_sign(INCONSISTENT);
+            }
+        }
+
+        if !is_everywhere {
+            merged.cluster_coverage = INCONSISTENT;
+        }
+        merged
+    }
+}
+
+fn token_sign(status: &'static str) -> Vec<Strategy> {
+    vec![Strategy { strategy: "token-sign", status }]
 }

@@ -1,9 +1,10 @@
 //! The `cluster mtls` subcommands, which manage trust anchors and the enforcement of mutual TLS.
 
+use std::path::Path;
+
 use super::prelude::*;
 use kmu_cluster_setup::text::utf8;
 use kmu_cluster_setup::typography;
-use kmu_hsm::TrustAnchor;
 
 #[derive(Subcommand)]
 pub enum Mtls {
@@ -84,42 +85,32 @@ impl Mtls {
                 context.approve_admins(approval.as_deref())?;
                 deregister(context, certificate_reference)
             }
-            Self::GetEnforcement => {
-                let request = context.begin(Operation::Read);
-                let is_enforced = request.is_mutual_tls_enforced().into_result()?;
-                success(Enforcement {
-                    level: if is_enforced {
-                        EnforcementLevel::Cluster
-                    } else {
-                        EnforcementLevel::None
-                    },
-                })
-            }
+            Self::GetEnforcement => get_enforcement(context),
             Self::ListTrustAnchors => success(Anchors { trust_anchors: list(context)? }),
             Self::RegisterTrustAnchor { path, approval } => {
-                let chain = utf8(&context.read(&path)?);
-                context.approve_admins(approval.as_deref())?;
-                let chain = String::from_utf8_lossy(&chain);
-                register(context, &chain).inspect_err(|_| {
-                    if let Some(cause) = typography::in_text(&chain) {
-                        context.console.warn(&format!("{}: {cause}", path.display()));
-                    }
-                })
+                register_file(context, &path, approval.as_deref())
             }
             Self::SetEnforcement { level, approval } => {
                 context.approve_admins(approval.as_deref())?;
-                context
-                    .connection
-                    .enforce_mutual_tls(matches!(level, EnforcementLevel::Cluster))?;
-                done(match level {
-                    EnforcementLevel::None => "Mtls enforcement level set to None successfully",
-                    EnforcementLevel::Cluster => {
-                        "Mtls enforcement level set to Cluster successfully"
-                    }
-                })
+                set_enforcement(context, level)
             }
         }
     }
+}
+
+fn get_enforcement(context: &mut Context<'_>) -> CommandResult {
+    let is_enforced = context.begin(Operation::Read).is_mutual_tls_enforced().into_result()?;
+    let level = if is_enforced { EnforcementLevel::Cluster } else { EnforcementLevel::None };
+    success(Enforcement { level })
+}
+
+fn set_enforcement(context: &mut Context<'_>, level: EnforcementLevel) -> CommandResult {
+    let is_enforced = matches!(level, EnforcementLevel::Cluster);
+    context.connection.enforce_mutual_tls(is_enforced)?;
+    done(match level {
+        EnforcementLevel::None => "Mtls enforcement level set to None successfully",
+        EnforcementLevel::Cluster => "Mtls enforcement level set to Cluster successfully",
+    })
 }
 
 fn parse_reference(text: &str) -> Result<u8, String> {
@@ -134,31 +125,55 @@ fn format_reference(reference: u8) -> String {
     format!("{reference:#04x}")
 }
 
+/// Registers the trust anchor at `path`. If that fails, also warns about any typographic characters
+/// in the file, which are a likely cause.
+fn register_file(context: &mut Context<'_>, path: &Path, approval: Option<&Path>) -> CommandResult {
+    let contents = utf8(&context.read(path)?);
+    let chain = String::from_utf8_lossy(&contents);
+    context.approve_admins(approval)?;
+
+    let result = register(context, &chain);
+    if result.is_err()
+        && let Some(cause) = typography::in_text(&chain)
+    {
+        context.console.warn(&format!("{}: {cause}", path.display()));
+    }
+    result
+}
+
 fn register(context: &mut Context<'_>, chain: &str) -> CommandResult {
-    let register = |node: &mut kmu_hsm::Admitted<'_>| node.register_trust_anchor(chain);
-    let nodes = context.connection.on_each_node(Operation::Create, register)?;
-    let count = nodes.iter().filter(|(_, is_new)| *is_new).count();
-    if count == 0 {
+    let registrations = context
+        .connection
+        .on_each_node(Operation::Create, |node| node.register_trust_anchor(chain))?;
+
+    let new_count = registrations.iter().filter(|(_, is_new)| *is_new).count();
+    if new_count == 0 {
         return Err(Failure::new("Invalid Certificate: Trust anchor already exists."));
     }
-    if count < nodes.len() {
+    if new_count < registrations.len() {
         // Some nodes already had this trust anchor. The real tool reports that as a failure, even
         // though the anchor has now been registered on the other nodes.
         return Err(Failure::new(
             "Certificate error received from Hsm. Trust anchor is already installed in Hsm.",
         ));
     }
-    let reference = nodes.first().map(|(reference, _)| format_reference(*reference));
-    let mut anchors = list(context)?.into_iter();
-    let anchor = anchors.find(|anchor| Some(&anchor.certificate_reference) == reference.as_ref());
-    success(OneAnchor { trust_anchor: anchor.ok_or_else(|| Failure::new("The anchor is gone."))? })
+
+    let (number, _) = registrations[0];
+    let reference = format_reference(number);
+    match list(context)?.into_iter().find(|anchor| anchor.certificate_reference == reference) {
+        Some(trust_anchor) => success(OneAnchor { trust_anchor }),
+        None => Err(Failure::new("The anchor is gone.")),
+    }
 }
 
 fn deregister(context: &mut Context<'_>, reference: u8) -> CommandResult {
-    let deregister = |node: &mut kmu_hsm::Admitted<'_>| node.deregister_trust_anchor(reference);
-    let nodes = context.connection.on_each_node(Operation::Delete, deregister)?;
+    let removals = context
+        .connection
+        .on_each_node(Operation::Delete, |node| node.deregister_trust_anchor(reference))?;
+    let was_registered = removals.contains(&true);
+
     let reference = format_reference(reference);
-    if !nodes.contains(&true) {
+    if !was_registered {
         return Err(Failure::new(format!(
             "There is no trust anchor with reference {reference}. Use cluster mtls \
              list-trust-anchors."
@@ -170,13 +185,15 @@ fn deregister(context: &mut Context<'_>, reference: u8) -> CommandResult {
 fn list(context: &mut Context<'_>) -> Result<Vec<ListedAnchor>, Failure> {
     let nodes = context.connection.node_ids();
     let anchors = context.begin(Operation::Read).trust_anchors().into_result()?;
-    let listed = |anchor: TrustAnchor| {
+
+    let mut listed = Vec::new();
+    for anchor in anchors {
         let is_everywhere = nodes.iter().all(|node| anchor.nodes.contains(node));
-        ListedAnchor {
+        listed.push(ListedAnchor {
             certificate_reference: format_reference(anchor.reference),
             certificate: anchor.certificate,
             cluster_coverage: if is_everywhere { "full" } else { "inconsistent" },
-        }
-    };
-    Ok(anchors.into_iter().map(listed).collect())
+        });
+    }
+    Ok(listed)
 }

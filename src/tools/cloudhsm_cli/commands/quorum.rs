@@ -1,5 +1,7 @@
 //! The `quorum token-sign` command.
 
+use std::path::Path;
+
 use super::prelude::*;
 use crate::tools::cloudhsm_cli::quorum_file::{QuorumFile, RegistrationFile};
 use kmu_hsm::names::Handle;
@@ -135,89 +137,121 @@ impl QuorumCommand {
             TokenSignCommand::List => list(context),
             TokenSignCommand::ListQuorumValues => list_values(context),
             TokenSignCommand::SetQuorumValue { service, value, approval } => {
-                if !(1..=8).contains(&value) {
-                    let reason = "A quorum value is 2 to 8, or 1 to end the approvals.";
-                    return Err(Failure::new(reason));
-                }
-                context.approve_admins(approval.as_deref())?;
-                let set = |request: &mut kmu_hsm::Admitted<'_>| match service {
-                    AdminService::User => request.set_m_value(Service::ManageUsers, value),
-                    AdminService::Quorum => request.set_m_value(Service::ManageQuorum, value),
-                    AdminService::Cluster => request.set_cluster_m_value(value),
-                };
-                context.connection.on_each_node(Operation::Set, set)?;
-                success("Set Quorum Value successful")
+                set_value(context, service, value, approval.as_deref())
             }
         }
     }
 }
 
-/// The quorum services. Each row holds the `--service` value, its name in responses, and the HSM
-/// service and key handle to request a token for.
-///
-/// For `key-usage` and `key-management`, the selected key's handle is used instead. `registration`
-/// has no row because the HSM has no such service.
-const SERVICES: [(TokenService, &str, Service, Handle); 5] = [
-    (TokenService::User, "user", Service::ManageUsers, Handle(0)),
-    (TokenService::Cluster, "cluster", Service::ManageQuorum, WHOLE_CLUSTER),
-    (TokenService::Quorum, "quorum", Service::ManageQuorum, Handle(0)),
-    (TokenService::KeyUsage, "key-usage", Service::UseKey, Handle(0)),
-    (TokenService::KeyManagement, "key-management", Service::ManageKey, Handle(0)),
-];
+fn set_value(
+    context: &mut Context<'_>,
+    service: AdminService,
+    value: u8,
+    approval: Option<&Path>,
+) -> CommandResult {
+    if !(1..=8).contains(&value) {
+        return Err(Failure::new("A quorum value is 2 to 8, or 1 to end the approvals."));
+    }
+    context.approve_admins(approval)?;
 
-/// The name of a token's service in responses.
-fn name(token: &Token) -> &'static str {
-    let is_match = |service: Service, key: Handle| {
-        service == token.service && (key != WHOLE_CLUSTER || key == token.key)
-    };
-    SERVICES.iter().find(|row| is_match(row.2, row.3)).map_or("", |row| row.1)
+    context.connection.on_each_node(Operation::Set, |request| match service {
+        AdminService::User => request.set_m_value(Service::ManageUsers, value),
+        AdminService::Quorum => request.set_m_value(Service::ManageQuorum, value),
+        AdminService::Cluster => request.set_cluster_m_value(value),
+    })?;
+    success("Set Quorum Value successful")
+}
+
+/// The key handle in a token that applies to neither a key nor the whole cluster.
+const NO_KEY: Handle = Handle(0);
+
+/// The name in responses of a token for `service` and `key`.
+fn service_name(service: Service, key: Handle) -> &'static str {
+    match service {
+        Service::ManageUsers => "user",
+        Service::ManageQuorum if key == WHOLE_CLUSTER => "cluster",
+        Service::ManageQuorum => "quorum",
+        Service::UseKey => "key-usage",
+        Service::ManageKey => "key-management",
+    }
+}
+
+fn service_name_of(token: &Token) -> &'static str {
+    service_name(token.service, token.key)
 }
 
 fn list_values(context: &mut Context<'_>) -> CommandResult {
     let hsm_type = context.connection.session().hsm_type();
     let hsm_type = hsm_type.map_err(|error| Failure::new(error.to_string()))?;
+
     // The values are stored cluster-wide, so the first node's response is enough.
     let values =
         context.connection.on_each_node(Operation::Read, |request| request.list_m_values())?;
     let [user, quorum, cluster] = values.first().copied().unwrap_or([1; 3]);
-    let cluster = (hsm_type == HsmType::Hsm2m).then_some(cluster);
+    let cluster = if hsm_type == HsmType::Hsm2m { Some(cluster) } else { None };
     success(QuorumValues { user, quorum, cluster })
 }
 
 impl GenerateToken {
     fn run(self, context: &mut Context<'_>) -> CommandResult {
-        let known = SERVICES.iter().find(|row| row.0 == self.service);
-        let Some(&(_, name, service, subject)) = known else {
-            let (message, _) = context.connection.session().challenge();
-            context.write_token(&self.token, &RegistrationFile::new(&[message.to_vec()]))?;
-            return success(TokenPath { path: self.token });
+        let file = match self.service {
+            TokenService::User => admin_token(context, Service::ManageUsers, NO_KEY)?,
+            TokenService::Quorum => admin_token(context, Service::ManageQuorum, NO_KEY)?,
+            TokenService::Cluster => admin_token(context, Service::ManageQuorum, WHOLE_CLUSTER)?,
+            TokenService::KeyUsage => key_token(context, Service::UseKey, &self.filter)?,
+            TokenService::KeyManagement => key_token(context, Service::ManageKey, &self.filter)?,
+            TokenService::Registration => {
+                // The HSM has no such service. The token is just a random challenge.
+                let (message, _) = context.connection.session().challenge();
+                context.write_token(&self.token, &RegistrationFile::new(&[message.to_vec()]))?;
+                return success(TokenPath { path: self.token });
+            }
         };
-        let user = context.connection.session().user().map(|(_, name)| name.to_owned());
-        let user_name = user.unwrap_or_default();
-        let request = |key| GetToken { service, key, user_name, recreate: true };
-        let file = if service.is_officers() {
-            // Each node issues its own token, and one signature approves them all.
-            let request = request(subject);
-            let send = |node: &mut kmu_hsm::Admitted<'_>| node.get_token(&request);
-            let issued = context.connection.on_each_node(Operation::Token, send)?;
-            let records: Vec<_> = issued.into_iter().flat_map(|token| token.record).collect();
-            // The `user` service is called `user-management` in token files.
-            let name = if name == "user" { "user-management" } else { name };
-            QuorumFile::new(name, None, &records)
-        } else {
-            let key = context.select(&self.filter)?.handle;
-            let issued = context.begin(Operation::Token).get_token(&request(key)).into_result()?;
-            QuorumFile::new(name, Some(reference(key)), &issued.record)
-        };
+
         context.write_token(&self.token, &file)?;
         success(TokenPath { path: self.token })
     }
 }
 
+/// Requests a token for an admin service. Each node issues its own, and one signature approves them
+/// all.
+fn admin_token(
+    context: &mut Context<'_>,
+    service: Service,
+    key: Handle,
+) -> Result<QuorumFile, Failure> {
+    let request = GetToken { service, key, user_name: context.user_name(), recreate: true };
+    let tokens =
+        context.connection.on_each_node(Operation::Token, |node| node.get_token(&request))?;
+    let records: Vec<_> = tokens.into_iter().flat_map(|token| token.record).collect();
+
+    // The `user` service is called `user-management` in token files.
+    let name = match service {
+        Service::ManageUsers => "user-management",
+        _ => service_name(service, key),
+    };
+    Ok(QuorumFile::new(name, None, &records))
+}
+
+/// Requests a token for the key that `filter` selects.
+fn key_token(
+    context: &mut Context<'_>,
+    service: Service,
+    filter: &[String],
+) -> Result<QuorumFile, Failure> {
+    let user_name = context.user_name();
+    let key = context.select(filter)?.handle;
+
+    let request = GetToken { service, key, user_name, recreate: true };
+    let token = context.begin(Operation::Token).get_token(&request).into_result()?;
+    Ok(QuorumFile::new(service_name(service, key), Some(reference(key)), &token.record))
+}
+
 fn delete(context: &mut Context<'_>) -> CommandResult {
     if context.is_admin() {
-        let delete = |node: &mut kmu_hsm::Admitted<'_>| node.delete_tokens(DeleteTokens::AllOfUser);
-        context.connection.on_each_node(Operation::Token, delete)?;
+        context
+            .connection
+            .on_each_node(Operation::Token, |node| node.delete_tokens(DeleteTokens::AllOfUser))?;
     } else {
         context.begin(Operation::Token).delete_tokens(DeleteTokens::AllOfUser).into_result()?;
     }
@@ -225,29 +259,44 @@ fn delete(context: &mut Context<'_>) -> CommandResult {
 }
 
 fn list(context: &mut Context<'_>) -> CommandResult {
-    if !context.is_admin() {
-        let tokens = context.begin(Operation::Token).list_tokens().into_result()?;
-        let listed = |info: TokenInfo| ListedToken::Key {
-            username: info.requester.to_lowercase(),
-            service: name(&info.token),
-            key_reference: reference(info.token.key),
-            minimum_token_count: info.m_value,
-        };
-        return success(Tokens { tokens: tokens.into_iter().map(listed).collect() });
-    }
-    let nodes =
+    let tokens =
+        if context.is_admin() { list_admin_tokens(context)? } else { list_key_tokens(context)? };
+    success(Tokens { tokens })
+}
+
+fn list_key_tokens(context: &mut Context<'_>) -> Result<Vec<ListedToken>, Failure> {
+    let tokens = context.begin(Operation::Token).list_tokens().into_result()?;
+    let listed = tokens.into_iter().map(|info| ListedToken::Key {
+        username: info.requester.to_lowercase(),
+        service: service_name_of(&info.token),
+        key_reference: reference(info.token.key),
+        minimum_token_count: info.m_value,
+    });
+    Ok(listed.collect())
+}
+
+/// Lists the first node's tokens, and whether every node has a token for the same service.
+fn list_admin_tokens(context: &mut Context<'_>) -> Result<Vec<ListedToken>, Failure> {
+    let tokens_by_node =
         context.connection.on_each_node(Operation::Token, |request| request.list_tokens())?;
-    let listed = |info: &TokenInfo| {
-        let is_same = |other: &TokenInfo| name(&other.token) == name(&info.token);
-        let is_everywhere = nodes.iter().all(|node| node.iter().any(is_same));
-        ListedToken::Admins {
+    let Some(first_node_tokens) = tokens_by_node.first() else { return Ok(Vec::new()) };
+
+    let mut listed = Vec::new();
+    for info in first_node_tokens {
+        let service = service_name_of(&info.token);
+        let is_everywhere = tokens_by_node.iter().all(|tokens| has_token_for(tokens, service));
+        listed.push(ListedToken::Admins {
             username: info.requester.to_lowercase(),
-            service: name(&info.token),
+            service,
             approvals_required: info.m_value,
             number_of_approvals: info.approvers.len(),
             token_timeout_seconds: info.time_left / 1000,
             cluster_coverage: if is_everywhere { "full" } else { "inconsistent" },
-        }
-    };
-    success(Tokens { tokens: nodes.first().into_iter().flatten().map(listed).collect() })
+        });
+    }
+    Ok(listed)
+}
+
+fn has_token_for(tokens: &[TokenInfo], service: &str) -> bool {
+    tokens.iter().any(|info| service_name_of(&info.token) == service)
 }

@@ -32,14 +32,16 @@ impl Registration {
         let key = QuorumKey::new(&key).map_err(|_| {
             Failure::new("Quorum authentication needs an RSA public key of 2048 bits.")
         })?;
+
         let signed = context.read_token::<RegistrationFile>(&signed_token)?.signed()?;
         let is_signed = |(message, signature): &SignedMessage| key.verifies(message, signature);
         if signed.is_empty() || !signed.iter().all(is_signed) {
             return Err(Failure::new("The token is not signed with the private key of the pair."));
         }
+
         context.begin(Operation::Set).register_own_key(&key).into_result()?;
-        let user = context.connection.session().user().map(|(_, name)| name.to_owned());
+
         let role = if context.is_admin() { Role::Admin } else { Role::CryptoUser };
-        success(NamedUser::new(&user.unwrap_or_default(), role))
+        success(NamedUser::new(&context.user_name(), role))
     }
 }

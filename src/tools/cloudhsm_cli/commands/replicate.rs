@@ -8,6 +8,9 @@ use crate::tools::cloudhsm_cli::described_key::DescribedKey;
 use kmu_client::request;
 use kmu_hsm::{Reason, Status};
 
+const INCONSISTENT_KEY: &str = "The selected key is not synchronized throughout the cluster";
+const INCONSISTENT_USER: &str = "Specified user is inconsistent across the cluster";
+
 /// The options shared by `key replicate` and `user replicate`.
 #[derive(Args)]
 pub struct ClusterIds {
@@ -61,7 +64,8 @@ fn destination<'a>(context: &mut Context<'a>) -> Result<&'a mut Connection, Fail
     context.destination.take().ok_or_else(|| Failure::new("There is no destination."))
 }
 
-/// Converts a failed replication to the real tool's error message.
+/// Converts a failed replication to the real tool's error message. `what` is `Key` or `User`, and
+/// `inconsistent` is the message for an original that isn't on every HSM.
 fn replication_failure(status: Status, what: &str, inconsistent: &str) -> Failure {
     let advice = match status.reason() {
         Some(Reason::NotEverywhere) => return Failure::new(inconsistent),
@@ -73,6 +77,7 @@ fn replication_failure(status: Status, what: &str, inconsistent: &str) -> Failur
         }
         _ => return status.into(),
     };
+
     let nodes = status.nodes.as_deref().unwrap_or_default();
     let failed = nodes.iter().filter(|node| node.code == status.code).count();
     let reason = format!("{what} replicate failed on {failed} of {} connections", nodes.len());
@@ -86,15 +91,15 @@ impl ReplicateKey {
         let request = request(context.connection.command, Operation::Create);
         let mut source = context.connection.session().begin(request);
         let mut target = connection.session().begin_without_fault();
-        let copy = source.replicate_key(key, &mut target).into_result().map_err(|status| {
-            replication_failure(
-                status,
-                "Key",
-                "The selected key is not synchronized throughout the cluster",
-            )
-        })?;
-        let console = &mut *context.console;
-        let key = Context { connection, destination: None, console }.describe_one(copy)?.key;
+
+        let copy = source
+            .replicate_key(key, &mut target)
+            .into_result()
+            .map_err(|status| replication_failure(status, "Key", INCONSISTENT_KEY))?;
+
+        let mut target_context =
+            Context { connection, destination: None, console: &mut *context.console };
+        let key = target_context.describe_one(copy)?.key;
         success(CopiedKey { key, message: "Successfully replicated key" })
     }
 }
@@ -105,16 +110,13 @@ impl ReplicateUser {
         let request = request(context.connection.command, Operation::Create);
         let mut source = context.connection.session().begin(request);
         let mut target = connection.session().begin_without_fault();
+
         let role = self.role.login_type();
-        source.replicate_user(role, &self.username, &mut target).into_result().map_err(
-            |status| {
-                replication_failure(
-                    status,
-                    "User",
-                    "Specified user is inconsistent across the cluster",
-                )
-            },
-        )?;
+        source
+            .replicate_user(role, &self.username, &mut target)
+            .into_result()
+            .map_err(|status| replication_failure(status, "User", INCONSISTENT_USER))?;
+
         let user = target.find_user(&self.username).into_result()?;
         success(CopiedUser {
             user: ListedUser::new(&user),

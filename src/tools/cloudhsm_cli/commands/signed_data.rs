@@ -58,6 +58,7 @@ impl SignatureRequest {
             checked.map_err(|error| Failure::new(format!("invalid mechanism: {error}.")))?;
         }
         context.approve(self.approval.as_deref())?;
+
         let mut request = context.begin(Operation::Use);
         let signature = request.sign_with(key.handle, self.scheme, &self.data).into_result()?;
         success(NewSignature {
@@ -67,20 +68,22 @@ impl SignatureRequest {
     }
 
     pub fn verify(self, context: &mut Context<'_>, signature: &SignatureArgs) -> CommandResult {
-        let (path, text) = (signature.signature_path.as_deref(), signature.signature.as_deref());
-        let signature = context.read_file_or_base64(path, text, "--signature")?;
+        let signature = signature.read(context)?;
         let key = context.select_for(&self.key_filter, Attribute::Verify)?;
         self.check_key(&key, Class::Public)?;
+
         let mut request = context.begin(Operation::Use);
-        match request.verify_with(key.handle, self.scheme, &self.data, &signature).into_result()? {
-            true => done("Signature verified successfully"),
-            false => Err(Failure::new("Signature verification failed")),
+        let is_valid =
+            request.verify_with(key.handle, self.scheme, &self.data, &signature).into_result()?;
+        if !is_valid {
+            return Err(Failure::new("Signature verification failed"));
         }
+        done("Signature verified successfully")
     }
 
     /// Checks that `key` is of `class` and that its type matches the signature scheme.
     fn check_key(&self, key: &Key, class: Class) -> Result<(), Failure> {
-        let (matches, name) = match self.scheme {
+        let (has_right_type, name) = match self.scheme {
             SignatureScheme::Hash(HashScheme::Ecdsa) => {
                 (key.key_type == KeyType::Ec && !key.is_edwards(), "EC")
             }
@@ -89,9 +92,10 @@ impl SignatureRequest {
             SignatureScheme::Message(_) => (key.parameter_set().is_some(), "ML-DSA"),
             _ => (key.key_type == KeyType::Rsa, "RSA"),
         };
-        if matches && key.class == class {
+        if has_right_type && key.class == class {
             return Ok(());
         }
+
         let reference = reference(key.handle);
         let reason = format!("This needs the {class} key of an {name} pair, but not {reference}.");
         Err(Failure::new(reason))
@@ -101,5 +105,12 @@ impl SignatureRequest {
 impl InputData {
     pub fn read(&self, context: &Context<'_>) -> Result<Vec<u8>, Failure> {
         context.read_file_or_base64(self.data_path.as_deref(), self.data.as_deref(), "--data")
+    }
+}
+
+impl SignatureArgs {
+    fn read(&self, context: &Context<'_>) -> Result<Vec<u8>, Failure> {
+        let path = self.signature_path.as_deref();
+        context.read_file_or_base64(path, self.signature.as_deref(), "--signature")
     }
 }

@@ -11,7 +11,7 @@ use super::replicate::ReplicateUser;
 use super::{NamedUser, Role};
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::user::{LoginType, MAX_NAME_LENGTH, User, UserType};
-use kmu_hsm::{Answer, Status};
+use kmu_hsm::{Answer, Credentials, Status};
 
 #[derive(Subcommand)]
 pub enum UserCommand {
@@ -95,59 +95,88 @@ impl CredentialArgs {
         let Self { account: Account { username, role, approval }, password } = self;
         // List the users before prompting for the password. If the new user is missing now but
         // exists when it is created below, another admin must have added it in between.
-        let known = context.connection.on_nodes(None, |request| request.list_users());
+        let users_by_node = context.connection.on_nodes(None, |request| request.list_users());
         // Read the password before validating anything. Otherwise, an early error would leave an
         // already typed password in the input, where it would run as the next command.
         let password = context.password(password, true)?;
+
         let name = username.to_lowercase();
-        let roles = known_roles(known, &name, role);
+        let roles = existing_roles(users_by_node, &name, role);
         let credentials = context.connection.session().new_credentials(&password, None);
         let credentials = credentials.into_result().map_err(Failure::from);
-        let (roles, credentials) = context.combine(roles, ("the password", credentials))?;
+        let (roles, credentials) = context.combine(roles, credentials, "the password")?;
         context.approve_admins(approval.as_deref())?;
-        let user_type = match role {
-            Role::CryptoUser => UserType::CryptoUser,
-            Role::Admin => UserType::CryptoOfficer,
-        };
-        let mut lacks_user = roles.iter().map(Option::is_none);
-        let mut is_created_concurrently = false;
-        context.connection.on_each_node(Operation::Create, |request| {
-            let lacked_user = lacks_user.next() == Some(true);
-            if is_created_concurrently {
-                return Answer { status: Status::local(ReturnCode::USER_EXISTS), value: None };
-            }
-            let answer = request.create_user(user_type, &name, &credentials);
-            // The user was missing from this node earlier but exists now, so another admin is
-            // creating it at the same time. Leave the remaining nodes to that admin.
-            is_created_concurrently = lacked_user && answer.status.code == ReturnCode::USER_EXISTS;
-            answer
-        })?;
+
+        create_on_each_node(context, &name, role, &credentials, &roles)?;
         success(NamedUser::new(&name, role))
     }
 }
 
+/// Creates a user node by node. `earlier_roles` has the user's role on each node when the command
+/// began, or `None` where the user was missing.
+fn create_on_each_node(
+    context: &mut Context<'_>,
+    name: &str,
+    role: Role,
+    credentials: &Credentials,
+    earlier_roles: &[Option<LoginType>],
+) -> Result<(), Failure> {
+    let user_type = match role {
+        Role::CryptoUser => UserType::CryptoUser,
+        Role::Admin => UserType::CryptoOfficer,
+    };
+
+    let mut earlier_roles = earlier_roles.iter();
+    let mut is_created_concurrently = false;
+    context.connection.on_each_node(Operation::Create, |request| {
+        if is_created_concurrently {
+            return Answer { status: Status::local(ReturnCode::USER_EXISTS), value: None };
+        }
+        let answer = request.create_user(user_type, name, credentials);
+
+        // If the user was missing from this node earlier but exists now, another admin is creating
+        // it at the same time. Leave the remaining nodes to that admin.
+        let was_missing = earlier_roles.next().is_some_and(Option::is_none);
+        is_created_concurrently = was_missing && answer.status.code == ReturnCode::USER_EXISTS;
+        answer
+    })?;
+    Ok(())
+}
+
 /// Checks that user `name` can be created with `role`, and returns its current role on each node
-/// (`None` where it doesn't exist). `known` is the result of listing each node's users.
+/// (`None` where it doesn't exist). `users_by_node` is the result of listing each node's users.
 ///
 /// Fails if the name is invalid, the listing failed, the user already exists on every node, or any
 /// node has the user with a different role.
-fn known_roles(
-    known: Result<Vec<Vec<User>>, Failure>,
+fn existing_roles(
+    users_by_node: Result<Vec<Vec<User>>, Failure>,
     name: &str,
     role: Role,
 ) -> Result<Vec<Option<LoginType>>, Failure> {
-    let allowed = |letter: char| letter.is_ascii_alphanumeric() || letter == '_';
-    if !(1..=MAX_NAME_LENGTH).contains(&name.len()) || !name.chars().all(allowed) {
+    if !is_valid_name(name) {
         return Err(Failure::new("A username has up to 31 letters, digits and underscores."));
     }
-    let same = |users: &Vec<User>| {
-        let user = users.iter().find(|user| user.name.eq_ignore_ascii_case(name));
-        user.map(|user| LoginType::of(user.user_type))
-    };
-    let roles: Vec<_> = known?.iter().map(same).collect();
-    let is_missing = roles.iter().all(|known| known.is_none_or(|it| it == role.login_type()))
-        && roles.contains(&None);
-    if is_missing { Ok(roles) } else { Err(Status::local(ReturnCode::USER_EXISTS).into()) }
+
+    let mut roles = Vec::new();
+    for users in users_by_node? {
+        roles.push(find_user(&users, name).map(|user| LoginType::of(user.user_type)));
+    }
+
+    let is_everywhere = roles.iter().all(Option::is_some);
+    let has_other_role = roles.iter().flatten().any(|existing| *existing != role.login_type());
+    if is_everywhere || has_other_role {
+        return Err(Status::local(ReturnCode::USER_EXISTS).into());
+    }
+    Ok(roles)
+}
+
+fn is_valid_name(name: &str) -> bool {
+    (1..=MAX_NAME_LENGTH).contains(&name.len())
+        && name.chars().all(|character| character.is_ascii_alphanumeric() || character == '_')
+}
+
+fn find_user<'a>(users: &'a [User], name: &str) -> Option<&'a User> {
+    users.iter().find(|user| user.name.eq_ignore_ascii_case(name))
 }
 
 impl ChangePasswordArgs {
@@ -155,25 +184,36 @@ impl ChangePasswordArgs {
         let CredentialArgs { account: Account { username, role, approval }, password } = self.new;
         let password = context.password(password, true)?;
         context.approve_admins(approval.as_deref())?;
-        let credentials = context.connection.session().new_credentials(&password, None);
-        let mut credentials = credentials.into_result().inspect_err(|_| {
-            let is_match = |user: &User| user.name.eq_ignore_ascii_case(&username);
-            // The password is invalid. Check the user name too, so that both mistakes are reported
-            // at once. If listing the users fails, report just the password error.
-            if context.users().is_ok_and(|users| !users.iter().any(is_match)) {
-                context.console.warn("--username is also invalid; run user list to see the users");
+
+        let answer = context.connection.session().new_credentials(&password, None);
+        let mut credentials = match answer.into_result() {
+            Ok(credentials) => credentials,
+            Err(invalid_password) => {
+                warn_if_unknown_user(context, &username);
+                return Err(invalid_password.into());
             }
-        })?;
+        };
         if !self.deregister_mfa.unwrap_or_default() {
             credentials = credentials.with_old_factor();
         }
         if self.deregister_quorum.unwrap_or_default() {
             credentials = credentials.without_quorum_key();
         }
+
         context.connection.on_each_node(Operation::Set, |request| {
             request.change_password(role.login_type(), &username, &credentials)
         })?;
         success(NamedUser::new(&username, role))
+    }
+}
+
+/// Checks the user name after another option was rejected, so that both errors are reported at
+/// once. Does nothing if the users can't be listed.
+fn warn_if_unknown_user(context: &mut Context<'_>, name: &str) {
+    if let Ok(users) = context.users()
+        && find_user(&users, name).is_none()
+    {
+        context.console.warn("--username is also invalid; run user list to see the users");
     }
 }
 
@@ -193,19 +233,23 @@ struct Users {
 }
 
 fn list(context: &mut Context<'_>) -> CommandResult {
-    let nodes = context.connection.on_each_node(Operation::Read, |request| request.list_users())?;
-    let is_same = |one: &User, other: &User| one.name.eq_ignore_ascii_case(&other.name);
-    let mut users: Vec<&User> = Vec::new();
-    for user in nodes.iter().flatten() {
-        if users.iter().all(|known| !is_same(known, user)) {
-            users.push(user);
+    let users_by_node =
+        context.connection.on_each_node(Operation::Read, |request| request.list_users())?;
+
+    let mut distinct_users: Vec<&User> = Vec::new();
+    for user in users_by_node.iter().flatten() {
+        if !distinct_users.iter().any(|other| other.name.eq_ignore_ascii_case(&user.name)) {
+            distinct_users.push(user);
         }
     }
-    users.sort_by_key(|user| user.id);
-    let listed = |user: &User| {
-        let versions = nodes.iter().filter_map(|node| node.iter().find(|it| is_same(it, user)));
-        let versions: Vec<_> = versions.collect();
-        ListedUser::from_versions(user, &versions, versions.len() == nodes.len())
-    };
-    success(Users { users: users.into_iter().map(listed).collect() })
+    distinct_users.sort_by_key(|user| user.id);
+
+    let mut listed = Vec::new();
+    for user in distinct_users {
+        let versions: Vec<_> =
+            users_by_node.iter().filter_map(|users| find_user(users, &user.name)).collect();
+        let is_everywhere = versions.len() == users_by_node.len();
+        listed.push(ListedUser::from_versions(user, &versions, is_everywhere));
+    }
+    success(Users { users: listed })
 }

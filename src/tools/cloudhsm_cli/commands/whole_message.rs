@@ -78,7 +78,8 @@ impl WholeMessage {
                 _ => reason + " Use ed25519ph.",
             }));
         }
-        let (key_filter, scheme) = (self.key_filter, SignatureScheme::Message(scheme));
-        Ok(SignatureRequest { key_filter, scheme, data, approval })
+
+        let scheme = SignatureScheme::Message(scheme);
+        Ok(SignatureRequest { key_filter: self.key_filter, scheme, data, approval })
     }
 }

@@ -23,30 +23,56 @@ pub struct SetAttribute {
 
 impl SetAttribute {
     pub fn run(self, context: &mut Context<'_>) -> CommandResult {
-        let name = self.name.as_str();
-        attributes::check_name(name)?;
-        let row = attributes::BOOLEANS.iter().find(|(boolean, _)| *boolean == name);
-        let wanted = row.map(|_| boolean(name, &self.value)).transpose()?;
+        let change = Change::parse(&self.name, &self.value)?;
         let key = context.select(&self.key.filter)?.handle;
         context.approve(self.key.approval.as_deref())?;
+
         let mut request = context.begin(Operation::Set);
-        let answer = match (row.map(|(_, attribute)| *attribute), wanted) {
-            (Some(Some(Attribute::Token)), Some(token)) => request.set_token(key, token),
-            (Some(Some(attribute)), Some(wanted)) => {
-                let wanted = if wanted { "1" } else { "0" };
-                request.change_attribute(key, attribute.number(), wanted)
+        let answer = match change {
+            Change::Label => request.change_attribute(key, Attribute::Label.number(), &self.value),
+            Change::Id => request.change_id(key, &key_id(&self.value)?),
+            Change::Boolean(Attribute::Token, value) => request.set_token(key, value),
+            Change::Boolean(attribute, value) => {
+                request.change_attribute(key, attribute.number(), if value { "1" } else { "0" })
             }
-            (Some(None), Some(false)) => request.freeze_key(key),
-            (None, _) if name == "label" => {
-                request.change_attribute(key, Attribute::Label.number(), &self.value)
-            }
-            (None, _) if name == "id" => request.change_id(key, &key_id(&self.value)?),
-            _ => return Err(attributes::unsettable(name, &self.value)),
+            Change::Freeze => request.freeze_key(key),
+            Change::Unsettable => return Err(attributes::unsettable(&self.name, &self.value)),
         };
+
         if answer.status.code == ReturnCode::ATTRIBUTE_READ_ONLY {
-            return Err(attributes::unsettable(name, &self.value));
+            return Err(attributes::unsettable(&self.name, &self.value));
         }
         answer.into_result()?;
         done("Attribute set successfully")
+    }
+}
+
+/// The change that `--name` and `--value` ask for.
+enum Change {
+    Label,
+    Id,
+    Boolean(Attribute, bool),
+    /// Sets `modifiable` to false, which can't be undone.
+    Freeze,
+    /// A change that no key allows. Errors in the filter and the approvals are reported first.
+    Unsettable,
+}
+
+impl Change {
+    fn parse(name: &str, value: &str) -> Result<Self, Failure> {
+        attributes::check_name(name)?;
+        if let Some(attribute) = attributes::hsm_boolean(name) {
+            return Ok(Self::Boolean(attribute, boolean(name, value)?));
+        }
+
+        Ok(match name {
+            "label" => Self::Label,
+            "id" => Self::Id,
+            "modifiable" => {
+                let is_modifiable = boolean(name, value)?;
+                if is_modifiable { Self::Unsettable } else { Self::Freeze }
+            }
+            _ => Self::Unsettable,
+        })
     }
 }

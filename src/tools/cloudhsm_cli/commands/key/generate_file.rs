@@ -34,6 +34,7 @@ impl GenerateFile {
         if context.is_admin() {
             return Err(Status::local(ReturnCode::INVALID_USER_TYPE).into());
         }
+
         let key = context.select(&self.filter)?;
         let text = match self.encoding {
             FileEncoding::ReferencePem => reference_pem(&key)?,
@@ -47,6 +48,7 @@ impl GenerateFile {
                 return Err(Failure::new(reason));
             }
         };
+
         context.write(&self.path, text.as_bytes())?;
         done("Successfully generated key file")
     }
@@ -54,19 +56,20 @@ impl GenerateFile {
 
 /// Builds a fake PEM private key that contains the key reference instead of the secret.
 fn reference_pem(key: &Key) -> Result<String, Failure> {
-    let curve = curve::by_nid(key.modulus_bits).filter(|curve| !curve.is_edwards());
-    let text = match (key.class, key.key_type, curve) {
-        (Class::Private, KeyType::Rsa, _) => {
-            fake_pem::rsa(&key.modulus, &key.public_exponent, key.handle.0)
-        }
-        (Class::Private, KeyType::Ec, Some(curve)) => {
-            fake_pem::ec(curve, &key.modulus, key.handle.0)
-        }
-        _ => {
-            let reason = "--encoding reference-pem needs a private RSA or EC key. Keys for Ed25519 and \
-                          ML-DSA have none in kmu.";
-            return Err(Failure::new(reason));
-        }
+    let unsupported = "--encoding reference-pem needs a private RSA or EC key. Keys for Ed25519 \
+                       and ML-DSA have none in kmu.";
+    if key.class != Class::Private {
+        return Err(Failure::new(unsupported));
+    }
+
+    let text = match key.key_type {
+        KeyType::Rsa => fake_pem::rsa(&key.modulus, &key.public_exponent, key.handle.0),
+        // An EC key keeps its curve's NID in `modulus_bits`, and its point in `modulus`.
+        KeyType::Ec => match curve::by_nid(key.modulus_bits) {
+            Some(curve) if !curve.is_edwards() => fake_pem::ec(curve, &key.modulus, key.handle.0),
+            _ => return Err(Failure::new(unsupported)),
+        },
+        _ => return Err(Failure::new(unsupported)),
     };
     text.map_err(|error| Failure::new(error.to_string()))
 }

@@ -124,28 +124,39 @@ impl GeneratePair {
                 (pair, context.connection.client.rsa_pair(modulus_size_bits, &exponent)?)
             }
         };
-        let [public, private] = pair.templates(context)?;
+
+        let PairTemplates { public, private } = pair.templates(context)?;
         let mut request = context.begin(Operation::Create);
         let created = request.generate_key_pair(kind, &public, &private).into_result()?;
+
         let described = context.describe(&[created.public, created.private])?;
-        let [public_key, private_key] =
-            <[_; 2]>::try_from(described).map_err(|_| Failure::new("The new keys are gone."))?;
+        let Ok([public_key, private_key]) = <[DescribedKey; 2]>::try_from(described) else {
+            return Err(Failure::new("The new keys are gone."));
+        };
         success(GeneratedPair { public_key, private_key })
     }
 }
 
+struct PairTemplates {
+    public: KeyTemplate,
+    private: KeyTemplate,
+}
+
 impl NewPair {
-    /// Builds the public and private key templates, in that order.
-    fn templates(&self, context: &mut Context<'_>) -> Result<[KeyTemplate; 2], Failure> {
+    fn templates(&self, context: &mut Context<'_>) -> Result<PairTemplates, Failure> {
         let mut public = template(Class::Public, &self.public_label, &self.public_attributes)?;
         let mut private = template(Class::Private, &self.private_label, &self.private_attributes)?;
         context.check_availability(self.session)?;
+
         public.token = !self.session;
         private.token = !self.session;
         private.shared_with = context.user_ids(&self.share_crypto_users)?;
-        let values = (self.manage_private_key_quorum_value, self.use_private_key_quorum_value);
-        require_approvals(&mut private, values)?;
-        Ok([public, private])
+        require_approvals(
+            &mut private,
+            self.manage_private_key_quorum_value,
+            self.use_private_key_quorum_value,
+        )?;
+        Ok(PairTemplates { public, private })
     }
 }
 
@@ -159,7 +170,7 @@ impl CurveName {
             Self::Secp256k1 => "secp256k1",
             Self::Secp521r1 => "secp521r1",
         };
-        let found = curve::CURVES.iter().find(|curve| curve.openssl_name == name);
-        found.ok_or_else(|| Failure::new("The curve is unknown."))
+        let curve = curve::CURVES.iter().find(|curve| curve.openssl_name == name);
+        curve.ok_or_else(|| Failure::new("The curve is unknown."))
     }
 }

@@ -30,6 +30,7 @@ impl GenerateSymmetric {
         };
         let length = context.connection.client.generated_length(key_type, key_length_bytes)?;
         let template = key.template(context, Class::Secret)?;
+
         let mut request = context.begin(Operation::Create);
         let handle = request.generate_key(key_type, length, &template).into_result()?;
         success(context.describe_one(handle)?)

@@ -43,19 +43,22 @@ impl Import {
     pub fn run(self, context: &mut Context<'_>) -> CommandResult {
         let Self::Pem { path, label, key_type_class, attributes } = self;
         let template = template(Class::Public, &label, &attributes)?;
+
         let key = context.read_public_key(&path)?;
-        let wanted = match key_type_class {
+        let expected_algorithm = match key_type_class {
             PublicKeyType::EcPublic => Algorithm::Ec,
             PublicKeyType::RsaPublic => Algorithm::Rsa,
         };
-        if key.algorithm != wanted {
+        if key.algorithm != expected_algorithm {
             return Err(Failure::new(format!(
                 "The key in {} is not of the type that --key-type-class names.",
                 path.display()
             )));
         }
         context.connection.client.check_public(&key)?;
-        context.check_availability(false)?;
+        let is_session_key = false;
+        context.check_availability(is_session_key)?;
+
         let mut request = context.begin(Operation::Create);
         let handle = request.create_object(KeyMaterial::Public(key), &template).into_result()?;
         let key = context.describe_one(handle)?;

@@ -5,6 +5,7 @@ use std::num::NonZeroUsize;
 use crate::tools::cloudhsm_cli::commands::prelude::*;
 use crate::tools::cloudhsm_cli::described_key::{DescribedKey, unless_deleted};
 use crate::tools::cloudhsm_cli::filter::Filter;
+use kmu_hsm::names::Handle;
 
 #[derive(Args)]
 pub struct ListKeys {
@@ -59,28 +60,35 @@ impl ListKeys {
             None => 0,
         };
         let end = self.max_items.get().saturating_add(start);
-        let found = context.find(&Filter::parse(&self.filter)?, start..end, true)?;
-        let page = &found.handles;
+        let page = context.find(&Filter::parse(&self.filter)?, start..end, true)?;
+
         // An admin gets just each key's handle (`key-reference`) and label, even with `--verbose`.
-        let matched_keys: Vec<_> = if self.verbose && !context.is_admin() {
-            let whole = context.describe(page)?.into_iter();
-            whole.map(|key| Matched::Whole(Box::new(key))).collect()
+        let matched_keys = if self.verbose && !context.is_admin() {
+            let keys = context.describe(&page.handles)?;
+            keys.into_iter().map(|key| Matched::Whole(Box::new(key))).collect()
         } else {
-            let request = context.connection.session().begin_without_fault();
-            let brief = |handle: &_| {
-                let key = unless_deleted(request.describe_key(*handle))?;
-                Some(key.map(|key| {
-                    let attributes = LabelOnly { label: key.label.as_str().to_owned() };
-                    Matched::Brief { key_reference: reference(*handle), attributes }
-                }))
-            };
-            page.iter().filter_map(brief).collect::<Result<_, Failure>>()?
+            describe_briefly(context, &page.handles)?
         };
+
         success(KeyPage {
             returned_key_count: matched_keys.len(),
             matched_keys,
-            total_key_count: found.total,
-            next_token: found.has_more.then(|| end.to_string()),
+            total_key_count: page.total,
+            next_token: if page.has_more { Some(end.to_string()) } else { None },
         })
     }
+}
+
+fn describe_briefly(
+    context: &mut Context<'_>,
+    handles: &[Handle],
+) -> Result<Vec<Matched>, Failure> {
+    let request = context.connection.session().begin_without_fault();
+    let mut keys = Vec::new();
+    for &handle in handles {
+        let Some(key) = unless_deleted(request.describe_key(handle))? else { continue };
+        let attributes = LabelOnly { label: key.label.as_str().to_owned() };
+        keys.push(Matched::Brief { key_reference: reference(handle), attributes });
+    }
+    Ok(keys)
 }

@@ -45,11 +45,19 @@ pub fn plain(mechanism: Mechanism) -> WrapMechanism {
 impl GcmArgs {
     pub fn to_wrap_mechanism(&self, mechanism: Mechanism) -> Result<WrapMechanism, Failure> {
         let bits = self.tag_length_bits;
-        let tag_length = u8::try_from(bits / 8).ok().filter(|_| bits.is_multiple_of(8));
-        let tag_length = tag_length.ok_or_else(|| {
-            Failure::new(format!("A tag can't have {bits} bits. Use a multiple of 8 up to 128."))
-        })?;
-        let additional_data = self.aad.as_deref().map_or(Ok(Vec::new()), hexadecimal)?;
+        let tag_length = match u8::try_from(bits / 8) {
+            Ok(bytes) if bits.is_multiple_of(8) => bytes,
+            _ => {
+                let reason =
+                    format!("A tag can't have {bits} bits. Use a multiple of 8 up to 128.");
+                return Err(Failure::new(reason));
+            }
+        };
+
+        let additional_data = match &self.aad {
+            Some(aad) => hexadecimal(aad)?,
+            None => Vec::new(),
+        };
         Ok(WrapMechanism { additional_data, tag_length, ..plain(mechanism) })
     }
 }

@@ -62,8 +62,8 @@ impl KeyCommand {
             Self::List(command) => command.run(context),
             Self::Replicate(command) => command.run(context),
             Self::SetAttribute(command) => command.run(context),
-            Self::Share(command) => command.run(context, true),
-            Self::Unshare(command) => command.run(context, false),
+            Self::Share(command) => command.share(context),
+            Self::Unshare(command) => command.unshare(context),
             Self::Unwrap(command) => command.run(context),
             Self::Wrap(command) => command.run(context),
         }
@@ -115,15 +115,17 @@ pub struct NewSecretKey {
 /// Sets a new key's quorum values for key management and key usage.
 fn require_approvals(
     template: &mut KeyTemplate,
-    (manage, use_key): (Option<u8>, Option<u8>),
+    manage_value: Option<u8>,
+    use_value: Option<u8>,
 ) -> Result<(), Failure> {
-    if [manage, use_key].into_iter().flatten().any(|value| value < 2) {
+    if matches!(manage_value, Some(0 | 1)) || matches!(use_value, Some(0 | 1)) {
         return Err(Failure::new(
             "The manage key and use key quorum values must be set to a value greater than 1",
         ));
     }
-    template.manage_m_value = manage.unwrap_or_default();
-    template.m_value = use_key.unwrap_or_default();
+
+    template.manage_m_value = manage_value.unwrap_or_default();
+    template.m_value = use_value.unwrap_or_default();
     Ok(())
 }
 
@@ -131,10 +133,10 @@ impl NewSecretKey {
     fn template(&self, context: &mut Context<'_>, class: Class) -> Result<KeyTemplate, Failure> {
         let mut template = template(class, &self.label, &self.attributes)?;
         context.check_availability(self.session)?;
+
         template.token = !self.session;
         template.shared_with = context.user_ids(&self.share_crypto_users)?;
-        let values = (self.manage_key_quorum_value, self.use_key_quorum_value);
-        require_approvals(&mut template, values)?;
+        require_approvals(&mut template, self.manage_key_quorum_value, self.use_key_quorum_value)?;
         Ok(template)
     }
 }

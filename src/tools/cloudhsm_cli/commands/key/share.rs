@@ -19,16 +19,29 @@ pub struct Share {
 }
 
 impl Share {
-    pub fn run(self, context: &mut Context<'_>, is_shared: bool) -> CommandResult {
+    pub fn share(self, context: &mut Context<'_>) -> CommandResult {
+        self.set_shared(context, true)?;
+        done("Key shared successfully")
+    }
+
+    pub fn unshare(self, context: &mut Context<'_>) -> CommandResult {
+        self.set_shared(context, false)?;
+        done("Key unshared successfully")
+    }
+
+    fn set_shared(self, context: &mut Context<'_>, is_shared: bool) -> Result<(), Failure> {
         if !matches!(self.role, Role::CryptoUser) {
             return Err(Failure::new("Keys can be shared with crypto users only."));
         }
-        let (key, users) = (context.select(&self.key.filter), context.user_ids(&[self.username]));
-        let (key, users) = context.combine(key, ("--username", users))?;
+
+        let key = context.select(&self.key.filter);
+        let users = context.user_ids(&[self.username]);
+        let (key, users) = context.combine(key, users, "--username")?;
+
         for user in users {
             context.approve(self.key.approval.as_deref())?;
             context.begin(Operation::Set).share_key(key.handle, user, is_shared).into_result()?;
         }
-        done(if is_shared { "Key shared successfully" } else { "Key unshared successfully" })
+        Ok(())
     }
 }

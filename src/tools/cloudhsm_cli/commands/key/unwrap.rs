@@ -94,14 +94,10 @@ impl Unwrap {
     pub fn run(self, context: &mut Context<'_>) -> CommandResult {
         let (key, how) = match self {
             Self::AesGcm { key, gcm, iv } => {
-                let initialization_vector = Some(hexadecimal(&iv)?);
-                (
-                    key,
-                    WrapMechanism {
-                        initialization_vector,
-                        ..gcm.to_wrap_mechanism(Mechanism::AesGcm)?
-                    },
-                )
+                let iv = hexadecimal(&iv)?;
+                let mut how = gcm.to_wrap_mechanism(Mechanism::AesGcm)?;
+                how.initialization_vector = Some(iv);
+                (key, how)
             }
             Self::AesNoPad(key) => (key, plain(Mechanism::NistAesWrapNoPad)),
             Self::AesPkcs5Pad(key) => (key, plain(Mechanism::AesKeyWrapPadPkcs5)),
@@ -119,15 +115,18 @@ impl Unwrap {
 
 impl UnwrapArgs {
     fn unwrap(self, context: &mut Context<'_>, how: WrapMechanism) -> CommandResult {
-        let (path, text) = (self.data.data_path.as_deref(), self.data.data.as_deref());
-        let wrapped = context.read_file_or_base64(path, text, "--data")?;
+        let WrappedData { data_path, data } = &self.data;
+        let wrapped =
+            context.read_file_or_base64(data_path.as_deref(), data.as_deref(), "--data")?;
         let (class, key_type) = self.key_type_class.class_and_type();
         let template = self.key.template(context, class)?;
+
         let unwrapping = context.select_for(&self.unwrapping.filter, Attribute::Unwrap)?;
         context.approve(self.unwrapping.approval.as_deref())?;
-        let bare = BareKey { wrapped, unwrapping_key: unwrapping.handle, how, class, key_type };
+
+        let bare_key = BareKey { wrapped, unwrapping_key: unwrapping.handle, how, class, key_type };
         let mut request = context.begin(Operation::Create);
-        let handle = request.unwrap_bare_key(&bare, &template).into_result()?;
+        let handle = request.unwrap_bare_key(&bare_key, &template).into_result()?;
         success(context.describe_one(handle)?)
     }
 }

@@ -7,6 +7,7 @@ use crate::tools::cloudhsm_cli::attributes::hexadecimal;
 use crate::tools::cloudhsm_cli::commands::prelude::*;
 use kmu_hsm::attribute::Attribute;
 use kmu_hsm::crypto::wrap::Mechanism;
+use kmu_hsm::names::Handle;
 use kmu_hsm::{WrapKey, WrapMechanism};
 
 #[derive(Subcommand)]
@@ -116,23 +117,23 @@ impl Wrap {
 
 impl WrapArgs {
     fn wrap(self, context: &mut Context<'_>, how: WrapMechanism) -> CommandResult {
-        let payload =
-            context.select(&self.payload_filter).and_then(|key| match key.parameter_set() {
-                Some(_) => Err(Failure::new("An ML-DSA key can't be wrapped.")),
-                None => Ok(key.handle),
-            });
-        let wrapping = context.select_for(&self.wrapping_filter, Attribute::Wrap);
-        let wrapping = ("--wrapping-filter", wrapping.map(|key| key.handle));
-        let (payload, wrapping) = context.combine(payload, wrapping)?;
+        let payload = self.select_payload(context);
+        let wrapping =
+            context.select_for(&self.wrapping_filter, Attribute::Wrap).map(|key| key.handle);
+        let (payload, wrapping) = context.combine(payload, wrapping, "--wrapping-filter")?;
         context.approve(self.wrapping_approval.as_deref())?;
         context.approve(self.payload_approval.as_deref())?;
+
         let has_oaep = matches!(how.mechanism, Mechanism::RsaAes | Mechanism::RsaOaep);
         let request = WrapKey { key: payload, wrapping_key: wrapping, how, header: false };
         let wrapped = context.begin(Operation::Use).wrap_key(&request).into_result()?;
-        if let Some(path) = &self.path {
-            context.write(path, &wrapped.file)?;
+
+        let mut wrapped_key_data = None;
+        match &self.path {
+            Some(path) => context.write(path, &wrapped.file)?,
+            None => wrapped_key_data = Some(Base64::encode_string(&wrapped.file)),
         }
-        let wrapped_key_data = self.path.is_none().then(|| Base64::encode_string(&wrapped.file));
+
         let payload_key_reference = reference(payload);
         let wrapping_key_reference = reference(wrapping);
         if has_oaep {
@@ -149,5 +150,13 @@ impl WrapArgs {
             iv,
             wrapped_key_data,
         })
+    }
+
+    fn select_payload(&self, context: &mut Context<'_>) -> Result<Handle, Failure> {
+        let key = context.select(&self.payload_filter)?;
+        if key.parameter_set().is_some() {
+            return Err(Failure::new("An ML-DSA key can't be wrapped."));
+        }
+        Ok(key.handle)
     }
 }
