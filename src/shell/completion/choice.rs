@@ -35,9 +35,16 @@ impl Choice {
         if part.is_empty() {
             return Vec::new();
         }
+
         let exact: Vec<_> = choices.iter().filter(|choice| choice.has_name(word)).collect();
-        let has_part = |choice: &&Self| choice.names.iter().any(|name| name.contains(&part));
-        if exact.is_empty() { choices.iter().filter(has_part).collect() } else { exact }
+        if !exact.is_empty() {
+            return exact;
+        }
+        choices.iter().filter(|choice| choice.has_name_containing(&part)).collect()
+    }
+
+    fn has_name_containing(&self, part: &str) -> bool {
+        self.names.iter().any(|name| name.contains(part))
     }
 }
 

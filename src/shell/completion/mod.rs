@@ -13,6 +13,15 @@ pub use self::choice::Choice;
 use super::input::words::{self, LastWord, Word};
 use super::output::escape::escape_controls;
 
+/// Separates a name from its description in the candidate list.
+const NAME_GAP: &str = " ";
+
+/// Separates a value from its description in the candidate list.
+const VALUE_GAP: &str = "  ";
+
+/// The suffix of a completion that finishes its word.
+const END_OF_WORD: &str = " ";
+
 /// A tool's Tab completion callback. It takes the words typed so far and returns what can follow.
 pub type Completer = Box<dyn Fn(&[Word]) -> NextWord>;
 
@@ -73,12 +82,20 @@ struct Candidate {
 /// A typed number is never completed to a different number, because the user may have meant a key
 /// that no longer exists.
 pub fn candidates(line: &str, completer: &Completer) -> Completions {
-    let of_value = with_quote_moved(line).map(|line| complete(&line, completer));
-    let mut completions =
-        of_value.filter(|it| !it.pairs.is_empty()).unwrap_or_else(|| complete(line, completer));
-    let displays = completions.pairs.iter_mut().map(|pair| &mut pair.display);
-    for text in displays.chain(&mut completions.notes) {
-        *text = escape_controls(text);
+    // In `name="a b`, first try to complete the quoted value as a whole.
+    let mut completions = match with_quote_moved(line) {
+        Some(requoted) => complete(&requoted, completer),
+        None => Completions::default(),
+    };
+    if completions.pairs.is_empty() {
+        completions = complete(line, completer);
+    }
+
+    for pair in &mut completions.pairs {
+        pair.display = escape_controls(&pair.display);
+    }
+    for note in &mut completions.notes {
+        *note = escape_controls(note);
     }
     completions
 }
@@ -88,7 +105,11 @@ pub fn hint(line: &str, completer: &Completer) -> Option<String> {
     // Skip parsing unless the line ends with exactly one space. This runs on every keystroke, and
     // pasted text may be padded with thousands of spaces.
     let follows_word = line.ends_with(' ') && !line.ends_with("  ");
-    let words = follows_word.then(|| words::split(line))?.ok()?;
+    if !follows_word {
+        return None;
+    }
+
+    let words = words::split(line).ok()?;
     completer(&words).hint
 }
 
@@ -99,26 +120,37 @@ fn with_quote_moved(line: &str) -> Option<String> {
     let equals = line.rfind("=\"").max(line.rfind("='"))?;
     let LastWord { start, text: name, open_quote, .. } = words::last_word(&line[..equals]);
     let (quote, value) = line[equals + 1..].split_at(1);
-    let is_open = open_quote.is_none() && !value.contains(quote);
-    is_open.then(|| format!("{}{quote}{}={value}", &line[..start], name.as_str()))
+    if open_quote.is_some() || value.contains(quote) {
+        return None;
+    }
+    Some(format!("{}{quote}{}={value}", &line[..start], name.as_str()))
 }
 
+/// Completes the last word of `line` to whatever the tool expects there.
 fn complete(line: &str, completer: &Completer) -> Completions {
-    let LastWord { before, start, text, .. } = words::last_word(line);
-    let (typed, word) = (&line[start..], text.as_str());
-    let completions = match completer(&before).expected {
+    let LastWord { before, start, text: word, .. } = words::last_word(line);
+    // Unlike `word`, this includes any quotes.
+    let typed = &line[start..];
+
+    let mut completions = match completer(&before).expected {
         Expected::Unknown => Completions::default(),
-        Expected::File => extend(typed, files(word)),
+        Expected::File => completions_from(typed, files(&word)),
         Expected::Names(names) => {
-            let fitting = names.iter().filter(|name| starts_with(&name.value, word));
-            keep_number(typed, extend(typed, fitting.map(|name| name.candidate(" ", " "))))
+            let matching = names.iter().filter(|name| starts_with(&name.value, &word));
+            let candidates = matching.map(|name| name.candidate(NAME_GAP, END_OF_WORD));
+            keep_number(typed, completions_from(typed, candidates))
         }
-        Expected::Values(choices) => values(choices, typed, " "),
-        Expected::List(choices) => list_item(choices, typed),
-        Expected::Key { names, .. } if word.contains('@') => values(names, typed, " "),
-        Expected::Key { handles, .. } => values(handles, typed, " "),
+        Expected::Values(choices) => complete_value(choices, typed, END_OF_WORD),
+        Expected::List(choices) => complete_list_item(choices, typed),
+        Expected::Key { names, handles } => {
+            let choices = if word.contains('@') { names } else { handles };
+            complete_value(choices, typed, END_OF_WORD)
+        }
     };
-    Completions { start: start + completions.start, ..completions }
+
+    // Make the offset relative to the line instead of the word.
+    completions.start += start;
+    completions
 }
 
 impl Choice {
@@ -130,53 +162,65 @@ impl Choice {
     }
 }
 
+impl Candidate {
+    fn to_pair(&self) -> Pair {
+        Pair {
+            replacement: words::quoted(&self.value) + self.suffix,
+            display: self.display.clone(),
+        }
+    }
+}
+
 fn starts_with(text: &str, start: &str) -> bool {
     text.to_lowercase().starts_with(&start.to_lowercase())
 }
 
 /// Completes the last item of a comma-separated list. No space is added, because a comma may
 /// follow.
-fn list_item(mut choices: Vec<Choice>, list: &str) -> Completions {
+fn complete_list_item(mut choices: Vec<Choice>, list: &str) -> Completions {
     let start = list.rfind(',').map_or(0, |comma| comma + 1);
     let (listed, item) = list.split_at(start);
     choices.retain(|choice| !listed.split(',').any(|value| value == choice.value));
-    Completions { start, ..values(choices, item, "") }
+    Completions { start, ..complete_value(choices, item, "") }
 }
 
 /// Completes `typed` to the choices whose value starts with it. If there are none, looks it up
 /// among the choices' aliases instead.
-fn values(mut choices: Vec<Choice>, typed: &str, suffix: &'static str) -> Completions {
+fn complete_value(mut choices: Vec<Choice>, typed: &str, suffix: &'static str) -> Completions {
     // Remove duplicates, because several keys may share a label.
     let mut seen = HashSet::new();
     choices.retain(|choice| seen.insert((choice.value.clone(), choice.meaning.clone())));
     let word = words::last_word(typed).text;
-    let candidate = |choice: &Choice| choice.candidate("  ", suffix);
-    let fitting = choices.iter().filter(|choice| starts_with(&choice.value, &word));
-    let by_value = extend(typed, fitting.map(candidate));
+    let to_candidate = |choice: &Choice| choice.candidate(VALUE_GAP, suffix);
+
+    let value_matches = choices.iter().filter(|choice| starts_with(&choice.value, &word));
+    let by_value = completions_from(typed, value_matches.map(to_candidate));
     if !by_value.pairs.is_empty() {
         return keep_number(typed, by_value);
     }
-    let by_name = extend(typed, Choice::named(&choices, &word).into_iter().map(candidate));
-    match by_name.pairs.as_slice() {
-        [] => by_name,
+
+    let alias_matches = Choice::named(&choices, &word).into_iter();
+    let by_alias = completions_from(typed, alias_matches.map(to_candidate));
+    match by_alias.pairs.as_slice() {
+        [] => by_alias,
         [only] => {
+            // The value replaces the alias, so show what it stands for.
             let notes = vec![only.display.clone()];
-            keep_number(typed, Completions { notes, ..by_name })
+            keep_number(typed, Completions { notes, ..by_alias })
         }
-        _ => list_without_inserting(typed, by_name),
+        _ => list_without_inserting(typed, by_alias),
     }
 }
 
 /// Builds the completions for `typed`, the raw word including any quotes.
-fn extend(typed: &str, candidates: impl IntoIterator<Item = Candidate>) -> Completions {
+fn completions_from(typed: &str, candidates: impl IntoIterator<Item = Candidate>) -> Completions {
     // Skip values with control characters, which would reach the terminal unescaped.
-    let candidates: Vec<_> =
-        candidates.into_iter().filter(|it| !it.value.contains(char::is_control)).collect();
-    let pair = |Candidate { value, display, suffix }: &Candidate| Pair {
-        replacement: words::quoted(value) + suffix,
-        display: display.clone(),
-    };
-    let pairs: Vec<_> = candidates.iter().map(pair).collect();
+    let candidates: Vec<_> = candidates
+        .into_iter()
+        .filter(|candidate| !candidate.value.contains(char::is_control))
+        .collect();
+
+    let pairs: Vec<_> = candidates.iter().map(Candidate::to_pair).collect();
     let inserted = match pairs.as_slice() {
         [only] => only.replacement.clone(),
         _ => common_start(typed, &candidates).unwrap_or_else(|| typed.to_owned()),
@@ -188,21 +232,25 @@ fn extend(typed: &str, candidates: impl IntoIterator<Item = Candidate>) -> Compl
 /// word. A quoted prefix gets no closing quote, so that the user can keep typing.
 fn common_start(typed: &str, candidates: &[Candidate]) -> Option<String> {
     let mut common = candidates.first()?.value.clone();
-    while !candidates.iter().all(|it| it.value.starts_with(&common)) {
+    while !candidates.iter().all(|candidate| candidate.value.starts_with(&common)) {
         common.pop();
     }
+
     let LastWord { text: word, open_quote, .. } = words::last_word(typed);
     if common.len() <= word.len() {
         return None;
     }
-    if open_quote.is_none() && words::quoted(&common) == common {
+    let needs_quote = open_quote.is_some() || words::quoted(&common) != common;
+    if !needs_quote {
         return Some(common);
     }
-    let has_apostrophe = candidates.iter().any(|it| it.value.contains('\''));
-    Some(match has_apostrophe || open_quote == Some('"') {
-        true => format!("\"{}", common.replace('"', "\\\"")),
-        false => format!("'{common}"),
-    })
+
+    let has_apostrophe = candidates.iter().any(|candidate| candidate.value.contains('\''));
+    if has_apostrophe || open_quote == Some('"') {
+        Some(format!("\"{}", common.replace('"', "\\\"")))
+    } else {
+        Some(format!("'{common}"))
+    }
 }
 
 /// Prevents Tab from turning one number into another, such as `6` into `60`. In that case, the
@@ -210,10 +258,8 @@ fn common_start(typed: &str, candidates: &[Candidate]) -> Option<String> {
 fn keep_number(typed: &str, completions: Completions) -> Completions {
     let word = words::last_word(typed).text;
     let inserted = words::last_word(completions.inserted.trim_end()).text;
-    match is_number(&word) && is_number(&inserted) && word != inserted {
-        true => list_without_inserting(typed, completions),
-        false => completions,
-    }
+    let changes_number = is_number(&word) && is_number(&inserted) && word != inserted;
+    if changes_number { list_without_inserting(typed, completions) } else { completions }
 }
 
 /// Leaves the word as it was typed, and lists the candidates below the line.
@@ -229,29 +275,34 @@ fn list_without_inserting(typed: &str, completions: Completions) -> Completions 
 /// Whether a word is a decimal or `0x` hexadecimal number, ignoring any sign.
 fn is_number(word: &str) -> bool {
     let word = word.trim_start_matches(['+', '-']).to_ascii_lowercase();
-    let (digits, radix) = word.strip_prefix("0x").map_or((word.as_str(), 10), |it| (it, 16));
+    let (digits, radix) = match word.strip_prefix("0x") {
+        Some(digits) => (digits, 16),
+        None => (word.as_str(), 10),
+    };
     !digits.is_empty() && digits.chars().all(|digit| digit.is_digit(radix))
 }
 
 /// Completes file names. A directory gets a trailing slash instead of a space, so that the user can
 /// continue the path.
 fn files(word: &str) -> Vec<Candidate> {
-    let (directory, begin) = word.split_at(word.rfind('/').map_or(0, |slash| slash + 1));
+    let name_start = word.rfind('/').map_or(0, |slash| slash + 1);
+    let (directory, prefix) = word.split_at(name_start);
     let folder = if directory.is_empty() { Path::new(".") } else { Path::new(directory) };
     // Completion is best effort, so unreadable directories and entries are silently skipped.
     let Ok(entries) = std::fs::read_dir(folder) else { return Vec::new() };
-    let mut files: Vec<_> = entries
-        .flatten()
-        .filter_map(|entry| {
-            let name = entry.file_name().into_string().ok()?;
-            let hidden = name.starts_with('.') && !begin.starts_with('.');
-            (starts_with(&name, begin) && !hidden).then(|| {
-                let suffix = if entry.path().is_dir() { "/" } else { " " };
-                let display = format!("{name}{}", suffix.trim());
-                Candidate { value: format!("{directory}{name}"), display, suffix }
-            })
-        })
-        .collect();
+
+    let mut files = Vec::new();
+    for entry in entries.flatten() {
+        let Ok(name) = entry.file_name().into_string() else { continue };
+        let is_hidden = name.starts_with('.') && !prefix.starts_with('.');
+        if is_hidden || !starts_with(&name, prefix) {
+            continue;
+        }
+
+        let suffix = if entry.path().is_dir() { "/" } else { END_OF_WORD };
+        let display = format!("{name}{}", suffix.trim());
+        files.push(Candidate { value: format!("{directory}{name}"), display, suffix });
+    }
     files.sort_by(|one, other| one.display.cmp(&other.display));
     files
 }
