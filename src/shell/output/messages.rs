@@ -25,13 +25,20 @@ pub fn report_error(reason: &dyn Display) {
 /// prefix. An indented line is never wrapped, so that it can be copied.
 fn layout(message: &str, width: Option<usize>) -> String {
     let message = format!("{PREFIX}{message}");
-    let laid_out = |(index, line): (usize, &str)| {
-        let line = escape_controls(line);
-        let Some(width) = width else { return line };
-        let indented = " ".repeat(if index == 0 { 0 } else { PREFIX.len() }) + &line;
-        if line.starts_with(' ') { indented } else { wrap::fill(&indented, width, PREFIX.len()) }
-    };
-    message.lines().enumerate().map(laid_out).collect::<Vec<_>>().join("\n")
+    let lines: Vec<_> = message.lines().map(escape_controls).collect();
+    let Some(width) = width else { return lines.join("\n") };
+
+    let mut aligned = Vec::new();
+    for (index, line) in lines.iter().enumerate() {
+        let indent = if index == 0 { 0 } else { PREFIX.len() };
+        let indented = " ".repeat(indent) + line;
+        if line.starts_with(' ') {
+            aligned.push(indented);
+        } else {
+            aligned.push(wrap::fill(&indented, width, PREFIX.len()));
+        }
+    }
+    aligned.join("\n")
 }
 
 /// Masks the passwords in any URLs in `text`, in both `://user:password@` and `?password=` form.
@@ -40,41 +47,77 @@ fn layout(message: &str, width: Option<usize>) -> String {
 /// be mistaken for a port, as in `host:5432/db`, the URL ends at the first space.
 pub fn without_passwords(text: &str) -> String {
     let mut parts = text.split("://");
-    let start = parts.next().unwrap_or_default().to_owned();
-    parts.fold(start, |shown, url| shown + "://" + &mask_parameter(&mask_user_info(url)))
+    let mut masked = parts.next().unwrap_or_default().to_owned();
+    for url in parts {
+        masked += "://";
+        masked += &mask_parameter(&mask_user_info(url));
+    }
+    masked
 }
 
 /// Masks the password if `url` starts with `user:password@`. `url` is the text after `://`, and may
 /// continue past the end of the URL.
 fn mask_user_info(url: &str) -> String {
-    let masked = || {
-        let (user, rest) = url.split_once(':').filter(|(user, _)| !user.contains([' ', '\n']))?;
-        let line = rest.lines().next()?;
-        let end_of_word = |from| line[from..].find(' ').map_or(line.len(), |at| from + at);
-        // Check whether the colon is followed by a port, as in `host:5432/db`. If so, an `@` in a
-        // later word is just part of the surrounding text.
-        let after_digits = line.trim_start_matches(|it: char| it.is_ascii_digit());
-        let is_port = after_digits != line && !after_digits.starts_with(char::is_alphabetic);
-        let ends_at_first_space = is_port || user.contains('/') || line.starts_with(' ');
-        let url_end = end_of_word(if ends_at_first_space { 0 } else { line.find('@')? });
-        let at = line[..url_end].rfind('@')?;
-        Some(format!("{user}:***{}", &rest[at..]))
-    };
-    masked().unwrap_or_else(|| url.to_owned())
+    if let Some((user, after_colon)) = url.split_once(':')
+        && let Some(length) = password_length(user, after_colon)
+    {
+        return format!("{user}:***{}", &after_colon[length..]);
+    }
+    url.to_owned()
+}
+
+/// Given the text on both sides of a URL's first colon, returns the length of the password after
+/// the colon, or `None` if there is no password.
+fn password_length(user: &str, after_colon: &str) -> Option<usize> {
+    // The URL may have ended before the colon.
+    if user.contains([' ', '\n']) {
+        return None;
+    }
+    let line = after_colon.lines().next()?;
+
+    // The colon may also introduce a port, be part of a path, or be punctuation. Then an `@` in a
+    // later word is just part of the surrounding text.
+    let ends_at_first_space = starts_with_port(line) || user.contains('/') || line.starts_with(' ');
+    let url_end =
+        if ends_at_first_space { end_of_word(line, 0) } else { end_of_word(line, line.find('@')?) };
+
+    // A password can contain `@`, so it extends to the last one.
+    line[..url_end].rfind('@')
+}
+
+/// Whether `text` starts with digits that no letter follows, as in `5432/db`.
+fn starts_with_port(text: &str) -> bool {
+    let after_digits = text.trim_start_matches(|character: char| character.is_ascii_digit());
+    after_digits != text && !after_digits.starts_with(char::is_alphabetic)
+}
+
+/// Returns the offset of the first space at or after `start`, or the length of `line`.
+fn end_of_word(line: &str, start: usize) -> usize {
+    match line[start..].find(' ') {
+        Some(length) => start + length,
+        None => line.len(),
+    }
 }
 
 /// Masks the values of the `password` and `sslpassword` parameters, up to the next `&` or space.
 fn mask_parameter(url: &str) -> String {
     let mut parts = url.split("password=");
-    let start = parts.next().unwrap_or_default().to_owned();
-    parts.fold(start, |shown, value| {
-        let is_parameter = shown.trim_end_matches("ssl").ends_with(['?', '&']);
-        let word = value.split(['&', ' ', '\n']).next().unwrap_or_default();
+    let mut masked = parts.next().unwrap_or_default().to_owned();
+    for after_name in parts {
+        let is_parameter = masked.trim_end_matches("ssl").ends_with(['?', '&']);
+        masked += "password=";
+        if !is_parameter {
+            masked += after_name;
+            continue;
+        }
+
+        let value = after_name.split(['&', ' ', '\n']).next().unwrap_or_default();
         // Keep the punctuation that a message puts after a URL.
-        let end = word.trim_end_matches([':', ';', '"', '\'']).len();
-        let (mask, rest) = if is_parameter { ("***", &value[end..]) } else { ("", value) };
-        format!("{shown}password={mask}{rest}")
-    })
+        let password = value.trim_end_matches([':', ';', '"', '\'']);
+        masked += "***";
+        masked += &after_name[password.len()..];
+    }
+    masked
 }
 
 /// Prints clap's help or usage error, and exits with its status.
@@ -85,11 +128,14 @@ pub fn exit_with(error: &clap::Error) -> ! {
 /// Like [`exit_with`], but exits with `status`.
 pub fn exit_with_status(error: &clap::Error, status: i32) -> ! {
     let text = error.to_string();
-    let shown = escape_commands(&without_passwords(&text));
-    let printed = match shown == text {
-        true => error.print().and_then(|()| io::stdout().flush()),
-        false => io::stderr().write_all(shown.as_bytes()),
+    let safe_text = escape_commands(&without_passwords(&text));
+    let printed = if safe_text == text {
+        // Let clap choose the stream and the colors.
+        error.print().and_then(|()| io::stdout().flush())
+    } else {
+        io::stderr().write_all(safe_text.as_bytes())
     };
+
     // Failing to print the help is an error, unless the pipe was closed (`kmu --help | head`).
     let is_lost = printed.is_err_and(|error| error.kind() != io::ErrorKind::BrokenPipe);
     std::process::exit(if is_lost { status.max(1) } else { status })

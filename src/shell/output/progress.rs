@@ -52,24 +52,27 @@ impl Drop for Spinner {
 /// Returns a progress callback that cancels the operation on Ctrl-C. It also shows a spinner if
 /// `verbosity` is at least `Verbosity::Spinner`.
 pub fn hook(interrupts: Interrupts, verbosity: Verbosity) -> ProgressHook {
-    let shown = verbosity >= Verbosity::Spinner;
-    let spinner: RefCell<Option<Spinner>> = RefCell::default();
-    Box::new(move |what| {
-        let mut spinner = spinner.borrow_mut();
-        match what {
-            None => *spinner = None,
-            Some(what) if shown => {
-                let spinner =
-                    spinner.get_or_insert_with(|| Spinner::new("{spinner} {msg}, {elapsed}"));
-                if let Some(line) = spinner.line() {
-                    line.set_message(what.to_owned());
-                    line.tick();
-                }
-            }
-            Some(_) => {}
+    let spinner = RefCell::new(None);
+    Box::new(move |operation| {
+        if verbosity >= Verbosity::Spinner {
+            update_spinner(&mut spinner.borrow_mut(), operation);
         }
         interrupts.is_pending()
     })
+}
+
+/// Advances the spinner for a running `operation`, or removes it if there is none.
+fn update_spinner(spinner: &mut Option<Spinner>, operation: Option<&str>) {
+    let Some(description) = operation else {
+        *spinner = None;
+        return;
+    };
+
+    let spinner = spinner.get_or_insert_with(|| Spinner::new("{spinner} {msg}, {elapsed}"));
+    if let Some(line) = spinner.line() {
+        line.set_message(description.to_owned());
+        line.tick();
+    }
 }
 
 /// A progress indicator that shows which line of a script is running. It is used when standard
@@ -78,8 +81,10 @@ pub struct LineCounter(Option<Spinner>);
 
 impl LineCounter {
     pub fn begin(verbosity: Verbosity) -> Self {
-        let shown = verbosity >= Verbosity::LineCount;
-        Self(shown.then(|| Spinner::new("{spinner} line {pos}, {elapsed}")))
+        if verbosity < Verbosity::LineCount {
+            return Self(None);
+        }
+        Self(Some(Spinner::new("{spinner} line {pos}, {elapsed}")))
     }
 
     /// Hides the line counter while `print` writes to standard error.
@@ -90,9 +95,9 @@ impl LineCounter {
         }
     }
 
-    pub fn count(&mut self, done: usize) {
+    pub fn count(&mut self, lines_read: usize) {
         if let Some(line) = self.0.as_mut().and_then(Spinner::line) {
-            line.set_position(done as u64);
+            line.set_position(lines_read as u64);
         }
     }
 }

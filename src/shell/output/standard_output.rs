@@ -36,9 +36,12 @@ impl StandardOutput {
     /// # Errors
     /// If more than `MAX_UNSEEN_LINES` lines have already been counted.
     pub(crate) fn count_line() -> io::Result<()> {
-        if IS_CLOSED.load(Ordering::Relaxed)
-            && UNSEEN_LINES.fetch_add(1, Ordering::Relaxed) > MAX_UNSEEN_LINES
-        {
+        if !IS_CLOSED.load(Ordering::Relaxed) {
+            return Ok(());
+        }
+
+        let unseen_lines = UNSEEN_LINES.fetch_add(1, Ordering::Relaxed);
+        if unseen_lines > MAX_UNSEEN_LINES {
             return Err(io::Error::other(format!(
                 "stopped {MAX_UNSEEN_LINES} lines after standard output was closed; to run a \
                  longer script without output, redirect it to /dev/null"
@@ -53,19 +56,23 @@ impl Write for StandardOutput {
         if IS_CLOSED.load(Ordering::Relaxed) {
             return Ok(bytes.len());
         }
-        let write = |output: &mut io::Stdout| match rustix::io::write(output, bytes) {
-            // Like `std::io::Stdout`, discard the output if the descriptor isn't open for writing.
-            Err(Errno::BADF) => Ok(bytes.len()),
-            Err(Errno::PIPE) if !FAILS_WHEN_CLOSED.load(Ordering::Relaxed) => {
-                IS_CLOSED.store(true, Ordering::Relaxed);
-                Ok(bytes.len())
-            }
-            written => Ok(written?),
-        };
-        Blocking(io::stdout()).retry(Direction::Write, write)
+        Blocking(io::stdout()).retry(Direction::Write, |output| write_or_discard(output, bytes))
     }
 
     fn flush(&mut self) -> io::Result<()> {
         Ok(())
+    }
+}
+
+fn write_or_discard(output: &io::Stdout, bytes: &[u8]) -> io::Result<usize> {
+    match rustix::io::write(output, bytes) {
+        Ok(length) => Ok(length),
+        // Like `std::io::Stdout`, discard the output if the descriptor isn't open for writing.
+        Err(Errno::BADF) => Ok(bytes.len()),
+        Err(Errno::PIPE) if !FAILS_WHEN_CLOSED.load(Ordering::Relaxed) => {
+            IS_CLOSED.store(true, Ordering::Relaxed);
+            Ok(bytes.len())
+        }
+        Err(error) => Err(error.into()),
     }
 }

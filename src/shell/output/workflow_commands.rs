@@ -23,11 +23,16 @@ pub fn escape_commands(text: &str) -> String {
     if !is_github_actions() {
         return text.to_owned();
     }
-    let defuse = |line: &str| match starts_with_command(line) {
-        true => line.replacen("::", "\\::", 1),
-        false => line.to_owned(),
-    };
-    text.split_inclusive('\n').map(defuse).collect::<String>().replace(LEGACY_PREFIX, "##\\[")
+
+    let mut escaped = String::new();
+    for line in text.split_inclusive('\n') {
+        if starts_with_command(line) {
+            escaped += &line.replacen("::", "\\::", 1);
+        } else {
+            escaped += line;
+        }
+    }
+    escaped.replace(LEGACY_PREFIX, "##\\[")
 }
 
 /// Under GitHub Actions, replaces `##[` in `json` with `#\u0023[`. The JSON parses to the same
@@ -42,6 +47,7 @@ pub fn fence_commands(lines: &str) -> String {
     if !has_command || !is_github_actions() {
         return lines.to_owned();
     }
+
     // Use the hash of `lines` as the stop token. Text can't contain its own hash, so nothing in
     // `lines` can re-enable workflow commands.
     let token = hexadecimal::encode(digest(&SHA256, lines.as_bytes()).as_ref());
