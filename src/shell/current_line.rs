@@ -25,19 +25,28 @@ impl CurrentLine {
 
     /// Describes the failure as `command: error`, omitting whichever part is unknown.
     pub fn failure(&self, outcome: Outcome) -> Option<String> {
-        let error = match outcome {
-            Outcome::Ran(code) if !code.is_success() => {
-                Some(format!("0x{:02x} ({})", code.0, code.text()))
-            }
-            _ if outcome.is_success() => self.unmet.clone(),
-            _ if self.error.is_some() => self.error.clone(),
-            Outcome::Refused if self.command.is_some() => Some(String::from("invalid arguments")),
-            Outcome::Refused => Some(String::from("unknown command")),
-            _ => None,
-        };
-        match (self.command.clone(), error) {
-            (Some(command), Some(error)) => Some(format!("{command}: {error}")),
-            (command, error) => command.or(error),
+        let Some(reason) = self.failure_reason(outcome) else { return self.command.clone() };
+        match &self.command {
+            Some(command) => Some(format!("{command}: {reason}")),
+            None => Some(reason),
         }
+    }
+
+    fn failure_reason(&self, outcome: Outcome) -> Option<String> {
+        if outcome.is_success() {
+            return self.unmet.clone();
+        }
+        if let Outcome::Ran(code) = outcome {
+            return Some(format!("0x{:02x} ({})", code.0, code.text()));
+        }
+        if let Some(error) = &self.error {
+            return Some(error.clone());
+        }
+        if outcome == Outcome::Refused {
+            let reason =
+                if self.command.is_some() { "invalid arguments" } else { "unknown command" };
+            return Some(reason.to_owned());
+        }
+        None
     }
 }

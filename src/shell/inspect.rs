@@ -63,7 +63,10 @@ impl<'a> Inspection<'a> {
     /// Parses the words of a line, including the `$`. Returns `None` unless the line is a valid
     /// built-in `$` command.
     pub fn parse(words: &'a [Word]) -> Option<Self> {
-        let (_, rest) = words.split_first().filter(|(first, _)| first.as_str() == PREFIX)?;
+        let (first, rest) = words.split_first()?;
+        if first.as_str() != PREFIX {
+            return None;
+        }
         Self::after_prefix(&rest.iter().map(|word| word.as_str()).collect::<Vec<_>>())
     }
 
@@ -90,12 +93,13 @@ pub fn usage() -> String {
 
 /// For a rejected line that tries to run a program, returns a hint on where such a line works.
 pub fn program_hint(words: &[Word]) -> Option<&'static str> {
-    match (words.first()?.as_str(), words.get(1).map(|word| word.as_str())) {
-        (PREFIX, Some("openssl")) => Some(
+    let is_openssl = words.get(1).is_some_and(|word| word.as_str() == "openssl");
+    match words.first()?.as_str() {
+        PREFIX if is_openssl => Some(
             "$ openssl works only on a line of its own in a recording; add it there, and run kmu \
              replay --allow-shell --bless FILE",
         ),
-        ("shell", _) => Some(
+        "shell" => Some(
             "shell works only in a script file: kmu --allow-shell scriptfile FILE. In a recording, \
              use $ openssl",
         ),
@@ -120,8 +124,13 @@ impl<'a> FileInspection<'a> {
                 Err(_) => Err(Failure::NotText(file.to_owned())),
             },
             Self::Hex(file) => read(file).map(Found::Bytes),
-            Self::Cmp(one, other) if read(one)? == read(other)? => Ok(Found::SameContents),
-            Self::Cmp(one, other) => Err(Failure::Different(one.to_owned(), other.to_owned())),
+            Self::Cmp(one, other) => {
+                if read(one)? == read(other)? {
+                    Ok(Found::SameContents)
+                } else {
+                    Err(Failure::Different(one.to_owned(), other.to_owned()))
+                }
+            }
             Self::Ls => {
                 names().map(Found::Names).map_err(|error| Failure::Unreadable(".".into(), error))
             }
@@ -148,7 +157,7 @@ pub(super) fn read(path: impl AsRef<Path>) -> Result<Zeroizing<Vec<u8>>, Failure
     let contents = match path.metadata() {
         // Reject pipes and devices. Reading one could block forever, or consume the rest of a piped
         // script.
-        Ok(found) if !found.is_file() && !found.is_dir() => {
+        Ok(metadata) if !metadata.is_file() && !metadata.is_dir() => {
             Err(io::Error::other("it isn't a regular file"))
         }
         _ => own::open(path).and_then(|file| read_whole(file, MAX_FILE_LENGTH)),
@@ -158,9 +167,10 @@ pub(super) fn read(path: impl AsRef<Path>) -> Result<Zeroizing<Vec<u8>>, Failure
 
 /// Lists the current directory, sorted by name.
 fn names() -> io::Result<Vec<String>> {
-    let mut names = std::fs::read_dir(".")?
-        .map(|entry| Ok(entry?.file_name().to_string_lossy().into_owned()))
-        .collect::<io::Result<Vec<_>>>()?;
+    let mut names = Vec::new();
+    for entry in std::fs::read_dir(".")? {
+        names.push(entry?.file_name().to_string_lossy().into_owned());
+    }
     names.sort();
     Ok(names)
 }

@@ -39,27 +39,37 @@ pub fn arguments(
     replaced: &[Replaced],
 ) -> Vec<Argument> {
     let Some(secrecy) = secrecy else { return vec![Argument::Secret] };
-    let argument = |(at, (word, secrecy)): (usize, (&Word, Secrecy))| {
-        let Some(replaced) = replaced.iter().find(|it| it.at == at && secrecy != Secrecy::Secret)
-        else {
-            return match secrecy {
-                Secrecy::Plain => Argument::Text(word.to_string()),
-                Secrecy::Secret | Secrecy::Suspect => Argument::Secret,
-            };
-        };
-        let (prefix, value) = word.split_at(replaced.prefix);
-        match replaced.kind {
+
+    let mut arguments = Vec::new();
+    for (index, (word, word_secrecy)) in words.iter().zip(secrecy).enumerate() {
+        let replacement = replaced.iter().find(|replacement| replacement.at == index);
+        arguments.push(argument(word, word_secrecy, replacement));
+    }
+    arguments
+}
+
+fn argument(word: &str, secrecy: Secrecy, replacement: Option<&Replaced>) -> Argument {
+    if secrecy == Secrecy::Secret {
+        return Argument::Secret;
+    }
+
+    if let Some(replacement) = replacement {
+        let (prefix, value) = word.split_at(replacement.prefix);
+        return match replacement.kind {
             ValueKind::File => Argument::File(prefix.to_owned(), resolved(value.as_ref()).into()),
             ValueKind::Data => Argument::Data(prefix.to_owned(), value.chars().count()),
-        }
-    };
-    words.iter().zip(secrecy).enumerate().map(argument).collect()
+        };
+    }
+
+    if secrecy == Secrecy::Suspect { Argument::Secret } else { Argument::Text(word.to_owned()) }
 }
 
 /// Notes the start of a command. `arguments` is called only in a run, and returns `None` if the
 /// line doesn't start one.
 pub fn begin(tool: &str, arguments: impl FnOnce() -> Option<Vec<Argument>>) {
-    if let Some(arguments) = journal::is_kept().then(arguments).flatten() {
+    if journal::is_kept()
+        && let Some(arguments) = arguments()
+    {
         journal::note(|| Event::Command(tool.to_owned(), arguments));
     }
 }
@@ -103,6 +113,11 @@ pub fn forgive_convenience(tool: &str, presentation: Presentation, difference: D
 /// The absolute path of a file that may not exist yet, without links among its directories.
 fn resolved(file: &Path) -> PathBuf {
     let absolute = path::absolute(file).unwrap_or_else(|_| file.to_owned());
-    let canonical = || Some(absolute.parent()?.canonicalize().ok()?.join(absolute.file_name()?));
-    canonical().unwrap_or(absolute)
+    if let Some(directory) = absolute.parent()
+        && let Some(name) = absolute.file_name()
+        && let Ok(canonical) = directory.canonicalize()
+    {
+        return canonical.join(name);
+    }
+    absolute
 }

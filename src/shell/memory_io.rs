@@ -55,7 +55,10 @@ impl MemoryIo {
     /// Removes and returns the next queued password, to answer a password prompt.
     pub(super) fn password(&self) -> Option<Line> {
         let passwords = &mut self.buffers.borrow_mut().passwords;
-        let password = (!passwords.is_empty()).then(|| passwords.remove(0))?;
+        if passwords.is_empty() {
+            return None;
+        }
+        let password = passwords.remove(0);
         Some(if *password == CTRL_D { Line::End } else { Line::Text(password) })
     }
 }
@@ -65,9 +68,12 @@ impl Read for MemoryIo {
     /// [`MemoryIo::feed`] can replace them.
     fn read(&mut self, target: &mut [u8]) -> io::Result<usize> {
         let mut buffers = self.buffers.borrow_mut();
-        let newline = buffers.input.iter().position(|byte| *byte == b'\n');
-        let line = newline.map_or(buffers.input.len(), |at| at + 1);
-        let length = line.min(target.len());
+        let line_length = match buffers.input.iter().position(|byte| *byte == b'\n') {
+            Some(newline) => newline + 1,
+            None => buffers.input.len(),
+        };
+
+        let length = line_length.min(target.len());
         target[..length].copy_from_slice(&buffers.input[..length]);
         buffers.input.drain(..length);
         Ok(length)

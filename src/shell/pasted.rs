@@ -23,14 +23,23 @@ fn strip_pasted_prompt<'l>(line: &'l str, tool: &dyn Tool) -> Option<&'l str> {
     if let Some(typed) = after_prompt(line) {
         return Some(typed);
     }
+
     // Also match the prompt with different spacing around `>`, which varies between guides.
     let (name, typed) = line.split_once('>')?;
-    let name = name.trim_end_matches(' ');
-    let is_prompt = |text: &str| after_prompt(text).is_some_and(str::is_empty);
-    // Accept `name>` or `name > `. Accept a bare `>` too while that is the current prompt, as it is
-    // in the middle of a multi-line command.
-    let is_known = is_prompt(&format!("{name}>"))
-        || is_prompt(&format!("{name} > "))
-        || (name.is_empty() && tool.prompt().trim() == ">");
-    is_known.then(|| typed.trim_start_matches([' ', '\t']))
+    if !is_prompt_name(name.trim_end_matches(' '), tool) {
+        return None;
+    }
+    Some(typed.trim_start_matches([' ', '\t']))
+}
+
+/// Whether `name` is the part of one of the tool's prompts before the `>`.
+fn is_prompt_name(name: &str, tool: &dyn Tool) -> bool {
+    // A bare `>` counts only while it is the current prompt, in the middle of a multi-line command.
+    if name.is_empty() && tool.prompt().trim() == ">" {
+        return true;
+    }
+
+    let after_prompt = tool.after_prompt();
+    let spellings = [format!("{name}>"), format!("{name} > ")];
+    spellings.iter().any(|prompt| after_prompt(prompt) == Some(""))
 }

@@ -1,6 +1,7 @@
 //! Runs a script file, as in `kmu scriptfile FILE`. Besides commands, the file can contain comments
 //! and `shell` lines, which run external programs.
 
+use std::fs::File;
 use std::io::{self, BufReader};
 use std::path::Path;
 use std::process::Command;
@@ -17,39 +18,28 @@ impl Shell {
     /// Runs a script file until `exit`, end of file or, in strict mode, the first failed line.
     pub fn run_script(&mut self, file: &Path) -> io::Result<Ended> {
         self.print_text(&self.tool.greeting());
-        let tool = self.tool.name();
-        let reject = |_: &io::Error| {
-            journal::reject(tool, vec![Argument::Text("scriptfile".into()), journal::file(file)]);
-        };
-        let opened = match own::open(file).inspect_err(reject) {
-            Ok(opened) => opened,
+        let mut input = match own::open(file) {
+            Ok(script) => BufReader::new(Utf8::new(script)),
             Err(error) => {
+                self.note_unreadable_script(file);
                 self.print_notice(Notice::ScriptMissing(file));
                 self.console.warn(&format!("{}: {error}", file.display()));
                 self.console.take_write_error()?;
                 return Ok(self.options.refused());
             }
         };
-        let named =
-            |error: io::Error| io::Error::new(error.kind(), format!("{}: {error}", file.display()));
-        let mut input = BufReader::new(Utf8::new(opened));
+
         let mut failed = false;
         for number in 1.. {
             StandardOutput::count_line()?;
             self.console.begin_line(Some(number));
-            let (line, has_lone_return) =
-                line::read(&mut input).inspect_err(reject).map_err(named)?;
-            if input.get_ref().has_converted() {
-                journal::forgive_convenience(tool, self.options.presentation, Difference::Encoding);
-            }
-            if has_lone_return {
-                self.console.warn(line::LONE_RETURN);
-            }
-            let outcome = match line {
+            let outcome = match self.read_script_line(&mut input, file)? {
                 Line::Text(text) => Some(self.run_script_line(text)?),
                 line => self.run_line(line)?,
             };
+            // There is no outcome at the end of the file.
             let Some(outcome) = outcome else { break };
+
             failed |= self.console.line.has_failed(outcome);
             if self.options.strict && failed {
                 self.warn_of_stop(outcome);
@@ -62,6 +52,35 @@ impl Shell {
         self.finish(failed)
     }
 
+    /// Reads the next line of the script `file`, and reports an unusual encoding or line ending.
+    fn read_script_line(
+        &mut self,
+        input: &mut BufReader<Utf8<File>>,
+        file: &Path,
+    ) -> io::Result<Line> {
+        let (line, has_lone_return) = match line::read(input) {
+            Ok(result) => result,
+            Err(error) => {
+                self.note_unreadable_script(file);
+                return Err(io::Error::new(error.kind(), format!("{}: {error}", file.display())));
+            }
+        };
+
+        if input.get_ref().has_converted() {
+            let presentation = self.options.presentation;
+            journal::forgive_convenience(self.tool.name(), presentation, Difference::Encoding);
+        }
+        if has_lone_return {
+            self.console.warn(line::LONE_RETURN);
+        }
+        Ok(line)
+    }
+
+    fn note_unreadable_script(&self, file: &Path) {
+        let arguments = vec![Argument::Text("scriptfile".into()), journal::file(file)];
+        journal::reject(self.tool.name(), arguments);
+    }
+
     /// Runs one script line, which may be a comment, a `shell` line or a tool command.
     fn run_script_line(&mut self, text: Word) -> io::Result<Outcome> {
         let presentation = self.options.presentation;
@@ -71,11 +90,14 @@ impl Shell {
         }
         if text.starts_with('#') || self.is_comment(&text) {
             self.print_unrecorded_notice(Notice::ScriptComment(&text));
-            return self.console.take_write_error().map(|()| Outcome::Nothing);
+            self.console.take_write_error()?;
+            return Ok(Outcome::Nothing);
         }
         if let Some(program) = words::strip_shell_keyword(&text) {
             return self.run_program(program);
         }
+
+        // The real tool would pass the rest of such a line to the system shell.
         if text.contains("shell") {
             journal::forgive_convenience(self.tool.name(), presentation, Difference::ShellWord);
         }
@@ -90,20 +112,22 @@ impl Shell {
         if !self.options.allow_shell {
             self.console.note_error("needs --allow-shell");
             self.print_notice(Notice::ShellRefused);
-            return self.console.take_write_error().map(|()| Outcome::Refused);
+            self.console.take_write_error()?;
+            return Ok(Outcome::Refused);
         }
+
         self.console.print_unrecorded(&format!("\n{program}\n"));
         self.console.take_write_error()?;
-        let error = match Command::new("sh").arg("-c").arg(program).status() {
+
+        match Command::new("sh").arg("-c").arg(program).status() {
             Ok(status) if status.success() => return Ok(Outcome::Nothing),
-            Ok(status) => status.to_string(),
+            Ok(status) => self.console.note_error(&status.to_string()),
             Err(error) => {
-                let error = format!("can't start sh: {error}");
-                self.console.warn(&error);
-                error
+                let message = format!("can't start sh: {error}");
+                self.console.warn(&message);
+                self.console.note_error(&message);
             }
-        };
-        self.console.note_error(&error);
+        }
         Ok(Outcome::Failed)
     }
 }

@@ -15,6 +15,10 @@ impl Shell {
     /// before running the command.
     pub fn run_single(&mut self, words: &[Word]) -> io::Result<Ended> {
         self.print_text(&self.tool.greeting());
+        if words.is_empty() {
+            return self.refuse_missing_command();
+        }
+
         let (login, command) = words.split_at(self.tool.login_length(words));
         let mut is_login_refused = false;
         if !login.is_empty() {
@@ -33,21 +37,16 @@ impl Shell {
             }
         }
         if command.is_empty() {
-            if login.is_empty() {
-                journal::reject(self.tool.name(), vec![Argument::Text("singlecmd".into())]);
-                self.print_notice(Notice::NoCommand);
-                self.console.warn("singlecmd needs a command");
-                self.console.take_write_error()?;
-                return Ok(self.options.refused());
-            }
             return self.finish(false);
         }
+
         self.print_unrecorded_notice(Notice::SingleCommand(command));
         let outcome = self.run_words(command)?;
         if is_login_refused || outcome == Outcome::Refused {
             self.tool.sync()?;
             return Ok(self.options.refused());
         }
+
         self.warn_of_unmet(outcome);
         if self.tool.is_login(command) && may_have_script() {
             self.console.advise(&Hint::with_command(
@@ -57,6 +56,14 @@ impl Shell {
             ));
         }
         self.finish(self.console.line.has_failed(outcome))
+    }
+
+    fn refuse_missing_command(&mut self) -> io::Result<Ended> {
+        journal::reject(self.tool.name(), vec![Argument::Text("singlecmd".into())]);
+        self.print_notice(Notice::NoCommand);
+        self.console.warn("singlecmd needs a command");
+        self.console.take_write_error()?;
+        Ok(self.options.refused())
     }
 
     /// Records and runs a command that is already split into arguments.
@@ -80,8 +87,9 @@ fn may_have_script() -> bool {
         Stream::Terminal => false,
         Stream::File => has_bytes(),
         Stream::Pipe => {
-            let is_idle = poll(&mut [PollFd::new(&input, PollFlags::IN)], Some(&GRACE)) == Ok(0);
-            is_idle || has_bytes()
+            let ready_count = poll(&mut [PollFd::new(&input, PollFlags::IN)], Some(&GRACE));
+            let is_open_and_empty = ready_count == Ok(0);
+            is_open_and_empty || has_bytes()
         }
     }
 }

@@ -41,16 +41,16 @@ impl<R: Read> WipingReader<R> {
 impl<R: Read> BufRead for WipingReader<R> {
     fn fill_buf(&mut self) -> io::Result<&[u8]> {
         if self.start == self.end {
-            (self.start, self.end) = (0, 0);
             self.end = self.source.read(&mut self.buffer)?;
+            self.start = 0;
         }
         Ok(&self.buffer[self.start..self.end])
     }
 
     fn consume(&mut self, length: usize) {
-        let taken = (self.start + length).min(self.end);
-        self.buffer[self.start..taken].zeroize();
-        self.start = taken;
+        let new_start = (self.start + length).min(self.end);
+        self.buffer[self.start..new_start].zeroize();
+        self.start = new_start;
     }
 }
 

@@ -30,6 +30,7 @@ pub fn run_standalone(
         Presentation { format: Format::Text, echo: Echo::Off, ..presentation.without_prompt() };
     let source = LineSource::standard_input(presentation)?;
     let mut console = ShellConsole::new(source, Box::new(StandardOutput), presentation, interrupts);
+
     command(&mut console);
     console.take_write_error()
 }
@@ -43,8 +44,9 @@ pub fn is_interactive() -> bool {
 pub fn ask_hidden(question: &str, presentation: Presentation) -> io::Result<Word> {
     // Ctrl-C must not end the process before the terminal is restored.
     let interrupts = Interrupts::caught()?;
-    password::ask(&escape::escape_controls(question), presentation, &interrupts)
-        .inspect(|password| check_password("the password", password, presentation))
+    let password = password::ask(&escape::escape_controls(question), presentation, &interrupts)?;
+    check_password("the password", &password, presentation);
+    Ok(password)
 }
 
 /// Warns if a password contains a hard-to-see character. `source` is how the warning refers to the

@@ -20,9 +20,8 @@ impl ShellConsole {
     pub fn record_command(&mut self, line: &str, tool: &dyn Tool) -> io::Result<()> {
         let Some(recorder) = &mut self.recorder else { return Ok(()) };
         let comment = masked_comment(line, tool);
-        recorder.command(comment.as_deref().unwrap_or(line), &tool.prompt(), |words| {
-            tool.secrecy(words)
-        })?;
+        let recorded_line = comment.as_deref().unwrap_or(line);
+        recorder.command(recorded_line, &tool.prompt(), |words| tool.secrecy(words))?;
         recorder.files.begin(named_files(line, tool));
         Ok(())
     }
@@ -35,7 +34,8 @@ impl ShellConsole {
 
     /// Notes in the recording that an unrecordable line was omitted.
     pub fn record_omission(&mut self, reason: &str) -> io::Result<()> {
-        self.recorder.as_mut().map_or(Ok(()), |recorder| recorder.leave_out(reason))
+        let Some(recorder) = &mut self.recorder else { return Ok(()) };
+        recorder.leave_out(reason)
     }
 
     /// Records the output of the command that just finished.
@@ -71,17 +71,20 @@ impl ShellConsole {
         Ok(())
     }
 
-    /// Whether a script has more than empty lines and comments left. Doesn't wait for input, because
-    /// the writer may be waiting for kmu to exit.
+    /// Whether a script has more than empty lines and comments left. Doesn't wait for input,
+    /// because the writer may be waiting for kmu to exit.
     fn has_unread_command(&mut self) -> bool {
-        while self.presentation.input == Input::Script
-            && self.has_waiting_input()
-            && let LineSource::Piped(input) = &mut self.source
-        {
-            match line::read(input).map(|(line, _)| line) {
-                Ok(Line::Text(text)) if text.trim().is_empty() || words::is_comment(&text) => {}
-                Ok(Line::Text(_) | Line::Unreadable(_)) => return true,
-                _ => break,
+        if self.presentation.input != Input::Script {
+            return false;
+        }
+
+        while self.has_waiting_input() {
+            let LineSource::Piped(input) = &mut self.source else { return false };
+            let Ok((line, _)) = line::read(input) else { return false };
+            match line {
+                Line::Text(text) if text.trim().is_empty() || words::is_comment(&text) => {}
+                Line::Text(_) | Line::Unreadable(_) => return true,
+                Line::Interrupted | Line::End => return false,
             }
         }
         false
@@ -91,6 +94,8 @@ impl ShellConsole {
 /// Returns the words of a line that the tool takes as file names.
 fn named_files(line: &str, tool: &dyn Tool) -> Vec<NamedFile> {
     let words = words::split(line).unwrap_or_default();
-    let named = |FileArgument { at, is_output }| NamedFile { name: words[at].clone(), is_output };
-    tool.files(&words).into_iter().map(named).collect()
+    tool.files(&words)
+        .into_iter()
+        .map(|FileArgument { at, is_output }| NamedFile { name: words[at].clone(), is_output })
+        .collect()
 }
