@@ -31,6 +31,9 @@ fn render() -> String {
          # Command reference\n\n\
          This page describes every `key_mgmt_util` command. At the prompt, `help` lists the commands, `help COMMAND` explains\n\
          one, and `COMMAND -h` prints its help in the real tool's format. Type `exit` or `quit` to end the session.\n\n\
+         The output on this page is that of plain `kmu`. Its wording and layout differ when kmu runs\n\
+         [under the real tool's name](profiles.md#run-kmu-under-a-real-tools-name), so use that name to test a script that\n\
+         parses the output.\n\n\
          Flags can appear in any order. Flags marked (Azure) or (AWS) apply only to that vendor's [profiles](profiles.md).\n\
          As in the real tool, mechanism numbers and value ranges can differ between commands.\n\n\
          The examples run on a new cluster, after `{LOGIN}`.\n\n\
