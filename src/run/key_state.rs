@@ -1,12 +1,13 @@
 //! What a run compares about a key.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
 
 use crate::hexadecimal;
 use crate::tools::key_table::Row;
 use kmu_client::needs_escaping;
 use kmu_hsm::attribute::{ATTRIBUTES, Attribute, AttributeValue};
-use kmu_hsm::key::Key;
+use kmu_hsm::key::{Class, Key};
 use kmu_hsm::store::KeyRow;
 
 /// The attributes that depend on the key material. A private key's encoding varies in length.
@@ -15,14 +16,23 @@ const RANDOM: [Attribute; 3] = [Attribute::Modulus, Attribute::CheckValue, Attri
 /// The attributes that a row has under another name.
 const RENAMED: [Attribute; 3] = [Attribute::KeyType, Attribute::ModulusBits, Attribute::Token];
 
-#[derive(PartialEq, Eq)]
+#[derive(Clone, Default, PartialEq, Eq)]
 pub struct KeyState {
-    pub row: Row,
+    pub name: KeyName,
+    pub id: Vec<u8>,
     /// The attributes that don't depend on the key material.
     pub attributes: Attributes,
     /// Tells the key from another one that took over its handle. If the key couldn't be decrypted,
     /// this is its encrypted record, which changes along with any attribute.
-    fingerprint: Vec<u8>,
+    pub fingerprint: Vec<u8>,
+}
+
+/// What scripts find a key by. Several keys may have the same name.
+#[derive(Clone, Default, PartialEq, Eq, Hash)]
+pub struct KeyName {
+    /// The number of a [`Class`].
+    pub class: u8,
+    pub label: String,
 }
 
 /// Values by name. The values are only compared, and never shown.
@@ -31,31 +41,58 @@ pub struct Attributes(BTreeMap<String, Vec<u8>>);
 
 impl KeyState {
     /// `key` is `None` if the key couldn't be decrypted.
-    pub fn new(row: Row, stored: &KeyRow, key: Option<&Key>) -> Self {
-        let mut attributes = Attributes::default();
-        if let Some(key) = key {
-            let all = ATTRIBUTES.iter().map(|(attribute, _)| *attribute);
-            for attribute in all.filter(|it| !RANDOM.contains(it) && !RENAMED.contains(it)) {
-                attributes
-                    .set(name(attribute), key.attribute(attribute).map(bytes).unwrap_or_default());
-            }
-            for (number, value) in &key.others {
-                let name = Attribute::from_number(*number).map(name);
-                attributes
-                    .set(name.unwrap_or_else(|| format!("attribute {number}")), value.clone());
-            }
+    pub fn new(row: &Row, stored: &KeyRow, key: Option<&Key>) -> Self {
+        let index = &stored.index;
+        let mut attributes = key.map(Attributes::of_key).unwrap_or_default();
+        for (title, value) in row.attributes() {
+            attributes.set(title, value.to_string());
         }
-        row.attributes().for_each(|(title, value)| attributes.set(title, value.to_string()));
-        attributes.set("id", stored.index.id.clone());
+        attributes.set("id", index.id.clone());
+
         let fingerprint = match key {
             Some(key) => [&key.check_value[..], &key.modulus].concat(),
             None => stored.sealed.clone(),
         };
-        Self { row: row.with_id(id_text(&stored.index.id)), attributes, fingerprint }
+        let name = KeyName { class: index.class, label: index.label.clone() };
+        Self { name, id: index.id.clone(), attributes, fingerprint }
+    }
+}
+
+impl KeyName {
+    pub fn class_name(&self) -> String {
+        match Class::from_number(self.class) {
+            Some(class) => class.to_string(),
+            None => String::from("?"),
+        }
+    }
+}
+
+impl fmt::Display for KeyName {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "the {} key {:?}", self.class_name(), self.label)
     }
 }
 
 impl Attributes {
+    fn of_key(key: &Key) -> Self {
+        let mut attributes = Self::default();
+        for &(attribute, _) in ATTRIBUTES.iter() {
+            if RANDOM.contains(&attribute) || RENAMED.contains(&attribute) {
+                continue;
+            }
+            let value = key.attribute(attribute).map(bytes);
+            attributes.set(name(attribute), value.unwrap_or_default());
+        }
+
+        for (number, value) in &key.others {
+            match Attribute::from_number(*number) {
+                Some(attribute) => attributes.set(name(attribute), value.clone()),
+                None => attributes.set(format!("attribute {number}"), value.clone()),
+            }
+        }
+        attributes
+    }
+
     pub fn set(&mut self, name: impl Into<String>, value: impl Into<Vec<u8>>) {
         self.0.insert(name.into(), value.into());
     }

@@ -7,9 +7,8 @@ use serde_json::{Value, json};
 use super::calls::{Call, Calls};
 use super::differences::Severity;
 use super::item::Item;
-use super::key_state::KeyState;
 use super::process::Status;
-use super::snapshot::{LOCKED, User};
+use super::snapshot::{LOCKED, Snapshot, User};
 use super::testbed::{ClusterCopy, Testbed};
 use super::{Error, untriggered};
 use crate::shell::output::escape::{escape_controls, escape_json};
@@ -66,14 +65,8 @@ impl Report {
         let calls = Calls::new(copy.run.events()?, directory);
         let before = &testbed.before;
         let after = testbed.inspector.snapshot(&copy.run.cluster(), Some(before))?;
-        let only_in = |keys: &Keys, others: &Keys| {
-            let differing = keys.iter().filter(|(handle, key)| others.get(handle) != Some(key));
-            differing.map(|(_, key)| key.row.clone()).collect()
-        };
-        let keys = Changes {
-            removed: only_in(&before.keys, &after.keys),
-            added: only_in(&after.keys, &before.keys),
-        };
+        let keys =
+            Changes { removed: keys_only_in(before, &after), added: keys_only_in(&after, before) };
         let users = Changes::between(&before.users, &after.users);
         let items = Changes::between(&before.items, &after.items);
 
@@ -206,7 +199,16 @@ impl Report {
     }
 }
 
-type Keys = std::collections::BTreeMap<u64, KeyState>;
+/// The keys of `snapshot` that `other` lacks, or has in another state.
+fn keys_only_in(snapshot: &Snapshot, other: &Snapshot) -> Vec<Row> {
+    let mut rows = Vec::new();
+    for (handle, row) in &snapshot.key_rows {
+        if snapshot.keys.get(handle) != other.keys.get(handle) {
+            rows.push(row.clone());
+        }
+    }
+    rows
+}
 
 impl<T: Clone + PartialEq> Changes<T> {
     fn between(before: &[T], after: &[T]) -> Self {

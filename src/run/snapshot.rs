@@ -9,11 +9,11 @@ use serde::Serialize;
 
 use super::Error;
 use super::item::{Item, OnlyOn};
-use super::key_state::{Attributes, KeyState};
+use super::key_state::{Attributes, KeyName, KeyState, id_text};
 use crate::administration;
 use crate::tools::environment_login::known_credentials;
 use crate::tools::greeting::DocumentedPasswords;
-use crate::tools::key_table::{KeyTable, Layout};
+use crate::tools::key_table::{KeyTable, Layout, Row};
 use kmu_hsm::settings::Settings;
 use kmu_hsm::store::{KeyFilter, Location, UserRow, known_to};
 use kmu_hsm::user::{MAX_LOGIN_FAILURES, UserType};
@@ -32,9 +32,12 @@ pub struct Inspector {
     lock_timeout: Duration,
 }
 
+#[derive(Default)]
 pub struct Snapshot {
     /// The keys by handle.
     pub keys: BTreeMap<u64, KeyState>,
+    /// The same keys as a report shows them.
+    pub key_rows: BTreeMap<u64, Row>,
     pub users: Vec<User>,
     pub items: Vec<Item>,
     /// The `items` as a sweep compares them.
@@ -89,24 +92,25 @@ impl Inspector {
         let names = user_rows.iter().map(|user| (user.id, user.name.clone()));
         let table = KeyTable::new(Layout::Full, names.collect());
         let mut keys = BTreeMap::new();
+        let mut key_rows = BTreeMap::new();
         for handle in view.find_keys(&KeyFilter::default())? {
             // Skip a key that a background process has deleted meanwhile.
-            let Some(mut row) = view.key(handle)? else { continue };
+            let Some(mut stored) = view.key(handle)? else { continue };
             if self.will_migrate {
-                row.sealed.clear();
+                stored.sealed.clear();
             }
-            let key = self.reader.as_ref().and_then(|reader| reader.read(&row));
-            keys.insert(
-                handle,
-                KeyState::new(table.row(&row.index, key.as_ref()), &row, key.as_ref()),
-            );
+            let key = self.reader.as_ref().and_then(|reader| reader.read(&stored));
+            let row = table.row(&stored.index, key.as_ref());
+            keys.insert(handle, KeyState::new(&row, &stored, key.as_ref()));
+            key_rows.insert(handle, row.with_id(id_text(&stored.index.id)));
         }
+
         let users = self.users(&user_rows, before.map_or(&user_rows, |it| &it.user_rows));
         let entries = inventory::read(&view, self.reader.as_ref())?.into_iter();
         let items: Vec<_> = entries.map(|it| Item::new(it, &user_rows, &self.nodes)).collect();
         let old_items = before.map_or(&items, |it| &it.items);
         let compared = items.iter().map(|item| item.compared(old_items)).collect();
-        Ok(Snapshot { keys, users, items, compared, user_rows })
+        Ok(Snapshot { keys, key_rows, users, items, compared, user_rows })
     }
 
     fn users(&self, rows: &[UserRow], before: &[UserRow]) -> Vec<User> {
@@ -127,6 +131,16 @@ impl Inspector {
 }
 
 impl Snapshot {
+    pub fn has_key(&self, handle: u64) -> bool {
+        self.keys.contains_key(&handle)
+    }
+
+    /// The handles of the keys with this class and label.
+    pub fn keys_named(&self, name: &KeyName) -> Vec<u64> {
+        let named = self.keys.iter().filter(|(_, key)| key.name == *name);
+        named.map(|(handle, _)| *handle).collect()
+    }
+
     /// Everything but the keys, as a sweep describes and compares it.
     pub fn others(&self) -> impl Iterator<Item = (String, Attributes)> {
         let users = self.users.iter().map(|user| (format!("the {user}"), Attributes::default()));

@@ -15,7 +15,7 @@ pub struct Outcome {
 
 /// A way in which a run falls short of a normal one. Most variants hold a description of a key or
 /// user.
-#[derive(Clone, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Damage {
     Missing(String),
     MissingFile(PathBuf),
@@ -40,7 +40,8 @@ impl Outcome {
         // How many more of each item the run has than expected.
         let mut surplus: BTreeMap<(String, Attributes), isize> = BTreeMap::new();
         for (snapshot, step) in [(&self.snapshot, 1), (expected, -1)] {
-            let keys = snapshot.keys.values().map(|key| (describe(key), key.attributes.clone()));
+            let keys =
+                snapshot.keys.values().map(|key| (key.name.to_string(), key.attributes.clone()));
             keys.chain(snapshot.others())
                 .for_each(|item| *surplus.entry(item).or_default() += step);
         }
@@ -84,16 +85,10 @@ impl Outcome {
         self.snapshot.keys.keys().eq(other.keys.keys())
     }
 
-    pub fn has_key(&self, handle: u64) -> bool {
-        self.snapshot.keys.contains_key(&handle)
-    }
-
-    /// The keys that existed `before` and are gone, with their handles.
-    pub fn deleted_keys<'a>(
-        &self,
-        before: &'a Snapshot,
-    ) -> impl Iterator<Item = (u64, &'a KeyState)> {
-        before.keys.iter().map(|(handle, key)| (*handle, key)).filter(|(it, _)| !self.has_key(*it))
+    /// The keys that existed `before` and are gone, by handle.
+    pub fn deleted_keys<'a>(&self, before: &'a Snapshot) -> BTreeMap<u64, &'a KeyState> {
+        let deleted = before.keys.iter().filter(|(handle, _)| !self.snapshot.has_key(**handle));
+        deleted.map(|(handle, key)| (*handle, key)).collect()
     }
 }
 
@@ -104,11 +99,6 @@ fn without_numbers(path: &Path) -> Vec<u8> {
         .as_encoded_bytes()
         .chunk_by(|a, b| a.is_ascii_digit() && b.is_ascii_digit());
     runs.map(|run| if run[0].is_ascii_digit() { b'0' } else { run[0] }).collect()
-}
-
-/// Names a key by its class and label.
-pub fn describe(key: &KeyState) -> String {
-    format!("the {} key {:?}", key.row.class(), key.row.label())
 }
 
 impl fmt::Display for Damage {
