@@ -50,8 +50,11 @@ pub(crate) const NAMES: [&str; 14] = [
 #[must_use]
 pub fn variable(name: impl AsRef<OsStr>) -> Option<OsString> {
     let name = name.as_ref();
-    let of_run = || dropped_variables(env::var_os(STATE).as_deref())?.get(name.to_str()?).cloned();
-    exported(name).or_else(of_run)
+    if let Some(value) = exported(name) {
+        return Some(value);
+    }
+    let dropped = dropped_variables(env::var_os(STATE).as_deref())?;
+    dropped.get(name.to_str()?).cloned()
 }
 
 /// The variables of the run that started this process, if the process has lost them. Returns `None`
@@ -62,9 +65,11 @@ pub fn dropped_variables(state: Option<&OsStr>) -> Option<&'static Variables> {
     static SAVED: OnceLock<Variables> = OnceLock::new();
     let run = run_directory()?;
     let is_intact = exported(RUN).is_some() && exported(STATE).is_some();
-    if is_intact || state.is_some_and(|state| Path::new(state) != run.cluster()) {
+    let is_outside = state.is_some_and(|state| Path::new(state) != run.cluster());
+    if is_intact || is_outside {
         return None;
     }
+
     Some(SAVED.get_or_init(|| {
         // If the run has ended, opening its cluster reports that.
         let mut variables = run.saved_variables().unwrap_or_default();
@@ -82,7 +87,7 @@ pub(crate) fn run_directory() -> Option<&'static RunDirectory> {
 }
 
 fn exported(name: impl AsRef<OsStr>) -> Option<OsString> {
-    env::var_os(&name).filter(|_| !counts_as_unset(name))
+    if counts_as_unset(&name) { None } else { env::var_os(name) }
 }
 
 /// Returns true if a variable is set but empty, as is common in CI, and should be treated as unset.

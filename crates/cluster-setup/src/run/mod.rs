@@ -101,8 +101,11 @@ impl Progress {
 #[must_use]
 pub fn numbered_target(word: &str) -> Option<&'static str> {
     let number: u64 = word.strip_prefix(NUMBERED)?.trim_start().parse().ok()?;
+    if number == 0 {
+        return None;
+    }
     // A target is a static string. Faults are parsed only at startup and when their file changes.
-    (number > 0).then(|| &*format!("{NUMBERED}{number}").leak())
+    Some(format!("{NUMBERED}{number}").leak())
 }
 
 impl Run {
@@ -199,7 +202,9 @@ impl Run {
                 return Err(error);
             }
         }
+
         let lock = Lock(file);
+        // The run may have ended, and deleted the file, while we waited.
         if lock.0.metadata()?.nlink() == 0 { Err(self.directory.ended()) } else { Ok(lock) }
     }
 
@@ -242,23 +247,35 @@ impl State {
 
     /// Triggers the first fault that matches request `number` and isn't used up.
     fn trigger(&mut self, request: &Request<'_>, number: u64, faults: &[Fault]) -> Option<usize> {
-        let target = self.conditions.outage.map_or(number, |start| start.min(number));
-        let numbered = format!("{NUMBERED}{target}");
-        let is_numbered =
-            |fault: &Fault| matches!(fault.target, Target::Command(it) if it == numbered);
-        let matches = |fault: &Fault| match is_numbered(fault) {
-            true => request.matches(&Fault { target: Target::Any, ..fault.clone() }),
-            false => request.matches(fault),
+        // In an outage, every later request counts as the one that began it.
+        let target = match self.conditions.outage {
+            Some(start) => start.min(number),
+            None => number,
         };
-        let (index, (_, key)) =
-            faults.iter().zip(fault_keys(faults)).enumerate().find(|(_, (fault, key))| {
-                let count = self.counts.get(key).copied().unwrap_or(0);
-                matches(fault) && fault.times.is_none_or(|times| count < times)
-            })?;
-        let count = self.counts.entry(key).or_default();
-        *count = count.saturating_add(1);
-        self.numbered.extend((target == number && is_numbered(&faults[index])).then_some(number));
-        Some(index)
+        let numbered_name = format!("{NUMBERED}{target}");
+
+        for (index, key) in fault_keys(faults).enumerate() {
+            let fault = &faults[index];
+            let is_numbered =
+                matches!(fault.target, Target::Command(name) if name == numbered_name);
+            let is_match = if is_numbered {
+                request.matches(&Fault { target: Target::Any, ..fault.clone() })
+            } else {
+                request.matches(fault)
+            };
+            let count = self.counts.get(&key).copied().unwrap_or(0);
+            let is_used_up = fault.times.is_some_and(|times| count >= times);
+            if !is_match || is_used_up {
+                continue;
+            }
+
+            self.counts.insert(key, count.saturating_add(1));
+            if is_numbered && target == number {
+                self.numbered.push(number);
+            }
+            return Some(index);
+        }
+        None
     }
 }
 
@@ -273,7 +290,8 @@ fn fault_keys(faults: &[Fault]) -> impl Iterator<Item = String> {
             Target::Operation(operation) => json!(operation as u8),
             Target::Command(name) => json!(name),
         };
-        let (code, stop) = (code.map(|code| code.0), stop.map(|stop| stop as u8));
+        let code = code.map(|code| code.0);
+        let stop = stop.map(|stop| stop as u8);
         json!([target, node, user, times, code, delay, down, stop, copies]).to_string()
     })
 }
@@ -296,7 +314,8 @@ impl Coordinator for Member {
         state.skipped = state.skipped.saturating_add(skipped);
         state.now = state.now.saturating_add(skipped);
         let now = state.read_clock();
-        lock.write(&state).map(|()| now)
+        lock.write(&state)?;
+        Ok(now)
     }
 
     fn admit(&self, request: &Request<'_>, faults: &[Fault]) -> io::Result<Option<usize>> {
@@ -310,23 +329,14 @@ impl Coordinator for Member {
         state.last_request = state.read_clock();
         let index = state.trigger(request, LATEST.get(), faults);
         lock.write(&state)?;
-        let name = request.info.command.to_owned();
+
         if is_numbered {
-            let (number, has_effect) = (state.requests, request.changes_something());
-            let kind = match request.info.operation {
-                Operation::Create => RequestKind::Create,
-                Operation::Use => RequestKind::Use,
-                Operation::Login => RequestKind::Login,
-                _ => RequestKind::Other,
-            };
-            let sent = SentRequest { number, name: name.clone(), has_effect, kind };
-            self.run.append(Event::Sent(sent))?;
+            self.run.append(Event::Sent(sent_request(request, state.requests)))?;
         }
-        let acts = |fault: &Fault| {
-            fault.code.is_some() || fault.down || fault.stop.is_some() || fault.delay > 0
-        };
-        if index.is_some_and(|index| acts(&faults[index])) {
-            self.run.append(Event::Injected(name))?;
+        if let Some(index) = index
+            && has_action(&faults[index])
+        {
+            self.run.append(Event::Injected(request.info.command.to_owned()))?;
         }
         Ok(index)
     }
@@ -346,4 +356,20 @@ impl Coordinator for Member {
     fn pads_signatures(&self) -> bool {
         self.conditions.pads_signatures
     }
+}
+
+fn sent_request(request: &Request<'_>, number: u64) -> SentRequest {
+    let kind = match request.info.operation {
+        Operation::Create => RequestKind::Create,
+        Operation::Use => RequestKind::Use,
+        Operation::Login => RequestKind::Login,
+        _ => RequestKind::Other,
+    };
+    let name = request.info.command.to_owned();
+    SentRequest { number, name, has_effect: request.changes_something(), kind }
+}
+
+/// Whether a fault does anything to a request, unlike `pass`.
+fn has_action(fault: &Fault) -> bool {
+    fault.code.is_some() || fault.down || fault.stop.is_some() || fault.delay > 0
 }
