@@ -111,3 +111,10 @@ pub const DIFFERENCES: [KnownDifference; 13] = [
                strip them with head -c $(($(od -An -tu1 -j1 -N1 FILE) + 2)) FILE",
     },
 ];
+
+/// Looks up a difference, provided that it is one in this tool.
+pub(super) fn find(tool: &str, difference: Difference) -> Option<&'static KnownDifference> {
+    DIFFERENCES
+        .iter()
+        .find(|known| known.difference == difference && known.tool.is_none_or(|name| name == tool))
+}

@@ -54,14 +54,8 @@ impl Item {
     pub fn new(entry: Entry, users: &[UserRow], nodes: &[NodeId]) -> Self {
         let summary = match &entry {
             Entry::Object(object, owner) => {
-                let text = |it: Attribute| attribute(object, it.number()).map(id_text);
-                Summary::Object {
-                    // Only a data object stores its class.
-                    class: text(Attribute::Class).map_or("certificate", |_| "data object"),
-                    label: text(Attribute::Label).unwrap_or_default(),
-                    id: text(Attribute::Id).unwrap_or_default(),
-                    owner: users.iter().find(|it| Some(it.id) == *owner).map(|it| it.name.clone()),
-                }
+                let owner = users.iter().find(|user| Some(user.id) == *owner);
+                Summary::of_object(object, owner)
             }
             &Entry::QuorumValue(service, value) => Summary::QuorumValue { service, value },
             Entry::TrustAnchor(anchor) => Summary::TrustAnchor {
@@ -112,6 +106,19 @@ impl Item {
     }
 }
 
+impl Summary {
+    fn of_object(object: &StoredCertificate, owner: Option<&UserRow>) -> Self {
+        // Only a data object stores its class.
+        let is_data = attribute(object, Attribute::Class.number()).is_some();
+        Self::Object {
+            class: if is_data { "data object" } else { "certificate" },
+            label: id_text(attribute(object, Attribute::Label.number()).unwrap_or_default()),
+            id: id_text(attribute(object, Attribute::Id.number()).unwrap_or_default()),
+            owner: owner.map(|user| user.name.clone()),
+        }
+    }
+}
+
 impl fmt::Display for Item {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.summary {
@@ -120,7 +127,10 @@ impl fmt::Display for Item {
                 if !id.is_empty() {
                     write!(formatter, ", ID {id}")?;
                 }
-                owner.iter().try_for_each(|owner| write!(formatter, ", private to {owner}"))
+                if let Some(owner) = owner {
+                    write!(formatter, ", private to {owner}")?;
+                }
+                Ok(())
             }
             Summary::QuorumValue { service, value } => {
                 write!(formatter, "quorum value {value} for the {service} service")
@@ -146,7 +156,7 @@ impl fmt::Display for Item {
 impl OnlyOn {
     pub fn new(some: &[NodeId], all: &[NodeId]) -> Self {
         let nodes: Vec<_> = all.iter().copied().filter(|node| some.contains(node)).collect();
-        Self((nodes != all).then_some(nodes))
+        if nodes == all { Self(None) } else { Self(Some(nodes)) }
     }
 }
 

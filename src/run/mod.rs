@@ -7,6 +7,7 @@
 mod calls;
 pub mod differences;
 mod item;
+mod journal_reader;
 mod key_state;
 mod options;
 mod process;

@@ -97,18 +97,28 @@ impl Scenario {
     }
 
     /// The options that give this scenario, with their values.
-    pub(super) fn options<'a>(&'a self) -> Vec<(&'static str, &'a OsStr)> {
-        let path = |path: &'a Option<PathBuf>| path.as_ref().map(|path| path.as_os_str());
-        let options = [
-            ("--cluster", path(&self.session.cluster)),
-            ("--profile", self.session.profile_name().map(OsStr::new)),
-            ("--dialect", self.session.dialect_name().map(OsStr::new)),
-            ("--clock", self.waits().then_some(OsStr::new("system"))),
+    pub(super) fn options(&self) -> Vec<(&'static str, &OsStr)> {
+        let session = &self.session;
+        let clock = if self.waits() { Some("system") } else { None };
+        let optional = [
+            ("--cluster", session.cluster.as_ref().map(OsStr::new)),
+            ("--profile", session.profile_name().map(OsStr::new)),
+            ("--dialect", session.dialect_name().map(OsStr::new)),
+            ("--clock", clock.map(OsStr::new)),
             ("--from", self.from.as_deref()),
-            ("--setup", path(&self.setup)),
-            ("--faults", path(&self.session.faults)),
+            ("--setup", self.setup.as_ref().map(OsStr::new)),
+            ("--faults", session.faults.as_ref().map(OsStr::new)),
         ];
-        let faults = self.session.fault.iter().map(|fault| ("--fault", Some(OsStr::new(fault))));
-        options.into_iter().chain(faults).filter_map(|(name, value)| Some((name, value?))).collect()
+
+        let mut options = Vec::new();
+        for (name, value) in optional {
+            if let Some(value) = value {
+                options.push((name, value));
+            }
+        }
+        for fault in &session.fault {
+            options.push(("--fault", OsStr::new(fault)));
+        }
+        options
     }
 }

@@ -62,8 +62,11 @@ impl Status {
 
 impl From<ExitStatus> for Status {
     fn from(status: ExitStatus) -> Self {
+        if let Some(signal) = status.signal() {
+            return Self::Killed(signal);
+        }
         let code = status.code().and_then(|code| u8::try_from(code).ok());
-        status.signal().map_or(Self::Exited(code.unwrap_or(u8::MAX)), Self::Killed)
+        Self::Exited(code.unwrap_or(u8::MAX))
     }
 }
 
@@ -95,6 +98,7 @@ impl Signals {
             take_over(signal);
             flags.push((signal, is_pending));
         }
+
         // If SIGCHLD stayed ignored, the system would discard the program's exit status.
         flag::register(SIGCHLD, Arc::default())?;
         Ok(Self(flags))
@@ -102,8 +106,12 @@ impl Signals {
 
     /// Fails if a signal has arrived that wasn't passed on to a program.
     pub fn check(&self) -> Result<(), Error> {
-        let pending = self.0.iter().find(|(_, flag)| flag.load(Ordering::SeqCst));
-        pending.map_or(Ok(()), |(signal, _)| Err(Error::Interrupted(*signal)))
+        for (signal, is_pending) in &self.0 {
+            if is_pending.load(Ordering::SeqCst) {
+                return Err(Error::Interrupted(*signal));
+            }
+        }
+        Ok(())
     }
 
     /// Runs a program in kmu's process group, and lets it decide what a signal means. Also returns
@@ -115,11 +123,14 @@ impl Signals {
     ) -> Result<(Status, Vec<i32>), Error> {
         self.check()?;
         let mut process = Process::start(words, configure)?;
+
         let mut received = Vec::new();
         loop {
             let status = process.wait(POLL_INTERVAL)?;
-            for (signal, _) in self.0.iter().filter(|(_, flag)| flag.swap(false, Ordering::SeqCst))
-            {
+            for (signal, is_pending) in &self.0 {
+                if !is_pending.swap(false, Ordering::SeqCst) {
+                    continue;
+                }
                 received.push(*signal);
                 if status.is_none() && !is_from_terminal(*signal, process.pid()) {
                     // This fails only if the program has changed its user. Keep waiting for it.
@@ -141,13 +152,15 @@ impl Signals {
         timeout: Duration,
     ) -> Result<(Option<Status>, Group), Error> {
         self.check()?;
-        let mut group = Group(Process::start(words, &|command| {
+        let leader = Process::start(words, &|command| {
             start_in_new_session(command);
             configure(command)
-        })?);
+        })?;
+        let mut group = Group { leader };
+
         let deadline = Instant::now() + timeout;
         loop {
-            let status = group.0.wait(POLL_INTERVAL)?;
+            let status = group.leader.wait(POLL_INTERVAL)?;
             self.check()?;
             if status.is_some() || Instant::now() >= deadline {
                 return Ok((status, group));
@@ -164,13 +177,15 @@ fn is_from_terminal(signal: i32, program: Pid) -> bool {
 }
 
 /// A program and the other processes of its session, which are ended when this is dropped.
-pub struct Group(Process);
+pub struct Group {
+    leader: Process,
+}
 
 impl Group {
     /// Waits up to [`GRACE_PERIOD`] for all processes to exit, and returns whether they have.
     fn wait_until_empty(&mut self) -> bool {
         let deadline = Instant::now() + GRACE_PERIOD;
-        while self.0.is_running() || !running_groups(self.0.pid()).is_empty() {
+        while self.leader.is_running() || !running_groups(self.leader.pid()).is_empty() {
             if Instant::now() >= deadline {
                 return false;
             }
@@ -180,8 +195,8 @@ impl Group {
     }
 
     fn send(&self, signal: Signal) {
-        let mut groups = running_groups(self.0.pid());
-        groups.insert(self.0.pid());
+        let mut groups = running_groups(self.leader.pid());
+        groups.insert(self.leader.pid());
         for group in groups {
             // This fails if the processes have exited meanwhile.
             let _ = signal::killpg(group, signal);
@@ -192,13 +207,14 @@ impl Group {
 impl Drop for Group {
     fn drop(&mut self) {
         // A process such as `tee` may still be writing after the program has exited.
-        if !self.0.is_running() && self.wait_until_empty() {
+        if !self.leader.is_running() && self.wait_until_empty() {
             return;
         }
+
         self.send(Signal::SIGTERM);
         if !self.wait_until_empty() {
             self.send(Signal::SIGKILL);
-            let _ = self.0.wait(GRACE_PERIOD);
+            let _ = self.leader.wait(GRACE_PERIOD);
         }
     }
 }
@@ -206,18 +222,30 @@ impl Drop for Group {
 /// The process groups in which a session still has running processes. A command such as `timeout`
 /// starts its own. Without Linux's `/proc`, only the leader's group can be found.
 fn running_groups(session: Pid) -> BTreeSet<Pid> {
-    let Ok(processes) = fs::metadata("/proc/self/stat").and_then(|_| fs::read_dir("/proc")) else {
-        return signal::killpg(session, None).map(|()| session).into_iter().collect();
-    };
-    let group = |process: fs::DirEntry| {
-        let pid = Pid::from_raw(process.file_name().to_str()?.parse().ok()?);
-        getsid(Some(pid)).ok().filter(|it| *it == session)?;
-        // Skip zombies, which a container may never reap. The state follows the parenthesized name.
-        let stat = fs::read(process.path().join("stat")).ok()?;
-        let is_zombie = stat.rsplit(|byte| *byte == b')').next()?.starts_with(b" Z");
-        getpgid(Some(pid)).ok().filter(|_| !is_zombie)
-    };
-    processes.flatten().filter_map(group).collect()
+    if Path::new("/proc/self/stat").exists()
+        && let Ok(processes) = fs::read_dir("/proc")
+    {
+        return processes.flatten().filter_map(|entry| running_group(&entry, session)).collect();
+    }
+
+    let is_running = signal::killpg(session, None).is_ok();
+    if is_running { BTreeSet::from([session]) } else { BTreeSet::new() }
+}
+
+/// The group of the process with this entry in `/proc`, if it is running in `session`.
+fn running_group(process: &fs::DirEntry, session: Pid) -> Option<Pid> {
+    let pid = Pid::from_raw(process.file_name().to_str()?.parse().ok()?);
+    if getsid(Some(pid)) != Ok(session) {
+        return None;
+    }
+
+    // Skip zombies, which a container may never reap. The state follows the parenthesized name.
+    let stat = fs::read(process.path().join("stat")).ok()?;
+    let after_name = stat.rsplit(|byte| *byte == b')').next()?;
+    if after_name.starts_with(b" Z") {
+        return None;
+    }
+    getpgid(Some(pid)).ok()
 }
 
 /// A child process that can be waited for with a timeout.
@@ -229,23 +257,19 @@ struct Process {
 
 impl Process {
     fn start(words: &[OsString], configure: Configure<'_>) -> Result<Self, Error> {
-        let spawn = |prefix: &[&str]| {
-            let mut words = prefix.iter().map(OsString::from).chain(words.iter().cloned());
-            let mut command = Command::new(words.next().unwrap_or_default());
-            configure(command.args(words))?;
-            let _starting = STARTING.write().unwrap_or_else(PoisonError::into_inner);
-            command.spawn()
-        };
-        let child = match spawn(&[]) {
+        let child = match spawn(words, configure) {
             // The shell interprets a script without `#!`, but rejects a binary for another system.
             Err(error) if error.raw_os_error() == Some(Errno::ENOEXEC as i32) => {
-                spawn(&["/bin/sh", "-c", r#"exec "$0" "$@""#])
+                let shell = ["/bin/sh", "-c", r#"exec "$0" "$@""#].map(OsString::from);
+                spawn(&[&shell, words].concat(), configure)
             }
             child => child,
         };
         let program = words.first().cloned().unwrap_or_default().into();
         let child = child.map_err(|cause| Error::Start { program, cause })?;
-        let (pid, (sender, exit)) = (rustix::process::Pid::from_child(&child), mpsc::channel());
+
+        let pid = rustix::process::Pid::from_child(&child);
+        let (sender, exit) = mpsc::channel();
         thread::Builder::new().spawn(move || {
             // Leave the child for `wait` to reap, so that its ID stays valid until then.
             let options = WaitIdOptions::EXITED | WaitIdOptions::NOWAIT;
@@ -269,6 +293,15 @@ impl Process {
     }
 }
 
+fn spawn(words: &[OsString], configure: Configure<'_>) -> io::Result<Child> {
+    let (program, arguments) = words.split_first().ok_or(io::ErrorKind::NotFound)?;
+    let mut command = Command::new(program);
+    configure(command.args(arguments))?;
+
+    let _starting = STARTING.write().unwrap_or_else(PoisonError::into_inner);
+    command.spawn()
+}
+
 /// Calls `write` while no other thread starts a program. A new process briefly inherits kmu's open
 /// files, and a script can't be executed while it is open for writing.
 pub fn while_none_starts<T>(write: impl FnOnce() -> T) -> T {
@@ -278,10 +311,13 @@ pub fn while_none_starts<T>(write: impl FnOnce() -> T) -> T {
 
 /// Returns advice to append to the error for a program that couldn't be started.
 pub fn advice(program: &Path, cause: &io::Error) -> String {
+    if !program.is_file() {
+        return String::new();
+    }
+
     let is_bare_name = program.parent() == Some(Path::new(""));
     let name = program.display();
     match cause.kind() {
-        _ if !program.is_file() => String::new(),
         io::ErrorKind::NotFound if is_bare_name => format!("; did you mean ./{name}?"),
         io::ErrorKind::NotFound => String::from("; check its #! line, and its line endings"),
         io::ErrorKind::PermissionDenied => String::from("; make it executable with chmod +x"),

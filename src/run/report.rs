@@ -1,12 +1,14 @@
 //! The report of `kmu run`: what the program asked for, what changed, and what deserves a warning.
 
 use std::path::Path;
+use std::slice;
 
 use serde_json::{Value, json};
 
 use super::calls::{Call, Calls};
 use super::differences::Severity;
 use super::item::Item;
+use super::journal_reader::read_calls;
 use super::process::Status;
 use super::snapshot::{LOCKED, Snapshot, User};
 use super::testbed::{ClusterCopy, Testbed};
@@ -62,7 +64,7 @@ impl Report {
         status: Option<Status>,
     ) -> Result<Self, Error> {
         let mut warnings = untriggered::warnings(&testbed.scenario, progress);
-        let calls = Calls::new(copy.run.events()?, directory);
+        let calls = read_calls(copy.run.events()?, directory);
         let before = &testbed.before;
         let after = testbed.inspector.snapshot(&copy.run.cluster(), Some(before))?;
         let keys =
@@ -73,19 +75,10 @@ impl Report {
         if status == Some(Status::SUCCESS) {
             warnings.extend(calls.rejections());
         }
-        let mut notes = Vec::new();
-        for (handle, old) in &before.keys {
-            // The table has no column for most attributes.
-            if let Some(new) = after.keys.get(handle).filter(|new| *new != old) {
-                let names = new.attributes.differing_from(&old.attributes);
-                notes.push(match names.is_empty() {
-                    true => format!("key {handle} has changed, or was replaced"),
-                    false => format!("key {handle} has changed ({names})"),
-                });
-            }
-        }
         warnings.extend(calls.unfinished());
         warnings.extend(calls.difference_messages(Severity::Warning));
+
+        let mut notes = changed_key_notes(before, &after);
         notes.extend(calls.difference_messages(Severity::Note));
         if calls.was_unreachable {
             notes.push(UNREACHABLE.to_owned());
@@ -109,13 +102,8 @@ impl Report {
     }
 
     fn lines(&self) -> Vec<String> {
-        let mut lines = Vec::new();
-        for (heading, body) in
-            [("Requests", self.request_lines()), ("Changes", self.change_lines())]
-        {
-            lines.push(heading.to_owned());
-            lines.extend(if body.is_empty() { vec![String::from("  none")] } else { body });
-        }
+        let mut lines = section("Requests", self.request_lines());
+        lines.extend(section("Changes", self.change_lines()));
         lines.extend(self.warnings.iter().map(|warning| format!("warning: {warning}")));
         lines.extend(self.notes.iter().map(|note| format!("note: {note}")));
         lines.push(match self.status {
@@ -127,30 +115,7 @@ impl Report {
 
     fn request_lines(&self) -> Vec<String> {
         let width = self.calls.list.iter().map(|call| call.client.len()).max().unwrap_or(0);
-        let line = |numbers: &[Call], call: &Call| {
-            let injected = if call.is_injected { " (injected)" } else { "" };
-            let (numbers, result) = (number_range(numbers), call.result_text());
-            format!(
-                "{numbers:>7}  {:width$}  {:COMMAND_WIDTH$}  {result}{injected}",
-                call.client, call.text
-            )
-        };
-        let mut lines = Vec::new();
-        for repeated in loops(&self.calls.list) {
-            let (Loop { body, all }, times) = (&repeated, repeated.times());
-            if let [call] = body
-                && times > 1
-            {
-                lines.push(format!("{}, {times} times", line(all, call)));
-                continue;
-            }
-            lines.extend(body.chunks(1).map(|call| line(call, &call[0])));
-            if times > 1 {
-                let (numbers, count) = (number_range(&all[body.len()..]), body.len());
-                lines.push(format!("{numbers:>7}  (the last {count} lines, {times} times in all)"));
-            }
-        }
-        lines
+        loops(&self.calls.list).iter().flat_map(|repeated| repeated.lines(width)).collect()
     }
 
     fn change_lines(&self) -> Vec<String> {
@@ -159,30 +124,22 @@ impl Report {
             let (marks, rows): (Vec<_>, Vec<_>) = self.keys.marked().unzip();
             let table =
                 KeyTable::of_rows(Layout::Full, rows.into_iter().cloned().collect()).to_text();
+            // The table's header gets no mark.
             let marked = [' '].into_iter().chain(marks).zip(table.lines());
             lines.extend(marked.map(|(mark, line)| format!("  {mark} {line}")));
         }
+
         lines.extend(self.users.marked().map(|(mark, user)| format!("  {mark} {user}")));
         lines.extend(self.items.marked().map(|(mark, item)| format!("  {mark} {item}")));
         lines
     }
 
     fn to_json(&self) -> Value {
-        let entry = |call: &Call, times: usize| {
-            let numbers: Vec<_> = call.requests.iter().map(|request| request.number).collect();
-            json!({
-                "numbers": numbers,
-                "client": call.client,
-                "command": call.text,
-                "result": call.result_text(),
-                "injected": call.is_injected,
-                "times": times,
-            })
-        };
         let mut requests = Vec::new();
         for repeated in loops(&self.calls.list) {
-            requests.extend(repeated.body.iter().map(|call| entry(call, repeated.times())));
+            requests.extend(repeated.body.iter().map(|call| call_json(call, repeated.times())));
         }
+
         let keys = |rows: &[Row]| KeyTable::of_rows(Layout::Full, rows.to_vec()).to_json();
         let mut report = json!({
             "requests": requests,
@@ -199,6 +156,25 @@ impl Report {
     }
 }
 
+/// Says how each existing key has changed, because the table has no column for most attributes.
+fn changed_key_notes(before: &Snapshot, after: &Snapshot) -> Vec<String> {
+    let mut notes = Vec::new();
+    for (handle, old) in &before.keys {
+        let Some(new) = after.keys.get(handle) else { continue };
+        if new == old {
+            continue;
+        }
+
+        let names = new.attributes.differing_from(&old.attributes);
+        if names.is_empty() {
+            notes.push(format!("key {handle} has changed, or was replaced"));
+        } else {
+            notes.push(format!("key {handle} has changed ({names})"));
+        }
+    }
+    notes
+}
+
 /// The keys of `snapshot` that `other` lacks, or has in another state.
 fn keys_only_in(snapshot: &Snapshot, other: &Snapshot) -> Vec<Row> {
     let mut rows = Vec::new();
@@ -212,10 +188,10 @@ fn keys_only_in(snapshot: &Snapshot, other: &Snapshot) -> Vec<Row> {
 
 impl<T: Clone + PartialEq> Changes<T> {
     fn between(before: &[T], after: &[T]) -> Self {
-        let only_in = |list: &[T], other: &[T]| {
-            list.iter().filter(|it| !other.contains(it)).cloned().collect()
-        };
-        Self { removed: only_in(before, after), added: only_in(after, before) }
+        Self {
+            removed: before.iter().filter(|item| !after.contains(item)).cloned().collect(),
+            added: after.iter().filter(|item| !before.contains(item)).cloned().collect(),
+        }
     }
 
     fn is_empty(&self) -> bool {
@@ -227,46 +203,110 @@ impl<T: Clone + PartialEq> Changes<T> {
     }
 }
 
-impl Loop<'_> {
+impl<'a> Loop<'a> {
+    /// The loop at the start of `calls` whose body has `length` calls.
+    fn at_start(calls: &'a [Call], length: usize) -> Self {
+        let body = &calls[..length];
+        let iterations = calls.chunks_exact(length).take_while(|next| look_alike(body, next));
+        Self { body, all: &calls[..length * iterations.count()] }
+    }
+
     fn times(&self) -> usize {
         self.all.len() / self.body.len()
+    }
+
+    /// The calls after the first iteration.
+    fn repeats(&self) -> &'a [Call] {
+        &self.all[self.body.len()..]
+    }
+
+    fn lines(&self, client_width: usize) -> Vec<String> {
+        let times = self.times();
+        if let [call] = self.body
+            && times > 1
+        {
+            let line = call_line(&number_range(self.all), call, client_width);
+            return vec![format!("{line}, {times} times")];
+        }
+
+        let mut lines = Vec::new();
+        for call in self.body {
+            lines.push(call_line(&number_range(slice::from_ref(call)), call, client_width));
+        }
+        if times > 1 {
+            let numbers = number_range(self.repeats());
+            let count = self.body.len();
+            lines.push(format!("{numbers:>7}  (the last {count} lines, {times} times in all)"));
+        }
+        lines
     }
 }
 
 /// Splits `calls` into loops, most of which are a single call that isn't repeated.
 fn loops(mut calls: &[Call]) -> Vec<Loop<'_>> {
-    let is_same = |(first, second): (&Call, &Call)| {
-        (&first.client, &first.text, first.result, first.is_injected, first.requests.len())
-            == (
-                &second.client,
-                &second.text,
-                second.result,
-                second.is_injected,
-                second.requests.len(),
-            )
-    };
     let mut loops = Vec::new();
     while !calls.is_empty() {
-        let with_length = |length: usize| {
-            let repeated =
-                calls.iter().zip(&calls[length..]).take_while(|pair| is_same(*pair)).count();
-            Loop { body: &calls[..length], all: &calls[..length * (1 + repeated / length)] }
-        };
-        // Among the loops that save the most lines, `max_by_key` takes the last, which is the shortest.
-        let candidates = (1..=LONGEST_LOOP.min(calls.len())).rev().map(with_length);
-        let Some(best) = candidates.max_by_key(|it| it.all.len() - it.body.len()) else { break };
+        // Take the shortest of the loops that save the most lines.
+        let mut best = Loop::at_start(calls, 1);
+        for length in 2..=LONGEST_LOOP.min(calls.len()) {
+            let candidate = Loop::at_start(calls, length);
+            if candidate.repeats().len() > best.repeats().len() {
+                best = candidate;
+            }
+        }
+
         calls = &calls[best.all.len()..];
         loops.push(best);
     }
     loops
 }
 
+/// Whether two sequences of calls differ only in their request numbers.
+fn look_alike(calls: &[Call], others: &[Call]) -> bool {
+    calls.iter().zip(others).all(|(call, other)| {
+        call.client == other.client
+            && call.text == other.text
+            && call.result == other.result
+            && call.is_injected == other.is_injected
+            && call.requests.len() == other.requests.len()
+    })
+}
+
+fn section(heading: &str, mut lines: Vec<String>) -> Vec<String> {
+    if lines.is_empty() {
+        lines.push(String::from("  none"));
+    }
+    lines.insert(0, heading.to_owned());
+    lines
+}
+
+fn call_line(numbers: &str, call: &Call, client_width: usize) -> String {
+    let Call { client, text, .. } = call;
+    let result = call.result_text();
+    let injected = if call.is_injected { " (injected)" } else { "" };
+    format!("{numbers:>7}  {client:client_width$}  {text:COMMAND_WIDTH$}  {result}{injected}")
+}
+
+fn call_json(call: &Call, times: usize) -> Value {
+    let numbers: Vec<_> = call.requests.iter().map(|request| request.number).collect();
+    json!({
+        "numbers": numbers,
+        "client": call.client,
+        "command": call.text,
+        "result": call.result_text(),
+        "injected": call.is_injected,
+        "times": times,
+    })
+}
+
 /// The numbers of the requests that `calls` sent, such as `4` or `4-6`.
 fn number_range(calls: &[Call]) -> String {
-    let numbers = || calls.iter().flat_map(|call| &call.requests).map(|request| request.number);
-    match numbers().min().zip(numbers().max()) {
-        None => String::from("-"),
-        Some((first, last)) if first == last => first.to_string(),
-        Some((first, last)) => format!("{first}-{last}"),
+    let requests = calls.iter().flat_map(|call| &call.requests);
+    let mut numbers: Vec<_> = requests.map(|request| request.number).collect();
+    numbers.sort_unstable();
+    match numbers[..] {
+        [] => String::from("-"),
+        [only] => only.to_string(),
+        [first, .., last] => format!("{first}-{last}"),
     }
 }

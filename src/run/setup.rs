@@ -21,6 +21,7 @@ use kmu_cluster_setup::text::utf8;
 pub fn open(file: &Path) -> Result<PipeReader, Error> {
     let script = File::open(file).and_then(|file| read_whole(file, MAX_FILE_LENGTH));
     let script = script.map_err(Error::in_file(file))?;
+
     let text = Zeroizing::new(String::from_utf8_lossy(&utf8(&script)).into_owned());
     if let Some(line) = early_exit(&text) {
         warn(&format_args!(
@@ -28,6 +29,7 @@ pub fn open(file: &Path) -> Result<PipeReader, Error> {
             file.display()
         ));
     }
+
     let (reader, mut writer) = io::pipe()?;
     // The write fails only if the shell has exited, which its status explains.
     thread::Builder::new().spawn(move || drop(writer.write_all(&script)))?;
@@ -36,10 +38,19 @@ pub fn open(file: &Path) -> Result<PipeReader, Error> {
 
 /// The number of the first line that exits, if other commands follow it.
 fn early_exit(script: &str) -> Option<usize> {
-    let mut names = (1..).zip(script.lines().map(str::trim)).filter_map(|(number, line)| {
-        let line = after_key_mgmt_util(line).unwrap_or(line);
-        Some((number, line.split_whitespace().next().filter(|_| !is_comment(line))?))
-    });
-    let (number, _) = names.find(|(_, name)| commands::is_exit(name))?;
-    names.any(|(_, name)| !commands::is_exit(name)).then_some(number)
+    let mut first_exit = None;
+    for (index, line) in script.lines().map(str::trim).enumerate() {
+        let command = after_key_mgmt_util(line).unwrap_or(line);
+        let Some(name) = command.split_whitespace().next() else { continue };
+        if is_comment(command) {
+            continue;
+        }
+
+        if commands::is_exit(name) {
+            first_exit.get_or_insert(index + 1);
+        } else if first_exit.is_some() {
+            return first_exit;
+        }
+    }
+    None
 }

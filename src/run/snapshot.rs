@@ -62,15 +62,18 @@ impl Inspector {
     pub fn new(cluster: &Path, settings: &Settings, lock_timeout: Duration) -> Result<Self, Error> {
         let store = Location::Directory(cluster.to_owned()).open(lock_timeout)?;
         let is_old = store.check_upgraded().is_err();
+
         // Use default settings, because the configured ones might make the cluster unreachable.
         let reachable = Settings { users: Vec::new(), ..Settings::default() };
         let session =
             Cluster::open(reachable, store, Clock::System, None).and_then(|it| it.session());
         let mut session = session.map_err(administration::Error::from)?;
+
         let credentials = known_credentials(&DocumentedPasswords::new(settings));
         let credentials = credentials.map_err(Error::Invalid)?;
         let reader = credentials.and_then(|(name, password)| session.key_reader(&name, &password));
         session.wipe_traces();
+
         Ok(Self {
             will_migrate: is_old && reader.is_none(),
             reader,
@@ -88,6 +91,7 @@ impl Inspector {
         let store = Location::Directory(cluster.to_owned()).open(self.lock_timeout)?;
         let view = store.read();
         let user_rows = view.user_rows()?;
+
         // Include deleted users, so that a key's row doesn't change when its user is deleted.
         let names = user_rows.iter().map(|user| (user.id, user.name.clone()));
         let table = KeyTable::new(Layout::Full, names.collect());
@@ -116,17 +120,18 @@ impl Inspector {
     fn users(&self, rows: &[UserRow], before: &[UserRow]) -> Vec<User> {
         let mut nodes_of: BTreeMap<User, Vec<NodeId>> = BTreeMap::new();
         for node in &self.nodes {
-            let before = known_to(before, Some(*node));
+            let old_rows = known_to(before, Some(*node));
             for row in known_to(rows, Some(*node)) {
-                let old = before.iter().find(|old| old.name == row.name);
+                let old = old_rows.iter().find(|old| old.name == row.name);
                 nodes_of.entry(User::new(&row, old)).or_default().push(*node);
             }
         }
-        let placed = |(user, nodes): (User, Vec<NodeId>)| User {
-            only_on: OnlyOn::new(&nodes, &self.nodes),
-            ..user
-        };
-        nodes_of.into_iter().map(placed).collect()
+
+        let mut users = Vec::new();
+        for (user, nodes) in nodes_of {
+            users.push(User { only_on: OnlyOn::new(&nodes, &self.nodes), ..user });
+        }
+        users
     }
 }
 
@@ -150,28 +155,30 @@ impl Snapshot {
 
 impl User {
     fn new(row: &UserRow, old: Option<&UserRow>) -> Self {
-        let has_changed =
-            |differs: fn(&UserRow, &UserRow) -> bool| old.is_some_and(|old| differs(old, row));
-        let details = [
-            ("recreated", has_changed(|old, new| old.id != new.id)),
-            ("new password", has_changed(|old, new| old.salt != new.salt)),
-            ("quorum key", row.quorum_key.is_some()),
-            (
-                "new quorum key",
-                has_changed(|old, new| {
-                    old.quorum_key.is_some() && old.quorum_key != new.quorum_key
-                }),
-            ),
-            ("MFA", row.second_factor),
-            ("locked", row.login_failures >= MAX_LOGIN_FAILURES),
-        ];
+        let mut details = Vec::new();
+        if old.is_some_and(|old| old.id != row.id) {
+            details.push("recreated");
+        }
+        if old.is_some_and(|old| old.salt != row.salt) {
+            details.push("new password");
+        }
+        if row.quorum_key.is_some() {
+            details.push("quorum key");
+        }
+        if old.is_some_and(|old| old.quorum_key.is_some() && old.quorum_key != row.quorum_key) {
+            details.push("new quorum key");
+        }
+        if row.second_factor {
+            details.push("MFA");
+        }
+        if row.login_failures >= MAX_LOGIN_FAILURES {
+            details.push("locked");
+        }
+
         Self {
             name: row.name.clone(),
             user_type: UserType::from_number(row.user_type).map_or("?", UserType::word),
-            details: details
-                .into_iter()
-                .filter_map(|(text, holds)| holds.then_some(text))
-                .collect(),
+            details,
             only_on: OnlyOn::default(),
         }
     }
@@ -180,7 +187,9 @@ impl User {
 impl fmt::Display for User {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(formatter, "user {} ({}", self.name, self.user_type)?;
-        self.details.iter().try_for_each(|detail| write!(formatter, ", {detail}"))?;
+        for detail in &self.details {
+            write!(formatter, ", {detail}")?;
+        }
         write!(formatter, "{})", self.only_on)
     }
 }

@@ -39,25 +39,21 @@ pub fn run_as_named(arguments: &[OsString]) -> Option<ExitCode> {
     if Path::new(arguments.first()?).file_name()? != NAME || Run::current().is_none() {
         return None;
     }
-    let Err(reason) = sudo(arguments) else { return Some(ExitCode::SUCCESS) };
-    report_error(&format_args!("sudo in kmu run: {reason}"));
-    Some(ExitCode::FAILURE)
+    match sudo(arguments) {
+        Ok(()) => Some(ExitCode::SUCCESS),
+        Err(reason) => {
+            report_error(&format_args!("sudo in kmu run: {reason}"));
+            Some(ExitCode::FAILURE)
+        }
+    }
 }
 
 fn sudo(arguments: &[OsString]) -> Result<(), String> {
-    let unsupported = |option: String| {
-        format!(
-            "{option} isn't supported; commands run as the current user, and the only options are \
-             -E, -H, -k, -n, -p, -S, -v, --preserve-env, and -u with root or that user"
-        )
-    };
-    let Sudo { manages_credentials, user, command, .. } =
-        Sudo::try_parse_from(arguments).map_err(|error| {
-            let option = error.get(ContextKind::InvalidArg);
-            unsupported(option.map_or_else(|| "an argument".to_owned(), ToString::to_string))
-        })?;
-    if let Some(user) = user.filter(|user| !is_root_or_current(user)) {
-        return Err(unsupported(format!("-u {user}")));
+    let Sudo { manages_credentials, user, command, .. } = parse(arguments)?;
+    if let Some(user) = user
+        && !is_root_or_current(&user)
+    {
+        return Err(unsupported(&format!("-u {user}")));
     }
     if command.is_empty() && !manages_credentials {
         return Err(String::from("expected a command"));
@@ -65,9 +61,24 @@ fn sudo(arguments: &[OsString]) -> Result<(), String> {
     if command.is_empty() || controls_daemon(&command) {
         return Ok(());
     }
+
     // Like sudo, env accepts NAME=VALUE words before the command.
     let error = Command::new("/usr/bin/env").arg("--").args(command).exec();
     Err(format!("can't run /usr/bin/env: {error}"))
+}
+
+fn parse(arguments: &[OsString]) -> Result<Sudo, String> {
+    Sudo::try_parse_from(arguments).map_err(|error| match error.get(ContextKind::InvalidArg) {
+        Some(option) => unsupported(&option.to_string()),
+        None => unsupported("an argument"),
+    })
+}
+
+fn unsupported(option: &str) -> String {
+    format!(
+        "{option} isn't supported; commands run as the current user, and the only options are \
+         -E, -H, -k, -n, -p, -S, -v, --preserve-env, and -u with root or that user"
+    )
 }
 
 fn is_root_or_current(user: &str) -> bool {

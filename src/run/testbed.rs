@@ -57,7 +57,10 @@ impl Testbed {
         let variables = variables(&scenario)?;
         let settings = read_settings(&scenario.cluster()).map_err(Error::Invalid)?;
         // Reading a pipe can block, so do it while Ctrl-C still ends kmu.
-        let script = scenario.setup.as_deref().map(setup::open).transpose()?;
+        let script = match &scenario.setup {
+            Some(file) => Some(setup::open(file)?),
+            None => None,
+        };
         let signals = Signals::catch()?;
         let directory = temporary_directory()?;
 
@@ -69,9 +72,12 @@ impl Testbed {
             Some(from) => administration::copy(from, cluster.as_ref(), options.lock_timeout)?,
             None => administration::init(&options, false)?,
         };
-        if let Some((file, script)) = scenario.setup.as_ref().zip(script) {
+        if let Some(file) = &scenario.setup
+            && let Some(script) = script
+        {
             setup.run_setup(file, &script, &signals)?;
         }
+
         let inspector = Inspector::new(&cluster, &settings, scenario.lock_timeout)?;
         let before = inspector.snapshot(&cluster, None)?;
         let template = directory.path().join("template");
@@ -91,20 +97,22 @@ impl Testbed {
     }
 
     pub fn copy_cluster(&self) -> Result<ClusterCopy, Error> {
-        let conditions = self.scenario.conditions();
-        let create = || {
-            let copy = ClusterCopy::new(self.directory.path(), &self.variables, conditions)?;
-            let cluster = copy.run.cluster();
-            DirBuilder::new().mode(0o700).create(&cluster)?;
-            // No process has the prepared cluster open, so copying its files is safe.
-            for (from, to) in Store::files(&self.template).into_iter().zip(Store::files(&cluster)) {
-                if from.exists() {
-                    fs::copy(from, to)?;
-                }
+        let parent = self.directory.path();
+        let copy = ClusterCopy::new(parent, &self.variables, self.scenario.conditions())
+            .map_err(Error::in_file(parent))?;
+        self.copy_template(&copy.run.cluster()).map_err(Error::in_file(parent))?;
+        Ok(copy)
+    }
+
+    /// No process has the prepared cluster open, so copying its files is safe.
+    fn copy_template(&self, cluster: &Path) -> io::Result<()> {
+        DirBuilder::new().mode(0o700).create(cluster)?;
+        for (from, to) in Store::files(&self.template).into_iter().zip(Store::files(cluster)) {
+            if from.exists() {
+                fs::copy(from, to)?;
             }
-            Ok(copy)
-        };
-        create().map_err(Error::in_file(self.directory.path()))
+        }
+        Ok(())
     }
 }
 
@@ -113,12 +121,15 @@ impl ClusterCopy {
         let directory = PrivateDir::new(parent, PREFIX, warn)?;
         let run = Run::create(directory.path(), conditions)?;
         run.directory().save_variables(variables)?;
-        let (bin, kmu) = (run.directory().bin(), files::executable()?);
+
+        let bin = run.directory().bin();
+        let kmu = files::executable()?;
         fs::create_dir(&bin)?;
         for name in installation::TOOL_NAMES.into_iter().chain([installation::PROGRAM, sudo::NAME])
         {
             symlink(&kmu, bin.join(name))?;
         }
+
         let search_path =
             env::var_os("PATH").unwrap_or_else(|| "/usr/local/bin:/usr/bin:/bin".into());
         Ok(Self { run, search_path, variables: variables.clone(), directory })
@@ -156,13 +167,17 @@ impl ClusterCopy {
     ) -> Result<(), Error> {
         self.clear_faults()?;
         let words = [installation::PROGRAM, "--login", "--strict"].map(OsString::from);
-        let configure = |kmu: &mut Command| {
-            self.configure(kmu.stdin(script.try_clone()?).stdout(Stdio::null()))
-        };
-        let (status, received) = signals.run_in_foreground(&words, &configure)?;
-        match (status, &received[..]) {
-            (_, &[signal, ..]) | (Status::Killed(signal), _) => Err(Error::Interrupted(signal)),
-            (Status::SUCCESS, _) => Ok(()),
+        let (status, received) = signals.run_in_foreground(&words, &|kmu| {
+            kmu.stdin(script.try_clone()?).stdout(Stdio::null());
+            self.configure(kmu)
+        })?;
+
+        if let Some(signal) = received.first() {
+            return Err(Error::Interrupted(*signal));
+        }
+        match status {
+            Status::SUCCESS => Ok(()),
+            Status::Killed(signal) => Err(Error::Interrupted(signal)),
             _ => Err(Error::Invalid(format!("the setup script {} failed", file.display()))),
         }
     }
@@ -192,16 +207,20 @@ fn temporary_directory() -> Result<PrivateDir, Error> {
 /// The variables that pass the scenario on to every process. Paths are absolute, because the
 /// program may change its directory.
 fn variables(scenario: &Scenario) -> Result<Variables, Error> {
-    let (session, lock_timeout) =
-        (&scenario.session, scenario.lock_timeout.as_millis().to_string());
-    let values = [
-        (environment::LOCK_TIMEOUT, Some(lock_timeout.as_str())),
-        (environment::PROFILE, session.profile_name()),
-        (environment::DIALECT, session.dialect_name()),
-    ];
-    let mut variables: Variables =
-        values.into_iter().filter_map(|(name, value)| Some((name.into(), value?.into()))).collect();
-    variables.extend(variable(environment::PKCS11).map(|it| (environment::PKCS11.into(), it)));
+    let session = &scenario.session;
+    let lock_timeout = scenario.lock_timeout.as_millis().to_string();
+    let mut variables = Variables::new();
+    variables.insert(environment::LOCK_TIMEOUT.into(), lock_timeout.into());
+    if let Some(profile) = session.profile_name() {
+        variables.insert(environment::PROFILE.into(), profile.into());
+    }
+    if let Some(dialect) = session.dialect_name() {
+        variables.insert(environment::DIALECT.into(), dialect.into());
+    }
+    if let Some(library) = variable(environment::PKCS11) {
+        variables.insert(environment::PKCS11.into(), library);
+    }
+
     for (name, file) in
         [(environment::CLUSTER, &session.cluster), (environment::FAULTS, &session.faults)]
     {

@@ -13,14 +13,17 @@ pub fn map<I: Sync, R: Send + Sync>(
     is_last: impl Fn(&R) -> bool + Sync,
 ) -> Vec<R> {
     let results: Vec<OnceLock<R>> = items.iter().map(|_| OnceLock::new()).collect();
-    let (next, end) = (AtomicUsize::new(0), AtomicUsize::new(items.len()));
-    let work = || {
-        while let index = next.fetch_add(1, Ordering::SeqCst)
-            && index < end.load(Ordering::SeqCst)
-        {
-            if is_last(results[index].get_or_init(|| task(&items[index]))) {
-                end.fetch_min(index + 1, Ordering::SeqCst);
-            }
+    let next = AtomicUsize::new(0);
+    let end = AtomicUsize::new(items.len());
+
+    let work = || loop {
+        let index = next.fetch_add(1, Ordering::SeqCst);
+        if index >= end.load(Ordering::SeqCst) {
+            break;
+        }
+        let result = results[index].get_or_init(|| task(&items[index]));
+        if is_last(result) {
+            end.fetch_min(index + 1, Ordering::SeqCst);
         }
     };
     thread::scope(|scope| {
@@ -30,5 +33,6 @@ pub fn map<I: Sync, R: Send + Sync>(
         }
         work();
     });
+
     results.into_iter().take(end.into_inner()).filter_map(OnceLock::into_inner).collect()
 }

@@ -4,6 +4,7 @@
 //! `trial` chooses the conditions, a `Workspace` runs the program, `judge` compares what happened
 //! with a normal run, and `summary` prints the findings.
 
+mod finding;
 mod jobs;
 mod judge;
 mod normal_run;
@@ -21,14 +22,16 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use indicatif::{ProgressBar, ProgressStyle};
 
+use super::snapshot::Snapshot;
 use super::testbed::Testbed;
 use super::{Error, Scenario, Status};
 use crate::shell::presentation::Format;
 use crate::shell::{print, warn};
+use finding::TrialResult;
 use judge::{Evidence, Judgment, judge, judge_second_run};
 use observation::Observation;
 pub use options::SweepOptions;
-use summary::{Summary, TrialResult};
+use summary::Summary;
 use trial::Trial;
 use working_directory::Template;
 use workspace::Workspace;
@@ -51,91 +54,115 @@ pub fn run(options: &SweepOptions, scenario: Scenario, format: Format) -> Result
         Sweep { options, testbed, files, second_run: OnceLock::new(), is_parallel: false.into() };
 
     let first_runs = if options.only.is_some() { 1 } else { 2 };
-    let runs = jobs::map(
-        &vec![(); first_runs],
-        options.jobs.into(),
-        |()| sweep.normal_run(),
-        Result::is_err,
-    );
-    let runs = runs.into_iter().collect::<Result<Vec<_>, _>>()?;
-    let normal = &runs[0];
-    runs[1..].iter().try_for_each(|other| normal_run::check_agreement(normal, other, options))?;
-    normal_run::warnings(normal, options, testbed)?.iter().for_each(|warning| warn(warning));
+    let normal = sweep.first_runs(first_runs)?;
+    for warning in normal_run::warnings(&normal, options, testbed)? {
+        warn(&warning);
+    }
 
     let mut results = Vec::new();
-    let ended = match options.only {
-        Some(trial) => sweep.run_only(trial, normal).map(|result| results.push(result)),
-        None => sweep.run_all(normal, &mut results),
+    let completion = match options.only {
+        Some(trial) => sweep.run_only(trial, &normal, &mut results),
+        None => sweep.run_all(&normal, &mut results),
     };
-    let interruption = match ended {
-        Ok(()) | Err(Error::Interrupted(_)) => ended.err(),
+    let interruption = match completion {
+        Ok(()) => None,
+        Err(error @ Error::Interrupted(_)) => Some(error),
         Err(error) => return Err(error),
     };
+
+    let has_final_run = options.only.is_none() && interruption.is_none();
     results.sort_by_key(|result| result.trial);
     let summary = Summary {
         options,
         scenario: &testbed.scenario,
         results,
         normal: &normal.calls,
-        normal_runs: first_runs + usize::from(options.only.is_none() && interruption.is_none()),
+        normal_runs: if has_final_run { first_runs + 1 } else { first_runs },
         is_parallel: sweep.is_parallel.load(Ordering::Relaxed),
         interruption,
     };
+    print_summary(&summary, format)
+}
+
+/// Prints the findings, and returns kmu's exit status.
+fn print_summary(summary: &Summary<'_>, format: Format) -> Result<Status, Error> {
     let printed = print(&summary.render(format));
     if let Some(error) = &summary.interruption {
         warn(error);
         return Ok(error.status());
     }
     printed?;
-    Ok(Status::Exited(u8::from(!summary.has_passed())))
+    Ok(if summary.has_passed() { Status::SUCCESS } else { Status::Exited(1) })
 }
 
 impl Sweep<'_> {
+    /// Makes `count` normal runs, checks that they agree, and returns the first.
+    fn first_runs(&self, count: usize) -> Result<Observation, Error> {
+        let jobs = self.options.jobs.into();
+        let mut runs = jobs::map(&vec![(); count], jobs, |()| self.normal_run(), Result::is_err);
+        let first = runs.remove(0)?;
+        for other in runs {
+            normal_run::check_agreement(&first, &other?, self.options)?;
+        }
+        Ok(first)
+    }
+
     fn normal_run(&self) -> Result<Observation, Error> {
         let workspace = Workspace::new(self.options, self.testbed, &self.files)?;
         let mut run = self.observe(&workspace, "normal run", None)?;
         if run.has_succeeded() {
             run.failed_check = workspace.check()?;
         }
-        normal_run::check(&run, self.options).map(|()| run)
+        normal_run::check(&run, self.options)?;
+        Ok(run)
     }
 
     /// Runs every trial. The results so far are in `results` even after an error.
     fn run_all(&self, normal: &Observation, results: &mut Vec<TrialResult>) -> Result<(), Error> {
-        // The bar is hidden unless standard error is a terminal, and cleared when it is dropped.
-        let style =
-            ProgressStyle::with_template("Sweeping {wide_bar} {pos}/{len} trials, {eta} left");
-        let bar =
-            ProgressBar::new(0).with_style(style.unwrap_or_else(|_| ProgressStyle::default_bar()));
-        let run_each = |trials: Vec<Trial>, results: &mut Vec<TrialResult>| {
-            bar.inc_length(trials.len() as u64);
-            let task = |trial: &Trial| self.run_trial(*trial, normal).inspect(|_| bar.inc(1));
-            // A program that waits out one outage would wait out the others too.
-            let is_last = |result: &Result<TrialResult, Error>| {
-                matches!(
-                    result,
-                    Err(_)
-                        | Ok(TrialResult {
-                            trial: Trial::Outage(_),
-                            judgment: Judgment::StillWaiting,
-                            ..
-                        })
-                )
-            };
-            let new = jobs::map(&trials, self.options.jobs.into(), task, is_last);
-            new.into_iter().try_for_each(|result| result.map(|result| results.push(result)))
-        };
-        run_each(self.plan(normal), results)?;
-        let survived = results.iter().filter(|result| result.judgment == Judgment::Survived);
-        let outages = survived.filter_map(|result| result.trial.outage());
+        let bar = progress_bar();
+        self.run_each(&self.plan(normal), normal, &bar, results)?;
+
         // Outages come last, because a timeout ends them.
-        run_each(self.second_run_plan().into_iter().chain(outages).collect(), results)?;
+        let mut later_trials = self.second_run_plan();
+        for result in results.iter() {
+            if result.judgment == Judgment::Survived
+                && let Some(outage) = result.trial.outage()
+            {
+                later_trials.push(outage);
+            }
+        }
+        self.run_each(&later_trials, normal, &bar, results)?;
+
         // The trials may have changed something outside their directories.
         normal_run::check_agreement(normal, &self.normal_run()?, self.options)
     }
 
+    fn run_each(
+        &self,
+        trials: &[Trial],
+        normal: &Observation,
+        bar: &ProgressBar,
+        results: &mut Vec<TrialResult>,
+    ) -> Result<(), Error> {
+        bar.inc_length(trials.len() as u64);
+        let task = |trial: &Trial| {
+            let result = self.run_trial(*trial, normal);
+            bar.inc(1);
+            result
+        };
+        for result in jobs::map(trials, self.options.jobs.into(), task, ends_trials) {
+            results.push(result?);
+        }
+        Ok(())
+    }
+
     /// Runs the trial of `--only`, provided that it applies to the program.
-    fn run_only(&self, trial: Trial, normal: &Observation) -> Result<TrialResult, Error> {
+    fn run_only(
+        &self,
+        trial: Trial,
+        normal: &Observation,
+        results: &mut Vec<TrialResult>,
+    ) -> Result<(), Error> {
         let mut plan = self.plan(normal);
         if matches!(trial, Trial::SecondRunRequest(..)) && plan.contains(&Trial::SecondRun) {
             self.run_trial(Trial::SecondRun, normal)?;
@@ -143,11 +170,13 @@ impl Sweep<'_> {
         }
         if !plan.iter().any(|planned| *planned == trial || planned.outage() == Some(trial)) {
             return Err(Error::Invalid(format!(
-                "a sweep of this program has no trial '{trial}'; sweep without --only, and copy the \
-                 command from a finding"
+                "a sweep of this program has no trial '{trial}'; sweep without --only, and copy \
+                 the command from a finding"
             )));
         }
-        self.run_trial(trial, normal)
+
+        results.push(self.run_trial(trial, normal)?);
+        Ok(())
     }
 
     fn plan(&self, normal: &Observation) -> Vec<Trial> {
@@ -155,23 +184,41 @@ impl Sweep<'_> {
     }
 
     fn second_run_plan(&self) -> Vec<Trial> {
-        let plan =
-            self.second_run.get().map(|run| trial::each_request(run, Trial::SecondRunRequest));
-        plan.unwrap_or_default()
+        match self.second_run.get() {
+            Some(run) => trial::each_request(run, Trial::SecondRunRequest),
+            None => Vec::new(),
+        }
     }
 
     fn run_trial(&self, trial: Trial, normal: &Observation) -> Result<TrialResult, Error> {
         let mut workspace = Workspace::new(self.options, self.testbed, &self.files)?;
         workspace.is_shown = self.options.only == Some(trial);
-        let first = trial
-            .is_second_run()
-            .then(|| self.observe(&workspace, "first run", None))
-            .transpose()?;
-        let mut run = self.observe(&workspace, &trial.to_string(), Some(trial))?;
-        if let (Trial::SecondRun, Some(first)) = (trial, &first) {
-            return self.finish_second_run(workspace, first, run);
+        if !trial.is_second_run() {
+            return self.run_and_judge(workspace, trial, &self.testbed.before, normal);
         }
-        if trial.fault().is_some_and(|(number, _)| !run.progress.has_triggered_request(number)) {
+
+        let first = self.observe(&workspace, "first run", None)?;
+        // The plain second run is tried first, and becomes the standard for those with a fault.
+        match self.second_run.get() {
+            None => self.plain_second_run(workspace, &first),
+            Some(standard) => {
+                self.run_and_judge(workspace, trial, &first.outcome.snapshot, standard)
+            }
+        }
+    }
+
+    /// Runs a trial on a cluster in the state `before`, and compares it with the `normal` run.
+    fn run_and_judge(
+        &self,
+        workspace: Workspace<'_>,
+        trial: Trial,
+        before: &Snapshot,
+        normal: &Observation,
+    ) -> Result<TrialResult, Error> {
+        let mut run = self.observe(&workspace, &trial.to_string(), Some(trial))?;
+        if let Some((number, _)) = trial.fault()
+            && !run.progress.has_triggered_request(number)
+        {
             return match trial {
                 Trial::Request(..) => Err(Error::Invalid(format!(
                     "the fault \"{trial}\" was never triggered; the program must make the same \
@@ -180,36 +227,44 @@ impl Sweep<'_> {
                 _ => Ok(TrialResult::new(trial, Judgment::NotRepeatable, &run, None)),
             };
         }
+
         // If the program reports a failed request, an operator would run it again.
-        let is_reported = trial.fault().is_some() && run.status.is_some() && !run.has_succeeded();
-        let mut rerun = is_reported.then(|| self.observe(&workspace, "rerun", None)).transpose()?;
+        let mut rerun = None;
+        if trial.fault().is_some() && run.has_failed() {
+            rerun = Some(self.observe(&workspace, "rerun", None)?);
+        }
         let last = rerun.as_mut().unwrap_or(&mut run);
         if last.has_succeeded() {
             last.failed_check = workspace.check()?;
         }
-        let (before, normal) = match first.as_ref().zip(self.second_run.get()) {
-            Some((first, second)) => (&first.outcome.snapshot, second),
-            None => (&self.testbed.before, normal),
+
+        let evidence = Evidence {
+            trial,
+            before,
+            normal,
+            run: &run,
+            rerun: rerun.as_ref(),
+            has_check: self.options.check.is_some(),
         };
-        let (run, rerun, has_check) = (&run, rerun.as_ref(), self.options.check.is_some());
-        let judgment = judge(&Evidence { trial, before, normal, run, rerun, has_check });
-        Ok(TrialResult::new(trial, judgment, run, rerun))
+        Ok(TrialResult::new(trial, judge(&evidence), &run, rerun.as_ref()))
     }
 
-    /// Judges the second run, and keeps it as a standard if it changed nothing.
-    fn finish_second_run(
+    /// Runs the program a second time, and keeps that run as a standard if it changed nothing.
+    fn plain_second_run(
         &self,
         workspace: Workspace<'_>,
         first: &Observation,
-        mut second: Observation,
     ) -> Result<TrialResult, Error> {
+        let mut second = self.observe(&workspace, &Trial::SecondRun.to_string(), None)?;
         let is_idle =
             second.status.is_some() && !second.outcome.has_changed_from(&first.outcome.snapshot);
         if is_idle {
             second.failed_check = workspace.check()?;
         }
+
         let judgment = judge_second_run(&self.testbed.before, &first.outcome.snapshot, &second);
         let result = TrialResult::new(Trial::SecondRun, judgment, &second, None);
+
         if is_idle && second.failed_check.is_none() {
             // Only the first run's files are known to have the same names every time.
             second.outcome.files.retain(|file| first.outcome.files.contains(file));
@@ -228,8 +283,22 @@ impl Sweep<'_> {
         if let Some(trial) = trial {
             trial.apply(&mut conditions);
         }
+
         let run = workspace.run(title, conditions)?;
         self.is_parallel.fetch_or(run.calls.overlapped, Ordering::Relaxed);
         Ok(run)
     }
+}
+
+/// Whether the remaining trials are skipped after this one.
+fn ends_trials(result: &Result<TrialResult, Error>) -> bool {
+    let Ok(result) = result else { return true };
+    // A program that waits out one outage would wait out the others too.
+    matches!(result.trial, Trial::Outage(_)) && result.judgment == Judgment::StillWaiting
+}
+
+/// The bar is hidden unless standard error is a terminal, and cleared when it is dropped.
+fn progress_bar() -> ProgressBar {
+    let style = ProgressStyle::with_template("Sweeping {wide_bar} {pos}/{len} trials, {eta} left");
+    ProgressBar::new(0).with_style(style.unwrap_or_else(|_| ProgressStyle::default_bar()))
 }

@@ -27,6 +27,11 @@ pub struct FailedCheck {
 }
 
 impl Observation {
+    /// Whether the program exited with an error, rather than succeeding or hanging.
+    pub fn has_failed(&self) -> bool {
+        self.status.is_some() && !self.has_succeeded()
+    }
+
     pub fn has_succeeded(&self) -> bool {
         self.status == Some(Status::SUCCESS)
     }

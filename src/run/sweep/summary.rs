@@ -2,33 +2,18 @@
 
 use serde_json::{Value, json};
 
-use super::judge::{Judgment, Verdict};
-use super::observation::Observation;
+use super::finding::{Finding, TrialResult};
+use super::judge::Judgment;
 use super::options::SweepOptions;
-use super::outcome::Damage;
-use super::trial::{Failure, Trial};
+use super::trial::Trial;
 use crate::run::calls::{Calls, PARALLEL};
-use crate::run::differences::{DIFFERENCES, KnownDifference, Severity};
+use crate::run::differences::{DIFFERENCES, Severity};
 use crate::run::{Error, Scenario};
 use crate::shell::output::escape::{escape_controls, escape_json, escape_output};
 use crate::shell::output::workflow_commands::{escape_commands, escape_commands_in_json};
 use crate::shell::presentation::Format;
 use crate::tools::key_mgmt_util::output::json::failure_object;
-use kmu_cluster_setup::run::journal::{RequestKind, SentRequest};
-
-pub struct TrialResult {
-    pub trial: Trial,
-    pub judgment: Judgment,
-    /// The request that failed first, and the command or function that sent it.
-    failed: Option<(SentRequest, String)>,
-    /// The command that was running when the program ended or timed out.
-    unfinished: Option<String>,
-    last_line: Option<String>,
-    /// The differences from AWS that the trial's runs relied on.
-    differences: Vec<&'static KnownDifference>,
-    /// The commands that a tool rejected in each run.
-    rejections: Vec<String>,
-}
+use kmu_cluster_setup::run::journal::RequestKind;
 
 pub struct Summary<'a> {
     pub options: &'a SweepOptions,
@@ -44,41 +29,15 @@ pub struct Summary<'a> {
     pub interruption: Option<Error>,
 }
 
-struct Finding<'a> {
-    result: &'a TrialResult,
-    verdict: Verdict,
-    damage: &'a [Damage],
-}
-
-impl TrialResult {
-    pub fn new(
-        trial: Trial,
-        judgment: Judgment,
-        run: &Observation,
-        rerun: Option<&Observation>,
-    ) -> Self {
-        let number = trial.fault().map(|(number, _)| number);
-        let failed = run.calls.requests().into_iter().find(|(it, _)| Some(it.number) == number);
-        let last = rerun.unwrap_or(run);
-        let unfinished = last.calls.list.iter().rfind(|call| call.result.is_none());
-        let calls = || [run].into_iter().chain(rerun).map(|run| &run.calls);
-        Self {
-            trial,
-            judgment,
-            failed: failed.map(|(request, call)| (request.clone(), call.text.clone())),
-            unfinished: unfinished.map(|call| call.text.clone()),
-            last_line: last.output.last().cloned(),
-            differences: calls().flat_map(|it| &it.differences).map(|(known, _)| *known).collect(),
-            rejections: calls().flat_map(Calls::rejections).collect(),
-        }
-    }
-}
+/// Findings with the same verdict and damage, which the text shows as one. It is never empty.
+type Group<'a> = Vec<Finding<'a>>;
 
 impl Summary<'_> {
     pub fn has_passed(&self) -> bool {
-        match self.options.deny_warnings {
-            true => self.findings().next().is_none() && self.differences().is_empty(),
-            false => !self.findings().any(|finding| finding.is_failure()),
+        if self.options.deny_warnings {
+            self.findings().next().is_none() && self.differences().is_empty()
+        } else {
+            !self.findings().any(|finding| finding.is_failure())
         }
     }
 
@@ -92,57 +51,62 @@ impl Summary<'_> {
     }
 
     fn findings(&self) -> impl Iterator<Item = Finding<'_>> {
-        self.results.iter().filter_map(|result| match &result.judgment {
-            Judgment::Found(verdict, damage) => Some(Finding { result, verdict: *verdict, damage }),
-            _ => None,
-        })
+        self.results.iter().filter_map(TrialResult::finding)
     }
 
-    fn lines(&self) -> Vec<String> {
-        let mut groups: Vec<Vec<Finding<'_>>> = Vec::new();
+    fn groups(&self) -> Vec<Group<'_>> {
+        let mut groups: Vec<Group<'_>> = Vec::new();
         for finding in self.findings() {
-            match groups.iter_mut().find(|it| it[0].result.judgment == finding.result.judgment) {
+            let judgment = &finding.result.judgment;
+            match groups.iter_mut().find(|group| group[0].result.judgment == *judgment) {
                 Some(group) => group.push(finding),
                 None => groups.push(vec![finding]),
             }
         }
+        groups
+    }
+
+    fn lines(&self) -> Vec<String> {
+        let groups = self.groups();
         let mut lines: Vec<_> = groups.iter().flat_map(|group| self.group_lines(group)).collect();
-        lines.extend(
-            self.differences()
-                .iter()
-                .map(|difference| format!("warning: {}", escape_controls(difference))),
-        );
-        lines.extend(self.notes().iter().map(|note| format!("note: {}", escape_controls(note))));
-        let failures = groups.iter().filter(|it| it.iter().any(Finding::is_failure)).count();
-        lines.push(format!(
+        for difference in self.differences() {
+            lines.push(format!("warning: {}", escape_controls(&difference)));
+        }
+        for note in self.notes() {
+            lines.push(format!("note: {}", escape_controls(&note)));
+        }
+        lines.push(self.totals(&groups));
+        lines
+    }
+
+    fn totals(&self, groups: &[Group<'_>]) -> String {
+        let failures = groups.iter().filter(|group| group.iter().any(Finding::is_failure)).count();
+        let warnings = groups.len() - failures + self.differences().len();
+        format!(
             "{}, {}: {}, {}{}",
             count(self.normal.requests().len(), "request"),
             count(self.runs(), "run"),
             count(failures, "failure"),
-            count(groups.len() - failures + self.differences().len(), "warning"),
-            if self.interruption.is_some() { " so far" } else { "" },
-        ));
-        lines
+            count(warnings, "warning"),
+            if self.interruption.is_some() { " so far" } else { "" }
+        )
     }
 
-    /// Describes findings with the same verdict and damage as one.
-    fn group_lines(&self, group: &[Finding<'_>]) -> Vec<String> {
-        // A login rarely points to the mistake, so prefer another request as the example.
-        let is_telling = |it: &&Finding<'_>| {
-            it.result.failed.as_ref().is_some_and(|(request, _)| request.kind != RequestKind::Login)
-        };
-        let example = group.iter().find(is_telling).unwrap_or(&group[0]);
+    fn group_lines(&self, group: &Group<'_>) -> Vec<String> {
+        let example = example(group);
         let mut details = Vec::new();
-        for (_, call) in group.iter().filter_map(|finding| finding.result.failed.as_ref()) {
-            let line = format!("command: {call}");
+        for failed in group.iter().filter_map(|finding| finding.result.failed.as_ref()) {
+            let line = format!("command: {}", failed.command);
             if !details.contains(&line) {
                 details.push(line);
             }
         }
         details.extend(example.details());
-        details.extend(example.advice().map(|advice| format!("hint: {advice}")));
-        let label = if example.is_failure() { "FAIL" } else { "WARN" };
-        let mut lines = vec![format!("{label}  {}, {}", example.cause(), example.wording().1)];
+        if let Some(advice) = example.advice() {
+            details.push(format!("hint: {advice}"));
+        }
+
+        let mut lines = vec![example.headline()];
         lines.extend(details.iter().map(|detail| format!("      {}", escape_controls(detail))));
         // Line breaks and tabs in an argument must survive, so that the command can be pasted.
         let command = self.options.command_for(example.result.trial, self.scenario);
@@ -152,52 +116,89 @@ impl Summary<'_> {
 
     /// The differences from AWS that `kmu run` would warn about, in a normal run or else in a trial.
     fn differences(&self) -> Vec<String> {
-        let only_in_trial = |known: &KnownDifference| {
-            let is_same = |other: &&KnownDifference| other.difference == known.difference;
-            let result = self.results.iter().find(|it| it.differences.iter().any(is_same))?;
-            let is_usual = self.normal.differences.iter().any(|(it, _)| is_same(it));
-            (!is_usual).then(|| format!("in '{}': {}", result.trial, known.text))
-        };
-        let warnings = DIFFERENCES.iter().filter(|known| known.severity == Severity::Warning);
-        let usual = self.normal.difference_messages(Severity::Warning);
-        usual.into_iter().chain(warnings.filter_map(only_in_trial)).collect()
+        let mut messages = self.normal.difference_messages(Severity::Warning);
+        for known in &DIFFERENCES {
+            if known.severity != Severity::Warning || self.normal.relies_on(known.difference) {
+                continue;
+            }
+            let first =
+                self.results.iter().find(|result| result.differences.contains(&known.difference));
+            if let Some(result) = first {
+                messages.push(format!("in '{}': {}", result.trial, known.text));
+            }
+        }
+        messages
     }
 
     fn notes(&self) -> Vec<String> {
-        let with = |judgment: Judgment| -> Vec<_> {
-            self.results.iter().filter(|it| it.judgment == judgment).map(|it| it.trial).collect()
-        };
-        let counted = |judgment, text: &str| {
-            let trials = with(judgment);
-            Some(format!(
-                "in {}, {text}; see --only '{}'",
-                count(trials.len(), "trial"),
-                trials.first()?
-            ))
-        };
         let mut notes = Vec::new();
+        if let Some(note) = self.half_done_note() {
+            notes.push(note);
+        }
+        notes.extend(self.coverage_notes());
+        if let Some(note) = self.rejection_note() {
+            notes.push(note);
+        }
+        if self.is_parallel {
+            notes.push(PARALLEL.to_owned());
+        }
         notes
-            .extend(counted(Judgment::HalfDone, "the job is left half done and a rerun fails too"));
-        notes.extend(counted(
-            Judgment::NotRepeatable,
-            "the program didn't repeat its requests, so nothing was tested",
-        ));
-        notes.extend(with(Judgment::StillWaiting).iter().map(|trial| {
-            let skipped = if trial.is_second_run() { "faults in that run" } else { "later outages" };
-            let seconds = self.options.timeout;
-            format!("in '{trial}', the program didn't exit within {seconds} s, so {skipped} weren't tried")
-        }));
-        notes.extend(with(Judgment::FailsCheck).iter().map(|trial| {
-            format!("in '{trial}', the check failed, so faults in that run weren't tried")
-        }));
-        // This may be a typo in an error handler, or just an empty handle after a failure.
+    }
+
+    fn half_done_note(&self) -> Option<String> {
+        let trials = self.trials_judged(&Judgment::HalfDone);
+        let first = trials.first()?;
+        Some(format!(
+            "in {}, the job is left half done and a rerun fails too; see --only '{first}'",
+            count(trials.len(), "trial")
+        ))
+    }
+
+    /// Says which trials were skipped, or tested nothing.
+    fn coverage_notes(&self) -> Vec<String> {
+        let mut notes = Vec::new();
+        let unrepeatable = self.trials_judged(&Judgment::NotRepeatable);
+        if let Some(first) = unrepeatable.first() {
+            notes.push(format!(
+                "in {}, the program didn't repeat its requests, so nothing was tested; see \
+                 --only '{first}'",
+                count(unrepeatable.len(), "trial")
+            ));
+        }
+
+        for trial in self.trials_judged(&Judgment::StillWaiting) {
+            let skipped =
+                if trial.is_second_run() { "faults in that run" } else { "later outages" };
+            notes.push(format!(
+                "in '{trial}', the program didn't exit within {} s, so {skipped} weren't tried",
+                self.options.timeout
+            ));
+        }
+        for trial in self.trials_judged(&Judgment::FailsCheck) {
+            notes.push(format!(
+                "in '{trial}', the check failed, so faults in that run weren't tried"
+            ));
+        }
+        notes
+    }
+
+    /// The first command that is rejected only in a trial. It may be a typo in an error handler, or
+    /// just an empty handle after a failure.
+    fn rejection_note(&self) -> Option<String> {
         let usual = self.normal.rejections();
-        notes.extend(self.results.iter().find_map(|result| {
-            let rejection = result.rejections.iter().find(|it| !usual.contains(it))?;
-            Some(format!("in '{}': {rejection}", result.trial))
-        }));
-        notes.extend(self.is_parallel.then(|| PARALLEL.to_owned()));
-        notes
+        for result in &self.results {
+            for rejection in &result.rejections {
+                if !usual.contains(rejection) {
+                    return Some(format!("in '{}': {rejection}", result.trial));
+                }
+            }
+        }
+        None
+    }
+
+    fn trials_judged(&self, judgment: &Judgment) -> Vec<Trial> {
+        let results = self.results.iter().filter(|result| result.judgment == *judgment);
+        results.map(|result| result.trial).collect()
     }
 
     fn runs(&self) -> usize {
@@ -205,30 +206,21 @@ impl Summary<'_> {
     }
 
     fn to_json(&self) -> Value {
-        let entry = |finding: Finding<'_>| {
-            let TrialResult { trial, failed, .. } = finding.result;
-            let (request, name, command) =
-                failed.as_ref().map_or((0, "", ""), |(it, call)| (it.number, &it.name, call));
-            json!({
-                "trial": trial.to_string(),
-                "request": request,
-                "name": name,
-                "command": command,
-                "fault": trial.fault().map_or("", |(_, failure)| failure.action()),
-                "verdict": finding.wording().0,
-                "severity": if finding.is_failure() { "failure" } else { "warning" },
-                "details": finding.details(),
-                "reproduce": self.options.command_for(*trial, self.scenario),
-            })
-        };
+        let mut findings = Vec::new();
+        for finding in self.findings() {
+            let command = self.options.command_for(finding.result.trial, self.scenario);
+            findings.push(finding.to_json(&command));
+        }
+
         let failures = self.findings().filter(Finding::is_failure).count();
         let mut json = json!({
             "requests": self.normal.requests().len(),
             "runs": self.runs(),
             "failures": failures,
-            "warnings": self.findings().count() - failures,
-            "findings": self.findings().map(entry).collect::<Vec<_>>(),
+            "warnings": findings.len() - failures,
+            "findings": findings,
         });
+
         for (name, list) in [("differences", self.differences()), ("notes", self.notes())] {
             if !list.is_empty() {
                 json[name] = list.into();
@@ -237,92 +229,25 @@ impl Summary<'_> {
         if let Some(error) = &self.interruption
             && let Value::Object(members) = json!(failure_object(None, &error.to_string()))
         {
-            members.into_iter().for_each(|(name, value)| json[name] = value);
+            for (name, value) in members {
+                json[name] = value;
+            }
         }
         json
     }
 }
 
-impl Finding<'_> {
-    fn is_failure(&self) -> bool {
-        self.verdict.is_failure(self.result.trial)
-    }
-
-    /// The start of the sentence that introduces the finding.
-    fn cause(&self) -> String {
-        let name = self.result.failed.as_ref().map_or("", |(request, _)| &request.name);
-        let fails = |failure| match failure {
-            Failure::StopBefore => "fails",
-            Failure::SessionLost => "loses its session",
-            Failure::StopAfter => "loses its response",
-        };
-        match self.result.trial {
-            Trial::Request(number, how) => format!("{name} (request {number}) {}", fails(how)),
-            Trial::Outage(number) => {
-                format!("{name} (request {number}) and all later requests fail")
-            }
-            Trial::SecondRun => String::from("a second run follows a successful one"),
-            Trial::SecondRunRequest(number, how) => {
-                format!("{name} (request {number} of a second run) {}", fails(how))
-            }
-            Trial::Handles => String::from("new keys get unpredictable handles, as on AWS"),
-            Trial::Padding => String::from("sign pads its ECDSA signatures with zeros, as on AWS"),
-            Trial::NodeDown(id) => format!("node {id} is down"),
+/// The finding that stands for its group. A login rarely points to the mistake, so any other request
+/// is preferred.
+fn example<'a>(group: &'a Group<'_>) -> &'a Finding<'a> {
+    for finding in group {
+        if let Some(failed) = &finding.result.failed
+            && failed.request.kind != RequestKind::Login
+        {
+            return finding;
         }
     }
-
-    /// The verdict's name in JSON, and the end of the sentence that introduces it in text.
-    fn wording(&self) -> (&'static str, &'static str) {
-        match self.verdict {
-            Verdict::FalseSuccess => ("false success", "but the program exits with 0"),
-            Verdict::LostKey => ("lost key", "and a key is lost"),
-            Verdict::Hang => ("hang", "and the program doesn't exit within --timeout"),
-            Verdict::UnsafeDeletion => {
-                ("unsafe deletion", "but the program goes on to delete a key")
-            }
-            Verdict::FixedHandles => ("fixed handles", "and the program stops working"),
-            Verdict::UnhandledPadding => ("unhandled padding", "and the program stops working"),
-            Verdict::UnsafeRerun => ("unsafe rerun", "and a rerun exits with 0 but goes wrong"),
-            Verdict::EarlyDeletion => {
-                ("early deletion", "and a key is gone although a rerun can't finish the job")
-            }
-            Verdict::Duplicate => ("duplicate", "and a duplicate key remains after a failed rerun"),
-        }
-    }
-
-    /// What to do about a finding, unless its failed command makes that clear.
-    fn advice(&self) -> Option<&'static str> {
-        match (self.result.trial, self.verdict) {
-            (Trial::Handles, _) => {
-                Some("read each handle from the output, or find the key by class and label")
-            }
-            (_, Verdict::UnsafeDeletion | Verdict::EarlyDeletion)
-                if matches!(self.damage, [Damage::Deleted(_), ..]) =>
-            {
-                Some(
-                    "delete keys last, and only if all else worked; if the steps are independent, use --check",
-                )
-            }
-            (Trial::Padding, _) => Some("strip the padding; kmu run shows how"),
-            (Trial::NodeDown(_), Verdict::FalseSuccess) => {
-                Some("check that all HSMs respond, as with cloudhsm-cli cluster hsm-info")
-            }
-            _ if matches!(self.damage, [Damage::MissingFile(_), ..]) => {
-                Some("if a file is optional, judge the runs with --check instead")
-            }
-            _ => None,
-        }
-    }
-
-    fn details(&self) -> Vec<String> {
-        let mut details: Vec<_> = self.damage.iter().map(ToString::to_string).collect();
-        if self.verdict == Verdict::Hang || matches!(self.damage, [Damage::Status(_)]) {
-            let TrialResult { unfinished, last_line, .. } = self.result;
-            details.extend(unfinished.iter().map(|call| format!("unfinished: {call}")));
-            details.extend(last_line.iter().map(|line| format!("last line: {}", line.trim())));
-        }
-        details
-    }
+    &group[0]
 }
 
 fn count(count: usize, noun: &str) -> String {

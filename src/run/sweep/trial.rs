@@ -41,29 +41,42 @@ pub enum Failure {
 pub fn plan(normal: &Observation, before: &Snapshot, settings: &Settings) -> Vec<Trial> {
     let calls = &normal.calls;
     let creates = calls.requests().iter().any(|(request, _)| request.kind == RequestKind::Create);
-    let signs =
-        calls.differences.iter().any(|(it, _)| it.difference == Difference::UnpaddedSignature);
-    let running: Vec<_> =
-        settings.nodes.iter().filter(|node| node.up).map(|node| node.id).collect();
-    // New keys would get other handles if the session's own node were down.
-    let spare = running.iter().find(|id| running.len() > 1 && **id != settings.session_node);
 
     let mut trials = each_request(normal, Trial::Request);
-    trials.extend(normal.outcome.has_changed_from(before).then_some(Trial::SecondRun));
-    trials.extend((creates && settings.first_handles.is_empty()).then_some(Trial::Handles));
-    trials.extend(signs.then_some(Trial::Padding));
-    trials.extend(spare.map(|id| Trial::NodeDown(*id)));
+    if normal.outcome.has_changed_from(before) {
+        trials.push(Trial::SecondRun);
+    }
+    if creates && settings.first_handles.is_empty() {
+        trials.push(Trial::Handles);
+    }
+    if calls.relies_on(Difference::UnpaddedSignature) {
+        trials.push(Trial::Padding);
+    }
+    if let Some(node) = spare_node(settings) {
+        trials.push(Trial::NodeDown(node));
+    }
     trials
+}
+
+/// A node that can be taken down. New keys would get other handles if it were the session's own.
+fn spare_node(settings: &Settings) -> Option<NodeId> {
+    let running: Vec<_> = settings.nodes.iter().filter(|node| node.up).collect();
+    if running.len() < 2 {
+        return None;
+    }
+    running.iter().map(|node| node.id).find(|id| *id != settings.session_node)
 }
 
 /// A trial for each way in which each request of a run can fail.
 pub fn each_request(run: &Observation, trial: fn(u64, Failure) -> Trial) -> Vec<Trial> {
     let mut trials = Vec::new();
     for (request, _) in run.calls.requests() {
+        trials.push(trial(request.number, Failure::StopBefore));
+        trials.push(trial(request.number, Failure::SessionLost));
         // If a request has no effect, it doesn't matter when it stops.
-        let ways =
-            Failure::ALL.into_iter().filter(|it| request.has_effect || *it != Failure::StopAfter);
-        trials.extend(ways.map(|failure| trial(request.number, failure)));
+        if request.has_effect {
+            trials.push(trial(request.number, Failure::StopAfter));
+        }
     }
     trials
 }
@@ -138,18 +151,21 @@ impl FromStr for Trial {
     type Err = &'static str;
 
     fn from_str(name: &str) -> Result<Self, Self::Err> {
+        // List every trial that could have the number in this name, and compare their names.
         let number = name.split([' ', ':']).find_map(|word| word.parse().ok()).unwrap_or(0);
-        let requests =
-            Failure::ALL.map(|it| [Self::Request(number, it), Self::SecondRunRequest(number, it)]);
-        [Self::Outage(number), Self::SecondRun, Self::Handles, Self::Padding]
-            .into_iter()
-            .chain(requests.into_iter().flatten())
-            .chain(number.try_into().map(Self::NodeDown))
-            .find(|trial| trial.to_string() == name)
-            .ok_or(
-                "expected a trial such as 'request 4: stop before', 'outage 4', 'second run', \
+        let mut trials = vec![Self::Outage(number), Self::SecondRun, Self::Handles, Self::Padding];
+        for failure in Failure::ALL {
+            trials.push(Self::Request(number, failure));
+            trials.push(Self::SecondRunRequest(number, failure));
+        }
+        if let Ok(node) = number.try_into() {
+            trials.push(Self::NodeDown(node));
+        }
+
+        trials.into_iter().find(|trial| trial.to_string() == name).ok_or(
+            "expected a trial such as 'request 4: stop before', 'outage 4', 'second run', \
                  'handles', 'padding' or 'node 1 down'",
-            )
+        )
     }
 }
 

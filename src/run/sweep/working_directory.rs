@@ -37,6 +37,12 @@ struct Entry {
     metadata: Metadata,
 }
 
+#[derive(Clone, Copy)]
+enum CopyFrom {
+    Originals,
+    Template,
+}
+
 impl<'a> Template<'a> {
     /// Copies `paths`, and any script that `program` interprets, into the testbed's directory.
     pub fn new(
@@ -44,48 +50,46 @@ impl<'a> Template<'a> {
         program: &[OsString],
         testbed: &'a Testbed,
     ) -> Result<Self, Error> {
-        let (temporary, signals) = (testbed.directory.path(), &testbed.signals);
+        let temporary = testbed.directory.path();
+        let signals = &testbed.signals;
         let directory = temporary.join("files");
         let mut template =
             Self { signals, directory, entries: BTreeMap::new(), places: BTreeMap::new() };
+
         for path in paths {
             template.add(path, temporary)?;
         }
-        let is_provided = |script: &Path| {
-            let place = place_within(script).unwrap_or_default();
-            place.ancestors().any(|it| template.entries.get(it).is_some_and(|it| !it.is_dir()))
-        };
-        if let Some(script) = interpreted_script(program).filter(|it| !is_provided(it)) {
+        if let Some(script) = interpreted_script(program)
+            && !template.provides(script)
+        {
             template.add(script, temporary)?;
         }
-        let entries = template.entries.iter();
-        template.places = entries.map(|(place, it)| (it.source.clone(), place.clone())).collect();
-        template.write(
-            &template.directory,
-            |_, entry| entry.source.clone(),
-            |place, link| template.link_target(place, link),
-        )?;
+
+        for (place, entry) in &template.entries {
+            template.places.insert(entry.source.clone(), place.clone());
+        }
+        template.write(&template.directory, CopyFrom::Originals)?;
         Ok(template)
     }
 
     /// Creates a run's working directory.
     pub fn copy_to(&self, directory: &Path) -> Result<(), Error> {
-        self.write(directory, |place, _| self.directory.join(place), |_, link| link.read_link())
+        self.write(directory, CopyFrom::Template)
     }
 
     /// Adapts a command line to a run in `directory`. A program or script inside a copied directory
     /// is replaced by its copy. Any other stays where it is, because it may need files beside it.
     pub fn command(&self, program: &[OsString], directory: &Path) -> io::Result<Vec<OsString>> {
         let mut words = program.to_vec();
-        if let Some(word) = words.first_mut().filter(|it| it.as_encoded_bytes().contains(&b'/')) {
+        if let Some(word) = words.first_mut()
+            && word.as_encoded_bytes().contains(&b'/')
+        {
             *word = path::absolute(&*word)?.into();
         }
-        for word in words.iter_mut().take(2).filter(|word| Path::new(word).is_absolute()) {
-            let file = resolve_directories(Path::new(word));
-            if let Some((parent, name)) = file.parent().zip(file.file_name())
-                && let Some(place) = self.places.get(parent).filter(|_| file.is_file())
-            {
-                *word = directory.join(place).join(name).into();
+
+        for word in words.iter_mut().take(2) {
+            if let Some(place) = self.place_in_copied_directory(Path::new(word)) {
+                *word = directory.join(place).into();
             }
         }
         Ok(words)
@@ -93,10 +97,31 @@ impl<'a> Template<'a> {
 
     /// Adapts a `PATH` to a run in `directory`, by replacing each copied directory with its copy.
     pub fn search_path(&self, path: &OsStr, directory: &Path) -> OsString {
-        let copy =
-            |entry: &Path| Some(directory.join(self.places.get(&entry.canonicalize().ok()?)?));
-        let adapt = |entry: PathBuf| copy(&entry).filter(|_| entry.is_absolute()).unwrap_or(entry);
-        env::join_paths(env::split_paths(path).map(adapt)).unwrap_or_else(|_| path.to_owned())
+        let mut entries: Vec<_> = env::split_paths(path).collect();
+        for entry in &mut entries {
+            if entry.is_absolute()
+                && let Ok(source) = entry.canonicalize()
+                && let Some(place) = self.places.get(&source)
+            {
+                *entry = directory.join(place);
+            }
+        }
+        env::join_paths(entries).unwrap_or_else(|_| path.to_owned())
+    }
+
+    /// The place of the file with this absolute path, if its whole directory is copied.
+    fn place_in_copied_directory(&self, path: &Path) -> Option<PathBuf> {
+        if !path.is_absolute() || !path.is_file() {
+            return None;
+        }
+        let file = resolve_directories(path);
+        Some(self.places.get(file.parent()?)?.join(file.file_name()?))
+    }
+
+    /// Whether the plan already has `script`, or a link on the way to it.
+    fn provides(&self, script: &Path) -> bool {
+        let place = place_within(script).unwrap_or_default();
+        place.ancestors().filter_map(|path| self.entries.get(path)).any(|entry| !entry.is_dir())
     }
 
     /// Plans to copy `path`. A path within the current directory keeps its place, and any other is
@@ -107,18 +132,23 @@ impl<'a> Template<'a> {
             let cause = io::Error::other("--copy takes only files and directories");
             return Err(Error::in_file(path)(cause));
         }
-        let name = || path.file_name().or(root.file_name()).unwrap_or_default().into();
-        let top = place_within(path).unwrap_or_else(name);
+
+        let name = path.file_name().or(root.file_name()).unwrap_or_default();
+        let top = place_within(path).unwrap_or_else(|| name.into());
         // The parents of `top` must be directories.
-        self.entries
-            .retain(|place, entry| entry.is_dir() || *place == top || !top.starts_with(place));
-        for found in WalkDir::new(&root).into_iter().filter_entry(|it| it.path() != temporary) {
+        for parent in top.ancestors().skip(1) {
+            if self.entries.get(parent).is_some_and(|entry| !entry.is_dir()) {
+                self.entries.remove(parent);
+            }
+        }
+
+        for source in WalkDir::new(&root).into_iter().filter_entry(|it| it.path() != temporary) {
             self.signals.check()?;
-            let found = found.map_err(walk_error)?;
-            let below = found.path().components().skip(root.components().count());
+            let source = source.map_err(walk_error)?;
+            let below = source.path().components().skip(root.components().count());
             let place = top.components().chain(below).collect();
-            let metadata = found.metadata().map_err(walk_error)?;
-            self.insert(place, Entry { source: found.into_path(), metadata });
+            let metadata = source.metadata().map_err(walk_error)?;
+            self.insert(place, Entry { source: source.into_path(), metadata });
         }
         Ok(())
     }
@@ -126,18 +156,18 @@ impl<'a> Template<'a> {
     /// Adds an entry, unless it is a socket, pipe or device. It replaces what was planned for its
     /// place, except that directories merge, and that a link never replaces anything.
     fn insert(&mut self, place: PathBuf, entry: Entry) {
-        let next = self.entries.range(place.clone()..).next();
-        let is_taken = next.is_some_and(|(other, _)| other.starts_with(&place));
-        let kind = entry.metadata.file_type();
         if let Some(old) = self.entries.get(&place)
-            && !(old.source == entry.source || old.metadata.is_symlink() || kind.is_symlink())
-            && (old.metadata.is_file() || kind.is_file())
+            && entry.conflicts_with(old)
         {
-            let (new, old) = (entry.source.display(), old.source.display());
             warn(&format_args!(
-                "--copy: {new} replaces {old}; to keep both, copy their directories"
+                "--copy: {} replaces {}; to keep both, copy their directories",
+                entry.source.display(),
+                old.source.display()
             ));
         }
+
+        let kind = entry.metadata.file_type();
+        let is_taken = self.is_taken(&place);
         if kind.is_file() && is_taken {
             self.entries.retain(|other, _| !other.starts_with(&place));
         }
@@ -146,63 +176,100 @@ impl<'a> Template<'a> {
         }
     }
 
+    /// Whether anything is planned at or below `place`.
+    fn is_taken(&self, place: &Path) -> bool {
+        let next = self.entries.range(place.to_owned()..).next();
+        next.is_some_and(|(other, _)| other.starts_with(place))
+    }
+
     /// The target for the copy of `link` at `place`: the copy of its target if there is one, and
     /// otherwise the original.
     fn link_target(&self, place: &Path, link: &Path) -> io::Result<PathBuf> {
-        let follow = |link: &Path| {
-            link.read_link().map(|target| resolve_directories(&link.with_file_name(target)))
-        };
-        let target = follow(link)?;
-        let chain = std::iter::successors(Some(target.clone()), |next| follow(next).ok());
-        let copy = chain.take(MAX_LINKS).find_map(|target| {
-            // The program may yet create a missing target inside a copied directory.
-            let existing = target.ancestors().find(|it| it.symlink_metadata().is_ok())?;
-            Some(self.places.get(existing)?.join(target.strip_prefix(existing).ok()?))
-        });
-        Ok(copy.map_or(target, |copy| relative_path(&place.with_file_name(""), &copy)))
+        let original = follow(link)?;
+        let mut target = original.clone();
+        for _ in 0..MAX_LINKS {
+            if let Some(copy) = self.place_of_target(&target) {
+                return Ok(relative_path(&place.with_file_name(""), &copy));
+            }
+            let Ok(next) = follow(&target) else { break };
+            target = next;
+        }
+        Ok(original)
+    }
+
+    /// The place of a link's target. It needn't exist, because the program may yet create it inside
+    /// a copied directory.
+    fn place_of_target(&self, target: &Path) -> Option<PathBuf> {
+        let existing = target.ancestors().find(|path| path.symlink_metadata().is_ok())?;
+        let rest = target.strip_prefix(existing).ok()?;
+        Some(self.places.get(existing)?.join(rest))
     }
 
     /// Writes the planned tree to the new directory `root`.
-    fn write(
-        &self,
-        root: &Path,
-        source: impl Fn(&Path, &Entry) -> PathBuf,
-        link_target: impl Fn(&Path, &Path) -> io::Result<PathBuf>,
-    ) -> Result<(), Error> {
+    fn write(&self, root: &Path, from: CopyFrom) -> Result<(), Error> {
         fs::create_dir(root).map_err(Error::in_file(root))?;
         for (place, entry) in &self.entries {
             self.signals.check()?;
-            let (from, to) = (source(place, entry), root.join(place));
-            let copy = || {
-                let parent = to.parent().unwrap_or(root);
-                fs::create_dir_all(parent)?;
-                // A file system that ignores case can merge two places of the plan.
-                if parent.canonicalize()? != parent || to.is_symlink() {
-                    Err(io::ErrorKind::AlreadyExists.into())
-                } else if entry.is_dir() {
-                    fs::create_dir_all(&to)?;
-                    fs::set_permissions(&to, Permissions::from_mode(entry.metadata.mode() | 0o700))
-                } else if entry.metadata.is_symlink() {
-                    symlink(link_target(place, &from)?, &to)
-                } else {
-                    process::while_none_starts(|| fs::copy(&from, &to)).map(drop)
-                }
-            };
-            copy().map_err(|cause| Error::Copy { from: entry.source.clone(), to, cause })?;
+            if let Err(cause) = self.write_entry(root, place, entry, from) {
+                return Err(Error::Copy {
+                    from: entry.source.clone(),
+                    to: root.join(place),
+                    cause,
+                });
+            }
         }
+
         // Times come last, because creating a file changes its directory's.
-        for (place, Entry { metadata, .. }) in &self.entries {
-            let time = Timespec { tv_sec: metadata.mtime(), tv_nsec: metadata.mtime_nsec() };
-            let (path, times) =
-                (root.join(place), Timestamps { last_access: time, last_modification: time });
-            utimensat(CWD, &path, &times, AtFlags::SYMLINK_NOFOLLOW)
-                .map_err(|error| Error::in_file(&path)(error.into()))?;
+        for (place, entry) in &self.entries {
+            let path = root.join(place);
+            copy_times(&entry.metadata, &path).map_err(Error::in_file(&path))?;
+        }
+        Ok(())
+    }
+
+    fn write_entry(
+        &self,
+        root: &Path,
+        place: &Path,
+        entry: &Entry,
+        from: CopyFrom,
+    ) -> io::Result<()> {
+        let copy = root.join(place);
+        let parent = copy.parent().unwrap_or(root);
+        fs::create_dir_all(parent)?;
+        // A file system that ignores case can merge two places of the plan.
+        if parent.canonicalize()? != parent || copy.is_symlink() {
+            return Err(io::ErrorKind::AlreadyExists.into());
+        }
+
+        let source = match from {
+            CopyFrom::Originals => entry.source.clone(),
+            CopyFrom::Template => self.directory.join(place),
+        };
+        if entry.is_dir() {
+            fs::create_dir_all(&copy)?;
+            fs::set_permissions(&copy, Permissions::from_mode(entry.metadata.mode() | 0o700))?;
+        } else if entry.metadata.is_symlink() {
+            let target = match from {
+                CopyFrom::Originals => self.link_target(place, &source)?,
+                CopyFrom::Template => source.read_link()?,
+            };
+            symlink(target, &copy)?;
+        } else {
+            process::while_none_starts(|| fs::copy(&source, &copy))?;
         }
         Ok(())
     }
 }
 
 impl Entry {
+    /// Whether putting both entries in one place would hide the contents of one.
+    fn conflicts_with(&self, other: &Self) -> bool {
+        let has_link = self.metadata.is_symlink() || other.metadata.is_symlink();
+        let has_file = self.metadata.is_file() || other.metadata.is_file();
+        self.source != other.source && has_file && !has_link
+    }
+
     fn is_dir(&self) -> bool {
         self.metadata.is_dir()
     }
@@ -228,22 +295,49 @@ pub fn nonempty_files(directory: &Path) -> Result<BTreeSet<PathBuf>, Error> {
 
 /// The script in a command line such as `python3 tools/job.py`.
 fn interpreted_script(program: &[OsString]) -> Option<&Path> {
-    let (interpreter, script) = (Path::new(program.first()?), Path::new(program.get(1)?));
+    let interpreter = Path::new(program.first()?);
+    let script = Path::new(program.get(1)?);
     let is_installed = interpreter.is_absolute() || interpreter.components().count() == 1;
-    (is_installed && place_within(script).is_some() && script.is_file()).then_some(script)
+    let is_local = place_within(script).is_some() && script.is_file();
+    if is_installed && is_local { Some(script) } else { None }
 }
 
 /// The place of a relative path that stays within the current directory.
 fn place_within(path: &Path) -> Option<PathBuf> {
-    let parts = path.components().filter(|part| *part != Component::CurDir);
-    parts.map(|part| matches!(part, Component::Normal(_)).then_some(part)).collect()
+    let mut place = PathBuf::new();
+    for component in path.components() {
+        match component {
+            Component::Normal(name) => place.push(name),
+            Component::CurDir => {}
+            _ => return None,
+        }
+    }
+    Some(place)
 }
 
 /// Resolves the links among the directories of an absolute path, as far as they exist.
 fn resolve_directories(path: &Path) -> PathBuf {
-    let mut directories = path.ancestors().skip(usize::from(path.file_name().is_some()));
-    let resolve = |it: &Path| Some(it.canonicalize().ok()?.join(path.strip_prefix(it).ok()?));
-    directories.find_map(resolve).unwrap_or_else(|| path.to_owned())
+    // A path that ends in `..` has no file name, and is a directory itself.
+    let deepest = if path.file_name().is_some() { path.parent().unwrap_or(path) } else { path };
+    for directory in deepest.ancestors() {
+        if let Ok(resolved) = directory.canonicalize()
+            && let Ok(rest) = path.strip_prefix(directory)
+        {
+            return resolved.join(rest);
+        }
+    }
+    path.to_owned()
+}
+
+/// The absolute path that a link points to, which may be another link.
+fn follow(link: &Path) -> io::Result<PathBuf> {
+    Ok(resolve_directories(&link.with_file_name(link.read_link()?)))
+}
+
+fn copy_times(original: &Metadata, copy: &Path) -> io::Result<()> {
+    let time = Timespec { tv_sec: original.mtime(), tv_nsec: original.mtime_nsec() };
+    let times = Timestamps { last_access: time, last_modification: time };
+    Ok(utimensat(CWD, copy, &times, AtFlags::SYMLINK_NOFOLLOW)?)
 }
 
 /// The path that leads from `directory` to `target`, both of which are places.

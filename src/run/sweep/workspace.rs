@@ -10,7 +10,7 @@ use super::options::SweepOptions;
 use super::outcome::Outcome;
 use super::output::Output;
 use super::working_directory::{Template, nonempty_files};
-use crate::run::calls::Calls;
+use crate::run::journal_reader::read_calls;
 use crate::run::process::{Group, Status};
 use crate::run::report::Report;
 use crate::run::testbed::{ClusterCopy, Testbed};
@@ -54,21 +54,24 @@ impl<'a> Workspace<'a> {
     /// Runs the program on whatever earlier runs have left. `title` introduces it if it is shown.
     pub fn run(&self, title: &str, conditions: Conditions) -> Result<Observation, Error> {
         let Self { testbed, copy, directory, .. } = self;
-        let failed = || Error::in_file(copy.directory());
-        copy.run.restart(conditions).map_err(failed())?;
+        copy.run.restart(conditions).map_err(Error::in_file(copy.directory()))?;
         let execution = self.execute(title, &self.program).map_err(|error| match error {
+            // Name the program as the user did, not by the path of its copy.
             Error::Start { cause, .. } => {
                 Error::Start { program: (&self.options.program[0]).into(), cause }
             }
             error => error,
         });
         let Execution { status, output, _hanging } = execution?;
-        let progress = copy.run.progress().map_err(failed())?;
+
+        let progress = copy.run.progress().map_err(Error::in_file(copy.directory()))?;
         if self.is_shown {
             let report = Report::new(testbed, copy, directory, &progress, status)?;
             print_to_stderr(&format!("\n{}\n", report.render(Format::Text)));
         }
-        let calls = Calls::new(copy.run.events().map_err(failed())?, directory);
+
+        let calls =
+            read_calls(copy.run.events().map_err(Error::in_file(copy.directory()))?, directory);
         let snapshot = testbed.inspector.snapshot(&copy.run.cluster(), Some(&testbed.before))?;
         let outcome = Outcome { snapshot, files: nonempty_files(directory)? };
         Ok(Observation { status, calls, progress, outcome, output, failed_check: None })
@@ -80,8 +83,12 @@ impl<'a> Workspace<'a> {
         self.copy.clear_faults()?;
         let Execution { status, output, .. } =
             self.execute("check", &["sh", "-c", check].map(OsString::from))?;
-        let exceeded = status.is_none().then_some(self.options.timeout);
-        Ok((status != Some(Status::SUCCESS)).then_some(FailedCheck { output, exceeded }))
+
+        Ok(match status {
+            Some(Status::SUCCESS) => None,
+            Some(_) => Some(FailedCheck { output, exceeded: None }),
+            None => Some(FailedCheck { output, exceeded: Some(self.options.timeout) }),
+        })
     }
 
     fn execute(&self, title: &str, words: &[OsString]) -> Result<Execution, Error> {
@@ -90,6 +97,7 @@ impl<'a> Workspace<'a> {
         }
         // An earlier run may have deleted its directory.
         std::fs::create_dir_all(&self.directory).map_err(Error::in_file(&self.directory))?;
+
         let (output, writer) = Output::capture(self.is_shown)?;
         let configure = |command: &mut Command| {
             command.current_dir(&self.directory).env("PWD", &self.directory);
@@ -98,7 +106,14 @@ impl<'a> Workspace<'a> {
         };
         let timeout = Duration::from_secs(self.options.timeout.into());
         let (status, group) = self.testbed.signals.run_in_session(words, &configure, timeout)?;
-        let hanging = status.is_none().then_some(group);
+
+        // The output ends only once the background processes and our own writer are gone.
+        let hanging = if status.is_none() {
+            Some(group)
+        } else {
+            drop(group);
+            None
+        };
         drop(writer);
         Ok(Execution { status, output: output.last_lines(), _hanging: hanging })
     }

@@ -1,0 +1,167 @@
+//! Turns the events in a run's journal into the list of calls that its program made.
+
+use std::collections::HashMap;
+use std::ops::Range;
+use std::path::{Path, PathBuf};
+
+use super::calls::{Call, Calls, Reliance};
+use super::differences;
+use crate::files::private_dir::temp_dir;
+use crate::shell::input::secrets::MASK;
+use crate::shell::input::words::quoted;
+use kmu_cluster_setup::run::journal::{Argument, CallResult, Difference, Event, Thread};
+
+/// `directory` is the directory that the program was started in.
+pub fn read_calls(events: Vec<(Thread, Event)>, directory: &Path) -> Calls {
+    let mut reader = Reader {
+        calls: Calls::default(),
+        files: FileNames::new(directory),
+        unfinished: HashMap::new(),
+        spans: Vec::new(),
+        position: 0,
+    };
+    for (thread, event) in events {
+        reader.read(thread, event);
+        reader.position += 1;
+    }
+
+    let mut calls = Calls { overlapped: reader.has_overlap(), ..reader.calls };
+    calls
+        .list
+        .retain(|call| call.result != Some(CallResult::Unlisted) || !call.requests.is_empty());
+    calls
+}
+
+struct Reader<'a> {
+    calls: Calls,
+    files: FileNames<'a>,
+    /// The index in `calls.list` of each thread's unfinished call.
+    unfinished: HashMap<Thread, usize>,
+    /// The positions in the journal of each call's first and last event.
+    spans: Vec<Range<usize>>,
+    /// The position of the current event.
+    position: usize,
+}
+
+impl Reader<'_> {
+    fn read(&mut self, thread: Thread, event: Event) {
+        let begins_call = matches!(event, Event::Command(..));
+        if !begins_call && let Some(&index) = self.unfinished.get(&thread) {
+            self.spans[index].end = self.position;
+        }
+
+        match event {
+            Event::Command(client, arguments) => self.begin_command(thread, client, &arguments),
+            Event::Sent(request) => {
+                self.current_or_new(thread, &request.name).requests.push(request)
+            }
+            Event::Injected(name) => self.current_or_new(thread, &name).is_injected = true,
+            Event::Ended(client, result) => self.end(thread, client, result),
+            Event::Exported(handle) => {
+                if let Some(call) = self.current(thread) {
+                    call.exported = Some(handle);
+                }
+            }
+            Event::Deleted { handle, request } => {
+                self.calls.deletions.insert(handle, request);
+            }
+            Event::Unreachable => self.calls.was_unreachable = true,
+            Event::Forgave(tool, difference) => self.add_difference(thread, &tool, difference),
+        }
+    }
+
+    fn begin_command(&mut self, thread: Thread, client: String, arguments: &[Argument]) {
+        let words: Vec<_> = arguments.iter().map(|argument| self.files.word(argument)).collect();
+        self.begin(thread, Call { client, text: words.join(" "), ..Call::default() });
+    }
+
+    fn begin(&mut self, thread: Thread, call: Call) {
+        self.unfinished.insert(thread, self.calls.list.len());
+        self.calls.list.push(call);
+        self.spans.push(self.position..self.position);
+    }
+
+    fn current(&mut self, thread: Thread) -> Option<&mut Call> {
+        self.calls.list.get_mut(*self.unfinished.get(&thread)?)
+    }
+
+    /// A library's call begins with its first request, and is named after it.
+    fn current_or_new(&mut self, thread: Thread, name: &str) -> &mut Call {
+        if !self.unfinished.contains_key(&thread) {
+            self.begin(thread, Call { text: name.to_owned(), ..Call::default() });
+        }
+        &mut self.calls.list[self.unfinished[&thread]]
+    }
+
+    fn end(&mut self, thread: Thread, client: String, result: CallResult) {
+        let Some(index) = self.unfinished.remove(&thread) else { return };
+        let call = &mut self.calls.list[index];
+        call.client = client;
+        call.result = Some(result);
+    }
+
+    fn add_difference(&mut self, thread: Thread, tool: &str, difference: Difference) {
+        let Some(known) = differences::find(tool, difference) else { return };
+        if !self.calls.relies_on(difference) {
+            let command = self.current(thread).map(|call| call.text.clone());
+            self.calls.differences.push(Reliance { known, command });
+        }
+    }
+
+    /// Whether a call that sent requests began before the previous one had ended.
+    fn has_overlap(&self) -> bool {
+        let mut previous_end = 0;
+        for (call, span) in self.calls.list.iter().zip(&self.spans) {
+            if call.requests.is_empty() {
+                continue;
+            }
+            if span.start < previous_end {
+                return true;
+            }
+            previous_end = span.end;
+        }
+        false
+    }
+}
+
+/// Names files so that a report doesn't depend on the machine.
+struct FileNames<'a> {
+    directory: &'a Path,
+    /// The directory for temporary files, whose names are random, if it is within `directory`.
+    temporary: Option<PathBuf>,
+    /// The files outside `directory`, in the order of their first use.
+    others: Vec<PathBuf>,
+}
+
+impl<'a> FileNames<'a> {
+    fn new(directory: &'a Path) -> Self {
+        let temporary = temp_dir().canonicalize().ok();
+        let temporary = temporary.filter(|temporary| temporary.starts_with(directory));
+        Self { directory, temporary, others: Vec::new() }
+    }
+
+    fn word(&mut self, argument: &Argument) -> String {
+        match argument {
+            Argument::Text(text) => quoted(text),
+            Argument::Secret => MASK.to_owned(),
+            Argument::Data(prefix, length) => format!("{prefix}<{length} characters>"),
+            Argument::File(prefix, path) => format!("{prefix}{}", self.name(Path::new(path))),
+        }
+    }
+
+    fn name(&mut self, path: &Path) -> String {
+        let is_temporary = self.temporary.as_ref().is_some_and(|it| path.starts_with(it));
+        if !is_temporary && let Ok(relative) = path.strip_prefix(self.directory) {
+            return quoted(&relative.to_string_lossy());
+        }
+
+        let index = match self.others.iter().position(|other| other == path) {
+            Some(index) => index,
+            None => {
+                self.others.push(path.to_owned());
+                self.others.len() - 1
+            }
+        };
+        format!("<file {}>", index + 1)
+    }
+}

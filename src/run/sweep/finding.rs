@@ -1,0 +1,201 @@
+//! The result of one trial, and how a finding is worded.
+
+use serde_json::{Value, json};
+
+use super::judge::{Judgment, Verdict};
+use super::observation::Observation;
+use super::outcome::Damage;
+use super::trial::{Failure, Trial};
+use kmu_cluster_setup::run::journal::{Difference, SentRequest};
+
+pub struct TrialResult {
+    pub trial: Trial,
+    pub judgment: Judgment,
+    pub failed: Option<FailedRequest>,
+    /// The command that was running when the program ended or timed out.
+    unfinished: Option<String>,
+    last_line: Option<String>,
+    /// The differences from AWS that the trial's runs relied on.
+    pub differences: Vec<Difference>,
+    /// The commands that a tool rejected in each run.
+    pub rejections: Vec<String>,
+}
+
+/// The first request that a trial failed.
+pub struct FailedRequest {
+    pub request: SentRequest,
+    /// The command or function that sent it.
+    pub command: String,
+}
+
+/// A trial that ended with a verdict.
+pub struct Finding<'a> {
+    pub result: &'a TrialResult,
+    pub verdict: Verdict,
+    damage: &'a [Damage],
+}
+
+impl TrialResult {
+    pub fn new(
+        trial: Trial,
+        judgment: Judgment,
+        run: &Observation,
+        rerun: Option<&Observation>,
+    ) -> Self {
+        let mut differences = Vec::new();
+        let mut rejections = Vec::new();
+        for Observation { calls, .. } in [run].into_iter().chain(rerun) {
+            differences.extend(calls.differences.iter().map(|reliance| reliance.known.difference));
+            rejections.extend(calls.rejections());
+        }
+
+        let last = rerun.unwrap_or(run);
+        let unfinished = last.calls.list.iter().rfind(|call| call.result.is_none());
+        Self {
+            trial,
+            judgment,
+            failed: FailedRequest::find(trial, run),
+            unfinished: unfinished.map(|call| call.text.clone()),
+            last_line: last.output.last().cloned(),
+            differences,
+            rejections,
+        }
+    }
+
+    pub fn finding(&self) -> Option<Finding<'_>> {
+        let Judgment::Found(verdict, damage) = &self.judgment else { return None };
+        Some(Finding { result: self, verdict: *verdict, damage })
+    }
+}
+
+impl FailedRequest {
+    fn find(trial: Trial, run: &Observation) -> Option<Self> {
+        let (number, _) = trial.fault()?;
+        let requests = run.calls.requests();
+        let (request, call) = requests.into_iter().find(|(request, _)| request.number == number)?;
+        Some(Self { request: request.clone(), command: call.text.clone() })
+    }
+}
+
+impl Finding<'_> {
+    pub fn is_failure(&self) -> bool {
+        self.verdict.is_failure(self.result.trial)
+    }
+
+    pub fn headline(&self) -> String {
+        format!("{}  {}, {}", self.label(), self.cause(), self.effect())
+    }
+
+    fn label(&self) -> &'static str {
+        if self.is_failure() { "FAIL" } else { "WARN" }
+    }
+
+    /// The start of the headline.
+    fn cause(&self) -> String {
+        let name = self.result.failed.as_ref().map_or("", |failed| &failed.request.name);
+        match self.result.trial {
+            Trial::Request(number, how) => format!("{name} (request {number}) {}", fails(how)),
+            Trial::Outage(number) => {
+                format!("{name} (request {number}) and all later requests fail")
+            }
+            Trial::SecondRun => String::from("a second run follows a successful one"),
+            Trial::SecondRunRequest(number, how) => {
+                format!("{name} (request {number} of a second run) {}", fails(how))
+            }
+            Trial::Handles => String::from("new keys get unpredictable handles, as on AWS"),
+            Trial::Padding => String::from("sign pads its ECDSA signatures with zeros, as on AWS"),
+            Trial::NodeDown(id) => format!("node {id} is down"),
+        }
+    }
+
+    /// The end of the headline.
+    fn effect(&self) -> &'static str {
+        match self.verdict {
+            Verdict::FalseSuccess => "but the program exits with 0",
+            Verdict::LostKey => "and a key is lost",
+            Verdict::Hang => "and the program doesn't exit within --timeout",
+            Verdict::UnsafeDeletion => "but the program goes on to delete a key",
+            Verdict::FixedHandles | Verdict::UnhandledPadding => "and the program stops working",
+            Verdict::UnsafeRerun => "and a rerun exits with 0 but goes wrong",
+            Verdict::EarlyDeletion => "and a key is gone although a rerun can't finish the job",
+            Verdict::Duplicate => "and a duplicate key remains after a failed rerun",
+        }
+    }
+
+    /// The verdict's name in JSON and in the manual.
+    fn verdict_name(&self) -> &'static str {
+        match self.verdict {
+            Verdict::FalseSuccess => "false success",
+            Verdict::LostKey => "lost key",
+            Verdict::Hang => "hang",
+            Verdict::UnsafeDeletion => "unsafe deletion",
+            Verdict::FixedHandles => "fixed handles",
+            Verdict::UnhandledPadding => "unhandled padding",
+            Verdict::UnsafeRerun => "unsafe rerun",
+            Verdict::EarlyDeletion => "early deletion",
+            Verdict::Duplicate => "duplicate",
+        }
+    }
+
+    /// What to do about a finding, unless its failed command makes that clear.
+    pub fn advice(&self) -> Option<&'static str> {
+        let advice = match (self.result.trial, self.damage.first()) {
+            (Trial::Handles, _) => {
+                "read each handle from the output, or find the key by class and label"
+            }
+            (Trial::Padding, _) => "strip the padding; kmu run shows how",
+            (Trial::NodeDown(_), _) if self.verdict == Verdict::FalseSuccess => {
+                "check that all HSMs respond, as with cloudhsm-cli cluster hsm-info"
+            }
+            (_, Some(Damage::Deleted(_))) => {
+                "delete keys last, and only if all else worked; if the steps are independent, use \
+                 --check"
+            }
+            (_, Some(Damage::MissingFile(_))) => {
+                "if a file is optional, judge the runs with --check instead"
+            }
+            _ => return None,
+        };
+        Some(advice)
+    }
+
+    pub fn details(&self) -> Vec<String> {
+        let mut details: Vec<_> = self.damage.iter().map(ToString::to_string).collect();
+        let has_stopped =
+            self.verdict == Verdict::Hang || matches!(self.damage, [Damage::Status(_)]);
+        if has_stopped {
+            if let Some(call) = &self.result.unfinished {
+                details.push(format!("unfinished: {call}"));
+            }
+            if let Some(line) = &self.result.last_line {
+                details.push(format!("last line: {}", line.trim()));
+            }
+        }
+        details
+    }
+
+    /// `reproduce` is the command that repeats the trial.
+    pub fn to_json(&self, reproduce: &str) -> Value {
+        let trial = self.result.trial;
+        let failed = self.result.failed.as_ref();
+        json!({
+            "trial": trial.to_string(),
+            "request": failed.map_or(0, |failed| failed.request.number),
+            "name": failed.map_or("", |failed| &failed.request.name),
+            "command": failed.map_or("", |failed| &failed.command),
+            "fault": trial.fault().map_or("", |(_, failure)| failure.action()),
+            "verdict": self.verdict_name(),
+            "severity": if self.is_failure() { "failure" } else { "warning" },
+            "details": self.details(),
+            "reproduce": reproduce,
+        })
+    }
+}
+
+fn fails(failure: Failure) -> &'static str {
+    match failure {
+        Failure::StopBefore => "fails",
+        Failure::SessionLost => "loses its session",
+        Failure::StopAfter => "loses its response",
+    }
+}
