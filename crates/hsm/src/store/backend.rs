@@ -8,6 +8,12 @@ use std::time::Duration;
 /// The maximum lock wait for a statement outside a transaction.
 pub const AUTOCOMMIT_TIMEOUT: Duration = Duration::from_secs(1);
 
+/// The SQL that surrounds a bulk load of keys.
+pub struct BulkLoad {
+    pub before: String,
+    pub after: String,
+}
+
 /// A connection to a database. Most statements are SQL that every backend understands, with `?1` as
 /// the first parameter.
 pub trait Backend: Send {
@@ -43,7 +49,7 @@ pub trait Backend: Send {
     }
 
     /// The statements to run before and after bulk-loading keys into an empty database, if any.
-    fn around_bulk_load(&self) -> Option<[String; 2]> {
+    fn around_bulk_load(&self) -> Option<BulkLoad> {
         None
     }
 

@@ -1,16 +1,7 @@
 //! Copies a cluster's state to another location, between any two backends.
 
 use super::value::Row;
-use super::{Endpoint, Error, Store, keys, users};
-
-/// The tables to copy, with their columns. The audit log isn't copied.
-const TABLES: [(&str, &str); 5] = [
-    ("settings", "name, value"),
-    ("blobs", "name, value"),
-    ("users", users::COLUMNS),
-    ("keys", keys::COLUMNS),
-    ("tokens", "id, record, approvals"),
-];
+use super::{Change, Endpoint, Error, Store, keys, users};
 
 impl Store {
     /// Copies the cluster into the empty store `target`. A writable local source is locked
@@ -21,20 +12,23 @@ impl Store {
     /// [`Store::check_upgraded`] if `target` is in PostgreSQL. The rows are copied in one
     /// transaction, so the copy is never partial.
     pub fn copy_to(&mut self, target: &mut Self) -> Result<(), Error> {
-        let is_locked = self.is_writable() && matches!(self.endpoint, Endpoint::Sqlite(_));
-        if is_locked {
+        let needs_lock = self.is_writable() && matches!(self.endpoint, Endpoint::Sqlite(_));
+        if needs_lock {
             self.backend.begin()?;
         }
+
         let outcome = self.copy_tables(target);
-        if is_locked {
+        if needs_lock {
             self.backend.roll_back();
         }
+
         outcome?;
         if target.backend.is_upgrading()? {
             // The copy replaced the `keys` table with an old-format one. Reconnect, because the
             // connection still assumes that the search indexes exist.
             target.backend = target.endpoint.connect()?;
         }
+
         target.mark_set_up();
         target.sync()
     }
@@ -47,31 +41,59 @@ impl Store {
         if change.read().has_users()? {
             return Err(Error::NotEmpty);
         }
-        let old_keys = match self.backend.is_upgrading()? {
-            true => Some(change.create_old_keys_table(&self.read())?),
-            false => None,
+
+        // Keys that haven't been migrated yet are copied with their format 1 columns.
+        let key_columns = if self.backend.is_upgrading()? {
+            change.create_old_keys_table(&self.read())?
+        } else {
+            keys::COLUMNS.to_owned()
         };
-        let bulk_load = change.backend.around_bulk_load();
-        if let Some([before, _]) = &bulk_load {
-            change.backend.execute(before, &[])?;
-        }
-        let tables = TABLES.map(|(table, columns)| {
-            (table, old_keys.as_deref().filter(|_| table == "keys").unwrap_or(columns))
-        });
+        let tables = tables(&key_columns);
         let queries = tables.map(|(table, columns)| format!("SELECT {columns} FROM {table}"));
-        for ((table, columns), rows) in tables.iter().zip(self.backend.query_together(&queries)?) {
-            let count = columns.split(',').count();
-            let places: Vec<_> = (1..=count).map(|number| format!("?{number}")).collect();
-            let insert = format!("INSERT INTO {table} ({columns}) VALUES ({})", places.join(", "));
-            for Row(values) in rows {
-                change.backend.execute(&insert, &values)?;
-            }
+
+        let bulk_load = change.backend.around_bulk_load();
+        if let Some(bulk_load) = &bulk_load {
+            change.backend.execute(&bulk_load.before, &[])?;
         }
-        if let Some([_, after]) = &bulk_load {
-            change.backend.execute(after, &[])?;
+
+        let contents = self.backend.query_together(&queries)?;
+        for ((table, columns), rows) in tables.into_iter().zip(contents) {
+            insert_rows(&change, table, columns, rows)?;
+        }
+
+        if let Some(bulk_load) = &bulk_load {
+            change.backend.execute(&bulk_load.after, &[])?;
         }
         change.commit()
     }
+}
+
+/// The tables to copy, with their columns. The audit log isn't copied.
+fn tables(key_columns: &str) -> [(&str, &str); 5] {
+    [
+        ("settings", "name, value"),
+        ("blobs", "name, value"),
+        ("users", users::COLUMNS),
+        ("keys", key_columns),
+        ("tokens", "id, record, approvals"),
+    ]
+}
+
+/// Inserts `rows` into `table`. `columns` is a comma-separated list of names.
+fn insert_rows(
+    change: &Change<'_>,
+    table: &str,
+    columns: &str,
+    rows: Vec<Row>,
+) -> Result<(), Error> {
+    let count = columns.split(',').count();
+    let placeholders: Vec<_> = (1..=count).map(|number| format!("?{number}")).collect();
+    let sql = format!("INSERT INTO {table} ({columns}) VALUES ({})", placeholders.join(", "));
+
+    for Row(values) in rows {
+        change.backend.execute(&sql, &values)?;
+    }
+    Ok(())
 }
 
 #[cfg(test)]

@@ -13,36 +13,45 @@ use std::path::{Component, Path, PathBuf};
 /// If an entry directly in `/dev` would be created or replaced.
 pub fn check_outside_dev(path: &Path) -> io::Result<()> {
     // An existing device or pipe is written to in place, never replaced.
-    if path.metadata().is_ok_and(|found| !found.is_file()) {
+    if path.metadata().is_ok_and(|metadata| !metadata.is_file()) {
         return Ok(());
     }
+
     let dev = Path::new("/dev").canonicalize().unwrap_or_else(|_| PathBuf::from("/dev"));
-    let mut resolved = PathBuf::new();
     // `absolute` fails only for an empty path or a missing working directory. Skip the check in
     // that case, and let the caller get the error when it tries to create the file.
-    for component in std::path::absolute(path).unwrap_or_default().components() {
+    let Ok(path) = std::path::absolute(path) else { return Ok(()) };
+
+    // Resolve the path one component at a time, because its last components may not exist yet.
+    let mut resolved = PathBuf::new();
+    for component in path.components() {
         if component == Component::ParentDir {
             resolved.pop();
             continue;
         }
+
         resolved.push(component);
-        match (resolved.canonicalize(), resolved.read_link()) {
-            (Ok(real), _) => resolved = real,
+        match resolved.canonicalize() {
+            Ok(real_path) => resolved = real_path,
             // The path exists but can't be resolved, as with a `/dev/fd` link to a deleted file.
-            (Err(_), _) if resolved.exists() => return Ok(()),
-            // Writing through a dangling symlink creates its target, so the target must be outside
-            // `/dev`, too.
-            (Err(error), Ok(target)) if error.kind() == io::ErrorKind::NotFound => {
-                check_outside_dev(&resolved.parent().unwrap_or(&resolved).join(target))?;
-            }
-            (Err(_), _) => {}
+            Err(_) if resolved.exists() => return Ok(()),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => check_link_target(&resolved)?,
+            Err(_) => {}
         }
+
         if resolved.parent() == Some(&dev) && !resolved.is_dir() {
             let reason = "there is no such device, and kmu doesn't create or replace files in /dev";
             return Err(io::Error::other(reason));
         }
     }
     Ok(())
+}
+
+/// If `path` is a dangling symlink, checks its target, which writing through the link would create.
+fn check_link_target(path: &Path) -> io::Result<()> {
+    let Ok(target) = path.read_link() else { return Ok(()) };
+    let directory = path.parent().unwrap_or(path);
+    check_outside_dev(&directory.join(target))
 }
 
 #[cfg(test)]

@@ -34,32 +34,33 @@ impl Store {
         let file = directory.join(FILE_NAME);
         // Check an existing directory first, so that no database is left behind in a rejected one.
         // `/dev` gets its own error below, because a subdirectory of it wouldn't do either.
-        if let Some(metadata) = directory.metadata().ok().filter(|found| found.is_dir())
+        if let Ok(metadata) = directory.metadata()
+            && metadata.is_dir()
             && super::dev::check_outside_dev(&file).is_ok()
         {
             permissions::check_writers(directory, &metadata)?;
         }
+
         let mut attempts = 0;
         loop {
             attempts += 1;
-            let made = permissions::make(directory, &file)
-                .map_err(|cause| Error::Directory { path: directory.to_owned(), cause })
-                .and_then(|()| permissions::check(directory, &file));
-            match made {
+            match create_and_check(directory, &file) {
                 // Try again, because another process may have deleted the newly created directory.
                 Err(Error::Directory { cause, .. })
                     if cause.kind() == ErrorKind::NotFound && attempts < ATTEMPTS =>
                 {
                     continue;
                 }
-                made => made?,
+                result => result?,
             }
-            let opened = permissions::identity(file.metadata());
+
+            let identity_before = permissions::identity(file.metadata());
             let endpoint = sqlite::Endpoint::on_disk(directory, file.clone(), lock_timeout);
             let store = Self::connect(Endpoint::Sqlite(endpoint));
+
             // Another process may have deleted or replaced the database while we waited for the
             // lock.
-            if permissions::identity(file.metadata()) == opened {
+            if permissions::identity(file.metadata()) == identity_before {
                 return store;
             }
         }
@@ -68,10 +69,10 @@ impl Store {
     /// Whether `directory` contains a cluster database file.
     #[must_use]
     pub fn exists(directory: &Path) -> bool {
-        let found = directory.join(FILE_NAME).metadata();
+        let metadata = directory.join(FILE_NAME).metadata();
         // Assume that the file exists after any error other than `NotFound`. Opening it will then
         // report the real problem.
-        !found.is_err_and(|error| error.kind() == std::io::ErrorKind::NotFound)
+        !metadata.is_err_and(|error| error.kind() == std::io::ErrorKind::NotFound)
     }
 
     /// The paths of the database, its journal files and the history files, whether or not they
@@ -99,13 +100,14 @@ impl Store {
     pub fn examine(directory: &Path) -> Result<Contents, Error> {
         let file = directory.join(FILE_NAME);
         // Deleting a symlink would leave the database behind.
-        if !file.symlink_metadata().is_ok_and(|found| found.is_file()) {
+        if !file.symlink_metadata().is_ok_and(|metadata| metadata.is_file()) {
             return Err(Error::NotAFile(file));
         }
         if !permissions::is_writable(&file) {
             let cause = std::io::ErrorKind::PermissionDenied.into();
             return Err(Error::Directory { path: file, cause });
         }
+
         count(&file).map_err(|error| match error {
             Error::Locked => error,
             // Assume that any other error means that the file isn't a kmu database. SQLite has no
@@ -121,18 +123,25 @@ impl Store {
     /// [`Error::InUse`] if another process has the database open, `Error::Directory` if a file
     /// can't be deleted, or any database error.
     pub fn delete(directory: &Path) -> Result<(), Error> {
-        let claimed = claim(&directory.join(FILE_NAME))?;
+        let lock = claim(&directory.join(FILE_NAME))?;
         for file in Self::files(directory) {
-            match std::fs::remove_file(&file) {
-                Err(cause) if cause.kind() != std::io::ErrorKind::NotFound => {
-                    return Err(Error::Directory { path: file, cause });
-                }
-                _ => {}
+            if let Err(cause) = std::fs::remove_file(&file)
+                && cause.kind() != ErrorKind::NotFound
+            {
+                return Err(Error::Directory { path: file, cause });
             }
         }
-        drop(claimed);
+
+        drop(lock);
         Ok(())
     }
+}
+
+/// Creates the state directory and database file if necessary, and checks their permissions.
+fn create_and_check(directory: &Path, file: &Path) -> Result<(), Error> {
+    permissions::make(directory, file)
+        .map_err(|cause| Error::Directory { path: directory.to_owned(), cause })?;
+    permissions::check(directory, file)
 }
 
 /// Counts a database's users and keys without writing to it. Fails if it isn't a kmu database.
@@ -143,11 +152,12 @@ fn count(file: &Path) -> Result<Contents, Error> {
     if format == 0 {
         return Err(Error::UnknownFormat(format));
     }
+
     // This query fails unless `users` and `keys` both have a `sealed` column, which identifies a
     // kmu database. Future storage formats are expected to keep those columns.
-    let counts = "SELECT (SELECT count(sealed) FROM users), (SELECT count(sealed) FROM keys)";
+    let sql = "SELECT (SELECT count(sealed) FROM users), (SELECT count(sealed) FROM keys)";
     let counts = connection
-        .query_row(counts, [], |row| Ok(Contents { users: row.get(0)?, keys: row.get(1)? }))?;
+        .query_row(sql, [], |row| Ok(Contents { users: row.get(0)?, keys: row.get(1)? }))?;
     Ok(counts)
 }
 
@@ -161,16 +171,20 @@ fn claim(file: &Path) -> Result<Connection, Error> {
     // Don't wait if the database is busy. Other processes would have to close the database, and
     // they usually keep it open for a long time.
     connection.busy_timeout(Duration::ZERO)?;
-    let check = |row: &rusqlite::Row<'_>| row.get::<_, String>(0);
-    let mode = connection.pragma_update_and_check(None, "journal_mode", "DELETE", check);
-    let locked = mode.and_then(|_| connection.execute_batch("BEGIN EXCLUSIVE"));
-    match locked {
+
+    match lock_exclusively(&connection) {
         Ok(()) => Ok(connection),
         Err(error) if error.sqlite_error_code() == Some(rusqlite::ErrorCode::DatabaseBusy) => {
             Err(Error::InUse)
         }
         Err(error) => Err(error.into()),
     }
+}
+
+fn lock_exclusively(connection: &Connection) -> rusqlite::Result<()> {
+    let _new_mode: String =
+        connection.pragma_update_and_check(None, "journal_mode", "DELETE", |row| row.get(0))?;
+    connection.execute_batch("BEGIN EXCLUSIVE")
 }
 
 #[cfg(test)]

@@ -8,7 +8,8 @@ use crate::types::{Reason, Refusal, ReturnCode};
 fn advice(cause: &std::io::Error) -> &'static str {
     match cause.kind() {
         std::io::ErrorKind::PermissionDenied => {
-            "; it must belong to the user of this process (chown -R), in a directory that they can enter"
+            "; it must belong to the user of this process (chown -R), in a directory that they can \
+             enter"
         }
         _ => "",
     }
@@ -39,7 +40,11 @@ pub enum Error {
     #[error("the connection to the database broke, and the change may have happened or not: {0}")]
     Uncertain(String),
     /// The state directory or its database file is writable by users other than its owner.
-    #[error("{} can be written by other users: take that right away first (chmod go-w){}", .0.display(), subdirectory_advice(.0))]
+    #[error(
+        "{} can be written by other users: take that right away first (chmod go-w){}",
+        .0.display(),
+        subdirectory_advice(.0)
+    )]
     Unprotected(PathBuf),
     /// The directory isn't a kmu state directory: its database file is unreadable or not kmu's.
     #[error("{} is not the state of a cluster", .0.display())]
@@ -51,7 +56,11 @@ pub enum Error {
     #[error("another process is using the cluster")]
     InUse,
     /// The directory or the file belongs to another user, who could write to it.
-    #[error("{} belongs to another user: give it to this one first (chown){}", .0.display(), subdirectory_advice(.0))]
+    #[error(
+        "{} belongs to another user: give it to this one first (chown){}",
+        .0.display(),
+        subdirectory_advice(.0)
+    )]
     Foreign(PathBuf),
     /// The database is a symbolic link, or not a file.
     #[error("{} is not a plain file", .0.display())]
@@ -87,8 +96,9 @@ impl Error {
     /// applies to the restored file.
     pub(super) fn damaged(reason: &str) -> Self {
         Self::Database(format!(
-            "{reason}. If you have restored cluster.sqlite from a backup, delete cluster.sqlite-wal \
-             and cluster.sqlite-shm, which belong to the replaced file, and restore it again"
+            "{reason}. If you have restored cluster.sqlite from a backup, delete \
+             cluster.sqlite-wal and cluster.sqlite-shm, which belong to the replaced file, and \
+             restore it again"
         ))
     }
 }
@@ -126,8 +136,8 @@ impl From<Error> for Refusal {
 /// Suggests a subdirectory of a rejected state directory, whose own permissions may be out of the
 /// user's hands, as a container volume's are.
 fn subdirectory_advice(rejected: &Path) -> String {
-    match rejected.ends_with(super::directory::FILE_NAME) {
-        true => String::new(),
-        false => format!(", or use a subdirectory such as {}", rejected.join("kmu").display()),
+    if rejected.ends_with(super::directory::FILE_NAME) {
+        return String::new();
     }
+    format!(", or use a subdirectory such as {}", rejected.join("kmu").display())
 }

@@ -2,7 +2,7 @@
 //! ignore the table and leave it behind when they delete a cluster from a database, so each row
 //! records which cluster it belongs to.
 
-use super::value::{Row, Value};
+use super::value::Value;
 use super::{Change, Error, Store, View};
 
 /// Creates the table. The SQL works on every backend.
@@ -40,15 +40,17 @@ impl View<'_> {
         let sql = "SELECT id, at, event FROM audit_log WHERE id > ?1 AND cluster = ?2
                    ORDER BY id LIMIT ?3";
         let values = [after.into(), self.backend.identity().into(), most.into()];
-        let event = |Row(columns)| {
-            let columns = &mut Vec::into_iter(columns);
-            Ok(EventRow {
-                id: Row::next(columns)?,
-                at: Row::next(columns)?,
-                event: Row::next(columns)?,
-            })
-        };
-        self.backend.query(sql, &values)?.into_iter().map(event).collect()
+
+        let mut events = Vec::new();
+        for row in self.backend.query(sql, &values)? {
+            let mut columns = row.into_columns();
+            events.push(EventRow {
+                id: columns.read()?,
+                at: columns.read()?,
+                event: columns.read()?,
+            });
+        }
+        Ok(events)
     }
 
     /// Returns the lowest and highest event IDs in the table, or `(0, 0)` if it is empty. This
@@ -59,8 +61,8 @@ impl View<'_> {
         let sql = "SELECT coalesce((SELECT min(id) FROM audit_log), 0),
                           coalesce((SELECT max(id) FROM audit_log), 0)";
         let row = self.backend.query(sql, &[])?.into_iter().next();
-        let columns = &mut row.ok_or(Error::Record)?.0.into_iter();
-        Ok((Row::next(columns)?, Row::next(columns)?))
+        let mut columns = row.ok_or(Error::Record)?.into_columns();
+        Ok((columns.read()?, columns.read()?))
     }
 }
 

@@ -10,6 +10,15 @@ use rusqlite::{Connection, TransactionBehavior};
 use super::schema::{FORMAT, KEYS, TABLES, UPGRADING, USERS};
 use super::{Error, keys, users};
 
+/// The format number of a database in which kmu hasn't created its tables.
+const EMPTY: i64 = 0;
+
+/// A step in creating or migrating the tables.
+struct Step {
+    statements: &'static [&'static str],
+    resulting_format: i64,
+}
+
 /// Migrates the `users` table from format 1, which had no per-node rows.
 const CONVERT_USERS: [&str; 3] = [
     "ALTER TABLE users RENAME TO old_users",
@@ -31,14 +40,15 @@ pub fn prepare(connection: &mut Connection) -> Result<(), Error> {
         let change = connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
         // Check again: another process may have created or migrated the tables while we waited for
         // the lock.
-        if let Some((statements, format)) = next_step(&change)? {
-            for statement in statements {
+        if let Some(step) = next_step(&change)? {
+            for statement in step.statements {
                 change.execute_batch(statement)?;
             }
-            change.pragma_update(None, "user_version", format)?;
+            change.pragma_update(None, "user_version", step.resulting_format)?;
         }
         change.commit()?;
     }
+
     match number(connection)? {
         FORMAT | UPGRADING => Ok(()),
         other => Err(Error::UnknownFormat(other)),
@@ -47,8 +57,11 @@ pub fn prepare(connection: &mut Connection) -> Result<(), Error> {
 
 /// Returns whether the users or keys have yet to be migrated from version 1 of the storage format.
 pub fn is_old(connection: &Connection) -> Result<bool, Error> {
-    let format = number(connection)?;
-    Ok(format == UPGRADING || format != 0 && may_need_migration(connection)?)
+    match number(connection)? {
+        EMPTY => Ok(false),
+        UPGRADING => Ok(true),
+        _ => may_need_migration(connection),
+    }
 }
 
 /// Returns whether the tables may need to be created or migrated. Outside a transaction this is
@@ -62,29 +75,41 @@ fn may_need_migration(connection: &Connection) -> Result<bool, Error> {
 }
 
 fn has_old_keys(connection: &Connection) -> Result<bool, Error> {
-    Ok(connection.query_row(HAS_OLD_KEYS, [], |row| row.get::<_, i64>(0))? > 0)
+    Ok(query_number(connection, HAS_OLD_KEYS)? > 0)
 }
 
-/// The statements for the next migration step, and the resulting format. Call this inside a
-/// transaction, because its queries must see a consistent state.
-fn next_step(connection: &Connection) -> Result<Option<(&[&str], i64)>, Error> {
-    let count = |sql| connection.query_row(sql, [], |row| row.get::<_, i64>(0));
-    // Migrate a format 1 database only if its `keys` table has the expected columns. Otherwise,
-    // `prepare` rejects the database as an unknown format.
-    let has_keys = || connection.prepare(&format!("SELECT {} FROM keys", keys::COLUMNS)).is_ok();
-    let step: (&[&str], _) = match number(connection)? {
-        0 if count("SELECT count(*) FROM sqlite_schema")? > 0 => return Err(Error::OtherProgram),
-        0 => return Ok(Some((&[TABLES, KEYS, USERS], FORMAT))),
-        1 if has_keys() => (&CONVERT_USERS, UPGRADING),
+/// Returns the next migration step, if any. Call this inside a transaction, because its queries
+/// must see a consistent state.
+fn next_step(connection: &Connection) -> Result<Option<Step>, Error> {
+    let format = number(connection)?;
+    if format == EMPTY {
+        if query_number(connection, "SELECT count(*) FROM sqlite_schema")? > 0 {
+            return Err(Error::OtherProgram);
+        }
+        return Ok(Some(Step { statements: &[TABLES, KEYS, USERS], resulting_format: FORMAT }));
+    }
+
+    let statements: &[&str] = match format {
+        // Without the expected columns, `prepare` rejects the database as an unknown format.
+        1 if has_key_columns(connection) => &CONVERT_USERS,
         // The database is marked as format 2 but still has format 1 keys. An earlier version of kmu
         // left it that way by migrating only the users.
-        2 if has_old_keys(connection)? => (&[], UPGRADING),
+        2 if has_old_keys(connection)? => &[],
         _ => return Ok(None),
     };
-    match count(users::CONTENTS)? {
-        1 => Err(Error::NoUsers),
-        _ => Ok(Some(step)),
+
+    if query_number(connection, users::CONTENTS)? == users::DATA_WITHOUT_USERS {
+        return Err(Error::NoUsers);
     }
+    Ok(Some(Step { statements, resulting_format: UPGRADING }))
+}
+
+fn has_key_columns(connection: &Connection) -> bool {
+    connection.prepare(&format!("SELECT {} FROM keys", keys::COLUMNS)).is_ok()
+}
+
+fn query_number(connection: &Connection, sql: &str) -> rusqlite::Result<i64> {
+    connection.query_row(sql, [], |row| row.get(0))
 }
 
 /// The format version, or 0 for an empty database.

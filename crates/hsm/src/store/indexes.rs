@@ -46,9 +46,11 @@ pub fn sharing_digest(column: &str) -> String {
 /// adjacent, and storing a pair writes one index page instead of two. In exchange, a search for
 /// private keys has to skip over the public keys' entries, and vice versa.
 pub fn create(sharing: SharingKey) -> String {
-    let (sharing, prefix) = (sharing("shared_with"), modulus_prefix("modulus"));
+    let sharing = sharing("shared_with");
+    let prefix = modulus_prefix("modulus");
     format!(
-        "CREATE INDEX IF NOT EXISTS keys_by_group ON keys (owner, {sharing}, key_type, serial, class);
+        "CREATE INDEX IF NOT EXISTS keys_by_group \
+             ON keys (owner, {sharing}, key_type, serial, class);
          CREATE INDEX IF NOT EXISTS keys_by_check_value ON keys (check_value);
          CREATE INDEX IF NOT EXISTS keys_by_modulus ON keys ({prefix}) WHERE length(modulus) > 0;"
     )

@@ -1,6 +1,6 @@
 //! Reads and writes the `keys` table.
 
-use super::value::{Row, Value};
+use super::value::{Columns, Row, Value};
 use super::{Change, Error, View};
 
 /// A row in the `keys` table: the searchable columns plus the encrypted record.
@@ -61,21 +61,21 @@ pub(super) fn decode_user_ids(list: &str) -> Vec<u16> {
     users
 }
 
-pub(super) fn key_from_columns(columns: &mut impl Iterator<Item = Value>) -> Result<KeyRow, Error> {
+pub(super) fn key_from_columns(columns: &mut Columns) -> Result<KeyRow, Error> {
     let index = KeyIndex {
-        handle: Row::next(columns)?,
-        serial: Row::next(columns)?,
-        class: Row::next(columns)?,
-        key_type: Row::next(columns)?,
-        label: Row::next(columns)?,
-        id: Row::next(columns)?,
-        owner: Row::next(columns)?,
-        shared_with: decode_user_ids(&Row::next::<String>(columns)?),
-        check_value: Row::next(columns)?,
-        modulus: Row::next(columns)?,
-        created: Row::next(columns)?,
+        handle: columns.read()?,
+        serial: columns.read()?,
+        class: columns.read()?,
+        key_type: columns.read()?,
+        label: columns.read()?,
+        id: columns.read()?,
+        owner: columns.read()?,
+        shared_with: decode_user_ids(&columns.read::<String>()?),
+        check_value: columns.read()?,
+        modulus: columns.read()?,
+        created: columns.read()?,
     };
-    Ok(KeyRow { index, sealed: Row::next(columns)? })
+    Ok(KeyRow { index, sealed: columns.read()? })
 }
 
 fn key_to_columns(KeyRow { index, sealed }: &KeyRow) -> [Value; 12] {
@@ -102,8 +102,9 @@ impl View<'_> {
     /// When the state cannot be read.
     pub fn key(&self, handle: u64) -> Result<Option<KeyRow>, Error> {
         let sql = format!("SELECT {COLUMNS} FROM keys WHERE handle = ?1");
-        let row = self.backend.query(&sql, &[handle.into()])?.into_iter().next();
-        row.map(|Row(columns)| key_from_columns(&mut columns.into_iter())).transpose()
+        let rows = self.backend.query(&sql, &[handle.into()])?;
+        let Some(row) = rows.into_iter().next() else { return Ok(None) };
+        Ok(Some(key_from_columns(&mut row.into_columns())?))
     }
 
     /// Reads only a key's owner, which works even if its other columns are damaged.
@@ -143,12 +144,13 @@ impl Change<'_> {
     pub(crate) fn insert_keys(&self, keys: &[KeyRow]) -> Result<(), Error> {
         const FIRST: &str = "(?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12)";
         const SECOND: &str = ", (?13, ?14, ?15, ?16, ?17, ?18, ?19, ?20, ?21, ?22, ?23, ?24)";
-        for keys in keys.chunks(2) {
+
+        for batch in keys.chunks(2) {
             self.needs_audit_event.set(true);
-            let second = if keys.len() == 2 { SECOND } else { "" };
+            let second = if batch.len() == 2 { SECOND } else { "" };
             let sql = ["INSERT INTO keys (", COLUMNS, ") VALUES ", FIRST, second].concat();
-            self.backend
-                .execute(&sql, &keys.iter().flat_map(key_to_columns).collect::<Vec<_>>())?;
+            let values: Vec<_> = batch.iter().flat_map(key_to_columns).collect();
+            self.backend.execute(&sql, &values)?;
         }
         Ok(())
     }

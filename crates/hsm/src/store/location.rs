@@ -37,6 +37,7 @@ impl Location {
         if !is_url(&text.to_string_lossy()) {
             return Ok(Self::Directory(text.into()));
         }
+
         #[cfg(feature = "postgres")]
         return postgres::Url::parse(text.to_str().ok_or(postgres::FORM)?).map(Self::Database);
         #[cfg(not(feature = "postgres"))]
@@ -136,18 +137,34 @@ fn is_url(text: &str) -> bool {
     }
     let text = text.to_ascii_lowercase();
     let text = text.trim_start_matches(|first: char| !first.is_alphanumeric());
-    let first = text.split('/').next().unwrap_or_default();
-    let has_password =
-        |part: &str| part.split_once(':').is_some_and(|(_, rest)| rest.contains('@'));
-    let has_scheme = ["postgres", "jdbc"].iter().any(|scheme| text.starts_with(scheme));
-    // Treat a first path component `name:` as a URL scheme, unless it is one letter (a Windows
-    // drive).
-    first.ends_with(':') && first.len() > 2
-        || text.contains("://")
-        || has_scheme && (first.contains(':') || text.contains("//"))
-        || text.split('/').any(has_password)
-        // Also detect libpq's keyword/value connection strings, such as `host=h user=ann`.
-        || text.contains("password=")
+    has_scheme(text) || text.split('/').any(has_password) || is_connection_string(text)
+}
+
+/// Whether the lowercase `text` has a URL scheme, possibly with mistyped punctuation after it.
+fn has_scheme(text: &str) -> bool {
+    if text.contains("://") {
+        return true;
+    }
+
+    // Treat a first path component `name:` as a scheme, unless it is one letter (a Windows drive).
+    let first_component = text.split('/').next().unwrap_or_default();
+    if first_component.ends_with(':') && first_component.len() > "c:".len() {
+        return true;
+    }
+
+    let has_known_name = text.starts_with("postgres") || text.starts_with("jdbc");
+    let has_separator = first_component.contains(':') || text.contains("//");
+    has_known_name && has_separator
+}
+
+/// Whether a path component has the form `user:password@host`.
+fn has_password(component: &str) -> bool {
+    component.split_once(':').is_some_and(|(_, rest)| rest.contains('@'))
+}
+
+/// Whether `text` is one of libpq's keyword/value connection strings, such as `host=h user=ann`.
+fn is_connection_string(text: &str) -> bool {
+    text.contains("password=")
         || ["host=", "dbname=", "user="].iter().any(|option| text.starts_with(option))
 }
 

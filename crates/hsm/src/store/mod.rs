@@ -119,6 +119,7 @@ impl Store {
             }
             endpoint => endpoint,
         };
+
         let is_new = !View { backend: &*backend }.has_users()?;
         Ok(Self { backend, endpoint, is_new, is_audited: false })
     }
@@ -188,7 +189,10 @@ impl Store {
     /// guard that reports its end. Returns `None` if the store is in memory or there is no
     /// callback.
     fn watch(&self) -> Option<Watched> {
-        WATCHER.get().filter(|_| self.is_on_disk()).map(Watched::new)
+        if !self.is_on_disk() {
+            return None;
+        }
+        WATCHER.get().map(Watched::new)
     }
 
     /// Gives up a connection inherited through `fork`. Unlike a normal close, this doesn't disturb

@@ -3,7 +3,7 @@
 
 use super::format::HAS_OLD_KEYS;
 use super::schema::{self, FORMAT, KEYS, UPGRADING};
-use super::value::{Row, Value};
+use super::value::{Columns, Row};
 use super::{Change, Error, KeyRow, Store, View, keys, unless_damaged};
 use crate::types::{Booleans, Class, Handle, Key, KeyId, KeyType, Label};
 
@@ -18,8 +18,8 @@ impl Store {
     /// [`Error::Database`] if the keys are still in format 1.
     pub fn check_upgraded(&self) -> Result<(), Error> {
         if self.backend.is_upgrading()? {
-            let reason = "its keys have an older format. Copy it to a directory, log in there once, \
-                          and copy that one";
+            let reason = "its keys have an older format. Copy it to a directory, log in there \
+                          once, and copy that one";
             return Err(Error::Database(String::from(reason)));
         }
         Ok(())
@@ -29,7 +29,10 @@ impl Store {
     pub(crate) fn begin_upgrade(&mut self) -> Result<Option<Change<'_>>, Error> {
         let watched = self.watch();
         let is_needed = self.backend.begin_upgrade()?;
-        Ok(is_needed.then(|| Change::new(&*self.backend, watched)))
+        if !is_needed {
+            return Ok(None);
+        }
+        Ok(Some(Change::new(&*self.backend, watched)))
     }
 }
 
@@ -37,12 +40,15 @@ impl Change<'_> {
     /// Recreates the `keys` table with `source`'s format 1 schema, and returns the column list.
     pub(super) fn create_old_keys_table(&self, source: &View<'_>) -> Result<String, Error> {
         self.backend.execute("DROP TABLE keys", &[])?;
-        let sql = "SELECT sql FROM sqlite_schema WHERE tbl_name = 'keys' AND type IN ('table', 'index') AND sql IS NOT NULL
+
+        let sql = "SELECT sql FROM sqlite_schema
+                   WHERE tbl_name = 'keys' AND type IN ('table', 'index') AND sql IS NOT NULL
                    ORDER BY rowid";
         for row in source.backend.query(sql, &[])? {
             self.backend.execute(&row.only::<String>()?, &[])?;
         }
         self.backend.execute(&format!("PRAGMA user_version = {UPGRADING}"), &[])?;
+
         let sql = "SELECT group_concat(name, ', ') FROM pragma_table_info('keys')";
         source.first(sql, &[])?.ok_or(Error::Record)
     }
@@ -57,6 +63,8 @@ impl Change<'_> {
         }
         // Don't use an index: a damaged one may lack some keys.
         let handles = self.backend.query("SELECT handle FROM keys NOT INDEXED", &[])?;
+
+        // The old table becomes `damaged_keys`, because only damaged keys remain in it in the end.
         let make_room = "DROP INDEX IF EXISTS keys_by_serial; DROP INDEX IF EXISTS keys_by_label;
                          DROP INDEX IF EXISTS keys_by_id; ALTER TABLE keys RENAME TO damaged_keys";
         for statement in schema::statements(make_room).chain(schema::statements(KEYS)) {
@@ -70,7 +78,7 @@ impl Change<'_> {
         let sql =
             format!("SELECT {}, {OLD_COLUMNS} FROM damaged_keys WHERE handle = ?1", keys::COLUMNS);
         let rows = unless_damaged(self.backend.query(&sql, &[handle.into()]))?;
-        Ok(rows.into_iter().flatten().find_map(|Row(row)| old_key(&mut row.into_iter())))
+        Ok(rows.into_iter().flatten().find_map(|row| old_key(&mut row.into_columns())))
     }
 
     /// Copies a key that can't be migrated from the old table to the new `keys` table as it is. The
@@ -88,11 +96,13 @@ impl Change<'_> {
     pub(crate) fn old_identities(&self) -> Result<Vec<(String, Vec<u8>)>, Error> {
         let sql =
             "SELECT name, value FROM blobs WHERE name LIKE '%_key' OR name = 'cluster_key_pair'";
-        let identity = |Row(columns)| {
-            let mut columns = columns.into_iter();
-            Ok((Row::next(&mut columns)?, Row::next(&mut columns)?))
-        };
-        self.backend.query(sql, &[])?.into_iter().map(identity).collect()
+
+        let mut identities = Vec::new();
+        for row in self.backend.query(sql, &[])? {
+            let mut columns = row.into_columns();
+            identities.push((columns.read()?, columns.read()?));
+        }
+        Ok(identities)
     }
 
     /// Marks the migration as complete. Damaged format 1 rows are kept for possible repair until
@@ -112,7 +122,8 @@ impl Change<'_> {
     }
 }
 
-fn old_key(columns: &mut impl Iterator<Item = Value>) -> Option<(Key, Vec<u8>)> {
+/// Decodes a format 1 row: `keys::COLUMNS`, followed by `OLD_COLUMNS`.
+fn old_key(columns: &mut Columns) -> Option<(Key, Vec<u8>)> {
     let KeyRow { index, sealed } = keys::key_from_columns(columns).ok()?;
     let key = Key {
         handle: Handle(index.handle),
@@ -122,12 +133,12 @@ fn old_key(columns: &mut impl Iterator<Item = Value>) -> Option<(Key, Vec<u8>)> 
         id: KeyId::new(&index.id).ok()?,
         owner: index.owner,
         shared_with: index.shared_with,
-        m_value: Row::next(columns).ok()?,
+        m_value: columns.read().ok()?,
         token: true,
-        booleans: Booleans::from_bits(Row::next(columns).ok()?),
-        value_length: Row::next(columns).ok()?,
-        modulus_bits: Row::next(columns).ok()?,
-        public_exponent: Row::next(columns).ok()?,
+        booleans: Booleans::from_bits(columns.read().ok()?),
+        value_length: columns.read().ok()?,
+        modulus_bits: columns.read().ok()?,
+        public_exponent: columns.read().ok()?,
         check_value: index.check_value.try_into().ok()?,
         modulus: index.modulus,
         created: index.created,

@@ -5,14 +5,18 @@
 //! A process running as root may use any user's directory, and makes that user the owner of the
 //! files that it creates. This is for web servers, which start as root and then drop privileges.
 
-use std::fs::Metadata;
+use std::fs::{DirBuilder, File, Metadata, OpenOptions};
 use std::io;
+use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt, fchown, lchown};
 use std::path::Path;
 use std::sync::OnceLock;
 
 use nix::unistd::{Group, Uid, User};
 
 use super::Error;
+
+const GROUP_WRITE: u32 = 0o020;
+const OTHERS_WRITE: u32 = 0o002;
 
 /// The user and group that should own newly created files when running as root.
 static STATE_OWNER: OnceLock<(u32, Option<u32>)> = OnceLock::new();
@@ -26,40 +30,65 @@ pub fn work_for(user: u32, group: Option<u32>) {
 
 /// Creates the directory (0700) and the file (0600) if they don't exist.
 pub fn make(directory: &Path, file: &Path) -> std::io::Result<()> {
-    use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt, fchown, lchown};
     super::check_outside_dev(file)?;
     if !directory.exists() {
-        let is_missing = |it: &&Path| !it.as_os_str().is_empty() && !it.exists();
-        let missing: Vec<_> = directory.ancestors().take_while(is_missing).collect();
-        std::fs::DirBuilder::new().recursive(true).mode(0o700).create(directory)?;
-        if let Some((user, group)) = STATE_OWNER.get() {
-            missing.iter().try_for_each(|created| lchown(created, Some(*user), *group))?;
-        }
-        // Sync the parent directory, so that the new state directory survives a power failure.
-        // SQLite syncs only what is inside it. Skip this if the parent can't be opened, since it
-        // may be writable but not readable.
-        let parent = directory.parent().filter(|parent| !parent.as_os_str().is_empty());
-        if let Ok(parent) = std::fs::File::open(parent.unwrap_or(Path::new("."))) {
-            sync_directory(&parent)?;
-        }
+        create_directory(directory)?;
     }
+
     // SQLite's journal files inherit the database file's permissions and owner.
-    match std::fs::OpenOptions::new().write(true).create_new(true).mode(0o600).open(file) {
-        Ok(created) => match STATE_OWNER.get() {
-            Some((user, group)) => fchown(created, Some(*user), *group),
-            None if rustix::process::geteuid().is_root() => {
-                let owner = directory.metadata()?;
-                fchown(created, Some(owner.uid()), Some(owner.gid()))
-            }
-            None => Ok(()),
-        },
+    match OpenOptions::new().write(true).create_new(true).mode(0o600).open(file) {
+        Ok(new_file) => set_owner(&new_file, directory),
+        // The file exists already.
         Err(_) if file.symlink_metadata().is_ok() => Ok(()),
         Err(error) => Err(error),
     }
 }
 
+/// Creates `directory` and its missing parents, with access for the state's owner only.
+fn create_directory(directory: &Path) -> io::Result<()> {
+    let new_directories: Vec<_> = directory
+        .ancestors()
+        .take_while(|path| !path.as_os_str().is_empty() && !path.exists())
+        .collect();
+    DirBuilder::new().recursive(true).mode(0o700).create(directory)?;
+
+    if let Some((user, group)) = STATE_OWNER.get() {
+        for path in new_directories {
+            lchown(path, Some(*user), *group)?;
+        }
+    }
+
+    // Sync the parent directory, so that the new state directory survives a power failure. SQLite
+    // syncs only what is inside it. Skip this if the parent can't be opened, since it may be
+    // writable but not readable.
+    if let Ok(parent) = File::open(parent_of(directory)) {
+        sync_directory(&parent)?;
+    }
+    Ok(())
+}
+
+/// Gives a file that root has created to the user from [`work_for`], or else to the owner of its
+/// `directory`.
+fn set_owner(file: &File, directory: &Path) -> io::Result<()> {
+    if let Some((user, group)) = STATE_OWNER.get() {
+        fchown(file, Some(*user), *group)?;
+    } else if rustix::process::geteuid().is_root() {
+        let metadata = directory.metadata()?;
+        fchown(file, Some(metadata.uid()), Some(metadata.gid()))?;
+    }
+    Ok(())
+}
+
+/// The directory that contains `path`, which is `.` for a bare name.
+fn parent_of(path: &Path) -> &Path {
+    match path.parent() {
+        Some(parent) if !parent.as_os_str().is_empty() => parent,
+        _ => Path::new("."),
+    }
+}
+
 /// Syncs a directory to disk. Succeeds if the file system doesn't support that.
-pub fn sync_directory(directory: &std::fs::File) -> io::Result<()> {
+pub fn sync_directory(directory: &File) -> io::Result<()> {
     match directory.sync_all() {
         Err(error) if error.kind() == io::ErrorKind::InvalidInput => Ok(()),
         synced => synced,
@@ -75,19 +104,20 @@ pub fn check(directory: &Path, file: &Path) -> Result<(), Error> {
     if !file.symlink_metadata().map_err(failed)?.is_file() {
         return Err(Error::NotAFile(file.to_owned()));
     }
+
     check_writers(directory, &directory.metadata().map_err(failed)?)?;
     check_writers(file, &file.metadata().map_err(failed)?)
 }
 
 /// Checks that only the owner can write to `path`, and that this process may use the owner's files.
 pub fn check_writers(path: &Path, metadata: &Metadata) -> Result<(), Error> {
-    use std::os::unix::fs::MetadataExt;
     if !may_use(metadata.uid(), rustix::process::geteuid().as_raw()) {
         return Err(Error::Foreign(path.to_owned()));
     }
-    let is_protected = match metadata.mode() & 0o022 {
+
+    let is_protected = match metadata.mode() & (GROUP_WRITE | OTHERS_WRITE) {
         0 => true,
-        0o020 => has_private_group(metadata.uid(), metadata.gid()) && !has_access_list(path),
+        GROUP_WRITE => has_private_group(metadata.uid(), metadata.gid()) && !has_access_list(path),
         _ => false,
     };
     if is_protected { Ok(()) } else { Err(Error::Unprotected(path.to_owned())) }
@@ -95,11 +125,9 @@ pub fn check_writers(path: &Path, metadata: &Metadata) -> Result<(), Error> {
 
 /// Whether `gid` is the private group of the user `uid`. False if either can't be looked up.
 fn has_private_group(uid: u32, gid: u32) -> bool {
-    let (Ok(Some(user)), Ok(Some(group))) =
-        (User::from_uid(Uid::from_raw(uid)), Group::from_gid(gid.into()))
-    else {
-        return false;
-    };
+    let Ok(Some(user)) = User::from_uid(Uid::from_raw(uid)) else { return false };
+    let Ok(Some(group)) = Group::from_gid(gid.into()) else { return false };
+
     // A group doesn't list the users whose primary group it is. Only local users can be enumerated
     // safely inside another program, because `getpwent` has global state.
     let accounts = std::fs::read("/etc/passwd").unwrap_or_default();
@@ -108,13 +136,17 @@ fn has_private_group(uid: u32, gid: u32) -> bool {
 
 /// Whether `group` is named after `user` and has no other member, given the text of `/etc/passwd`.
 fn is_only_member(user: &str, group: &Group, accounts: &str) -> bool {
-    let primary_members = accounts.lines().filter_map(|account| {
-        let mut fields = account.split(':');
-        let name = fields.next()?;
-        (fields.nth(2)?.parse() == Ok(group.gid.as_raw())).then_some(name)
-    });
-    let mut members = group.mem.iter().map(String::as_str).chain(primary_members);
-    group.name == user && members.all(|member| member == user)
+    let mut members: Vec<&str> = group.mem.iter().map(String::as_str).collect();
+    for account in accounts.lines() {
+        let fields: Vec<_> = account.split(':').collect();
+        if let [name, _password, _uid, primary_gid, ..] = fields[..]
+            && primary_gid.parse() == Ok(group.gid.as_raw())
+        {
+            members.push(name);
+        }
+    }
+
+    group.name == user && members.iter().all(|member| *member == user)
 }
 
 /// Whether `path` has a POSIX access control list. Its group permissions then stand for the users
@@ -132,15 +164,13 @@ fn may_use(owner: u32, user: u32) -> bool {
 /// Whether both `file` and its directory are writable. SQLite needs the latter for its journal.
 pub fn is_writable(file: &Path) -> bool {
     use rustix::fs::{Access, access};
-    let directory = file.parent().filter(|parent| !parent.as_os_str().is_empty());
-    let paths = [file, directory.unwrap_or(Path::new("."))];
+    let paths = [file, parent_of(file)];
     paths.iter().all(|path| access(*path, Access::WRITE_OK).is_ok())
 }
 
 /// The device and inode numbers of a file, or `None` if its metadata couldn't be read.
 pub fn identity(file: io::Result<Metadata>) -> Option<(u64, u64)> {
-    use std::os::unix::fs::MetadataExt;
-    file.ok().map(|found| (found.dev(), found.ino()))
+    file.ok().map(|metadata| (metadata.dev(), metadata.ino()))
 }
 
 #[cfg(test)]

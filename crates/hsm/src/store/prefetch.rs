@@ -42,6 +42,10 @@ impl Store {
     /// each. The results are cached until the next write, the start or end of a transaction, or a
     /// call to `Store::forget`. Does nothing for a local database.
     pub(crate) fn prefetch(&self, queries: &[Query<'_>]) {
-        self.backend.prefetch(&|| queries.iter().for_each(|query| query.queue(&self.read())));
+        self.backend.prefetch(&|| {
+            for query in queries {
+                query.queue(&self.read());
+            }
+        });
     }
 }

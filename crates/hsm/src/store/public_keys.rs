@@ -45,21 +45,14 @@ impl View<'_> {
     pub(crate) fn readable_keys(&self, class: u8) -> Result<Vec<KeyRow>, Error> {
         let filter = KeyFilter { class: Some(class.into()), ..KeyFilter::default() };
         let rows = self.select(COLUMNS, &KeySearch::from(&filter), Take::Unordered)?.into_iter();
-        Ok(rows
-            .filter_map(|Row(columns)| key_from_columns(&mut columns.into_iter()).ok())
-            .collect())
+        Ok(rows.filter_map(|row| key_from_columns(&mut row.into_columns()).ok()).collect())
     }
 
     /// Returns the unencrypted copies of public keys, as `(handle, copy)` pairs. This includes
     /// copies left over from deleted keys.
     pub(crate) fn copies(&self) -> Result<Vec<(u64, Vec<u8>)>, Error> {
         let sql = format!("SELECT name, value FROM blobs WHERE name LIKE '{PREFIX}%'");
-        let copy = |Row(columns)| {
-            let mut columns = columns.into_iter();
-            let name: String = Row::next(&mut columns).ok()?;
-            Some((name.strip_prefix(PREFIX)?.parse().ok()?, Row::next(&mut columns).ok()?))
-        };
-        Ok(self.backend.query(&sql, &[])?.into_iter().filter_map(copy).collect())
+        Ok(self.backend.query(&sql, &[])?.into_iter().filter_map(handle_with_copy).collect())
     }
 }
 
@@ -87,8 +80,16 @@ fn name(handle: u64) -> String {
 
 /// Splits a query result into a public key's row and its unencrypted copy. Returns `None` if the
 /// copy is missing or the row is damaged, so that one bad row doesn't fail a search.
-fn row_with_copy(Row(columns): Row) -> Option<(KeyRow, Vec<u8>)> {
-    let mut columns = columns.into_iter();
-    let copy = Row::next(&mut columns).ok()?;
+fn row_with_copy(row: Row) -> Option<(KeyRow, Vec<u8>)> {
+    let mut columns = row.into_columns();
+    let copy = columns.read().ok()?;
     Some((key_from_columns(&mut columns).ok()?, copy))
+}
+
+/// Decodes a blob's name and value into a key's handle and its unencrypted copy.
+fn handle_with_copy(row: Row) -> Option<(u64, Vec<u8>)> {
+    let mut columns = row.into_columns();
+    let name: String = columns.read().ok()?;
+    let handle = name.strip_prefix(PREFIX)?.parse().ok()?;
+    Some((handle, columns.read().ok()?))
 }

@@ -40,9 +40,15 @@ pub(crate) fn fail_query(fragment: &'static str, skipped: usize) {
 
 /// Fails if `sql` is the query that `fail_query` selected.
 pub(super) fn check_query(sql: &str) -> Result<(), Error> {
-    let Some((fragment, skipped)) = FAILING.get().filter(|(it, _)| sql.contains(it)) else {
+    let Some((fragment, skipped)) = FAILING.get() else { return Ok(()) };
+    if !sql.contains(fragment) {
         return Ok(());
-    };
-    FAILING.set(skipped.checked_sub(1).map(|skipped| (fragment, skipped)));
-    if skipped == 0 { Err(Error::Database(String::from("disk I/O error"))) } else { Ok(()) }
+    }
+    if skipped > 0 {
+        FAILING.set(Some((fragment, skipped - 1)));
+        return Ok(());
+    }
+
+    FAILING.set(None);
+    Err(Error::Database(String::from("disk I/O error")))
 }

@@ -1,6 +1,5 @@
 //! The `tokens` table, which holds quorum tokens.
 
-use super::value::Row;
 use super::{Change, Error, View};
 
 /// A quorum token as stored in the `tokens` table.
@@ -20,17 +19,18 @@ impl View<'_> {
     /// # Errors
     /// When the state cannot be read.
     pub fn tokens(&self) -> Result<Vec<TokenRow>, Error> {
-        let rows =
-            self.backend.query("SELECT id, record, approvals FROM tokens ORDER BY id", &[])?;
-        let token = |Row(columns)| {
-            let mut columns = columns.into_iter();
-            Ok(TokenRow {
-                id: Row::next(&mut columns)?,
-                record: Row::next(&mut columns)?,
-                approvals: Row::next(&mut columns)?,
-            })
-        };
-        rows.into_iter().map(token).collect()
+        let sql = "SELECT id, record, approvals FROM tokens ORDER BY id";
+
+        let mut tokens = Vec::new();
+        for row in self.backend.query(sql, &[])? {
+            let mut columns = row.into_columns();
+            tokens.push(TokenRow {
+                id: columns.read()?,
+                record: columns.read()?,
+                approvals: columns.read()?,
+            });
+        }
+        Ok(tokens)
     }
 }
 

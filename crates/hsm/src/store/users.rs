@@ -2,7 +2,7 @@
 //!
 //! Each user has one row, plus one for each node that missed an update.
 
-use super::value::{Column, Row, Value};
+use super::value::{Column, Columns, Value};
 use super::{Change, Error, View};
 use crate::crypto::password::Cost;
 
@@ -57,8 +57,8 @@ pub struct UserList {
     pub records: [Option<Vec<u8>>; 2],
 }
 
-pub(super) const COLUMNS: &str = "id, node, name, user_type, login_failures, memory, passes, salt, sealed, \
-     quorum_key, second_factor";
+pub(super) const COLUMNS: &str = "id, node, name, user_type, login_failures, memory, passes, salt, \
+     sealed, quorum_key, second_factor";
 
 /// Yields 2 if there are users, 1 if there is other data but no users, and 0 for a new database.
 /// This is a single query, so that another process can't set up the cluster partway through.
@@ -67,22 +67,26 @@ pub(super) const CONTENTS: &str = "SELECT CASE WHEN EXISTS (SELECT 1 FROM users)
               OR EXISTS (SELECT 1 FROM blobs) THEN 1
          ELSE 0 END";
 
+// The results of `CONTENTS` for a database that isn't new.
+pub(super) const DATA_WITHOUT_USERS: i64 = 1;
+const HAS_USERS: i64 = 2;
+
 /// The `node` value for a row that applies to all nodes.
 const ALL_NODES: i64 = -1;
 
-fn user_from_columns(columns: &mut impl Iterator<Item = Value>) -> Result<UserRow, Error> {
+fn user_from_columns(columns: &mut Columns) -> Result<UserRow, Error> {
     Ok(UserRow {
-        id: Row::next(columns)?,
-        node: u8::try_from(Row::next::<i64>(columns)?).ok(),
-        name: Row::next(columns)?,
-        user_type: Row::next(columns)?,
-        login_failures: Row::next(columns)?,
-        memory: Row::next(columns)?,
-        passes: Row::next(columns)?,
-        salt: Row::next(columns)?,
-        sealed: Row::next(columns)?,
-        quorum_key: Row::next(columns)?,
-        second_factor: Row::next(columns)?,
+        id: columns.read()?,
+        node: u8::try_from(columns.read::<i64>()?).ok(),
+        name: columns.read()?,
+        user_type: columns.read()?,
+        login_failures: columns.read()?,
+        memory: columns.read()?,
+        passes: columns.read()?,
+        salt: columns.read()?,
+        sealed: columns.read()?,
+        quorum_key: columns.read()?,
+        second_factor: columns.read()?,
     })
 }
 
@@ -90,9 +94,21 @@ fn user_from_columns(columns: &mut impl Iterator<Item = Value>) -> Result<UserRo
 /// old row. If `node` is `None`, returns the up-to-date rows.
 #[must_use]
 pub fn known_to(rows: &[UserRow], node: Option<u8>) -> Vec<UserRow> {
-    let has_own = |id| rows.iter().any(|row| row.id == id && row.node == node);
-    let counts = |row: &&UserRow| row.node == node || row.node.is_none() && !has_own(row.id);
-    rows.iter().filter(counts).filter(|row| !row.sealed.is_empty()).cloned().collect()
+    let mut users = Vec::new();
+    for row in rows {
+        // A row for all nodes applies unless `node` has its own row for the same user.
+        let applies = if row.node == node {
+            true
+        } else {
+            row.node.is_none() && !rows.iter().any(|other| other.id == row.id && other.node == node)
+        };
+
+        let is_deleted = row.sealed.is_empty();
+        if applies && !is_deleted {
+            users.push(row.clone());
+        }
+    }
+    users
 }
 
 impl View<'_> {
@@ -120,7 +136,7 @@ impl View<'_> {
     pub fn user_rows(&self) -> Result<Vec<UserRow>, Error> {
         let sql = format!("SELECT {COLUMNS} FROM users ORDER BY id, node");
         let rows = self.backend.query(&sql, &[])?.into_iter();
-        rows.map(|Row(columns)| user_from_columns(&mut columns.into_iter())).collect()
+        rows.map(|row| user_from_columns(&mut row.into_columns())).collect()
     }
 
     /// Reads every row of the `users` table, and the two entries of the `blobs` table that
@@ -129,14 +145,18 @@ impl View<'_> {
     /// # Errors
     /// Fails if the database can't be read.
     pub fn users_with(&self, records: [&str; 2]) -> Result<UserList, Error> {
-        let record = |at| format!("(SELECT value FROM blobs WHERE name = ?{at})");
-        let sql =
-            format!("SELECT {}, {}, {COLUMNS} FROM users ORDER BY id, node", record(1), record(2));
+        let sql = format!(
+            "SELECT (SELECT value FROM blobs WHERE name = ?1), \
+                    (SELECT value FROM blobs WHERE name = ?2), \
+                    {COLUMNS} FROM users ORDER BY id, node"
+        );
+
+        // Every row starts with the same two blobs.
         let mut list = UserList::default();
-        for Row(columns) in self.backend.query(&sql, &records.map(Value::from))? {
-            let columns = &mut columns.into_iter();
-            list.records = [Row::next(columns)?, Row::next(columns)?];
-            list.rows.push(user_from_columns(columns)?);
+        for row in self.backend.query(&sql, &records.map(Value::from))? {
+            let mut columns = row.into_columns();
+            list.records = [columns.read()?, columns.read()?];
+            list.rows.push(user_from_columns(&mut columns)?);
         }
         Ok(list)
     }
@@ -145,9 +165,10 @@ impl View<'_> {
     /// users: such a database would otherwise be initialized as a new cluster, making its keys
     /// unusable.
     pub(super) fn has_users(&self) -> Result<bool, Error> {
-        match self.first::<u8>(CONTENTS, &[])? {
-            Some(1) => Err(Error::NoUsers),
-            found => Ok(found == Some(2)),
+        match self.first(CONTENTS, &[])? {
+            Some(HAS_USERS) => Ok(true),
+            Some(DATA_WITHOUT_USERS) => Err(Error::NoUsers),
+            _ => Ok(false),
         }
     }
 
@@ -186,7 +207,10 @@ impl View<'_> {
 
     /// Runs a single-column query and returns the first row's value, if any.
     pub(super) fn first<T: Column>(&self, sql: &str, values: &[Value]) -> Result<Option<T>, Error> {
-        self.backend.query(sql, values)?.into_iter().next().map(Row::only).transpose()
+        let Some(row) = self.backend.query(sql, values)?.into_iter().next() else {
+            return Ok(None);
+        };
+        Ok(Some(row.only()?))
     }
 }
 

@@ -113,13 +113,23 @@ impl<T: Column> Column for Option<T> {
 pub struct Row(pub Vec<Value>);
 
 impl Row {
-    /// Takes the next column as a `T`. Fails if it is missing or can't be converted.
-    pub fn next<T: Column>(columns: &mut impl Iterator<Item = Value>) -> Result<T, Error> {
-        columns.next().and_then(T::from_value).ok_or(Error::Record)
+    /// Returns a reader for the row's values, from left to right.
+    pub fn into_columns(self) -> Columns {
+        Columns(self.0.into_iter())
     }
 
     /// Returns the value of a single-column row as a `T`.
     pub fn only<T: Column>(self) -> Result<T, Error> {
-        Self::next(&mut self.0.into_iter())
+        self.into_columns().read()
+    }
+}
+
+/// The values of a row that haven't been read yet.
+pub struct Columns(std::vec::IntoIter<Value>);
+
+impl Columns {
+    /// Takes the next column as a `T`. Fails if it is missing or can't be converted.
+    pub fn read<T: Column>(&mut self) -> Result<T, Error> {
+        self.0.next().and_then(T::from_value).ok_or(Error::Record)
     }
 }

@@ -70,62 +70,107 @@ impl From<&KeyFilter> for KeySearch {
 
 impl KeySearch {
     fn condition(&self) -> Condition {
-        let filter = &self.filter;
         let mut terms = self.group_terms();
-        let mut by_value: Vec<(&str, Value)> = [
-            ("id", filter.id.as_deref().map(Value::from)),
-            ("modulus", filter.modulus.as_deref().map(Value::from)),
-            ("check_value", filter.check_value.as_deref().map(Value::from)),
-            ("label", filter.label.as_deref().map(Value::from)),
-        ]
-        .into_iter()
-        .filter_map(|(column, value)| Some((column, value?)))
-        .collect();
-        // Only the first column in `by_value` is looked up by index, so it should be the most
-        // selective. Empty values match many keys, so they go last. Among them the label goes
-        // first, because its index includes empty values, unlike the ID and modulus indexes.
-        by_value.sort_by_key(|(column, value)| {
-            (value.is_empty(), value.is_empty() && *column != "label")
-        });
-        for (number, (column, value)) in (1..).zip(&by_value) {
-            terms.push(match *column {
+        let mut values = Vec::new();
+        for (column, value) in self.exact_matches() {
+            let parameter = values.len() + 1;
+            if parameter == 1 {
+                terms.push(indexed_term(column, &value));
+            } else {
                 // Wrapping a comparison in `IS TRUE` keeps SQLite and PostgreSQL from using that
-                // column's index. Do this for all columns but the first.
-                _ if number > 1 => format!("({column} = ?{number}) IS TRUE"),
-                "modulus" if !value.is_empty() => {
-                    let [stored, wanted] = ["modulus", "?1"].map(modulus_prefix);
-                    format!("length(modulus) > 0 AND {stored} = {wanted} AND modulus = ?1")
-                }
-                "id" if !value.is_empty() => String::from("length(id) > 0 AND id = ?1"),
-                _ => format!("{column} = ?1"),
-            });
+                // column's index, so they use that of the first, most selective column.
+                terms.push(format!("({column} = ?{parameter}) IS TRUE"));
+            }
+            values.push(value);
         }
-        let selects_groups = by_value.is_empty();
-        let values = by_value.into_iter().map(|(_, value)| value).collect();
-        Condition { sql: terms.join(" AND "), values, selects_groups }
+
+        Condition { sql: terms.join(" AND "), selects_groups: values.is_empty(), values }
+    }
+
+    /// Returns the columns that must have a given value, most selective first.
+    fn exact_matches(&self) -> Vec<(&'static str, Value)> {
+        let mut matches = Vec::new();
+        if let Some(id) = &self.filter.id {
+            matches.push(("id", Value::Blob(id.clone())));
+        }
+        if let Some(modulus) = &self.filter.modulus {
+            matches.push(("modulus", Value::Blob(modulus.clone())));
+        }
+        if let Some(check_value) = &self.filter.check_value {
+            matches.push(("check_value", Value::Blob(check_value.clone())));
+        }
+        if let Some(label) = &self.filter.label {
+            matches.push(("label", Value::Text(label.clone())));
+        }
+
+        // Empty values match many keys, so they go last. Among them the label goes first, because
+        // its index includes empty values, unlike the ID and modulus indexes.
+        matches.sort_by_key(|(column, value)| {
+            if !value.is_empty() {
+                0
+            } else if *column == "label" {
+                1
+            } else {
+                2
+            }
+        });
+        matches
     }
 
     /// Returns the `WHERE` conditions on class, key type, owner and sharing. Their values are all
     /// numbers, so they are safe to inline in the SQL.
     fn group_terms(&self) -> Vec<String> {
         let filter = &self.filter;
-        let shared_with = |user: &u16| format!("shared_with LIKE '%,{user},%'");
-        let visible_to = |(user, class): &(u16, u8)| {
-            format!("(owner = {user} OR class = {class} OR {})", shared_with(user))
-        };
+        // Start with a term that is always true, so that the clause is never empty.
         let mut terms = vec![String::from("1 = 1")];
-        terms.extend(filter.class.map(|class| format!("class = {class}")));
-        terms.extend(filter.key_type.map(|key_type| format!("key_type = {key_type}")));
-        terms.extend(self.hidden_types.iter().map(|hidden| format!("key_type <> {hidden}")));
-        terms.extend(self.owner.map(|owner| format!("owner = {owner}")));
-        terms.extend(filter.shared_with.iter().map(shared_with));
-        terms.extend(filter.visible_to.iter().chain(&self.also_visible_to).map(visible_to));
+
+        if let Some(class) = filter.class {
+            terms.push(format!("class = {class}"));
+        }
+        if let Some(key_type) = filter.key_type {
+            terms.push(format!("key_type = {key_type}"));
+        }
+
+        for hidden_type in &self.hidden_types {
+            terms.push(format!("key_type <> {hidden_type}"));
+        }
+
+        if let Some(owner) = self.owner {
+            terms.push(format!("owner = {owner}"));
+        }
+
+        for &user in &filter.shared_with {
+            terms.push(sharing_term(user));
+        }
+
+        for &(user, class) in filter.visible_to.iter().chain(&self.also_visible_to) {
+            terms.push(format!("(owner = {user} OR class = {class} OR {})", sharing_term(user)));
+        }
         terms
     }
 }
 
+/// A condition that compares `column` with parameter 1, in the form that can use its index. The
+/// modulus and ID indexes leave out empty values.
+fn indexed_term(column: &str, value: &Value) -> String {
+    match column {
+        "modulus" if !value.is_empty() => {
+            let stored = modulus_prefix("modulus");
+            let wanted = modulus_prefix("?1");
+            format!("length(modulus) > 0 AND {stored} = {wanted} AND modulus = ?1")
+        }
+        "id" if !value.is_empty() => String::from("length(id) > 0 AND id = ?1"),
+        _ => format!("{column} = ?1"),
+    }
+}
+
+/// A condition that matches the keys that are shared with `user`.
+fn sharing_term(user: u16) -> String {
+    format!("shared_with LIKE '%,{user},%'")
+}
+
 impl Take {
-    /// The `ORDER BY` and `LIMIT` clauses.
+    /// The `ORDER BY` and `LIMIT` clauses, for sorting by the two given columns.
     fn clauses(self, [first, second]: [&str; 2]) -> String {
         let limit = |count: usize| i64::try_from(count).unwrap_or(i64::MAX);
         match self {
@@ -153,15 +198,19 @@ impl View<'_> {
     /// # Errors
     /// When the state cannot be read.
     pub fn keys_by_class(&self) -> Result<Vec<(u8, u64)>, Error> {
-        let sql = match self.backend.has_indexes() {
-            true => "SELECT class, size FROM key_groups",
-            false => "SELECT class, count(*) FROM keys GROUP BY class",
+        let sql = if self.backend.has_indexes() {
+            "SELECT class, size FROM key_groups"
+        } else {
+            "SELECT class, count(*) FROM keys GROUP BY class"
         };
+
         let mut counts = std::collections::BTreeMap::<u8, u64>::new();
-        for Row(columns) in self.backend.query(sql, &[])? {
-            let columns = &mut columns.into_iter();
-            let count = counts.entry(Row::next(columns)?).or_default();
-            *count = count.saturating_add(Row::next(columns)?);
+        for row in self.backend.query(sql, &[])? {
+            let mut columns = row.into_columns();
+            let class = columns.read()?;
+            let group_size = columns.read()?;
+            let count = counts.entry(class).or_default();
+            *count = count.saturating_add(group_size);
         }
         Ok(counts.into_iter().collect())
     }
@@ -183,12 +232,12 @@ impl View<'_> {
         filter: &KeyFilter,
         most: usize,
     ) -> Result<Vec<(u64, u8, String)>, Error> {
-        let key = |Row(columns)| {
-            let mut columns = columns.into_iter();
-            Ok((Row::next(&mut columns)?, Row::next(&mut columns)?, Row::next(&mut columns)?))
-        };
-        let rows = self.select("handle, class, label", &filter.into(), Take::Newest(most))?;
-        rows.into_iter().map(key).collect()
+        let mut keys = Vec::new();
+        for row in self.select("handle, class, label", &filter.into(), Take::Newest(most))? {
+            let mut columns = row.into_columns();
+            keys.push((columns.read()?, columns.read()?, columns.read()?));
+        }
+        Ok(keys)
     }
 
     /// The handles of the matching keys in serial number order, truncated to `limit` if given.
@@ -203,9 +252,10 @@ impl View<'_> {
 
     pub(crate) fn count_matches(&self, search: &KeySearch) -> Result<u64, Error> {
         let Condition { sql, values, selects_groups } = search.condition();
-        let count = match selects_groups && self.backend.has_indexes() {
-            true => "CAST(coalesce(sum(size), 0) AS BIGINT) FROM key_groups",
-            false => "count(*) FROM keys",
+        let count = if selects_groups && self.backend.has_indexes() {
+            "CAST(coalesce(sum(size), 0) AS BIGINT) FROM key_groups"
+        } else {
+            "count(*) FROM keys"
         };
         Ok(self.first(&format!("SELECT {count} WHERE {sql}"), &values)?.unwrap_or(0))
     }
@@ -213,20 +263,24 @@ impl View<'_> {
     /// The rows of the matching keys, in any order.
     pub(crate) fn rows_of_keys(&self, search: &KeySearch) -> Result<Vec<KeyRow>, Error> {
         let rows = self.select(COLUMNS, search, Take::Unordered)?.into_iter();
-        rows.map(|Row(columns)| key_from_columns(&mut columns.into_iter())).collect()
+        rows.map(|row| key_from_columns(&mut row.into_columns())).collect()
     }
 
-    /// Returns `(handle, owner, shared_with)` for each matching key, in serial number order.
+    /// Returns the users of each matching key, in serial number order.
     pub(crate) fn users_of_keys(
         &self,
         search: &KeySearch,
     ) -> Result<Vec<(u64, u16, Vec<u16>)>, Error> {
-        let key = |Row(columns)| {
-            let columns = &mut columns.into_iter();
-            let (handle, owner) = (Row::next(columns)?, Row::next(columns)?);
-            Ok((handle, owner, decode_user_ids(&Row::next::<String>(columns)?)))
-        };
-        self.select("handle, owner, shared_with", search, Take::All)?.into_iter().map(key).collect()
+        let mut keys = Vec::new();
+        for row in self.select("handle, owner, shared_with", search, Take::All)? {
+            let mut columns = row.into_columns();
+            keys.push((
+                columns.read()?,
+                columns.read()?,
+                decode_user_ids(&columns.read::<String>()?),
+            ));
+        }
+        Ok(keys)
     }
 
     /// Returns `columns` for each key that matches `search`. It uses a single SQL statement, so a
@@ -238,10 +292,12 @@ impl View<'_> {
         take: Take,
     ) -> Result<Vec<Row>, Error> {
         let Condition { sql, values, selects_groups } = search.condition();
-        let source = match selects_groups && self.backend.has_indexes() {
-            true => self.keys_of_groups(&sql, take),
-            false => format!("keys WHERE {sql}"),
+        let source = if selects_groups && self.backend.has_indexes() {
+            self.keys_of_groups(&sql, take)
+        } else {
+            format!("keys WHERE {sql}")
         };
+
         let order = take.clauses(["serial", "handle"]);
         self.backend.query(&format!("SELECT {columns} FROM {source} {order}"), &values)
     }
@@ -253,30 +309,44 @@ impl View<'_> {
             "(SELECT owner AS g_owner, shared_with AS g_shared_with, class AS g_class,
                   key_type AS g_key_type FROM key_groups WHERE {condition}) AS g"
         );
-        let mostly = "owner = g_owner AND class = g_class";
-        if self.backend.has_lateral_joins() {
-            // To make PostgreSQL choose the `keys_by_group` index, always sort by `key_type`, and
-            // compare that column with `BETWEEN`. With `=`, PostgreSQL would expect large groups,
-            // and scan the table or `keys_by_serial` instead.
-            let take = if matches!(take, Take::Unordered) { Take::All } else { take };
-            let order = take.clauses(["key_type", "serial"]);
-            let [stored, wanted] = ["shared_with", "g_shared_with"].map(sharing_digest);
-            return format!(
-                "{groups} CROSS JOIN LATERAL (SELECT * FROM keys
-                     WHERE {mostly} AND {stored} = {wanted}
-                         AND key_type BETWEEN g_key_type AND g_key_type {order}) AS keys"
-            );
-        }
-        // Use `CROSS JOIN` below, because SQLite doesn't reorder it. That forces SQLite to loop
-        // over the groups and look up the keys of each.
-        let in_group =
-            format!("{mostly} AND shared_with = g_shared_with AND key_type = g_key_type");
-        match take {
-            Take::Unordered | Take::All => format!("{groups} CROSS JOIN keys ON {in_group}"),
-            Take::Oldest(_) | Take::Newest(_) => format!(
-                "{groups} CROSS JOIN keys ON handle IN (SELECT handle FROM keys WHERE {in_group} {})",
-                take.clauses(["serial", "handle"])
-            ),
+        let keys = if self.backend.has_lateral_joins() {
+            postgres_keys_of_group(take)
+        } else {
+            sqlite_keys_of_group(take)
+        };
+
+        // SQLite doesn't reorder a `CROSS JOIN`, so it has to loop over the groups and look up the
+        // keys of each.
+        format!("{groups} CROSS JOIN {keys}")
+    }
+}
+
+/// The right side of the join in [`View::keys_of_groups`], for PostgreSQL.
+fn postgres_keys_of_group(take: Take) -> String {
+    // To make PostgreSQL choose the `keys_by_group` index, always sort by `key_type`, and compare
+    // that column with `BETWEEN`. With `=`, PostgreSQL would expect large groups, and scan the
+    // table or `keys_by_serial` instead.
+    let take = if matches!(take, Take::Unordered) { Take::All } else { take };
+    let order = take.clauses(["key_type", "serial"]);
+
+    let stored = sharing_digest("shared_with");
+    let wanted = sharing_digest("g_shared_with");
+    format!(
+        "LATERAL (SELECT * FROM keys
+             WHERE owner = g_owner AND class = g_class AND {stored} = {wanted}
+                 AND key_type BETWEEN g_key_type AND g_key_type {order}) AS keys"
+    )
+}
+
+/// The right side of the join in [`View::keys_of_groups`], for SQLite.
+fn sqlite_keys_of_group(take: Take) -> String {
+    let in_group = "owner = g_owner AND class = g_class \
+                    AND shared_with = g_shared_with AND key_type = g_key_type";
+    match take {
+        Take::Unordered | Take::All => format!("keys ON {in_group}"),
+        Take::Oldest(_) | Take::Newest(_) => {
+            let order = take.clauses(["serial", "handle"]);
+            format!("keys ON handle IN (SELECT handle FROM keys WHERE {in_group} {order})")
         }
     }
 }

@@ -3,12 +3,12 @@
 use std::collections::VecDeque;
 use std::future::{Future, poll_fn};
 use std::hash::{BuildHasher, RandomState};
-use std::pin::Pin;
-use std::task::{Context, Poll};
+use std::task::Poll;
 use std::time::Duration;
 
 use tokio::runtime::{Builder, Runtime};
 use tokio::task::JoinHandle;
+use tokio::time::error::Elapsed;
 use tokio::time::timeout;
 use tokio_postgres::config::LoadBalanceHosts;
 use tokio_postgres::error::SqlState;
@@ -48,11 +48,14 @@ pub struct Statement {
 impl Statement {
     /// Converts a backend-neutral statement to PostgreSQL's placeholder syntax, and escapes NULs.
     pub fn new(sql: &str, values: &[Value]) -> Self {
-        let stored = |value: &Value| match value {
-            Value::Text(text) if text.contains('\0') => Value::Text(text.replace('\0', NUL)),
-            other => other.clone(),
-        };
-        Self { sql: sql.replace('?', "$"), values: values.iter().map(stored).collect() }
+        Self { sql: sql.replace('?', "$"), values: values.iter().map(escape_nul).collect() }
+    }
+}
+
+fn escape_nul(value: &Value) -> Value {
+    match value {
+        Value::Text(text) if text.contains('\0') => Value::Text(text.replace('\0', NUL)),
+        other => other.clone(),
     }
 }
 
@@ -75,12 +78,12 @@ pub struct PgConnection {
     begin: Statement,
     response_timeout: Duration,
     open: Option<Socket>,
-    shown: String,
+    display_url: String,
 }
 
 struct Socket {
     client: Client,
-    running: JoinHandle<()>,
+    driver: JoinHandle<()>,
     runtime: Runtime,
     /// The ID of the process that opened the connection, to detect use in a forked child.
     process: u32,
@@ -98,6 +101,7 @@ impl PgConnection {
                 config.password(password.as_bytes());
             }
         }
+
         // Use `SET LOCAL`, because a pooler may give the connection to another client after the
         // transaction.
         let begin = format!(
@@ -116,7 +120,7 @@ impl PgConnection {
             begin: Statement::new(&begin, &[]),
             response_timeout: lock_timeout + RESPONSE_TIMEOUT,
             open: None,
-            shown: url.to_string(),
+            display_url: url.to_string(),
         })
     }
 
@@ -142,6 +146,7 @@ impl PgConnection {
         let commit = Statement::new("COMMIT", &[]);
         let all = [&[self.begin()], statements, &[commit]].concat();
         let results: Result<Vec<_>, _> = self.send(&all).into_iter().collect();
+        // Skip the result of `BEGIN`.
         Ok(results?.into_iter().skip(1).collect())
     }
 
@@ -153,20 +158,23 @@ impl PgConnection {
         {
             return vec![Err(failure)];
         }
+
         let Some(Socket { client, runtime, process, .. }) = &self.open else { return Vec::new() };
         if *process != forks::process() {
             let reason = String::from("this process has inherited the connection");
             return vec![Err(PgError::Fatal(Error::Unreachable(reason)))];
         }
-        let results = pipeline(client, statements);
+
         // A timeout can be created only inside the runtime.
-        let results = async { timeout(self.response_timeout, results).await };
-        let results = forks::waiting(|| runtime.block_on(results));
-        let silent = || vec![Err(PgError::Lost(String::from("the database doesn't answer")))];
-        let explained = |results: Vec<QueryResult>| {
-            results.into_iter().map(|result| result.map_err(|error| self.failure(&error))).collect()
+        let exchange = async { timeout(self.response_timeout, pipeline(client, statements)).await };
+        let results = match forks::waiting(|| runtime.block_on(exchange)) {
+            Ok(responses) => responses
+                .into_iter()
+                .map(|response| response.map_err(|error| self.failure(&error)))
+                .collect(),
+            Err(_timeout) => vec![Err(PgError::Lost(String::from("the database doesn't answer")))],
         };
-        let results: Vec<_> = results.map_or_else(|_| silent(), explained);
+
         if results.iter().any(|result| matches!(result, Err(PgError::Lost(_)))) {
             self.open = None;
         }
@@ -178,25 +186,21 @@ impl PgConnection {
         self.open = None;
         let runtime = Builder::new_current_thread().enable_all().build();
         let runtime = runtime.map_err(|error| PgError::Lost(error.to_string()))?;
+
         let mut reasons = Vec::new();
         let mut attempts: VecDeque<_> =
             in_connection_order(&self.hosts).into_iter().cloned().collect();
+
         while let Some(config) = attempts.pop_front() {
-            let connecting = config.connect(self.tls.connector.clone());
-            let connecting = async {
-                match config.get_connect_timeout() {
-                    Some(accepting) => timeout(*accepting + RESPONSE_TIMEOUT, connecting).await,
-                    // With `connect_timeout=0`, the timeout is `None`, so wait indefinitely.
-                    None => Ok(connecting.await),
-                }
-            };
+            let connecting =
+                with_connect_timeout(&config, config.connect(self.tls.connector.clone()));
             let reason = match forks::waiting(|| runtime.block_on(connecting)) {
                 Ok(Ok((client, connection))) => {
                     // Drive the connection in a task. Ignore its result, because the next request
                     // detects a closed connection.
-                    let running = runtime.spawn(async { drop(connection.await) });
+                    let driver = runtime.spawn(async { drop(connection.await) });
                     let process = forks::process();
-                    self.open = Some(Socket { client, running, runtime, process });
+                    self.open = Some(Socket { client, driver, runtime, process });
                     return Ok(());
                 }
                 Ok(Err(error)) => {
@@ -205,26 +209,46 @@ impl PgConnection {
                     }
                     describe(&error) + &self.tls.advice(&error)
                 }
-                Err(_) => String::from("it doesn't answer"),
+                Err(_timeout) => String::from("it doesn't answer"),
             };
             reasons.push(format!("{}: {reason}", url::host_name(&config)));
         }
+
         // Report a repeated error once. If the server has no TLS, the first attempt and the
         // plaintext retry fail with the same message.
         reasons.dedup();
         Err(PgError::Lost(reasons.join("; ")))
     }
 
+    /// Classifies an error by its SQLSTATE code. An error without one didn't come from the server.
     fn failure(&self, error: &tokio_postgres::Error) -> PgError {
-        match error.code().map(SqlState::code) {
-            None => PgError::Lost(describe(error)),
-            Some(code) if is_disconnect(code) => PgError::Lost(describe(error)),
-            // A serialization failure, a deadlock, or a canceled query.
-            Some("40001" | "40P01" | "57014") => PgError::RolledBack,
-            Some("55P03") => PgError::Fatal(Error::Locked),
-            Some("42P01" | "3F000") => PgError::Fatal(Error::Deleted(self.shown.clone())),
-            Some(_) => PgError::Fatal(Error::Database(describe(error))),
+        let Some(state) = error.code() else { return PgError::Lost(describe(error)) };
+        if is_disconnect(state.code()) {
+            return PgError::Lost(describe(error));
         }
+
+        match *state {
+            SqlState::T_R_SERIALIZATION_FAILURE
+            | SqlState::T_R_DEADLOCK_DETECTED
+            | SqlState::QUERY_CANCELED => PgError::RolledBack,
+            SqlState::LOCK_NOT_AVAILABLE => PgError::Fatal(Error::Locked),
+            SqlState::UNDEFINED_TABLE | SqlState::INVALID_SCHEMA_NAME => {
+                PgError::Fatal(Error::Deleted(self.display_url.clone()))
+            }
+            _ => PgError::Fatal(Error::Database(describe(error))),
+        }
+    }
+}
+
+/// Awaits `connecting` for as long as `config` allows, plus the time for logging in.
+async fn with_connect_timeout<T>(
+    config: &Config,
+    connecting: impl Future<Output = T>,
+) -> Result<T, Elapsed> {
+    match config.get_connect_timeout() {
+        Some(limit) => timeout(*limit + RESPONSE_TIMEOUT, connecting).await,
+        // With `connect_timeout=0`, the timeout is `None`, so wait indefinitely.
+        None => Ok(connecting.await),
     }
 }
 
@@ -232,8 +256,8 @@ impl PgConnection {
 fn in_connection_order(hosts: &[Config]) -> Vec<&Config> {
     let mut hosts: Vec<_> = hosts.iter().collect();
     if hosts.iter().any(|config| config.get_load_balance_hosts() == LoadBalanceHosts::Random) {
-        let chance = RandomState::new();
-        hosts.sort_by_cached_key(|config| chance.hash_one(url::host_name(config)));
+        let hasher = RandomState::new();
+        hosts.sort_by_cached_key(|config| hasher.hash_one(url::host_name(config)));
     }
     hosts
 }
@@ -252,11 +276,14 @@ impl Drop for PgConnection {
         let Some(open) = self.open.take() else { return };
         if open.process != forks::process() {
             // The parent process still uses the socket, so don't close it.
-            return std::mem::forget(open);
+            std::mem::forget(open);
+            return;
         }
-        let Socket { client, running, runtime, .. } = open;
+
+        let Socket { client, driver, runtime, .. } = open;
         drop(client);
-        let closed = async { timeout(CLOSE_TIMEOUT, running).await };
+        let closed = async { timeout(CLOSE_TIMEOUT, driver).await };
+
         // Wait for the connection to close. If that times out, dropping the runtime closes the
         // socket, so the result can be ignored.
         let _ = forks::waiting(|| runtime.block_on(closed));
@@ -267,18 +294,17 @@ type QueryResult = Result<Vec<Row>, tokio_postgres::Error>;
 
 /// Sends all statements without waiting for responses, then collects the results in order.
 async fn pipeline(client: &Client, statements: &[Statement]) -> Vec<QueryResult> {
-    let run_statement =
-        |statement| Box::pin(run_statement(client, statement)) as Pin<Box<dyn Future<Output = _>>>;
-    let mut sent: Vec<_> = statements.iter().map(run_statement).collect();
-    // Poll each future once, in order, to send all the statements before waiting for a response. A
-    // statement is sent when its future is first polled.
-    let first = |context: &mut Context<'_>| {
-        Poll::Ready(sent.iter_mut().map(|future| future.as_mut().poll(context)).collect())
-    };
-    let first: Vec<Poll<QueryResult>> = poll_fn(first).await;
+    // A statement is sent when its future is first polled, so poll each future once, in order.
+    let mut in_flight = Vec::new();
+    for statement in statements {
+        let mut future = Box::pin(run_statement(client, statement));
+        let first_poll = poll_fn(|context| Poll::Ready(future.as_mut().poll(context))).await;
+        in_flight.push((future, first_poll));
+    }
+
     let mut results = Vec::new();
-    for (future, result) in sent.into_iter().zip(first) {
-        results.push(match result {
+    for (future, first_poll) in in_flight {
+        results.push(match first_poll {
             Poll::Ready(result) => result,
             Poll::Pending => future.await,
         });
@@ -305,19 +331,20 @@ fn to_typed_parameter(value: &Value) -> (&(dyn ToSql + Sync), Type) {
 }
 
 fn convert_row(row: &tokio_postgres::Row) -> Result<Row, tokio_postgres::Error> {
-    let value = |(at, column): (usize, &tokio_postgres::Column)| {
+    let mut values = Vec::new();
+    for (index, column) in row.columns().iter().enumerate() {
         let value = match *column.type_() {
-            Type::INT4 => row.try_get::<_, Option<i32>>(at)?.map(|it| Value::Integer(it.into())),
-            Type::INT8 => row.try_get::<_, Option<i64>>(at)?.map(Value::Integer),
-            Type::BYTEA => row.try_get::<_, Option<Vec<u8>>>(at)?.map(Value::Blob),
+            Type::INT4 => row.try_get::<_, Option<i32>>(index)?.map(i64::from).map(Value::Integer),
+            Type::INT8 => row.try_get::<_, Option<i64>>(index)?.map(Value::Integer),
+            Type::BYTEA => row.try_get::<_, Option<Vec<u8>>>(index)?.map(Value::Blob),
             _ => {
-                let text = row.try_get::<_, Option<String>>(at)?;
+                let text = row.try_get::<_, Option<String>>(index)?;
                 text.map(|text| Value::Text(text.replace(NUL, "\0")))
             }
         };
-        Ok(value.unwrap_or(Value::Null))
-    };
-    Ok(Row(row.columns().iter().enumerate().map(value).collect::<Result<_, _>>()?))
+        values.push(value.unwrap_or(Value::Null));
+    }
+    Ok(Row(values))
 }
 
 #[cfg(test)]

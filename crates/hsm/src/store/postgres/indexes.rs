@@ -4,42 +4,55 @@ use std::time::Duration;
 
 use super::connection::{PgConnection, Statement};
 use super::layout;
-use crate::store::backend::AUTOCOMMIT_TIMEOUT;
+use crate::store::backend::{AUTOCOMMIT_TIMEOUT, BulkLoad};
 use crate::store::indexes::{self, sharing_digest};
-use crate::store::value::Row;
 
-/// An SQL condition that holds if the indexes exist in their current form. `key_groups_by_digest` is
-/// missing from the earlier form, whose trigger function had the schema's name written into it.
+/// An SQL condition that holds if the indexes exist in their current form. `key_groups_by_digest`
+/// is missing from the earlier form, whose trigger function had the schema's name written into it.
 const ARE_CURRENT: &str = "to_regclass('key_groups_by_digest') IS NOT NULL AND EXISTS (
     SELECT FROM pg_trigger
     WHERE tgrelid = to_regclass('keys') AND tgname = 'count_keys' AND tgenabled <> 'D')";
+
+/// What the current role can do with the indexes.
+struct Access {
+    can_use: bool,
+    can_create: bool,
+}
 
 /// Adds or repairs the indexes if necessary, and returns whether this connection can use them.
 ///
 /// Errors are ignored, because a cluster works without the indexes, and the next connection tries
 /// again.
 pub fn prepare(connection: &mut PgConnection, lock_timeout: Duration) -> bool {
-    match status(connection) {
-        Some((false, true)) => {
-            let timeout = lock_timeout.min(AUTOCOMMIT_TIMEOUT).as_millis().max(1);
-            // Another client may have added the indexes while this one was waiting for the lock.
-            connection.transact(&[Statement::new(&add(timeout), &[])]).is_ok()
-                || matches!(status(connection), Some((true, _)))
-        }
-        status => matches!(status, Some((true, _))),
+    let Some(access) = query_access(connection) else { return false };
+    if access.can_use {
+        return true;
     }
+    if !access.can_create {
+        return false;
+    }
+
+    let timeout = lock_timeout.min(AUTOCOMMIT_TIMEOUT).as_millis().max(1);
+    if connection.transact(&[Statement::new(&add(timeout), &[])]).is_ok() {
+        return true;
+    }
+
+    // Another client may have added the indexes while this one was waiting for the lock.
+    query_access(connection).is_some_and(|access| access.can_use)
 }
 
 /// SQL that disables the `count_keys` trigger before a bulk load, and SQL that re-enables it and
 /// counts the keys afterward. Updating a `key_groups` row for each key would take quadratic time,
 /// because PostgreSQL keeps every version of a row until the transaction ends.
-pub fn around_bulk_load() -> [String; 2] {
-    let switch = |state| format!("ALTER TABLE keys {state} TRIGGER count_keys");
-    [switch("DISABLE"), format!("{}; {}", switch("ENABLE"), indexes::count_all())]
+pub fn around_bulk_load() -> BulkLoad {
+    BulkLoad {
+        before: String::from("ALTER TABLE keys DISABLE TRIGGER count_keys"),
+        after: format!("ALTER TABLE keys ENABLE TRIGGER count_keys; {}", indexes::count_all()),
+    }
 }
 
 /// Queries whether the current role can use the indexes, and whether it is allowed to create them.
-fn status(connection: &mut PgConnection) -> Option<(bool, bool)> {
+fn query_access(connection: &mut PgConnection) -> Option<Access> {
     let sql = format!(
         "SELECT
          (SELECT count(*) WHERE {ARE_CURRENT}
@@ -49,13 +62,13 @@ fn status(connection: &mut PgConnection) -> Option<(bool, bool)> {
               AND current_setting('transaction_read_only') = 'off')"
     );
     let results = connection.transact(&[Statement::new(&sql, &[])]).ok()?;
-    let columns = &mut results.into_iter().flatten().next()?.0.into_iter();
-    Some((Row::next(columns).ok()?, Row::next(columns).ok()?))
+    let mut columns = results.into_iter().flatten().next()?.into_columns();
+    Some(Access { can_use: columns.read().ok()?, can_create: columns.read().ok()? })
 }
 
 /// Returns the SQL that creates or replaces the search indexes and the `count_keys` trigger, and
-/// counts the keys anew. An existing `key_groups` table is reused, so that its grants survive. It has
-/// no primary key, so logical replication must identify its rows by all of their columns.
+/// counts the keys anew. An existing `key_groups` table is reused, so that its grants survive. It
+/// has no primary key, so logical replication must identify its rows by all of their columns.
 ///
 /// The trigger runs with its owner's privileges, so other roles can write to `keys` without having
 /// access to `key_groups`. It looks that table up next to `keys`, because a schema can be renamed.
@@ -66,7 +79,8 @@ fn add(timeout: u128) -> String {
          DO $add$ BEGIN IF NOT ({ARE_CURRENT}) THEN
              CREATE OR REPLACE FUNCTION count_keys() RETURNS trigger LANGUAGE plpgsql
              SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$ BEGIN
-                 PERFORM set_config('search_path', quote_ident(TG_TABLE_SCHEMA) || ', pg_temp', true);
+                 PERFORM set_config('search_path', \
+                     quote_ident(TG_TABLE_SCHEMA) || ', pg_temp', true);
                  IF TG_OP <> 'INSERT' THEN {uncount} END IF;
                  IF TG_OP <> 'DELETE' THEN {count} END IF;
                  RETURN NULL;
@@ -80,7 +94,8 @@ fn add(timeout: u128) -> String {
              {create}
 
              CREATE TABLE IF NOT EXISTS key_groups ({columns});
-             ALTER TABLE key_groups DROP CONSTRAINT IF EXISTS key_groups_pkey, REPLICA IDENTITY FULL;
+             ALTER TABLE key_groups DROP CONSTRAINT IF EXISTS key_groups_pkey, \
+                 REPLICA IDENTITY FULL;
              DELETE FROM key_groups;
              CREATE UNIQUE INDEX IF NOT EXISTS key_groups_by_digest ON key_groups ({group});
              {count_all};

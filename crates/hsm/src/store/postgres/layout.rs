@@ -60,14 +60,14 @@ pub fn identity(connection: &mut PgConnection, url: &Url) -> Result<Option<Strin
 /// Returns the cluster's random ID from the result of [`IDENTIFY`]. Fails if the cluster's storage
 /// format version isn't supported.
 pub fn read_identity(row: Option<Row>) -> Result<String, PgError> {
-    let read = |Row(columns): Row| {
-        let columns = &mut columns.into_iter();
-        Ok((Row::next(columns)?, Row::next(columns)?))
-    };
-    match row.ok_or(Error::Record).and_then(read).map_err(PgError::Fatal)? {
-        (identity, schema::FORMAT) => Ok(identity),
-        (_, other) => Err(PgError::Fatal(Error::UnknownFormat(other))),
+    let mut columns = row.ok_or(PgError::Fatal(Error::Record))?.into_columns();
+    let identity = columns.read().map_err(PgError::Fatal)?;
+    let format = columns.read().map_err(PgError::Fatal)?;
+
+    if format != schema::FORMAT {
+        return Err(PgError::Fatal(Error::UnknownFormat(format)));
     }
+    Ok(identity)
 }
 
 /// Returns the cluster's ID. If the cluster doesn't exist, creates its tables with `new` as the ID.
@@ -77,6 +77,7 @@ pub fn prepare(connection: &mut PgConnection, url: &Url, new: &str) -> Result<St
         if let Some(identity) = identity(connection, url)? {
             return Ok(identity);
         }
+
         // This fails if another client creates the tables concurrently. The next attempt finds
         // them.
         match create(connection, &url.schema(), new) {
@@ -88,29 +89,45 @@ pub fn prepare(connection: &mut PgConnection, url: &Url, new: &str) -> Result<St
     Err(failure.unwrap_or(PgError::RolledBack))
 }
 
+/// Creates the tables of a new cluster in `schema`, in one transaction.
 fn create(connection: &mut PgConnection, schema: &str, identity: &str) -> Result<(), PgError> {
-    let there = "SELECT 1 FROM information_schema.schemata WHERE schema_name = ?1";
-    let encoding = "SELECT current_setting('server_encoding')";
-    let queries = [Statement::new(there, &[schema.into()]), Statement::new(encoding, &[])];
-    let there = connection.transact(&queries)?;
-    let encoding = there.get(1).and_then(|rows| rows.first()?.clone().only::<String>().ok());
-    // Reject encodings that can't store arbitrary Unicode, which user names and key labels need.
-    if let Some(other) = encoding.filter(|name| !["UTF8", "SQL_ASCII"].contains(&name.as_str())) {
-        return Err(PgError::Fatal(Error::Database(format!(
-            "the database's encoding is {other}, and kmu needs UTF-8 (createdb --encoding UTF8 \
-             --template template0)"
-        ))));
+    let find_schema = "SELECT 1 FROM information_schema.schemata WHERE schema_name = ?1";
+    let queries = [
+        Statement::new(find_schema, &[schema.into()]),
+        Statement::new("SELECT current_setting('server_encoding')", &[]),
+    ];
+    let mut results = connection.transact(&queries)?.into_iter();
+    let schema_rows = results.next().unwrap_or_default();
+    let mut encoding_rows = results.next().unwrap_or_default();
+
+    if let Some(row) = encoding_rows.pop()
+        && let Ok(encoding) = row.only::<String>()
+    {
+        check_encoding(&encoding)?;
     }
+
     let mut statements = Vec::new();
     // Create the schema only if it's missing, so that a role without permission to create schemas
     // can use an existing one.
-    if there.first().is_none_or(Vec::is_empty) {
+    if schema_rows.is_empty() {
         statements.push(format!("CREATE SCHEMA \"{schema}\""));
     }
+
     statements.extend(tables());
     let format = schema::FORMAT;
     statements.push(format!("INSERT INTO cluster VALUES (1, {format}, '{identity}')"));
     connection.transact(&[Statement::new(&statements.join(";"), &[])]).map(drop)
+}
+
+/// Rejects encodings that can't store arbitrary Unicode, which user names and key labels need.
+fn check_encoding(encoding: &str) -> Result<(), PgError> {
+    if ["UTF8", "SQL_ASCII"].contains(&encoding) {
+        return Ok(());
+    }
+    Err(PgError::Fatal(Error::Database(format!(
+        "the database's encoding is {encoding}, and kmu needs UTF-8 (createdb --encoding UTF8 \
+         --template template0)"
+    ))))
 }
 
 /// Drops the tables, after waiting for any running transaction. The schema stays, because it may
@@ -123,7 +140,8 @@ pub fn drop_all(connection: &mut PgConnection) -> Result<(), PgError> {
     let drop_tables = format!("DROP TABLE {}", names.collect::<Vec<_>>().join(", "));
     let drop_optional =
         "DROP TABLE IF EXISTS audit_log, key_groups; DROP FUNCTION IF EXISTS count_keys";
-    connection
-        .transact(&[LOCK, &drop_tables, drop_optional].map(|sql| Statement::new(sql, &[])))
-        .map(drop)
+
+    let statements = [LOCK, &drop_tables, drop_optional].map(|sql| Statement::new(sql, &[]));
+    connection.transact(&statements)?;
+    Ok(())
 }

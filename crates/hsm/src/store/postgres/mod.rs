@@ -20,7 +20,7 @@ mod verifier;
 use std::cell::{Cell, RefCell};
 use std::time::{Duration, Instant};
 
-use super::backend::{AUTOCOMMIT_TIMEOUT, Backend};
+use super::backend::{AUTOCOMMIT_TIMEOUT, Backend, BulkLoad};
 use super::value::{Row, Value};
 use super::{Contents, Error};
 use connection::{PgConnection, PgError, Statement};
@@ -58,20 +58,28 @@ impl Endpoint {
     /// Connects. The first connection creates the tables if they don't exist.
     pub fn connect(&self) -> Result<Postgres, Error> {
         let mut connection = PgConnection::new(&self.url, self.lock_timeout)?;
-        let mut writer_id = [0; 16];
-        getrandom::fill(&mut writer_id).map_err(|error| Error::Database(error.to_string()))?;
-        let writer_id = base16ct::lower::encode_string(&writer_id);
+
+        let mut random_bytes = [0; 16];
+        getrandom::fill(&mut random_bytes).map_err(|error| Error::Database(error.to_string()))?;
+        let writer_id = base16ct::lower::encode_string(&random_bytes);
+
         let identity = match &self.identity {
+            // A new cluster takes the random writer ID as its own ID.
             None => layout::prepare(&mut connection, &self.url, &writer_id).map_err(store_error)?,
-            Some(first) => layout::identity(&mut connection, &self.url)
-                .map_err(store_error)?
-                .filter(|found| found == first)
-                .ok_or_else(|| Error::Deleted(self.url.to_string()))?,
+            Some(expected) => {
+                let actual = layout::identity(&mut connection, &self.url).map_err(store_error)?;
+                if actual.as_ref() != Some(expected) {
+                    return Err(Error::Deleted(self.url.to_string()));
+                }
+                expected.clone()
+            }
         };
+
         let has_indexes = indexes::prepare(&mut connection, self.lock_timeout);
         if has_indexes {
             connection.prefer_index_scans();
         }
+
         Ok(Postgres {
             has_indexes,
             endpoint: self.clone(),
@@ -88,18 +96,14 @@ impl Endpoint {
     /// Counts the cluster's users and keys. Returns `None` if the cluster doesn't exist.
     pub fn contents(&self) -> Result<Option<Contents>, Error> {
         let mut connection = PgConnection::new(&self.url, self.lock_timeout)?;
-        let count = "SELECT (SELECT count(*) FROM users), (SELECT count(*) FROM keys)";
-        let counted =
-            layout::identity(&mut connection, &self.url).and_then(|identity| match identity {
-                Some(_) => connection.transact(&[Statement::new(count, &[])]).map(Some),
-                None => Ok(None),
-            });
-        let Some(results) = counted.map_err(store_error)? else {
+        if layout::identity(&mut connection, &self.url).map_err(store_error)?.is_none() {
             return Ok(None);
-        };
-        let Row(columns) = results.into_iter().flatten().next().ok_or(Error::Record)?;
-        let columns = &mut columns.into_iter();
-        Ok(Some(Contents { users: Row::next(columns)?, keys: Row::next(columns)? }))
+        }
+
+        let sql = "SELECT (SELECT count(*) FROM users), (SELECT count(*) FROM keys)";
+        let results = connection.transact(&[Statement::new(sql, &[])]).map_err(store_error)?;
+        let mut columns = results.into_iter().flatten().next().ok_or(Error::Record)?.into_columns();
+        Ok(Some(Contents { users: columns.read()?, keys: columns.read()? }))
     }
 
     /// Drops the cluster's tables. The PostgreSQL schema that contained them is kept.
@@ -150,11 +154,11 @@ impl Postgres {
     /// first reconnect is immediate, because the server may simply have closed an idle connection.
     fn retry<T>(&self, mut attempt: impl FnMut() -> Result<T, PgError>) -> Result<T, Error> {
         let begin = Instant::now();
-        let mut is_first = true;
+        let mut is_first_loss = true;
         loop {
             match attempt() {
                 Ok(value) => return Ok(value),
-                Err(PgError::Lost(_)) if is_first => is_first = false,
+                Err(PgError::Lost(_)) if is_first_loss => is_first_loss = false,
                 Err(PgError::Lost(_) | PgError::RolledBack)
                     if begin.elapsed() < self.endpoint.lock_timeout =>
                 {
@@ -171,24 +175,49 @@ impl Postgres {
     /// Runs `queries` in the current transaction, or in one of their own if none is open.
     fn run_queries(&self, queries: Vec<Statement>) -> Result<Vec<(Statement, Vec<Row>)>, Error> {
         let mut transaction = self.transaction.borrow_mut();
-        let Some(transaction) = transaction.as_mut() else {
-            let mut all = vec![Statement::new(layout::IDENTIFY, &[])];
-            all.extend(queries.iter().cloned());
-            let results = self.retry(|| {
-                let mut results = self.connection.borrow_mut().transact(&all)?.into_iter();
-                self.check_identity(results.next().and_then(|mut rows| rows.pop()))?;
-                Ok(results)
-            })?;
-            return Ok(queries.into_iter().zip(results).collect());
-        };
-        let first = transaction.steps.len();
-        let step = |statement| Queued { statement, result: None, is_query: true };
-        transaction.steps.extend(queries.into_iter().map(step));
+        let Some(transaction) = transaction.as_mut() else { return self.run_standalone(queries) };
+
+        let first_new_step = transaction.steps.len();
+        for statement in queries {
+            transaction.steps.push(Queued { statement, result: None, is_query: true });
+        }
         self.retry(|| self.flush(transaction, &[]))?;
-        let sent = transaction.steps[first..].iter();
-        Ok(sent
-            .map(|step| (step.statement.clone(), step.result.clone().unwrap_or_default()))
-            .collect())
+
+        let mut results = Vec::new();
+        for step in &transaction.steps[first_new_step..] {
+            results.push((step.statement.clone(), step.result.clone().unwrap_or_default()));
+        }
+        Ok(results)
+    }
+
+    /// Runs `queries` in a transaction of their own, which first checks the cluster's identity.
+    fn run_standalone(&self, queries: Vec<Statement>) -> Result<Vec<(Statement, Vec<Row>)>, Error> {
+        let mut statements = vec![Statement::new(layout::IDENTIFY, &[])];
+        statements.extend_from_slice(&queries);
+
+        let results = self.retry(|| {
+            let mut results = self.connection.borrow_mut().transact(&statements)?.into_iter();
+            let identity_row = results.next().unwrap_or_default().pop();
+            self.check_identity(identity_row)?;
+            Ok(results)
+        })?;
+        Ok(queries.into_iter().zip(results).collect())
+    }
+
+    /// Makes one attempt to commit `transaction`.
+    fn try_commit(&self, transaction: &mut Transaction) -> Result<(), PgError> {
+        // After a lost connection, replay the transaction. That also reveals whether an earlier
+        // attempt has committed it.
+        if !transaction.is_open {
+            self.flush(transaction, &[])?;
+        }
+        if transaction.is_committed {
+            return Ok(());
+        }
+
+        let outcome = self.flush(transaction, &self.end());
+        transaction.is_in_doubt = matches!(outcome, Err(PgError::Lost(_)));
+        outcome
     }
 }
 
@@ -203,6 +232,8 @@ impl Backend for Postgres {
         if let Some((_, rows)) = prefetched.results.iter().find(|(sent, _)| *sent == query) {
             return Ok(rows.clone());
         }
+
+        // Send the pending prefetches along. This query goes last, and the other results are kept.
         let mut queries = std::mem::take(&mut prefetched.pending);
         queries.retain(|pending| *pending != query);
         queries.push(query);
@@ -213,13 +244,18 @@ impl Backend for Postgres {
     }
 
     fn query_together(&self, queries: &[String]) -> Result<Vec<Vec<Row>>, Error> {
-        let snapshot = "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ";
-        let all =
-            [snapshot, layout::IDENTIFY].into_iter().chain(queries.iter().map(String::as_str));
-        let all: Vec<_> = all.map(|sql| Statement::new(sql, &[])).collect();
+        let mut statements = vec![
+            Statement::new("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ", &[]),
+            Statement::new(layout::IDENTIFY, &[]),
+        ];
+        statements.extend(queries.iter().map(|sql| Statement::new(sql, &[])));
+
         self.retry(|| {
-            let mut results = self.connection.borrow_mut().transact(&all)?.into_iter();
-            self.check_identity(results.nth(1).and_then(|mut rows| rows.pop()))?;
+            let mut results = self.connection.borrow_mut().transact(&statements)?.into_iter();
+            let _set_transaction = results.next();
+            let identity_row = results.next().unwrap_or_default().pop();
+            self.check_identity(identity_row)?;
+            // Leave out the result of the final `COMMIT`.
             Ok(results.take(queries.len()).collect())
         })
     }
@@ -231,7 +267,9 @@ impl Backend for Postgres {
         let mut transaction = self.transaction.borrow_mut();
         let transaction = transaction.get_or_insert_default();
         transaction.steps.push(step);
-        if transaction.steps.len() - transaction.done < MAX_STEPS {
+
+        let unsent = transaction.steps.len() - transaction.executed;
+        if unsent < MAX_STEPS {
             return Ok(());
         }
         self.retry(|| self.flush(transaction, &[]))
@@ -239,10 +277,13 @@ impl Backend for Postgres {
 
     fn execute_autocommit(&self, sql: &str, values: &[Value]) -> Result<(), Error> {
         let timeout = self.endpoint.lock_timeout.min(AUTOCOMMIT_TIMEOUT).as_millis().max(1);
-        let quick =
+        let settings =
             format!("SET LOCAL synchronous_commit = off; SET LOCAL lock_timeout = {timeout}");
-        let statements = [(quick.as_str(), &[][..]), (layout::LOCK, &[]), (sql, values)];
-        let statements = statements.map(|(sql, values)| Statement::new(sql, values));
+        let statements = [
+            Statement::new(&settings, &[]),
+            Statement::new(layout::LOCK, &[]),
+            Statement::new(sql, values),
+        ];
         self.connection.borrow_mut().transact(&statements).map(drop).map_err(store_error)
     }
 
@@ -258,8 +299,8 @@ impl Backend for Postgres {
         true
     }
 
-    fn around_bulk_load(&self) -> Option<[String; 2]> {
-        self.has_indexes.then(indexes::around_bulk_load)
+    fn around_bulk_load(&self) -> Option<BulkLoad> {
+        if self.has_indexes { Some(indexes::around_bulk_load()) } else { None }
     }
 
     fn identity(&self) -> &str {
@@ -269,30 +310,26 @@ impl Backend for Postgres {
     fn begin(&self) -> Result<(), Error> {
         self.transaction_number.set(self.transaction_number.get() + 1);
         self.transaction.replace(Some(Transaction::default()));
+
+        // Running the pending queries, even if there are none, opens the transaction on the server.
         let pending = self.prefetched.take().pending;
-        let begun = self.run_queries(pending);
-        if begun.is_err() {
-            self.transaction.replace(None);
+        match self.run_queries(pending) {
+            Ok(results) => {
+                self.prefetched.borrow_mut().results = results;
+                Ok(())
+            }
+            Err(error) => {
+                self.transaction.replace(None);
+                Err(error)
+            }
         }
-        self.prefetched.borrow_mut().results = begun?;
-        Ok(())
     }
 
     fn commit(&self, _is_durable: bool) -> Result<(), Error> {
         self.prefetched.replace(Prefetch::default());
         let Some(mut transaction) = self.transaction.take() else { return Ok(()) };
-        let outcome = self.retry(|| {
-            if !transaction.is_open {
-                self.flush(&mut transaction, &[])?;
-            }
-            if transaction.is_committed {
-                return Ok(());
-            }
-            let outcome = self.flush(&mut transaction, &self.end());
-            transaction.is_in_doubt = matches!(outcome, Err(PgError::Lost(_)));
-            outcome
-        });
-        match outcome {
+
+        match self.retry(|| self.try_commit(&mut transaction)) {
             Err(Error::Unreachable(reason)) if transaction.is_in_doubt => {
                 Err(Error::Uncertain(reason))
             }
@@ -323,7 +360,8 @@ impl Backend for Postgres {
 
     fn time(&self) -> Result<Option<u64>, Error> {
         let sql = "SELECT CAST(extract(epoch FROM clock_timestamp()) * 1000 AS BIGINT)";
-        self.query(sql, &[])?.into_iter().next().map(Row::only).transpose()
+        let Some(row) = self.query(sql, &[])?.pop() else { return Ok(None) };
+        Ok(Some(row.only()?))
     }
 }
 

@@ -100,13 +100,14 @@ pub fn resolve<'a>(name: &'a str, value: &'a str) -> Option<(&'a str, &'a str)> 
         ("client_encoding", _) if is_utf8(value) => Some((name, "UTF8")),
         // tokio-postgres has its own name for this option.
         ("keepalives_count", _) => Some(("keepalives_retries", value)),
-        _ => is_known.then_some((name, value)),
+        _ if is_known => Some((name, value)),
+        _ => None,
     }
 }
 
 /// Whether PostgreSQL accepts `encoding` as a name for UTF-8. It ignores case and punctuation.
 fn is_utf8(encoding: &str) -> bool {
-    let name = encoding.replace(|it: char| !it.is_ascii_alphanumeric(), "").to_ascii_lowercase();
+    let name = encoding.replace(|c: char| !c.is_ascii_alphanumeric(), "").to_ascii_lowercase();
     name == "utf8" || name == "unicode"
 }
 
@@ -119,30 +120,58 @@ pub fn complete(
     options: &mut ConnectionOptions,
     variable: impl Fn(&str) -> Option<String>,
 ) -> Result<(), String> {
-    let fallback_name = options.remove("fallback_application_name");
-    let mut fill = |option: &str, value: Option<String>| {
-        if let Some(value) = value.filter(|value| !value.is_empty()) {
-            options.entry(option.to_owned()).or_insert(value);
+    fill_missing(options, variable);
+
+    for option in UNSET_IF_EMPTY {
+        if options.get(option).is_some_and(String::is_empty) {
+            options.remove(option);
         }
-    };
+    }
+
+    remove_unsupported(options)
+}
+
+/// Fills in the options that the URL doesn't set. Earlier sources take precedence over later ones.
+fn fill_missing(options: &mut ConnectionOptions, variable: impl Fn(&str) -> Option<String>) {
     for (name, option) in VARIABLES {
-        fill(option, variable(name));
+        if let Some(value) = variable(name) {
+            fill(options, option, value);
+        }
     }
-    let requires_tls = variable("PGREQUIRESSL").is_some_and(|value| value.starts_with('1'));
-    fill("sslmode", requires_tls.then(|| String::from("require")));
-    fill("application_name", fallback_name);
+    if variable("PGREQUIRESSL").is_some_and(|value| value.starts_with('1')) {
+        fill(options, "sslmode", String::from("require"));
+    }
+
+    if let Some(name) = options.remove("fallback_application_name") {
+        fill(options, "application_name", name);
+    }
     // A process may have no user name. The URL or `PGUSER` must then supply one.
-    fill("user", whoami::username().ok());
-    for (option, value) in DEFAULTS {
-        fill(option, Some(value.to_owned()));
+    if let Ok(user) = whoami::username() {
+        fill(options, "user", user);
     }
-    options.retain(|option, value| !value.is_empty() || !UNSET_IF_EMPTY.contains(&option.as_str()));
-    for (option, values) in UNSUPPORTED {
-        if options.remove(option).is_some_and(|value| !values.contains(&value.as_str())) {
-            return Err(match values {
-                [] => format!("kmu doesn't support {}: remove it", name_of(option)),
-                _ => format!("kmu supports {} only as {}", name_of(option), values.join(" or ")),
-            });
+
+    for (option, value) in DEFAULTS {
+        fill(options, option, value.to_owned());
+    }
+}
+
+/// Sets `option`, unless it is already set or `value` is empty.
+fn fill(options: &mut ConnectionOptions, option: &str, value: String) {
+    if !value.is_empty() {
+        options.entry(option.to_owned()).or_insert(value);
+    }
+}
+
+/// Removes the options that kmu doesn't implement. Fails if a value isn't safe to ignore.
+fn remove_unsupported(options: &mut ConnectionOptions) -> Result<(), String> {
+    for (option, safe_values) in UNSUPPORTED {
+        let Some(value) = options.remove(option) else { continue };
+        if safe_values.is_empty() {
+            return Err(format!("kmu doesn't support {}: remove it", name_of(option)));
+        }
+        if !safe_values.contains(&value.as_str()) {
+            let choices = safe_values.join(" or ");
+            return Err(format!("kmu supports {} only as {choices}", name_of(option)));
         }
     }
     Ok(())

@@ -6,7 +6,7 @@ use tokio_postgres::Config;
 use tokio_postgres::config::Host;
 use zeroize::Zeroizing;
 
-use super::url::Url;
+use super::url::{DEFAULT_PORT, Url};
 
 /// PostgreSQL's default socket directories. In `.pgpass`, the host name `localhost` matches them.
 const SOCKET_DIRECTORIES: [&str; 2] = ["/tmp", "/var/run/postgresql"];
@@ -14,21 +14,26 @@ const SOCKET_DIRECTORIES: [&str; 2] = ["/tmp", "/var/run/postgresql"];
 /// Returns the password for `config` from the password file (`~/.pgpass` by default). Fails if the
 /// password is found in a file that other users can access.
 pub fn find(config: &Config, url: &Url) -> Result<Option<Zeroizing<String>>, String> {
-    let home = || Some(PathBuf::from(std::env::var_os("HOME")?).join(".pgpass"));
-    let Some(file) = url.password_file.clone().or_else(home) else {
+    let Some(file) = url.password_file.clone().or_else(default_file) else {
         return Ok(None);
     };
+
     // A missing or unreadable file isn't an error, because the server may not require a password.
     let Ok(text) = std::fs::read(&file).map(Zeroizing::new) else { return Ok(None) };
+
     // Lines may end with LF, CRLF or CR.
     let lines = text.split(|byte| b"\r\n".contains(byte));
     let mut lines = lines.filter_map(|line| str::from_utf8(line).ok());
     let wanted = accepted_field_values(config);
-    let found = lines.find_map(|line| password_if_matching(line, &wanted));
-    if found.is_some() && is_open_to_others(&file) {
+    let password = lines.find_map(|line| password_if_matching(line, &wanted));
+    if password.is_some() && is_open_to_others(&file) {
         return Err(format!("others may read {}: run chmod 600 on it first", file.display()));
     }
-    Ok(found)
+    Ok(password)
+}
+
+fn default_file() -> Option<PathBuf> {
+    Some(PathBuf::from(std::env::var_os("HOME")?).join(".pgpass"))
 }
 
 /// The values that match this connection in each `.pgpass` field: host, port, database and user.
@@ -36,13 +41,18 @@ fn accepted_field_values(config: &Config) -> [Vec<String>; 4] {
     let hosts = match config.get_hosts().first() {
         Some(Host::Tcp(host)) => vec![host.clone()],
         Some(Host::Unix(path)) => {
-            let is_usual = SOCKET_DIRECTORIES.iter().any(|usual| path == Path::new(usual));
-            let localhost = is_usual.then(|| String::from("localhost"));
-            localhost.into_iter().chain([path.display().to_string()]).collect()
+            let mut names = Vec::new();
+            if SOCKET_DIRECTORIES.iter().any(|directory| path == Path::new(directory)) {
+                names.push(String::from("localhost"));
+            }
+
+            names.push(path.display().to_string());
+            names
         }
         None => Vec::new(),
     };
-    let port = config.get_ports().first().copied().unwrap_or(5432);
+
+    let port = config.get_ports().first().copied().unwrap_or(DEFAULT_PORT);
     let user = config.get_user().unwrap_or_default();
     let database = config.get_dbname().unwrap_or(user);
     [hosts, vec![port.to_string()], vec![database.to_owned()], vec![user.to_owned()]]
@@ -53,26 +63,40 @@ fn password_if_matching(line: &str, wanted: &[Vec<String>; 4]) -> Option<Zeroizi
     if line.starts_with('#') {
         return None;
     }
-    let mut fields = vec![Zeroizing::new(String::new())];
-    let mut characters = line.chars();
-    while let Some(character) = characters.next() {
-        match character {
-            ':' => fields.push(Zeroizing::default()),
-            '\\' => fields.last_mut()?.push(characters.next().unwrap_or('\\')),
-            other => fields.last_mut()?.push(other),
+
+    let mut fields = split_fields(line).into_iter();
+    for accepted_values in wanted {
+        let field = fields.next()?;
+        if *field != "*" && !accepted_values.contains(&field) {
+            return None;
         }
     }
-    let fits = |(field, wanted): (&Zeroizing<String>, &Vec<String>)| {
-        **field == "*" || wanted.contains(field)
-    };
-    // A line needs four matching fields and then a password. Any further fields are ignored.
-    let is_whole = fields.len() > wanted.len() && fields.iter().zip(wanted).all(fits);
-    is_whole.then(|| fields.swap_remove(wanted.len()))
+
+    // The password comes next. Any further fields are ignored.
+    fields.next()
+}
+
+/// Splits a `.pgpass` line at its colons. A backslash escapes the next character.
+fn split_fields(line: &str) -> Vec<Zeroizing<String>> {
+    let mut fields = Vec::new();
+    let mut field = Zeroizing::new(String::new());
+    let mut characters = line.chars();
+
+    while let Some(character) = characters.next() {
+        match character {
+            ':' => fields.push(std::mem::take(&mut field)),
+            '\\' => field.push(characters.next().unwrap_or('\\')),
+            other => field.push(other),
+        }
+    }
+
+    fields.push(field);
+    fields
 }
 
 fn is_open_to_others(file: &Path) -> bool {
     use std::os::unix::fs::MetadataExt;
-    file.metadata().is_ok_and(|found| found.mode() & 0o077 != 0)
+    file.metadata().is_ok_and(|metadata| metadata.mode() & 0o077 != 0)
 }
 
 #[cfg(test)]

@@ -59,6 +59,7 @@ impl TlsOptions {
             Some("system") => Roots::System,
             Some(file) => Roots::File(file.into()),
         };
+
         let mode = match options.remove("sslmode").as_deref() {
             None if roots == Roots::System => TlsMode::VerifyFull,
             Some("disable") => TlsMode::Disable,
@@ -71,10 +72,12 @@ impl TlsOptions {
                 return Err(format!("{} must be {modes}", name_of("sslmode")));
             }
         };
+
         // Anyone can get a certificate from a public CA, so the host name must be checked, too.
         if roots == Roots::System && mode != TlsMode::VerifyFull {
             return Err(String::from("sslrootcert=system needs sslmode=verify-full"));
         }
+
         let mode = if has_tcp_host { mode } else { TlsMode::Disable };
         // `prefer` could fall back to an unencrypted connection, bypassing `sslrootcert`.
         if roots != Roots::Default && mode == TlsMode::Prefer {
@@ -83,6 +86,7 @@ impl TlsOptions {
                 name_of("sslrootcert")
             ));
         }
+
         Ok(Self {
             mode,
             roots,
@@ -102,11 +106,10 @@ fn take_switch(
     [off, on]: [&str; 2],
 ) -> Result<bool, String> {
     match options.remove(option) {
+        None => Ok(true),
+        Some(value) if value == on => Ok(true),
         Some(value) if value == off => Ok(false),
-        Some(value) if value != on => {
-            Err(format!("kmu supports {} only as {off} or {on}", name_of(option)))
-        }
-        _ => Ok(true),
+        Some(_) => Err(format!("kmu supports {} only as {off} or {on}", name_of(option))),
     }
 }
 
@@ -115,17 +118,29 @@ fn take_switch(
 fn take_versions(
     options: &mut ConnectionOptions,
 ) -> Result<Vec<&'static SupportedProtocolVersion>, String> {
-    let [min, max] = ["ssl_min_protocol_version", "ssl_max_protocol_version"];
-    let mut position = |option, default: &str| {
-        let value = options.remove(option).unwrap_or_else(|| default.to_owned());
-        let found = VERSIONS.iter().position(|(name, _)| name.eq_ignore_ascii_case(&value));
-        found.ok_or_else(|| format!("{} must be a version such as TLSv1.3", name_of(option)))
-    };
-    let range = position(min, "TLSv1.2")?..=position(max, "TLSv1.3")?;
-    let versions: Vec<_> = range.filter_map(|at| VERSIONS[at].1).collect();
+    const MIN: &str = "ssl_min_protocol_version";
+    const MAX: &str = "ssl_max_protocol_version";
+    let oldest = take_version(options, MIN, "TLSv1.2")?;
+    let newest = take_version(options, MAX, "TLSv1.3")?;
+
+    let range = VERSIONS.get(oldest..=newest).unwrap_or_default();
+    let versions: Vec<_> = range.iter().filter_map(|(_name, version)| *version).collect();
+
     if versions.is_empty() {
-        let (min, max) = (name_of(min), name_of(max));
+        let min = name_of(MIN);
+        let max = name_of(MAX);
         return Err(format!("{max} must be at least TLSv1.2, and at least {min}"));
     }
     Ok(versions)
+}
+
+/// Removes a TLS version from `options`, and returns its index in [`VERSIONS`].
+fn take_version(
+    options: &mut ConnectionOptions,
+    option: &str,
+    default: &str,
+) -> Result<usize, String> {
+    let value = options.remove(option).unwrap_or_else(|| default.to_owned());
+    let index = VERSIONS.iter().position(|(name, _)| name.eq_ignore_ascii_case(&value));
+    index.ok_or_else(|| format!("{} must be a version such as TLSv1.3", name_of(option)))
 }

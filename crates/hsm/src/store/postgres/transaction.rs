@@ -11,7 +11,7 @@ use crate::store::value::Row;
 pub(super) struct Transaction {
     pub steps: Vec<Queued>,
     /// How many of the statements in `steps` the server has executed.
-    pub done: usize,
+    pub executed: usize,
     /// Whether the transaction is open on the server.
     pub is_open: bool,
     /// Whether a commit was sent, but its result is unknown.
@@ -28,6 +28,53 @@ pub(super) struct Queued {
     pub is_query: bool,
 }
 
+/// The server's responses to a batch of statements, in order.
+struct Responses(std::vec::IntoIter<Result<Vec<Row>, PgError>>);
+
+impl Responses {
+    /// Takes the next statement's result. A missing one counts as a rollback.
+    fn read(&mut self) -> Result<Vec<Row>, PgError> {
+        self.0.next().unwrap_or(Err(PgError::RolledBack))
+    }
+}
+
+impl Transaction {
+    /// The statements that the server hasn't executed yet, followed by `end`.
+    fn unsent_statements(&self, end: &[Statement]) -> Vec<Statement> {
+        let steps = self.steps[self.executed..].iter().map(|step| &step.statement);
+        steps.chain(end).cloned().collect()
+    }
+
+    /// Checks the responses to [`Transaction::unsent_statements`], and keeps the queries' results.
+    fn record_responses(
+        &mut self,
+        mut responses: Responses,
+        end: &[Statement],
+    ) -> Result<(), PgError> {
+        for step in &mut self.steps[self.executed..] {
+            let rows = responses.read()?;
+            // A query that is sent again on a retry must return the same rows, or another
+            // transaction has changed them. Compare before looking at the next result: a later
+            // write that relied on the old rows may have failed, and its error would hide the
+            // conflict.
+            if step.result.as_ref().is_some_and(|earlier_rows| *earlier_rows != rows) {
+                return Err(PgError::Conflict);
+            }
+            if step.is_query {
+                step.result = Some(rows);
+            }
+        }
+
+        for _statement in end {
+            responses.read()?;
+        }
+
+        self.executed = self.steps.len();
+        self.is_open = end.is_empty();
+        Ok(())
+    }
+}
+
 impl Postgres {
     /// Sends the queued statements that the server hasn't executed yet, followed by `end` (the
     /// statements that commit, if any). If the transaction isn't open on the server, begins it and
@@ -37,74 +84,91 @@ impl Postgres {
         transaction: &mut Transaction,
         end: &[Statement],
     ) -> Result<(), PgError> {
-        let was_open = std::mem::take(&mut transaction.is_open);
+        // The transaction counts as closed until the server has confirmed every statement.
+        let was_open = transaction.is_open;
+        transaction.is_open = false;
+
         // If the connection has closed, the open transaction was lost with it.
         if was_open && !self.connection.borrow().is_open() {
             return Err(PgError::Lost(String::from("the server has closed the connection")));
         }
-        self.try_flush(transaction, end, was_open).inspect_err(|_| self.send_rollback())
+
+        let outcome = if was_open {
+            let responses = self.send(&transaction.unsent_statements(end));
+            transaction.record_responses(responses, end)
+        } else if transaction.is_in_doubt {
+            self.resolve_doubt(transaction, end)
+        } else {
+            self.send_from_start(transaction, end)
+        };
+
+        if outcome.is_err() {
+            self.send_rollback();
+        }
+        outcome
     }
 
-    fn try_flush(
+    /// Opens the transaction on the server, and sends all of its statements in the same round trip.
+    fn send_from_start(
         &self,
         transaction: &mut Transaction,
         end: &[Statement],
-        was_open: bool,
     ) -> Result<(), PgError> {
-        let mut statements = Vec::new();
-        if !was_open {
-            transaction.done = 0;
-            // Begin the transaction, take the write lock, and then look up which transaction this
-            // connection last committed (`changes` holds its sequence number). The lock must come
-            // before any query, because a statement sees only data that was committed before it
-            // began.
-            let last = "SELECT changes FROM writers WHERE id = ?1";
-            statements.push(self.connection.borrow().begin());
-            statements.push(Statement::new(layout::LOCK, &[]));
-            statements.push(Statement::new(last, &[self.writer_id.as_str().into()]));
-        }
-        // If the response to `COMMIT` was lost, the transaction may have committed. Don't send its
-        // statements again until the query above has shown that it didn't.
-        let is_in_doubt = !was_open && transaction.is_in_doubt;
-        if !is_in_doubt {
-            statements.extend(
-                transaction.steps[transaction.done..].iter().map(|step| step.statement.clone()),
-            );
-            statements.extend_from_slice(end);
-        }
-        let mut results = self.connection.borrow_mut().send(&statements).into_iter();
-        let mut next = || results.next().unwrap_or(Err(PgError::RolledBack));
-        if !was_open {
-            next()?;
-            self.check_identity(next()?.pop())?;
-            let last = next()?.pop().map(Row::only::<u64>);
-            transaction.is_committed =
-                matches!(last, Some(Ok(last)) if last == self.transaction_number.get());
-        }
-        if is_in_doubt {
-            transaction.is_in_doubt = false;
-            transaction.is_open = !transaction.is_committed;
-            if !transaction.is_committed {
-                return self.flush(transaction, end);
-            }
+        transaction.executed = 0;
+        let mut statements = self.opening();
+        statements.extend(transaction.unsent_statements(end));
+
+        let mut responses = self.send(&statements);
+        transaction.is_committed = self.read_opening(&mut responses)?;
+        transaction.record_responses(responses, end)
+    }
+
+    /// Finds out whether a transaction committed although the response to `COMMIT` was lost. Its
+    /// statements are sent again only if it didn't.
+    fn resolve_doubt(
+        &self,
+        transaction: &mut Transaction,
+        end: &[Statement],
+    ) -> Result<(), PgError> {
+        transaction.executed = 0;
+        let mut responses = self.send(&self.opening());
+        transaction.is_committed = self.read_opening(&mut responses)?;
+        transaction.is_in_doubt = false;
+
+        if transaction.is_committed {
+            // Release the lock that the opening statements took.
             self.send_rollback();
             return Ok(());
         }
-        for step in &mut transaction.steps[transaction.done..] {
-            let result = next()?;
-            // A query that is sent again on a retry must return the same rows, or another
-            // transaction has changed them. Compare before looking at the next result: a later
-            // write that relied on the old rows may have failed, and its error would hide the
-            // conflict.
-            if step.result.as_ref().is_some_and(|before| *before != result) {
-                return Err(PgError::Conflict);
-            }
-            step.result = step.is_query.then_some(result);
-        }
-        end.iter().try_for_each(|_| next().map(drop))?;
-        transaction.done = transaction.steps.len();
-        transaction.is_open = end.is_empty();
-        Ok(())
+
+        transaction.is_open = true;
+        self.flush(transaction, end)
+    }
+
+    /// The statements that begin a transaction, take the write lock, and look up the number of the
+    /// transaction that this connection last committed. The lock must come before any query,
+    /// because a statement sees only data that was committed before it began.
+    fn opening(&self) -> Vec<Statement> {
+        let last_commit = "SELECT changes FROM writers WHERE id = ?1";
+        vec![
+            self.connection.borrow().begin(),
+            Statement::new(layout::LOCK, &[]),
+            Statement::new(last_commit, &[self.writer_id.as_str().into()]),
+        ]
+    }
+
+    /// Checks the responses to [`Postgres::opening`], and returns whether the current transaction
+    /// has committed already.
+    fn read_opening(&self, responses: &mut Responses) -> Result<bool, PgError> {
+        let _begin = responses.read()?;
+        self.check_identity(responses.read()?.pop())?;
+
+        let Some(last_commit) = responses.read()?.pop() else { return Ok(false) };
+        Ok(last_commit.only::<u64>().is_ok_and(|number| number == self.transaction_number.get()))
+    }
+
+    fn send(&self, statements: &[Statement]) -> Responses {
+        Responses(self.connection.borrow_mut().send(statements).into_iter())
     }
 
     /// Checks that the cluster hasn't been deleted and recreated since it was opened.
@@ -126,13 +190,15 @@ impl Postgres {
     /// The statements that commit a transaction. They record its sequence number in `writers`, so
     /// that if the response is lost, we can still tell whether it committed.
     pub(super) fn end(&self) -> Vec<Statement> {
-        let number = "INSERT INTO writers (id, changes) VALUES (?1, ?2)
+        let record = "INSERT INTO writers (id, changes) VALUES (?1, ?2)
                       ON CONFLICT (id) DO UPDATE SET changes = excluded.changes, at = now()";
         let values = [self.writer_id.as_str().into(), self.transaction_number.get().into()];
-        let mut end = vec![Statement::new(number, &values)];
+        let mut end = vec![Statement::new(record, &values)];
+
+        // Once per connection, remove the rows that other connections have left behind.
         if self.transaction_number.get() == 1 {
-            let old = "DELETE FROM writers WHERE at < now() - INTERVAL '1 day'";
-            end.push(Statement::new(old, &[]));
+            let clean_up = "DELETE FROM writers WHERE at < now() - INTERVAL '1 day'";
+            end.push(Statement::new(clean_up, &[]));
         }
         end.push(Statement::new("COMMIT", &[]));
         end

@@ -22,6 +22,8 @@ const SCHEMES: [&str; 2] = ["postgresql://", "postgres://"];
 pub const FORM: &str = "a database is written as postgresql://user@host/database (if this is a \
                         directory, write ./ before its name)";
 
+pub(super) const DEFAULT_PORT: u16 = 5432;
+
 const DEFAULT_CLUSTER: &str = "main";
 
 /// The characters to percent-encode when displaying a URL.
@@ -56,20 +58,24 @@ impl Url {
         let cluster = options.remove("cluster").unwrap_or_else(|| DEFAULT_CLUSTER.to_owned());
         check_name(&cluster).map_err(|reason| format!("the URL's cluster {reason}"))?;
         let password_file = options.remove("passfile").map(PathBuf::from);
+
         if let Some(servers) = options.get_mut("target_session_attrs") {
             match servers.as_str() {
+                // tokio-postgres doesn't know this value.
                 "primary" => *servers = String::from("read-write"),
                 "any" | "read-write" | "read-only" => {}
                 _ => {
-                    let reason = "target_session_attrs is any, primary or read-write here: kmu must \
-                                  write to the server";
+                    let reason = "target_session_attrs is any, primary or read-write here: kmu \
+                                  must write to the server";
                     return Err(String::from(reason));
                 }
             }
         }
+
         let names = options.get("host").or(options.get("hostaddr")).cloned();
         let names = names.ok_or("the URL names no host, and PGHOST is not set")?;
-        let tls = TlsOptions::take(&mut options, !names.split(',').all(is_socket))?;
+        let has_tcp_host = !names.split(',').all(is_socket);
+        let tls = TlsOptions::take(&mut options, has_tcp_host)?;
         Ok(Self { hosts: hosts(&names, options, tls.mode)?, cluster, tls, password_file })
     }
 
@@ -94,26 +100,39 @@ fn hosts(
     let addresses = options.remove("hostaddr");
     let ports = options.remove("port").unwrap_or_default();
     let count = names.split(',').count();
-    let configure = |(at, name): (usize, &str)| {
+
+    let mut configs = Vec::new();
+    for (index, name) in names.split(',').enumerate() {
         options.insert(String::from("host"), name.to_owned());
-        options.insert(String::from("port"), part("port", &ports, at, count)?.to_owned());
+        options.insert(String::from("port"), part("port", &ports, index, count)?.to_owned());
         if let Some(addresses) = &addresses {
-            let address = part("hostaddr", addresses, at, count)?;
+            let address = part("hostaddr", addresses, index, count)?;
             options.insert(String::from("hostaddr"), address.to_owned());
         }
-        let text: String = options.iter().map(|(name, value)| quoted(name, value)).collect();
+
+        let text: String = options.iter().map(|(option, value)| quoted(option, value)).collect();
         let mut config: Config = text.parse().map_err(|error| super::describe(&error))?;
         if let Some(password) = &password {
             config.password(password.as_bytes());
         }
-        config.ssl_mode(match if is_socket(name) { TlsMode::Disable } else { mode } {
-            TlsMode::Disable => SslMode::Disable,
-            TlsMode::Prefer => SslMode::Prefer,
-            TlsMode::Require | TlsMode::VerifyCa | TlsMode::VerifyFull => SslMode::Require,
-        });
-        Ok(config)
-    };
-    names.split(',').enumerate().map(configure).collect()
+
+        config.ssl_mode(ssl_mode(name, mode));
+        configs.push(config);
+    }
+    Ok(configs)
+}
+
+/// Whether tokio-postgres should use TLS for `host`. The certificate is verified separately.
+fn ssl_mode(host: &str, mode: TlsMode) -> SslMode {
+    if is_socket(host) {
+        return SslMode::Disable;
+    }
+
+    match mode {
+        TlsMode::Disable => SslMode::Disable,
+        TlsMode::Prefer => SslMode::Prefer,
+        TlsMode::Require | TlsMode::VerifyCa | TlsMode::VerifyFull => SslMode::Require,
+    }
 }
 
 /// Whether `host` is a Unix socket directory. Socket connections never use TLS.
@@ -124,64 +143,105 @@ fn is_socket(host: &str) -> bool {
 /// Parses a URL into options, including the user, password, hosts, ports and database. If an option
 /// is given twice, the last value wins.
 fn options_of(text: &str) -> Result<ConnectionOptions, String> {
-    let rest = SCHEMES.iter().find_map(|scheme| text.strip_prefix(scheme));
-    let rest = rest.ok_or(FORM)?;
-    // The `user:password` part ends at the last `@` before the first `/`. A `?` doesn't end the
-    // search, because a password may contain one.
-    let end = rest.find('/').unwrap_or(rest.len());
-    let (user, rest) =
-        rest[..end].rfind('@').map_or(("", rest), |at| (&rest[..at], &rest[at + 1..]));
-    if user.contains('@') {
-        return Err(String::from("write an @ in the user name or the password as %40"));
+    let parts = UrlParts::split(text)?;
+    let (hosts, ports): (Vec<_>, Vec<_>) = parts.hosts.split(',').map(host_and_port).unzip();
+
+    let mut options = ConnectionOptions::new();
+    for (name, raw_value) in [
+        ("user", parts.user),
+        ("password", parts.password),
+        ("host", &hosts.join(",")),
+        ("port", &ports.join(",")),
+        ("dbname", parts.database),
+    ] {
+        if !raw_value.is_empty() {
+            let value = decode(raw_value)?;
+            check_separators(name, raw_value)?;
+            options.insert(name.to_owned(), value);
+        }
     }
-    let (user, password) = user.split_once(':').unwrap_or((user, ""));
-    let (endpoint, options) = rest.split_once('?').unwrap_or((rest, ""));
-    let (hosts, database) = endpoint.split_once('/').unwrap_or((endpoint, ""));
-    if database.contains('@') {
-        return Err(String::from("write a / in the user name or the password as %2F"));
+
+    add_parameters(&mut options, parts.query)?;
+    Ok(options)
+}
+
+/// The parts of `postgresql://user:password@hosts/database?query`, still percent-encoded. A missing
+/// part is empty.
+struct UrlParts<'a> {
+    user: &'a str,
+    password: &'a str,
+    hosts: &'a str,
+    database: &'a str,
+    query: &'a str,
+}
+
+impl<'a> UrlParts<'a> {
+    fn split(url: &'a str) -> Result<Self, String> {
+        let rest = SCHEMES.iter().find_map(|scheme| url.strip_prefix(scheme)).ok_or(FORM)?;
+
+        // The `user:password` part ends at the last `@` before the first `/`. A `?` doesn't end the
+        // search, because a password may contain one.
+        let first_slash = rest.find('/').unwrap_or(rest.len());
+        let (credentials, rest) = match rest[..first_slash].rfind('@') {
+            Some(at_sign) => (&rest[..at_sign], &rest[at_sign + 1..]),
+            None => ("", rest),
+        };
+        if credentials.contains('@') {
+            return Err(String::from("write an @ in the user name or the password as %40"));
+        }
+
+        let (user, password) = credentials.split_once(':').unwrap_or((credentials, ""));
+        let (endpoint, query) = rest.split_once('?').unwrap_or((rest, ""));
+        let (hosts, database) = endpoint.split_once('/').unwrap_or((endpoint, ""));
+        if database.contains('@') {
+            return Err(String::from("write a / in the user name or the password as %2F"));
+        }
+        Ok(Self { user, password, hosts, database, query })
     }
-    let (hosts, ports): (Vec<_>, Vec<_>) = hosts.split(',').map(host_and_port).unzip();
-    let (hosts, ports) = (hosts.join(","), ports.join(","));
-    let endpoint = [
-        ("user", user),
-        ("password", password),
-        ("host", &hosts),
-        ("port", &ports),
-        ("dbname", database),
-    ];
-    let endpoint = endpoint.into_iter().filter(|(_, value)| !value.is_empty());
-    let options = options.split('&').filter(|option| !option.is_empty());
-    let options = options.map(|option| option.split_once('=').unwrap_or((option, "")));
-    let decoded = |text| {
-        let decoded = percent_decode_str(text).decode_utf8();
-        decoded.map(String::from).map_err(|_| String::from("the URL is not UTF-8"))
-    };
-    let own = endpoint.clone().count();
-    let mut all = ConnectionOptions::new();
-    for (at, (name, value)) in endpoint.chain(options).enumerate() {
-        let (name, text) = (decoded(name)?, decoded(value)?);
-        let Some((option, text)) = options::resolve(&name, &text) else {
+}
+
+/// Adds the options from a URL's query string, such as `sslmode=require&cluster=test`.
+fn add_parameters(options: &mut ConnectionOptions, query: &str) -> Result<(), String> {
+    let parameters = query.split('&').filter(|parameter| !parameter.is_empty());
+    for (index, parameter) in parameters.enumerate() {
+        let (raw_name, raw_value) = parameter.split_once('=').unwrap_or((parameter, ""));
+        let name = decode(raw_name)?;
+        let decoded_value = decode(raw_value)?;
+
+        let Some((option, value)) = options::resolve(&name, &decoded_value) else {
             return Err(format!(
                 "the URL has an unknown option, number {} after the ?: see \
                  docs/guides/shared-cluster.md. Write an & in a value as %26",
-                at + 1 - own
+                index + 1
             ));
         };
-        // Reject an unescaped `=` in a value. It suggests a wrong separator, as in
-        // `user=ann;password=secret`, where the password would be displayed as part of the user
-        // name. `password` and `options` are exempt: they are never displayed, and often contain
-        // `=`.
-        if value.contains('=') && !["password", "options"].contains(&name.as_str()) {
-            return Err(format!(
-                "the URL's {name} has an =: write it as %3D, and separate options by &"
-            ));
-        }
+        check_separators(&name, raw_value)?;
+
         // JDBC URLs often combine `ssl=true` with a stricter `sslmode`, which must take precedence.
-        if name != "ssl" || !all.get(option).is_some_and(|mode| mode.starts_with("verify-")) {
-            all.insert(option.to_owned(), text.to_owned());
+        let verifies = options.get("sslmode").is_some_and(|mode| mode.starts_with("verify-"));
+        if name == "ssl" && verifies {
+            continue;
         }
+        options.insert(option.to_owned(), value.to_owned());
     }
-    Ok(all)
+    Ok(())
+}
+
+fn decode(text: &str) -> Result<String, String> {
+    let decoded = percent_decode_str(text).decode_utf8();
+    decoded.map(String::from).map_err(|_| String::from("the URL is not UTF-8"))
+}
+
+/// Rejects an unescaped `=` in a value. It suggests a wrong separator, as in
+/// `user=ann;password=secret`, where the password would be displayed as part of the user name.
+/// `password` and `options` are exempt: they are never displayed, and often contain `=`.
+fn check_separators(name: &str, raw_value: &str) -> Result<(), String> {
+    if raw_value.contains('=') && !["password", "options"].contains(&name) {
+        return Err(format!(
+            "the URL's {name} has an =: write it as %3D, and separate options by &"
+        ));
+    }
+    Ok(())
 }
 
 fn host_and_port(text: &str) -> (&str, &str) {
@@ -220,8 +280,9 @@ pub(super) fn host_name(config: &Config) -> String {
         Some(Host::Unix(path)) => path.display().to_string(),
         None => String::new(),
     };
+
     match config.get_ports().first() {
-        Some(port) if *port != 5432 => format!("{host}:{port}"),
+        Some(port) if *port != DEFAULT_PORT => format!("{host}:{port}"),
         _ => host,
     }
 }
@@ -229,16 +290,19 @@ pub(super) fn host_name(config: &Config) -> String {
 /// Omits the password.
 impl fmt::Display for Url {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let escaped = |text| utf8_percent_encode(text, RESERVED);
+        // All hosts have the same user and database.
+        let config = self.hosts.first();
+        let user = config.and_then(Config::get_user).unwrap_or_default();
+        let database = config.and_then(Config::get_dbname).unwrap_or_default();
         // Escape the slashes in a socket directory.
-        let hosts = self.hosts.iter().map(|config| host_name(config).replace('/', "%2F"));
-        let hosts: Vec<_> = hosts.collect();
-        let first = self.hosts.first();
-        let user = first.and_then(|config| config.get_user()).unwrap_or_default();
-        let database = first.and_then(|config| config.get_dbname()).unwrap_or_default();
-        let at = if user.is_empty() { "" } else { "@" };
-        let (user, database) = (escaped(user), escaped(database));
-        write!(formatter, "postgresql://{user}{at}{}/{database}", hosts.join(","))?;
+        let hosts: Vec<_> =
+            self.hosts.iter().map(|host| host_name(host).replace('/', "%2F")).collect();
+
+        formatter.write_str("postgresql://")?;
+        if !user.is_empty() {
+            write!(formatter, "{}@", utf8_percent_encode(user, RESERVED))?;
+        }
+        write!(formatter, "{}/{}", hosts.join(","), utf8_percent_encode(database, RESERVED))?;
         write!(formatter, "?cluster={}", self.cluster)
     }
 }

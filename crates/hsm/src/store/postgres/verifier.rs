@@ -8,9 +8,7 @@ use rustls::client::{
     WebPkiServerVerifier, verify_server_cert_signed_by_trust_anchor, verify_server_name,
 };
 use rustls::crypto::CryptoProvider;
-use rustls::pki_types::{
-    CertificateDer, ServerName, SignatureVerificationAlgorithm, SubjectPublicKeyInfoDer, UnixTime,
-};
+use rustls::pki_types::{CertificateDer, ServerName, SubjectPublicKeyInfoDer, UnixTime};
 use rustls::server::ParsedCertificate;
 use rustls::{CertificateError, DigitallySignedStruct, RootCertStore, SignatureScheme};
 use webpki::RawPublicKeyEntity;
@@ -38,27 +36,24 @@ impl AnyName {
         intermediates: &[CertificateDer<'_>],
         now: UnixTime,
     ) -> Result<(), rustls::Error> {
-        let current = current_version(certificate, now);
-        let mut roots = roots.iter().filter(|root| current_version(root, now).is_some());
+        let valid_roots: Vec<_> =
+            roots.iter().filter(|root| current_version(root, now).is_some()).cloned().collect();
+
         // Handle two kinds of certificate here, because webpki rejects them: a trusted self-signed
         // CA certificate, and an X.509 v1 certificate. The PostgreSQL manual's examples create
         // both.
-        if roots.clone().any(|root| root == certificate) {
+        if valid_roots.iter().any(|root| root == certificate) {
             return Ok(());
         }
-        if current == Some(Version::V1) {
-            let leads_to = |root: &CertificateDer<'_>| {
-                (0..=intermediates.len()).any(|count| {
-                    let between = intermediates[..count].iter().rev();
-                    let chain = [root].into_iter().chain(between).chain([certificate]);
-                    let chain: Vec<&[u8]> = chain.map(AsRef::as_ref).collect();
-                    chain.iter().all(|it| current_version(it, now).is_some()) && is_chain(&chain)
-                })
-            };
-            return roots.any(leads_to).then_some(()).ok_or(CertificateError::UnknownIssuer.into());
+        if current_version(certificate, now) == Some(Version::V1) {
+            if valid_roots.iter().any(|root| chains_to(root, certificate, intermediates, now)) {
+                return Ok(());
+            }
+            return Err(CertificateError::UnknownIssuer.into());
         }
+
         let mut store = RootCertStore::empty();
-        store.add_parsable_certificates(roots.cloned());
+        store.add_parsable_certificates(valid_roots);
         let algorithms = self.provider.signature_verification_algorithms.all;
         let parsed = ParsedCertificate::try_from(certificate)?;
         verify_server_cert_signed_by_trust_anchor(&parsed, &store, intermediates, now, algorithms)
@@ -72,31 +67,55 @@ impl AnyName {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, rustls::Error> {
-        let certificate = Certificate::from_der(certificate);
-        let key =
-            certificate.and_then(|it| it.tbs_certificate().subject_public_key_info().to_der());
-        let key = key.map(SubjectPublicKeyInfoDer::from).map_err(|error| other(&error))?;
-        let key = RawPublicKeyEntity::try_from(&key).map_err(|error| other(&error))?;
-        let known = self.provider.signature_verification_algorithms.mapping;
-        let fitting = known.iter().filter(|(scheme, _)| *scheme == signature.scheme);
-        let is_signed = |algorithm: &&dyn SignatureVerificationAlgorithm| {
-            key.verify_signature(*algorithm, message, signature.signature()).is_ok()
-        };
-        fitting
-            .flat_map(|(_, algorithms)| *algorithms)
-            .any(is_signed)
-            .then(HandshakeSignatureValid::assertion)
-            .ok_or_else(|| other(&"the server doesn't have the key of its certificate"))
+        let parsed = Certificate::from_der(certificate).map_err(|error| other(&error))?;
+        let key_info = parsed.tbs_certificate().subject_public_key_info();
+        let der = SubjectPublicKeyInfoDer::from(key_info.to_der().map_err(|error| other(&error))?);
+        let key = RawPublicKeyEntity::try_from(&der).map_err(|error| other(&error))?;
+
+        // One TLS signature scheme can stand for several algorithms.
+        for (scheme, algorithms) in self.provider.signature_verification_algorithms.mapping {
+            if *scheme != signature.scheme {
+                continue;
+            }
+
+            for algorithm in *algorithms {
+                if key.verify_signature(*algorithm, message, signature.signature()).is_ok() {
+                    return Ok(HandshakeSignatureValid::assertion());
+                }
+            }
+        }
+        Err(other(&"the server doesn't have the key of its certificate"))
     }
+}
+
+/// Whether `root` issued `certificate`, directly or through the first few `intermediates`. Every
+/// certificate on the way must be valid at `now`.
+fn chains_to(
+    root: &[u8],
+    certificate: &[u8],
+    intermediates: &[CertificateDer<'_>],
+    now: UnixTime,
+) -> bool {
+    (0..=intermediates.len()).any(|count| {
+        // The server sends each issuer after its subject, but `is_chain` expects the reverse.
+        let mut chain = vec![root];
+        chain.extend(intermediates[..count].iter().rev().map(CertificateDer::as_ref));
+        chain.push(certificate);
+
+        chain.iter().all(|link| current_version(link, now).is_some()) && is_chain(&chain)
+    })
 }
 
 /// Returns the certificate's X.509 version, or `None` if it is malformed or not valid at `now`.
 fn current_version(certificate: &[u8], now: UnixTime) -> Option<Version> {
     let certificate = Certificate::from_der(certificate).ok()?;
     let validity = certificate.tbs_certificate().validity();
-    let [start, end] =
-        [validity.not_before, validity.not_after].map(|time| time.to_unix_duration().as_secs());
-    (start..=end).contains(&now.as_secs()).then(|| certificate.tbs_certificate().version())
+    let start = validity.not_before.to_unix_duration().as_secs();
+    let end = validity.not_after.to_unix_duration().as_secs();
+    if !(start..=end).contains(&now.as_secs()) {
+        return None;
+    }
+    Some(certificate.tbs_certificate().version())
 }
 
 fn other(reason: &dyn ToString) -> rustls::Error {
@@ -172,11 +191,13 @@ impl ServerCertVerifier for SameName {
     ) -> Result<ServerCertVerified, rustls::Error> {
         let verified =
             self.standard.verify_server_cert(certificate, intermediates, name, ocsp_response, now);
+
         let is_root = self.roots.iter().any(|root| root == certificate);
-        if is_root
-            && matches!(&verified, Err(rustls::Error::InvalidCertificate(cause)) if is_authority(cause))
-            && current_version(certificate, now).is_some()
-        {
+        let is_rejected_as_ca = match &verified {
+            Err(rustls::Error::InvalidCertificate(cause)) => is_authority(cause),
+            _ => false,
+        };
+        if is_root && is_rejected_as_ca && current_version(certificate, now).is_some() {
             verify_server_name(&ParsedCertificate::try_from(certificate)?, name)?;
             return Ok(ServerCertVerified::assertion());
         }

@@ -70,14 +70,16 @@ impl Drop for Registered {
         if !self.is_own() {
             return;
         }
+
         let closed = handle(&self.connection);
         // SAFETY: nobody uses the field after this.
         unsafe { ManuallyDrop::drop(&mut self.connection) };
+
         // Remove just one matching entry from `OPEN`. Another thread may already have registered a
         // new connection at the address that was just freed.
         let mut open = open();
-        if let Some(at) = open.connections.iter().position(|(handle, _)| *handle == closed) {
-            open.connections.remove(at);
+        if let Some(index) = open.connections.iter().position(|(handle, _)| *handle == closed) {
+            open.connections.remove(index);
         }
     }
 }
@@ -109,11 +111,13 @@ pub fn close_inherited() -> Result<(), Error> {
              cluster: make it outside of signal handlers, or call exec() in it",
         )));
     }
+
     let process = forks::process();
     let mut open = open();
     if open.process == process {
         return Ok(());
     }
+
     open.process = process;
     GENERATION.fetch_add(1, Ordering::Relaxed);
     for (RawHandle(connection), _) in open.connections.drain(..) {
@@ -124,11 +128,13 @@ pub fn close_inherited() -> Result<(), Error> {
         unsafe {
             // Closing the last connection would checkpoint and delete the WAL, which the parent
             // still uses.
-            let keep = ffi::SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE;
-            let nowhere = null_mut::<std::ffi::c_int>();
-            if ffi::sqlite3_db_config(connection, keep, 1, nowhere) != ffi::SQLITE_OK {
+            let no_checkpoint = ffi::SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE;
+            let no_output = null_mut::<std::ffi::c_int>();
+            if ffi::sqlite3_db_config(connection, no_checkpoint, 1, no_output) != ffi::SQLITE_OK {
                 continue;
             }
+
+            // SQLite closes a connection only once its statements are finalized.
             loop {
                 let statement = ffi::sqlite3_next_stmt(connection, null_mut());
                 if statement.is_null() {

@@ -1,14 +1,16 @@
 //! Locates a SQLite database and opens connections to it.
 
+use std::cell::Cell;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 use std::time::Duration;
 
+use rusqlite::Connection;
 use rusqlite::config::DbConfig;
 
 use super::connections::{self, Registered};
-use super::files::{copy_to_memory, open};
+use super::files::{copy_to_memory, open_in_memory, open_on_disk};
 use super::wal::Wal;
 use super::{Commits, Sqlite, indexes, retry_while_locked};
 use crate::store::{Error, format, permissions};
@@ -33,6 +35,13 @@ pub struct Endpoint {
     commits: Arc<Commits>,
 }
 
+/// A connection whose tables are ready for use.
+struct Prepared {
+    connection: Connection,
+    is_writable: bool,
+    has_indexes: bool,
+}
+
 impl Endpoint {
     /// Creates an endpoint for a new in-memory database, which is discarded when its last
     /// connection closes.
@@ -40,15 +49,25 @@ impl Endpoint {
         static NUMBER: AtomicU64 = AtomicU64::new(0);
         let number = NUMBER.fetch_add(1, Ordering::Relaxed);
         let database = format!("file:/kmu-{number}?vfs=memdb").into();
-        let (changes, commits) = Default::default();
-        Self { directory: None, database, lock_timeout: MEMORY_LOCK_TIMEOUT, changes, commits }
+        Self {
+            directory: None,
+            database,
+            lock_timeout: MEMORY_LOCK_TIMEOUT,
+            changes: Arc::default(),
+            commits: Arc::default(),
+        }
     }
 
     /// Creates an endpoint for the database `file` in `directory`, without opening it.
     pub fn on_disk(directory: &Path, file: PathBuf, lock_timeout: Duration) -> Self {
         let directory = Some(directory.to_owned());
-        let (changes, commits) = Default::default();
-        Self { directory, database: file, lock_timeout, changes, commits }
+        Self {
+            directory,
+            database: file,
+            lock_timeout,
+            changes: Arc::default(),
+            commits: Arc::default(),
+        }
     }
 
     /// Whether the data persists after all connections are closed.
@@ -61,44 +80,58 @@ impl Endpoint {
         connections::close_inherited()?;
         // SQLite fails without waiting if several processes create the database at once, or while
         // the last connection is closing, so retry.
-        let (connection, is_writable, has_indexes) = retry_while_locked(self.lock_timeout, || {
-            let mut connection = open(&self.database, self.is_on_disk(), self.lock_timeout)?;
-            let is_writable = !connection.is_readonly("main")?;
-            if !is_writable && format::is_old(&connection)? {
-                connection = copy_to_memory(&connection)?;
-            }
-            format::prepare(&mut connection)?;
-            // Sorting must not need a directory for temporary files.
-            connection.pragma_update(None, "temp_store", "MEMORY")?;
-            let has_indexes = indexes::prepare(&mut connection, self.lock_timeout)?;
-            Ok((connection, is_writable, has_indexes))
-        })?;
+        let Prepared { connection, is_writable, has_indexes } =
+            retry_while_locked(self.lock_timeout, || self.open_and_prepare())?;
+
         connection.set_prepared_statement_cache_capacity(STATEMENTS);
         // Turn on the query planner stability guarantee, so that SQLite doesn't recompile
         // statements when a bound value changes. Recompiling would give the same plan, because kmu
         // gathers no statistics.
         connection.set_db_config(DbConfig::SQLITE_DBCONFIG_ENABLE_QPSG, true)?;
+
         // A read-only database has no WAL to sync.
-        let directory = self.directory.as_ref().filter(|_| is_writable);
-        let wal = directory.map(|directory| Wal::open(directory, &self.database)).transpose()?;
-        let lock_timeout = self.lock_timeout;
-        let changes = Arc::clone(&self.changes);
-        let commits = Arc::clone(&self.commits);
-        let (last_header, cached_header_number) = Default::default();
-        let file = permissions::identity(self.database.metadata()).filter(|_| self.is_on_disk());
-        let opened = Sqlite {
+        let wal = match &self.directory {
+            Some(directory) if is_writable => Some(Wal::open(directory, &self.database)?),
+            _ => None,
+        };
+
+        let file =
+            if self.is_on_disk() { permissions::identity(self.database.metadata()) } else { None };
+
+        let backend = Sqlite {
             connection: Registered::new(connection, file),
-            lock_timeout,
+            lock_timeout: self.lock_timeout,
             is_writable,
             has_indexes,
             wal,
-            commits,
-            changes,
-            last_header,
-            cached_header_number,
+            commits: Arc::clone(&self.commits),
+            changes: Arc::clone(&self.changes),
+            last_header: Cell::default(),
+            cached_header_number: Cell::default(),
         };
+
         // A program that was killed may have left a large WAL behind.
-        opened.checkpoint_long_wal();
-        Ok(opened)
+        backend.checkpoint_long_wal();
+        Ok(backend)
+    }
+
+    /// Opens the database, and creates or migrates its tables and indexes.
+    fn open_and_prepare(&self) -> Result<Prepared, Error> {
+        let mut connection = if self.is_on_disk() {
+            open_on_disk(&self.database, self.lock_timeout)?
+        } else {
+            open_in_memory(&self.database, self.lock_timeout)?
+        };
+
+        let is_writable = !connection.is_readonly("main")?;
+        if !is_writable && format::is_old(&connection)? {
+            connection = copy_to_memory(&connection)?;
+        }
+        format::prepare(&mut connection)?;
+
+        // Sorting must not need a directory for temporary files.
+        connection.pragma_update(None, "temp_store", "MEMORY")?;
+        let has_indexes = indexes::prepare(&mut connection, self.lock_timeout)?;
+        Ok(Prepared { connection, is_writable, has_indexes })
     }
 }

@@ -13,30 +13,39 @@ use crate::store::{Error, permissions};
 /// stores whole pages. Larger pages slow down writes, and smaller ones slow down searches.
 const PAGE_SIZE: u32 = 2048;
 
-/// Opens a database and configures it for concurrent access.
-pub fn open(database: &Path, on_disk: bool, lock_timeout: Duration) -> Result<Connection, Error> {
-    let flags = OpenFlags::SQLITE_OPEN_READ_WRITE | OpenFlags::SQLITE_OPEN_NO_MUTEX;
-    if !on_disk {
-        let flags = flags | OpenFlags::SQLITE_OPEN_CREATE | OpenFlags::SQLITE_OPEN_URI;
-        let connection = Connection::open_with_flags(database, flags)?;
-        connection.busy_timeout(lock_timeout)?;
-        connection.pragma_update(None, "page_size", PAGE_SIZE)?;
-        return Ok(connection);
-    }
+const READ_WRITE: OpenFlags =
+    OpenFlags::SQLITE_OPEN_READ_WRITE.union(OpenFlags::SQLITE_OPEN_NO_MUTEX);
+
+/// Opens the in-memory database at `uri`, creating it if necessary.
+pub fn open_in_memory(uri: &Path, lock_timeout: Duration) -> Result<Connection, Error> {
+    let flags = READ_WRITE | OpenFlags::SQLITE_OPEN_CREATE | OpenFlags::SQLITE_OPEN_URI;
+    let connection = Connection::open_with_flags(uri, flags)?;
+    connection.busy_timeout(lock_timeout)?;
+    connection.pragma_update(None, "page_size", PAGE_SIZE)?;
+    Ok(connection)
+}
+
+/// Opens a database file and configures it for concurrent access.
+pub fn open_on_disk(database: &Path, lock_timeout: Duration) -> Result<Connection, Error> {
     if !permissions::is_writable(database) && !has_wal(database) {
         return open_read_only(database);
     }
     // The file was already created with the right permissions, so SQLite must not create it.
-    let connection = Connection::open_with_flags(database, flags)?;
+    let connection = Connection::open_with_flags(database, READ_WRITE)?;
     connection.busy_timeout(lock_timeout)?;
     connection.pragma_update(None, "page_size", PAGE_SIZE)?;
-    let in_wal_mode = connection.pragma_update(None, "journal_mode", "WAL");
-    in_wal_mode.map_err(|error| explain_missing_wal_index(error, database))?;
+
+    connection
+        .pragma_update(None, "journal_mode", "WAL")
+        .map_err(|error| explain_missing_wal_index(error, database))?;
+
     // Checkpoint when the WAL reaches this many pages (64 MiB), and on close. A checkpoint syncs to
     // disk, so frequent ones would slow down long scripts.
     connection.pragma_update(None, "wal_autocheckpoint", 32_768)?;
+
     // Commits don't sync to disk; `Store::sync` does.
     connection.pragma_update(None, "synchronous", "NORMAL")?;
+
     // On macOS, only `F_FULLFSYNC` guarantees that data reaches the disk.
     connection.pragma_update(None, "checkpoint_fullfsync", true)?;
     connection.pragma_update(None, "secure_delete", true)?;
@@ -52,6 +61,7 @@ fn explain_missing_wal_index(error: rusqlite::Error, database: &Path) -> Error {
     if !is_missing || error.sqlite_error_code() != Some(ErrorCode::CannotOpen) {
         return error.into();
     }
+
     Error::Database(format!(
         "{} is missing and can't be created. Restore that file, or copy the directory to a \
          writable location",
@@ -75,6 +85,7 @@ fn open_read_only(database: &Path) -> Result<Connection, Error> {
             byte => uri += &format!("%{byte:02x}"),
         }
     }
+
     let flags = OpenFlags::SQLITE_OPEN_READ_ONLY
         | OpenFlags::SQLITE_OPEN_NO_MUTEX
         | OpenFlags::SQLITE_OPEN_URI;

@@ -23,6 +23,7 @@ pub fn prepare(connection: &mut Connection, lock_timeout: Duration) -> Result<bo
     if connection.is_readonly("main")? {
         return Ok(false);
     }
+
     connection.busy_timeout(lock_timeout.min(AUTOCOMMIT_TIMEOUT))?;
     // Ignore a failure to add the indexes, so that a locked database or a full disk doesn't prevent
     // reading. The next connection will try to add them again.
@@ -51,9 +52,11 @@ fn add(connection: &mut Connection) -> rusqlite::Result<()> {
             group = indexes::group_key("", SHARING),
             count_all = indexes::count_all(),
         ))?;
+
         let count = indexes::increment_group_size(SHARING);
         let uncount = indexes::decrement_group_size(SHARING);
         let recount = format!("{uncount} {count}");
+
         for (event, body) in [("insert", count), ("delete", uncount), ("update", recount)] {
             transaction.execute_batch(&format!(
                 "DROP TRIGGER IF EXISTS keys_{event};

@@ -40,8 +40,8 @@ const LONG_WAL: u64 = 2 << 20;
 /// share these counters, because a client may commit on one connection and sync on another.
 #[derive(Default)]
 struct Commits {
-    done: AtomicU64,
-    /// How many of the commits counted in `done` are known to be on disk.
+    total: AtomicU64,
+    /// How many of the commits counted in `total` are known to be on disk.
     synced: AtomicU64,
 }
 
@@ -89,20 +89,29 @@ impl Sqlite {
         let connection = self.connection.get()?;
         // Inside a transaction, assume that the files are still open. They were checked when it
         // began, and the host program doesn't regain control until it ends.
-        let is_open = !connection.is_autocommit() || self.wal.as_ref().is_none_or(Wal::is_open);
-        if is_open { Ok(connection) } else { Err(Error::Closed) }
+        let is_in_transaction = !connection.is_autocommit();
+        if !is_in_transaction
+            && let Some(wal) = &self.wal
+            && !wal.is_open()
+        {
+            return Err(Error::Closed);
+        }
+        Ok(connection)
     }
 
     /// Checkpoints a large WAL unless other processes are using it. Errors are harmless, because
     /// the changes remain in the WAL.
     fn checkpoint_long_wal(&self) {
-        let is_long = |wal: &Wal| wal.file.metadata().is_ok_and(|found| found.len() > LONG_WAL);
-        if self.wal.as_ref().is_some_and(is_long)
-            && let Ok(connection) = self.connection.get()
-            && connection.busy_timeout(Duration::ZERO).is_ok()
-        {
-            let merge = "PRAGMA wal_checkpoint(TRUNCATE)";
-            let _ = connection.query_row(merge, [], |_| Ok(()));
+        let Some(wal) = &self.wal else { return };
+        let is_long = wal.file.metadata().is_ok_and(|metadata| metadata.len() > LONG_WAL);
+        if !is_long {
+            return;
+        }
+
+        // Don't wait for other processes, and restore the usual timeout afterward.
+        let Ok(connection) = self.connection.get() else { return };
+        if connection.busy_timeout(Duration::ZERO).is_ok() {
+            let _ = connection.query_row("PRAGMA wal_checkpoint(TRUNCATE)", [], |_| Ok(()));
             let _ = connection.busy_timeout(self.lock_timeout);
         }
     }
@@ -114,9 +123,12 @@ impl Sqlite {
         self.forget();
         connection.busy_timeout(Duration::ZERO)?;
         let outcome = retry_while_locked(self.lock_timeout, || {
-            self.wal.as_ref().map_or(Ok(()), Wal::prepare_write)?;
+            if let Some(wal) = &self.wal {
+                wal.prepare_write()?;
+            }
             self.run("BEGIN IMMEDIATE")
         });
+
         connection.busy_timeout(self.lock_timeout)?;
         outcome
     }
@@ -129,9 +141,10 @@ impl Backend for Sqlite {
         let connection = self.check_open()?;
         let mut statement = connection.prepare_cached(sql)?;
         let columns = statement.column_count();
-        let mut found = statement.query(rusqlite::params_from_iter(values))?;
+        let mut cursor = statement.query(rusqlite::params_from_iter(values))?;
+
         let mut rows = Vec::new();
-        while let Some(row) = found.next()? {
+        while let Some(row) = cursor.next()? {
             let values = (0..columns).map(|column| convert_value(row.get_ref(column)?));
             rows.push(Row(values.collect::<Result<_, Error>>()?));
         }
@@ -152,6 +165,7 @@ impl Backend for Sqlite {
             let mut statement = connection.prepare_cached(sql)?;
             Ok(statement.execute(rusqlite::params_from_iter(values)).map(drop)?)
         });
+
         connection.busy_timeout(self.lock_timeout)?;
         self.count_change();
         outcome
@@ -161,18 +175,25 @@ impl Backend for Sqlite {
         if !self.is_writable {
             return Ok(None);
         }
+
         // Read the WAL index header, unless it is cached, to detect commits by other processes. An
         // in-memory database has no WAL, and other processes can't modify it.
-        if let (None, Some(wal)) = (self.cached_header_number.get(), &self.wal) {
+        if let Some(wal) = &self.wal
+            && self.cached_header_number.get().is_none()
+        {
             let connection = self.connection.get()?;
             if !wal.was_open() {
                 return Err(Error::Closed);
             }
+
             let Some(header) = wal_index::header(connection) else { return Ok(None) };
             self.cached_header_number.set(Some(self.record_header(header)));
         }
-        let header = self.cached_header_number.get().unwrap_or(0);
-        Ok(Some(u64::from(header) << 32 | u64::from(self.changes.load(Ordering::Acquire))))
+
+        // Combine both 32-bit counters, so that the version changes if either does.
+        let header_number = self.cached_header_number.get().unwrap_or(0);
+        let local_changes = self.changes.load(Ordering::Acquire);
+        Ok(Some((u64::from(header_number) << 32) | u64::from(local_changes)))
     }
 
     fn forget(&self) {
@@ -196,21 +217,25 @@ impl Backend for Sqlite {
         if !self.is_upgrading()? {
             return Ok(false);
         }
+
         self.lock()?;
         // Check again that the migration is still needed, because another process may have run it
         // while we waited for the lock.
-        let is_first = self.is_upgrading();
-        if !matches!(is_first, Ok(true)) {
+        let is_still_needed = self.is_upgrading();
+        if !matches!(is_still_needed, Ok(true)) {
             self.roll_back();
         }
-        is_first
+        is_still_needed
     }
 
     fn commit(&self, is_durable: bool) -> Result<(), Error> {
         let committed = self.run("COMMIT");
-        // Increment `done` after the commit. Otherwise, a concurrent `sync` could mark this commit
+        // Increment `total` after the commit. Otherwise, a concurrent `sync` could mark this commit
         // as flushed before it was written.
-        self.commits.done.fetch_add(is_durable.into(), Ordering::AcqRel);
+        if is_durable {
+            self.commits.total.fetch_add(1, Ordering::AcqRel);
+        }
+
         // Invalidate cached reads after the commit, because other connections could still read and
         // cache the old data until then.
         self.count_change();
@@ -233,12 +258,12 @@ impl Backend for Sqlite {
     }
 
     fn sync(&self) -> Result<(), Error> {
-        let done = self.commits.done.load(Ordering::Acquire);
-        let is_unsynced = self.commits.synced.load(Ordering::Acquire) < done;
-        if let Some(wal) = self.wal.as_ref().filter(|_| is_unsynced) {
+        let total = self.commits.total.load(Ordering::Acquire);
+        let is_unsynced = self.commits.synced.load(Ordering::Acquire) < total;
+        if is_unsynced && let Some(wal) = &self.wal {
             wal.prepare_sync()?;
             wal.sync().map_err(Error::Unsynced)?;
-            self.commits.synced.fetch_max(done, Ordering::AcqRel);
+            self.commits.synced.fetch_max(total, Ordering::AcqRel);
             self.checkpoint_long_wal();
         }
         Ok(())
@@ -250,7 +275,11 @@ impl Backend for Sqlite {
         // Closing the last connection would checkpoint and delete the WAL, which the parent still
         // uses.
         let keep_log = DbConfig::SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE;
-        if !self.connection.get().is_ok_and(|it| it.set_db_config(keep_log, true).is_ok()) {
+        let is_safe_to_drop = match self.connection.get() {
+            Ok(connection) => connection.set_db_config(keep_log, true).is_ok(),
+            Err(_) => false,
+        };
+        if !is_safe_to_drop {
             std::mem::forget(self);
         }
     }
@@ -391,8 +420,8 @@ mod tests {
         assert!(matches!(other.sync(), Err(Error::Directory { .. })));
         other.wal.as_mut().unwrap().directory = known;
         other.sync().unwrap();
-        let Commits { done, synced } = &*writer.commits;
-        assert_eq!(done.load(Ordering::Relaxed), synced.load(Ordering::Relaxed));
+        let Commits { total, synced } = &*writer.commits;
+        assert_eq!(total.load(Ordering::Relaxed), synced.load(Ordering::Relaxed));
     }
 
     /// Checks that calling `sync` after each write keeps the WAL at or below `LONG_WAL` bytes, and

@@ -14,67 +14,85 @@ use crate::store::value::{Row, Value};
 
 /// The size and modification time of the database and its WAL (if nonempty), used to detect writes.
 #[derive(PartialEq)]
-struct FileStamp([Option<(u64, SystemTime)>; 2]);
+struct FileStamp {
+    database: Option<(u64, SystemTime)>,
+    wal: Option<(u64, SystemTime)>,
+}
 
 impl FileStamp {
     fn of(database: &Path) -> Self {
-        let stamp = |file: &Path| {
-            let found = file.metadata().ok().filter(|found| found.len() > 0)?;
-            Some((found.len(), found.modified().ok()?))
-        };
-        Self([stamp(database), stamp(&wal_path(database))])
+        Self { database: size_and_time(database), wal: size_and_time(&wal_path(database)) }
     }
 
     fn has_wal(&self) -> bool {
-        self.0[1].is_some()
+        self.wal.is_some()
     }
+}
+
+/// A file's size and modification time, or `None` if it is missing or empty.
+fn size_and_time(file: &Path) -> Option<(u64, SystemTime)> {
+    let metadata = file.metadata().ok()?;
+    if metadata.len() == 0 {
+        return None;
+    }
+    Some((metadata.len(), metadata.modified().ok()?))
+}
+
+struct Opened {
+    backend: Sqlite,
+    /// The files' state when they were opened, or `None` if SQLite notices changes by itself.
+    stamp: Option<FileStamp>,
 }
 
 /// Connects, and wraps the connection in `ReadOnly` if SQLite treats the file as immutable.
 pub fn connect(endpoint: &Endpoint) -> Result<Box<dyn Backend>, Error> {
-    let (backend, stamp) = open(endpoint)?;
-    Ok(match stamp {
-        None => Box::new(backend),
-        Some(_) => {
-            Box::new(ReadOnly { endpoint: endpoint.clone(), opened: (backend, stamp).into() })
-        }
-    })
+    let opened = open(endpoint)?;
+    if opened.stamp.is_none() {
+        return Ok(Box::new(opened.backend));
+    }
+    Ok(Box::new(ReadOnly { endpoint: endpoint.clone(), opened: RefCell::new(opened) }))
 }
 
 /// Opens a connection. If SQLite treats the database file as immutable, it won't notice writes by
 /// other processes, so this also returns a `FileStamp` for detecting them.
-fn open(endpoint: &Endpoint) -> Result<(Sqlite, Option<FileStamp>), Error> {
+fn open(endpoint: &Endpoint) -> Result<Opened, Error> {
     loop {
         let before = FileStamp::of(&endpoint.database);
         let backend = endpoint.connect()?;
         let is_in_memory = backend.connection.get()?.path().is_none_or(str::is_empty);
         if backend.is_writable || is_in_memory {
-            return Ok((backend, None));
+            return Ok(Opened { backend, stamp: None });
         }
+
+        // A database with a WAL isn't opened as immutable.
         let after = FileStamp::of(&endpoint.database);
         if before.has_wal() && after.has_wal() {
-            return Ok((backend, None));
+            return Ok(Opened { backend, stamp: None });
         }
+
+        // If the files changed while they were being opened, try again.
         if before == after {
-            return Ok((backend, Some(after)));
+            return Ok(Opened { backend, stamp: Some(after) });
         }
     }
 }
 
 struct ReadOnly {
     endpoint: Endpoint,
-    opened: RefCell<(Sqlite, Option<FileStamp>)>,
+    opened: RefCell<Opened>,
 }
 
 impl Backend for ReadOnly {
     fn query(&self, sql: &str, values: &[Value]) -> Result<Vec<Row>, Error> {
         loop {
             let opened = self.opened.borrow();
-            let (backend, stamp) = &*opened;
-            let found = backend.query(sql, values);
-            if stamp.as_ref().is_none_or(|stamp| *stamp == FileStamp::of(&self.endpoint.database)) {
-                return found;
+            let result = opened.backend.query(sql, values);
+            let Some(stamp) = &opened.stamp else { return result };
+            if *stamp == FileStamp::of(&self.endpoint.database) {
+                return result;
             }
+
+            // The file has changed, so the result can't be trusted.
             drop(opened);
             self.opened.replace(open(&self.endpoint)?);
         }
@@ -95,7 +113,7 @@ impl Backend for ReadOnly {
     fn roll_back(&self) {}
 
     fn has_indexes(&self) -> bool {
-        self.opened.borrow().0.has_indexes
+        self.opened.borrow().backend.has_indexes
     }
 
     fn is_writable(&self) -> bool {

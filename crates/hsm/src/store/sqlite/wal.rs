@@ -1,6 +1,6 @@
 //! SQLite's write-ahead log, which kmu checks and syncs itself.
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::fs::File;
 use std::io;
 use std::os::unix::fs::MetadataExt;
@@ -22,18 +22,16 @@ pub struct Wal {
     /// When the descriptor was last confirmed to be open.
     checked: Cell<Option<Instant>>,
     pub directory: PathBuf,
-    directory_entry: Cell<DirectoryEntry>,
+    directory_entry: RefCell<DirectoryEntry>,
 }
 
 /// The progress of syncing the WAL file's directory entry to disk.
-#[derive(Default)]
 enum DirectoryEntry {
     /// The WAL file may be newly created, so its directory still needs an `fsync`.
     New,
     /// The directory still needs an `fsync`, and has been opened for it. It is opened before the
     /// commit, so that an error in opening it is reported before the transaction takes effect.
     Opened(File),
-    #[default]
     Synced,
 }
 
@@ -49,7 +47,7 @@ impl Wal {
             identity,
             checked: Cell::default(),
             directory,
-            directory_entry: Cell::new(DirectoryEntry::New),
+            directory_entry: RefCell::new(DirectoryEntry::New),
         })
     }
 
@@ -57,7 +55,7 @@ impl Wal {
     /// it.
     pub fn is_open(&self) -> bool {
         let is_open = permissions::identity(self.file.metadata()) == self.identity;
-        self.checked.set(is_open.then(Instant::now));
+        self.checked.set(if is_open { Some(Instant::now()) } else { None });
         is_open
     }
 
@@ -71,11 +69,12 @@ impl Wal {
     /// and that file must not have been deleted. Then calls `prepare_sync`.
     pub fn prepare_write(&self) -> Result<(), Error> {
         let metadata = self.file.metadata();
-        let is_deleted = metadata.as_ref().is_ok_and(|found| found.nlink() == 0);
+        let is_deleted = metadata.as_ref().is_ok_and(|metadata| metadata.nlink() == 0);
         if permissions::identity(metadata) != self.identity {
             self.checked.set(None);
             return Err(Error::Closed);
         }
+
         self.checked.set(Some(Instant::now()));
         // Refuse to write to a deleted WAL. SQLite would carry on, and the data would be lost when
         // this process exits.
@@ -88,26 +87,27 @@ impl Wal {
     /// Opens the directory that contains the WAL, so that [`Wal::sync`] can flush it to disk. Does
     /// nothing if the directory is already open or synced.
     pub fn prepare_sync(&self) -> Result<(), Error> {
-        self.directory_entry.set(match self.directory_entry.take() {
-            DirectoryEntry::New => match File::open(&self.directory) {
-                Ok(directory) => DirectoryEntry::Opened(directory),
-                Err(cause) => {
-                    self.directory_entry.set(DirectoryEntry::New);
-                    return Err(Error::Directory { path: self.directory.clone(), cause });
-                }
-            },
-            entry => entry,
-        });
+        let mut entry = self.directory_entry.borrow_mut();
+        if matches!(*entry, DirectoryEntry::New) {
+            let directory = File::open(&self.directory)
+                .map_err(|cause| Error::Directory { path: self.directory.clone(), cause })?;
+            *entry = DirectoryEntry::Opened(directory);
+        }
         Ok(())
     }
 
+    /// Flushes the WAL to disk, and its directory too if [`Wal::prepare_sync`] has opened that.
     pub fn sync(&self) -> io::Result<()> {
         self.file.sync_data()?;
-        if let DirectoryEntry::Opened(directory) = self.directory_entry.take() {
-            permissions::sync_directory(&directory)
-                .inspect_err(|_| self.directory_entry.set(DirectoryEntry::New))?;
+
+        let entry = self.directory_entry.replace(DirectoryEntry::Synced);
+        let DirectoryEntry::Opened(directory) = entry else { return Ok(()) };
+        let result = permissions::sync_directory(&directory);
+        if result.is_err() {
+            // Try again at the next sync.
+            self.directory_entry.replace(DirectoryEntry::New);
         }
-        Ok(())
+        result
     }
 }
 

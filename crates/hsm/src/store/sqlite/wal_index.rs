@@ -18,6 +18,7 @@ const REGION: c_int = 32_768;
 pub fn header(connection: &Connection) -> Option<Header> {
     let mut file: *mut ffi::sqlite3_file = null_mut();
     let mut region: *mut c_void = null_mut();
+
     // SAFETY: the connection is open, and `sqlite3_file_control` sets `file` to its database file.
     // `xShmMap` sets `region` to the first region of the WAL index, or to null if there is none
     // yet. Both pointers are valid until the connection is closed, and this function doesn't keep
@@ -29,9 +30,14 @@ pub fn header(connection: &Connection) -> Option<Header> {
         if ffi::sqlite3_file_control(handle, name, ffi::SQLITE_FCNTL_FILE_POINTER, target) != 0 {
             return None;
         }
+
         let methods = file.as_ref()?.pMethods.as_ref()?;
         // `xShmMap` exists only in version 2 and later of `sqlite3_io_methods`.
-        let map = methods.xShmMap.filter(|_| methods.iVersion >= 2)?;
+        if methods.iVersion < 2 {
+            return None;
+        }
+        let map = methods.xShmMap?;
+
         // The return code can be ignored: an error leaves `region` null, which is checked next.
         map(file, 0, REGION, 0, &raw mut region);
         let words = region.cast::<[AtomicU32; 12]>().as_ref()?;
