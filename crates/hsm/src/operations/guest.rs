@@ -1,7 +1,7 @@
 //! Moves session keys between a guest session (one that needs no login) and a user's session when
 //! the user logs in or out.
 
-use crate::session::logged_in::LoggedIn;
+use crate::session::keys::Persistence;
 use crate::session::{Session, keys};
 use crate::store::KeySearch;
 use crate::types::{Answer, Attribute, OpenKey};
@@ -18,25 +18,30 @@ impl Session {
             // If the login of `other` has ended, its session keys are gone and there is nothing to
             // move. If checking that login fails with an error, move the keys anyway, because they
             // exist only in memory and a logout would destroy them.
-            let has_ended = other.begin_without_fault().login_status().value == Some(None);
+            let login_status = other.begin_without_fault().login_status().into_result();
+            let has_ended = login_status.is_ok_and(|user_type| user_type.is_none());
             if has_ended || other.user().is_none() {
                 return Ok(());
             }
-            let LoggedIn { login, stores, .. } = other.logged_in()?;
-            let source = stores.session_keys_mut().change()?;
+
+            let from = other.logged_in()?;
+            let source = from.stores.session_keys_mut().change()?;
             let target = to.stores.session_keys_mut().change()?;
+
             for row in source.read().rows_of_keys(&KeySearch::default())? {
                 let OpenKey { mut key, material } =
-                    keys::open_row(&row, false, &login.cluster_key)?;
-                if !key.booleans.has(Attribute::Private) {
-                    key.owner = to.login.user;
-                    target.insert_key(&keys::to_row(
-                        &key, &material, &to.login.cluster_key, to.random,
-                    )?)?;
-                    source.delete_key(key.handle.0)?;
-                    login.signing_keys.forget(key.handle);
+                    keys::open_row(&row, Persistence::Session, &from.login.cluster_key)?;
+                if key.booleans.has(Attribute::Private) {
+                    continue;
                 }
+
+                key.owner = to.login.user;
+                let new_row = keys::to_row(&key, &material, &to.login.cluster_key, to.random)?;
+                target.insert_key(&new_row)?;
+                source.delete_key(key.handle.0)?;
+                from.login.signing_keys.forget(key.handle);
             }
+
             target.commit()?;
             Ok(source.commit()?)
         })

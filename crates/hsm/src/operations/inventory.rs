@@ -3,10 +3,11 @@
 
 use std::collections::BTreeSet;
 
-use super::certificates::identity::stored_certificate;
+use super::certificates::identity::{CLUSTER_BY_CUSTOMER, CUSTOMER_ROOT, stored_certificate};
 use super::certificates::mutual_tls::{self, TrustAnchor};
 use super::certificates::stored::{Collection, StoredCertificate};
 use super::quorum::officers::{M_VALUES_RECORD, m_values, published_m_values};
+use crate::crypto::seal::SealingKey;
 use crate::session::keys::reader::KeyReader;
 use crate::store::{Error, View};
 use crate::types::UserId;
@@ -34,40 +35,64 @@ pub enum Entry {
 /// If the database can't be read.
 pub fn read(view: &View<'_>, reader: Option<&KeyReader>) -> Result<Vec<Entry>, Error> {
     let key = reader.map(|reader| &*reader.0);
-    let unreadable = |name: &str| {
-        Ok::<_, Error>(view.blob(name)?.map(|bytes| Entry::Unreadable(name.to_owned(), bytes)))
-    };
-    let mut entries = Vec::new();
+    let users: BTreeSet<_> = view.user_rows()?.iter().map(|row| row.id).collect();
 
-    let users: BTreeSet<_> = view.user_rows()?.iter().map(|it| it.id).collect();
-    for owner in [None].into_iter().chain(users.into_iter().map(Some)) {
-        let collection = owner.map_or(Collection::Public, Collection::Private);
-        match collection.load(view, owner.and(key)) {
-            Ok(found) => entries.extend(found.all.into_iter().map(|it| Entry::Object(it, owner))),
-            Err(_) => entries.extend(unreadable(&collection.name())?),
+    let mut entries = objects(view, Collection::Public, None)?;
+    for user in users {
+        entries.extend(objects(view, Collection::Private(user), key)?);
+    }
+
+    entries.extend(quorum_values(view, key)?);
+    entries.extend(mutual_tls_settings(view)?);
+
+    for subject in [CUSTOMER_ROOT, CLUSTER_BY_CUSTOMER] {
+        if let Some(der) = view.blob(&stored_certificate(subject))? {
+            entries.push(Entry::ClusterCertificate(subject, der));
         }
-    }
-
-    let values = match key {
-        Some(key) => m_values(view, key).map(|values| values.map(|(_, value)| value)),
-        None => published_m_values(view),
-    };
-    match values.map(|values| ["user", "quorum", "cluster"].into_iter().zip(values)) {
-        Ok(values) => entries.extend(values.map(|(name, value)| Entry::QuorumValue(name, value))),
-        Err(_) => entries.extend(unreadable(M_VALUES_RECORD)?),
-    }
-
-    match mutual_tls::load(view) {
-        Ok(mutual) => {
-            entries.extend(mutual.anchors.into_iter().map(Entry::TrustAnchor));
-            entries.push(Entry::MutualTls(mutual.is_enforced));
-        }
-        Err(_) => entries.extend(unreadable(mutual_tls::RECORD)?),
-    }
-
-    for subject in [4, 8] {
-        let stored = view.blob(&stored_certificate(subject))?;
-        entries.extend(stored.map(|der| Entry::ClusterCertificate(subject, der)));
     }
     Ok(entries)
+}
+
+fn objects(
+    view: &View<'_>,
+    collection: Collection,
+    key: Option<&SealingKey>,
+) -> Result<Vec<Entry>, Error> {
+    let Ok(objects) = collection.load(view, key) else {
+        return unreadable(view, &collection.name());
+    };
+
+    let owner = match collection {
+        Collection::Public => None,
+        Collection::Private(owner) => Some(owner),
+    };
+    Ok(objects.all.into_iter().map(|object| Entry::Object(object, owner)).collect())
+}
+
+fn quorum_values(view: &View<'_>, key: Option<&SealingKey>) -> Result<Vec<Entry>, Error> {
+    let values = match key {
+        Some(key) => m_values(view, key),
+        None => published_m_values(view),
+    };
+    let Ok([user, quorum, cluster]) = values else { return unreadable(view, M_VALUES_RECORD) };
+
+    Ok(vec![
+        Entry::QuorumValue("user", user),
+        Entry::QuorumValue("quorum", quorum),
+        Entry::QuorumValue("cluster", cluster),
+    ])
+}
+
+fn mutual_tls_settings(view: &View<'_>) -> Result<Vec<Entry>, Error> {
+    let Ok(settings) = mutual_tls::load(view) else { return unreadable(view, mutual_tls::RECORD) };
+
+    let mut entries: Vec<_> = settings.anchors.into_iter().map(Entry::TrustAnchor).collect();
+    entries.push(Entry::MutualTls(settings.is_enforced));
+    Ok(entries)
+}
+
+/// Lists the record `name` as unreadable, if it exists.
+fn unreadable(view: &View<'_>, name: &str) -> Result<Vec<Entry>, Error> {
+    let Some(bytes) = view.blob(name)? else { return Ok(Vec::new()) };
+    Ok(vec![Entry::Unreadable(name.to_owned(), bytes)])
 }

@@ -29,13 +29,13 @@ pub struct Admitted<'s> {
     /// The error code that an injected fault returns after the request has taken effect.
     fault_after: Option<ReturnCode>,
     /// True once the node has confirmed that the user still exists.
-    is_known: Cell<bool>,
+    is_user_confirmed: Cell<bool>,
     pub(crate) pending_event: PendingEvent,
 }
 
 /// What a request to several nodes carries from one node to the next.
 #[derive(Default)]
-struct Common {
+struct Broadcast {
     is_sent: bool,
     /// The injected fault, unless it is limited to one node.
     fault: Option<Fault>,
@@ -45,14 +45,14 @@ impl Session {
     /// Begins a request, applying any matching fault and waiting out its delay. If the request is
     /// rejected, all of its operations fail.
     pub fn begin<'r>(&mut self, request: impl Into<RequestInfo<'r>>) -> Admitted<'_> {
-        self.begin_with(request.into(), self.recipients(), &mut Common::default())
+        self.begin_with(request.into(), self.recipients(), &mut Broadcast::default())
     }
 
     /// Begins a read that `command` follows with a second request, which makes its change.
     #[doc(hidden)]
     pub fn begin_before_change(&mut self, command: &str) -> Admitted<'_> {
         let request = RequestInfo { command, operation: Operation::Read, user: None };
-        self.begin_with(request, Recipients::BeforeChange, &mut Common::default())
+        self.begin_with(request, Recipients::BeforeChange, &mut Broadcast::default())
     }
 
     /// Fills `bytes` with random data from the session's node. Injected faults apply as they do for
@@ -73,7 +73,9 @@ impl Session {
     #[must_use]
     pub fn ping(&mut self, command: &str) -> Answer<()> {
         let request = RequestInfo { command, operation: Operation::Read, user: None };
-        Answer::local(self.begin_with(request, Recipients::ByName, &mut Common::default()).check())
+        Answer::local(
+            self.begin_with(request, Recipients::ByName, &mut Broadcast::default()).check(),
+        )
     }
 
     /// Begins the same request on several nodes, given one session per node. An injected fault
@@ -82,10 +84,14 @@ impl Session {
         sessions: &'s mut [Self],
         request: impl Into<RequestInfo<'r>>,
     ) -> Vec<Admitted<'s>> {
-        let (request, mut common) = (request.into(), Common::default());
-        let begin =
-            |session: &'s mut Self| session.begin_with(request, session.recipients(), &mut common);
-        sessions.iter_mut().map(begin).collect()
+        let request = request.into();
+        let mut broadcast = Broadcast::default();
+
+        let mut requests = Vec::new();
+        for session in sessions {
+            requests.push(session.begin_with(request, session.recipients(), &mut broadcast));
+        }
+        requests
     }
 
     pub(crate) fn coordinator(&self) -> Option<&dyn Coordinator> {
@@ -98,51 +104,79 @@ impl Session {
         if self.is_pinned { Recipients::Only } else { Recipients::First }
     }
 
-    /// Begins a request on one node.
-    ///
-    /// `common` lets a request to several nodes use the same injected fault on each. If it has
-    /// none, this takes the next matching fault from the cluster. Unless the fault is limited to
-    /// one node, it is then stored in `common` for the next call.
+    /// Begins a request on one node. `broadcast` lets a request to several nodes use the same
+    /// injected fault on each.
     fn begin_with(
         &mut self,
         request: RequestInfo<'_>,
         recipients: fn(NodeId) -> Recipients,
-        common: &mut Common,
+        broadcast: &mut Broadcast,
     ) -> Admitted<'_> {
         let nodes = self.find_nodes();
-        let user = request.user.or(self.login.as_ref().map(Login::name));
         let node = nodes.session_node();
-        let (info, recipients) = (RequestInfo { user, ..request }, recipients(node));
-        let is_new = !std::mem::replace(&mut common.is_sent, true);
-        let take = || self.cluster.take_fault(Request { info, is_new, recipients });
-        let fault = match common.fault.take().map_or_else(take, |fault| Ok(Some(fault))) {
+
+        let fault = match self.take_fault(request, recipients(node), broadcast) {
             Ok(fault) => fault,
             Err(error) => {
                 let refusal = Refusal::explained(ReturnCode::DAEMON_UNREACHABLE, error.to_string());
                 return self.admit(nodes, request.operation, Err(refusal));
             }
         };
-        let mut delay = fault.as_ref().map_or(0, |fault| fault.delay);
-        let refusal = fault.as_ref().and_then(|fault| fault.refusal(node));
+
+        let delivery = self.deliver(fault.as_ref(), node);
+        self.admit(nodes.with_fault(fault), request.operation, delivery)
+    }
+
+    /// Returns the fault that the request triggered on an earlier node, or else takes the next
+    /// matching fault from the cluster.
+    fn take_fault(
+        &self,
+        request: RequestInfo<'_>,
+        recipients: Recipients,
+        broadcast: &mut Broadcast,
+    ) -> std::io::Result<Option<Fault>> {
+        let is_new = !broadcast.is_sent;
+        broadcast.is_sent = true;
+        if broadcast.fault.is_some() {
+            return Ok(broadcast.fault.clone());
+        }
+
+        let user = request.user.or(self.login.as_ref().map(Login::name));
+        let info = RequestInfo { user, ..request };
+        let fault = self.cluster.take_fault(Request { info, is_new, recipients })?;
+
+        // The request's other nodes get the fault too, unless it is limited to one node. Clear its
+        // delay, because nodes respond in parallel and the client should wait only once.
+        if let Some(fault) = &fault
+            && fault.node.is_none()
+        {
+            broadcast.fault = Some(Fault { delay: 0, ..fault.clone() });
+        }
+        Ok(fault)
+    }
+
+    /// Simulates sending a request to `node`, by waiting out the fault's delay. Fails if the user
+    /// cancels the wait, or if the fault ends the client's sessions.
+    fn deliver(&mut self, fault: Option<&Fault>, node: NodeId) -> Outcome<()> {
+        let refusal = fault.and_then(|fault| fault.refusal(node));
+        let mut delay = fault.map_or(0, |fault| fault.delay);
         if refusal == Some((ReturnCode::IN_PROGRESS, Stop::Before)) {
             // Simulate a client that retries the busy HSM until it times out, by waiting that long.
             delay = delay.saturating_add(self.retry_limit);
         }
-        // Store the fault in `common`, so that the request's other nodes get it too. Clear its
-        // delay, because nodes respond in parallel and the client should wait only once.
-        let others = fault.clone().filter(|fault| fault.node.is_none());
-        common.fault = others.map(|fault| Fault { delay: 0, ..fault });
-        let mut waited = self.wait("the cluster's response", delay);
+
+        let wait_outcome = self.wait("the cluster's response", delay);
         if delay > 0 {
             self.cluster.synchronize_clock();
         }
+
         if let Some((code, _)) = refusal
-            && fault.as_ref().is_some_and(Fault::loses_session)
+            && fault.is_some_and(Fault::loses_session)
         {
             self.end_client_sessions();
-            waited = Err(Refusal { code, ..Reason::SessionLost.into() });
+            return Err(Refusal { code, ..Reason::SessionLost.into() });
         }
-        self.admit(nodes.with_fault(fault), request.operation, waited)
+        wait_outcome
     }
 
     /// Begins a request that bypasses fault injection, for requests that the client makes on its
@@ -152,21 +186,28 @@ impl Session {
         self.admit(nodes, Operation::Read, Ok(()))
     }
 
-    fn admit(&mut self, nodes: Nodes, operation: Operation, waited: Outcome<()>) -> Admitted<'_> {
-        let fault = nodes.fault_refusal(operation);
-        let (refusal, fault_after) = match fault {
-            _ if waited.is_err() => (waited.err(), None),
-            _ if !nodes.any_responds() => (Some(ReturnCode::DAEMON_UNREACHABLE.into()), None),
-            Some((code, Stop::Before)) => (Some(code.into()), None),
-            Some((code, Stop::After)) => (None, Some(code)),
-            None => (None, None),
-        };
+    /// Creates the request. It is rejected if its `delivery` failed, no node responds, or a fault
+    /// stops it before it takes effect.
+    fn admit(&mut self, nodes: Nodes, operation: Operation, delivery: Outcome<()>) -> Admitted<'_> {
+        let mut refusal = None;
+        let mut fault_after = None;
+        if let Err(error) = delivery {
+            refusal = Some(error);
+        } else if !nodes.any_responds() {
+            refusal = Some(ReturnCode::DAEMON_UNREACHABLE.into());
+        } else if let Some((code, stop)) = nodes.fault_refusal(operation) {
+            match stop {
+                Stop::Before => refusal = Some(code.into()),
+                Stop::After => fault_after = Some(code),
+            }
+        }
+
         Admitted {
             session: self,
             nodes,
             refusal,
             fault_after,
-            is_known: Cell::new(false),
+            is_user_confirmed: Cell::new(false),
             pending_event: PendingEvent::default(),
         }
     }
@@ -180,6 +221,7 @@ impl Session {
         self.node = nodes.session_node();
         self.forget_lost_keys(&nodes);
         self.trim_log();
+
         // Discard the rows prefetched for the previous request, because other sessions may have
         // changed them.
         self.state().forget();
@@ -204,24 +246,31 @@ impl Admitted<'_> {
     /// Checks that the request can proceed. Fails if, for example, an injected fault rejected it or
     /// no node is reachable.
     pub(crate) fn check(&self) -> Outcome<()> {
-        self.refusal.clone().map_or(Ok(()), Err)
+        match &self.refusal {
+            Some(refusal) => Err(refusal.clone()),
+            None => Ok(()),
+        }
     }
 
     /// The current login, provided that the user still exists on the session's node.
     pub(crate) fn login(&self) -> Outcome<&Login> {
         self.check()?;
         let login = self.session.login()?;
-        let node = self.nodes.session_node();
-        if !self.is_known.get() {
-            let cache = self.session.cache()?;
-            if !cache.as_ref().is_some_and(|cache| cache.has_node(node)) {
-                login.check(&self.session.state().read(), node)?;
-                if let Some(mut cache) = cache {
-                    cache.add_node(node);
-                }
-            }
-            self.is_known.set(true);
+        if self.is_user_confirmed.get() {
+            return Ok(login);
         }
+
+        let node = self.nodes.session_node();
+        let cache = self.session.cache()?;
+        let is_check_cached = cache.as_ref().is_some_and(|cache| cache.has_node(node));
+        if !is_check_cached {
+            login.check(&self.session.state().read(), node)?;
+            if let Some(mut cache) = cache {
+                cache.add_node(node);
+            }
+        }
+
+        self.is_user_confirmed.set(true);
         Ok(login)
     }
 
@@ -258,10 +307,13 @@ impl Admitted<'_> {
             Ok((_, nodes)) => nodes.clone(),
             Err(refusal) => self.nodes.refused_on(refusal.code),
         });
-        let outcome = match self.fault_after {
-            Some(code) if outcome.is_ok() => Err(code.into()),
-            _ => outcome,
-        };
+
+        // The request has taken effect, but an injected fault replaces its response.
+        if outcome.is_ok()
+            && let Some(code) = self.fault_after
+        {
+            return self.answer_lookup(Err(code.into()));
+        }
         self.answer_lookup(outcome)
     }
 
@@ -274,7 +326,8 @@ impl Admitted<'_> {
                 value: Some(value),
             },
             Err(Refusal { code, detail }) => {
-                let nodes = (!code.is_without_answer()).then(|| self.nodes.refused_on(code));
+                let nodes =
+                    if code.is_without_answer() { None } else { Some(self.nodes.refused_on(code)) };
                 Answer { status: Status { code, nodes, detail }, value: None }
             }
         }

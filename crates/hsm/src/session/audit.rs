@@ -17,7 +17,7 @@ use std::sync::atomic::Ordering;
 use crate::cluster::audit_log::Reader;
 use crate::cluster::{Cluster, locked};
 use crate::session::{Admitted, Session};
-use crate::store::{self, Store};
+use crate::store::{self, Store, View};
 use crate::types::event::{Action, Event, type_number};
 use crate::types::user::MAX_NAME_LENGTH;
 use crate::types::{Answer, Handle, LoginType, NodeStatus, Outcome, ReturnCode};
@@ -37,17 +37,23 @@ impl Cluster {
     /// # Errors
     /// When the state cannot be read or written.
     pub fn keep_audit_log(&self) -> Result<(), store::Error> {
-        let mut first = locked(&self.initial_store);
-        let Some(state) = first.as_mut().filter(|state| state.is_writable()) else { return Ok(()) };
+        let mut initial_store = locked(&self.initial_store);
+        let Some(state) = initial_store.as_mut() else { return Ok(()) };
+        if !state.is_writable() {
+            return Ok(());
+        }
+
         if !state.read().has_log()? {
             let change = match state.change() {
                 // Run without a log rather than fail. The next process will try to create it again.
                 Err(store::Error::Locked) => return Ok(()),
                 change => change?,
             };
+
             change.create_log()?;
             change.commit()?;
         }
+
         self.log.is_kept.store(true, Ordering::Relaxed);
         // This can fail while another process is writing. A later process then trims the log.
         let _ = trim(state, LIMIT);
@@ -59,23 +65,28 @@ impl Cluster {
 /// The removed events are replaced by a summary row, from which readers continue the sequence
 /// numbers.
 fn trim(state: &mut Store, limit: u32) -> Result<(), store::Error> {
-    let is_long =
-        |(first, last): (i64, i64)| last - first > i64::from(limit) + i64::from(TRIM_INTERVAL);
-    if !is_long(state.read().range_of_events()?) {
+    if last_event_to_trim(&state.read(), limit)?.is_none() {
         return Ok(());
     }
-    let change = state.change()?;
+
     // Check again under the lock: another process may have trimmed the log already.
-    let (first, end) = change.read().range_of_events()?;
-    if is_long((first, end)) {
-        let last = end - i64::from(limit);
-        let mut reader = Reader::default();
-        reader.skip_through(&change.read(), last)?;
-        let (at, removed) = reader.summary();
-        change.replace_events(last, at, &removed.encode())?;
-        change.commit_for_session()?;
+    let change = state.change()?;
+    let Some(last_id) = last_event_to_trim(&change.read(), limit)? else { return Ok(()) };
+
+    let mut reader = Reader::default();
+    reader.skip_through(&change.read(), last_id)?;
+    let (time, summary) = reader.summary();
+    change.replace_events(last_id, time, &summary.encode())?;
+    change.commit_for_session()
+}
+
+/// The ID of the newest event that [`trim`] should remove, or `None` if the log is short enough.
+fn last_event_to_trim(view: &View<'_>, limit: u32) -> Result<Option<i64>, store::Error> {
+    let (first_id, last_id) = view.range_of_events()?;
+    if last_id - first_id <= i64::from(limit) + i64::from(TRIM_INTERVAL) {
+        return Ok(None);
     }
-    Ok(())
+    Ok(Some(last_id - i64::from(limit)))
 }
 
 /// A session's audit logging state.
@@ -93,23 +104,34 @@ impl AuditSession {
     pub fn new(cluster: &Cluster) -> Result<Self, getrandom::Error> {
         let is_kept = cluster.log.is_kept.load(Ordering::Relaxed);
         // Take a 28-bit ID from the OS, so that logging doesn't affect a seeded cluster's keys.
-        let number = is_kept.then(getrandom::u32).transpose()?.map(|bits| bits >> 4);
+        let number = if is_kept { Some(getrandom::u32()? >> 4) } else { None };
         Ok(Self { number, is_companion: false })
     }
 }
 
 impl Admitted<'_> {
-    /// Prepares the audit log entry for a request that operates on existing keys or certificates.
+    /// Prepares the audit log entry for a request that operates on an existing key or certificate.
     /// The entry is written when the request commits its change or ends.
-    pub(crate) fn prepare_audit_event(&self, action: Action, keys: [Handle; 2]) {
-        self.prepare_event_with(action, keys.map(|key| key.0), "");
+    pub(crate) fn prepare_audit_event(&self, action: Action, handle: Handle) {
+        self.prepare_event_with(action, [handle.0, 0], "");
+    }
+
+    /// Prepares the audit log entry for importing or exporting `key` under `wrapping_key`.
+    pub(crate) fn prepare_transfer_event(&self, action: Action, key: Handle, wrapping_key: Handle) {
+        self.prepare_event_with(action, [key.0, wrapping_key.0], "");
+    }
+
+    /// Prepares the audit log entry for a request that creates token keys or a certificate. The
+    /// handles are filled in once they are assigned.
+    pub(crate) fn prepare_creation_event(&self, action: Action) {
+        self.prepare_event_with(action, [0; 2], "");
     }
 
     /// Prepares the audit log entry for a request that creates keys. Does nothing unless `token` is
     /// true, because session keys aren't logged.
     pub(crate) fn prepare_new_key_event(&self, action: Action, token: bool) {
         if token {
-            self.prepare_event_with(action, [0; 2], "");
+            self.prepare_creation_event(action);
         }
     }
 
@@ -160,28 +182,38 @@ impl Admitted<'_> {
 
     /// Writes the audit event for a request that only the session's node handled.
     pub(crate) fn end_event_locally<T>(&self, outcome: &Outcome<T>) {
-        let code = outcome.as_ref().map_or_else(|refusal| refusal.code, |_| ReturnCode::SUCCESS);
+        let code = match outcome {
+            Ok(_) => ReturnCode::SUCCESS,
+            Err(refusal) => refusal.code,
+        };
         self.end_event(|| vec![NodeStatus { node: self.nodes.session_node(), code }]);
     }
 
     /// Writes the pending event, unless it was already written in the request's transaction.
-    pub(super) fn end_event(&self, nodes: impl FnOnce() -> Vec<NodeStatus>) {
+    pub(super) fn end_event(&self, node_statuses: impl FnOnce() -> Vec<NodeStatus>) {
         let Some(event) = self.pending_event.event.take() else { return };
         self.session.cluster.log.written.fetch_add(1, Ordering::Relaxed);
         if self.pending_event.is_written.take() {
             return;
         }
-        let nodes = nodes();
+
+        // Write one event for each distinct return code.
+        let nodes = node_statuses();
         let mut codes: Vec<_> = nodes.iter().map(|status| status.code).collect();
         codes.sort_unstable_by_key(|code| code.0);
         codes.dedup();
-        // New keys are logged in the transaction that stores them. So a successful key creation
-        // gets this far only if the key already existed, and then there is nothing to log.
-        let is_event = |code: ReturnCode| !(code.is_success() && event.action.makes_keys());
-        for code in codes.into_iter().filter(|code| is_logged_by_hsm(*code) && is_event(*code)) {
+
+        for code in codes {
+            // New keys are logged in the transaction that stores them. So a successful key creation
+            // gets this far only if the key already existed, and then there is nothing to log.
+            let key_existed = code.is_success() && event.action.makes_keys();
+            if key_existed || !is_logged_by_hsm(code) {
+                continue;
+            }
+
             // Ignore any error from writing the event, because logging must not fail the request.
-            let event = event.answered(code, &nodes).encode();
-            let _ = self.session.state().add_event_autocommit(self.nodes.now(), &event);
+            let text = event.answered(code, &nodes).encode();
+            let _ = self.session.state().add_event_autocommit(self.nodes.now(), &text);
         }
     }
 }
@@ -189,14 +221,18 @@ impl Admitted<'_> {
 /// Replaces control characters and line separators, which could forge log lines, and truncates
 /// `name` to the maximum length of a user name.
 fn printable(name: &str) -> String {
-    let ends_line = |it: char| it.is_control() || ['\u{2028}', '\u{2029}'].contains(&it);
-    name.chars().take(MAX_NAME_LENGTH).map(|it| if ends_line(it) { '?' } else { it }).collect()
+    const LINE_SEPARATORS: [char; 2] = ['\u{2028}', '\u{2029}'];
+    name.chars()
+        .take(MAX_NAME_LENGTH)
+        .map(|c| if c.is_control() || LINE_SEPARATORS.contains(&c) { '?' } else { c })
+        .collect()
 }
 
 /// Whether an HSM would log a request with this result. Client errors, cluster errors and storage
 /// failures aren't logged.
 fn is_logged_by_hsm(code: ReturnCode) -> bool {
-    code.is_success() || (0x80..=0xff).contains(&code.0) && code != ReturnCode::STORAGE_FAILURE
+    let is_hsm_error = (0x80..=0xff).contains(&code.0) && code != ReturnCode::STORAGE_FAILURE;
+    code.is_success() || is_hsm_error
 }
 
 impl Session {
@@ -212,10 +248,12 @@ impl Session {
 
     /// Logs the end of a session whose user is still logged in.
     pub(super) fn log_end(&self) {
-        let AuditSession { number: Some(session), is_companion: false } = self.audit else {
+        if self.audit.is_companion {
             return;
-        };
+        }
+        let Some(session) = self.audit.number else { return };
         let Some(login) = &self.login else { return };
+
         let event = Event {
             action: Action::End,
             code: ReturnCode::SUCCESS,
@@ -225,6 +263,7 @@ impl Session {
             numbers: [type_number(LoginType::of(login.user_type())), 0],
             name: printable(login.name()),
         };
+
         // The session ends whether or not the log can be written.
         let _ = self.state().add_event_autocommit(self.clock().now(), &event.encode());
     }

@@ -11,9 +11,12 @@ use crate::types::{Handle, NodeId, OpenKey};
 /// The maximum number of cached keys.
 const LIMIT: usize = 256;
 
-/// The `Store::version` of the cluster's database and of the session key store, in that order. Each
-/// number changes when that store's data does.
-pub(crate) type Versions = (u64, u64);
+/// The `Store::version` of each of a session's stores, which changes when that store's data does.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) struct Versions {
+    pub state: u64,
+    pub session_keys: u64,
+}
 
 /// Cached query results, valid until the cluster's database or the session key store changes.
 #[derive(Default)]
@@ -73,8 +76,8 @@ impl ReadCache {
     /// Returns the certificate record with the base handle `start`, if it is cached. A record holds
     /// several objects, whose handles count up from `start + 1`.
     pub fn certificates(&self, start: Handle) -> Option<CertificateRecord> {
-        let (known, record) = self.certificates.as_ref()?;
-        (*known == start).then(|| Arc::clone(record))
+        let (cached_start, record) = self.certificates.as_ref()?;
+        if *cached_start == start { Some(Arc::clone(record)) } else { None }
     }
 
     /// Caches `record` under its base handle, `start`. The cache holds one certificate record at a

@@ -29,12 +29,14 @@ impl Session {
         self.with_login(session)
     }
 
+    /// Gives a new `session` this session's login and client settings.
     fn with_login(&self, mut session: Self) -> Result<Self, StartError> {
         if let Some(login) = &self.login {
             // A read-only database is migrated in memory, so each connection must repeat the
             // migration.
             session.upgrade(&login.cluster_key)?;
         }
+
         session.login = self.login.as_ref().map(Login::duplicate);
         session.losses = self.losses.clone();
         session.client = self.client;
@@ -51,14 +53,7 @@ impl Session {
     pub fn end_session_keys(&mut self, handles: &[Handle]) {
         // Ignore errors: the session key store is in memory, so they are unlikely, and logout
         // deletes any leftover keys.
-        if let Ok(change) = self.stores.session_keys_mut().change()
-            && handles.iter().all(|handle| change.delete_key(handle.0).is_ok())
-        {
-            let _ = change.commit();
-        }
-        if let Some(login) = &mut self.login {
-            handles.iter().for_each(|handle| login.signing_keys.forget(*handle));
-        }
+        let _ = self.delete_session_keys(handles);
     }
 
     /// Abandons a session inherited through `fork`, without touching the parent's connection or
@@ -67,7 +62,13 @@ impl Session {
         if let Some(state) = self.public_keys.take() {
             state.abandon();
         }
-        let Ok(nothing) = Store::in_memory() else { return std::mem::forget(self) };
-        std::mem::replace(self.stores.state_mut(), nothing).abandon();
+
+        // Swap in an empty store, so that dropping the session doesn't use the parent's connection.
+        let Ok(empty_store) = Store::in_memory() else {
+            std::mem::forget(self);
+            return;
+        };
+        let inherited_store = std::mem::replace(self.stores.state_mut(), empty_store);
+        inherited_store.abandon();
     }
 }

@@ -24,11 +24,7 @@ impl Session {
     /// user is logged in and can see them. A list that can't be read is left empty.
     #[must_use]
     pub fn completion_data(&self) -> CompletionData {
-        let visible = |user| KeyFilter {
-            visible_to: Some((user, Class::Public.number())),
-            ..KeyFilter::default()
-        };
-        let keys = self.newest_keys(visible).unwrap_or_default();
+        let keys = self.newest_keys(visible_to).unwrap_or_default();
         CompletionData { keys, users: self.user_names() }
     }
 
@@ -60,22 +56,34 @@ impl Session {
             .collect()
     }
 
+    /// Returns the logged-in crypto user's newest `MAX_KEYS` keys that match, oldest first.
     fn newest_keys(
         &self,
-        filter: fn(UserId) -> KeyFilter,
+        filter_for: fn(UserId) -> KeyFilter,
     ) -> Result<Vec<(Handle, Class, String)>, store::Error> {
         let user = match &self.login {
             Some(login) if login.user_type() == UserType::CryptoUser => login.user,
             _ => return Ok(Vec::new()),
         };
-        let filter = filter(user);
-        let mut keys = self.state().read().newest_keys(&filter, MAX_KEYS)?;
-        keys.extend(self.session_keys().read().newest_keys(&filter, MAX_KEYS)?);
-        let key =
-            |(handle, class, label)| Some((Handle(handle), Class::from_number(class)?, label));
-        let mut keys: Vec<_> = keys.into_iter().filter_map(key).collect();
+
+        let filter = filter_for(user);
+        let mut keys = Vec::new();
+        for store in [self.state(), self.session_keys()] {
+            for (handle, class, label) in store.read().newest_keys(&filter, MAX_KEYS)? {
+                if let Some(class) = Class::from_number(class) {
+                    keys.push((Handle(handle), class, label));
+                }
+            }
+        }
+
         keys.sort_by_key(|(handle, ..)| handle.serial());
-        keys.drain(..keys.len().saturating_sub(MAX_KEYS));
+        let excess = keys.len().saturating_sub(MAX_KEYS);
+        keys.drain(..excess);
         Ok(keys)
     }
+}
+
+/// Returns a filter for the keys that `user` can see, including every public key.
+fn visible_to(user: UserId) -> KeyFilter {
+    KeyFilter { visible_to: Some((user, Class::Public.number())), ..KeyFilter::default() }
 }

@@ -38,29 +38,41 @@ impl Cluster {
         let mut session = self.session()?;
         let mut key: Box<SealingKey> = Box::new(Zeroizing::new([0; KEY_LENGTH]));
         session.random.fill_bytes(key.as_mut().as_mut());
-        session.public_keys =
-            Some(std::mem::replace(session.stores.state_mut(), Store::in_memory()?));
         session.audit = AuditSession::default();
-        let change = session.stores.state_mut().change()?;
-        change.put_user(&UserRow {
-            id: GUEST,
-            node: None,
-            name: String::new(),
-            user_type: UserType::CryptoUser.number(),
-            login_failures: 0,
-            memory: 0,
-            passes: 0,
-            salt: Vec::new(),
-            // A dummy value that no password decrypts. It makes the row look like a real user's.
-            sealed: vec![0],
-            quorum_key: None,
-            second_factor: false,
-        })?;
+
+        // The guest works in an in-memory cluster of its own, and uses the real one only to read
+        // public keys.
+        let real_cluster = std::mem::replace(session.stores.state_mut(), Store::in_memory()?);
+        session.public_keys = Some(real_cluster);
+
+        // Use up the handle with `LAST_SERIAL`, so that the guest's handles continue from there.
         let mut allocator = HandleAllocator::new(&[Handle::new(0, LAST_SERIAL)]);
         allocator.take(0);
+
+        let change = session.stores.state_mut().change()?;
+        change.put_user(&guest_user())?;
         allocator.save(&change, &MacKey::new(&key))?;
         change.commit()?;
+
         session.login = Some(Login::new(GUEST, UserType::CryptoUser, String::new(), key));
         Ok(session)
+    }
+}
+
+/// The row of the only user in a guest's in-memory cluster.
+fn guest_user() -> UserRow {
+    UserRow {
+        id: GUEST,
+        node: None,
+        name: String::new(),
+        user_type: UserType::CryptoUser.number(),
+        login_failures: 0,
+        memory: 0,
+        passes: 0,
+        salt: Vec::new(),
+        // A dummy value that no password decrypts. It makes the row look like a real user's.
+        sealed: vec![0],
+        quorum_key: None,
+        second_factor: false,
     }
 }

@@ -38,7 +38,10 @@ impl Session {
     /// Returns the current login, unless an injected fault has ended the session. Use this outside
     /// a request, because a fault may not clear the login until the session's next request begins.
     pub(super) fn login_unless_lost(&self) -> Outcome<&Login> {
-        require(self.login.as_ref().filter(|_| !self.is_lost()))
+        if self.is_lost() {
+            return Err(ReturnCode::NOT_LOGGED_IN.into());
+        }
+        self.login()
     }
 
     /// Mutably borrows the current login, the stores and the random generator, for an operation

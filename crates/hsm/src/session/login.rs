@@ -43,11 +43,16 @@ impl Login {
         name: String,
         cluster_key: Box<SealingKey>,
     ) -> Self {
-        let signing_keys = SigningKeys::default();
-        let cache = RefCell::default();
-        let user_type = Cell::new(user_type);
-        let (session, all_sessions) = (None, Arc::default());
-        Self { user, user_type, name, cluster_key, session, all_sessions, signing_keys, cache }
+        Self {
+            user,
+            user_type: Cell::new(user_type),
+            name,
+            cluster_key,
+            session: None,
+            all_sessions: Arc::default(),
+            signing_keys: SigningKeys::default(),
+            cache: RefCell::default(),
+        }
     }
 
     /// The user's current role, which can change while the user is logged in.
@@ -68,11 +73,11 @@ impl Login {
     /// Checks that the user still exists on `node`, because officers can delete users at any time.
     /// Also detects that another session has promoted the PRECO to a CO.
     pub fn check(&self, view: &View<'_>, node: NodeId) -> Outcome<()> {
-        let found = view.type_of_user(node, self.user)?.ok_or(ReturnCode::NOT_LOGGED_IN)?;
+        let stored_type = view.type_of_user(node, self.user)?.ok_or(ReturnCode::NOT_LOGGED_IN)?;
         // The role in the database is read without an integrity check, so it may have been tampered
         // with. Copy it to this login only for the one legitimate role change, from PRECO to CO.
-        if (self.user_type(), UserType::from_number(found))
-            == (UserType::PrecryptoOfficer, Some(UserType::CryptoOfficer))
+        if self.user_type() == UserType::PrecryptoOfficer
+            && UserType::from_number(stored_type) == Some(UserType::CryptoOfficer)
         {
             self.set_user_type(UserType::CryptoOfficer);
         }
@@ -92,7 +97,8 @@ impl Login {
 
     /// Copies the login for another session, with empty caches.
     pub fn duplicate(&self) -> Self {
-        let (name, cluster_key) = (self.name.clone(), self.cluster_key.clone());
+        let name = self.name.clone();
+        let cluster_key = self.cluster_key.clone();
         let all_sessions = Arc::clone(&self.all_sessions);
         Self { all_sessions, ..Self::new(self.user, self.user_type(), name, cluster_key) }
     }
@@ -130,6 +136,13 @@ pub struct Attempt<'a> {
     pub factor: Option<(&'a [u8], &'a [u8])>,
 }
 
+/// The result of checking a password.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Password {
+    Correct,
+    Wrong,
+}
+
 impl Session {
     /// Checks a user's password and second factor, and returns the login along with all user rows.
     /// Also authenticates requests made on behalf of a user who isn't logged in.
@@ -157,60 +170,79 @@ impl Session {
         password: &str,
         is_repeated: bool,
     ) -> Outcome<(Login, Vec<UserRow>)> {
-        let unknown = self.nodes().settings().firmware.unknown_user();
+        let unknown_user = self.nodes().settings().firmware.unknown_user();
         let node = self.nodes().session_node();
         let list = users::list(&self.state().read())?;
-        let mut known = users::intact_rows(&list, node)?.into_iter();
-        let user = known.find(|row| users::is_named(row, login_type, name)).ok_or(unknown)?;
-        let user_type = users::user_type(&user).ok_or(unknown)?;
+        let user = users::intact_rows(&list, node)?
+            .into_iter()
+            .find(|row| users::is_named(row, login_type, name))
+            .ok_or(unknown_user)?;
+        let user_type = users::user_type(&user).ok_or(unknown_user)?;
         if user.login_failures >= MAX_LOGIN_FAILURES {
             return Err(Reason::AccountLocked(user.name).into());
         }
+
         // A password of invalid length doesn't count toward lockout. It is often just empty,
         // because an environment variable wasn't set.
         if !PASSWORD_LENGTH.contains(&password.len()) {
             return Err(ReturnCode::LOGIN_FAILURE.into());
         }
-        let opened = users::open_slot(&user, password)?;
-        // Don't count a wrong password toward lockout if it contains a line break. Nobody can have
-        // typed it, and CI secrets often end in a stray newline.
-        if opened.is_none() && password.contains(['\n', '\r']) {
-            let detail = String::from("the password is wrong: it has a line end");
-            return Err(Refusal::explained(ReturnCode::LOGIN_FAILURE, detail));
-        }
-        if opened.is_some() || !is_repeated {
-            self.count_login(&user, opened.is_some())?;
-        }
-        let cluster_key = opened.ok_or(ReturnCode::LOGIN_FAILURE)?;
+
+        let Some(cluster_key) = users::open_slot(&user, password)? else {
+            // Don't count a wrong password toward lockout if it contains a line break. Nobody can
+            // have typed it, and CI secrets often end in a stray newline.
+            if password.contains(['\n', '\r']) {
+                let detail = String::from("the password is wrong: it has a line end");
+                return Err(Refusal::explained(ReturnCode::LOGIN_FAILURE, detail));
+            }
+            if !is_repeated {
+                self.count_login(&user, Password::Wrong)?;
+            }
+            return Err(ReturnCode::LOGIN_FAILURE.into());
+        };
+        self.count_login(&user, Password::Correct)?;
+
         users::check(&list, &cluster_key)?;
         self.upgrade(&cluster_key)?;
         let login = Login::new(user.id, user_type, user.name, cluster_key);
         Ok((login, list.rows))
     }
 
-    /// Increments the user's failed login count, or resets it on `success`. The count is reread
+    /// Increments the user's failed login count, or resets it on success. The count is reread
     /// under the database lock, so that concurrent attempts all add up. Fails if they have locked
     /// the account in the meantime.
     ///
     /// Does nothing if the database is read-only, so wrong passwords can't lock an account there.
-    fn count_login(&mut self, user: &UserRow, success: bool) -> Outcome<()> {
-        let failures = |rows: Vec<UserRow>| {
-            rows.into_iter().find(|row| row.id == user.id).map_or(0, |row| row.login_failures)
-        };
+    fn count_login(&mut self, user: &UserRow, password: Password) -> Outcome<()> {
         // A successful login has nothing to reset if the failure count is already 0. Reread the
         // count, because other attempts may have failed while this password was being hashed.
-        if success && failures(self.state().read().users()?) == 0 || !self.state().is_writable() {
+        if password == Password::Correct && login_failures(&self.state().read(), user.id)? == 0 {
             return Ok(());
         }
+        if !self.state().is_writable() {
+            return Ok(());
+        }
+
         let change = self.stores.state_mut().change()?;
-        let failures = failures(change.read().users()?);
+        let failures = login_failures(&change.read(), user.id)?;
         if failures >= MAX_LOGIN_FAILURES {
             return Err(Reason::AccountLocked(user.name.clone()).into());
         }
-        change.set_login_failures(user.id, if success { 0 } else { failures + 1 })?;
+
+        let new_count = match password {
+            Password::Correct => 0,
+            Password::Wrong => failures + 1,
+        };
+        change.set_login_failures(user.id, new_count)?;
         change.commit()?;
         Ok(())
     }
+}
+
+/// Reads a user's failed login count, which is 0 if the user doesn't exist.
+fn login_failures(view: &View<'_>, user: UserId) -> Outcome<u32> {
+    let row = view.users()?.into_iter().find(|row| row.id == user);
+    Ok(row.map_or(0, |row| row.login_failures))
 }
 
 /// Verifies the user's second factor, if one is required. An account can differ between nodes, so a
@@ -221,10 +253,12 @@ fn check_factor(
     node: NodeId,
     factor: Option<(&[u8], &[u8])>,
 ) -> Outcome<()> {
-    let versions = [None, Some(node)].map(|node| store::known_to(users, node)).concat();
+    let mut versions = store::known_to(users, None);
+    versions.extend(store::known_to(users, Some(node)));
     let Some(user) = versions.iter().find(|row| row.id == login.user && row.second_factor) else {
         return Ok(());
     };
+
     let key = users::quorum_key(user, &login.cluster_key)?;
     if factor.is_some_and(|(message, signature)| key.verifies(message, signature)) {
         return Ok(());

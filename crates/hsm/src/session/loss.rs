@@ -44,10 +44,14 @@ impl Session {
     /// Logs the user out if an injected fault has ended the client's sessions since the last check.
     pub(super) fn log_out_if_session_lost(&mut self) {
         let losses = self.losses();
-        let is_new = std::mem::replace(&mut self.losses.noticed, losses) != losses;
+        if self.losses.noticed == losses {
+            return;
+        }
+        self.losses.noticed = losses;
+
         // Don't log out a session from `guest_session`. It has no password, so it couldn't restore
         // its dummy login.
-        if is_new && self.login.as_ref().is_some_and(|login| login.user != GUEST) {
+        if self.login.as_ref().is_some_and(|login| login.user != GUEST) {
             self.log_end();
             // Ignore errors, because `end_login` logs the user out even if its cleanup fails.
             let _ = self.end_login();

@@ -12,7 +12,7 @@ pub(crate) mod keys;
 pub(crate) mod logged_in;
 pub(crate) mod login;
 mod loss;
-mod own_keys;
+pub(crate) mod own_keys;
 mod pending_event;
 pub(crate) mod permit;
 mod progress;
@@ -36,11 +36,11 @@ use crate::crypto::engine::Engine;
 use crate::crypto::random::{self, Random};
 use crate::store::{self, Store};
 use crate::types::{
-    Answer, ClientSdk, Clock, FipsState, HsmType, Key, KeyId, Milliseconds, NodeId, ReturnCode,
-    Status, UserType,
+    ClientSdk, Clock, FipsState, HsmType, Key, KeyId, Milliseconds, NodeId, ReturnCode, Status,
+    UserType,
 };
 use audit::AuditSession;
-use cache::ReadCache;
+use cache::{ReadCache, Versions};
 use login::Login;
 use loss::LossCount;
 use reserve::Reserve;
@@ -206,8 +206,10 @@ impl Session {
     /// The error status that every request would get now, or `None` if any node is responding.
     #[must_use]
     pub fn unreachable(&self) -> Option<Status> {
-        let lost = || Answer::<()>::local(Err(ReturnCode::DAEMON_UNREACHABLE.into())).status;
-        (!self.nodes().any_responds()).then(lost)
+        if self.nodes().any_responds() {
+            return None;
+        }
+        Some(Status::local(ReturnCode::DAEMON_UNREACHABLE))
     }
 
     /// The time until all nodes are synchronized, if the cluster doesn't change meanwhile.
@@ -231,6 +233,7 @@ impl Session {
         if let Some(login) = &mut self.login {
             login.forget_keys();
         }
+
         // Don't rekey a seeded generator: its output isn't secret, and must be reproducible.
         if !self.cluster.is_seeded() {
             random::erase_past(&mut self.random);
@@ -266,9 +269,13 @@ impl Session {
         &self,
         keys: impl IntoIterator<Item = &'k Key>,
     ) -> Result<bool, store::Error> {
+        if !self.allows_same_ids {
+            return Ok(true);
+        }
+
         // Keys without an ID can't conflict, so skip the HSM type query for them.
         let has_id = keys.into_iter().any(|key| key.id != KeyId::default());
-        Ok(!self.allows_same_ids || has_id && hsm_type::is_hsm1(&self.state().read())?)
+        Ok(has_id && hsm_type::is_hsm1(&self.state().read())?)
     }
 
     pub(crate) fn set_allows_same_ids(&mut self, is_allowed: bool) {
@@ -279,11 +286,11 @@ impl Session {
     /// is logged in, or the database can't report changes.
     pub(crate) fn cache(&self) -> Result<Option<RefMut<'_, ReadCache>>, store::Error> {
         let Some(login) = &self.login else { return Ok(None) };
-        let Some(versions) = self.state().version()?.zip(self.session_keys().version()?) else {
-            return Ok(None);
-        };
+        let Some(state) = self.state().version()? else { return Ok(None) };
+        let Some(session_keys) = self.session_keys().version()? else { return Ok(None) };
+
         let mut cache = login.cache.borrow_mut();
-        cache.invalidate_if_changed(versions);
+        cache.invalidate_if_changed(Versions { state, session_keys });
         Ok(Some(cache))
     }
 

@@ -2,11 +2,10 @@
 //! This bypasses the emulated HSM, so it triggers no injected fault, writes no audit event and uses
 //! no randomness.
 
-use crate::cluster::nodes::KeyPlacement;
 use crate::session::Session;
-use crate::session::keys::open_row;
+use crate::session::keys::{Persistence, open_row, placement};
 use crate::store::{KeyFilter, KeyIndex, KeySearch};
-use crate::types::{Answer, Handle, Key, Outcome, ReturnCode, UserId, UserType};
+use crate::types::{Answer, Key, Outcome, ReturnCode, UserId, UserType};
 
 /// A key that a user owns, or that is shared with the user.
 #[derive(Clone, Debug)]
@@ -31,25 +30,29 @@ impl Session {
     fn read_own_keys(&self, label: Option<&str>) -> Outcome<Vec<OwnKey>> {
         let login = self.login_unless_lost()?;
         let nodes = self.nodes();
+
         // Discard the rows prefetched for the previous request, which may be stale.
         self.state().forget();
         login.check(&self.state().read(), nodes.session_node())?;
         if login.user_type() != UserType::CryptoUser {
             return Err(ReturnCode::INVALID_USER_TYPE.into());
         }
+
         let filter = KeyFilter { label: label.map(str::to_owned), ..owned_or_shared(login.user) };
         let mut keys = Vec::new();
-        for (store, token) in [(self.session_keys(), false), (self.state(), true)] {
-            for row in store.read().rows_of_keys(&KeySearch::from(&filter))? {
-                let (handle, created) = (Handle(row.index.handle), row.index.created);
+        for persistence in [Persistence::Session, Persistence::Token] {
+            for row in self.store(persistence).read().rows_of_keys(&KeySearch::from(&filter))? {
                 // A session key doesn't survive the loss of its node, but its row stays in the
                 // store until the next request. Leave such keys out.
-                if token || !nodes.have_lost(KeyPlacement { handle, token, created }) {
-                    let key = open_row(&row, token, &login.cluster_key).ok().map(|open| open.key);
-                    keys.push(OwnKey { index: row.index, key });
+                if !persistence.is_token() && nodes.have_lost(placement(&row.index, persistence)) {
+                    continue;
                 }
+
+                let key = open_row(&row, persistence, &login.cluster_key).ok().map(|open| open.key);
+                keys.push(OwnKey { index: row.index, key });
             }
         }
+
         keys.sort_by_key(|key| (key.index.serial, key.index.handle));
         Ok(keys)
     }
@@ -57,7 +60,7 @@ impl Session {
 
 /// Returns a filter for the keys that `user` owns or that are shared with `user`. Another user's
 /// public key doesn't match unless it is shared.
-pub(super) fn owned_or_shared(user: UserId) -> KeyFilter {
+pub(crate) fn owned_or_shared(user: UserId) -> KeyFilter {
     const NO_CLASS: u8 = 0;
     KeyFilter { visible_to: Some((user, NO_CLASS)), ..KeyFilter::default() }
 }

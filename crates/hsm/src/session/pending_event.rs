@@ -4,7 +4,7 @@ use std::cell::{Cell, RefCell};
 
 use crate::store::Change;
 use crate::types::event::Event;
-use crate::types::{Handle, Milliseconds, NodeStatus, Outcome, ReturnCode};
+use crate::types::{Handle, Key, Milliseconds, NodeStatus, Outcome, ReturnCode};
 
 #[derive(Default)]
 pub(crate) struct PendingEvent {
@@ -29,17 +29,28 @@ impl PendingEvent {
         Ok(())
     }
 
-    /// Fills in the pending audit event's key handles, once the new keys have them. `keys` holds
-    /// `(handle, is_token_key)` pairs, and a session key is recorded as 0. For a key pair, pass the
-    /// public key first.
-    pub fn set_key_handles(&self, keys: &[(Handle, bool)]) {
+    /// Fills in the event's handles, once the new keys have them. A session key is recorded as 0.
+    /// For a key pair, pass the public key first.
+    pub fn set_new_keys(&self, keys: &[Key]) {
+        let logged_handle = |key: &Key| if key.token { key.handle } else { Handle(0) };
+        match keys {
+            [public, private] => self.set_handles(logged_handle(private), logged_handle(public)),
+            [key] => self.set_handle(logged_handle(key)),
+            _ => {}
+        }
+    }
+
+    /// Sets the first of the event's two handle fields.
+    pub fn set_handle(&self, handle: Handle) {
         if let Some(event) = &mut *self.event.borrow_mut() {
-            let number = |(handle, token): &(Handle, bool)| if *token { handle.0 } else { 0 };
-            match keys {
-                [public, private] => event.numbers = [number(private), number(public)],
-                [key] => event.numbers[0] = number(key),
-                _ => {}
-            }
+            event.numbers[0] = handle.0;
+        }
+    }
+
+    /// Sets both of the event's handle fields.
+    pub fn set_handles(&self, first: Handle, second: Handle) {
+        if let Some(event) = &mut *self.event.borrow_mut() {
+            event.numbers = [first.0, second.0];
         }
     }
 

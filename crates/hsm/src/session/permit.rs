@@ -36,14 +36,55 @@ struct Requirement {
     users: Vec<UserId>,
 }
 
+impl Requirement {
+    /// Whether `token` was issued for this operation and key.
+    fn matches(&self, token: &Token) -> bool {
+        token.service == self.service && token.key == self.key
+    }
+
+    /// Counts the token's approvals, ignoring those of users who are no longer in the quorum.
+    fn count_approvals(&self, stored: &StoredToken) -> usize {
+        stored.approvers.iter().filter(|user| self.users.contains(user)).count()
+    }
+
+    /// Chooses the token to use on `node`, because a user may have several. Fails unless one of
+    /// them is unexpired and has enough approvals.
+    fn choose_token<'t>(
+        &self,
+        tokens: &'t [StoredToken],
+        node: NodeId,
+        now: Milliseconds,
+    ) -> Outcome<&'t StoredToken> {
+        // Prefer an unexpired token, and then the one with the most approvals.
+        let best = tokens
+            .iter()
+            .filter(|stored| stored.token.is_valid_on(node))
+            .max_by_key(|stored| (stored.token.time_left(now) > 0, self.count_approvals(stored)))
+            .ok_or(ReturnCode::QUORUM_NOT_MET)?;
+        if best.token.time_left(now) == 0 {
+            return Err(ReturnCode::TOKEN_TIMED_OUT.into());
+        }
+
+        let given = self.count_approvals(best);
+        if given < usize::from(self.m_value) {
+            return Err(Reason::TooFewApprovals { given, needed: self.m_value }.into());
+        }
+        Ok(best)
+    }
+}
+
 impl QuorumPermit {
     /// Adds a requirement for using `key` with `service`, if that needs quorum approval.
     pub(crate) fn require(&mut self, key: &Key, service: Service) {
-        let wanted = (service, key.handle);
-        let is_listed =
-            self.needed.iter().any(|required| (required.service, required.key) == wanted);
         let m_value = self.client.m_value(key, service);
-        if m_value > 1 && !is_listed && !self.redeemed.contains(&wanted) {
+        if m_value <= 1 {
+            return;
+        }
+
+        let is_listed =
+            self.needed.iter().any(|needed| needed.service == service && needed.key == key.handle);
+        let is_redeemed = self.redeemed.contains(&(service, key.handle));
+        if !is_listed && !is_redeemed {
             let users = tokens::users_of(key);
             self.needed.push(Requirement { service, key: key.handle, m_value, users });
         }
@@ -70,40 +111,23 @@ impl QuorumPermit {
         login: &Login,
         now: Milliseconds,
     ) -> Outcome<()> {
-        for required in std::mem::take(&mut self.needed) {
-            let tokens = tokens::load(&change.read(), &login.cluster_key)?;
-            let candidates = tokens.iter().filter(|stored| {
-                let Token { service, key, requester, .. } = stored.token;
-                (service, key, requester) == (required.service, required.key, login.user)
-                    && stored.token.is_valid_on(self.node)
+        for requirement in std::mem::take(&mut self.needed) {
+            let mut tokens = tokens::load(&change.read(), &login.cluster_key)?;
+            tokens.retain(|stored| {
+                stored.token.requester == login.user && requirement.matches(&stored.token)
             });
-            // A user may have several tokens. Use a valid one with the most approvals.
-            let approvals = |stored: &StoredToken| {
-                let counts = |user: &&UserId| required.users.contains(user);
-                stored.approvers.iter().filter(counts).count()
-            };
-            let best = candidates
-                .max_by_key(|stored| (stored.token.time_left(now) > 0, approvals(stored)));
-            let best = best.ok_or(ReturnCode::QUORUM_NOT_MET)?;
-            if best.token.time_left(now) == 0 {
-                return Err(ReturnCode::TOKEN_TIMED_OUT.into());
+            let chosen_token = requirement.choose_token(&tokens, self.node, now)?;
+
+            if requirement.service.is_officers() {
+                // Officers get a separate quorum token for each node, but together these authorize
+                // a single change. Delete the other nodes' tokens along with the chosen one.
+                for stored in &tokens {
+                    change.delete_token(stored.row)?;
+                }
+            } else {
+                change.delete_token(chosen_token.row)?;
             }
-            let (given, needed) = (approvals(best), required.m_value);
-            if given < usize::from(needed) {
-                return Err(Reason::TooFewApprovals { given, needed }.into());
-            }
-            // Officers get a separate quorum token for each node, but together these authorize a
-            // single change. Delete the other nodes' tokens along with the one that is used.
-            let is_used_up = |other: &&StoredToken| {
-                other.row == best.row
-                    || required.service.is_officers()
-                        && (other.token.service, other.token.key, other.token.requester)
-                            == (required.service, required.key, login.user)
-            };
-            for used in tokens.iter().filter(is_used_up) {
-                change.delete_token(used.row)?;
-            }
-            self.redeemed.push((required.service, required.key));
+            self.redeemed.push((requirement.service, requirement.key));
         }
         Ok(())
     }
@@ -112,7 +136,8 @@ impl QuorumPermit {
 impl Admitted<'_> {
     /// Creates an empty `QuorumPermit`, in which to collect the approvals that this request needs.
     pub(crate) fn permit(&self) -> QuorumPermit {
-        let (client, node) = (self.session.client, self.nodes.session_node());
+        let client = self.session.client;
+        let node = self.nodes.session_node();
         QuorumPermit { client, node, needed: Vec::new(), redeemed: Vec::new() }
     }
 
@@ -122,6 +147,7 @@ impl Admitted<'_> {
         if permit.needed.is_empty() {
             return Ok(());
         }
+
         let now = self.nodes.now();
         let LoggedIn { login, stores, .. } = self.session.logged_in()?;
         let change = stores.state_mut().change()?;

@@ -25,10 +25,14 @@ impl Session {
     /// sleep.
     pub(super) fn wait(&self, what: &str, time: Milliseconds) -> Outcome<()> {
         let clock = self.clock();
-        let Some(hook) = self.progress.as_ref().filter(|_| !clock.is_virtual()) else {
-            clock.sleep(time);
-            return Ok(());
+        let hook = match &self.progress {
+            Some(hook) if !clock.is_virtual() => hook,
+            _ => {
+                clock.sleep(time);
+                return Ok(());
+            }
         };
+
         let end = clock.now().saturating_add(time);
         let mut is_cancelled = false;
         while !is_cancelled && clock.now() < end {
@@ -36,6 +40,7 @@ impl Session {
             clock.sleep(tick.min(end.saturating_sub(clock.now())));
             is_cancelled = hook(Some(what));
         }
+
         hook(None);
         if is_cancelled { Err(cancelled()) } else { Ok(()) }
     }
@@ -53,20 +58,24 @@ impl Session {
             let result = work();
             // The system may reuse this stack for another thread without wiping it.
             overwrite_stack();
+
             // After a cancellation, there is no receiver.
             let _ = sender.send(result);
         });
+
         loop {
             match receiver.recv_timeout(TICK) {
                 Ok(result) => {
                     hook(None);
                     return Ok(result);
                 }
-                Err(RecvTimeoutError::Timeout) if hook(Some(what)) => {
-                    hook(None);
-                    return Err(cancelled());
+                Err(RecvTimeoutError::Timeout) => {
+                    let is_cancelled = hook(Some(what));
+                    if is_cancelled {
+                        hook(None);
+                        return Err(cancelled());
+                    }
                 }
-                Err(RecvTimeoutError::Timeout) => {}
                 Err(RecvTimeoutError::Disconnected) => return Err(ReturnCode::INVALID_STATE.into()),
             }
         }

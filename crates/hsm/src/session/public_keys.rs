@@ -15,6 +15,7 @@ use sha2::{Digest, Sha256};
 
 use crate::cluster::nodes::KeyPlacement;
 use crate::crypto::seal::SealingKey;
+use crate::session::keys::Persistence;
 use crate::session::logged_in::LoggedIn;
 use crate::session::{Admitted, Session, keys};
 use crate::store::{self, Change, KeyRow, KeySearch, Store, View};
@@ -53,8 +54,8 @@ impl Admitted<'_> {
     /// if the key isn't visible.
     pub(crate) fn public_key_of_guest(&self, handle: Handle) -> Outcome<Option<OpenKey>> {
         let Some(state) = &self.session.public_keys else { return Ok(None) };
-        let found = state.read().key_with_copy(handle.0)?;
-        Ok(found.and_then(|(row, copy)| self.open_copy(&row, &copy)))
+        let Some((row, copy)) = state.read().key_with_copy(handle.0)? else { return Ok(None) };
+        Ok(self.open_copy(&row, &copy))
     }
 
     /// Searches the token keys that are readable without a login: public keys with `CKA_PRIVATE`
@@ -70,31 +71,43 @@ impl Admitted<'_> {
         let Some(state) = &self.session.public_keys else { return Ok(Vec::new()) };
         let mut search = search.clone();
         search.filter.check_value = None;
-        let found = state.read().keys_with_copies(&search)?;
-        let keys = found.iter().filter_map(|(row, copy)| Some(self.open_copy(row, copy)?.key));
-        let matching = keys.filter(|key| check_value.is_none_or(|it| it == key.check_value));
-        Ok(matching.map(|key| key.handle.0).collect())
+
+        let mut handles = Vec::new();
+        for (row, copy) in state.read().keys_with_copies(&search)? {
+            let Some(OpenKey { key, .. }) = self.open_copy(&row, &copy) else { continue };
+            if check_value.is_none_or(|wanted| wanted == key.check_value) {
+                handles.push(key.handle.0);
+            }
+        }
+        Ok(handles)
     }
 
     /// Decodes `copy`, the unencrypted form of the public key in `row`. Returns `None` if `copy` is
     /// damaged or out of date, or if no responding node holds the key.
     fn open_copy(&self, row: &KeyRow, copy: &[u8]) -> Option<OpenKey> {
-        let (found, record) = copy.split_at_checked(DIGEST_LENGTH)?;
-        let open = record::decode(record).filter(|_| found == digest(row, record))?;
-        let key = &open.key;
-        let is_valid =
-            is_public(key) && keys::index(key, row.index.check_value.clone()) == row.index;
-        (is_valid && self.nodes.hold(KeyPlacement::from(key))).then_some(open)
+        let (stored_digest, encoded_key) = copy.split_at_checked(DIGEST_LENGTH)?;
+        if stored_digest != digest(row, encoded_key) {
+            return None;
+        }
+
+        let open = record::decode(encoded_key)?;
+        let matches_row = keys::index(&open.key, row.index.check_value.clone()) == row.index;
+        if !is_public(&open.key) || !matches_row {
+            return None;
+        }
+
+        if self.nodes.hold(KeyPlacement::from(&open.key)) { Some(open) } else { None }
     }
 }
 
 /// Encodes the key in `row` without encryption, for sessions that have no login. Returns `None`
 /// unless it is a public token key with `CKA_PRIVATE` false.
 pub(crate) fn copy(key: &Key, material: &[u8], row: &KeyRow) -> Option<Vec<u8>> {
-    is_public(key).then(|| {
-        let record = record::encode(key, material);
-        [&digest(row, &record)[..], &record].concat()
-    })
+    if !is_public(key) {
+        return None;
+    }
+    let record = record::encode(key, material);
+    Some([&digest(row, &record)[..], &record].concat())
 }
 
 /// Updates the unencrypted copy of `key` after the key has changed. Deletes the copy instead if the
@@ -119,13 +132,18 @@ fn digest(row: &KeyRow, record: &[u8]) -> [u8; DIGEST_LENGTH] {
     Sha256::new().chain_update(Sha256::digest(&row.sealed)).chain_update(record).finalize().into()
 }
 
+/// Rewrites the public key copies that are missing or out of date, and deletes leftover ones.
 fn refresh(state: &mut Store, cluster_key: &SealingKey) -> Outcome<()> {
-    let is_current = |view: View<'_>| -> Outcome<bool> {
-        Ok(view.has_migrated_public_keys()? && corrections(&view, cluster_key)?.is_empty())
-    };
-    if !state.is_writable() || is_current(state.read())? {
+    if !state.is_writable() {
         return Ok(());
     }
+
+    // Avoid taking the lock if there is nothing to do.
+    let view = state.read();
+    if view.has_migrated_public_keys()? && corrections(&view, cluster_key)?.is_empty() {
+        return Ok(());
+    }
+
     state.transact(|change| {
         for (handle, copy) in corrections(&change.read(), cluster_key)? {
             match copy {
@@ -133,6 +151,7 @@ fn refresh(state: &mut Store, cluster_key: &SealingKey) -> Outcome<()> {
                 None => change.delete_copy(handle)?,
             }
         }
+
         change.mark_copied()?;
         Ok(change.commit()?)
     })
@@ -145,12 +164,14 @@ fn corrections(view: &View<'_>, cluster_key: &SealingKey) -> Outcome<Vec<(u64, O
     let mut corrections = Vec::new();
     for row in view.readable_keys(Class::Public.number())? {
         // A damaged key shouldn't have an unencrypted copy, so treat a decryption error as `None`.
-        let open = keys::open_row(&row, true, cluster_key).ok();
+        let open = keys::open_row(&row, Persistence::Token, cluster_key).ok();
         let expected = open.and_then(|open| copy(&open.key, &open.material, &row));
         if stored.remove(&row.index.handle) != expected {
             corrections.push((row.index.handle, expected));
         }
     }
+
+    // The remaining copies belong to no key.
     corrections.extend(stored.into_keys().map(|handle| (handle, None)));
     Ok(corrections)
 }

@@ -33,13 +33,19 @@ impl Session {
     pub(crate) fn take_reserved(&mut self, node: NodeId, count: usize) -> Option<Vec<Handle>> {
         let handles = &mut self.reserve.handles;
         handles.retain(|handle| handle.node() == node);
-        (count <= handles.len()).then(|| handles.drain(..count).collect())
+        if handles.len() < count {
+            return None;
+        }
+        Some(handles.drain(..count).collect())
     }
 
     /// Allocates `count` session key handles if the database is read-only, and returns `None`
     /// otherwise. A read-only database can't record the allocation, so these handles come from a
     /// range separate from that of ordinary keys.
     pub(crate) fn read_only_handles(&self, node: NodeId, count: usize) -> Option<Vec<Handle>> {
-        (!self.state().is_writable()).then(|| self.cluster.read_only_handles(node, count))
+        if self.state().is_writable() {
+            return None;
+        }
+        Some(self.cluster.read_only_handles(node, count))
     }
 }

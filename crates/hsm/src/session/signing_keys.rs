@@ -23,11 +23,15 @@ impl SigningKeys {
         private_key: &[u8],
         engine: Engine,
     ) -> Result<&SigningKey, Error> {
-        let known = self.0.remove(&handle).filter(|key| key.is(private_key));
+        let cached_key = self.0.remove(&handle).filter(|key| key.is(private_key));
         if self.0.len() == LIMIT {
             self.0.clear();
         }
-        let key = known.map_or_else(|| engine.open(private_key), Ok)?;
+
+        let key = match cached_key {
+            Some(key) => key,
+            None => engine.open(private_key)?,
+        };
         Ok(self.0.entry(handle).insert_entry(key).into_mut())
     }
 

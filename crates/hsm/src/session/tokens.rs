@@ -25,8 +25,7 @@ pub(crate) fn users_of(key: &Key) -> Vec<UserId> {
 
 /// Counts the key's possible approvers, excluding deleted users.
 pub(crate) fn count_approvers(key: &Key, users: &[UserRow]) -> usize {
-    let exists = |id: &&UserId| users.iter().any(|row| row.id == **id);
-    users_of(key).iter().filter(exists).count()
+    users_of(key).into_iter().filter(|id| users.iter().any(|row| row.id == *id)).count()
 }
 
 /// Returns whether the key still has enough possible approvers to reach its quorum. Deleted users
@@ -38,13 +37,15 @@ pub(crate) fn has_approvers(view: &View<'_>, key: &Key) -> Outcome<bool> {
 
 /// Reads and decodes all stored quorum tokens.
 pub(crate) fn load(view: &View<'_>, cluster_key: &SealingKey) -> Outcome<Vec<StoredToken>> {
-    let stored = |row: TokenRow| {
-        let token = Token::decode(&row.record, cluster_key).ok_or(ReturnCode::RECORD_DAMAGED)?;
-        let approvals = seal::unseal(cluster_key, &row.approvals, &approvals_context(&row.record))?;
-        let approvers = approvals.chunks_exact(2).map(|id| UserId::from_be_bytes([id[0], id[1]]));
-        Ok(StoredToken { row: row.id, token, approvers: approvers.collect(), record: row.record })
-    };
-    view.tokens()?.into_iter().map(stored).collect()
+    view.tokens()?.into_iter().map(|row| decode(row, cluster_key)).collect()
+}
+
+/// Decodes a token and decrypts its list of approvers. Fails if either is damaged.
+pub(crate) fn decode(row: TokenRow, cluster_key: &SealingKey) -> Outcome<StoredToken> {
+    let token = Token::decode(&row.record, cluster_key).ok_or(ReturnCode::RECORD_DAMAGED)?;
+    let approvals = seal::unseal(cluster_key, &row.approvals, &approvals_context(&row.record))?;
+    let approvers = approvals.chunks_exact(2).map(|id| UserId::from_be_bytes([id[0], id[1]]));
+    Ok(StoredToken { row: row.id, token, approvers: approvers.collect(), record: row.record })
 }
 
 /// Whether any quorum token exists for `key`.
@@ -82,7 +83,7 @@ pub(crate) fn seal_approvers(
 }
 
 /// The encryption context for the list of approvers, which binds the list to its token.
-pub(crate) fn approvals_context(record: &[u8]) -> Vec<u8> {
+fn approvals_context(record: &[u8]) -> Vec<u8> {
     [b"kmu token approvals 1", record].concat()
 }
 
@@ -92,7 +93,10 @@ impl Session {
     pub(crate) fn end_session_tokens(&mut self) -> Result<(), store::Error> {
         let is_mgmt_util = self.is_pinned && self.client == ClientSdk::Three;
         let session = self.login.as_ref().and_then(|login| login.session);
-        self.delete_tokens_of(session.filter(|_| is_mgmt_util).as_slice())
+        if is_mgmt_util && let Some(session) = session {
+            self.delete_tokens_of(&[session])?;
+        }
+        Ok(())
     }
 
     /// Deletes the quorum tokens that don't survive a logout. For `cloudhsm-cli`, that is every
@@ -108,9 +112,11 @@ impl Session {
     }
 
     fn delete_tokens_of(&mut self, sessions: &[SessionId]) -> Result<(), store::Error> {
-        let Some(login) = self.login.as_ref().filter(|_| !sessions.is_empty()) else {
+        let Some(login) = &self.login else { return Ok(()) };
+        if sessions.is_empty() {
             return Ok(());
-        };
+        }
+
         let change = self.stores.state_mut().change()?;
         for row in change.read().tokens()? {
             let token = Token::decode(&row.record, &login.cluster_key);

@@ -20,6 +20,7 @@ impl Session {
         let random = &mut random::beside(&self.random);
         handle_allocator::upgrade(&change)?;
         open_identities(&change, cluster_key)?;
+
         let mut damaged = Vec::new();
         for handle in change.replace_keys_table()? {
             if let Some(row) = converted_row(&change, handle, cluster_key, random)? {
@@ -29,6 +30,7 @@ impl Session {
                 damaged.push(handle);
             }
         }
+
         change.end_upgrade(&damaged)?;
         change.commit()
     }
@@ -68,6 +70,7 @@ fn converted_row(
     let Ok(material) = seal::unseal(cluster_key, &sealed, &format_1::seal_context(&key)) else {
         return Ok(None);
     };
+
     let row = keys::to_row(&key, &material, cluster_key, random).map_err(|refusal| {
         let reason = refusal.detail.unwrap_or_else(|| refusal.code.text());
         store::Error::Database(format!("key {handle} can't be converted: {reason}"))

@@ -38,7 +38,7 @@ pub use directory::{CLI_HISTORY_NAME, HISTORY_NAME, MGMT_HISTORY_NAME};
 pub use error::Error;
 pub(crate) use error::unless_damaged;
 pub use key_search::KeyFilter;
-pub(crate) use key_search::KeySearch;
+pub(crate) use key_search::{KeySearch, KeyUsers};
 pub use keys::{KeyIndex, KeyRow};
 pub use location::Location;
 pub use permissions::work_for;

@@ -40,9 +40,11 @@ impl Admitted<'_> {
     /// data. Stops at the first failure, so it returns `[false]`, `[true, false]` or
     /// `[true, true]`.
     pub fn attest_attributes(&mut self, dump: &AttributeDump) -> Vec<bool> {
-        let value = dump.attested_bytes();
+        let data = dump.attested_bytes();
+        let size = data.len().to_be_bytes();
+
         let mut verdicts = Vec::new();
-        for answer in [&value.len().to_be_bytes()[..], &value] {
+        for answer in [size.as_slice(), data.as_slice()] {
             // Any error counts as a failed check, as in `attest_key_pair`.
             let passed = self.attest(answer).unwrap_or(false);
             verdicts.push(passed);
@@ -81,18 +83,21 @@ impl Admitted<'_> {
 /// which is trusted.
 fn is_valid_attestation(chain: &[Vec<u8>], answer: &[u8], signature: &[u8]) -> bool {
     let certificates: Vec<&[u8]> = chain.iter().map(Vec::as_slice).collect();
-    let key = chain.last().and_then(|last| certificate::public_key(last).ok());
-    certificate::is_chain(&certificates)
-        && key
-            .is_some_and(|key| rsa::verify_sha256(&key, &[MEASUREMENT, answer].concat(), signature))
+    if !certificate::is_chain(&certificates) {
+        return false;
+    }
+
+    let Some(signer) = chain.last() else { return false };
+    let Ok(key) = certificate::public_key(signer) else { return false };
+    rsa::verify_sha256(&key, &[MEASUREMENT, answer].concat(), signature)
 }
 
 impl Answer<KeyPair> {
     /// Returns the bytes that the attestation covers: the public key's handle, then the private
     /// key's.
     pub(crate) fn attested_bytes(&self) -> Vec<u8> {
-        let handles = self.value.map(|pair| [pair.public, pair.private]);
-        handles.iter().flatten().flat_map(|handle| handle.0.to_be_bytes()).collect()
+        let Some(pair) = self.value else { return Vec::new() };
+        [pair.public.0.to_be_bytes(), pair.private.0.to_be_bytes()].concat()
     }
 }
 

@@ -12,12 +12,21 @@ use crate::crypto::rsa;
 use crate::session::Admitted;
 use crate::session::logged_in::UserChange;
 use crate::session::upgrade::open_identity;
-use crate::store::UserRow;
 use crate::types::information::serial_number;
 use crate::types::{Answer, NodeId, Outcome, Refusal, ReturnCode, UserType};
 
 /// The size in bits of each RSA key in the certificate hierarchy, as in the real HSM.
 const KEY_BITS: usize = 2048;
+
+/// The public exponent of each RSA key in the certificate hierarchy.
+const KEY_EXPONENT: u64 = 65_537;
+
+// The numbers by which `getCert -s` and `storeCert` select a certificate.
+const MANUFACTURER_ROOT: u32 = 1;
+const NODE_HARDWARE: u32 = 2;
+pub(crate) const CUSTOMER_ROOT: u32 = 4;
+pub(crate) const CLUSTER_BY_CUSTOMER: u32 = 8;
+const CLUSTER_BY_NODE: u32 = 16;
 
 /// The subject or issuer of a certificate. Each has its own RSA key pair, called its identity key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -66,7 +75,7 @@ impl Holder {
 }
 
 /// Returns the name of the database record for a certificate that the customer issued. `subject` is
-/// 4 for the customer's root certificate, or 8 for the cluster's certificate.
+/// [`CUSTOMER_ROOT`] or [`CLUSTER_BY_CUSTOMER`].
 pub(crate) fn stored_certificate(subject: u32) -> String {
     format!("certificate {subject}")
 }
@@ -75,15 +84,15 @@ type SubjectAndIssuer = (Holder, Holder);
 
 impl Admitted<'_> {
     /// Returns the subject and issuer of the certificate that `getCert -s` selects with this
-    /// number, or `None` if the number is unknown. Numbers 2 and 16 involve the session's node.
-    fn certified(&self, subject: u32) -> Option<SubjectAndIssuer> {
+    /// number, or `None` if the number is unknown. A node is always the session's node.
+    fn subject_and_issuer(&self, subject: u32) -> Option<SubjectAndIssuer> {
         let node = Holder::Node(self.nodes.session_node());
         Some(match subject {
-            1 => (Holder::Manufacturer, Holder::Manufacturer),
-            2 => (node, Holder::Manufacturer),
-            4 => (Holder::Customer, Holder::Customer),
-            8 => (Holder::Cluster, Holder::Customer),
-            16 => (Holder::Cluster, node),
+            MANUFACTURER_ROOT => (Holder::Manufacturer, Holder::Manufacturer),
+            NODE_HARDWARE => (node, Holder::Manufacturer),
+            CUSTOMER_ROOT => (Holder::Customer, Holder::Customer),
+            CLUSTER_BY_CUSTOMER => (Holder::Cluster, Holder::Customer),
+            CLUSTER_BY_NODE => (Holder::Cluster, node),
             _ => return None,
         })
     }
@@ -102,20 +111,21 @@ impl Admitted<'_> {
             if !self.session.is_pinned() {
                 self.session.login()?;
             }
-            let certified = self.certified(subject).ok_or_else(|| {
+
+            let parties = self.subject_and_issuer(subject).ok_or_else(|| {
                 Refusal::arguments(format!("there is no certificate of the subject {subject}"))
             })?;
-            self.certificate(certified)
+            self.certificate(parties)
         })
     }
 
     /// Returns a certificate signing request (DER) for the cluster's key, for the customer to sign.
     pub fn certificate_request(&mut self) -> Answer<Vec<u8>> {
-        let outcome = self.check().and_then(|()| {
-            let key = self.identity_key(Holder::Cluster)?;
+        self.answering_everywhere(|hsm| {
+            hsm.check()?;
+            let key = hsm.identity_key(Holder::Cluster)?;
             Ok(certificate::request(&Holder::Cluster.name(), &key)?)
-        });
-        self.answer_everywhere(outcome)
+        })
     }
 
     /// Stores a certificate issued by the customer: first the root (`subject` 4), then the cluster
@@ -130,25 +140,30 @@ impl Admitted<'_> {
             if hsm.login()?.user_type() != UserType::PrecryptoOfficer {
                 hsm.officer()?;
             }
-            let belongs = match subject {
+
+            let is_valid = match subject {
                 // The customer's root certificate is a trust anchor, so it only has to parse.
-                4 => certificate::public_key(der).is_ok(),
-                8 => {
-                    let root = hsm.certificate((Holder::Customer, Holder::Customer))?;
-                    let expected = rsa::public_key_of(&hsm.identity_key(Holder::Cluster)?)?;
-                    certificate::public_key(der).is_ok_and(|key| key == expected)
-                        && certificate::is_chain(&[&root, der])
-                }
+                CUSTOMER_ROOT => certificate::public_key(der).is_ok(),
+                CLUSTER_BY_CUSTOMER => hsm.is_cluster_certificate(der)?,
                 _ => false,
             };
-            if !belongs {
+            if !is_valid {
                 return Err(ReturnCode::INVALID_PARAMETERS.into());
             }
+
             let node = hsm.nodes.session_node();
             let UserChange { change, .. } = hsm.session.change_as_user(node)?;
             change.set_blob(&stored_certificate(subject), der)?;
             Ok(change.commit()?)
         })
+    }
+
+    /// Whether `der` certifies the cluster's key, and was issued by the customer's root.
+    fn is_cluster_certificate(&mut self, der: &[u8]) -> Outcome<bool> {
+        let root = self.certificate((Holder::Customer, Holder::Customer))?;
+        let expected_key = rsa::public_key_of(&self.identity_key(Holder::Cluster)?)?;
+        let has_expected_key = certificate::public_key(der).is_ok_and(|key| key == expected_key);
+        Ok(has_expected_key && certificate::is_chain(&[&root, der]))
     }
 
     /// Whether the cluster is uninitialized: it still has a precrypto officer (PRECO), and the
@@ -157,9 +172,10 @@ impl Admitted<'_> {
     #[must_use]
     pub fn is_new(&self) -> bool {
         let view = self.session.state().read();
-        let is_first = |row: &UserRow| users::user_type(row) == Some(UserType::PrecryptoOfficer);
-        view.users().is_ok_and(|rows| rows.iter().any(is_first))
-            && matches!(view.blob(&stored_certificate(8)), Ok(None))
+        let Ok(rows) = view.users() else { return false };
+        let has_preco =
+            rows.iter().any(|row| users::user_type(row) == Some(UserType::PrecryptoOfficer));
+        has_preco && matches!(view.blob(&stored_certificate(CLUSTER_BY_CUSTOMER)), Ok(None))
     }
 
     /// The chain of certificates from the manufacturer to the cluster's key.
@@ -172,18 +188,26 @@ impl Admitted<'_> {
         ])
     }
 
-    fn certificate(&mut self, (holder, signer): SubjectAndIssuer) -> Outcome<Vec<u8>> {
-        let subject = if holder == Holder::Customer { 4 } else { 8 };
-        let stored = self.session.state().read().blob(&stored_certificate(subject))?;
-        if let Some(stored) = stored.filter(|_| signer == Holder::Customer) {
-            return Ok(stored);
+    /// Issues a certificate, unless the customer is its issuer and has stored one.
+    fn certificate(&mut self, (subject, issuer): SubjectAndIssuer) -> Outcome<Vec<u8>> {
+        let number = if subject == Holder::Customer { CUSTOMER_ROOT } else { CLUSTER_BY_CUSTOMER };
+        let stored = self.session.state().read().blob(&stored_certificate(number))?;
+        if issuer == Holder::Customer
+            && let Some(der) = stored
+        {
+            return Ok(der);
         }
-        let public_key = rsa::public_key_of(&self.identity_key(holder)?)?;
-        let private_key = self.identity_key(signer)?;
-        let (subject, name) = (holder.name(), signer.name());
-        let statement =
-            Statement { subject: &subject, public_key: &public_key, authority: holder.authority() };
-        Ok(certificate::issue(&statement, &Issuer { name: &name, private_key: &private_key })?)
+
+        let public_key = rsa::public_key_of(&self.identity_key(subject)?)?;
+        let private_key = self.identity_key(issuer)?;
+        let statement = Statement {
+            subject: &subject.name(),
+            public_key: &public_key,
+            authority: subject.authority(),
+        };
+
+        let signer = Issuer { name: &issuer.name(), private_key: &private_key };
+        Ok(certificate::issue(&statement, &signer)?)
     }
 
     /// Returns the private identity key (PKCS#8) of the manufacturer, the customer, a node or the
@@ -204,13 +228,16 @@ impl Admitted<'_> {
                 Err(refusal) => Err(refusal),
             };
         }
+
         let (_, state, random) = self.session.with_optional_login();
-        let generated = engine.generate_rsa(KEY_BITS, 65_537, random)?.der;
+        let generated = engine.generate_rsa(KEY_BITS, KEY_EXPONENT, random)?.der;
         let change = state.change()?;
+
         // If another process stored a key in the meantime, use that one.
         if let Some(earlier) = change.read().blob(&record)? {
             return Ok(Zeroizing::new(earlier));
         }
+
         change.set_blob(&record, &generated)?;
         change.commit()?;
         Ok(generated)

@@ -1,6 +1,8 @@
 //! Mutual TLS. A client presents a certificate that must chain to a registered trust anchor. Trust
 //! anchors are registered on each HSM separately and aren't synchronized.
 
+use zeroize::Zeroizing;
+
 use crate::crypto::asymmetric::{Algorithm, PublicKey};
 use crate::crypto::{Error, certificate, pem};
 use crate::operations::quorum::officers::{MUTUAL_TLS, Quorum, officers_quorum};
@@ -54,6 +56,70 @@ pub(crate) struct MutualTls {
     pub anchors: Vec<TrustAnchor>,
 }
 
+/// The result of editing the mutual TLS settings.
+struct Edited<T> {
+    /// The value for the response.
+    value: T,
+    /// A client sends the same change to each node in turn, and only the first of those requests
+    /// needs quorum approval.
+    needs_approval: bool,
+}
+
+impl MutualTls {
+    /// Registers the trust anchor `chain` on `node`. The value is the anchor's reference number,
+    /// and whether it is new to the node.
+    fn register(&mut self, chain: String, node: NodeId) -> Outcome<Edited<(u8, bool)>> {
+        if let Some(anchor) = self.anchors.iter_mut().find(|anchor| anchor.certificate == chain) {
+            // Registering the anchor on one more node continues a change that is already approved.
+            let needs_approval = !anchor.is_wanted;
+            anchor.is_wanted = true;
+
+            let is_new_to_node = !anchor.nodes.contains(&node);
+            if is_new_to_node {
+                anchor.nodes.push(node);
+            }
+            return Ok(Edited { value: (anchor.reference, is_new_to_node), needs_approval });
+        }
+
+        let reference = self.unused_reference().ok_or(Reason::TooManyTrustAnchors)?;
+        self.anchors.push(TrustAnchor {
+            reference,
+            certificate: chain,
+            nodes: vec![node],
+            is_wanted: true,
+        });
+        Ok(Edited { value: (reference, true), needs_approval: true })
+    }
+
+    fn unused_reference(&self) -> Option<u8> {
+        (1..=MAX_TRUST_ANCHORS)
+            .find(|reference| self.anchors.iter().all(|anchor| anchor.reference != *reference))
+    }
+
+    /// Removes a trust anchor from `node`. The value is whether the node had it.
+    fn deregister(&mut self, reference: u8, node: NodeId) -> Outcome<Edited<bool>> {
+        let anchor = self.anchors.iter_mut().find(|anchor| anchor.reference == reference);
+        let Some(anchor) = anchor else {
+            return Ok(Edited { value: false, needs_approval: false });
+        };
+
+        let was_on_node = anchor.nodes.contains(&node);
+        anchor.nodes.retain(|other| *other != node);
+
+        // Only the first node to drop the anchor needs approval.
+        let needs_approval = anchor.is_wanted;
+        anchor.is_wanted = false;
+
+        if self.is_enforced && self.anchors.iter().all(|anchor| !anchor.is_wanted) {
+            let reason = "then no client could connect: end the enforcement of mutual TLS first";
+            return Err(Refusal::explained(ReturnCode::INVALID_STATE, reason.into()));
+        }
+
+        self.anchors.retain(|anchor| !anchor.nodes.is_empty());
+        Ok(Edited { value: was_on_node, needs_approval })
+    }
+}
+
 impl ClientCertificate {
     /// Parses a PEM certificate chain, client certificate first, and its PEM private key.
     ///
@@ -72,9 +138,12 @@ impl ClientCertificate {
         let Ok(anchors) = pem::read_certificates(anchor.certificate.as_bytes()) else {
             return false;
         };
+
+        // The anchor may have issued any certificate in the client's chain, so try each prefix.
+        // `is_chain` expects the issuers first.
         (1..=self.0.len()).any(|length| {
-            let below = self.0[..length].iter().rev().map(Vec::as_slice);
-            let chain: Vec<_> = [anchors[0].as_slice()].into_iter().chain(below).collect();
+            let mut chain = vec![anchors[0].as_slice()];
+            chain.extend(self.0[..length].iter().rev().map(Vec::as_slice));
             certificate::is_chain(&chain)
         })
     }
@@ -85,13 +154,14 @@ impl Session {
     /// client until mutual TLS is enforced.
     #[must_use]
     pub fn admits(&self, client: Option<&ClientCertificate>) -> Answer<bool> {
-        let is_admitted =
-            |mutual: MutualTls| !mutual.is_enforced || is_mutual(&mutual.anchors, client);
-        Answer::local(load(&self.state().read()).map(is_admitted))
+        Answer::of(|| {
+            let settings = load(&self.state().read())?;
+            Ok(!settings.is_enforced || is_trusted_client(&settings.anchors, client))
+        })
     }
 }
 
-fn is_mutual(anchors: &[TrustAnchor], client: Option<&ClientCertificate>) -> bool {
+fn is_trusted_client(anchors: &[TrustAnchor], client: Option<&ClientCertificate>) -> bool {
     client.is_some_and(|client| anchors.iter().any(|anchor| client.chains_to(anchor)))
 }
 
@@ -101,8 +171,10 @@ impl Admitted<'_> {
     /// Like all mutual TLS requests, fails with 0x82 (invalid state) on hsm1.medium.
     #[must_use]
     pub fn trust_anchors(&self) -> Answer<Vec<TrustAnchor>> {
-        let anchors = self.check_hsm2m().and_then(|()| load(&self.session.state().read()));
-        Answer::local(anchors.map(|mutual| mutual.anchors))
+        Answer::of(|| {
+            self.check_hsm2m()?;
+            Ok(load(&self.session.state().read())?.anchors)
+        })
     }
 
     /// Registers a trust anchor on the session's node. Returns the anchor's reference number, and
@@ -112,36 +184,10 @@ impl Admitted<'_> {
     /// two other anchors are already registered.
     pub fn register_trust_anchor(&mut self, chain: &str) -> Answer<(u8, bool)> {
         let node = self.nodes.session_node();
-        let registered = read_chain(chain).and_then(|chain| {
-            self.change_mutual_tls(|mutual| {
-                let anchors = &mut mutual.anchors;
-                let free = (1..=MAX_TRUST_ANCHORS)
-                    .find(|reference| anchors.iter().all(|anchor| anchor.reference != *reference));
-                let known = anchors.iter().position(|anchor| anchor.certificate == chain);
-                let (index, is_first) = match known {
-                    Some(index) => (index, !anchors[index].is_wanted),
-                    None => {
-                        let reference = free.ok_or(Reason::TooManyTrustAnchors)?;
-                        let (certificate, nodes) = (chain.clone(), Vec::new());
-                        anchors.push(TrustAnchor {
-                            reference,
-                            certificate,
-                            nodes,
-                            is_wanted: true,
-                        });
-                        (anchors.len() - 1, true)
-                    }
-                };
-                let anchor = &mut anchors[index];
-                anchor.is_wanted = true;
-                let is_new = !anchor.nodes.contains(&node);
-                if is_new {
-                    anchor.nodes.push(node);
-                }
-                Ok(((anchor.reference, is_new), is_first))
-            })
-        });
-        self.answer_everywhere(registered)
+        self.answering_everywhere(|hsm| {
+            let chain = read_chain(chain)?;
+            hsm.change_mutual_tls(|settings| settings.register(chain, node))
+        })
     }
 
     /// Removes a trust anchor from the session's node. Returns whether the node had it.
@@ -149,33 +195,18 @@ impl Admitted<'_> {
     /// Fails with 0x82 (invalid state) if this is the last anchor and mutual TLS is enforced.
     pub fn deregister_trust_anchor(&mut self, reference: u8) -> Answer<bool> {
         let node = self.nodes.session_node();
-        let removed = self.change_mutual_tls(|mutual| {
-            let mut anchors = mutual.anchors.iter_mut();
-            let Some(anchor) = anchors.find(|anchor| anchor.reference == reference) else {
-                return Ok((false, false));
-            };
-            let was_there = anchor.nodes.contains(&node);
-            anchor.nodes.retain(|other| *other != node);
-            let is_first = std::mem::replace(&mut anchor.is_wanted, false);
-            if mutual.is_enforced && mutual.anchors.iter().all(|anchor| !anchor.is_wanted) {
-                let reason =
-                    "then no client could connect: end the enforcement of mutual TLS first";
-                return Err(Refusal::explained(ReturnCode::INVALID_STATE, reason.into()));
-            }
-            mutual.anchors.retain(|anchor| !anchor.nodes.is_empty());
-            Ok((was_there, is_first))
-        });
-        self.answer_everywhere(removed)
+        let outcome = self.change_mutual_tls(|settings| settings.deregister(reference, node));
+        self.answer_everywhere(outcome)
     }
 
     /// Whether the HSMs refuse clients without mutual TLS.
     #[must_use]
     pub fn is_mutual_tls_enforced(&self) -> Answer<bool> {
-        let mutual = self.check_hsm2m().and_then(|()| {
+        Answer::of(|| {
+            self.check_hsm2m()?;
             self.login()?;
-            load(&self.session.state().read())
-        });
-        Answer::local(mutual.map(|mutual| mutual.is_enforced))
+            Ok(load(&self.session.state().read())?.is_enforced)
+        })
     }
 
     /// Sets whether the HSMs refuse clients without mutual TLS. Only the officer named `admin` may
@@ -188,20 +219,22 @@ impl Admitted<'_> {
         is_enforced: bool,
         client: Option<&ClientCertificate>,
     ) -> Answer<()> {
-        let outcome = self.login().map(|login| login.name().eq_ignore_ascii_case("admin"));
-        let outcome = outcome.and_then(|is_first| {
-            if !is_first || !self.is_officer()? {
+        self.answering_everywhere(|hsm| {
+            let is_admin = hsm.login()?.name().eq_ignore_ascii_case("admin");
+            if !is_admin || !hsm.is_officer()? {
                 return Err(Reason::OtherOfficer.into());
             }
-            self.change_mutual_tls(|mutual| {
-                if !is_mutual(&mutual.anchors, client) {
+
+            hsm.change_mutual_tls(|settings| {
+                if !is_trusted_client(&settings.anchors, client) {
                     return Err(Reason::NoMutualTls.into());
                 }
-                let was_enforced = std::mem::replace(&mut mutual.is_enforced, is_enforced);
-                Ok(((), was_enforced != is_enforced))
+
+                let needs_approval = settings.is_enforced != is_enforced;
+                settings.is_enforced = is_enforced;
+                Ok(Edited { value: (), needs_approval })
             })
-        });
-        self.answer_everywhere(outcome)
+        })
     }
 
     /// Checks that the cluster's HSM type is hsm2m.medium.
@@ -214,29 +247,29 @@ impl Admitted<'_> {
     }
 
     /// Applies `edit` to the mutual TLS settings and saves them. Requires a crypto officer.
-    ///
-    /// `edit` returns the value to pass on to the caller, and whether the change needs quorum
-    /// approval. A client sends the same change to each node in turn, and only the first of those
-    /// requests needs approval.
     fn change_mutual_tls<T>(
         &mut self,
-        edit: impl FnOnce(&mut MutualTls) -> Outcome<(T, bool)>,
+        edit: impl FnOnce(&mut MutualTls) -> Outcome<Edited<T>>,
     ) -> Outcome<T> {
         self.check_hsm2m()?;
         self.officer()?;
         self.nodes.check_writable()?;
+
         let mut permit = self.permit();
-        let (node, now) = (self.nodes.session_node(), self.nodes.now());
+        let node = self.nodes.session_node();
+        let now = self.nodes.now();
         let UserChange { change, login, .. } = self.session.change_as_user(node)?;
-        let mut mutual = load(&change.read())?;
-        let (value, is_first) = edit(&mut mutual)?;
-        if is_first {
+
+        let mut settings = load(&change.read())?;
+        let Edited { value, needs_approval } = edit(&mut settings)?;
+        if needs_approval {
             let Quorum { m_value, users, .. } =
                 officers_quorum(&change.read(), &login.cluster_key, MUTUAL_TLS)?;
             permit.require_officers(MUTUAL_TLS, m_value, users);
             permit.redeem(&change, login, now)?;
         }
-        save(&change, &mutual)?;
+
+        save(&change, &settings)?;
         change.commit()?;
         Ok(value)
     }
@@ -247,30 +280,38 @@ fn read_chain(text: &str) -> Outcome<String> {
     if text.len() > MAX_LENGTH {
         return Err(Reason::LongChain.into());
     }
-    let invalid =
-        |reason: &str| Refusal::explained(ReturnCode::INVALID_PARAMETERS, reason.to_owned());
-    let read = pem::read_certificates(text.as_bytes())
-        .and_then(|chain| Ok((certificate::public_key(&chain[0])?, chain)));
-    let (key, chain) = read.map_err(|_| invalid("the file has no valid certificate in PEM"))?;
-    let is_strong = PublicKey::from_der(&key).is_ok_and(|key| match key.algorithm {
-        Algorithm::Rsa => [2048, 3072, 4096].contains(&key.modulus_bits),
-        _ => key.curve().is_some_and(|curve| {
-            ["prime256v1", "secp384r1", "secp521r1"].contains(&curve.openssl_name)
-        }),
-    });
-    if !is_strong {
+
+    let no_certificate = |_| invalid("the file has no valid certificate in PEM");
+    let chain = pem::read_certificates(text.as_bytes()).map_err(no_certificate)?;
+    let key = certificate::public_key(&chain[0]).map_err(no_certificate)?;
+    if !is_allowed_anchor_key(&key) {
         return Err(invalid(
             "the key of a trust anchor must be RSA with 2048, 3072 or 4096 bits, or EC on P-256, \
              P-384 or P-521",
         ));
     }
-    let from_above: Vec<_> = chain.iter().rev().map(Vec::as_slice).collect();
-    if !certificate::is_chain(&from_above) {
+
+    let issuers_first: Vec<_> = chain.iter().rev().map(Vec::as_slice).collect();
+    if !certificate::is_chain(&issuers_first) {
         return Err(invalid("each certificate of the chain must be signed by the next one"));
     }
+
     // Keep only the certificates: anything else in the file may be secret.
-    let written = chain.iter().map(|certificate| pem::write("CERTIFICATE", certificate));
-    Ok(written.collect::<Result<_, _>>()?)
+    let blocks = chain.iter().map(|certificate| pem::write("CERTIFICATE", certificate));
+    Ok(blocks.collect::<Result<_, _>>()?)
+}
+
+fn invalid(reason: &str) -> Refusal {
+    Refusal::explained(ReturnCode::INVALID_PARAMETERS, reason.to_owned())
+}
+
+fn is_allowed_anchor_key(der: &[u8]) -> bool {
+    let Ok(key) = PublicKey::from_der(der) else { return false };
+    if key.algorithm == Algorithm::Rsa {
+        return [2048, 3072, 4096].contains(&key.modulus_bits);
+    }
+    let Some(curve) = key.curve() else { return false };
+    ["prime256v1", "secp384r1", "secp521r1"].contains(&curve.openssl_name)
 }
 
 pub(crate) fn load(state: &View<'_>) -> Outcome<MutualTls> {
@@ -279,33 +320,41 @@ pub(crate) fn load(state: &View<'_>) -> Outcome<MutualTls> {
 }
 
 fn decode(stored: &[u8]) -> Option<MutualTls> {
-    let anchor = |(reference, one): (AttributeNumber, &[u8])| {
-        let mut parts = record::attributes(one)?;
-        Some(TrustAnchor {
-            reference: reference.try_into().ok()?,
-            certificate: String::from_utf8(parts.remove(&CERTIFICATE)?.to_vec()).ok()?,
-            nodes: parts.remove(&NODES)?.to_vec(),
-            is_wanted: parts.remove(&IS_WANTED)? == [1],
-        })
-    };
-    let mut parts = record::attributes(stored)?;
-    let is_enforced = parts.remove(&ENFORCED)? == [1];
-    let anchors = parts.into_iter().map(anchor).collect::<Option<_>>()?;
+    let mut entries = record::attributes(stored)?;
+    let is_enforced = entries.remove(&ENFORCED)? == [1];
+
+    let mut anchors = Vec::new();
+    for (reference, encoded) in entries {
+        anchors.push(decode_anchor(reference, encoded)?);
+    }
     Some(MutualTls { is_enforced, anchors })
 }
 
-fn save(change: &Change<'_>, mutual: &MutualTls) -> Outcome<()> {
-    let anchor = |anchor: &TrustAnchor| {
-        let parts = [
-            (CERTIFICATE, anchor.certificate.as_bytes()),
-            (NODES, &anchor.nodes),
-            (IS_WANTED, &[u8::from(anchor.is_wanted)]),
-        ];
-        (anchor.reference.into(), record::write(&parts))
-    };
-    let anchors: Vec<(AttributeNumber, _)> = mutual.anchors.iter().map(anchor).collect();
-    let enforced = [u8::from(mutual.is_enforced)];
-    let anchors = anchors.iter().map(|(reference, record)| (*reference, record.as_slice()));
-    let parts: Vec<_> = [(ENFORCED, enforced.as_slice())].into_iter().chain(anchors).collect();
-    Ok(change.set_blob(RECORD, &record::write(&parts))?)
+fn decode_anchor(reference: AttributeNumber, encoded: &[u8]) -> Option<TrustAnchor> {
+    let mut fields = record::attributes(encoded)?;
+    Some(TrustAnchor {
+        reference: reference.try_into().ok()?,
+        certificate: String::from_utf8(fields.remove(&CERTIFICATE)?.to_vec()).ok()?,
+        nodes: fields.remove(&NODES)?.to_vec(),
+        is_wanted: fields.remove(&IS_WANTED)? == [1],
+    })
+}
+
+fn save(change: &Change<'_>, settings: &MutualTls) -> Outcome<()> {
+    let is_enforced = [u8::from(settings.is_enforced)];
+    let encoded_anchors: Vec<_> = settings.anchors.iter().map(encode_anchor).collect();
+
+    let mut entries = vec![(ENFORCED, is_enforced.as_slice())];
+    for (anchor, encoded) in settings.anchors.iter().zip(&encoded_anchors) {
+        entries.push((anchor.reference.into(), encoded.as_slice()));
+    }
+    Ok(change.set_blob(RECORD, &record::write(&entries))?)
+}
+
+fn encode_anchor(anchor: &TrustAnchor) -> Zeroizing<Vec<u8>> {
+    record::write(&[
+        (CERTIFICATE, anchor.certificate.as_bytes()),
+        (NODES, &anchor.nodes),
+        (IS_WANTED, &[u8::from(anchor.is_wanted)]),
+    ])
 }

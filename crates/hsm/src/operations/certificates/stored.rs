@@ -6,17 +6,16 @@ use std::sync::Arc;
 
 use zeroize::Zeroizing;
 
-use crate::cluster::hsm_type;
 use crate::crypto::random::Random;
 use crate::crypto::seal::{self, SealingKey};
 use crate::session::Admitted;
-use crate::session::login::CryptoUser;
 use crate::store::{self, Change, View};
 use crate::types::event::Action;
 use crate::types::key::MODIFIABLE;
 use crate::types::record;
 use crate::types::{
     Answer, Attribute, AttributeNumber, Handle, Outcome, Reason, Refusal, ReturnCode, UserId,
+    UserType,
 };
 
 /// The maximum number of certificates per cluster, and of private objects per user.
@@ -114,6 +113,27 @@ pub(crate) struct Certificates {
     pub all: Vec<StoredCertificate>,
 }
 
+impl Certificates {
+    /// Adds an object under the next handle, and returns that handle.
+    fn add(&mut self, attributes: &[(AttributeNumber, &[u8])]) -> Outcome<Handle> {
+        if self.all.len() >= MAX_CERTIFICATES {
+            return Err(ReturnCode::KEY_STORE_FULL.into());
+        }
+
+        self.last += 1;
+        let handle = Handle(self.last);
+        let mut certificate = StoredCertificate { handle, attributes: Vec::new() };
+        certificate.edit(attributes);
+        self.all.push(certificate);
+        Ok(handle)
+    }
+
+    fn index_of(&self, handle: Handle) -> Outcome<usize> {
+        let index = self.all.iter().position(|certificate| certificate.handle == handle);
+        Ok(index.ok_or(ReturnCode::INVALID_HANDLE)?)
+    }
+}
+
 /// A certificate with its attributes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StoredCertificate {
@@ -145,9 +165,8 @@ impl StoredCertificate {
 
     /// Sets these attributes, and leaves the others unchanged.
     pub fn edit(&mut self, attributes: &[(AttributeNumber, &[u8])]) {
-        let is_kept =
-            |(old, _): &(AttributeNumber, _)| attributes.iter().all(|(new, _)| old != new);
-        self.attributes.retain(is_kept);
+        self.attributes.retain(|(old, _)| attributes.iter().all(|(new, _)| old != new));
+
         // Ignore attempts to set `HANDLE`, the internal attribute that stores the object's handle.
         let new = attributes.iter().filter(|(attribute, _)| *attribute != HANDLE);
         self.attributes.extend(new.map(|(attribute, value)| (*attribute, value.to_vec())));
@@ -159,19 +178,21 @@ impl Admitted<'_> {
     /// All certificates, in the order in which they were added.
     #[must_use]
     pub fn certificates(&self) -> Answer<Vec<StoredCertificate>> {
-        let certificates =
-            self.check().and_then(|()| Collection::Public.load(&self.session.state().read(), None));
-        Answer::local(certificates.map(|certificates| certificates.all))
+        Answer::of(|| {
+            self.check()?;
+            Ok(Collection::Public.load(&self.session.state().read(), None)?.all)
+        })
     }
 
     /// The private objects of the crypto user who is logged in, in the order in which they were
     /// added.
     #[must_use]
     pub fn private_objects(&self) -> Answer<Vec<StoredCertificate>> {
-        let load = |user: CryptoUser<'_>| {
-            Collection::Private(user.id).load(&self.session.state().read(), Some(user.cluster_key))
-        };
-        Answer::local(self.user().and_then(load).map(|objects| objects.all))
+        Answer::of(|| {
+            let user = self.user()?;
+            let state = self.session.state().read();
+            Ok(Collection::Private(user.id).load(&state, Some(user.cluster_key))?.all)
+        })
     }
 
     /// Looks up a certificate, or one of the logged-in crypto user's private objects, by handle.
@@ -179,46 +200,57 @@ impl Admitted<'_> {
     /// Fails with 0xa8 (invalid handle) if there is no such object, or another user owns it.
     #[must_use]
     pub fn find_certificate(&self, handle: Handle) -> Answer<StoredCertificate> {
-        let find = || {
+        Answer::of(|| {
             self.check()?;
-            let collection = Collection::of(handle);
-            let key = match collection {
-                Collection::Public => None,
-                Collection::Private(_) if self.session.login().is_err() => {
-                    return Err(ReturnCode::INVALID_HANDLE.into());
-                }
-                Collection::Private(owner) => match self.user() {
-                    Ok(user) if user.id == owner => Some(user.cluster_key),
-                    Err(refusal) if !refusal.is(ReturnCode::INVALID_USER_TYPE) => {
-                        return Err(refusal);
-                    }
-                    _ => return Err(ReturnCode::INVALID_HANDLE.into()),
-                },
-            };
-            let start = Handle(collection.start());
-            // Programs read an object's attributes one at a time, so use the session's cache to
-            // avoid loading the collection for each one.
-            let cache = self.session.cache()?;
-            let known = cache.as_ref().and_then(|cache| cache.certificates(start));
-            let record = match known {
-                Some(record) => record,
-                None => {
-                    let record = collection.read(&self.session.state().read(), key)?;
-                    let record = Arc::new(record.ok_or(ReturnCode::INVALID_HANDLE)?);
-                    if let Some(mut cache) = cache {
-                        cache.set_certificates(start, &record);
-                    }
-                    record
-                }
-            };
-            let mut all = record::attributes(&record).ok_or(ReturnCode::RECORD_DAMAGED)?;
-            all.remove(&LAST_HANDLE_TAG);
-            let mut all = all.into_values();
-            let found = all.find(|one| handle_of(one) == Some(handle));
-            let found = decode_one(found.ok_or(ReturnCode::INVALID_HANDLE)?);
-            found.ok_or_else(|| ReturnCode::RECORD_DAMAGED.into())
+            let record = self.read_collection(Collection::of(handle))?;
+
+            // Decode only the requested object.
+            let mut objects = record::attributes(&record).ok_or(ReturnCode::RECORD_DAMAGED)?;
+            objects.remove(&LAST_HANDLE_TAG);
+            let encoded = objects
+                .into_values()
+                .find(|encoded| handle_of(encoded) == Some(handle))
+                .ok_or(ReturnCode::INVALID_HANDLE)?;
+            Ok(decode_one(encoded).ok_or(ReturnCode::RECORD_DAMAGED)?)
+        })
+    }
+
+    /// Returns a collection's serialized objects. They are cached, because programs read an
+    /// object's attributes one at a time.
+    fn read_collection(&self, collection: Collection) -> Outcome<Arc<Zeroizing<Vec<u8>>>> {
+        let key = match collection {
+            Collection::Public => None,
+            Collection::Private(owner) => Some(self.private_objects_key(owner)?),
         };
-        Answer::local(find())
+
+        let start = Handle(collection.start());
+        let cache = self.session.cache()?;
+        if let Some(cache) = &cache
+            && let Some(record) = cache.certificates(start)
+        {
+            return Ok(record);
+        }
+
+        let record = collection.read(&self.session.state().read(), key)?;
+        let record = Arc::new(record.ok_or(ReturnCode::INVALID_HANDLE)?);
+        if let Some(mut cache) = cache {
+            cache.set_certificates(start, &record);
+        }
+        Ok(record)
+    }
+
+    /// Returns the key that decrypts the private objects of `owner`. To anyone else, the objects
+    /// appear not to exist.
+    fn private_objects_key(&self, owner: UserId) -> Outcome<&SealingKey> {
+        if self.session.login().is_err() {
+            return Err(ReturnCode::INVALID_HANDLE.into());
+        }
+
+        let login = self.login()?;
+        if login.user_type() != UserType::CryptoUser || login.user != owner {
+            return Err(ReturnCode::INVALID_HANDLE.into());
+        }
+        Ok(&login.cluster_key)
     }
 
     /// Stores a certificate.
@@ -226,12 +258,11 @@ impl Admitted<'_> {
     /// Fails with 0xac (key store full) if there are already [`MAX_CERTIFICATES`], or 0x82 (invalid
     /// state) on hsm1.medium.
     pub fn add_certificate(&mut self, attributes: &[(AttributeNumber, &[u8])]) -> Answer<Handle> {
-        let collection = match hsm_type::is_hsm1(&self.session.state().read()) {
-            Ok(true) => Err(Reason::FirstType.into()),
-            Ok(false) => Ok(Collection::Public),
-            Err(error) => Err(error.into()),
-        };
-        self.add(collection, attributes)
+        self.answering_everywhere(|hsm| {
+            hsm.check_not_hsm1()?;
+            hsm.prepare_creation_event(Action::AddCertificate);
+            hsm.change_certificates(Collection::Public, |certificates| certificates.add(attributes))
+        })
     }
 
     /// Stores an object that only the logged-in crypto user can read, change or delete.
@@ -241,30 +272,10 @@ impl Admitted<'_> {
         &mut self,
         attributes: &[(AttributeNumber, &[u8])],
     ) -> Answer<Handle> {
-        self.add(self.user().map(|user| Collection::Private(user.id)), attributes)
-    }
-
-    fn add(
-        &mut self,
-        collection: Outcome<Collection>,
-        attributes: &[(AttributeNumber, &[u8])],
-    ) -> Answer<Handle> {
-        let add = |certificates: &mut Certificates| {
-            if certificates.all.len() >= MAX_CERTIFICATES {
-                return Err(ReturnCode::KEY_STORE_FULL.into());
-            }
-            certificates.last += 1;
-            let handle = Handle(certificates.last);
-            let mut certificate = StoredCertificate { handle, attributes: Vec::new() };
-            certificate.edit(attributes);
-            certificates.all.push(certificate);
-            Ok(handle)
-        };
-        if let Ok(Collection::Public) = collection {
-            self.prepare_event_with(Action::AddCertificate, [0; 2], "");
-        }
-        let stored = collection.and_then(|collection| self.change_certificates(collection, add));
-        self.answer_everywhere(stored)
+        self.answering_everywhere(|hsm| {
+            let collection = Collection::Private(hsm.user()?.id);
+            hsm.change_certificates(collection, |objects| objects.add(attributes))
+        })
     }
 
     /// Sets the given attributes of a certificate. This also works on a private object, which is
@@ -281,18 +292,19 @@ impl Admitted<'_> {
             let numbers: Vec<_> = attributes.iter().map(|(number, _)| number.to_string()).collect();
             self.prepare_event_with(Action::ChangeCertificate, [handle.0, 0], &numbers.join(" "));
         }
-        let changed = self.change_certificates(Collection::of(handle), |certificates| {
-            let found =
-                certificates.all.iter_mut().find(|certificate| certificate.handle == handle);
-            let found = found.ok_or(ReturnCode::INVALID_HANDLE)?;
-            if found.forbids(MODIFIABLE) {
+
+        let outcome = self.change_certificates(Collection::of(handle), |certificates| {
+            let index = certificates.index_of(handle)?;
+            let object = &mut certificates.all[index];
+            if object.forbids(MODIFIABLE) {
                 let reason = "the object's attribute MODIFIABLE is 0";
                 return Err(Refusal::explained(ReturnCode::ACCESS_DENIED, reason.into()));
             }
-            found.edit(attributes);
+
+            object.edit(attributes);
             Ok(handle)
         });
-        self.answer_everywhere(changed.map(drop))
+        self.answer_everywhere(outcome.map(drop))
     }
 
     /// Deletes a certificate, or a private object that the user stored with `add_private_object`.
@@ -302,19 +314,19 @@ impl Admitted<'_> {
     /// requires a logged-in crypto user.
     pub fn delete_certificate(&mut self, handle: Handle) -> Answer<()> {
         if let Collection::Public = Collection::of(handle) {
-            self.prepare_audit_event(Action::DeleteCertificate, [handle, Handle(0)]);
+            self.prepare_audit_event(Action::DeleteCertificate, handle);
         }
-        let deleted = self.change_certificates(Collection::of(handle), |certificates| {
-            let has_handle = |certificate: &StoredCertificate| certificate.handle == handle;
-            let index = certificates.all.iter().position(has_handle);
-            let index = index.ok_or(ReturnCode::INVALID_HANDLE)?;
+
+        let outcome = self.change_certificates(Collection::of(handle), |certificates| {
+            let index = certificates.index_of(handle)?;
             if certificates.all[index].forbids(Attribute::Destroyable.number()) {
                 return Err(Reason::NotDestroyable.into());
             }
+
             certificates.all.remove(index);
             Ok(handle)
         });
-        self.answer_everywhere(deleted.map(drop))
+        self.answer_everywhere(outcome.map(drop))
     }
 
     /// Loads `collection`, applies `edit` and saves the result, in one transaction. `edit` returns
@@ -331,20 +343,35 @@ impl Admitted<'_> {
         {
             return Err(ReturnCode::INVALID_HANDLE.into());
         }
-        let (now, nodes) = (self.nodes.now(), self.nodes.everywhere(ReturnCode::SUCCESS));
+
+        let now = self.nodes.now();
+        let nodes = self.nodes.everywhere(ReturnCode::SUCCESS);
         let node = self.nodes.session_node();
         let (login, state, random) = self.session.with_optional_login();
-        let owner = login.filter(|_| matches!(collection, Collection::Private(_)));
+
+        // Only private objects have an owner, and are encrypted.
+        let owner = match collection {
+            Collection::Private(_) => login,
+            Collection::Public => None,
+        };
+
         let key = owner.map(|login| &*login.cluster_key);
-        state.prefetch(owner.map(|login| login.query(node)).as_slice());
+        if let Some(owner) = owner {
+            state.prefetch(&[owner.query(node)]);
+        }
+
         state.transact(|change| {
             // Recheck the login: an officer may have deleted the user, along with the user's
             // objects.
-            owner.map_or(Ok(()), |login| login.check(&change.read(), node))?;
+            if let Some(owner) = owner {
+                owner.check(&change.read(), node)?;
+            }
+
             let mut certificates = collection.load(&change.read(), key)?;
             let handle = edit(&mut certificates)?;
             change.set_blob(&collection.name(), &collection.encode(&certificates, key, random)?)?;
-            self.pending_event.set_key_handles(&[(handle, true)]);
+
+            self.pending_event.set_handle(handle);
             self.pending_event.write(&change, now, &nodes)?;
             change.commit()?;
             Ok(handle)
@@ -361,29 +388,32 @@ pub fn delete_private_objects(change: &Change<'_>, owner: UserId) -> Result<(), 
 /// with its index. A final entry, tagged `LAST_HANDLE_TAG`, holds the last handle that was
 /// assigned.
 fn encode(certificates: &Certificates) -> Zeroizing<Vec<u8>> {
-    let encode = |certificate: &StoredCertificate| {
-        let handle = certificate.handle.0.to_be_bytes();
-        let attributes =
-            certificate.attributes.iter().map(|(number, value)| (*number, value.as_slice()));
-        record::write(&attributes.chain([(HANDLE, handle.as_slice())]).collect::<Vec<_>>())
-    };
-    let all: Vec<_> = certificates.all.iter().map(encode).collect();
-    let last = certificates.last.to_be_bytes();
-    let numbered =
-        (0..).zip(all.iter().map(|one| one.as_slice())).chain([(LAST_HANDLE_TAG, &last[..])]);
-    record::write(&numbered.collect::<Vec<_>>())
+    let objects: Vec<_> = certificates.all.iter().map(encode_one).collect();
+    let last_handle = certificates.last.to_be_bytes();
+
+    let mut entries: Vec<_> = (0..).zip(objects.iter().map(|object| object.as_slice())).collect();
+    entries.push((LAST_HANDLE_TAG, &last_handle));
+    record::write(&entries)
 }
 
-fn handle_of(one: &[u8]) -> Option<Handle> {
-    let handle = record::attributes(one)?.remove(&HANDLE)?.try_into().ok()?;
+fn encode_one(certificate: &StoredCertificate) -> Zeroizing<Vec<u8>> {
+    let handle = certificate.handle.0.to_be_bytes();
+    let mut entries: Vec<_> =
+        certificate.attributes.iter().map(|(number, value)| (*number, value.as_slice())).collect();
+    entries.push((HANDLE, &handle));
+    record::write(&entries)
+}
+
+fn handle_of(encoded: &[u8]) -> Option<Handle> {
+    let handle = record::attributes(encoded)?.remove(&HANDLE)?.try_into().ok()?;
     Some(Handle(u64::from_be_bytes(handle)))
 }
 
-fn decode_one(one: &[u8]) -> Option<StoredCertificate> {
-    let mut attributes = record::attributes(one)?;
+fn decode_one(encoded: &[u8]) -> Option<StoredCertificate> {
+    let mut attributes = record::attributes(encoded)?;
     attributes.remove(&HANDLE);
     let attributes = attributes.into_iter().map(|(attribute, value)| (attribute, value.to_vec()));
-    Some(StoredCertificate { handle: handle_of(one)?, attributes: attributes.collect() })
+    Some(StoredCertificate { handle: handle_of(encoded)?, attributes: attributes.collect() })
 }
 
 fn decode(stored: &[u8]) -> Option<Certificates> {

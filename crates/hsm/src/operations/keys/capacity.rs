@@ -12,33 +12,56 @@ pub(crate) fn check_capacity<'a>(
     new: impl Iterator<Item = &'a Key>,
     max_keys: u64,
 ) -> Outcome<()> {
-    let is_asymmetric = |class| class != Class::Secret.number();
-    let (mut more, mut more_asymmetric) = (0, 0);
+    let mut added = KeyCount::default();
     for key in new {
-        more += 1;
-        more_asymmetric += u64::from(is_asymmetric(key.class.number()));
+        added.add(key.class.number(), 1);
     }
-    if more == 0 {
+    if added.all == 0 {
         return Ok(());
     }
-    let (mut all, mut asymmetric) = (more, more_asymmetric);
+
+    let mut total = added;
     for (class, count) in stored.keys_by_class()? {
-        all = count.saturating_add(all);
-        if is_asymmetric(class) {
-            asymmetric = count.saturating_add(asymmetric);
-        }
+        total.add(class, count);
     }
-    let has_capacity = if max_keys != MAX_KEYS_OF_TYPE {
-        all <= max_keys
-    } else if all <= MAX_KEYS {
-        // Every HSM type has room for at least `MAX_KEYS` keys, so there is no need to read the
-        // type from the database.
-        true
+
+    let has_capacity = if max_keys == MAX_KEYS_OF_TYPE {
+        fits_hsm_type(state, total, added)?
     } else {
-        let (room, asymmetric_room) = hsm_type::read(state)?.room_for_keys();
-        all <= room && (more_asymmetric == 0 || asymmetric <= asymmetric_room)
+        total.all <= max_keys
     };
     if has_capacity { Ok(()) } else { Err(ReturnCode::KEY_STORE_FULL.into()) }
+}
+
+/// Whether the `total` number of keys, which includes those `added`, is within the HSM's quotas.
+fn fits_hsm_type(state: &View<'_>, total: KeyCount, added: KeyCount) -> Outcome<bool> {
+    // Every HSM type has room for at least `MAX_KEYS` keys, so there is no need to read the type
+    // from the database.
+    if total.all <= MAX_KEYS {
+        return Ok(true);
+    }
+
+    let (quota, asymmetric_quota) = hsm_type::read(state)?.room_for_keys();
+    if added.asymmetric > 0 && total.asymmetric > asymmetric_quota {
+        return Ok(false);
+    }
+    Ok(total.all <= quota)
+}
+
+/// A number of keys, and how many of them are public or private keys.
+#[derive(Clone, Copy, Default)]
+struct KeyCount {
+    all: u64,
+    asymmetric: u64,
+}
+
+impl KeyCount {
+    fn add(&mut self, class: u8, count: u64) {
+        self.all = self.all.saturating_add(count);
+        if class != Class::Secret.number() {
+            self.asymmetric = self.asymmetric.saturating_add(count);
+        }
+    }
 }
 
 #[cfg(test)]

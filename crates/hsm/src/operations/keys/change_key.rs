@@ -25,17 +25,18 @@ impl Admitted<'_> {
     /// Fails with 0x84 (invalid parameters) if the key is a public key, would be shared with too
     /// many users, or would be left with fewer users than the number of approvals that it needs.
     pub fn share_key(&mut self, handle: Handle, user: UserId, shared: bool) -> Answer<()> {
-        self.prepare_audit_event(Action::Share, [handle, Handle(0)]);
+        self.prepare_audit_event(Action::Share, handle);
         self.answering(|hsm| {
             let owner = hsm.user()?.id;
             let users = hsm.session.state().read().users()?;
-            let named = users.iter().find(|row| row.id == user).ok_or(ReturnCode::UNKNOWN_USER)?;
-            if UserType::from_number(named.user_type) != Some(UserType::CryptoUser) {
+            let row = users.iter().find(|row| row.id == user).ok_or(ReturnCode::UNKNOWN_USER)?;
+            if UserType::from_number(row.user_type) != Some(UserType::CryptoUser) {
                 return Err(ReturnCode::INVALID_USER_TYPE.into());
             }
             if user == owner {
                 return Err(ReturnCode::SHARED_WITH_OWNER.into());
             }
+
             hsm.change_key(Action::Share, handle, Self::open_own_key, |key| {
                 // A key can be shared with more than `MAX_USERS_SHARED` users when it is created.
                 // Such a key may keep or lose users, but not gain any.
@@ -45,8 +46,11 @@ impl Admitted<'_> {
                     key.shared_with.push(user);
                     key.shared_with.sort_unstable();
                 }
-                let possible = key.class != Class::Public && key.shared_with.len() <= limit;
-                if possible { Ok(()) } else { Err(ReturnCode::INVALID_PARAMETERS.into()) }
+
+                if key.class == Class::Public || key.shared_with.len() > limit {
+                    return Err(ReturnCode::INVALID_PARAMETERS.into());
+                }
+                Ok(())
             })
         })
     }
@@ -64,51 +68,24 @@ impl Admitted<'_> {
         attribute: AttributeNumber,
         value: &str,
     ) -> Answer<()> {
-        self.prepare_audit_event(Action::Modify, [handle, Handle(0)]);
+        self.prepare_audit_event(Action::Modify, handle);
         self.answering(|hsm| {
             let attribute =
                 Attribute::from_number(attribute).ok_or(ReturnCode::ATTRIBUTE_NOT_FOUND)?;
             if attribute == Attribute::Label {
-                let label = Label::new(value).map_err(|_| ReturnCode::INVALID_PARAMETERS)?;
-                if value.contains('\0') {
-                    let reason = "a label can't have a zero byte";
-                    return Err(Refusal::explained(ReturnCode::INVALID_PARAMETERS, reason.into()));
-                }
-                return hsm.change_key(Action::Modify, handle, Self::open_own_key, |key| {
-                    check_modifiable(key)?;
-                    key.label = label.clone();
-                    Ok(())
-                });
+                return hsm.change_label(handle, value);
             }
-            let is_owners = USES.contains(&attribute) || SET_BY_OWNER.contains(&attribute);
-            if attribute != Attribute::Trusted && !is_owners {
+
+            let owner_can_set = USES.contains(&attribute) || SET_BY_OWNER.contains(&attribute);
+            if attribute != Attribute::Trusted && !owner_can_set {
                 return Err(ReturnCode::ATTRIBUTE_READ_ONLY.into());
             }
-            let value = match value {
-                "0" => false,
-                "1" => true,
-                _ => return Err(ReturnCode::INVALID_PARAMETERS.into()),
-            };
-            let open = match attribute {
-                Attribute::Trusted => Self::open_key_as_officer,
-                _ => Self::open_own_key,
-            };
-            let derives = attribute == Attribute::Derive && value;
-            let allowed = if derives { hsm.check_not_hsm1() } else { Ok(()) };
-            hsm.change_key(Action::Modify, handle, open, |key| {
-                check_modifiable(key)?;
-                if key.key_type == KeyType::Rsa {
-                    allowed.clone()?;
-                }
-                // Once set, WRAP_WITH_TRUSTED can't be cleared. Otherwise, the owner could remove
-                // the key's protection.
-                if attribute == Attribute::WrapWithTrusted && key.booleans.has(attribute) && !value
-                {
-                    return Err(ReturnCode::ATTRIBUTE_READ_ONLY.into());
-                }
-                key.booleans = key.booleans.with(attribute, value);
-                Ok(())
-            })
+
+            match value {
+                "0" => hsm.change_boolean(handle, attribute, false),
+                "1" => hsm.change_boolean(handle, attribute, true),
+                _ => Err(ReturnCode::INVALID_PARAMETERS.into()),
+            }
         })
     }
 
@@ -117,15 +94,15 @@ impl Admitted<'_> {
     /// Fails with 0x82 (invalid state) on hsm1.medium, or 0xaa (attribute read-only) if the key
     /// isn't modifiable.
     pub fn change_id(&mut self, handle: Handle, id: &KeyId) -> Answer<()> {
-        self.prepare_audit_event(Action::Modify, [handle, Handle(0)]);
-        let outcome = self.check_not_hsm1().and_then(|()| {
-            self.change_key(Action::Modify, handle, Self::open_own_key, |key| {
+        self.prepare_audit_event(Action::Modify, handle);
+        self.answering(|hsm| {
+            hsm.check_not_hsm1()?;
+            hsm.change_key(Action::Modify, handle, Self::open_own_key, |key| {
                 check_modifiable(key)?;
                 key.id = id.clone();
                 Ok(())
             })
-        });
-        self.answer(outcome)
+        })
     }
 
     /// Makes all attributes of a token key read-only.
@@ -137,10 +114,61 @@ impl Admitted<'_> {
         self.answer(outcome)
     }
 
+    fn change_label(&mut self, handle: Handle, text: &str) -> Outcome<((), Vec<NodeStatus>)> {
+        let label = Label::new(text).map_err(|_| ReturnCode::INVALID_PARAMETERS)?;
+        if text.contains('\0') {
+            let reason = "a label can't have a zero byte";
+            return Err(Refusal::explained(ReturnCode::INVALID_PARAMETERS, reason.into()));
+        }
+
+        self.change_key(Action::Modify, handle, Self::open_own_key, |key| {
+            check_modifiable(key)?;
+            key.label = label.clone();
+            Ok(())
+        })
+    }
+
+    /// Sets a boolean attribute. TRUSTED requires an officer, and the others the key's owner.
+    fn change_boolean(
+        &mut self,
+        handle: Handle,
+        attribute: Attribute,
+        value: bool,
+    ) -> Outcome<((), Vec<NodeStatus>)> {
+        let open_key = match attribute {
+            Attribute::Trusted => Self::open_key_as_officer,
+            _ => Self::open_own_key,
+        };
+
+        // hsm1.medium doesn't allow DERIVE on an RSA key. The key's type isn't known yet, so keep
+        // the result for later.
+        let enables_derive = attribute == Attribute::Derive && value;
+        let rsa_check = if enables_derive { self.check_not_hsm1() } else { Ok(()) };
+
+        self.change_key(Action::Modify, handle, open_key, |key| {
+            check_modifiable(key)?;
+            if key.key_type == KeyType::Rsa
+                && let Err(refusal) = &rsa_check
+            {
+                return Err(refusal.clone());
+            }
+
+            // Once set, WRAP_WITH_TRUSTED can't be cleared. Otherwise, the owner could remove the
+            // key's protection.
+            let is_being_cleared = key.booleans.has(attribute) && !value;
+            if attribute == Attribute::WrapWithTrusted && is_being_cleared {
+                return Err(ReturnCode::ATTRIBUTE_READ_ONLY.into());
+            }
+
+            key.booleans = key.booleans.with(attribute, value);
+            Ok(())
+        })
+    }
+
     /// Fails if the cluster's type was explicitly set to hsm1.medium.
-    fn check_not_hsm1(&self) -> Outcome<()> {
-        let is_first = hsm_type::is_hsm1(&self.session.state().read())?;
-        if is_first { Err(Reason::FirstType.into()) } else { Ok(()) }
+    pub(crate) fn check_not_hsm1(&self) -> Outcome<()> {
+        let is_hsm1 = hsm_type::is_hsm1(&self.session.state().read())?;
+        if is_hsm1 { Err(Reason::FirstType.into()) } else { Ok(()) }
     }
 
     /// Edits a token key. Fails for a session key.
@@ -151,11 +179,10 @@ impl Admitted<'_> {
         open: impl Fn(&Self, Handle) -> Outcome<OpenKey>,
         edit: impl Fn(&mut Key) -> Outcome<()>,
     ) -> Outcome<((), Vec<NodeStatus>)> {
-        let edit = |key: &mut Key| {
+        self.edit(action, handle, open, |key| {
             edit(key)?;
             if key.token { Ok(()) } else { Err(ReturnCode::INVALID_STATE.into()) }
-        };
-        self.edit(action, handle, open, edit, |_, _| Ok(()))
+        })
     }
 }
 

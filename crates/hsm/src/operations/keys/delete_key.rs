@@ -1,10 +1,31 @@
 //! Deleting keys.
 
+use crate::session::keys::Persistence;
 use crate::session::logged_in::LoggedIn;
 use crate::session::{Admitted, tokens};
-use crate::store::{Change, Query, Store, View, unless_damaged};
+use crate::store::{self, KeyRow, Query, View};
 use crate::types::event::Action;
 use crate::types::{Answer, Attribute, Handle, NodeStatus, OpenKey, Outcome, Reason, ReturnCode};
+
+/// What a store has under a handle. Comparing two snapshots reveals a concurrent change.
+#[derive(PartialEq)]
+enum RowSnapshot {
+    Missing,
+    /// A damaged row isn't an error here, because the owner may delete a damaged key.
+    Damaged,
+    Intact(KeyRow),
+}
+
+impl RowSnapshot {
+    fn read(view: &View<'_>, handle: Handle) -> Outcome<Self> {
+        match view.key(handle.0) {
+            Ok(Some(row)) => Ok(Self::Intact(row)),
+            Ok(None) => Ok(Self::Missing),
+            Err(store::Error::Record) => Ok(Self::Damaged),
+            Err(error) => Err(error.into()),
+        }
+    }
+}
 
 impl Admitted<'_> {
     /// Deletes a key and its quorum tokens from every node. The handle is never reused. No
@@ -24,76 +45,105 @@ impl Admitted<'_> {
 
     /// Deletes a key, or returns `None` if it changed between the check and the deletion.
     fn try_delete_key(&mut self, handle: Handle) -> Outcome<Option<Vec<NodeStatus>>> {
-        self.prepare_audit_event(Action::Delete, [handle, Handle(0)]);
+        self.prepare_audit_event(Action::Delete, handle);
         // Discard cached query results, which may be stale.
         self.session.state().forget();
         self.session.state().prefetch(&[Query::Key(handle.0)]);
         self.user()?;
-        // A damaged database row isn't an error here, because the owner may delete a damaged key.
-        let read = |view: View<'_>| unless_damaged(view.key(handle.0));
-        let [session_row, token_row] =
-            [self.session.session_keys(), self.session.state()].map(|store| read(store.read()));
-        let token = self.check_deletion(handle)?;
-        let seen = if token { token_row? } else { session_row? };
-        if !token {
-            self.pending_event.withdraw();
-        }
-        self.nodes.check_writable()?;
-        let now = self.nodes.now();
-        let nodes = self.nodes.changed_on(handle, token);
-        let LoggedIn { login, stores, .. } = self.session.logged_in()?;
-        login.signing_keys.forget(handle);
-        let cluster_key = &login.cluster_key;
-        let delete = |in_cluster: Option<Change<'_>>, session_keys: &mut Store| -> Outcome<bool> {
-            let in_session = (!token).then(|| session_keys.change()).transpose()?;
-            let holder = in_session.as_ref().or(in_cluster.as_ref());
-            if holder.map(|change| read(change.read())).transpose()?.flatten() != seen {
-                return Ok(false);
-            }
-            if let Some(change) = in_cluster {
-                tokens::forget_key(&change, cluster_key, handle)?;
-                if token {
-                    change.delete_key(handle.0)?;
-                    change.delete_copy(handle.0)?;
-                    self.pending_event.write(&change, now, &nodes)?;
-                }
-                change.commit()?;
-            }
-            if let Some(change) = in_session {
-                change.delete_key(handle.0)?;
-                change.commit()?;
-            }
-            Ok(true)
+
+        // Take the snapshots before the check, so that any change after it is noticed. Only the
+        // snapshot of the store that holds the key is used.
+        let session_row = RowSnapshot::read(&self.session.session_keys().read(), handle);
+        let token_row = RowSnapshot::read(&self.session.state().read(), handle);
+        let persistence = self.check_deletion(handle)?;
+
+        let nodes = self.nodes.changed_on(handle, persistence.is_token());
+        let is_deleted = match persistence {
+            Persistence::Token => self.delete_token_key(handle, &token_row?, &nodes)?,
+            Persistence::Session => self.delete_session_key(handle, &session_row?)?,
         };
-        // Deleting a key also deletes its quorum tokens, which are in the cluster's database. So
-        // even a session key needs a transaction there if it has quorum tokens.
-        let is_deleted = if token || tokens::has_token(&stores.state().read(), cluster_key, handle)?
-        {
-            stores.state().prefetch(&[Query::Key(handle.0), Query::Tokens]);
-            stores.transact(|change, session_keys| delete(Some(change), session_keys))?
-        } else {
-            delete(None, stores.session_keys_mut())?
-        };
-        if let Some(coordinator) = self.session.coordinator()
-            && is_deleted
-            && token
-        {
-            coordinator.note_deletion(handle);
-        }
-        Ok(is_deleted.then_some(nodes))
+        if is_deleted { Ok(Some(nodes)) } else { Ok(None) }
     }
 
-    /// Checks that the user may delete a key, and returns whether it is a token key.
-    fn check_deletion(&self, handle: Handle) -> Outcome<bool> {
+    /// Deletes a token key. Returns false if its row is no longer the `expected` one.
+    fn delete_token_key(
+        &mut self,
+        handle: Handle,
+        expected: &RowSnapshot,
+        nodes: &[NodeStatus],
+    ) -> Outcome<bool> {
+        self.nodes.check_writable()?;
+        let now = self.nodes.now();
+        let LoggedIn { login, stores, .. } = self.session.logged_in()?;
+        login.signing_keys.forget(handle);
+
+        stores.state().prefetch(&[Query::Key(handle.0), Query::Tokens]);
+        let is_deleted = stores.state_mut().transact(|change| {
+            if RowSnapshot::read(&change.read(), handle)? != *expected {
+                return Ok(false);
+            }
+
+            tokens::forget_key(&change, &login.cluster_key, handle)?;
+            change.delete_key(handle.0)?;
+            change.delete_copy(handle.0)?;
+            self.pending_event.write(&change, now, nodes)?;
+            change.commit()?;
+            Ok(true)
+        })?;
+
+        if is_deleted && let Some(coordinator) = self.session.coordinator() {
+            coordinator.note_deletion(handle);
+        }
+        Ok(is_deleted)
+    }
+
+    /// Deletes a session key. Returns false if its row is no longer the `expected` one.
+    fn delete_session_key(&mut self, handle: Handle, expected: &RowSnapshot) -> Outcome<bool> {
+        self.pending_event.withdraw();
+        self.nodes.check_writable()?;
+        let LoggedIn { login, stores, .. } = self.session.logged_in()?;
+        login.signing_keys.forget(handle);
+
+        if !tokens::has_token(&stores.state().read(), &login.cluster_key, handle)? {
+            let change = stores.session_keys_mut().change()?;
+            if RowSnapshot::read(&change.read(), handle)? != *expected {
+                return Ok(false);
+            }
+
+            change.delete_key(handle.0)?;
+            change.commit()?;
+            return Ok(true);
+        }
+
+        // The key's quorum tokens are in the cluster's database, so that needs a transaction too.
+        stores.state().prefetch(&[Query::Key(handle.0), Query::Tokens]);
+        stores.transact(|cluster_change, session_keys| {
+            let session_change = session_keys.change()?;
+            if RowSnapshot::read(&session_change.read(), handle)? != *expected {
+                return Ok(false);
+            }
+
+            tokens::forget_key(&cluster_change, &login.cluster_key, handle)?;
+            cluster_change.commit()?;
+
+            session_change.delete_key(handle.0)?;
+            session_change.commit()?;
+            Ok(true)
+        })
+    }
+
+    /// Checks that the user may delete a key, and returns which store holds it.
+    fn check_deletion(&self, handle: Handle) -> Outcome<Persistence> {
         match self.open_own_key(handle) {
             Ok(OpenKey { key, .. }) if !key.booleans.has(Attribute::Destroyable) => {
                 Err(Reason::NotDestroyable.into())
             }
-            Ok(open) => Ok(open.key.token),
+            Ok(open) => Ok(Persistence::of(&open.key)),
             // The owner may delete a key whose record is damaged, because the key is unusable.
             Err(refusal) if refusal.is(ReturnCode::RECORD_DAMAGED) => {
                 let owner = self.session.state().read().key_owner(handle.0)?;
-                if owner == Some(self.user()?.id.into()) { Ok(true) } else { Err(refusal) }
+                let is_owner = owner == Some(self.user()?.id.into());
+                if is_owner { Ok(Persistence::Token) } else { Err(refusal) }
             }
             Err(refusal) => Err(refusal),
         }

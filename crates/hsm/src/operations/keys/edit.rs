@@ -6,40 +6,86 @@ use zeroize::Zeroizing;
 use crate::operations::keys::capacity::check_capacity;
 use crate::session::logged_in::LoggedIn;
 use crate::session::{Admitted, keys, public_keys, tokens};
-use crate::store::{Change, KeyRow, Query, Store, View};
+use crate::store::{Change, KeyRow, Query, View};
 use crate::types::event::Action;
 use crate::types::{Handle, Key, NodeStatus, OpenKey, Outcome, ReturnCode, Service};
 
 /// A key before and after an edit.
 struct Edit {
     /// The key's row as originally read, used to detect concurrent changes.
-    seen: Option<KeyRow>,
+    original_row: Option<KeyRow>,
     before: Key,
-    key: Key,
+    after: Key,
     material: Zeroizing<Vec<u8>>,
     nodes: Vec<NodeStatus>,
 }
 
+impl Edit {
+    /// Whether somebody else has changed the key in `store` since it was read.
+    fn is_outdated(&self, store: &View<'_>) -> Outcome<bool> {
+        Ok(store.key(self.before.handle.0)? != self.original_row)
+    }
+
+    /// Checks that the key can still reach its quorum, if the edit changes its users.
+    fn check_approvers(&self, state: &View<'_>) -> Outcome<()> {
+        let changes_users = self.after.shared_with != self.before.shared_with;
+        if changes_users && !tokens::has_approvers(state, &self.after)? {
+            return Err(ReturnCode::INVALID_PARAMETERS.into());
+        }
+        Ok(())
+    }
+
+    /// Writes `row` to the cluster's database, and updates the key's unencrypted copy.
+    fn write_token_row(&self, change: &Change<'_>, row: &KeyRow) -> Outcome<()> {
+        change.delete_key(self.before.handle.0)?;
+        change.insert_key(row)?;
+        Ok(public_keys::update(change, &self.after, &self.material, row)?)
+    }
+}
+
 impl Admitted<'_> {
-    /// Edits a key, retrying if it is modified concurrently. `check` runs under the database lock,
-    /// right before a token key is written.
-    ///
-    /// If `edit` sets `token`, a session key becomes a token key with the same handle. It is
-    /// written to the cluster's database before it is removed from the session's key store, so it
-    /// is never missing from both.
+    /// Edits a key, retrying if it is modified concurrently. `open` reads the key and checks that
+    /// the user may change it.
     pub(super) fn edit(
         &mut self,
         action: Action,
         handle: Handle,
         open: impl Fn(&Self, Handle) -> Outcome<OpenKey>,
-        edit: impl Fn(&mut Key) -> Outcome<()>,
+        modify: impl Fn(&mut Key) -> Outcome<()>,
+    ) -> Outcome<((), Vec<NodeStatus>)> {
+        self.edit_if(action, handle, open, modify, |_, _| Ok(()))
+    }
+
+    /// Like [`Admitted::edit`], but runs `check` under the database lock, right before a token key
+    /// is written.
+    ///
+    /// If `modify` sets `token`, a session key becomes a token key with the same handle. It is
+    /// written to the cluster's database before it is removed from the session's key store, so it
+    /// is never missing from both.
+    pub(super) fn edit_if(
+        &mut self,
+        action: Action,
+        handle: Handle,
+        open: impl Fn(&Self, Handle) -> Outcome<OpenKey>,
+        modify: impl Fn(&mut Key) -> Outcome<()>,
         check: impl Fn(&View<'_>, &Key) -> Outcome<()>,
     ) -> Outcome<((), Vec<NodeStatus>)> {
         loop {
-            let edit = self.prepare_edit(action, handle, &open, &edit)?;
+            let edit = self.prepare_edit(action, handle, &open, &modify)?;
             // Skip the write if the edit changed nothing. This happens when a request is sent to
             // each node in turn, and an earlier node has already made the change.
-            if edit.key == edit.before || self.write_edit(&edit, &check)? {
+            if edit.after == edit.before {
+                return Ok(((), edit.nodes));
+            }
+
+            let is_written = if edit.before.token {
+                self.update_token_key(&edit, &check)?
+            } else if edit.after.token {
+                self.persist_session_key(&edit, &check)?
+            } else {
+                self.update_session_key(&edit)?
+            };
+            if is_written {
                 return Ok(((), edit.nodes));
             }
         }
@@ -51,93 +97,136 @@ impl Admitted<'_> {
         action: Action,
         handle: Handle,
         open: impl Fn(&Self, Handle) -> Outcome<OpenKey>,
-        edit: impl Fn(&mut Key) -> Outcome<()>,
+        modify: impl Fn(&mut Key) -> Outcome<()>,
     ) -> Outcome<Edit> {
-        self.prepare_audit_event(action, [handle, Handle(0)]);
+        self.prepare_audit_event(action, handle);
         // Discard cached query results, which may be stale.
         self.session.state().forget();
-        let seen = self.session.key_row(handle)?.map(|(row, _)| row);
+        let original_row = self.session.key_row(handle)?.map(|(row, _)| row);
         let OpenKey { key: before, material } = open(self, handle)?;
-        let mut key = before.clone();
-        let edited = edit(&mut key);
-        if !key.token {
+
+        let mut after = before.clone();
+        let outcome = modify(&mut after);
+        // Requests on session keys aren't logged, even if they fail.
+        if !after.token {
             self.pending_event.withdraw();
         }
-        edited?;
-        if key.token {
+        outcome?;
+
+        if after.token {
             self.nodes.check_writable()?;
         }
-        if key.token && !before.token {
-            key.created = self.nodes.now();
+        // A new token key starts to synchronize to the other nodes now.
+        if after.token && !before.token {
+            after.created = self.nodes.now();
         }
-        let nodes = match before.token {
-            true => self.nodes.changed_on(handle, true),
-            false => self.nodes.stored_on(&key),
+
+        let nodes = if before.token {
+            self.nodes.changed_on(handle, before.token)
+        } else {
+            self.nodes.stored_on(&after)
         };
-        Ok(Edit { seen, before, key, material, nodes })
+        Ok(Edit { original_row, before, after, material, nodes })
     }
 
-    /// Stores an edited key. Returns false if somebody else has changed it since it was read.
-    fn write_edit(
+    /// Stores an edited session key. Returns false if it has changed since it was read.
+    fn update_session_key(&mut self, edit: &Edit) -> Outcome<bool> {
+        let LoggedIn { login, stores, random } = self.session.logged_in()?;
+        let row = keys::to_row(&edit.after, &edit.material, &login.cluster_key, random)?;
+
+        let change = stores.session_keys_mut().change()?;
+        if edit.is_outdated(&change.read())? {
+            return Ok(false);
+        }
+
+        change.delete_key(edit.before.handle.0)?;
+        change.insert_key(&row)?;
+        change.commit()?;
+        Ok(true)
+    }
+
+    /// Stores an edited token key. Returns false if it has changed since it was read.
+    fn update_token_key(
         &mut self,
-        Edit { seen, before, key, material, nodes }: &Edit,
+        edit: &Edit,
         check: impl Fn(&View<'_>, &Key) -> Outcome<()>,
     ) -> Outcome<bool> {
-        let (handle, node, now) = (before.handle, self.nodes.session_node(), self.nodes.now());
-        let needs_unique_id = key.token && !before.token && self.session.needs_unique_ids([key])?;
+        let node = self.nodes.session_node();
+        let now = self.nodes.now();
         let mut permit = self.permit();
-        permit.require(before, Service::ManageKey);
+        permit.require(&edit.before, Service::ManageKey);
+
         let LoggedIn { login, stores, random } = self.session.logged_in()?;
-        let row = keys::to_row(key, material, &login.cluster_key, random)?;
-        let write = |in_cluster: Option<Change<'_>>, session_keys: &mut Store| -> Outcome<bool> {
-            let in_session = (!before.token).then(|| session_keys.change()).transpose()?;
-            let holder = in_session.as_ref().or(in_cluster.as_ref()).map(Change::read);
-            if holder.map(|holder| holder.key(handle.0)).transpose()?.flatten() != *seen {
+        let row = keys::to_row(&edit.after, &edit.material, &login.cluster_key, random)?;
+
+        stores.state().prefetch(&[login.query(node), Query::Key(edit.before.handle.0)]);
+        stores.state_mut().transact(|change| {
+            let state = change.read();
+            if edit.is_outdated(&state)? {
                 return Ok(false);
             }
-            if let Some(change) = in_cluster {
-                let state = change.read();
-                login.check(&state, node)?;
-                if !before.token {
-                    check_capacity(
-                        &state,
-                        &state,
-                        std::iter::once(key),
-                        self.nodes.settings().max_keys,
-                    )?;
-                    // Another process may have given the same ID to a different key in the
-                    // meantime.
-                    if needs_unique_id && keys::id_is_taken(&state, key)? {
-                        return Err(ReturnCode::DUPLICATE_KEY_ID.into());
-                    }
-                    // The key is becoming a token key, so it is copied to the other HSMs. The audit
-                    // log shows this by having the handle in both of the event's handle fields.
-                    self.pending_event.set_key_handles(&[(handle, true); 2]);
-                }
-                if key.shared_with != before.shared_with && !tokens::has_approvers(&state, key)? {
-                    return Err(ReturnCode::INVALID_PARAMETERS.into());
-                }
-                check(&state, key)?;
-                permit.clone().redeem(&change, login, now)?;
-                change.delete_key(handle.0)?;
-                change.insert_key(&row)?;
-                public_keys::update(&change, key, material, &row)?;
-                self.pending_event.write(&change, now, nodes)?;
-                change.commit()?;
-            }
-            if let Some(change) = in_session {
-                change.delete_key(handle.0)?;
-                if !key.token {
-                    change.insert_key(&row)?;
-                }
-                change.commit()?;
-            }
+
+            login.check(&state, node)?;
+            edit.check_approvers(&state)?;
+            check(&state, &edit.after)?;
+            // Redeem a clone, because the transaction may be retried.
+            permit.clone().redeem(&change, login, now)?;
+
+            edit.write_token_row(&change, &row)?;
+            self.pending_event.write(&change, now, &edit.nodes)?;
+            change.commit()?;
             Ok(true)
-        };
-        if !key.token {
-            return write(None, stores.session_keys_mut());
-        }
-        stores.state().prefetch(&[login.query(node), Query::Key(handle.0)]);
-        stores.transact(|change, session_keys| write(Some(change), session_keys))
+        })
+    }
+
+    /// Moves a session key to the cluster's database. Returns false if it has changed since it was
+    /// read.
+    fn persist_session_key(
+        &mut self,
+        edit: &Edit,
+        check: impl Fn(&View<'_>, &Key) -> Outcome<()>,
+    ) -> Outcome<bool> {
+        let key = &edit.after;
+        let node = self.nodes.session_node();
+        let now = self.nodes.now();
+        let needs_unique_id = self.session.needs_unique_ids([key])?;
+        let mut permit = self.permit();
+        permit.require(&edit.before, Service::ManageKey);
+
+        let LoggedIn { login, stores, random } = self.session.logged_in()?;
+        let row = keys::to_row(key, &edit.material, &login.cluster_key, random)?;
+
+        stores.state().prefetch(&[login.query(node), Query::Key(key.handle.0)]);
+        stores.transact(|cluster_change, session_keys| {
+            let session_change = session_keys.change()?;
+            if edit.is_outdated(&session_change.read())? {
+                return Ok(false);
+            }
+
+            let state = cluster_change.read();
+            login.check(&state, node)?;
+            check_capacity(&state, &state, std::iter::once(key), self.nodes.settings().max_keys)?;
+            // Another process may have given the same ID to a different key in the meantime.
+            if needs_unique_id && keys::id_is_taken(&state, key)? {
+                return Err(ReturnCode::DUPLICATE_KEY_ID.into());
+            }
+
+            // The key is copied to the other HSMs. The audit log shows this by having the handle in
+            // both of the event's handle fields.
+            self.pending_event.set_handles(key.handle, key.handle);
+
+            edit.check_approvers(&state)?;
+            check(&state, key)?;
+            // Redeem a clone, because the transaction may be retried.
+            permit.clone().redeem(&cluster_change, login, now)?;
+
+            edit.write_token_row(&cluster_change, &row)?;
+            self.pending_event.write(&cluster_change, now, &edit.nodes)?;
+            cluster_change.commit()?;
+
+            session_change.delete_key(key.handle.0)?;
+            session_change.commit()?;
+            Ok(true)
+        })
     }
 }

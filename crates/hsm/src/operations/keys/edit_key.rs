@@ -6,7 +6,7 @@ use std::cell::Cell;
 use crate::session::Admitted;
 use crate::types::event::Action;
 use crate::types::{
-    Answer, Attribute, Booleans, Handle, Key, KeyTemplate, NodeStatus, Outcome, ReturnCode, Status,
+    Answer, Attribute, Handle, Key, KeyTemplate, NodeStatus, Outcome, ReturnCode, Status,
 };
 
 /// The boolean attributes that a template can't change: only an officer sets TRUSTED, and the HSM
@@ -35,16 +35,21 @@ impl Admitted<'_> {
         handle: Handle,
         change: impl Fn(&Key) -> Result<KeyTemplate, E>,
     ) -> Result<(), E> {
-        let refusal = Cell::new(None);
-        let outcome = self.edit_own_key(handle, |key| {
-            let template = change(key).map_err(|error| {
-                refusal.set(Some(error));
-                ReturnCode::ATTRIBUTE_READ_ONLY
-            })?;
-            edit(key, &template)
+        // The edit can fail only with a return code, so keep the caller's own error aside.
+        let caller_error = Cell::new(None);
+        let outcome = self.edit_own_key(handle, |key| match change(key) {
+            Ok(template) => edit(key, &template),
+            Err(error) => {
+                caller_error.set(Some(error));
+                Err(ReturnCode::ATTRIBUTE_READ_ONLY.into())
+            }
         });
-        let answer = self.answer(outcome).into_result();
-        refusal.into_inner().map_or_else(|| Ok(answer?), Err)
+        let answer = self.answer(outcome);
+
+        match caller_error.into_inner() {
+            Some(error) => Err(error),
+            None => answer.into_result().map_err(E::from),
+        }
     }
 
     /// Copies a key, applying `template` as [`Admitted::edit_key`] does. The copy has the same
@@ -55,16 +60,17 @@ impl Admitted<'_> {
     /// for example because the store is full or duplicate key IDs aren't allowed.
     pub fn copy_key(&mut self, handle: Handle, template: &KeyTemplate) -> Answer<Handle> {
         self.prepare_new_key_event(Action::Create, template.token);
-        let copied = self.open_own_key(handle).and_then(|mut open| {
+        self.answering(|hsm| {
+            let mut open = hsm.open_own_key(handle)?;
             let before = open.key.clone();
             apply(&mut open.key, template)?;
             if !before.is_modifiable() && open.key != before {
                 return Err(ReturnCode::ATTRIBUTE_READ_ONLY.into());
             }
+
             open.key.token = template.token;
-            self.create_key(open)
-        });
-        self.answer(copied)
+            hsm.create_key(open)
+        })
     }
 
     fn edit_own_key(
@@ -72,7 +78,7 @@ impl Admitted<'_> {
         handle: Handle,
         edit: impl Fn(&mut Key) -> Outcome<()>,
     ) -> Outcome<((), Vec<NodeStatus>)> {
-        self.edit(Action::Modify, handle, Self::open_own_key, edit, |_, _| Ok(()))
+        self.edit(Action::Modify, handle, Self::open_own_key, edit)
     }
 }
 
@@ -83,22 +89,29 @@ fn edit(key: &mut Key, template: &KeyTemplate) -> Outcome<()> {
     apply(key, template)
 }
 
+/// Gives `key` the attributes in `template`. Fails if that would weaken the key's protection.
 fn apply(key: &mut Key, template: &KeyTemplate) -> Outcome<()> {
-    let had = |attribute| key.booleans.has(attribute);
-    let gets = |attribute| template.booleans.has(attribute);
+    let old = key.booleans;
+    let new = template.booleans;
     let loses_protection = [Attribute::Sensitive, Attribute::WrapWithTrusted]
         .into_iter()
-        .any(|attribute| had(attribute) && !gets(attribute));
-    if loses_protection || gets(Attribute::Extractable) && !had(Attribute::Extractable) {
+        .any(|attribute| old.has(attribute) && !new.has(attribute));
+    let becomes_extractable = !old.has(Attribute::Extractable) && new.has(Attribute::Extractable);
+    if loses_protection || becomes_extractable {
         return Err(ReturnCode::ATTRIBUTE_READ_ONLY.into());
     }
-    let kept = |booleans: Booleans, attribute| booleans.with(attribute, had(attribute));
-    key.booleans = READ_ONLY.into_iter().fold(template.booleans, kept);
+
+    key.booleans = new;
+    for attribute in READ_ONLY {
+        key.booleans = key.booleans.with(attribute, old.has(attribute));
+    }
+
     key.label = template.label.clone();
     key.id = template.id.clone();
     if !template.modifiable {
         key.freeze();
     }
+
     for (attribute, value) in &template.others {
         key.set_other(*attribute, value.clone());
     }

@@ -59,6 +59,24 @@ impl PairKind {
             Self::Dsa { .. } | Self::MlDsa(_) => KeyType::Dsa,
         }
     }
+
+    /// Checks that the HSM's policy allows generating such a pair.
+    fn check_policy(self, fips_mode: bool) -> Outcome<()> {
+        match self {
+            Self::Ec(curve) if fips_mode && !strength::curve_is_strong(curve) => {
+                Err(strength::short_curve().into())
+            }
+            Self::Rsa { modulus_bits, exponent } => {
+                check_modulus(modulus_bits, fips_mode, rsa_modulus_allowed)?;
+                check_exponent(exponent)
+            }
+            Self::Dsa { modulus_bits } => {
+                check_modulus(modulus_bits, fips_mode, dsa_modulus_allowed)
+            }
+            Self::WeakRsa { .. } if fips_mode => Err(Reason::fips_mode("weak RSA keys").into()),
+            Self::Ec(_) | Self::MlDsa(_) | Self::WeakRsa { .. } => Ok(()),
+        }
+    }
 }
 
 /// A request for a DES3 key that is derived from a password.
@@ -122,11 +140,20 @@ impl Admitted<'_> {
             }
             let template = hsm.template(&request.options, Class::Secret, KeyType::Des3);
             let owner = hsm.check_template(&template)?;
-            let (password, salt) = (request.password.as_bytes(), request.salt.as_bytes());
-            let bytes = pbe::des3_key(password, salt, request.iterations)?;
+
+            let password = request.password.as_bytes();
+            let bytes = pbe::des3_key(password, request.salt.as_bytes(), request.iterations)?;
             let check_value = symmetric::check_value(Kind::Des3, &bytes)?;
-            let (origin, key_type) = (Origin::Generated, KeyType::Des3);
-            hsm.create_key(new_key::secret(&template, owner, origin, key_type, check_value, bytes))
+
+            let key = new_key::secret(
+                &template,
+                owner,
+                Origin::Generated,
+                KeyType::Des3,
+                check_value,
+                bytes,
+            );
+            hsm.create_key(key)
         })
     }
 
@@ -138,61 +165,47 @@ impl Admitted<'_> {
     ) -> Outcome<(KeyPair, Vec<NodeStatus>)> {
         self.prepare_new_key_event(Action::GeneratePair, public.token || private.token);
         self.check_crypto_user()?;
-        let fips_mode = self.fips_mode();
-        let check = |is_allowed: fn(bool, u32) -> bool, bits| match is_allowed(fips_mode, bits) {
-            true => Ok(()),
-            false if is_allowed(false, bits) => Err(Refusal::from(strength::short_modulus())),
-            false => {
-                let reason = format!("no such key has {bits} bits");
-                Err(Refusal::explained(ReturnCode::POLICY_VIOLATION, reason))
-            }
-        };
-        match kind {
-            PairKind::Ec(curve) if fips_mode && !strength::curve_is_strong(curve) => {
-                return Err(strength::short_curve().into());
-            }
-            PairKind::Rsa { modulus_bits, .. } => check(rsa_modulus_allowed, modulus_bits)?,
-            PairKind::Dsa { modulus_bits } => check(dsa_modulus_allowed, modulus_bits)?,
-            PairKind::WeakRsa { .. } if fips_mode => {
-                return Err(Reason::fips_mode("weak RSA keys").into());
-            }
-            PairKind::Ec(_) | PairKind::MlDsa(_) | PairKind::WeakRsa { .. } => {}
-        }
-        if let PairKind::Rsa { exponent, .. } = kind
-            && (exponent < MINIMUM_EXPONENT || exponent.is_multiple_of(2))
-        {
-            let reason = format!("the exponent must be odd and at least {MINIMUM_EXPONENT}");
-            return Err(Refusal::arguments(reason));
-        }
+        kind.check_policy(self.fips_mode())?;
         let owner = self.check_template(private)?;
+
+        let pair = self.generate_pair_material(kind)?;
+        let public_key = new_key::public(public, owner, Origin::Generated, &pair.public);
+        let private_key = new_key::private(private, owner, Origin::Generated, pair);
+        self.create_pair(public_key, private_key)
+    }
+
+    /// Generates a private key, which includes its public key.
+    fn generate_pair_material(&mut self, kind: PairKind) -> Outcome<PrivateKey> {
         let engine = self.session.engine();
         let random = self.session.random();
-        let pair = match kind {
+        Ok(match kind {
             PairKind::Ec(curve) => engine.generate_ec(curve, random)?,
             PairKind::Rsa { modulus_bits, exponent } => {
-                // RSA key generation may run on a worker thread, so it has to own the session's
-                // random number generator. Swap in a temporary generator, and restore the original
-                // afterward.
-                let meanwhile = random::beside(random);
-                let mut random = std::mem::replace(random, meanwhile);
-                let generate = move || {
-                    // At most 4096, so the conversion is safe.
-                    let bits = modulus_bits as usize;
-                    (engine.generate_rsa(bits, exponent.into(), &mut random), random)
-                };
-                let (pair, random) = self.session.compute("a new RSA key pair", generate)?;
-                *self.session.random() = random;
-                pair?
+                self.generate_rsa(modulus_bits, exponent)?
             }
             PairKind::Dsa { modulus_bits } => PrivateKey::generate_dsa(modulus_bits, random)?,
             PairKind::WeakRsa { modulus_bits, exponent } => {
                 PrivateKey::generate_weak_rsa(modulus_bits as usize, exponent.into(), random)?
             }
             PairKind::MlDsa(set) => set.generate(random)?,
-        };
-        let public = new_key::public(public, owner, Origin::Generated, &pair.public);
-        let private = new_key::private(private, owner, Origin::Generated, pair);
-        self.create_pair(public, private)
+        })
+    }
+
+    /// Generates an RSA key. This can take seconds, so the user may cancel it.
+    fn generate_rsa(&mut self, modulus_bits: u32, exponent: u32) -> Outcome<PrivateKey> {
+        let engine = self.session.engine();
+
+        // The work may run on another thread, so it has to own the session's random number
+        // generator. Swap in a substitute, and restore the original afterward.
+        let substitute = random::beside(self.session.random());
+        let mut generator = std::mem::replace(self.session.random(), substitute);
+        let (pair, generator) = self.session.compute("a new RSA key pair", move || {
+            let pair = engine.generate_rsa(modulus_bits as usize, exponent.into(), &mut generator);
+            (pair, generator)
+        })?;
+        *self.session.random() = generator;
+
+        Ok(pair?)
     }
 
     pub(crate) fn generate_and_store_secret(
@@ -205,11 +218,13 @@ impl Admitted<'_> {
         self.check_crypto_user()?;
         let kind = self.symmetric_kind(key_type)?;
         let owner = self.check_template(template)?;
+
         let length = usize::try_from(length).unwrap_or(usize::MAX);
         let bytes = symmetric::generate(kind, length, self.session.random())?;
         let check_value = symmetric::check_value(kind, &bytes)?;
-        let origin = Origin::Generated;
-        self.create_key(new_key::secret(template, owner, origin, key_type, check_value, bytes))
+
+        let key = new_key::secret(template, owner, Origin::Generated, key_type, check_value, bytes);
+        self.create_key(key)
     }
 
     /// Maps a key type to its symmetric algorithm. Fails if the type isn't symmetric, or if FIPS
@@ -236,7 +251,32 @@ pub fn rsa_modulus_allowed(fips_mode: bool, bits: u32) -> bool {
 /// Whether a DSA prime of `bits` bits is allowed.
 #[must_use]
 pub fn dsa_modulus_allowed(fips_mode: bool, bits: u32) -> bool {
-    matches!(bits, 2048 | 3072) || bits == 1024 && !fips_mode
+    matches!(bits, 2048 | 3072) || (bits == 1024 && !fips_mode)
+}
+
+/// Checks a modulus size with `is_allowed`. The error says whether only FIPS mode forbids it.
+fn check_modulus(
+    bits: u32,
+    fips_mode: bool,
+    is_allowed: fn(fips_mode: bool, bits: u32) -> bool,
+) -> Outcome<()> {
+    if is_allowed(fips_mode, bits) {
+        return Ok(());
+    }
+
+    let is_allowed_outside_fips_mode = is_allowed(false, bits);
+    if is_allowed_outside_fips_mode {
+        return Err(strength::short_modulus().into());
+    }
+    Err(Refusal::explained(ReturnCode::POLICY_VIOLATION, format!("no such key has {bits} bits")))
+}
+
+fn check_exponent(exponent: u32) -> Outcome<()> {
+    if exponent < MINIMUM_EXPONENT || exponent.is_multiple_of(2) {
+        let reason = format!("the exponent must be odd and at least {MINIMUM_EXPONENT}");
+        return Err(Refusal::arguments(reason));
+    }
+    Ok(())
 }
 
 #[cfg(test)]

@@ -98,13 +98,16 @@ impl Admitted<'_> {
             Ok(wrapped) => wrapped,
             Err(refusal) => return (ImportStep::Wrap, Answer::local(Err(refusal))),
         };
+
         let owner = match self.check_options(&request.options) {
             Ok(owner) => owner,
             Err(refusal) => return (ImportStep::Template, Answer::local(Err(refusal))),
         };
         if !request.options.session {
-            self.prepare_audit_event(Action::Import, [Handle(0), request.wrapping_key]);
+            // The new key's handle is filled in once it is assigned.
+            self.prepare_transfer_event(Action::Import, Handle(0), request.wrapping_key);
         }
+
         let outcome = self.unwrap_incoming(request, owner, &wrapped, &mut permit);
         (ImportStep::Unwrap, self.answer_created(outcome, request.options.minimum_servers))
     }
@@ -124,13 +127,14 @@ impl Admitted<'_> {
         wrapping_key: Handle,
         host_key: Option<&[u8]>,
     ) -> (ExportStep, Answer<Zeroizing<Vec<u8>>>) {
-        self.prepare_audit_event(Action::Export, [handle, wrapping_key]);
+        self.prepare_transfer_event(Action::Export, handle, wrapping_key);
         let mut permit = self.permit();
-        let wrapped = self.wrap_outgoing(handle, wrapping_key, &mut permit);
-        let (class, wrapped) = match self.answer_locally(wrapped) {
-            Answer { value: Some(wrapped), .. } => wrapped,
-            Answer { status, .. } => return (ExportStep::Wrap, Answer { status, value: None }),
+        let outcome = self.wrap_outgoing(handle, wrapping_key, &mut permit);
+        let answer = self.answer_locally(outcome);
+        let Some((class, wrapped)) = answer.value else {
+            return (ExportStep::Wrap, Answer { status: answer.status, value: None });
         };
+
         let attribute =
             if class == Class::Private { Attribute::Decrypt } else { Attribute::Unwrap };
         let unwrapped = match host_key {
@@ -169,8 +173,10 @@ impl Admitted<'_> {
             KeyMaterial::Public(_) => Action::Create,
             _ => Action::Unwrap,
         };
+
         self.prepare_new_key_event(action, template.token);
         let owner = self.check_template(template)?;
+
         let new = match material {
             KeyMaterial::Public(key) => {
                 self.check_curve(&key)?;
@@ -190,11 +196,11 @@ impl Admitted<'_> {
     /// and not in FIPS mode.
     fn check_curve(&self, key: &PublicKey) -> Outcome<()> {
         let is_edwards = key.curve().is_some_and(Curve::is_edwards);
-        let is_new = self.session.client() == ClientSdk::Five && !self.fips_mode();
-        if !(is_edwards && is_new) {
-            self.nodes.settings().vendor.check_curve(key)?;
+        let allows_edwards = self.session.client() == ClientSdk::Five && !self.fips_mode();
+        if is_edwards && allows_edwards {
+            return Ok(());
         }
-        Ok(())
+        Ok(self.nodes.settings().vendor.check_curve(key)?)
     }
 
     fn wrap_for_transport(
@@ -206,10 +212,12 @@ impl Admitted<'_> {
             Incoming::Symmetric(_, plaintext) => (plaintext, Attribute::Wrap),
             Incoming::Private(plaintext) => (plaintext, Attribute::Encrypt),
         };
+
         let key = match &request.host_key {
             Some(key) => key.clone(),
             None => self.transport_key(request.wrapping_key, attribute, permit)?,
         };
+
         self.redeem(permit)?;
         self.wrap_transport(&key, plaintext)
     }
@@ -224,6 +232,7 @@ impl Admitted<'_> {
         let key = self.transport_key(request.wrapping_key, Attribute::Unwrap, permit)?;
         self.redeem(permit)?;
         let plaintext = self.unwrap_transport(&key, wrapped)?;
+
         let new = match &request.incoming {
             Incoming::Symmetric(number, _) => {
                 let key_type = secret_type(*number)?;
@@ -249,8 +258,7 @@ impl Admitted<'_> {
         owner: UserId,
     ) -> Outcome<OpenKey> {
         let check_value = symmetric::check_value(self.symmetric_kind(key_type)?, &bytes)?;
-        let origin = Origin::Imported;
-        let new = new_key::secret(template, owner, origin, key_type, check_value, bytes);
+        let new = new_key::secret(template, owner, Origin::Imported, key_type, check_value, bytes);
         self.check_strength(&new.key, &new.material)?;
         Ok(new)
     }

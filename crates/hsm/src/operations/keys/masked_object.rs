@@ -21,16 +21,18 @@ impl Admitted<'_> {
     /// Fails with 0xa8 (invalid handle) if the user can't see the key, or 0xc6 (access denied) if
     /// another user owns it.
     pub fn extract_masked_object(&mut self, handle: Handle) -> Answer<Vec<u8>> {
-        self.prepare_audit_event(Action::Extract, [handle, Handle(0)]);
+        self.prepare_audit_event(Action::Extract, handle);
         self.answering_locally(|hsm| {
             let open = hsm.open_own_key(handle)?;
             if !open.key.token {
                 hsm.pending_event.withdraw();
             }
+
             let masking_key = masking_key(hsm.user()?.cluster_key);
             let mut permit = hsm.permit();
             permit.require(&open.key, Service::ManageKey);
             hsm.redeem(&mut permit)?;
+
             hsm.note_export(&open.key);
             let record = record::encode(&open.key, &open.material);
             let sealed = seal::seal(&masking_key, &record, FORMAT, hsm.session.random())?;
@@ -45,13 +47,14 @@ impl Admitted<'_> {
     /// (access denied) if another user owns the key, or 0xb4 (duplicate key ID) if the key's ID is
     /// taken and duplicates aren't allowed.
     pub fn insert_masked_object(&mut self, masked: &[u8], minimum_servers: u8) -> Answer<Handle> {
-        self.prepare_new_key_event(Action::Insert, true);
+        self.prepare_creation_event(Action::Insert);
         self.creating(minimum_servers, |hsm| {
             let user = hsm.user()?;
             let sealed = masked.strip_prefix(FORMAT).ok_or(ReturnCode::UNWRAP_FAILED)?;
             let record = seal::unseal(&masking_key(user.cluster_key), sealed, FORMAT)
                 .map_err(|_| ReturnCode::UNWRAP_FAILED)?;
             let new = record::decode(&record).ok_or(ReturnCode::UNWRAP_FAILED)?;
+
             if new.key.owner != user.id {
                 return Err(ReturnCode::ACCESS_DENIED.into());
             }

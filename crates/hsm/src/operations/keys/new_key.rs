@@ -31,9 +31,10 @@ pub fn public(
         Algorithm::Ec => public.modulus.len(),
         Algorithm::Dsa => public.der.len(),
     };
+
     let key = Key {
         value_length: length(value_length),
-        ..half(template, owner, Class::Public, origin, public)
+        ..asymmetric_key(template, owner, Class::Public, origin, public)
     };
     OpenKey { key, material: Zeroizing::new(public.der.clone()) }
 }
@@ -47,7 +48,7 @@ pub fn private(
 ) -> OpenKey {
     let key = Key {
         value_length: length(private.der.len()),
-        ..half(template, owner, Class::Private, origin, &private.public)
+        ..asymmetric_key(template, owner, Class::Private, origin, &private.public)
     };
     OpenKey { key, material: private.der }
 }
@@ -63,12 +64,12 @@ pub fn secret(
 ) -> OpenKey {
     let key = Key {
         value_length: length(bytes.len()),
-        ..key(template, owner, Class::Secret, key_type, origin, check_value)
+        ..from_template(template, owner, Class::Secret, key_type, origin, check_value)
     };
     OpenKey { key, material: bytes }
 }
 
-fn half(
+fn asymmetric_key(
     template: &KeyTemplate,
     owner: UserId,
     class: Class,
@@ -80,11 +81,12 @@ fn half(
         modulus: public.modulus.clone(),
         modulus_bits: public.modulus_bits,
         public_exponent: public.public_exponent.clone(),
-        ..key(template, owner, class, key_type(public), origin, check_value)
+        ..from_template(template, owner, class, key_type(public), origin, check_value)
     }
 }
 
-fn key(
+/// Builds a key without a handle, and without the sizes and numbers that depend on its material.
+fn from_template(
     template: &KeyTemplate,
     owner: UserId,
     class: Class,
@@ -94,11 +96,6 @@ fn key(
 ) -> Key {
     let generated = origin == Origin::Generated;
     let booleans = template.booleans;
-    // A public key is available to all users, so it has no sharing list and no quorum.
-    let (shared_with, m_value, manage_m_value) = match class {
-        Class::Public => (Vec::new(), 0, 0),
-        _ => (template.shared_with.clone(), template.m_value, template.manage_m_value),
-    };
     let mut key = Key {
         handle: Handle(0),
         class,
@@ -106,8 +103,8 @@ fn key(
         label: template.label.clone(),
         id: template.id.clone(),
         owner,
-        shared_with,
-        m_value,
+        shared_with: Vec::new(),
+        m_value: 0,
         token: template.token,
         // ALWAYS_SENSITIVE and NEVER_EXTRACTABLE are false for an imported key, because it has been
         // outside the HSM.
@@ -126,7 +123,16 @@ fn key(
     if !template.modifiable {
         key.freeze();
     }
+
+    // A public key is available to all users, so it has no sharing list and no quorum.
+    let mut manage_m_value = 0;
+    if class != Class::Public {
+        key.shared_with.clone_from(&template.shared_with);
+        key.m_value = template.m_value;
+        manage_m_value = template.manage_m_value;
+    }
     key.set_manage_m_value(manage_m_value);
+
     key.set_template(Attribute::WrapTemplate, template.wrap_template);
     key.set_template(Attribute::UnwrapTemplate, template.unwrap_template);
     for (attribute, value) in &template.others {

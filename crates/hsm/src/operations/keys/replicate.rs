@@ -27,8 +27,8 @@ impl Admitted<'_> {
     /// state) if the clusters aren't clones, a source HSM lacks the key, or the destination has the
     /// key with different attributes.
     pub fn replicate_key(&mut self, key: Handle, destination: &mut Admitted<'_>) -> Answer<Handle> {
-        destination.prepare_new_key_event(Action::Insert, true);
-        self.prepare_audit_event(Action::Extract, [key, Handle(0)]);
+        destination.prepare_creation_event(Action::Insert);
+        self.prepare_audit_event(Action::Extract, key);
         let original = self.key_for_copy(key, destination);
         self.end_event_locally(&original);
         let copied = original.and_then(|key| destination.create_once(&key));
@@ -42,27 +42,20 @@ impl Admitted<'_> {
         if !open.key.token {
             return Err(Refusal::arguments("a session key can't be replicated"));
         }
+
         let nodes = self.nodes.held_on(&open.key, ReturnCode::INVALID_HANDLE);
         if !nodes.iter().all(|node| node.code.is_success()) {
             return Err(Reason::NotEverywhere.into());
         }
-        let (here, there) =
-            (self.session.state().read().users()?, destination.session.state().read().users()?);
-        let same = |id: UserId| {
-            let user = here.iter().find(|row| row.id == id).ok_or(ReturnCode::UNKNOWN_USER)?;
-            let is_same =
-                |row: &&UserRow| has_name(row, &user.name) && row.user_type == user.user_type;
-            let found = there.iter().find(is_same).ok_or_else(|| {
-                let reason =
-                    format!("the destination has no user {}: replicate the user", user.name);
-                Refusal::explained(ReturnCode::UNKNOWN_USER, reason)
-            });
-            found.map(|row| row.id)
-        };
-        open.key.owner = same(open.key.owner)?;
-        let shared_with = open.key.shared_with.iter().map(|id| same(*id));
-        open.key.shared_with = shared_with.collect::<Outcome<_>>()?;
+
+        let source_users = self.session.state().read().users()?;
+        let destination_users = destination.session.state().read().users()?;
+        open.key.owner = map_user(open.key.owner, &source_users, &destination_users)?;
+        for user in &mut open.key.shared_with {
+            *user = map_user(*user, &source_users, &destination_users)?;
+        }
         open.key.shared_with.sort_unstable();
+
         if !destination.is_officer()? && destination.user()?.id != open.key.owner {
             return Err(ReturnCode::ACCESS_DENIED.into());
         }
@@ -78,10 +71,11 @@ impl Admitted<'_> {
             class: Some(key.class.number().into()),
             label: Some(key.label.as_str().to_owned()),
             id: Some(key.id.as_bytes().to_vec()),
-            modulus: Some(key.modulus.clone()).filter(|modulus| !modulus.is_empty()),
+            modulus: if key.modulus.is_empty() { None } else { Some(key.modulus.clone()) },
             check_value: Some(keys::check_value_mac(&key.check_value, cluster_key)),
             ..KeyFilter::default()
         };
+
         loop {
             // Discard cached query results, which may be stale.
             self.session.state().forget();
@@ -89,16 +83,17 @@ impl Admitted<'_> {
             if let Some(copy) = self.find_replica(original, &candidates)? {
                 return Ok((copy.handle, self.nodes.stored_on(&copy)));
             }
+
+            // If the search results change before the database is locked, another process may have
+            // just replicated `original`. In that case, abandon the attempt and search again.
             let is_outdated = Cell::new(false);
             self.session.state().prefetch(&[Query::FindKeys(&filter)]);
-            let created = self.create_key_if(original.duplicate(), &|view| {
+            let outcome = self.create_key_if(original.duplicate(), &|view| {
                 is_outdated.set(view.find_keys(&filter)? != candidates);
                 if is_outdated.get() { Err(ReturnCode::IN_PROGRESS.into()) } else { Ok(()) }
             });
-            // If the search results changed before the database was locked, another process may
-            // have just replicated `original`. In that case, loop and search again.
             if !is_outdated.get() {
-                return created;
+                return outcome;
             }
         }
     }
@@ -116,15 +111,6 @@ impl Admitted<'_> {
             if open.key.class != key.class || open.material != original.material {
                 continue;
             }
-            // A copy may have a different handle, creation time and TRUSTED value, so ignore those.
-            // The management quorum size is either stored as an attribute or implied by `m_value`,
-            // so convert both keys to the stored form.
-            let comparable = |key: &Key| {
-                let booleans = key.booleans.with(Attribute::Trusted, false);
-                let mut key = Key { handle, created: 0, booleans, ..key.clone() };
-                key.separate_management();
-                key
-            };
             if comparable(&open.key) != comparable(key) {
                 return Err(Reason::OtherVersion.into());
             }
@@ -132,6 +118,29 @@ impl Admitted<'_> {
         }
         Ok(None)
     }
+}
+
+/// Maps the ID of a source user to that of the destination's user with the same name and type.
+fn map_user(id: UserId, source: &[UserRow], destination: &[UserRow]) -> Outcome<UserId> {
+    let user = source.iter().find(|row| row.id == id).ok_or(ReturnCode::UNKNOWN_USER)?;
+    for row in destination {
+        if has_name(row, &user.name) && row.user_type == user.user_type {
+            return Ok(row.id);
+        }
+    }
+
+    let reason = format!("the destination has no user {}: replicate the user", user.name);
+    Err(Refusal::explained(ReturnCode::UNKNOWN_USER, reason))
+}
+
+/// Clears what may differ between a key and its copy: the handle, creation time and TRUSTED.
+fn comparable(key: &Key) -> Key {
+    let booleans = key.booleans.with(Attribute::Trusted, false);
+    let mut key = Key { handle: Handle(0), created: 0, booleans, ..key.clone() };
+    // The management quorum size is either stored as an attribute or implied by `m_value`, so
+    // convert it to the stored form.
+    key.separate_management();
+    key
 }
 
 #[cfg(test)]

@@ -62,12 +62,15 @@ impl Admitted<'_> {
     /// Generates an EC key pair. See [`Admitted::generate_key_pair`].
     pub fn generate_ecc_key_pair(&mut self, request: &GenerateEccKeyPair) -> Answer<KeyPair> {
         let GenerateEccKeyPair { curve, options } = request;
-        let mut curves = self.nodes.settings().vendor.curves();
+        let is_offered = self.nodes.settings().vendor.curves().any(|offered| offered == *curve);
+
         // Reject a curve that the emulated vendor doesn't offer, such as Ed25519 for AWS. Clients
         // that supply their own key attributes in `chosen` are exempt.
-        if options.chosen.is_none() && !curves.any(|known| known == *curve) {
-            let unknown = Err(crypto::Error::UnknownAlgorithm.into());
-            return self.answer(self.check_crypto_user().and(unknown));
+        if !is_offered && options.chosen.is_none() {
+            return self.answering(|hsm| {
+                hsm.check_crypto_user()?;
+                Err(crypto::Error::UnknownAlgorithm.into())
+            });
         }
         self.generate_pair_with(PairKind::Ec(curve), options)
     }
@@ -88,14 +91,17 @@ impl Admitted<'_> {
     /// `key_type` isn't a symmetric key type.
     pub fn generate_symmetric_key(&mut self, request: &GenerateSymmetricKey) -> Answer<Handle> {
         let GenerateSymmetricKey { key_type, length, ref options } = *request;
-        let outcome = match secret_type(key_type) {
+        self.creating(options.minimum_servers, |hsm| match secret_type(key_type) {
             Ok(key_type) => {
-                let template = self.template(options, Class::Secret, key_type);
-                self.generate_and_store_secret(key_type, length, &template)
+                let template = hsm.template(options, Class::Secret, key_type);
+                hsm.generate_and_store_secret(key_type, length, &template)
             }
-            Err(refusal) => self.check_crypto_user().and(Err(refusal)),
-        };
-        self.answer_created(outcome, options.minimum_servers)
+            Err(refusal) => {
+                // A missing login takes precedence over an invalid key type.
+                hsm.check_crypto_user()?;
+                Err(refusal)
+            }
+        })
     }
 
     /// Imports a public key, as [`Admitted::create_object`] does.
@@ -125,27 +131,29 @@ impl Admitted<'_> {
         template.shared_with.clone_from(&options.shared_with);
         template.m_value = options.m_value;
         template.manage_m_value = options.m_value;
+
+        // Attributes that the client has chosen itself replace the HSM's defaults.
         if let Some(chosen) = &options.chosen {
-            let half = if is_public { &chosen.public } else { &chosen.hidden };
-            template.label.clone_from(&half.label);
-            template.id.clone_from(&half.id);
-            template.booleans = half.booleans;
-            template.modifiable = half.modifiable;
+            let attributes = if is_public { &chosen.public } else { &chosen.hidden };
+            template.label.clone_from(&attributes.label);
+            template.id.clone_from(&attributes.id);
+            template.booleans = attributes.booleans;
+            template.modifiable = attributes.modifiable;
             template.manage_m_value = chosen.manage_m_value;
             return template;
         }
+
         template.label.clone_from(&options.label);
         template.id.clone_from(&options.id);
-        let booleans = template.booleans;
-        template.booleans = if !is_public {
-            booleans
+        if !is_public {
+            template.booleans = template
+                .booleans
                 .with(Attribute::Extractable, options.extractable)
-                .with(Attribute::WrapWithTrusted, options.wrap_with_trusted)
+                .with(Attribute::WrapWithTrusted, options.wrap_with_trusted);
         } else if key_type == KeyType::Rsa && self.nodes.settings().firmware == Firmware::Later {
-            booleans.with(Attribute::Private, true).with(Attribute::Wrap, true)
-        } else {
-            booleans
-        };
+            template.booleans =
+                template.booleans.with(Attribute::Private, true).with(Attribute::Wrap, true);
+        }
         template
     }
 
@@ -166,11 +174,12 @@ impl Admitted<'_> {
         minimum_servers: u8,
     ) -> Answer<T> {
         let mut answer = self.answer(outcome);
-        let wanted = usize::from(minimum_servers);
-        let possible = answer.status.nodes.as_ref().map_or(0, Vec::len);
-        if answer.status.code.is_success()
-            && (answer.status.successes() + 1..=possible).contains(&wanted)
-        {
+
+        let minimum = usize::from(minimum_servers);
+        let node_count = answer.status.nodes.as_ref().map_or(0, Vec::len);
+        let is_attainable = minimum <= node_count;
+        let is_missed = answer.status.successes() < minimum;
+        if answer.status.code.is_success() && is_attainable && is_missed {
             answer.status.code = ReturnCode::INCOMPLETE;
         }
         answer

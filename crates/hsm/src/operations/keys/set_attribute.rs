@@ -23,12 +23,13 @@ impl Admitted<'_> {
     /// [`Admitted::set_token`].
     pub fn keep_as_only(&mut self, handle: Handle) -> Answer<()> {
         self.set_token_if(handle, true, |state, key| {
-            let label = KeyFilter {
+            let same_label = KeyFilter {
                 label: Some(key.label.as_str().to_owned()),
                 visible_to: Some((key.owner, Class::Public.number())),
                 ..KeyFilter::default()
             };
-            match state.find_keys(&label)?.as_slice() {
+
+            match state.find_keys(&same_label)?.as_slice() {
                 [] => Ok(()),
                 _ => Err(Refusal::arguments("another key has this label")),
             }
@@ -41,16 +42,19 @@ impl Admitted<'_> {
         token: bool,
         check: impl Fn(&View<'_>, &Key) -> Outcome<()>,
     ) -> Answer<()> {
-        let set = |key: &mut Key| {
-            if key.token && !token {
-                return Err(ReturnCode::ATTRIBUTE_READ_ONLY.into());
-            }
-            key.token = token;
-            Ok(())
-        };
-        let outcome = self.edit(Action::Modify, handle, Self::open_own_key, set, check);
+        let modify = |key: &mut Key| set_token_attribute(key, token);
+        let outcome = self.edit_if(Action::Modify, handle, Self::open_own_key, modify, check);
         self.answer(outcome)
     }
+}
+
+/// Sets TOKEN, which can't be cleared once it is true.
+fn set_token_attribute(key: &mut Key, token: bool) -> Outcome<()> {
+    if key.token && !token {
+        return Err(ReturnCode::ATTRIBUTE_READ_ONLY.into());
+    }
+    key.token = token;
+    Ok(())
 }
 
 #[cfg(test)]

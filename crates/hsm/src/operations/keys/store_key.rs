@@ -1,6 +1,7 @@
 //! Stores new keys and key pairs atomically: checks them, assigns their handles, encrypts them, and
 //! reports which nodes hold them.
 
+use crate::cluster::coordinator::Coordinator;
 use crate::cluster::handle_allocator::HandleAllocator;
 use crate::cluster::record_mac::MacKey;
 use crate::cluster::{hsm_type, users};
@@ -46,11 +47,30 @@ struct Sealed {
     copies: Vec<(Handle, Vec<u8>)>,
 }
 
+impl Sealed {
+    /// Writes the token keys, and the unencrypted copies of public keys, to the cluster's database.
+    fn insert_token_keys(&self, change: &Change<'_>) -> Outcome<()> {
+        change.insert_keys(&self.token_rows)?;
+        for (handle, copy) in &self.copies {
+            change.set_copy(handle.0, copy)?;
+        }
+        Ok(())
+    }
+
+    /// Commits `change` to the cluster's database. Only token keys must survive a power failure.
+    fn commit(&self, change: Change<'_>) -> Outcome<()> {
+        let result =
+            if self.token_rows.is_empty() { change.commit_for_session() } else { change.commit() };
+        result.map_err(|error| commit_error_to_refusal(error, &self.keys))
+    }
+}
+
 impl NewKeys {
     /// Runs the checks on new keys that don't need the database lock. For example, the HSM type
     /// must support their algorithm, and the session key store must have room for any session keys.
     fn check(request: &Admitted<'_>, keys: Vec<OpenKey>) -> Outcome<Self> {
-        let (session, nodes) = (&*request.session, &request.nodes);
+        let session = &*request.session;
+        let nodes = &request.nodes;
         nodes.check_writable()?;
         let needs_unique_ids = session.needs_unique_ids(keys.iter().map(|new| &new.key))?;
         session.login()?;
@@ -59,34 +79,36 @@ impl NewKeys {
         {
             return Err(Reason::FirstType.into());
         }
-        let (node, now, max_keys) = (nodes.session_node(), nodes.now(), nodes.settings().max_keys);
-        let separates_management = session.client() == ClientSdk::Five;
-        let minimum_nodes = session.minimum_nodes();
+
         let new = Self {
             keys,
-            node,
-            now,
-            max_keys,
-            minimum_nodes,
+            node: nodes.session_node(),
+            now: nodes.now(),
+            max_keys: nodes.settings().max_keys,
+            minimum_nodes: session.minimum_nodes(),
             needs_unique_ids,
-            separates_management,
+            separates_management: session.client() == ClientSdk::Five,
         };
+
         check_capacity(
             &session.session_keys().read(),
             &session.state().read(),
-            new.keys_by_persistence(false),
-            max_keys,
+            new.session_keys(),
+            new.max_keys,
         )?;
         Ok(new)
     }
 
-    /// Iterates over the token keys if `token` is true, and over the session keys otherwise.
-    fn keys_by_persistence(&self, token: bool) -> impl Iterator<Item = &Key> {
-        self.keys.iter().map(|new| &new.key).filter(move |key| key.token == token)
+    fn token_keys(&self) -> impl Iterator<Item = &Key> {
+        self.keys.iter().map(|new| &new.key).filter(|key| key.token)
+    }
+
+    fn session_keys(&self) -> impl Iterator<Item = &Key> {
+        self.keys.iter().map(|new| &new.key).filter(|key| !key.token)
     }
 
     fn are_session_keys(&self) -> bool {
-        self.keys_by_persistence(true).next().is_none()
+        self.token_keys().next().is_none()
     }
 
     /// Returns true if the new keys can use the session's preallocated handles, which avoids
@@ -97,7 +119,11 @@ impl NewKeys {
     }
 
     fn check_ids(&self, store: &View<'_>) -> Outcome<()> {
-        for OpenKey { key, .. } in self.keys.iter().filter(|_| self.needs_unique_ids) {
+        if !self.needs_unique_ids {
+            return Ok(());
+        }
+
+        for OpenKey { key, .. } in &self.keys {
             if keys::id_is_taken(store, key)? {
                 return Err(ReturnCode::DUPLICATE_KEY_ID.into());
             }
@@ -111,8 +137,10 @@ impl NewKeys {
         if reached >= self.minimum_nodes {
             return Ok(());
         }
+
         let reason = format!(
-            "the key was not kept: it reached {reached} HSM(s), but create_object_minimum_nodes is {}",
+            "the key was not kept: it reached {reached} HSM(s), but create_object_minimum_nodes \
+             is {}",
             self.minimum_nodes
         );
         Err(Refusal::explained(ReturnCode::INCOMPLETE, reason))
@@ -125,8 +153,11 @@ impl NewKeys {
         if !self.are_session_keys() {
             state.prefetch(&[Query::KeysByClass]);
         }
+
         for OpenKey { key, .. } in &self.keys {
-            if let Some(filter) = keys::same_id(key).filter(|_| self.needs_unique_ids) {
+            if self.needs_unique_ids
+                && let Some(filter) = keys::same_id(key)
+            {
                 state.prefetch(&[Query::FindKeys(&filter)]);
             }
             if key.highest_m_value() > 1 {
@@ -145,9 +176,10 @@ impl NewKeys {
         mac_key: &MacKey,
         check: StateCheck<'_>,
     ) -> Outcome<HandleAllocator> {
-        check_capacity(state, state, self.keys_by_persistence(true), self.max_keys)?;
+        check_capacity(state, state, self.token_keys(), self.max_keys)?;
         self.check_ids(state)?;
         self.check_ids(session_keys)?;
+
         // An officer may have deleted users while the keys were being generated, so check again
         // that each key has enough users to reach its quorum.
         for OpenKey { key, .. } in &self.keys {
@@ -155,6 +187,7 @@ impl NewKeys {
                 return Err(ReturnCode::M_VALUE_TOO_LARGE.into());
             }
         }
+
         check(state)?;
         login.check(state, self.node)?;
         HandleAllocator::load(state, mac_key)
@@ -169,19 +202,45 @@ impl NewKeys {
             if self.separates_management && key.highest_m_value() > 1 {
                 key.separate_management();
             }
+
             // A new key is never trusted. An officer has to set TRUSTED on it afterward.
             key.booleans = key.booleans.with(Attribute::Trusted, false);
+
             // Both halves of a key pair have the same check value, so compute its MAC once.
-            if sealed.keys.last().is_none_or(|last| last.check_value != key.check_value) {
+            let previous_check_value = sealed.keys.last().map(|previous| previous.check_value);
+            if previous_check_value != Some(key.check_value) {
                 kcv_mac = keys::check_value_mac(&key.check_value, &login.cluster_key);
             }
             let row =
                 keys::to_row_with(kcv_mac.clone(), &key, material, &login.cluster_key, random)?;
-            sealed.copies.extend(public_keys::copy(&key, material, &row).map(|it| (handle, it)));
-            if key.token { &mut sealed.token_rows } else { &mut sealed.session_rows }.push(row);
+
+            if let Some(copy) = public_keys::copy(&key, material, &row) {
+                sealed.copies.push((handle, copy));
+            }
+            if key.token {
+                sealed.token_rows.push(row);
+            } else {
+                sealed.session_rows.push(row);
+            }
             sealed.keys.push(key);
         }
         Ok(sealed)
+    }
+
+    /// Commits `change` to the cluster's database, and stores any session keys in `sealed`. Those
+    /// are committed last, so that they are discarded if `change` fails.
+    fn commit(&self, sealed: &Sealed, change: Change<'_>, session_keys: &mut Store) -> Outcome<()> {
+        if sealed.session_rows.is_empty() {
+            return sealed.commit(change);
+        }
+
+        let session_change = session_keys.change()?;
+        check_capacity(&session_change.read(), &change.read(), self.session_keys(), self.max_keys)?;
+        self.check_ids(&session_change.read())?;
+        session_change.insert_keys(&sealed.session_rows)?;
+
+        sealed.commit(change)?;
+        Ok(session_change.commit()?)
     }
 }
 
@@ -192,7 +251,7 @@ fn commit_error_to_refusal(error: store::Error, keys: &[Key]) -> Refusal {
     let handles: Vec<_> = tokens.map(|key| key.handle.to_string()).collect();
     let is_uncertain = matches!(error, store::Error::Uncertain(_)) && !handles.is_empty();
     let mut refusal = Refusal::from(error);
-    if let Some(detail) = refusal.detail.as_mut().filter(|_| is_uncertain) {
+    if is_uncertain && let Some(detail) = &mut refusal.detail {
         *detail = format!("{detail}; look for key {}", handles.join(" and key "));
     }
     refusal
@@ -220,6 +279,7 @@ impl Admitted<'_> {
             [] => Vec::new(),
             _ => self.session.state().read().users()?,
         };
+
         for shared in shared_with {
             let row = users.iter().find(|row| row.id == *shared).ok_or(ReturnCode::UNKNOWN_USER)?;
             if users::user_type(row) != Some(UserType::CryptoUser) {
@@ -229,6 +289,7 @@ impl Admitted<'_> {
                 return Err(ReturnCode::SHARED_WITH_OWNER.into());
             }
         }
+
         if usize::from(m_value) > shared_with.len() + 1 {
             return Err(ReturnCode::M_VALUE_TOO_LARGE.into());
         }
@@ -281,9 +342,14 @@ impl Admitted<'_> {
         if !new.are_session_keys() {
             return None;
         }
-        let (node, count) = (new.node, new.keys.len());
-        let reserved = new.can_use_reserve().then(|| self.session.take_reserved(node, count));
-        reserved.flatten().or_else(|| self.session.read_only_handles(node, count))
+
+        let count = new.keys.len();
+        if new.can_use_reserve()
+            && let Some(handles) = self.session.take_reserved(new.node, count)
+        {
+            return Some(handles);
+        }
+        self.session.read_only_handles(new.node, count)
     }
 
     /// Adds the `new` keys to the session key store under the given `handles`, and returns them.
@@ -291,20 +357,18 @@ impl Admitted<'_> {
         let LoggedIn { login, stores, random } = self.session.logged_in()?;
         new.check_ids(&stores.state().read())?;
         let sealed = new.seal(handles, login, random)?;
+
         // Other threads may be adding keys, so check again under the lock.
         let change = stores.session_keys_mut().change()?;
         new.check_ids(&change.read())?;
+
         // Other threads may have filled the store since `NewKeys::check` ran. Recheck only a
         // configured limit, because the default one depends on the HSM type, which can't be read
         // from the cluster's database here.
         if new.max_keys != MAX_KEYS_OF_TYPE {
-            check_capacity(
-                &change.read(),
-                &change.read(),
-                new.keys_by_persistence(false),
-                new.max_keys,
-            )?;
+            check_capacity(&change.read(), &change.read(), new.session_keys(), new.max_keys)?;
         }
+
         change.insert_keys(&sealed.session_rows)?;
         change.commit()?;
         Ok(sealed.keys)
@@ -315,10 +379,11 @@ impl Admitted<'_> {
     /// preallocated.
     fn store_in_cluster(&mut self, new: &NewKeys, check: StateCheck<'_>) -> Outcome<Vec<Key>> {
         let reserve_size = self.session.reserve_size();
-        let scatters = self.session.coordinator().is_some_and(|it| it.scatters_handles());
+        let scatters = self.session.coordinator().is_some_and(Coordinator::scatters_handles);
         let LoggedIn { login, stores, random } = self.session.logged_in()?;
         let mac_key = MacKey::new(&login.cluster_key);
         new.prefetch_plan(stores.state(), login);
+
         let (keys, reserved) = stores.transact(|change, session_keys| {
             let mut allocator =
                 new.plan(&change.read(), &session_keys.read(), login, &mac_key, check)?;
@@ -326,40 +391,28 @@ impl Admitted<'_> {
                 allocator.scatter(new.node);
             }
             let handles = new.keys.iter().map(|_| allocator.take(new.node)).collect();
-            let Sealed { keys, token_rows, session_rows, copies } =
-                new.seal(handles, login, random)?;
-            let reserved = new.can_use_reserve().then(|| allocator.reserve(new.node, reserve_size));
+            let sealed = new.seal(handles, login, random)?;
+
+            // Preallocate handles, so that the next session keys don't need the lock.
+            let reserved = if new.can_use_reserve() {
+                Some(allocator.reserve(new.node, reserve_size))
+            } else {
+                None
+            };
             allocator.save(&change, &mac_key)?;
 
-            change.insert_keys(&token_rows)?;
-            copies.iter().try_for_each(|(handle, copy)| change.set_copy(handle.0, copy))?;
-            if let Some(last) = keys.iter().rfind(|key| key.token) {
-                let nodes = self.nodes.stored_on(last);
+            sealed.insert_token_keys(&change)?;
+            if let Some(token_key) = sealed.keys.iter().rfind(|key| key.token) {
+                let nodes = self.nodes.stored_on(token_key);
                 new.check_durability(&nodes)?;
-                self.pending_event.set_key_handles(
-                    &keys.iter().map(|it| (it.handle, it.token)).collect::<Vec<_>>(),
-                );
+                self.pending_event.set_new_keys(&sealed.keys);
                 self.pending_event.write(&change, new.now, &nodes)?;
             }
-            let in_session =
-                (!session_rows.is_empty()).then(|| session_keys.change()).transpose()?;
-            if let Some(in_session) = &in_session {
-                check_capacity(
-                    &in_session.read(),
-                    &change.read(),
-                    new.keys_by_persistence(false),
-                    new.max_keys,
-                )?;
-                new.check_ids(&in_session.read())?;
-                in_session.insert_keys(&session_rows)?;
-            }
 
-            let committed =
-                if token_rows.is_empty() { change.commit_for_session() } else { change.commit() };
-            committed.map_err(|error| commit_error_to_refusal(error, &keys))?;
-            in_session.map_or(Ok(()), Change::commit)?;
-            Ok((keys, reserved))
+            new.commit(&sealed, change, session_keys)?;
+            Ok((sealed.keys, reserved))
         })?;
+
         if let Some(reserved) = reserved {
             self.session.refill_reserve(reserved);
         }

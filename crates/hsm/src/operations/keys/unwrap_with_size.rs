@@ -6,9 +6,7 @@ use zeroize::Zeroizing;
 use crate::crypto::wrap::{self, Mechanism, Parameters};
 use crate::session::Admitted;
 use crate::types::event::Action;
-use crate::types::{
-    Answer, Attribute, Class, Handle, KeyOptions, KeyType, Outcome, Refusal, UserId,
-};
+use crate::types::{Answer, Attribute, Class, Handle, KeyOptions, KeyType, Outcome, Refusal};
 
 /// The block length of AES key wrap in bytes. Zero padding must be shorter than one block.
 const BLOCK_LENGTH: usize = 8;
@@ -41,46 +39,50 @@ impl Admitted<'_> {
     pub fn unwrap_with_size(&mut self, request: &UnwrapWithSize) -> Answer<Handle> {
         let mut answer = self.answering(|hsm| {
             hsm.prepare_new_key_event(Action::Unwrap, !request.options.session);
-            let owner: UserId = hsm.user()?.id;
+            let owner = hsm.user()?.id;
             let key_type = u8::try_from(request.key_type).ok().and_then(KeyType::from_number);
             let key_type = key_type.ok_or_else(|| {
                 Refusal::arguments(format!("{} is not the type of a key", request.key_type))
             })?;
-            let mut permit = hsm.permit();
-            let unwrapping =
-                hsm.wrapping_key(request.unwrapping_key, Attribute::Unwrap, &mut permit)?;
-            let vector = request.vector.as_deref();
-            if vector.is_some() && request.mechanism == Mechanism::NistAesWrapPad {
-                // RFC 5649 derives its IV from the length, so the caller can't choose one.
-                return Err(Refusal::arguments("this mechanism takes no initialization vector"));
-            }
-            hsm.redeem(&mut permit)?;
-            let parameters = Parameters { initialization_vector: vector, ..Parameters::default() };
-            let bytes = wrap::unwrap(
-                request.mechanism,
-                &parameters,
-                unwrapping.as_key(),
-                &request.wrapped,
-                hsm.session.random(),
-            )?;
-            let bytes = strip_zero_padding(bytes, request.size)?;
+
+            let padded = hsm.unwrap_padded(request)?;
+            let bytes = strip_zero_padding(padded, request.size)?;
+
             let class = match key_type {
                 KeyType::Rsa | KeyType::Dsa | KeyType::Ec => Class::Private,
                 _ => Class::Secret,
             };
+
             let template = hsm.template(&request.options, class, key_type);
             let new = hsm.new_unwrapped(class, key_type, bytes, &template, owner)?;
-            if request
-                .modulus_bits
-                .is_some_and(|bits| key_type == KeyType::Rsa && bits != new.key.modulus_bits)
+            if key_type == KeyType::Rsa
+                && let Some(bits) = request.modulus_bits
+                && bits != new.key.modulus_bits
             {
                 return Err(Refusal::arguments("the modulus has another length"));
             }
             hsm.create_key(new).map(|(handle, _)| (handle, Vec::new()))
         });
+
         // The response to `unwrap_with_size` has no per-node statuses, because they aren't printed.
         answer.status.nodes = None;
         answer
+    }
+
+    /// Decrypts the wrapped key, without removing any zero padding.
+    fn unwrap_padded(&mut self, request: &UnwrapWithSize) -> Outcome<Zeroizing<Vec<u8>>> {
+        let mut permit = self.permit();
+        let key = self.wrapping_key(request.unwrapping_key, Attribute::Unwrap, &mut permit)?;
+        let iv = request.vector.as_deref();
+        if iv.is_some() && request.mechanism == Mechanism::NistAesWrapPad {
+            // RFC 5649 derives its IV from the length, so the caller can't choose one.
+            return Err(Refusal::arguments("this mechanism takes no initialization vector"));
+        }
+        self.redeem(&mut permit)?;
+
+        let parameters = Parameters { initialization_vector: iv, ..Parameters::default() };
+        let random = self.session.random();
+        Ok(wrap::unwrap(request.mechanism, &parameters, key.as_key(), &request.wrapped, random)?)
     }
 }
 
@@ -92,11 +94,12 @@ pub(super) fn strip_zero_padding(
 ) -> Outcome<Zeroizing<Vec<u8>>> {
     let Some(size) = size else { return Ok(bytes) };
     let size = usize::try_from(size).unwrap_or(usize::MAX);
-    let other = || Refusal::arguments("the key has another size");
-    let padding = bytes.get(size..).ok_or_else(other)?;
+    let wrong_size = || Refusal::arguments("the key has another size");
+    let padding = bytes.get(size..).ok_or_else(wrong_size)?;
     if padding.len() >= BLOCK_LENGTH || padding.iter().any(|byte| *byte != 0) {
-        return Err(other());
+        return Err(wrong_size());
     }
+
     bytes.truncate(size);
     Ok(bytes)
 }

@@ -44,7 +44,9 @@ impl WrapHeader {
         bytes.extend(numbers);
         bytes.extend([self.class.number(), self.key_type.number()]);
         bytes.extend(self.booleans.to_bits().to_be_bytes());
-        let (label, id) = (self.label.as_str().as_bytes(), self.id.as_bytes());
+
+        let label = self.label.as_str().as_bytes();
+        let id = self.id.as_bytes();
         for part in [&self.initialization_vector[..], label, id] {
             // IVs are at most 16 bytes, and labels and IDs at most 127, so the length fits.
             bytes.push(part.len() as u8);
@@ -55,17 +57,12 @@ impl WrapHeader {
 
     /// Reads the header at the start of a file. Also returns its length in bytes.
     pub fn decode(bytes: &[u8]) -> Option<(Self, usize)> {
-        let mut rest = bytes.strip_prefix(MAGIC)?;
-        let fixed;
-        (fixed, rest) = rest.split_first_chunk::<9>()?;
-        let [mechanism, hash, tag_length, class, key_type, booleans @ ..] = *fixed;
-        let mut part = || -> Option<&[u8]> {
-            let (length, after) = rest.split_first()?;
-            let (part, after) = after.split_at_checked(usize::from(*length))?;
-            rest = after;
-            Some(part)
-        };
-        let text = |part: &[u8]| String::from_utf8(part.to_vec()).ok();
+        let (fixed_fields, rest) = bytes.strip_prefix(MAGIC)?.split_first_chunk::<9>()?;
+        let [mechanism, hash, tag_length, class, key_type, booleans @ ..] = *fixed_fields;
+        let (iv, rest) = split_length_prefixed(rest)?;
+        let (label, rest) = split_length_prefixed(rest)?;
+        let (id, rest) = split_length_prefixed(rest)?;
+
         let header = Self {
             mechanism: Mechanism::from_number(mechanism.into())?,
             hash: Hash::from_number(hash.into())?,
@@ -73,12 +70,18 @@ impl WrapHeader {
             class: Class::from_number(class)?,
             key_type: KeyType::from_number(key_type)?,
             booleans: Booleans::from_bits(u32::from_be_bytes(booleans)),
-            initialization_vector: part()?.to_vec(),
-            label: Label::new(&text(part()?)?).ok()?,
-            id: KeyId::new(part()?).ok()?,
+            initialization_vector: iv.to_vec(),
+            label: Label::new(str::from_utf8(label).ok()?).ok()?,
+            id: KeyId::new(id).ok()?,
         };
         Some((header, bytes.len() - rest.len()))
     }
+}
+
+/// Splits off a field that has a one-byte length prefix. Returns the field and the remaining bytes.
+fn split_length_prefixed(bytes: &[u8]) -> Option<(&[u8], &[u8])> {
+    let (length, rest) = bytes.split_first()?;
+    rest.split_at_checked(usize::from(*length))
 }
 
 #[cfg(test)]

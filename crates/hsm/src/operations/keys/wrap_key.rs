@@ -18,7 +18,7 @@ use crate::types::{
 };
 
 /// The block length of AES key wrap in bytes.
-const BLOCK_LENGTH: usize = 8;
+pub(crate) const BLOCK_LENGTH: usize = 8;
 
 /// The length in bytes of the IV that the HSM generates for AES-GCM.
 const GCM_VECTOR_LENGTH: usize = 12;
@@ -70,27 +70,26 @@ impl Admitted<'_> {
     /// the wrapping key doesn't allow wrapping, or 0x33 (bad arguments) if the key, mechanism and
     /// parameters are incompatible.
     pub fn wrap_key(&mut self, request: &WrapKey) -> Answer<WrappedKey> {
-        self.prepare_audit_event(Action::Wrap, [request.key, Handle(0)]);
+        self.prepare_audit_event(Action::Wrap, request.key);
         self.answering_locally(|hsm| {
             hsm.check_mechanism(request.how.mechanism)?;
             let (open, wrapping) = hsm.keys_to_wrap(request.key, request.wrapping_key)?;
+
             let mut how = request.how.clone();
-            let is_given =
-                how.initialization_vector.is_some() && hsm.session.client() == ClientSdk::Five;
-            let drawn_vector = (how.mechanism == Mechanism::AesGcm && !is_given).then(|| {
-                let mut vector = vec![0; GCM_VECTOR_LENGTH];
-                hsm.session.random().fill_bytes(&mut vector);
-                vector
-            });
-            if drawn_vector.is_some() {
-                how.initialization_vector.clone_from(&drawn_vector);
+            let generated_iv = hsm.generate_iv_if_needed(&how);
+            if let Some(iv) = &generated_iv {
+                how.initialization_vector = Some(iv.clone());
             }
-            let header = request.header.then(|| header_of(&open.key, &how).encode());
+
+            // The header's digest is wrapped along with the key, so that tampering is detected.
+            let mut header = Vec::new();
             let mut plaintext = Zeroizing::new(Vec::new());
-            if let Some(header) = &header {
-                plaintext.extend_from_slice(&Sha256::digest(header));
+            if request.header {
+                header = header_of(&open.key, &how).encode();
+                plaintext.extend_from_slice(&Sha256::digest(&header));
             }
             plaintext.extend_from_slice(&open.material);
+
             // This mechanism needs whole blocks and adds no padding, so pad a private key with
             // zeros. The zeros are harmless, because DER encodes its own length.
             let needs_zero_padding = how.mechanism == Mechanism::NistAesWrapNoPad
@@ -100,6 +99,7 @@ impl Admitted<'_> {
                 let length = plaintext.len().next_multiple_of(BLOCK_LENGTH);
                 plaintext.resize(length, 0);
             }
+
             let key = wrapping.as_key();
             let wrapped = wrap::wrap(
                 how.mechanism,
@@ -109,11 +109,7 @@ impl Admitted<'_> {
                 hsm.session.random(),
             )?;
             let length = wrapped.len();
-            Ok(WrappedKey {
-                file: [header.unwrap_or_default(), wrapped].concat(),
-                length,
-                drawn_vector,
-            })
+            Ok(WrappedKey { file: [header, wrapped].concat(), length, drawn_vector: generated_iv })
         })
     }
 
@@ -127,12 +123,19 @@ impl Admitted<'_> {
         wrapping_key: Handle,
         scheme: &CipherScheme,
     ) -> Answer<Vec<u8>> {
-        self.prepare_audit_event(Action::Wrap, [key, Handle(0)]);
+        self.prepare_audit_event(Action::Wrap, key);
         self.answering_locally(|hsm| {
             hsm.check_cipher(scheme)?;
             let (open, wrapping) = hsm.keys_to_wrap(key, wrapping_key)?;
-            let (key, random) = (wrapping.as_key(), hsm.session.random());
-            Ok(cipher::convert(scheme, key, Direction::Encrypt, &open.material, random)?.to_vec())
+
+            let ciphertext = cipher::convert(
+                scheme,
+                wrapping.as_key(),
+                Direction::Encrypt,
+                &open.material,
+                hsm.session.random(),
+            )?;
+            Ok(ciphertext.to_vec())
         })
     }
 
@@ -149,16 +152,37 @@ impl Admitted<'_> {
             CipherScheme::KeyWrap(Mechanism::NistAesWrapNoPad) => BLOCK_LENGTH,
             _ => 1,
         };
-        self.prepare_audit_event(Action::Wrap, [key, Handle(0)]);
+
+        self.prepare_audit_event(Action::Wrap, key);
         self.answering_locally(|hsm| {
             hsm.check_cipher(scheme)?;
             let (open, wrapping) = hsm.keys_to_wrap(key, wrapping_key)?;
+
             let mut padded = Zeroizing::new(vec![0; open.material.len().next_multiple_of(block)]);
             padded[..open.material.len()].copy_from_slice(&open.material);
-            let (key, random) = (wrapping.as_key(), hsm.session.random());
-            Ok(block_stream::encrypt_or_decrypt(scheme, key, Direction::Encrypt, &padded, random)?
-                .to_vec())
+
+            let ciphertext = block_stream::encrypt_or_decrypt(
+                scheme,
+                wrapping.as_key(),
+                Direction::Encrypt,
+                &padded,
+                hsm.session.random(),
+            )?;
+            Ok(ciphertext.to_vec())
         })
+    }
+
+    /// Generates an IV if the mechanism is AES-GCM, unless a Client SDK 5 caller has supplied one.
+    fn generate_iv_if_needed(&mut self, how: &WrapMechanism) -> Option<Vec<u8>> {
+        let uses_callers_iv =
+            how.initialization_vector.is_some() && self.session.client() == ClientSdk::Five;
+        if how.mechanism != Mechanism::AesGcm || uses_callers_iv {
+            return None;
+        }
+
+        let mut iv = vec![0; GCM_VECTOR_LENGTH];
+        self.session.random().fill_bytes(&mut iv);
+        Some(iv)
     }
 
     /// Rejects RSA PKCS#1 v1.5 wrapping if FIPS mode forbids it.
@@ -183,6 +207,7 @@ impl Admitted<'_> {
         if open.key.class == Class::Public {
             return Err(Reason::PublicKey(key).into());
         }
+
         let wrapping = self.wrapping_key(wrapping_key, Attribute::Wrap, &mut permit)?;
         self.redeem(&mut permit)?;
         Ok((open, wrapping))
@@ -201,19 +226,8 @@ impl Admitted<'_> {
         if handle == KEY_ENCRYPTION_KEY {
             return Ok(WrappingSecret::Aes(self.transport_key(handle, attribute, permit)?));
         }
-        let found = self.open_key(handle)?.key;
-        let attribute = match (found.class, found.key_type, attribute) {
-            (Class::Public, KeyType::Rsa, Attribute::Wrap) if !found.booleans.has(attribute) => {
-                Attribute::Encrypt
-            }
-            (_, KeyType::Des3, Attribute::Wrap) if !found.booleans.has(attribute) => {
-                Attribute::Encrypt
-            }
-            (_, KeyType::Des3, Attribute::Unwrap) if !found.booleans.has(attribute) => {
-                Attribute::Decrypt
-            }
-            _ => attribute,
-        };
+
+        let attribute = required_attribute(&self.open_key(handle)?.key, attribute);
         let OpenKey { key, material } = self.key_for(handle, attribute, permit)?;
         match (key.class, key.key_type) {
             (Class::Secret, KeyType::Aes) => Ok(WrappingSecret::Aes(material)),
@@ -252,6 +266,22 @@ impl WrapMechanism {
             additional_data: &self.additional_data,
             tag_length: self.tag_length.into(),
         }
+    }
+}
+
+/// Returns the attribute that `key` needs for `usage`, which is WRAP or UNWRAP. Some keys that lack
+/// `usage` itself may have ENCRYPT or DECRYPT instead.
+fn required_attribute(key: &Key, usage: Attribute) -> Attribute {
+    if key.booleans.has(usage) {
+        return usage;
+    }
+
+    let is_rsa_public = key.class == Class::Public && key.key_type == KeyType::Rsa;
+    let is_des3 = key.key_type == KeyType::Des3;
+    match usage {
+        Attribute::Wrap if is_rsa_public || is_des3 => Attribute::Encrypt,
+        Attribute::Unwrap if is_des3 => Attribute::Decrypt,
+        _ => usage,
     }
 }
 

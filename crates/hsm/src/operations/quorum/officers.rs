@@ -4,6 +4,7 @@ use base64ct::{Base64, Encoding};
 use sha2::{Digest, Sha256};
 
 use crate::cluster::users;
+use crate::crypto::random::Random;
 use crate::crypto::seal::{self, SealingKey};
 use crate::session::Admitted;
 use crate::session::logged_in::UserChange;
@@ -72,9 +73,10 @@ impl Admitted<'_> {
     /// Fails with 0x82 (invalid state) on hsm1.medium. The other errors are those of
     /// [`Admitted::set_m_value`].
     pub fn set_cluster_m_value(&mut self, m_value: u8) -> Answer<()> {
-        let outcome = self.check_hsm2m();
-        let outcome = outcome.and_then(|()| self.change_m_value(MUTUAL_TLS, m_value));
-        self.answer_everywhere(outcome)
+        self.answering_everywhere(|hsm| {
+            hsm.check_hsm2m()?;
+            hsm.change_m_value(MUTUAL_TLS, m_value)
+        })
     }
 
     /// Returns how many officers must approve changes to users, quorums and mutual TLS, in that
@@ -84,12 +86,16 @@ impl Admitted<'_> {
     /// update that copy, so after one of them changes a value, a login is required.
     #[must_use]
     pub fn list_m_values(&self) -> Answer<[u8; 3]> {
+        self.answer_everywhere(self.read_m_values())
+    }
+
+    fn read_m_values(&self) -> Outcome<[u8; 3]> {
+        self.check()?;
         let view = self.session.state().read();
-        let list = || match self.session.login() {
-            Ok(login) => Ok(m_values(&view, &login.cluster_key)?.map(|(_, value)| value)),
+        match self.session.login() {
+            Ok(login) => m_values(&view, &login.cluster_key),
             Err(_) => published_m_values(&view),
-        };
-        self.answer_everywhere(self.check().and_then(|()| list()))
+        }
     }
 
     /// Returns how many officers must approve operations in `service`.
@@ -116,16 +122,20 @@ impl Admitted<'_> {
     ) -> Answer<()> {
         self.answering_everywhere(|hsm| {
             let officer = hsm.officer()?.id;
-            let (node, now) = (hsm.nodes.session_node(), hsm.nodes.now());
+            let node = hsm.nodes.session_node();
+            let now = hsm.nodes.now();
             let mut permit = hsm.permit();
+
             let UserChange { change, login, random } = hsm.session.change_as_user(node)?;
             let cluster_key = &login.cluster_key;
             let Quorum { m_value, users: officers, .. } =
                 officers_quorum(&change.read(), cluster_key, USERS)?;
             users::check_before_update(&change, cluster_key)?;
-            let mut known = change.read().users_on(node)?.into_iter();
-            let user = known.find(|row| users::is_named(row, login_type, name));
+
+            let rows = change.read().users_on(node)?;
+            let user = rows.into_iter().find(|row| users::is_named(row, login_type, name));
             let user = user.ok_or(ReturnCode::UNKNOWN_USER)?;
+
             // There is nothing to do if the user already has this key. That happens when the client
             // repeats the request on another node.
             if user.quorum_key.is_some()
@@ -133,6 +143,7 @@ impl Admitted<'_> {
             {
                 return Ok(());
             }
+
             users::register_key(&change, key, user.id, &user.name, cluster_key, random)?;
             // Registering a key for another user needs quorum approval, because the officer could
             // then use that key to approve as that user.
@@ -147,35 +158,35 @@ impl Admitted<'_> {
     fn change_m_value(&mut self, subject: QuorumSubject, m_value: u8) -> Outcome<()> {
         self.officer()?;
         let allowed = self.session.client().officers_m_values();
-        if !allowed.contains(&m_value) || !SUBJECTS.contains(&subject) {
+        if !allowed.contains(&m_value) {
             return Err(ReturnCode::INVALID_PARAMETERS.into());
         }
+        let index = index_of(subject)?;
+
         let mut permit = self.permit();
-        let (node, now) = (self.nodes.session_node(), self.nodes.now());
+        let node = self.nodes.session_node();
+        let now = self.nodes.now();
         let UserChange { change, login, random } = self.session.change_as_user(node)?;
         let mut values = m_values(&change.read(), &login.cluster_key)?;
+
         // The client sets the quorum size on each node in turn. If it already equals `m_value`,
         // succeed without requiring approval again.
-        let Some(value) = values.iter_mut().find(|(it, _)| *it == subject) else {
-            return Err(ReturnCode::INVALID_PARAMETERS.into());
-        };
-        if value.1 == m_value {
+        let old_m_value = values[index];
+        if old_m_value == m_value {
             return Ok(());
         }
-        value.1 = m_value;
-        let quorum_of = |subject| officers_quorum(&change.read(), &login.cluster_key, subject);
-        let (mut guard, mut quorum, old) = (QUORUM, quorum_of(QUORUM)?, quorum_of(subject)?);
-        if m_value < old.m_value && quorum.m_value < old.m_value {
-            (guard, quorum) = (subject, old);
-        }
-        permit.require_officers(guard, quorum.m_value, quorum.users);
+
+        // The quorum for changing quorums normally approves this. But a smaller group of officers
+        // must not be able to lower a larger quorum, so that one approves its own reduction.
+        let is_lowered = m_value < old_m_value;
+        let is_larger_quorum = old_m_value > values[index_of(QUORUM)?];
+        let approving_subject = if is_lowered && is_larger_quorum { subject } else { QUORUM };
+        let quorum = officers_quorum(&change.read(), &login.cluster_key, approving_subject)?;
+        permit.require_officers(approving_subject, quorum.m_value, quorum.users);
         permit.redeem(&change, login, now)?;
-        let record = values.map(|(_, value)| value);
-        let context = M_VALUES_RECORD.as_bytes();
-        let sealed = seal::seal(&login.cluster_key, &record, context, random)?;
-        change.set_blob(M_VALUES_RECORD, &sealed)?;
-        change
-            .set_setting(PUBLISHED_M_VALUES_SETTING, &format_published_m_values(&sealed, record))?;
+
+        values[index] = m_value;
+        save_m_values(&change, values, &login.cluster_key, random)?;
         Self::check_quorums(&change, &login.cluster_key)?;
         self.pending_event.write(&change, now, &self.nodes.everywhere(ReturnCode::SUCCESS))?;
         Ok(change.commit()?)
@@ -185,11 +196,12 @@ impl Admitted<'_> {
     /// could become impossible to manage the users. The mutual TLS quorum isn't checked, because a
     /// shortage there can be fixed by adding officers.
     pub(crate) fn check_quorums(change: &Change<'_>, cluster_key: &SealingKey) -> Outcome<()> {
-        let values = m_values(&change.read(), cluster_key)?;
-        let highest =
-            values.iter().filter(|(subject, _)| *subject != MUTUAL_TLS).map(|(_, value)| *value);
-        let highest = highest.max().filter(|highest| *highest > 1).map_or(0, usize::from);
-        if officers_with_keys(&change.read())?.len() < highest {
+        let [users_m_value, quorum_m_value, _mutual_tls] = m_values(&change.read(), cluster_key)?;
+        let approvals_needed = usize::from(users_m_value.max(quorum_m_value));
+        let approvers = officers_with_keys(&change.read())?.len();
+
+        // With a quorum of 1, an officer acts alone and needs no registered key.
+        if approvals_needed > 1 && approvers < approvals_needed {
             return Err(ReturnCode::TOO_FEW_OFFICERS.into());
         }
         Ok(())
@@ -205,10 +217,15 @@ pub(crate) fn officers_quorum(
     subject: QuorumSubject,
 ) -> Outcome<Quorum> {
     let values = m_values(view, cluster_key)?;
-    let value = values.iter().find(|(it, _)| *it == subject);
-    let (_, m_value) = value.ok_or(ReturnCode::INVALID_PARAMETERS)?;
+    let m_value = values[index_of(subject)?];
     let users = officers_with_keys(view)?.iter().map(|row| row.id).collect();
-    Ok(Quorum { m_value: *m_value, users, approver: UserType::CryptoOfficer })
+    Ok(Quorum { m_value, users, approver: UserType::CryptoOfficer })
+}
+
+/// The position of the quorum size for `subject` in the result of [`m_values`].
+fn index_of(subject: QuorumSubject) -> Outcome<usize> {
+    let index = SUBJECTS.iter().position(|known| *known == subject);
+    Ok(index.ok_or(ReturnCode::INVALID_PARAMETERS)?)
 }
 
 fn officers_with_keys(view: &View<'_>) -> Outcome<Vec<UserRow>> {
@@ -220,20 +237,30 @@ fn officers_with_keys(view: &View<'_>) -> Outcome<Vec<UserRow>> {
     Ok(rows)
 }
 
-/// The number of officers who must approve each kind of change. By default it is 1: only the
+/// The number of officers who must approve each of the [`SUBJECTS`]. By default it is 1: only the
 /// officer who makes the change.
-pub(crate) fn m_values(
-    view: &View<'_>,
-    cluster_key: &SealingKey,
-) -> Outcome<[(QuorumSubject, u8); 3]> {
-    let mut values = SUBJECTS.map(|subject| (subject, 1));
+pub(crate) fn m_values(view: &View<'_>, cluster_key: &SealingKey) -> Outcome<[u8; 3]> {
+    let mut values = [1; 3];
     if let Some(sealed) = view.blob(M_VALUES_RECORD)? {
         let record = seal::unseal(cluster_key, &sealed, M_VALUES_RECORD.as_bytes())?;
-        for ((_, value), stored) in values.iter_mut().zip(record.iter()) {
+        for (value, stored) in values.iter_mut().zip(record.iter()) {
             *value = *stored;
         }
     }
     Ok(values)
+}
+
+/// Stores the quorum sizes, along with their unencrypted copy.
+fn save_m_values(
+    change: &Change<'_>,
+    values: [u8; 3],
+    cluster_key: &SealingKey,
+    random: &mut Random,
+) -> Outcome<()> {
+    let sealed = seal::seal(cluster_key, &values, M_VALUES_RECORD.as_bytes(), random)?;
+    change.set_blob(M_VALUES_RECORD, &sealed)?;
+    change.set_setting(PUBLISHED_M_VALUES_SETTING, &format_published_m_values(&sealed, values))?;
+    Ok(())
 }
 
 /// Formats the unencrypted copy of the quorum sizes as `HASH M1 M2 M3`.
@@ -241,16 +268,20 @@ pub(crate) fn m_values(
 /// `HASH` is the hash of `sealed`, the encrypted record of the same sizes. Older kmu versions
 /// update only that record, so a mismatch shows that the copy is stale.
 fn format_published_m_values(sealed: &[u8], values: [u8; 3]) -> String {
-    let record = Base64::encode_string(&Sha256::digest(sealed));
-    values.iter().fold(record, |text, value| format!("{text} {value}"))
+    let hash = Base64::encode_string(&Sha256::digest(sealed));
+    let [users, quorum, mutual_tls] = values;
+    format!("{hash} {users} {quorum} {mutual_tls}")
 }
 
+/// Reads the unencrypted copy of the quorum sizes. If it is missing or stale, a login is required.
 pub(crate) fn published_m_values(view: &View<'_>) -> Outcome<[u8; 3]> {
     let Some(sealed) = view.blob(M_VALUES_RECORD)? else { return Ok([1; 3]) };
     let text = view.setting(PUBLISHED_M_VALUES_SETTING)?.unwrap_or_default();
-    let read = |number: &str| number.parse().ok();
-    let values: Vec<u8> = text.split(' ').skip(1).filter_map(read).collect();
-    let values = <[u8; 3]>::try_from(values).ok();
-    let values = values.filter(|values| format_published_m_values(&sealed, *values) == text);
-    values.ok_or_else(|| ReturnCode::NOT_LOGGED_IN.into())
+
+    // Skip the hash. Formatting the values again shows whether it is current.
+    let numbers: Vec<u8> = text.split(' ').skip(1).filter_map(|word| word.parse().ok()).collect();
+    match <[u8; 3]>::try_from(numbers) {
+        Ok(values) if format_published_m_values(&sealed, values) == text => Ok(values),
+        _ => Err(ReturnCode::NOT_LOGGED_IN.into()),
+    }
 }

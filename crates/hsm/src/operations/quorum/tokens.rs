@@ -4,12 +4,13 @@
 use rand_core::Rng;
 
 use crate::cluster::users;
-use crate::crypto::seal::{self, SealingKey};
+use crate::crypto::seal::SealingKey;
 use crate::operations::quorum::officers::{Quorum, officers_quorum};
 use crate::session::Admitted;
 use crate::session::logged_in::{LoggedIn, UserChange};
-use crate::session::tokens::{StoredToken, approvals_context, load, seal_approvers, users_of};
-use crate::store::UserRow;
+use crate::session::login::Login;
+use crate::session::tokens::{StoredToken, decode, load, seal_approvers, users_of};
+use crate::store::{Change, UserRow};
 use crate::types::event::Action;
 use crate::types::{
     Answer, Handle, LoginType, Milliseconds, Outcome, Refusal, ReturnCode, Service, TOKEN_LENGTH,
@@ -65,6 +66,13 @@ pub struct Approval {
     pub signature: Vec<u8>,
 }
 
+impl Approval {
+    /// Fails with an error that names the approver.
+    fn reject<T>(&self, code: ReturnCode, reason: &str) -> Outcome<T> {
+        Err(Refusal::explained(code, format!("the approval of {}: {reason}", self.name)))
+    }
+}
+
 /// The tokens to delete.
 #[derive(Clone, Copy, Debug)]
 pub enum DeleteTokens<'a> {
@@ -76,9 +84,15 @@ pub enum DeleteTokens<'a> {
 
 /// Decodes the concatenated records in a token file. Fails if there are none, or any is invalid.
 fn tokens_of(records: &[u8], cluster_key: &SealingKey) -> Outcome<Vec<Token>> {
-    let tokens: Option<Vec<_>> =
-        records.chunks(TOKEN_LENGTH).map(|record| Token::decode(record, cluster_key)).collect();
-    tokens.filter(|tokens| !tokens.is_empty()).ok_or_else(|| ReturnCode::TOKEN_INVALID.into())
+    if records.is_empty() {
+        return Err(ReturnCode::TOKEN_INVALID.into());
+    }
+
+    let mut tokens = Vec::new();
+    for record in records.chunks(TOKEN_LENGTH) {
+        tokens.push(Token::decode(record, cluster_key).ok_or(ReturnCode::TOKEN_INVALID)?);
+    }
+    Ok(tokens)
 }
 
 impl Admitted<'_> {
@@ -94,11 +108,10 @@ impl Admitted<'_> {
         self.prepare_current_user_event(Action::GetToken);
         self.answering_everywhere(|hsm| {
             let requester = hsm.check_requester(request.service)?;
-            let rows = hsm.session.state().read().users()?;
-            let named = rows.iter().find(|row| row.name.eq_ignore_ascii_case(&request.user_name));
-            if named.ok_or(ReturnCode::UNKNOWN_USER_NAME)?.id != requester {
+            if hsm.user_id_of(&request.user_name)? != requester {
                 return Err(ReturnCode::ACCESS_DENIED.into());
             }
+
             let quorum = hsm.quorum(request.service, request.key)?;
             if quorum.m_value < 2 {
                 return Err(ReturnCode::QUORUM_NOT_ASKED.into());
@@ -106,7 +119,9 @@ impl Admitted<'_> {
             if usize::from(quorum.m_value) > quorum.users.len() {
                 return Err(ReturnCode::M_VALUE_TOO_LARGE.into());
             }
-            let (node, now) = (hsm.nodes.session_node(), hsm.nodes.now());
+
+            let node = hsm.nodes.session_node();
+            let now = hsm.nodes.now();
             let LoggedIn { login, random, .. } = hsm.session.logged_in()?;
             let mut token = Token {
                 service: request.service,
@@ -118,28 +133,14 @@ impl Admitted<'_> {
             };
             random.fill_bytes(&mut token.nonce);
             let record = token.encode(&login.cluster_key);
+
             let UserChange { change, login, random } = hsm.session.change_as_user(node)?;
-            for stored in load(&change.read(), &login.cluster_key)? {
-                let timed_out = stored.token.time_left(now) == 0;
-                let same_session = stored.token.session == token.session;
-                let same = same_session
-                    && (stored.token.service, stored.token.key) == (token.service, token.key);
-                if same && !timed_out {
-                    return Err(ReturnCode::IN_PROGRESS.into());
-                }
-                if same && !request.recreate {
-                    return Err(ReturnCode::TOKEN_TIMED_OUT.into());
-                }
-                // Delete the expired token that the new one replaces. Also clean up any expired
-                // tokens from other sessions.
-                if same || timed_out && !same_session {
-                    change.delete_token(stored.row)?;
-                }
-            }
+            make_room_for(&token, request.recreate, &change, &login.cluster_key)?;
             let approvals = seal_approvers(&[], &record, &login.cluster_key, random)?;
             change.insert_token(&record, &approvals)?;
             hsm.pending_event.write(&change, now, &hsm.nodes.everywhere(ReturnCode::SUCCESS))?;
             change.commit()?;
+
             let info = TokenInfo {
                 time_left: token.time_left(now),
                 token,
@@ -165,17 +166,11 @@ impl Admitted<'_> {
             hsm.check_approver()?;
             let cluster_key = &hsm.session.login()?.cluster_key;
             let mut tokens = tokens_of(records, cluster_key)?;
-            // One signature covers the whole token file, and must not approve several officer
-            // operations at once. Reject a file that has tokens for more than one.
-            let officers = tokens.iter().filter(|token| token.service.is_officers());
-            let mut changes = officers.map(|token| (token.service, token.key, token.requester));
-            let first = changes.next();
-            if changes.any(|other| Some(other) != first) {
-                let reason = "the file has tokens for several changes: approve them one by one";
-                return Err(Refusal::explained(ReturnCode::TOKEN_INVALID, reason.into()));
-            }
+            check_single_officer_change(&tokens)?;
+
             // An officer's token file has one token per node. Skip those for other nodes.
             tokens.retain(|token| token.is_valid_on(hsm.nodes.session_node()));
+
             let mut quorums = Vec::new();
             for token in &tokens {
                 hsm.check_requester(token.service)?;
@@ -184,38 +179,38 @@ impl Admitted<'_> {
             if quorums.is_empty() {
                 return Err(ReturnCode::TOKEN_UNKNOWN.into());
             }
+
             let rows = hsm.session.state().read().users()?;
-            let mut approvers = Vec::new();
-            for approval in approvals {
-                let approver = approver_of(approval, records, &rows, &quorums, cluster_key)?;
-                if approvers.contains(&approver) {
-                    return Err(ReturnCode::ALREADY_APPROVED.into());
-                }
-                approvers.push(approver);
-            }
-            if approvers.is_empty() {
-                return Err(Refusal::arguments("there is no approval"));
-            }
-            let (node, now) = (hsm.nodes.session_node(), hsm.nodes.now());
-            let UserChange { change, login, random } = hsm.session.change_as_user(node)?;
-            let cluster_key = &login.cluster_key;
-            for record in tokens.iter().map(|token| token.encode(cluster_key)) {
-                // Reload the stored tokens each time, because a file may contain the same token
-                // twice.
-                let mut stored = find(load(&change.read(), cluster_key)?, &record)?;
-                if stored.token.time_left(now) == 0 {
-                    return Err(ReturnCode::TOKEN_TIMED_OUT.into());
-                }
-                if approvers.iter().any(|approver| stored.approvers.contains(approver)) {
-                    return Err(ReturnCode::ALREADY_APPROVED.into());
-                }
-                stored.approvers.extend(&approvers);
-                let sealed = seal_approvers(&stored.approvers, &record, cluster_key, random)?;
-                change.set_approvals(stored.row, &sealed)?;
-            }
-            hsm.pending_event.write(&change, now, &hsm.nodes.everywhere(ReturnCode::SUCCESS))?;
-            Ok(change.commit()?)
+            let approvers = verify_approvals(approvals, records, &rows, &quorums, cluster_key)?;
+            hsm.add_approvers(&tokens, &approvers)
         })
+    }
+
+    /// Records that `approvers` have approved each of the `tokens`, in one transaction.
+    fn add_approvers(&mut self, tokens: &[Token], approvers: &[UserId]) -> Outcome<()> {
+        let node = self.nodes.session_node();
+        let now = self.nodes.now();
+        let UserChange { change, login, random } = self.session.change_as_user(node)?;
+        let cluster_key = &login.cluster_key;
+
+        for token in tokens {
+            // Reload the stored tokens each time, because a file may contain the same token twice.
+            let record = token.encode(cluster_key);
+            let mut stored = find(load(&change.read(), cluster_key)?, &record)?;
+            if stored.token.time_left(now) == 0 {
+                return Err(ReturnCode::TOKEN_TIMED_OUT.into());
+            }
+            if approvers.iter().any(|approver| stored.approvers.contains(approver)) {
+                return Err(ReturnCode::ALREADY_APPROVED.into());
+            }
+
+            stored.approvers.extend(approvers);
+            let sealed = seal_approvers(&stored.approvers, &record, cluster_key, random)?;
+            change.set_approvals(stored.row, &sealed)?;
+        }
+
+        self.pending_event.write(&change, now, &self.nodes.everywhere(ReturnCode::SUCCESS))?;
+        Ok(change.commit()?)
     }
 
     /// Atomically deletes tokens that the user has requested.
@@ -226,34 +221,15 @@ impl Admitted<'_> {
         self.prepare_current_user_event(Action::DeleteToken);
         self.answering_everywhere(|hsm| {
             hsm.check_approver()?;
-            let (node, now) = (hsm.nodes.session_node(), hsm.nodes.now());
+            let node = hsm.nodes.session_node();
+            let now = hsm.nodes.now();
             let UserChange { change, login, .. } = hsm.session.change_as_user(node)?;
-            let (user, cluster_key) = (login.user, &login.cluster_key);
+
             match which {
-                DeleteTokens::These(records) => {
-                    let tokens = tokens_of(records, cluster_key)?;
-                    if tokens.iter().any(|token| token.requester != user) {
-                        return Err(ReturnCode::ACCESS_DENIED.into());
-                    }
-                    for record in records.chunks(TOKEN_LENGTH) {
-                        let stored = find(load(&change.read(), cluster_key)?, record)?;
-                        change.delete_token(stored.row)?;
-                    }
-                }
-                DeleteTokens::AllOfUser => {
-                    // Delete the user's tokens, and any damaged ones. A damaged token has no known
-                    // requester and only takes up space.
-                    for row in change.read().tokens()? {
-                        let whole = Token::decode(&row.record, cluster_key).filter(|_| {
-                            let context = approvals_context(&row.record);
-                            seal::unseal(cluster_key, &row.approvals, &context).is_ok()
-                        });
-                        if whole.is_none_or(|token| token.requester == user) {
-                            change.delete_token(row.id)?;
-                        }
-                    }
-                }
+                DeleteTokens::These(records) => delete_listed(&change, records, login)?,
+                DeleteTokens::AllOfUser => delete_all_of_user(&change, login)?,
             }
+
             hsm.pending_event.write(&change, now, &hsm.nodes.everywhere(ReturnCode::SUCCESS))?;
             Ok(change.commit()?)
         })
@@ -264,33 +240,39 @@ impl Admitted<'_> {
     /// from other sessions are omitted.
     pub fn list_tokens(&mut self) -> Answer<Vec<TokenInfo>> {
         self.answering_everywhere(|hsm| {
-            let is_officer = hsm.check_approver()?;
+            let is_officer = hsm.check_approver()? == UserType::CryptoOfficer;
             let login = hsm.login()?;
-            let (node, now) = (hsm.nodes.session_node(), hsm.nodes.now());
+            let node = hsm.nodes.session_node();
+            let now = hsm.nodes.now();
             let view = hsm.session.state().read();
             let users = view.users()?;
-            let name = |id: &UserId| {
-                let user = users.iter().find(|row| row.id == *id);
-                user.map_or_else(String::new, |row| row.name.clone())
-            };
+
             let mut infos = Vec::new();
             for StoredToken { token, approvers, .. } in load(&view, &login.cluster_key)? {
                 let time_left = token.time_left(now);
-                let is_old = time_left == 0 && Some(token.session) != login.session;
-                let is_own = token.requester == login.user && token.is_valid_on(node);
-                // Crypto users see only tokens for keys. Officers see only their own tokens for
-                // this node. Nobody sees another session's expired tokens.
-                if token.service.is_officers() != is_officer || is_officer && !is_own || is_old {
+                if time_left == 0 && Some(token.session) != login.session {
                     continue;
                 }
+
+                let is_visible = if token.service.is_officers() {
+                    is_officer && token.requester == login.user && token.is_valid_on(node)
+                } else {
+                    !is_officer
+                };
+                if !is_visible {
+                    continue;
+                }
+
                 let quorum = match hsm.quorum(token.service, token.key) {
+                    // The user can't see the token's key.
                     Err(refusal) if refusal.is(ReturnCode::INVALID_HANDLE) => continue,
                     quorum => quorum?,
                 };
+
                 infos.push(TokenInfo {
-                    requester: name(&token.requester),
+                    requester: name_of(token.requester, &users),
                     token,
-                    approvers: approvers.iter().map(name).collect(),
+                    approvers: approvers.iter().map(|id| name_of(*id, &users)).collect(),
                     m_value: quorum.m_value,
                     time_left,
                 });
@@ -299,14 +281,24 @@ impl Admitted<'_> {
         })
     }
 
-    /// Checks that the user may work with quorum tokens, and returns whether the user is an
-    /// officer.
+    /// Checks that the user may work with quorum tokens, and returns in which role.
     ///
     /// Officers have a separate token for each node, so they must use a session that is pinned to
     /// one node. Crypto users must use a session that isn't.
-    fn check_approver(&self) -> Outcome<bool> {
-        let is_officer = self.session.is_pinned();
-        if is_officer { self.officer().map(|_| true) } else { self.user().map(|_| false) }
+    fn check_approver(&self) -> Outcome<UserType> {
+        if self.session.is_pinned() {
+            self.officer()?;
+            Ok(UserType::CryptoOfficer)
+        } else {
+            self.user()?;
+            Ok(UserType::CryptoUser)
+        }
+    }
+
+    fn user_id_of(&self, name: &str) -> Outcome<UserId> {
+        let rows = self.session.state().read().users()?;
+        let user = rows.iter().find(|row| row.name.eq_ignore_ascii_case(name));
+        Ok(user.ok_or(ReturnCode::UNKNOWN_USER_NAME)?.id)
     }
 
     /// Returns the logged-in user's ID if their user type may request tokens for `service`.
@@ -321,16 +313,123 @@ impl Admitted<'_> {
             let view = self.session.state().read();
             return officers_quorum(&view, &login.cluster_key, (service, key));
         }
+
         let key = self.open_key(key)?.key;
         let m_value = self.session.client().m_value(&key, service);
         Ok(Quorum { m_value, users: users_of(&key), approver: UserType::CryptoUser })
     }
 }
 
+/// Prepares to store the `new` token. Fails if its session already has a token for the same service
+/// and key, unless that one has expired and `recreate` allows deleting it. Also deletes the expired
+/// tokens of other sessions.
+fn make_room_for(
+    new: &Token,
+    recreate: bool,
+    change: &Change<'_>,
+    cluster_key: &SealingKey,
+) -> Outcome<()> {
+    for StoredToken { row, token, .. } in load(&change.read(), cluster_key)? {
+        let is_expired = token.time_left(new.created) == 0;
+        if token.session != new.session {
+            if is_expired {
+                change.delete_token(row)?;
+            }
+            continue;
+        }
+
+        if token.service == new.service && token.key == new.key {
+            if !is_expired {
+                return Err(ReturnCode::IN_PROGRESS.into());
+            }
+            if !recreate {
+                return Err(ReturnCode::TOKEN_TIMED_OUT.into());
+            }
+            change.delete_token(row)?;
+        }
+    }
+    Ok(())
+}
+
+/// Deletes the tokens in a token file. The logged-in user must have requested all of them.
+fn delete_listed(change: &Change<'_>, records: &[u8], login: &Login) -> Outcome<()> {
+    let tokens = tokens_of(records, &login.cluster_key)?;
+    if tokens.iter().any(|token| token.requester != login.user) {
+        return Err(ReturnCode::ACCESS_DENIED.into());
+    }
+
+    for record in records.chunks(TOKEN_LENGTH) {
+        let stored = find(load(&change.read(), &login.cluster_key)?, record)?;
+        change.delete_token(stored.row)?;
+    }
+    Ok(())
+}
+
+/// Deletes the logged-in user's tokens, and any damaged ones.
+fn delete_all_of_user(change: &Change<'_>, login: &Login) -> Outcome<()> {
+    for row in change.read().tokens()? {
+        let row_id = row.id;
+        let should_delete = match decode(row, &login.cluster_key) {
+            Ok(stored) => stored.token.requester == login.user,
+            // A damaged token has no known requester and only takes up space.
+            Err(_) => true,
+        };
+        if should_delete {
+            change.delete_token(row_id)?;
+        }
+    }
+    Ok(())
+}
+
+/// The name of a user, which is empty if the user has been deleted.
+fn name_of(id: UserId, users: &[UserRow]) -> String {
+    users.iter().find(|row| row.id == id).map(|row| row.name.clone()).unwrap_or_default()
+}
+
 /// Finds the stored token whose encoding is `record`.
 fn find(tokens: Vec<StoredToken>, record: &[u8]) -> Outcome<StoredToken> {
-    let found = tokens.into_iter().find(|stored| stored.record == record);
-    found.ok_or_else(|| ReturnCode::TOKEN_UNKNOWN.into())
+    let token = tokens.into_iter().find(|stored| stored.record == record);
+    token.ok_or_else(|| ReturnCode::TOKEN_UNKNOWN.into())
+}
+
+/// Rejects a token file that covers several officer operations. One signature covers the whole
+/// file, and must not approve them all at once.
+fn check_single_officer_change(tokens: &[Token]) -> Outcome<()> {
+    let mut changes: Vec<_> = tokens
+        .iter()
+        .filter(|token| token.service.is_officers())
+        .map(|token| (token.service, token.key, token.requester))
+        .collect();
+    changes.dedup();
+
+    if changes.len() > 1 {
+        let reason = "the file has tokens for several changes: approve them one by one";
+        return Err(Refusal::explained(ReturnCode::TOKEN_INVALID, reason.into()));
+    }
+    Ok(())
+}
+
+/// Verifies each approval of the token file `records`, and returns the approvers.
+fn verify_approvals(
+    approvals: &[Approval],
+    records: &[u8],
+    users: &[UserRow],
+    quorums: &[Quorum],
+    cluster_key: &SealingKey,
+) -> Outcome<Vec<UserId>> {
+    if approvals.is_empty() {
+        return Err(Refusal::arguments("there is no approval"));
+    }
+
+    let mut approvers = Vec::new();
+    for approval in approvals {
+        let approver = approver_of(approval, records, users, quorums, cluster_key)?;
+        if approvers.contains(&approver) {
+            return Err(ReturnCode::ALREADY_APPROVED.into());
+        }
+        approvers.push(approver);
+    }
+    Ok(approvers)
 }
 
 /// Verifies an approval and returns the approver, who must belong to all of `quorums`.
@@ -341,31 +440,35 @@ fn approver_of(
     quorums: &[Quorum],
     cluster_key: &SealingKey,
 ) -> Result<UserId, Refusal> {
-    let login_type = LoginType::of(approval.user_type);
-    let refuse = |code: ReturnCode, what: &str| {
-        Err(Refusal::explained(code, format!("the approval of {}: {what}", approval.name)))
-    };
     if quorums.iter().any(|quorum| quorum.approver != approval.user_type) {
-        return refuse(ReturnCode::INVALID_USER_TYPE, "users of this type don't approve this");
+        return approval
+            .reject(ReturnCode::INVALID_USER_TYPE, "users of this type don't approve this");
     }
-    let named = |row: &&UserRow| users::is_named(row, login_type, &approval.name);
-    let Some(user) = users.iter().find(named) else {
-        return refuse(ReturnCode::UNKNOWN_USER_NAME, "no user of this type has this name");
+
+    let login_type = LoginType::of(approval.user_type);
+    let user = users.iter().find(|row| users::is_named(row, login_type, &approval.name));
+    let Some(user) = user else {
+        return approval
+            .reject(ReturnCode::UNKNOWN_USER_NAME, "no user of this type has this name");
     };
-    let belongs = quorums.iter().all(|quorum| quorum.users.contains(&user.id));
-    if approval.user_type == UserType::CryptoUser && !belongs {
-        return refuse(ReturnCode::ACCESS_DENIED, "this user neither owns nor shares the key");
-    }
+
     // An officer needs no membership check, because any officer with a registered public key can
     // approve.
+    let is_member = quorums.iter().all(|quorum| quorum.users.contains(&user.id));
+    if approval.user_type == UserType::CryptoUser && !is_member {
+        return approval
+            .reject(ReturnCode::ACCESS_DENIED, "this user neither owns nor shares the key");
+    }
+
     let key = match users::quorum_key(user, cluster_key) {
         Err(refusal) if refusal.is(ReturnCode::NO_QUORUM_KEY) => {
-            return refuse(ReturnCode::NO_QUORUM_KEY, "this user has no registered public key");
+            return approval
+                .reject(ReturnCode::NO_QUORUM_KEY, "this user has no registered public key");
         }
         key => key?,
     };
     if !key.verifies(records, &approval.signature) {
-        return refuse(
+        return approval.reject(
             ReturnCode::BAD_PKCS_DATA,
             "the signature is another user's, or not of this file",
         );

@@ -2,9 +2,10 @@
 
 use crate::cluster::users;
 use crate::session::Admitted;
-use crate::session::keys::{self, check_value_mac};
+use crate::session::keys::{self, Persistence, check_value_mac};
 use crate::session::login::Login;
-use crate::store::{KeyFilter, KeySearch, Query};
+use crate::session::own_keys::owned_or_shared;
+use crate::store::{KeyFilter, KeySearch, KeyUsers, Query};
 use crate::types::key::ML_DSA;
 use crate::types::{
     Answer, Class, ClientSdk, Handle, Key, KeyType, LoginType, NodeStatus, Outcome, ReturnCode,
@@ -16,6 +17,16 @@ use std::ops::Range;
 
 /// A result limit that is effectively unlimited.
 const ALL: usize = i32::MAX as usize;
+
+/// The user ID that selects the keys of all users.
+const ALL_USERS: UserId = 0;
+
+/// The users who may run a search.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum OpenTo {
+    CryptoUsers,
+    CryptoUsersAndOfficers,
+}
 
 /// Key search criteria. A field set to `None` matches every key.
 #[derive(Clone, Debug, Default)]
@@ -37,6 +48,18 @@ pub struct FindKey {
     pub modulus: Option<Vec<u8>>,
     /// The key check value (KCV) to match.
     pub check_value: Option<Vec<u8>>,
+}
+
+impl FindKey {
+    /// The stores to search. Session keys come first, so that a key that is persisted during the
+    /// search is seen at least once.
+    fn stores(&self) -> &'static [Persistence] {
+        match self.session {
+            None => &[Persistence::Session, Persistence::Token],
+            Some(true) => &[Persistence::Session],
+            Some(false) => &[Persistence::Token],
+        }
+    }
 }
 
 /// The result of listing a user's token keys with `Admitted::find_all_keys`.
@@ -70,34 +93,12 @@ impl Admitted<'_> {
     ///
     /// Fails with 0xce (unknown user) if the user doesn't exist on the session's node.
     pub fn find_all_keys(&self, user: UserId) -> Answer<FoundKeys> {
-        let find_all = || {
-            self.check_listing(user)?;
-            let mut hash = Sha256::new();
-            let mut keys = Vec::new();
-            for (handle, owner, shared_with) in self.users_of_held_keys(0)? {
-                hash.update(handle.to_be_bytes());
-                hash.update(owner.to_be_bytes());
-                shared_with.iter().for_each(|user| hash.update(user.to_be_bytes()));
-                let is_owner = user == 0 || owner == user;
-                if is_owner || shared_with.contains(&user) {
-                    keys.push((Handle(handle), is_owner));
-                }
-            }
-            Ok(FoundKeys { keys, hash: hash.finalize().into() })
-        };
-        self.answer_everywhere(find_all())
+        self.answer_everywhere(self.list_and_hash_keys(user))
     }
 
     /// Like [`Admitted::find_all_keys`], but returns only [`FoundKeys::keys`].
     pub fn find_keys_of(&self, user: UserId) -> Answer<Vec<(Handle, bool)>> {
-        let find = || {
-            self.check_listing(user)?;
-            let keys = self.users_of_held_keys(user)?.into_iter();
-            Ok(keys
-                .map(|(handle, owner, _)| (Handle(handle), user == 0 || owner == user))
-                .collect())
-        };
-        self.answer_everywhere(find())
+        self.answer_everywhere(self.list_keys(user))
     }
 
     /// Checks that a key exists and belongs to the user. Officers can check the keys of all users.
@@ -128,13 +129,7 @@ impl Admitted<'_> {
     /// users' token keys.
     #[must_use]
     pub fn find_key_page(&self, request: &FindKey, page: Range<usize>) -> Answer<KeyPage> {
-        let find_page = || {
-            let mut found = self.first_matches(request, &[], Some(page.end), true)?;
-            found.handles.truncate(page.end);
-            found.handles.drain(..page.start.min(found.handles.len()));
-            Ok(found)
-        };
-        self.answer_everywhere(find_page())
+        self.answer_everywhere(self.read_page(request, page))
     }
 
     /// Returns the labels of all keys that [`Admitted::find_key`] finds, in the same order, without
@@ -142,19 +137,7 @@ impl Admitted<'_> {
     /// `Cluster::guest_session`).
     #[must_use]
     pub fn find_labels(&self) -> Answer<Vec<String>> {
-        let find_labels = || {
-            let request = FindKey::default();
-            let (handles, nodes) = self.matching_handles(&request, &[])?;
-            let filter = self.search(&request, &[], self.login()?).filter;
-            let mut labels = HashMap::new();
-            for store in [self.session.state(), self.session.session_keys()] {
-                let keys = store.read().newest_keys(&filter, ALL)?;
-                labels.extend(keys.into_iter().map(|(handle, _, label)| (handle, label)));
-            }
-            let found = handles.iter().filter_map(|handle| labels.remove(&handle.0)).collect();
-            Ok((found, nodes))
-        };
-        self.answer(find_labels())
+        self.answer(self.read_labels())
     }
 
     /// Returns a key's attributes, and which nodes hold it. Officers can see all keys.
@@ -162,51 +145,114 @@ impl Admitted<'_> {
     /// Fails with 0xa8 (invalid handle) if the key doesn't exist or the user can't see it.
     #[must_use]
     pub fn describe_key(&self, handle: Handle) -> Answer<Key> {
-        let describe = || {
-            let open = match self.is_officer()? {
-                true => self.open_key_as_officer(handle),
-                false => self.open_key(handle),
-            };
-            let key = open?.key;
-            let nodes = self.nodes.held_on(&key, ReturnCode::NOT_SYNCHRONIZED);
-            Ok((key, nodes))
-        };
-        self.answer_lookup(describe())
+        self.answer_lookup(self.read_key(handle))
     }
 
     /// Like [`Admitted::find_key`], but returns each key's attributes, without its material. Token
     /// keys are omitted if no user is logged in (see `Cluster::guest_session`).
     #[must_use]
     pub fn describe_keys(&self, request: &FindKey) -> Answer<Vec<Key>> {
-        let describe_keys = || {
-            let (handles, nodes) = self.matching_handles(request, &[])?;
-            let user = self.user()?;
-            let mut rows = HashMap::new();
-            let search = self.search(request, &[], self.login()?);
-            for (store, token) in
-                [(self.session.session_keys(), false), (self.session.state(), true)]
-            {
-                if request.session != Some(token) {
-                    let found = store.read().rows_of_keys(&search)?.into_iter();
-                    rows.extend(found.map(|row| (row.index.handle, (row, token))));
-                }
-            }
-            let rows = handles.iter().filter_map(|handle| rows.remove(&handle.0));
-            let open = |(row, token)| Ok(keys::open_row(&row, token, user.cluster_key)?.key);
-            Ok((rows.map(open).collect::<Outcome<_>>()?, nodes))
-        };
-        self.answer(describe_keys())
+        self.answer(self.read_keys(request))
     }
 
     /// Looks for a key on every node. Nodes that don't hold it report 0xa8 (invalid handle), which
     /// is also the overall return code if no node does.
     #[must_use]
     pub fn find_single_key(&self, handle: Handle) -> Answer<()> {
-        let find_single = || {
-            let found = self.open_key(handle)?;
-            Ok(((), self.nodes.held_on(&found.key, ReturnCode::INVALID_HANDLE)))
+        let outcome = self
+            .open_key(handle)
+            .map(|open| ((), self.nodes.held_on(&open.key, ReturnCode::INVALID_HANDLE)));
+        self.answer(outcome)
+    }
+
+    /// Lists the token keys of `user`, and hashes those of all users.
+    fn list_and_hash_keys(&self, user: UserId) -> Outcome<FoundKeys> {
+        self.check_listing(user)?;
+
+        let mut hash = Sha256::new();
+        let mut keys = Vec::new();
+        for KeyUsers { handle, owner, shared_with } in self.users_of_held_keys(ALL_USERS)? {
+            hash.update(handle.to_be_bytes());
+            hash.update(owner.to_be_bytes());
+            for id in &shared_with {
+                hash.update(id.to_be_bytes());
+            }
+
+            let is_owner = user == ALL_USERS || owner == user;
+            if is_owner || shared_with.contains(&user) {
+                keys.push((Handle(handle), is_owner));
+            }
+        }
+        Ok(FoundKeys { keys, hash: hash.finalize().into() })
+    }
+
+    /// Lists the token keys of `user`, in the form of [`FoundKeys::keys`].
+    fn list_keys(&self, user: UserId) -> Outcome<Vec<(Handle, bool)>> {
+        self.check_listing(user)?;
+
+        let mut keys = Vec::new();
+        for key in self.users_of_held_keys(user)? {
+            let is_owner = user == ALL_USERS || key.owner == user;
+            keys.push((Handle(key.handle), is_owner));
+        }
+        Ok(keys)
+    }
+
+    fn read_page(&self, request: &FindKey, page: Range<usize>) -> Outcome<KeyPage> {
+        let matches =
+            self.first_matches(request, &[], Some(page.end), OpenTo::CryptoUsersAndOfficers)?;
+        let handles = matches.handles.into_iter().take(page.end).skip(page.start).collect();
+        Ok(KeyPage { handles, total: matches.total })
+    }
+
+    /// Reads the labels of all keys that the user can see, in the order of search results.
+    fn read_labels(&self) -> Outcome<(Vec<String>, Vec<NodeStatus>)> {
+        let request = FindKey::default();
+        let (handles, nodes) = self.matching_handles(&request, &[])?;
+
+        let filter = self.search(&request, &[], self.login()?).filter;
+        let mut by_handle = HashMap::new();
+        for store in [self.session.state(), self.session.session_keys()] {
+            for (handle, _class, label) in store.read().newest_keys(&filter, ALL)? {
+                by_handle.insert(Handle(handle), label);
+            }
+        }
+
+        let labels = handles.iter().filter_map(|handle| by_handle.remove(handle)).collect();
+        Ok((labels, nodes))
+    }
+
+    fn read_key(&self, handle: Handle) -> Outcome<(Key, Vec<NodeStatus>)> {
+        let key = if self.is_officer()? {
+            self.open_key_as_officer(handle)?.key
+        } else {
+            self.open_key(handle)?.key
         };
-        self.answer(find_single())
+        let nodes = self.nodes.held_on(&key, ReturnCode::NOT_SYNCHRONIZED);
+        Ok((key, nodes))
+    }
+
+    /// Decrypts the attributes of the matching keys, in the order of search results.
+    fn read_keys(&self, request: &FindKey) -> Outcome<(Vec<Key>, Vec<NodeStatus>)> {
+        let (handles, nodes) = self.matching_handles(request, &[])?;
+        let user = self.user()?;
+
+        // Read the rows with one query per store, instead of one per handle.
+        let search = self.search(request, &[], self.login()?);
+        let mut rows = HashMap::new();
+        for &persistence in request.stores() {
+            for row in self.session.store(persistence).read().rows_of_keys(&search)? {
+                rows.insert(Handle(row.index.handle), (row, persistence));
+            }
+        }
+
+        let mut keys = Vec::new();
+        for handle in handles {
+            if let Some((row, persistence)) = rows.remove(&handle) {
+                keys.push(keys::open_row(&row, persistence, user.cluster_key)?.key);
+            }
+        }
+        Ok((keys, nodes))
     }
 
     fn matching_handles(
@@ -214,8 +260,8 @@ impl Admitted<'_> {
         request: &FindKey,
         hidden: &[KeyType],
     ) -> Outcome<(Vec<Handle>, Vec<NodeStatus>)> {
-        let found = self.first_matches(request, hidden, None, false)?;
-        Ok((found.handles, self.nodes.everywhere(ReturnCode::SUCCESS)))
+        let matches = self.first_matches(request, hidden, None, OpenTo::CryptoUsers)?;
+        Ok((matches.handles, self.nodes.everywhere(ReturnCode::SUCCESS)))
     }
 
     /// Returns the handles of the matching keys, and the total number of matches. With a `limit`,
@@ -226,47 +272,60 @@ impl Admitted<'_> {
         request: &FindKey,
         hidden: &[KeyType],
         limit: Option<usize>,
-        allows_officers: bool,
+        open_to: OpenTo,
     ) -> Outcome<KeyPage> {
         self.check()?;
         let login = self.session.login()?;
         let search = self.search(request, hidden, login);
+
         // With a `limit`, the total comes from a count in the database. That count can be wrong if
         // a node is missing keys or no user is logged in, so ignore `limit` in those cases and read
         // all matches.
         let stores_can_count = self.nodes.hold_everything() && !self.session.is_guest();
-        let limit = limit.filter(|_| stores_can_count);
-        let (wants_session_keys, wants_token_keys) =
-            (request.session != Some(false), request.session != Some(true));
-        if wants_token_keys {
+        let limit = if stores_can_count { limit } else { None };
+        if request.stores().contains(&Persistence::Token) {
             self.session.state().prefetch(&[Query::FindMatches(&search, limit)]);
         }
-        if !(allows_officers && self.is_officer()?) {
+
+        let is_allowed_officer = open_to == OpenTo::CryptoUsersAndOfficers && self.is_officer()?;
+        if !is_allowed_officer {
+            // Fails unless a crypto user is logged in.
             self.user()?;
         }
+
         if !self.are_crypto_users(&request.shared_with)? {
             return Ok(KeyPage { handles: Vec::new(), total: 0 });
         }
-        let (mut handles, mut unread) = (Vec::new(), 0);
-        // Read session keys first, so that a key that is persisted meanwhile is seen at least once.
-        for (store, is_wanted) in [
-            (self.session.session_keys(), wants_session_keys),
-            (self.session.state(), wants_token_keys),
-        ] {
-            let view = store.read();
-            let found = if is_wanted { view.find_matches(&search, limit)? } else { continue };
-            if Some(found.len()) == limit {
-                let count = usize::try_from(view.count_matches(&search)?).unwrap_or(ALL);
-                unread += count.saturating_sub(found.len());
+        self.run_search(request, &search, limit)
+    }
+
+    /// Reads up to `limit` matches from each store that `request` covers, and counts the rest.
+    fn run_search(
+        &self,
+        request: &FindKey,
+        search: &KeySearch,
+        limit: Option<usize>,
+    ) -> Outcome<KeyPage> {
+        let mut handles = Vec::new();
+        let mut unread = 0;
+        for &persistence in request.stores() {
+            let view = self.session.store(persistence).read();
+            let matches = view.find_matches(search, limit)?;
+            let may_have_more = limit == Some(matches.len());
+            if may_have_more {
+                let count = usize::try_from(view.count_matches(search)?).unwrap_or(ALL);
+                unread += count.saturating_sub(matches.len());
             }
-            handles.extend(found);
+            handles.extend(matches);
         }
-        let mut handles = self.held(handles)?;
+        handles = self.held(handles)?;
+
         // If no user is logged in, add the public keys that anyone can read. Skip them if the
         // search filters by user, because such a session has no access to users.
-        if wants_token_keys && search.also_visible_to.is_empty() {
-            handles.extend(self.public_keys_of_guest(&search, request.check_value.as_deref())?);
+        if request.stores().contains(&Persistence::Token) && search.also_visible_to.is_empty() {
+            handles.extend(self.public_keys_of_guest(search, request.check_value.as_deref())?);
         }
+
         let mut handles: Vec<_> = handles.into_iter().map(Handle).collect();
         handles.sort_by_key(|handle| (handle.serial(), handle.0));
         handles.dedup();
@@ -279,11 +338,16 @@ impl Admitted<'_> {
         let is_officer = LoginType::of(login.user_type()) == LoginType::CryptoOfficer;
         let check_value = request.check_value.as_ref();
         let others = request.shared_with.iter().copied().filter(|other| *other != login.user);
+
         // Hide ML-DSA keys from the SDK 3 tools, which don't support them.
-        let ml_dsa = (self.session.client() == ClientSdk::Three).then_some(ML_DSA);
+        let mut hidden_types: Vec<_> = hidden.iter().map(|key_type| key_type.number()).collect();
+        if self.session.client() == ClientSdk::Three {
+            hidden_types.push(ML_DSA);
+        }
+
         KeySearch {
             filter: KeyFilter {
-                visible_to: (!is_officer).then(|| visible_to(login.user)),
+                visible_to: if is_officer { None } else { Some(visible_to(login.user)) },
                 class: request.class,
                 key_type: request.key_type,
                 label: request.label.clone(),
@@ -293,7 +357,7 @@ impl Admitted<'_> {
                 check_value: check_value.map(|value| check_value_mac(value, &login.cluster_key)),
             },
             also_visible_to: others.map(visible_to).collect(),
-            hidden_types: hidden.iter().map(|it| it.number()).chain(ml_dsa).collect(),
+            hidden_types,
             owner: None,
         }
     }
@@ -304,7 +368,9 @@ impl Admitted<'_> {
         if self.login()?.user_type() == UserType::CryptoUser {
             return Err(ReturnCode::INVALID_USER_TYPE.into());
         }
-        if user != 0 && !self.session.state().read().knows_user(self.nodes.session_node(), user)? {
+
+        let node = self.nodes.session_node();
+        if user != ALL_USERS && !self.session.state().read().knows_user(node, user)? {
             return Err(ReturnCode::UNKNOWN_USER.into());
         }
         Ok(())
@@ -312,15 +378,13 @@ impl Admitted<'_> {
 
     /// Returns the handle, owner and sharing list of each token key that is owned by or shared with
     /// `user`. Only keys held by a node that is up are included. User 0 means all users.
-    fn users_of_held_keys(&self, user: UserId) -> Outcome<Vec<(u64, UserId, Vec<UserId>)>> {
-        // `visible_to` is `(user, class)`, and also matches every key of that class, normally the
-        // public keys. Pass the nonexistent class 0 to match by user alone.
-        let visible_to = (user != 0).then_some((user, 0));
-        let search = KeySearch::from(&KeyFilter { visible_to, ..KeyFilter::default() });
-        let mut keys = self.session.state().read().users_of_keys(&search)?;
-        let held: HashSet<_> =
-            self.held(keys.iter().map(|(handle, ..)| *handle).collect())?.into_iter().collect();
-        keys.retain(|(handle, ..)| held.contains(handle));
+    fn users_of_held_keys(&self, user: UserId) -> Outcome<Vec<KeyUsers>> {
+        let filter = if user == ALL_USERS { KeyFilter::default() } else { owned_or_shared(user) };
+        let mut keys = self.session.state().read().users_of_keys(&KeySearch::from(&filter))?;
+
+        let handles = keys.iter().map(|key| key.handle).collect();
+        let held_handles: HashSet<_> = self.held(handles)?.into_iter().collect();
+        keys.retain(|key| held_handles.contains(&key.handle));
         Ok(keys)
     }
 
@@ -328,12 +392,12 @@ impl Admitted<'_> {
         if ids.is_empty() {
             return Ok(true);
         }
+
         let users = self.session.state().read().users()?;
-        let is_crypto_user = |id: &UserId| {
+        Ok(ids.iter().all(|id| {
             let user = users.iter().find(|row| row.id == *id);
             user.and_then(users::user_type) == Some(UserType::CryptoUser)
-        };
-        Ok(ids.iter().all(is_crypto_user))
+        }))
     }
 }
 

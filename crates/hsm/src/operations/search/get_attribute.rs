@@ -18,19 +18,9 @@ pub enum AttributeDump {
 impl AttributeDump {
     /// Serializes the attributes into the bytes that the node signs for attestation.
     pub(crate) fn attested_bytes(&self) -> Vec<u8> {
-        let part = |(attribute, value): (&Attribute, &AttributeValue)| {
-            let value = match value {
-                AttributeValue::Byte(byte) => vec![*byte],
-                AttributeValue::Number(number) => number.to_be_bytes().to_vec(),
-                AttributeValue::Text(text) => text.as_bytes().to_vec(),
-                AttributeValue::Integer(bytes) | AttributeValue::Bytes(bytes) => bytes.clone(),
-            };
-            let length = (value.len() as u64).to_be_bytes();
-            [&attribute.number().to_be_bytes()[..], &length, &value].concat()
-        };
         match self {
-            Self::One(attribute, value) => part((attribute, value)),
-            Self::All(all) => all.iter().flat_map(|(name, value)| part((name, value))).collect(),
+            Self::One(attribute, value) => encode(*attribute, value),
+            Self::All(all) => all.iter().flat_map(|(name, value)| encode(*name, value)).collect(),
         }
     }
 }
@@ -45,15 +35,32 @@ impl Admitted<'_> {
         Answer::of(|| {
             let key = self.open_key(handle)?.key;
             if number == ALL_ATTRIBUTES {
-                let value = |(attribute, _): &(Attribute, _)| {
-                    Some((*attribute, key.attribute(*attribute)?))
-                };
-                return Ok(AttributeDump::All(ATTRIBUTES.iter().filter_map(value).collect()));
+                let mut values = Vec::new();
+                for &(attribute, _) in ATTRIBUTES.iter() {
+                    if let Some(value) = key.attribute(attribute) {
+                        values.push((attribute, value));
+                    }
+                }
+                return Ok(AttributeDump::All(values));
             }
+
             let attribute =
                 Attribute::from_number(number).ok_or(ReturnCode::ATTRIBUTE_NOT_FOUND)?;
             let value = key.attribute(attribute).ok_or(ReturnCode::ATTRIBUTE_NOT_FOUND)?;
             Ok(AttributeDump::One(attribute, value))
         })
     }
+}
+
+/// Serializes an attribute as its number, length and value.
+fn encode(attribute: Attribute, value: &AttributeValue) -> Vec<u8> {
+    let bytes = match value {
+        AttributeValue::Byte(byte) => vec![*byte],
+        AttributeValue::Number(number) => number.to_be_bytes().to_vec(),
+        AttributeValue::Text(text) => text.as_bytes().to_vec(),
+        AttributeValue::Integer(bytes) | AttributeValue::Bytes(bytes) => bytes.clone(),
+    };
+
+    let length = (bytes.len() as u64).to_be_bytes();
+    [&attribute.number().to_be_bytes()[..], &length, &bytes].concat()
 }

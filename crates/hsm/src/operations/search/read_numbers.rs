@@ -23,6 +23,7 @@ impl Admitted<'_> {
             Ok(open) => open.key,
             Err(refusal) => return Answer::local(Err(refusal)),
         };
+
         match self.export(handle, is_readable) {
             Answer { value: Some(der), .. } => Answer::local(numbers(&key, &der)),
             Answer { status, .. } => Answer { status, value: None },
@@ -35,9 +36,10 @@ impl Admitted<'_> {
     pub fn number_lengths(&self, handle: Handle) -> Answer<Vec<(AttributeNumber, usize)>> {
         Answer::of(|| {
             let open = self.open_own_key(handle)?;
-            if !(is_readable(&open.key) && open.key.can_leave_in_clear()) {
+            if !is_readable(&open.key) || !open.key.can_leave_in_clear() {
                 return Err(ReturnCode::USE_NOT_PERMITTED.into());
             }
+
             let numbers = numbers(&open.key, &open.material)?.into_iter();
             Ok(numbers.map(|(attribute, number)| (attribute, number.len())).collect())
         })
@@ -48,10 +50,17 @@ fn is_readable(key: &Key) -> bool {
     key.class == Class::Private && !key.booleans.has(Attribute::Sensitive)
 }
 
+/// Splits the private key `der` into its secret components, each with its attribute number.
 fn numbers(key: &Key, der: &[u8]) -> Outcome<Vec<(AttributeNumber, Number)>> {
-    Ok(match (key.parameter_set(), key.key_type) {
-        (Some(set), _) => [SEED, VALUE].into_iter().zip(set.seed_and_key(der)?).collect(),
-        (None, KeyType::Rsa) => (PRIVATE_EXPONENT..).zip(rsa::secret_numbers(der)?).collect(),
-        (None, _) => vec![(VALUE, PrivateKey::scalar(der)?.1)],
-    })
+    if let Some(set) = key.parameter_set() {
+        let [seed, value] = set.seed_and_key(der)?;
+        return Ok(vec![(SEED, seed), (VALUE, value)]);
+    }
+    if key.key_type == KeyType::Rsa {
+        // The RSA components have consecutive attribute numbers.
+        return Ok((PRIVATE_EXPONENT..).zip(rsa::secret_numbers(der)?).collect());
+    }
+
+    let (_, scalar) = PrivateKey::scalar(der)?;
+    Ok(vec![(VALUE, scalar)])
 }

@@ -33,15 +33,16 @@ impl Admitted<'_> {
         handle: Handle,
         is_readable: impl Fn(&Key) -> bool,
     ) -> Answer<Zeroizing<Vec<u8>>> {
-        self.prepare_audit_event(Action::Wrap, [handle, Handle(0)]);
+        self.prepare_audit_event(Action::Wrap, handle);
         self.answering_locally(|hsm| {
             let open = hsm.open_own_key(handle)?;
             if !open.key.token {
                 hsm.pending_event.withdraw();
             }
-            if !(is_readable(&open.key) && open.key.can_leave_in_clear()) {
+            if !is_readable(&open.key) || !open.key.can_leave_in_clear() {
                 return Err(ReturnCode::USE_NOT_PERMITTED.into());
             }
+
             let mut permit = hsm.permit();
             permit.require(&open.key, hsm.session.client().wrapping_service(&open.key));
             hsm.redeem(&mut permit)?;

@@ -5,7 +5,7 @@ use crate::crypto::symmetric;
 use crate::operations::keys::new_key::{self, Origin};
 use crate::session::Admitted;
 use crate::types::event::Action;
-use crate::types::{Answer, Attribute, Class, Handle, KeyTemplate, KeyType, Reason};
+use crate::types::{Answer, Attribute, Class, Handle, Key, KeyTemplate, KeyType, Reason};
 
 impl Admitted<'_> {
     /// Derives a secret key of `length` bytes from the `base` key.
@@ -25,32 +25,41 @@ impl Admitted<'_> {
             hsm.prepare_new_key_event(Action::Derive, template.token);
             let kind = hsm.symmetric_kind(key_type)?;
             let owner = hsm.check_template(template)?;
+
             let mut permit = hsm.permit();
-            let open = hsm.key_for(base, Attribute::Derive, &mut permit)?;
-            let class = match derivation {
+            let base_key = hsm.key_for(base, Attribute::Derive, &mut permit)?;
+            let required_class = match derivation {
                 Derivation::Ecdh { .. } => Class::Private,
                 Derivation::Counter { .. } => Class::Secret,
             };
-            if open.key.class != class {
+            if base_key.key.class != required_class {
                 return Err(Reason::OtherType(base).into());
             }
-            let mut bytes = derivation.derive(&open.material, length)?;
+
+            let mut bytes = derivation.derive(&base_key.material, length)?;
             if key_type == KeyType::Des3 {
                 symmetric::set_odd_parity(&mut bytes);
             }
+
             let check_value = symmetric::check_value(kind, &bytes)?;
             hsm.redeem(&mut permit)?;
-            let origin = Origin::Generated;
-            let mut new = new_key::secret(template, owner, origin, key_type, check_value, bytes);
+
+            let mut new =
+                new_key::secret(template, owner, Origin::Generated, key_type, check_value, bytes);
             if template.inherits_history {
-                let initial = new.key.booleans.with(Attribute::Local, false);
-                let history = [Attribute::AlwaysSensitive, Attribute::NeverExtractable];
-                new.key.booleans = history.into_iter().fold(initial, |booleans, attribute| {
-                    booleans
-                        .with(attribute, initial.has(attribute) && open.key.booleans.has(attribute))
-                });
+                inherit_history(&mut new.key, &base_key.key);
             }
             hsm.create_key(new)
         })
+    }
+}
+
+/// Clears LOCAL, and keeps ALWAYS_SENSITIVE and NEVER_EXTRACTABLE only if `base` has them too.
+fn inherit_history(key: &mut Key, base: &Key) {
+    key.booleans = key.booleans.with(Attribute::Local, false);
+    for attribute in [Attribute::AlwaysSensitive, Attribute::NeverExtractable] {
+        if !base.booleans.has(attribute) {
+            key.booleans = key.booleans.with(attribute, false);
+        }
     }
 }

@@ -6,6 +6,7 @@ use crate::crypto::block_stream::BlockStream;
 use crate::crypto::cipher::{self, CipherScheme, Direction};
 use crate::crypto::gcm_stream::GcmStream;
 use crate::crypto::wrap::{GENERATED_IV_LENGTH, Mechanism, WrappingKey};
+use crate::operations::keys::wrap_key::BLOCK_LENGTH;
 use crate::operations::usage::strength::PKCS1;
 use crate::session::Admitted;
 use crate::types::{
@@ -60,27 +61,10 @@ impl Encryption {
         match &self.state {
             CipherState::Parts(stream) => Some(stream.max_output(more, is_last)),
             CipherState::Gcm(stream) => Some(stream.max_output(more, is_last)),
-            CipherState::Whole(CipherScheme::Gcm { tag_length, .. }) => {
-                Some(match self.direction {
-                    Direction::Encrypt => more + tag_length,
-                    Direction::Decrypt => more.saturating_sub(*tag_length),
-                })
-            }
-            CipherState::Whole(CipherScheme::GcmWithVector { tag_length, .. }) => {
-                let others = tag_length + GENERATED_IV_LENGTH;
-                Some(match self.direction {
-                    Direction::Encrypt => more + others,
-                    Direction::Decrypt => more.saturating_sub(others),
-                })
-            }
-            CipherState::Whole(CipherScheme::KeyWrap(mechanism)) => {
-                Some(match (self.direction, mechanism) {
-                    (Direction::Decrypt, _) => more.saturating_sub(8),
-                    (_, Mechanism::AesKeyWrapPadPkcs5) => (more + 1).next_multiple_of(8) + 8,
-                    _ => more.next_multiple_of(8) + 8,
-                })
-            }
-            CipherState::Whole(_) => None,
+            CipherState::Whole(scheme) => match self.direction {
+                Direction::Encrypt => Some(padded_length(scheme, more) + overhead(scheme)?),
+                Direction::Decrypt => Some(more.saturating_sub(overhead(scheme)?)),
+            },
         }
     }
 }
@@ -105,6 +89,7 @@ impl Admitted<'_> {
                 self.check_legacy(PKCS1)?;
             }
             scheme.check()?;
+
             let mut permit = self.permit();
             let open = self.key_for(handle, direction.attribute(), &mut permit)?;
             let key = cipher_key(&open)?;
@@ -113,6 +98,7 @@ impl Admitted<'_> {
             } else {
                 CipherState::Whole(scheme)
             };
+
             self.redeem(&mut permit)?;
             Ok(Encryption { key: handle, direction, state })
         })
@@ -126,14 +112,16 @@ impl Admitted<'_> {
         encryption: &mut Encryption,
         part: &[u8],
     ) -> Answer<Zeroizing<Vec<u8>>> {
-        let encrypted = self.key_of(encryption).and_then(|open| match &mut encryption.state {
-            CipherState::Parts(stream) => Ok(stream.update(part)?),
-            CipherState::Gcm(stream) => {
-                Ok(stream.update(cipher_key(&open)?, part, self.session.random())?)
+        Answer::of(|| {
+            let open = self.key_of(encryption)?;
+            match &mut encryption.state {
+                CipherState::Parts(stream) => Ok(stream.update(part)?),
+                CipherState::Gcm(stream) => {
+                    Ok(stream.update(cipher_key(&open)?, part, self.session.random())?)
+                }
+                CipherState::Whole(_) => Err(ReturnCode::ARGUMENTS_BAD.into()),
             }
-            CipherState::Whole(_) => Err(ReturnCode::ARGUMENTS_BAD.into()),
-        });
-        Answer::local(encrypted)
+        })
     }
 
     /// Finishes an encryption or decryption. Processes `part`, the last of the input, and returns
@@ -150,9 +138,9 @@ impl Admitted<'_> {
             let open = self.key_of(&encryption)?;
             match encryption.state {
                 CipherState::Parts(mut stream) => {
-                    let mut all = stream.update(part)?;
-                    all.extend_from_slice(&stream.finish()?);
-                    Ok(all)
+                    let mut output = stream.update(part)?;
+                    output.extend_from_slice(&stream.finish()?);
+                    Ok(output)
                 }
                 CipherState::Gcm(stream) => {
                     Ok(stream.finish(cipher_key(&open)?, part, self.session.random())?)
@@ -162,7 +150,8 @@ impl Admitted<'_> {
                     Err(Refusal::explained(ReturnCode::UNWRAP_FAILED, reason))
                 }
                 CipherState::Whole(scheme) => {
-                    let (key, random) = (cipher_key(&open)?, self.session.random());
+                    let key = cipher_key(&open)?;
+                    let random = self.session.random();
                     Ok(cipher::convert(&scheme, key, encryption.direction, part, random)?)
                 }
             }
@@ -173,6 +162,28 @@ impl Admitted<'_> {
     fn key_of(&self, encryption: &Encryption) -> Outcome<OpenKey> {
         // Quorum approvals were consumed when the operation began, so none are required here.
         self.key_for(encryption.key, encryption.direction.attribute(), &mut self.permit())
+    }
+}
+
+/// How many bytes a single-part scheme adds to the padded plaintext, if that is a fixed number.
+fn overhead(scheme: &CipherScheme) -> Option<usize> {
+    match scheme {
+        CipherScheme::Gcm { tag_length, .. } => Some(*tag_length),
+        CipherScheme::GcmWithVector { tag_length, .. } => Some(tag_length + GENERATED_IV_LENGTH),
+        CipherScheme::KeyWrap(_) => Some(BLOCK_LENGTH),
+        _ => None,
+    }
+}
+
+/// The length of a plaintext after AES key wrap has padded it. Other schemes leave it unchanged.
+fn padded_length(scheme: &CipherScheme, length: usize) -> usize {
+    match scheme {
+        // PKCS#5 always adds at least one byte.
+        CipherScheme::KeyWrap(Mechanism::AesKeyWrapPadPkcs5) => {
+            (length + 1).next_multiple_of(BLOCK_LENGTH)
+        }
+        CipherScheme::KeyWrap(_) => length.next_multiple_of(BLOCK_LENGTH),
+        _ => length,
     }
 }
 

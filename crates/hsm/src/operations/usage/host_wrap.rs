@@ -29,18 +29,21 @@ impl Admitted<'_> {
         vector: Option<&[u8]>,
         bytes: &[u8],
     ) -> Answer<Zeroizing<Vec<u8>>> {
-        self.prepare_audit_event(Action::WrapBytes, [handle, Handle(0)]);
+        self.prepare_audit_event(Action::WrapBytes, handle);
         self.answering_locally(|hsm| {
             if handle == KEY_ENCRYPTION_KEY {
+                // A missing login takes precedence over this error.
                 hsm.user()?;
                 let reason =
                     "this command can't use the built-in wrapping key; use an AES key of your own";
                 return Err(Refusal::explained(ReturnCode::USE_NOT_PERMITTED, reason.into()));
             }
+
             let attribute = match direction {
                 HostWrap::Wrap => Attribute::Wrap,
                 HostWrap::Unwrap => Attribute::Unwrap,
             };
+
             let mut permit = hsm.permit();
             let open = hsm.key_for(handle, attribute, &mut permit)?;
             if open.key.key_type != KeyType::Aes {
@@ -50,9 +53,11 @@ impl Admitted<'_> {
                 hsm.pending_event.withdraw();
             }
             hsm.redeem(&mut permit)?;
+
             let parameters = Parameters { initialization_vector: vector, ..Parameters::default() };
             let key = WrappingKey::Aes(&open.material);
-            let (mechanism, random) = (Mechanism::AesKeyWrapPadPkcs5, hsm.session.random());
+            let mechanism = Mechanism::AesKeyWrapPadPkcs5;
+            let random = hsm.session.random();
             Ok(match direction {
                 HostWrap::Wrap => wrap::wrap(mechanism, &parameters, key, bytes, random)?.into(),
                 HostWrap::Unwrap => wrap::unwrap(mechanism, &parameters, key, bytes, random)?,

@@ -24,28 +24,23 @@ impl Admitted<'_> {
         let mut answer = self.answering(|hsm| {
             let open = hsm.open_key(handle)?;
             let mechanism = compatible_mechanism(mechanism, &open.key, Class::Private)?;
-            let pads = open.key.key_type == KeyType::Ec
-                && hsm.session.coordinator().is_some_and(|it| it.pads_signatures());
-            let padded_length = curve::by_nid(open.key.modulus_bits)
-                .filter(|curve| pads && !curve.is_edwards())
-                .map(signature::padded_length);
-            hsm.sign_with_permit(
-                handle,
-                |_| Ok(()),
-                |session, open| {
-                    let (key, random) = session.signing_key(handle, &open.material)?;
-                    let mut signature = key.sign(mechanism, message, random)?;
-                    if let Some(length) = padded_length {
-                        // Some signatures fill the whole length, so sign until one doesn't.
-                        while signature.len() >= length {
-                            signature = key.sign(mechanism, message, random)?;
-                        }
-                        signature.resize(length, 0);
+            let padded_length = hsm.padded_signature_length(&open.key);
+
+            let no_further_check = |_: &Key| Ok(());
+            hsm.sign_with_permit(handle, no_further_check, |session, open| {
+                let (key, random) = session.signing_key(handle, &open.material)?;
+                let mut signature = key.sign(mechanism, message, random)?;
+                if let Some(length) = padded_length {
+                    // Some signatures leave no room for padding, so sign until one does.
+                    while signature.len() >= length {
+                        signature = key.sign(mechanism, message, random)?;
                     }
-                    Ok(signature)
-                },
-            )
+                    signature.resize(length, 0);
+                }
+                Ok(signature)
+            })
         });
+
         if answer.status.code == ReturnCode::INVALID_USER_INPUT {
             answer.status.nodes = None;
         }
@@ -68,6 +63,7 @@ impl Admitted<'_> {
         let mut answer = Answer::of(|| {
             let open = self.open_key(handle)?;
             let mechanism = compatible_mechanism(mechanism, &open.key, Class::Public)?;
+
             // All users can use public keys, so no quorum token is needed.
             let open = self.key_for(handle, Attribute::Verify, &mut self.permit())?;
             Ok(signature::verify(&open.material, mechanism, message, signature)?)
@@ -108,6 +104,7 @@ impl Admitted<'_> {
             let mut permit = self.permit();
             let open = self.key_for(key, Attribute::Verify, &mut permit)?;
             scheme.check(&open.key, Class::Public)?;
+
             // Verification uses either a public key or, for a MAC, a secret key. Public keys have
             // no quorum, so only a secret key can need approvals.
             if open.key.class == Class::Secret {
@@ -115,6 +112,19 @@ impl Admitted<'_> {
             }
             scheme.verify(&open, data, signature)
         })
+    }
+
+    /// The length to which signatures by `key` are padded with zeros. `None` unless it is an ECDSA
+    /// key and the coordinator asks for padding.
+    fn padded_signature_length(&self, key: &Key) -> Option<usize> {
+        let coordinator = self.session.coordinator()?;
+        if key.key_type != KeyType::Ec || !coordinator.pads_signatures() {
+            return None;
+        }
+
+        // For an EC key, `modulus_bits` holds the curve's NID.
+        let curve = curve::by_nid(key.modulus_bits)?;
+        if curve.is_edwards() { None } else { Some(signature::padded_length(curve)) }
     }
 
     /// Loads a signing key, consumes any quorum approvals that it needs, and calls `sign`. `check`
@@ -147,6 +157,7 @@ fn compatible_mechanism(
         KeyType::Ec => Algorithm::Ec,
         _ => return Err(invalid("this operation requires an RSA or EC key")),
     };
+
     let mechanism = mechanism.ok_or(ReturnCode::INVALID_USER_INPUT)?;
     if !mechanism.fits(algorithm) {
         return Err(invalid(match algorithm {

@@ -87,7 +87,10 @@ impl SignatureScheme {
             }
             Self::Message(scheme) => match open.key.parameter_set() {
                 Some(set) => set.sign(&open.material, scheme.message(data), session.random())?,
-                None => ed25519::sign(&PrivateKey::scalar(&open.material)?.1, data)?,
+                None => {
+                    let (_, seed) = PrivateKey::scalar(&open.material)?;
+                    ed25519::sign(&seed, data)?
+                }
             },
             Self::Mac(scheme) => scheme.code(&open.material, data)?,
         })

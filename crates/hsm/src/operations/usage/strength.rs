@@ -36,20 +36,28 @@ pub fn short_curve() -> Reason {
 /// Why the key is too weak for FIPS mode, or `None` if it is strong enough.
 pub fn weakness(key: &Key, material: &[u8]) -> Option<Reason> {
     match key.key_type {
+        // ML-DSA shares the DSA key type, and is always strong enough.
         KeyType::Dsa if key.parameter_set().is_some() => None,
         KeyType::Rsa | KeyType::Dsa => {
-            (key.modulus_bits < MINIMUM_MODULUS_BITS).then(short_modulus)
+            if key.modulus_bits >= MINIMUM_MODULUS_BITS {
+                None
+            } else {
+                Some(short_modulus())
+            }
         }
         KeyType::Ec => {
             let is_strong = curve::by_nid(key.modulus_bits).is_some_and(curve_is_strong);
-            (!is_strong).then(short_curve)
+            if is_strong { None } else { Some(short_curve()) }
         }
         KeyType::Rc4 => Some(Reason::fips_mode("RC4: use AES")),
         KeyType::Des3 => {
-            let mut key = Zeroizing::new(material.to_vec());
-            symmetric::set_odd_parity(&mut key);
-            let is_strong = symmetric::has_strong_parts(&key);
-            (!is_strong).then(|| Reason::fips_mode("Triple DES with fewer than three keys"))
+            let mut bytes = Zeroizing::new(material.to_vec());
+            symmetric::set_odd_parity(&mut bytes);
+            if symmetric::has_strong_parts(&bytes) {
+                None
+            } else {
+                Some(Reason::fips_mode("Triple DES with fewer than three keys"))
+            }
         }
         KeyType::GenericSecret | KeyType::Aes => None,
     }

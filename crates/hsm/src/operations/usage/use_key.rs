@@ -24,8 +24,12 @@ impl Admitted<'_> {
 
     /// Like [`Admitted::check_strength`], but accepts Triple DES with three keys.
     fn check_key_size(&self, key: &Key, material: &[u8]) -> Outcome<()> {
-        let weakness = strength::weakness(key, material).filter(|_| self.fips_mode());
-        weakness.map_or(Ok(()), |weakness| Err(weakness.into()))
+        if self.fips_mode()
+            && let Some(weakness) = strength::weakness(key, material)
+        {
+            return Err(weakness.into());
+        }
+        Ok(())
     }
 
     /// Rejects the legacy algorithm named by `what`, such as Triple DES, if FIPS mode forbids it.
@@ -36,7 +40,7 @@ impl Admitted<'_> {
         if self.refuses_legacy() { Err(Reason::fips_mode(what).into()) } else { Ok(()) }
     }
 
-    /// Returns true if legacy algorithms are forbidden in this session. These are Triple DES (except
+    /// Whether legacy algorithms are forbidden in this session. These are Triple DES (except
     /// for decryption), and PKCS#1 v1.5 padding for encryption and wrapping.
     ///
     /// CloudHSM has forbidden them in FIPS mode since 2024. Client SDK 3 on first-generation
@@ -62,6 +66,7 @@ impl Admitted<'_> {
         if !open.key.booleans.has(attribute) {
             return Err(ReturnCode::USE_NOT_PERMITTED.into());
         }
+
         match attribute {
             Attribute::Verify => {}
             // Data that Triple DES protected before it was forbidden must remain readable.
@@ -70,12 +75,14 @@ impl Admitted<'_> {
             }
             _ => self.check_strength(&open.key, &open.material)?,
         }
+
         let service = match attribute {
             Attribute::Wrap | Attribute::Unwrap => {
                 self.session.client().wrapping_service(&open.key)
             }
             _ => Service::UseKey,
         };
+
         permit.require(&open.key, service);
         Ok(open)
     }
@@ -106,6 +113,7 @@ impl Admitted<'_> {
                 return Err(Reason::OtherAttributes(wrapping_key).into());
             }
         }
+
         permit.require(&open.key, self.session.client().wrapping_service(&open.key));
         self.note_export(&open.key);
         Ok(open)
@@ -142,6 +150,7 @@ impl Admitted<'_> {
             let key = seal::derived_key(KEY_ENCRYPTION_KEY_CONTEXT, user.cluster_key);
             return Ok(zeroize::Zeroizing::new(key.to_vec()));
         }
+
         // This is a wrapping operation, even if `attribute` is ENCRYPT or DECRYPT. `key_for` would
         // pick the quorum from `attribute`, so discard its choice and require the wrapping quorum
         // instead.

@@ -7,7 +7,7 @@ use crate::session::login::Attempt;
 use crate::store::{Query, UserRow, known_to};
 use crate::types::event::Action;
 use crate::types::{
-    Answer, LoginType, NodeStatus, Outcome, QuorumKey, Refusal, ReturnCode, User, UserType,
+    Answer, LoginType, NodeId, NodeStatus, Outcome, QuorumKey, ReturnCode, User, UserId, UserType,
 };
 
 impl Admitted<'_> {
@@ -19,10 +19,10 @@ impl Admitted<'_> {
     /// account until it is unlocked.
     pub fn log_in(&mut self, login_type: LoginType, name: &str, password: &str) -> Answer<()> {
         self.prepare_user_event(Action::LogIn, login_type, name);
-        let outcome = self.begin_login(login_type, name, password, Attempt::default());
-        self.answer(
-            outcome.map(|users| ((), self.login_on_each(&users, login_type, name, password))),
-        )
+        self.answering(|hsm| {
+            let users = hsm.begin_login(login_type, name, password, Attempt::default())?;
+            Ok(((), hsm.login_on_each(&users, login_type, name, password)))
+        })
     }
 
     /// Like [`Admitted::log_in`], but doesn't check the user and password on the other nodes.
@@ -49,9 +49,11 @@ impl Admitted<'_> {
         self.prepare_current_user_event(Action::LogOut);
         self.answering_everywhere(|hsm| {
             hsm.check()?;
-            let was_known = hsm.login().map(|_| ());
+
+            // End the login even if the user has been deleted, and report that afterward.
+            let login_check = hsm.login().map(|_| ());
             hsm.session.end_login()?;
-            was_known
+            login_check
         })
     }
 
@@ -76,11 +78,11 @@ impl Admitted<'_> {
     /// Fails with 0xce (unknown user) if the node has no such user.
     #[must_use]
     pub fn find_user(&self, name: &str) -> Answer<User> {
-        let named = |users: Vec<User>| {
+        Answer::of(|| {
+            let users = self.known_users()?;
             let user = users.into_iter().find(|user| user.name.eq_ignore_ascii_case(name));
             user.ok_or_else(|| ReturnCode::UNKNOWN_USER.into())
-        };
-        Answer::local(self.known_users().and_then(named))
+        })
     }
 
     /// Registers a user's quorum public key, replacing any earlier one. The password is verified as
@@ -124,6 +126,8 @@ impl Admitted<'_> {
         attempt: Attempt<'_>,
     ) -> Outcome<Vec<UserRow>> {
         self.check()?;
+
+        // An existing login blocks a new one, unless its user has been deleted in the meantime.
         if self.session.login().is_ok() {
             match self.login() {
                 Ok(_) => return Err(ReturnCode::ALREADY_LOGGED_IN.into()),
@@ -133,6 +137,7 @@ impl Admitted<'_> {
                 Err(refusal) => return Err(refusal),
             }
         }
+
         self.session.state().prefetch(&[Query::HasCopies]);
         let (login, users) = self.session.authenticate(login_type, name, password, attempt)?;
         self.session.start_login(login);
@@ -149,39 +154,35 @@ impl Admitted<'_> {
         password: &str,
     ) -> Vec<NodeStatus> {
         let mut nodes = self.nodes.everywhere(ReturnCode::SUCCESS);
-        let on = |node| {
-            let mut rows = known_to(users, Some(node)).into_iter();
-            rows.find(|row| users::is_named(row, login_type, name))
-        };
-        let here = on(self.nodes.session_node()).map(|row| row.salt);
-        let unknown = self.nodes.settings().firmware.unknown_user();
-        let log_in = |node| match on(node) {
-            None => Err(unknown.into()),
-            Some(row) if here.as_ref() == Some(&row.salt) => Ok(()),
-            Some(row) if users::open_slot(&row, password)?.is_some() => Ok(()),
-            Some(_) => Err(Refusal::from(ReturnCode::LOGIN_FAILURE)),
-        };
+        let verified_user = user_on(self.nodes.session_node(), users, login_type, name);
+        let verified_salt = verified_user.map(|user| user.salt);
+
         for status in nodes.iter_mut().filter(|status| status.code.is_success()) {
-            status.code = log_in(status.node).map_or_else(|refusal| refusal.code, |()| status.code);
+            status.code = match user_on(status.node, users, login_type, name) {
+                None => self.nodes.settings().firmware.unknown_user(),
+                // Equal salts mean equal passwords, so there is no need to hash it again.
+                Some(user) if verified_salt.as_ref() == Some(&user.salt) => ReturnCode::SUCCESS,
+                Some(user) => try_password(&user, password),
+            };
         }
         nodes
     }
 
     fn known_users(&self) -> Outcome<Vec<User>> {
         self.check()?;
-        let user = |row: UserRow| {
-            Some(User {
+
+        let mut list = Vec::new();
+        for row in self.session.state().read().users_on(self.nodes.session_node())? {
+            list.push(User {
                 id: row.id,
-                user_type: users::user_type(&row)?,
+                user_type: users::user_type(&row).ok_or(ReturnCode::RECORD_DAMAGED)?,
                 name: row.name,
                 login_failures: row.login_failures,
                 has_quorum_key: row.quorum_key.is_some(),
                 has_second_factor: row.second_factor,
-            })
-        };
-        let rows = self.session.state().read().users_on(self.nodes.session_node())?;
-        let users: Option<_> = rows.into_iter().map(user).collect();
-        users.ok_or_else(|| ReturnCode::RECORD_DAMAGED.into())
+            });
+        }
+        Ok(list)
     }
 
     fn register_with_password(
@@ -198,26 +199,45 @@ impl Admitted<'_> {
             .ok_or(ReturnCode::UNKNOWN_USER_NAME)?;
         let user_type = users::user_type(user).ok_or(ReturnCode::RECORD_DAMAGED)?;
         let login_type = LoginType::of(user_type);
-        let (login, before) =
+        let (login, rows_at_login) =
             self.session.authenticate(login_type, name, password, Attempt::default())?;
+
         let node = self.nodes.session_node();
         let cluster_key = &login.cluster_key;
         let (_, state, random) = self.session.with_optional_login();
         let change = state.change()?;
         // Registering a key recomputes the MAC of the user table, so verify the old MAC first.
-        let now = users::list(&change.read())?;
-        users::check(&now, cluster_key)?;
-        let version = |rows: &[UserRow]| {
-            let known = known_to(rows, Some(node)).into_iter().find(|row| row.id == login.user);
-            known.map(|row| row.salt)
-        };
-        if version(&now.rows) != version(&before) {
+        let current_users = users::list(&change.read())?;
+        users::check(&current_users, cluster_key)?;
+
+        let verified_salt = salt_on(node, &rows_at_login, login.user);
+        if salt_on(node, &current_users.rows, login.user) != verified_salt {
             // The user was deleted, or their password or second factor changed. Abandon the
             // transaction and start over.
             drop(change);
             return self.register_with_password(name, password, key);
         }
+
         users::register_key(&change, key, user.id, &user.name, cluster_key, random)?;
         Ok(change.commit()?)
+    }
+}
+
+/// Finds a user's row as `node` sees it.
+fn user_on(node: NodeId, rows: &[UserRow], login_type: LoginType, name: &str) -> Option<UserRow> {
+    known_to(rows, Some(node)).into_iter().find(|row| users::is_named(row, login_type, name))
+}
+
+/// A user's password salt on `node`. It changes whenever the password or second factor does.
+fn salt_on(node: NodeId, rows: &[UserRow], user: UserId) -> Option<Vec<u8>> {
+    known_to(rows, Some(node)).into_iter().find(|row| row.id == user).map(|row| row.salt)
+}
+
+/// The return code for logging in with `password`. A failure doesn't count toward lockout.
+fn try_password(user: &UserRow, password: &str) -> ReturnCode {
+    match users::open_slot(user, password) {
+        Ok(Some(_)) => ReturnCode::SUCCESS,
+        Ok(None) => ReturnCode::LOGIN_FAILURE,
+        Err(refusal) => refusal.code,
     }
 }

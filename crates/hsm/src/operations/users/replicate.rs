@@ -29,9 +29,10 @@ impl Admitted<'_> {
         destination: &mut Admitted<'_>,
     ) -> Answer<()> {
         destination.prepare_new_user_event(login_type, name);
-        let user = self.user_for_copy(login_type, name, destination);
-        let copied = user.and_then(|user| destination.store_replica(login_type, &user));
-        destination.answer_everywhere(copied)
+        destination.answering_everywhere(|destination| {
+            let user = self.user_for_copy(login_type, name, destination)?;
+            destination.store_replica(login_type, &user)
+        })
     }
 
     /// Stores a copy of `user`, who comes from another cluster. Does nothing if all nodes already
@@ -47,17 +48,22 @@ impl Admitted<'_> {
                 self.pending_event.withdraw();
                 return Ok(());
             }
-            if known_to(&rows, None).iter().any(|row| row.id == copy.id) {
+
+            // Updating an existing user is logged as a password change.
+            let user_exists = known_to(&rows, None).iter().any(|row| row.id == copy.id);
+            if user_exists {
                 self.prepare_user_event(Action::ChangePassword, login_type, &copy.name);
             }
+
+            // If the user table changes before it is locked, another process may have just
+            // replicated this user. In that case, abandon the attempt and start over.
             let is_outdated = Cell::new(false);
-            let copied = self.change_users(ApprovalRule::Once, None, |change, cluster_key, _| {
-                // If the user table changed since it was read above, another process may have just
-                // replicated this user, so start over.
+            let outcome = self.change_users(ApprovalRule::Once, None, |change, cluster_key, _| {
                 is_outdated.set(change.read().user_rows()? != rows);
                 if is_outdated.get() {
                     return Err(ReturnCode::IN_PROGRESS.into());
                 }
+
                 if copy.quorum_key.is_some() {
                     let key = users::quorum_key(&copy, cluster_key)?;
                     users::check_key_is_unique(&change.read(), &key, copy.id, cluster_key)?;
@@ -65,7 +71,7 @@ impl Admitted<'_> {
                 Ok(copy.clone())
             });
             if !is_outdated.get() {
-                return copied;
+                return outcome;
             }
         }
     }
@@ -75,28 +81,32 @@ impl Admitted<'_> {
     fn has_copy(&self, rows: &[UserRow], copy: &UserRow) -> Outcome<bool> {
         // A user can't be given a different ID in the destination, because the ID is bound into
         // their password-encrypted record. An ID conflict is therefore an error.
-        let taken = |reason: &str| Refusal::explained(ReturnCode::USER_EXISTS, reason.to_owned());
+        let conflict = |reason: &str| Refusal::explained(ReturnCode::USER_EXISTS, reason.into());
+
         let latest = known_to(rows, None);
-        let Some(known) = latest.iter().find(|row| has_name(row, &copy.name)) else {
+        let Some(namesake) = latest.iter().find(|row| has_name(row, &copy.name)) else {
             if rows.iter().any(|row| row.id == copy.id && row.name != copy.name) {
-                return Err(taken(
-                    "the destination has given the number of this user to somebody else: create the \
-                     user there",
+                return Err(conflict(
+                    "the destination has given the number of this user to somebody else: create \
+                     the user there",
                 ));
             }
             return Ok(false);
         };
+
         let cluster_key = &self.login()?.cluster_key;
-        if account_of(known, cluster_key)? != account_of(copy, cluster_key)? {
+        if account_of(namesake, cluster_key)? != account_of(copy, cluster_key)? {
             return Err(Reason::OtherVersion.into());
         }
-        if known.id != copy.id {
-            return Err(taken(
-                "the user was created in both clusters, so the password can't be copied: set it there",
+        if namesake.id != copy.id {
+            return Err(conflict(
+                "the user was created in both clusters, so the password can't be copied: set it \
+                 there",
             ));
         }
+
         let mut versions = rows.iter().filter(|row| row.id == copy.id);
-        Ok(versions.all(|row| password_and_lockout(row) == password_and_lockout(copy)))
+        Ok(versions.all(|row| same_password_and_lockout(row, copy)))
     }
 
     /// Checks that the two clusters are clones, that is, that they share a cluster key.
@@ -121,24 +131,39 @@ impl Admitted<'_> {
         {
             return Err(Reason::FirstType.into());
         }
-        let rows = self.session.state().read().user_rows()?;
-        let on = |node| known_to(&rows, Some(node)).into_iter().find(|row| has_name(row, name));
-        let nodes = self.nodes.everywhere(ReturnCode::SUCCESS).into_iter();
-        let nodes = nodes.filter(|node| node.code.is_success());
-        let versions: Vec<_> = nodes.map(|node| on(node.node)).collect();
-        let known = versions.iter().flatten().find(|row| users::is_named(row, login_type, name));
-        let user = known.ok_or(ReturnCode::UNKNOWN_USER)?;
+
+        let versions = self.user_on_each_node(name)?;
+        let user = versions
+            .iter()
+            .flatten()
+            .find(|row| users::is_named(row, login_type, name))
+            .ok_or(ReturnCode::UNKNOWN_USER)?;
+
         let cluster_key = &self.login()?.cluster_key;
         let account = account_of(user, cluster_key)?;
         for version in &versions {
             let version = version.as_ref().ok_or(Reason::NotEverywhere)?;
             if account_of(version, cluster_key)? != account
-                || password_and_lockout(version) != password_and_lockout(user)
+                || !same_password_and_lockout(version, user)
             {
                 return Err(Reason::NotEverywhere.into());
             }
         }
         Ok(user.clone())
+    }
+
+    /// Returns each responding node's row for the user `name`, or `None` where it has none.
+    fn user_on_each_node(&self, name: &str) -> Outcome<Vec<Option<UserRow>>> {
+        let rows = self.session.state().read().user_rows()?;
+
+        let mut versions = Vec::new();
+        for status in self.nodes.everywhere(ReturnCode::SUCCESS) {
+            if status.code.is_success() {
+                let users = known_to(&rows, Some(status.node));
+                versions.push(users.into_iter().find(|row| has_name(row, name)));
+            }
+        }
+        Ok(versions)
     }
 }
 
@@ -150,17 +175,23 @@ fn is_locked(user: &UserRow) -> bool {
     user.login_failures >= MAX_LOGIN_FAILURES
 }
 
-/// Returns a user's `(role, quorum_key, has_second_factor)`. Replication fails if these differ
-/// between the two clusters.
-fn account_of(user: &UserRow, cluster_key: &SealingKey) -> Outcome<(u8, Option<QuorumKey>, bool)> {
-    let quorum_key = user.quorum_key.as_ref().map(|_| users::quorum_key(user, cluster_key));
-    Ok((user.user_type, quorum_key.transpose()?, user.second_factor))
+/// The properties of a user that must be the same in both clusters.
+#[derive(PartialEq)]
+struct Account {
+    user_type: u8,
+    quorum_key: Option<QuorumKey>,
+    has_second_factor: bool,
 }
 
-/// Returns a user's password salt and whether they are locked out. Salts are unique, so equal salts
-/// mean equal passwords.
-fn password_and_lockout(user: &UserRow) -> (&[u8], bool) {
-    (&user.salt, is_locked(user))
+fn account_of(user: &UserRow, cluster_key: &SealingKey) -> Outcome<Account> {
+    let quorum_key =
+        if user.quorum_key.is_some() { Some(users::quorum_key(user, cluster_key)?) } else { None };
+    Ok(Account { user_type: user.user_type, quorum_key, has_second_factor: user.second_factor })
+}
+
+fn same_password_and_lockout(user: &UserRow, other: &UserRow) -> bool {
+    // Salts are unique, so equal salts mean equal passwords.
+    user.salt == other.salt && is_locked(user) == is_locked(other)
 }
 
 #[cfg(test)]

@@ -11,7 +11,7 @@ use crate::crypto::random::Random;
 use crate::crypto::seal::{self, SealingKey};
 use crate::session::login::GUEST;
 use crate::session::{Admitted, Session};
-use crate::store::{self, KeyFilter, KeyIndex, KeyRow, Query, View};
+use crate::store::{self, KeyFilter, KeyIndex, KeyRow, Query, Store, View};
 use crate::types::record;
 use crate::types::{Class, Handle, Key, KeyId, OpenKey, Outcome, ReturnCode, UserId};
 
@@ -23,6 +23,44 @@ const CHECK_VALUE_CONTEXT: &[u8] = b"kmu check values 1";
 
 /// The length in bytes of the truncated MAC that `check_value_mac` returns.
 const CHECK_VALUE_MAC_LENGTH: usize = 8;
+
+/// Which of a session's two stores holds a key.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Persistence {
+    /// A session key, which is held in memory.
+    Session,
+    /// A token key, which is in the cluster's database.
+    Token,
+}
+
+impl Persistence {
+    pub fn of(key: &Key) -> Self {
+        if key.token { Self::Token } else { Self::Session }
+    }
+
+    pub fn is_token(self) -> bool {
+        self == Self::Token
+    }
+}
+
+/// The user who asks for a key.
+#[derive(Clone, Copy)]
+enum Viewer {
+    Officer,
+    CryptoUser(UserId),
+}
+
+impl Viewer {
+    /// Whether this user may see a key with the given class, owner and sharing list.
+    fn can_see(self, class: u8, owner: UserId, shared_with: &[UserId]) -> bool {
+        match self {
+            Self::Officer => true,
+            Self::CryptoUser(user) => {
+                class == Class::Public.number() || owner == user || shared_with.contains(&user)
+            }
+        }
+    }
+}
 
 /// Builds a key's database row, with its record encrypted under the cluster key.
 pub(crate) fn to_row(
@@ -73,8 +111,10 @@ pub(crate) fn check_value_mac(value: &[u8], cluster_key: &SealingKey) -> Vec<u8>
 
 /// Returns a filter for keys with the same ID as `key`, or `None` if `key` has no ID.
 pub(crate) fn same_id(key: &Key) -> Option<KeyFilter> {
-    let id = (key.id != KeyId::default()).then(|| key.id.as_bytes().to_vec())?;
-    Some(KeyFilter { id: Some(id), ..KeyFilter::default() })
+    if key.id == KeyId::default() {
+        return None;
+    }
+    Some(KeyFilter { id: Some(key.id.as_bytes().to_vec()), ..KeyFilter::default() })
 }
 
 /// Whether a stored key already uses `key`'s ID. The other half of the same pair doesn't count, and
@@ -82,12 +122,10 @@ pub(crate) fn same_id(key: &Key) -> Option<KeyFilter> {
 pub(crate) fn id_is_taken(view: &View<'_>, key: &Key) -> Outcome<bool> {
     let Some(filter) = same_id(key) else { return Ok(false) };
     for handle in view.find_keys(&filter)? {
-        let other_half = view.key(handle)?.is_none_or(|KeyRow { index, .. }| {
-            !index.modulus.is_empty()
-                && index.modulus == key.modulus
-                && index.class != key.class.number()
-        });
-        if !other_half {
+        let Some(KeyRow { index, .. }) = view.key(handle)? else { continue };
+        let is_same_pair = !index.modulus.is_empty() && index.modulus == key.modulus;
+        let is_other_half = is_same_pair && index.class != key.class.number();
+        if !is_other_half {
             return Ok(true);
         }
     }
@@ -95,17 +133,29 @@ pub(crate) fn id_is_taken(view: &View<'_>, key: &Key) -> Outcome<bool> {
 }
 
 impl Session {
-    /// Looks up a key among the session keys, then among the token keys. Returns
-    /// `(row, is_token_key)`.
-    pub(crate) fn key_row(&self, handle: Handle) -> Result<Option<(KeyRow, bool)>, store::Error> {
-        let in_session = self.session_keys().read().key(handle.0)?.map(|row| (row, false));
-        let stored = || Ok(self.state().read().key(handle.0)?.map(|row| (row, true)));
-        in_session.map_or_else(stored, |in_session| Ok(Some(in_session)))
+    pub(crate) fn store(&self, persistence: Persistence) -> &Store {
+        match persistence {
+            Persistence::Session => self.session_keys(),
+            Persistence::Token => self.state(),
+        }
+    }
+
+    /// Looks up a key among the session keys, then among the token keys.
+    pub(crate) fn key_row(
+        &self,
+        handle: Handle,
+    ) -> Result<Option<(KeyRow, Persistence)>, store::Error> {
+        for persistence in [Persistence::Session, Persistence::Token] {
+            if let Some(row) = self.store(persistence).read().key(handle.0)? {
+                return Ok(Some((row, persistence)));
+            }
+        }
+        Ok(None)
     }
 
     fn placement(&self, handle: u64) -> Result<Option<KeyPlacement>, store::Error> {
         let row = self.key_row(Handle(handle))?;
-        Ok(row.map(|(row, token)| placement(&row.index, token)))
+        Ok(row.map(|(row, persistence)| placement(&row.index, persistence)))
     }
 
     /// Deletes the session keys whose nodes have gone down since the keys were created.
@@ -113,36 +163,60 @@ impl Session {
         if nodes.has_no_outages() {
             return;
         }
-        let is_lost = |handle: &u64| {
-            self.placement(*handle).ok().flatten().is_some_and(|key| nodes.have_lost(key))
-        };
-        let handles = self.session_keys().read().find_keys(&KeyFilter::default());
-        let lost: Vec<_> = handles.unwrap_or_default().into_iter().filter(is_lost).collect();
-        if let Some(login) = &mut self.login {
-            lost.iter().for_each(|handle| login.signing_keys.forget(Handle(*handle)));
-        }
+
         // Ignore storage errors. The lost keys are unusable even if deleting them fails, and the
         // next request tries again.
-        if let Ok(change) = self.stores.session_keys_mut().change()
-            && lost.into_iter().all(|handle| change.delete_key(handle).is_ok())
-        {
-            let _ = change.commit();
+        let handles = self.session_keys().read().find_keys(&KeyFilter::default());
+
+        let mut lost_keys = Vec::new();
+        for handle in handles.unwrap_or_default() {
+            if let Ok(Some(placement)) = self.placement(handle)
+                && nodes.have_lost(placement)
+            {
+                lost_keys.push(Handle(handle));
+            }
         }
+        let _ = self.delete_session_keys(&lost_keys);
+    }
+
+    /// Removes session keys from the signing key cache and from the session key store.
+    pub(super) fn delete_session_keys(&mut self, handles: &[Handle]) -> Result<(), store::Error> {
+        if let Some(login) = &mut self.login {
+            for handle in handles {
+                login.signing_keys.forget(*handle);
+            }
+        }
+
+        let change = self.stores.session_keys_mut().change()?;
+        for handle in handles {
+            change.delete_key(handle.0)?;
+        }
+        change.commit()
     }
 }
 
 /// Decrypts a key's row, and checks that the record matches the unencrypted columns.
-pub(crate) fn open_row(row: &KeyRow, token: bool, cluster_key: &SealingKey) -> Outcome<OpenKey> {
-    let opened = record::decode(&seal::unseal(cluster_key, &row.sealed, CONTEXT)?);
-    let is_intact = |OpenKey { key, .. }: &OpenKey| {
-        let check_value = check_value_mac(&key.check_value, cluster_key);
-        key.token == token && index(key, check_value) == row.index
-    };
-    Ok(opened.filter(is_intact).ok_or(ReturnCode::RECORD_DAMAGED)?)
+pub(crate) fn open_row(
+    row: &KeyRow,
+    persistence: Persistence,
+    cluster_key: &SealingKey,
+) -> Outcome<OpenKey> {
+    let plaintext = seal::unseal(cluster_key, &row.sealed, CONTEXT)?;
+    let open = record::decode(&plaintext).ok_or(ReturnCode::RECORD_DAMAGED)?;
+
+    let kcv_mac = check_value_mac(&open.key.check_value, cluster_key);
+    if Persistence::of(&open.key) != persistence || index(&open.key, kcv_mac) != row.index {
+        return Err(ReturnCode::RECORD_DAMAGED.into());
+    }
+    Ok(open)
 }
 
-fn placement(index: &KeyIndex, token: bool) -> KeyPlacement {
-    KeyPlacement { handle: Handle(index.handle), token, created: index.created }
+pub(super) fn placement(index: &KeyIndex, persistence: Persistence) -> KeyPlacement {
+    KeyPlacement {
+        handle: Handle(index.handle),
+        token: persistence.is_token(),
+        created: index.created,
+    }
 }
 
 impl Admitted<'_> {
@@ -150,39 +224,43 @@ impl Admitted<'_> {
     pub(crate) fn open_key(&self, handle: Handle) -> Outcome<OpenKey> {
         self.session.state().prefetch(&[Query::Key(handle.0)]);
         let user = self.user()?;
-        self.open_visible(handle, user.cluster_key, |class, owner, shared_with| {
-            class == Class::Public.number() || owner == user.id || shared_with.contains(&user.id)
-        })
+        self.open_visible(handle, user.cluster_key, Viewer::CryptoUser(user.id))
     }
 
     /// Decrypts a key for a crypto officer, who may see all keys.
     pub(crate) fn open_key_as_officer(&self, handle: Handle) -> Outcome<OpenKey> {
-        self.open_visible(handle, self.officer()?.cluster_key, |_, _, _| true)
+        self.open_visible(handle, self.officer()?.cluster_key, Viewer::Officer)
     }
 
+    /// Decrypts a key, or takes it from the cache. Fails unless `viewer` can see the key and a
+    /// responding node holds it.
     fn open_visible(
         &self,
         handle: Handle,
         cluster_key: &SealingKey,
-        is_visible: impl Fn(u8, UserId, &[UserId]) -> bool,
+        viewer: Viewer,
     ) -> Outcome<OpenKey> {
-        let check = |class, owner, shared_with: &[UserId], key| {
-            let is_available = is_visible(class, owner, shared_with) && self.nodes.hold(key);
-            if is_available { Ok(()) } else { Err(ReturnCode::INVALID_HANDLE) }
-        };
         let cache = self.session.cache()?;
-        if let Some(open) = cache.as_ref().and_then(|cache| cache.key(handle)) {
-            let Key { class, owner, shared_with, token, created, .. } = &open.key;
-            let key = KeyPlacement { handle, token: *token, created: *created };
-            check(class.number(), *owner, shared_with, key)?;
+        if let Some(cache) = &cache
+            && let Some(open) = cache.key(handle)
+        {
+            let key = &open.key;
+            let is_visible = viewer.can_see(key.class.number(), key.owner, &key.shared_with);
+            if !is_visible || !self.nodes.hold(KeyPlacement::from(key)) {
+                return Err(ReturnCode::INVALID_HANDLE.into());
+            }
             return Ok(open.duplicate());
         }
-        let Some((row, token)) = self.session.key_row(handle)? else {
+
+        let Some((row, persistence)) = self.session.key_row(handle)? else {
             return Ok(self.public_key_of_guest(handle)?.ok_or(ReturnCode::INVALID_HANDLE)?);
         };
-        let found = &row.index;
-        check(found.class, found.owner, &found.shared_with, placement(found, token))?;
-        let open = open_row(&row, token, cluster_key)?;
+        let is_visible = viewer.can_see(row.index.class, row.index.owner, &row.index.shared_with);
+        if !is_visible || !self.nodes.hold(placement(&row.index, persistence)) {
+            return Err(ReturnCode::INVALID_HANDLE.into());
+        }
+
+        let open = open_row(&row, persistence, cluster_key)?;
         if let Some(mut cache) = cache {
             cache.add_key(open.duplicate());
         }
@@ -209,18 +287,19 @@ impl Admitted<'_> {
     }
 
     /// Filters out the keys that no responding node holds.
-    pub(crate) fn held(&self, mut handles: Vec<u64>) -> Outcome<Vec<u64>> {
+    pub(crate) fn held(&self, handles: Vec<u64>) -> Outcome<Vec<u64>> {
         if self.nodes.hold_everything() {
             return Ok(handles);
         }
-        let mut failure = None;
-        handles.retain(|handle| match self.session.placement(*handle) {
-            Ok(key) => key.is_some_and(|key| self.nodes.hold(key)),
-            Err(error) => {
-                failure = Some(error);
-                false
+
+        let mut held_keys = Vec::new();
+        for handle in handles {
+            if let Some(placement) = self.session.placement(handle)?
+                && self.nodes.hold(placement)
+            {
+                held_keys.push(handle);
             }
-        });
-        failure.map_or(Ok(handles), |error| Err(error.into()))
+        }
+        Ok(held_keys)
     }
 }

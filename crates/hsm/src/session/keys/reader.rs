@@ -3,7 +3,7 @@
 use crate::cluster::users;
 use crate::crypto::seal::SealingKey;
 use crate::session::Session;
-use crate::session::keys::open_row;
+use crate::session::keys::{Persistence, open_row};
 use crate::store::KeyRow;
 use crate::types::{Key, LoginType};
 
@@ -15,7 +15,7 @@ impl KeyReader {
     /// The attributes of a token key, or `None` if its record is damaged.
     #[must_use]
     pub fn read(&self, row: &KeyRow) -> Option<Key> {
-        open_row(row, true, &self.0).ok().map(|opened| opened.key)
+        open_row(row, Persistence::Token, &self.0).ok().map(|opened| opened.key)
     }
 }
 

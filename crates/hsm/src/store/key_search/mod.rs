@@ -43,6 +43,13 @@ pub(crate) struct KeySearch {
     pub owner: Option<u16>,
 }
 
+/// The users who have access to a key.
+pub(crate) struct KeyUsers {
+    pub handle: u64,
+    pub owner: u16,
+    pub shared_with: Vec<u16>,
+}
+
 /// Which of the matching keys a query returns.
 #[derive(Clone, Copy)]
 pub(super) enum Take {
@@ -267,18 +274,15 @@ impl View<'_> {
     }
 
     /// Returns the users of each matching key, in serial number order.
-    pub(crate) fn users_of_keys(
-        &self,
-        search: &KeySearch,
-    ) -> Result<Vec<(u64, u16, Vec<u16>)>, Error> {
+    pub(crate) fn users_of_keys(&self, search: &KeySearch) -> Result<Vec<KeyUsers>, Error> {
         let mut keys = Vec::new();
         for row in self.select("handle, owner, shared_with", search, Take::All)? {
             let mut columns = row.into_columns();
-            keys.push((
-                columns.read()?,
-                columns.read()?,
-                decode_user_ids(&columns.read::<String>()?),
-            ));
+            keys.push(KeyUsers {
+                handle: columns.read()?,
+                owner: columns.read()?,
+                shared_with: decode_user_ids(&columns.read::<String>()?),
+            });
         }
         Ok(keys)
     }

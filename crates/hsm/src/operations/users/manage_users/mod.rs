@@ -6,6 +6,7 @@ use crate::crypto::random::Random;
 use crate::crypto::seal::SealingKey;
 use crate::operations::certificates::stored as certificates;
 use crate::operations::quorum::officers::{Quorum, USERS, officers_quorum};
+use crate::session::keys::Persistence;
 use crate::session::logged_in::UserChange;
 use crate::session::{Admitted, Session, keys, tokens};
 use crate::store::{Change, KeyFilter, KeySearch, UserRow, View, known_to, unless_damaged};
@@ -62,22 +63,22 @@ impl Session {
         password: &str,
         second_factor: Option<QuorumKey>,
     ) -> Answer<Credentials> {
-        let hash = |session: &mut Self| {
-            let allowed = session.client().shortest_password()..=*PASSWORD_LENGTH.end();
-            if !allowed.contains(&password.len()) {
+        Answer::of(|| {
+            let allowed_lengths = self.client().shortest_password()..=*PASSWORD_LENGTH.end();
+            if !allowed_lengths.contains(&password.len()) {
                 return Err(ReturnCode::INVALID_PASSWORD.into());
             }
-            let cost = set_up::cost(password, session.state().is_on_disk());
-            let password = HashedPassword::hash(password, cost, session.random())
-                .map_err(users::unhashable)?;
+
+            let cost = set_up::cost(password, self.state().is_on_disk());
+            let password =
+                HashedPassword::hash(password, cost, self.random()).map_err(users::unhashable)?;
             Ok(Credentials {
                 password,
                 second_factor,
                 keeps_factor: false,
                 drops_quorum_key: false,
             })
-        };
-        Answer::local(hash(self))
+        })
     }
 }
 
@@ -100,29 +101,24 @@ impl Admitted<'_> {
             if !matches!(user_type, UserType::CryptoUser | UserType::CryptoOfficer) {
                 return Err(ReturnCode::INVALID_USER_TYPE.into());
             }
-            let allowed = |letter: char| letter.is_ascii_alphanumeric() || letter == '_';
-            if name.is_empty() || name.len() > MAX_NAME_LENGTH || !name.chars().all(allowed) {
+            if !is_valid_name(name) {
                 return Err(ReturnCode::INVALID_PARAMETERS.into());
             }
+
             let node = hsm.nodes.session_node();
             hsm.change_users(ApprovalRule::Once, Some(node), |change, cluster_key, random| {
-                let known = change.read().users_on(node)?;
-                if known.iter().any(|user| user.name.eq_ignore_ascii_case(name)) {
-                    return Err(ReturnCode::USER_EXISTS.into());
-                }
-                let is_hsm1 = hsm_type::is_hsm1(&change.read())?;
-                let hsm_type = if is_hsm1 { HsmType::Hsm1 } else { HsmType::Hsm2m };
-                if known.len() >= hsm_type.room_for_users() {
-                    return Err(ReturnCode::TOO_MANY_USERS.into());
-                }
-                let same = |user: &UserRow| {
+                check_new_user(&change.read(), node, name)?;
+
+                let on_other_node = change.read().users()?.into_iter().find(|user| {
                     user.name.eq_ignore_ascii_case(name)
                         && users::user_type(user) == Some(user_type)
-                };
-                let (id, name) = match change.read().users()?.into_iter().find(same) {
-                    Some(elsewhere) => (elsewhere.id, elsewhere.name),
+                });
+
+                let (id, name) = match on_other_node {
+                    Some(user) => (user.id, user.name),
                     None => (next_id(change)?, name.to_ascii_lowercase()),
                 };
+
                 let row = credentials.password.row(id, &name, user_type, cluster_key, random)?;
                 credentials.with_second_factor(row, change, cluster_key, random)
             })
@@ -145,49 +141,42 @@ impl Admitted<'_> {
             hsm.check()?;
             let node = hsm.nodes.session_node();
             let login = hsm.login()?;
-            let activates = login.user_type() == UserType::PrecryptoOfficer;
-            let current = login.user;
+            let applies_to_all_nodes = login.user_type() == UserType::PrecryptoOfficer;
             let rows = hsm.session.state().read().users_on(node)?;
+
             // There is nothing to do if this node already has the new password. That happens for
             // the precrypto officer, whose request to the first node updates all nodes.
-            let has_new_password = |row: &UserRow| {
+            let has_new_password = rows.iter().any(|row| {
                 row.name.eq_ignore_ascii_case(name) && credentials.password.matches_row(row)
-            };
-            if rows.iter().any(has_new_password) {
+            });
+            if has_new_password {
                 return Ok(());
             }
+
             let UserRow { id, user_type, .. } = find_user_by_name(&rows, login_type, name)?;
-            let is_own = id == current;
-            if !is_own {
+            let is_own_account = id == login.user;
+            if !is_own_account {
                 hsm.officer()?;
             }
-            let user_type = UserType::from_number(user_type).ok_or(ReturnCode::RECORD_DAMAGED)?;
-            let user_type = match user_type {
-                UserType::PrecryptoOfficer => UserType::CryptoOfficer,
-                user_type => user_type,
+
+            let user_type = match UserType::from_number(user_type) {
+                Some(UserType::PrecryptoOfficer) => UserType::CryptoOfficer,
+                Some(user_type) => user_type,
+                None => return Err(ReturnCode::RECORD_DAMAGED.into()),
             };
-            let approval = if is_own { ApprovalRule::Never } else { ApprovalRule::Once };
-            let target = Some(node).filter(|_| !activates);
+
+            let approval = if is_own_account { ApprovalRule::Never } else { ApprovalRule::Once };
+            let target = if applies_to_all_nodes { None } else { Some(node) };
             hsm.change_users(approval, target, |change, cluster_key, random| {
                 let user = reread_user(change, node, id)?;
                 let mut row = credentials
                     .password
                     .row(user.id, &user.name, user_type, cluster_key, random)?;
-                // Remove the second factor unless the caller chose to keep it. A user's second
-                // factor and quorum key are the same public key, so removing it also clears
-                // `quorum_key`.
-                row.second_factor = user.second_factor && credentials.keeps_factor;
-                if row.second_factor && credentials.drops_quorum_key {
-                    let reason =
-                        "one key is the second factor and approves operations: deregister both";
-                    return Err(Refusal::explained(ReturnCode::INVALID_STATE, reason.into()));
-                }
-                let is_kept =
-                    row.second_factor || !user.second_factor && !credentials.drops_quorum_key;
-                row.quorum_key = user.quorum_key.filter(|_| is_kept);
+                credentials.carry_over_key(user, &mut row)?;
                 credentials.with_second_factor(row, change, cluster_key, random)
             })?;
-            if is_own {
+
+            if is_own_account {
                 hsm.session.login()?.set_user_type(user_type);
             }
             Ok(())
@@ -204,22 +193,19 @@ impl Admitted<'_> {
         self.answering_everywhere(|hsm| {
             let officer = hsm.officer()?.id;
             let node = hsm.nodes.session_node();
-            let id =
-                find_user_by_name(&hsm.session.state().read().users_on(node)?, login_type, name)?
-                    .id;
+            let rows = hsm.session.state().read().users_on(node)?;
+            let id = find_user_by_name(&rows, login_type, name)?.id;
             if id == officer {
                 let reason = "users can't delete their own accounts";
                 return Err(Refusal::explained(ReturnCode::INVALID_STATE, reason.into()));
             }
+
             let nodes = hsm.nodes.settings().nodes.iter().map(|node| node.id);
-            let others: Vec<_> = nodes.filter(|other| *other != node).collect();
+            let other_nodes: Vec<_> = nodes.filter(|other| *other != node).collect();
             hsm.change_users(ApprovalRule::Once, Some(node), |change, cluster_key, _| {
                 let user = reread_user(change, node, id)?;
                 check_keys(&change.read(), id, cluster_key)?;
-                let rows = change.read().user_rows()?;
-                let knows_user =
-                    |other: &NodeId| known_to(&rows, Some(*other)).iter().any(|row| row.id == id);
-                if !others.iter().any(knows_user) {
+                if !exists_on_any(&change.read(), &other_nodes, id)? {
                     certificates::delete_private_objects(change, id)?;
                 }
                 Ok(users::deleted(&user))
@@ -237,6 +223,7 @@ impl Admitted<'_> {
             let rows = hsm.session.state().read().users_on(node)?;
             let user = rows.iter().find(|row| row.name.eq_ignore_ascii_case(name));
             let user = user.ok_or(ReturnCode::UNKNOWN_USER)?;
+
             let UserChange { change, .. } = hsm.session.change_as_user(node)?;
             change.set_login_failures(user.id, 0)?;
             Ok(change.commit()?)
@@ -257,17 +244,15 @@ impl Admitted<'_> {
             {
                 hsm.prepare_new_user_event(LoginType::of(user_type), &row.name);
             }
+
             hsm.change_users(ApprovalRule::Always, Some(target), |change, _, _| {
-                let known = change.read().users_on(source)?.into_iter().find(|row| row.id == user);
-                let known = known.ok_or(ReturnCode::UNKNOWN_USER)?;
-                let there = change.read().users_on(target)?;
-                if there
-                    .iter()
-                    .any(|row| row.id == user || row.name.eq_ignore_ascii_case(&known.name))
-                {
-                    return Err(ReturnCode::USER_EXISTS.into());
+                let original = reread_user(change, source, user)?;
+                for row in change.read().users_on(target)? {
+                    if row.id == user || row.name.eq_ignore_ascii_case(&original.name) {
+                        return Err(ReturnCode::USER_EXISTS.into());
+                    }
                 }
-                Ok(UserRow { node: None, ..known })
+                Ok(UserRow { node: None, ..original })
             })
         })
     }
@@ -287,15 +272,18 @@ impl Admitted<'_> {
         &mut self,
         approval: ApprovalRule,
         node: Option<NodeId>,
-        new: impl FnOnce(&Change<'_>, &SealingKey, &mut Random) -> Outcome<UserRow>,
+        build_row: impl FnOnce(&Change<'_>, &SealingKey, &mut Random) -> Outcome<UserRow>,
     ) -> Outcome<()> {
         self.nodes.check_writable()?;
         let mut permit = self.permit();
-        let (session_node, now) = (self.nodes.session_node(), self.nodes.now());
-        let done = ReturnCode::SUCCESS;
-        let everywhere = || self.nodes.everywhere(done);
-        let statuses = node.map_or_else(everywhere, |node| vec![NodeStatus { node, code: done }]);
-        let nodes = self.nodes.settings().nodes.iter().map(|node| node.id);
+        let session_node = self.nodes.session_node();
+        let now = self.nodes.now();
+        let all_nodes = self.nodes.settings().nodes.iter().map(|node| node.id);
+        let statuses = match node {
+            Some(node) => vec![NodeStatus { node, code: ReturnCode::SUCCESS }],
+            None => self.nodes.everywhere(ReturnCode::SUCCESS),
+        };
+
         let UserChange { change, login, random } = self.session.change_as_user(session_node)?;
         let cluster_key = &login.cluster_key;
         if approval != ApprovalRule::Never {
@@ -303,19 +291,25 @@ impl Admitted<'_> {
                 officers_quorum(&change.read(), cluster_key, USERS)?;
             permit.require_officers(USERS, m_value, users);
         }
+
         users::check_before_update(&change, cluster_key)?;
-        let row = new(&change, cluster_key, random)?;
+        let row = build_row(&change, cluster_key, random)?;
+
+        // If `row` is already the latest version, the change was approved on another node.
         if approval == ApprovalRule::Always || !users::is_latest(&change.read(), &row)? {
             permit.redeem(&change, login, now)?;
         }
+
         if let Some(node) = node {
-            users::put_on(&change, node, nodes, &row)?;
+            users::put_on(&change, node, all_nodes, &row)?;
         } else {
-            for node in nodes {
+            // Replace every node's own version of the user with one shared row.
+            for node in all_nodes {
                 change.delete_user_row(row.id, Some(node))?;
             }
             change.put_user(&row)?;
         }
+
         Self::check_quorums(&change, cluster_key)?;
         users::update_mac(&change, cluster_key)?;
         self.pending_event.write(&change, now, &statuses)?;
@@ -324,6 +318,21 @@ impl Admitted<'_> {
 }
 
 impl Credentials {
+    /// Copies a user's public key from the `old` row to the `new` one, unless these credentials
+    /// remove it. A user's second factor and quorum key are the same public key, so removing the
+    /// second factor removes both.
+    fn carry_over_key(&self, old: UserRow, new: &mut UserRow) -> Outcome<()> {
+        new.second_factor = old.second_factor && self.keeps_factor;
+        if new.second_factor && self.drops_quorum_key {
+            let reason = "one key is the second factor and approves operations: deregister both";
+            return Err(Refusal::explained(ReturnCode::INVALID_STATE, reason.into()));
+        }
+
+        let drops_factor = old.second_factor && !self.keeps_factor;
+        new.quorum_key = if drops_factor || self.drops_quorum_key { None } else { old.quorum_key };
+        Ok(())
+    }
+
     /// Returns `row` with these credentials' second factor added, if they include one.
     fn with_second_factor(
         &self,
@@ -337,6 +346,31 @@ impl Credentials {
         let sealed = users::seal_quorum_key(key, row.id, &row.name, cluster_key, random)?;
         Ok(UserRow { quorum_key: Some(sealed), second_factor: true, ..row })
     }
+}
+
+fn is_valid_name(name: &str) -> bool {
+    (1..=MAX_NAME_LENGTH).contains(&name.len())
+        && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_')
+}
+
+/// Checks that `name` is free on `node`, and that the node has room for another user.
+fn check_new_user(view: &View<'_>, node: NodeId, name: &str) -> Outcome<()> {
+    let users = view.users_on(node)?;
+    if users.iter().any(|user| user.name.eq_ignore_ascii_case(name)) {
+        return Err(ReturnCode::USER_EXISTS.into());
+    }
+
+    let hsm_type = if hsm_type::is_hsm1(view)? { HsmType::Hsm1 } else { HsmType::Hsm2m };
+    if users.len() >= hsm_type.room_for_users() {
+        return Err(ReturnCode::TOO_MANY_USERS.into());
+    }
+    Ok(())
+}
+
+/// Whether any of the `nodes` has `user`.
+fn exists_on_any(view: &View<'_>, nodes: &[NodeId], user: UserId) -> Outcome<bool> {
+    let rows = view.user_rows()?;
+    Ok(nodes.iter().flat_map(|node| known_to(&rows, Some(*node))).any(|row| row.id == user))
 }
 
 fn find_user_by_name(rows: &[UserRow], login_type: LoginType, name: &str) -> Outcome<UserRow> {
@@ -354,15 +388,20 @@ fn reread_user(change: &Change<'_>, node: NodeId, user: UserId) -> Outcome<UserR
 /// Checks that deleting a user won't make any key unusable. The user must own no keys, and each key
 /// that is shared with them must still be able to reach its quorum without them.
 fn check_keys(view: &View<'_>, user: UserId, cluster_key: &SealingKey) -> Outcome<()> {
-    let mut users = view.users()?;
-    users.retain(|row| row.id != user);
+    let mut remaining_users = view.users()?;
+    remaining_users.retain(|row| row.id != user);
+
     let shared = KeyFilter { shared_with: vec![user], ..KeyFilter::default() };
     for handle in view.find_keys(&shared)? {
         // Skip damaged keys. They are already unusable, so they shouldn't prevent deleting the
         // user.
         let Some(row) = unless_damaged(view.key(handle))?.flatten() else { continue };
-        let Ok(OpenKey { key, .. }) = keys::open_row(&row, true, cluster_key) else { continue };
-        let (left, m_value) = (tokens::count_approvers(&key, &users), key.highest_m_value());
+        let Ok(OpenKey { key, .. }) = keys::open_row(&row, Persistence::Token, cluster_key) else {
+            continue;
+        };
+
+        let left = tokens::count_approvers(&key, &remaining_users);
+        let m_value = key.highest_m_value();
         if m_value > 1 && left < usize::from(m_value) {
             let reason = format!(
                 "key {handle} needs {m_value} approvals and would have {left} users: share it with \
@@ -371,7 +410,9 @@ fn check_keys(view: &View<'_>, user: UserId, cluster_key: &SealingKey) -> Outcom
             return Err(Refusal::explained(ReturnCode::M_VALUE_TOO_LARGE, reason));
         }
     }
+
     let owned = view.count_matches(&KeySearch { owner: Some(user), ..KeySearch::default() })?;
+
     if owned > 0 { Err(ReturnCode::USER_OWNS_KEYS.into()) } else { Ok(()) }
 }
 
