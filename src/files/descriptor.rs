@@ -3,14 +3,16 @@
 //! As in bash, these paths work even if they don't exist, so the result doesn't depend on how the
 //! system implements `/dev/fd`.
 
+use std::ffi::OsStr;
 use std::os::fd::RawFd;
 use std::path::Path;
 
 use kmu_client::posix;
 use kmu_cluster_setup::own::{self, directory};
 
-/// The standard streams, indexed by file descriptor.
-const STANDARD_STREAMS: [&str; 3] = ["/dev/stdin", "/dev/stdout", "/dev/stderr"];
+/// The standard streams and their file descriptors.
+const STANDARD_STREAMS: [(&str, RawFd); 3] =
+    [("/dev/stdin", 0), ("/dev/stdout", 1), ("/dev/stderr", 2)];
 
 /// Directories that contain one entry per open file descriptor.
 const DIRECTORIES: [&str; 2] = ["/dev/fd", "/proc/self/fd"];
@@ -25,31 +27,50 @@ pub fn named_by(path: &Path) -> Option<RawFd> {
         if path.as_os_str().as_encoded_bytes().ends_with(b"/") {
             return None;
         }
+
         let parent = directory(&path);
-        // If the parent directory can't be resolved, use it as written. That way, `/dev/stdout` is
-        // recognized even on a system without `/dev`.
-        let entry = parent.canonicalize().as_deref().unwrap_or(parent).join(path.file_name()?);
-        if let Some((number, _)) = (0..).zip(STANDARD_STREAMS).find(|(_, name)| entry == **name) {
-            return Some(number);
+        if let Some(descriptor) = named_by_entry(parent, path.file_name()?) {
+            return Some(descriptor);
         }
-        let number = path.file_name()?.to_str().and_then(|name| name.parse().ok());
-        if number.is_some() && DIRECTORIES.iter().any(|it| is_same(parent, Path::new(it))) {
-            return number;
-        }
+
         // Follow one symbolic link, or return `None` if the path isn't a link.
         path = parent.join(path.read_link().ok()?);
     }
     None
 }
 
+/// The descriptor that `name` in `parent` refers to, without following `name` if it's a link.
+fn named_by_entry(parent: &Path, name: &OsStr) -> Option<RawFd> {
+    // If the parent directory can't be resolved, use it as written. That way, `/dev/stdout` is
+    // recognized even on a system without `/dev`.
+    let real_parent = parent.canonicalize().unwrap_or_else(|_| parent.to_owned());
+    let entry = real_parent.join(name);
+    for (stream, descriptor) in STANDARD_STREAMS {
+        if entry == *stream {
+            return Some(descriptor);
+        }
+    }
+
+    let descriptor = name.to_str()?.parse().ok()?;
+    let lists_descriptors = DIRECTORIES.iter().any(|path| is_same(parent, Path::new(path)));
+    if lists_descriptors { Some(descriptor) } else { None }
+}
+
 /// Whether a path refers to the file that is open as standard input.
 pub fn is_standard_input(path: &Path) -> bool {
-    let file = named_by(path).map_or_else(|| own::identity(path), posix::identity);
+    let file = match named_by(path) {
+        Some(descriptor) => posix::identity(descriptor),
+        None => own::identity(path),
+    };
     file.is_some() && file == posix::identity(0)
 }
 
 fn is_same(one: &Path, other: &Path) -> bool {
-    one == other || matches!((one.canonicalize(), other.canonicalize()), (Ok(a), Ok(b)) if a == b)
+    if one == other {
+        return true;
+    }
+    let Ok(one) = one.canonicalize() else { return false };
+    other.canonicalize().is_ok_and(|other| one == other)
 }
 
 #[cfg(test)]

@@ -21,7 +21,8 @@ pub struct PrivateDir {
 }
 
 impl PrivateDir {
-    /// Creates a directory whose name starts with `prefix`. `warn` is called if it can't be deleted.
+    /// Creates a directory whose name starts with `prefix`. `warn` is called if it can't be
+    /// deleted.
     pub fn new(parent: &Path, prefix: &str, warn: fn(&dyn Display)) -> io::Result<Self> {
         let mut builder = tempfile::Builder::new();
         builder.prefix(prefix).permissions(Permissions::from_mode(MODE));
@@ -36,14 +37,10 @@ impl PrivateDir {
 
 impl Drop for PrivateDir {
     fn drop(&mut self) {
-        let delete = || match fs::remove_dir_all(&self.path) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
-            deleted => deleted.inspect_err(|_| make_writable(&self.path)),
-        };
-        if let Err(error) = (1..ATTEMPTS).fold(delete(), |deleted, _| deleted.or_else(|_| delete()))
-        {
+        if let Err(error) = delete_tree(&self.path) {
             (self.warn)(&format_args!(
-                "can't delete {}: {error}; delete it yourself, because it may contain exported keys",
+                "can't delete {}: {error}; delete it yourself, \
+                 because it may contain exported keys",
                 self.path.display()
             ));
         }
@@ -54,6 +51,23 @@ impl Drop for PrivateDir {
 pub fn temp_dir() -> PathBuf {
     let directory = std::env::temp_dir();
     if directory.as_os_str().is_empty() { PathBuf::from("/tmp") } else { directory }
+}
+
+/// Deletes a directory and its contents, trying up to [`ATTEMPTS`] times.
+fn delete_tree(root: &Path) -> io::Result<()> {
+    let mut failures = 0;
+    while let Err(error) = fs::remove_dir_all(root) {
+        if error.kind() == io::ErrorKind::NotFound {
+            break;
+        }
+
+        make_writable(root);
+        failures += 1;
+        if failures == ATTEMPTS {
+            return Err(error);
+        }
+    }
+    Ok(())
 }
 
 /// Gives the owner full access to the directories in a tree, without following links.

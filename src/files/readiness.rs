@@ -25,11 +25,13 @@ pub fn is_readable(file: impl AsFd, timeout: Duration) -> io::Result<bool> {
 /// Waits until a read or a write wouldn't block. Returns false after a timeout or a signal.
 pub fn is_ready(file: BorrowedFd<'_>, direction: Direction, timeout: Duration) -> io::Result<bool> {
     // On macOS, `poll` doesn't work on /dev/tty. `select` does, but only for low descriptors.
-    let wait = match cfg!(target_os = "macos") && file.as_raw_fd() < FD_SETSIZE as i32 {
-        true => wait_with_select,
-        false => wait_with_poll,
+    let result = if cfg!(target_os = "macos") && file.as_raw_fd() < FD_SETSIZE as i32 {
+        wait_with_select(file, direction, timeout)
+    } else {
+        wait_with_poll(file, direction, timeout)
     };
-    match wait(file, direction, timeout) {
+
+    match result {
         Err(error) if error.kind() == io::ErrorKind::Interrupted => Ok(false),
         result => result,
     }
@@ -45,7 +47,8 @@ fn wait_with_poll(
         Direction::Write => PollFlags::OUT,
     };
     let timeout = Timespec::try_from(timeout).map_err(io::Error::other)?;
-    Ok(poll(&mut [PollFd::new(&file, event)], Some(&timeout))? > 0)
+    let ready_count = poll(&mut [PollFd::new(&file, event)], Some(&timeout))?;
+    Ok(ready_count > 0)
 }
 
 fn wait_with_select(
@@ -55,13 +58,14 @@ fn wait_with_select(
 ) -> io::Result<bool> {
     let mut set = FdSet::new();
     set.insert(file);
-    let (read, write) = match direction {
-        Direction::Read => (Some(&mut set), None),
-        Direction::Write => (None, Some(&mut set)),
+    let microseconds = timeout.as_micros().try_into().map_err(io::Error::other)?;
+    let mut timeout = TimeVal::microseconds(microseconds);
+
+    let ready_count = match direction {
+        Direction::Read => select(None, Some(&mut set), None, None, &mut timeout)?,
+        Direction::Write => select(None, None, Some(&mut set), None, &mut timeout)?,
     };
-    let mut timeout =
-        TimeVal::microseconds(timeout.as_micros().try_into().map_err(io::Error::other)?);
-    Ok(select(None, read, write, None, &mut timeout)? > 0)
+    Ok(ready_count > 0)
 }
 
 #[cfg(test)]

@@ -53,31 +53,35 @@ impl TempFile {
     /// Moves the file to `target`, replacing any existing file.
     pub fn persist(self, target: &Path, readers: Readers) -> io::Result<()> {
         match self {
-            Self::Unnamed(file) => match link(&file, target) {
-                // If the new content is secret, delete the old file and retry, although the target
-                // is then briefly missing. Renaming would be atomic, but a killed process could
-                // leave the secret behind under the temporary name.
-                Err(error) if already_exists(&error) && readers == Readers::Owner => {
-                    std::fs::remove_file(target)?;
-                    Self::Unnamed(file).persist(target, readers)
-                }
-                // A link can't replace a file, but renaming can: link to a temporary name, then
-                // rename it.
-                Err(error) if already_exists(&error) => {
-                    let named = Builder::new()
-                        .prefix(PREFIX)
-                        .make_in(own::directory(target), |name| link(&file, name))?;
-                    named.persist(target).map(drop).map_err(|it| it.error)
-                }
-                linked => linked,
-            },
-            Self::Named(file) => file.persist(target).map(drop).map_err(|it| it.error),
+            Self::Unnamed(file) => persist_unnamed(&file, target, readers),
+            Self::Named(file) => {
+                file.persist(target)?;
+                Ok(())
+            }
         }
     }
 }
 
-fn already_exists(error: &io::Error) -> bool {
-    error.kind() == io::ErrorKind::AlreadyExists
+/// Links an `O_TMPFILE` file into the file system as `target`, replacing any existing file.
+fn persist_unnamed(file: &File, target: &Path, readers: Readers) -> io::Result<()> {
+    match link(file, target) {
+        Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
+        result => return result,
+    }
+
+    // If the new content is secret, delete the old file and retry, although the target is then
+    // briefly missing. Renaming would be atomic, but a killed process could leave the secret behind
+    // under the temporary name.
+    if readers == Readers::Owner {
+        std::fs::remove_file(target)?;
+        return persist_unnamed(file, target, readers);
+    }
+
+    // A link can't replace a file, but renaming can: link to a temporary name, then rename it.
+    let directory = own::directory(target);
+    let named_file = Builder::new().prefix(PREFIX).make_in(directory, |name| link(file, name))?;
+    named_file.persist(target)?;
+    Ok(())
 }
 
 /// Creates a file with `O_TMPFILE`, if that is supported and `/proc` is available to link it later.
@@ -88,7 +92,7 @@ fn unnamed(directory: &Path, mode: u32) -> Option<File> {
     // Discard the error, because `TempFile::create` falls back to a named temporary file and
     // reports any error from that.
     let file = rustix::fs::open(directory, flags, Mode::from_raw_mode(mode)).ok()?;
-    Path::new("/proc/self/fd").exists().then(|| file.into())
+    if Path::new("/proc/self/fd").exists() { Some(file.into()) } else { None }
 }
 
 /// Links an `O_TMPFILE` file into the file system as `name`.

@@ -8,9 +8,9 @@
 //! A file that can't be replaced, such as a mount point, is overwritten in place. Devices, pipes
 //! and open descriptors such as `/dev/stdout` are written to directly.
 
-use std::fs::{File, Permissions};
+use std::fs::{File, Metadata, Permissions};
 use std::io::{self, IsTerminal, Write};
-use std::os::fd::AsFd;
+use std::os::fd::{AsFd, RawFd};
 use std::os::unix::fs::{FileTypeExt, MetadataExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 
@@ -27,16 +27,14 @@ use kmu_cluster_setup::own::{self, directory};
 pub use super::temporary::Readers;
 
 pub fn write_file(path: &Path, content: &[u8], readers: Readers) -> io::Result<()> {
-    let mut file = NewFile::open(path, readers)?;
-    file.write(content)?;
-    file.commit()
+    NewFile::open(path, readers)?.write_and_commit(content)
 }
 
 /// Returns true if `path` is a device, a pipe or an open descriptor such as `/dev/stdout`. These
 /// are written to directly instead of being replaced.
 pub(crate) fn is_stream(path: &Path) -> bool {
     descriptor::named_by(path).is_some()
-        || path.metadata().is_ok_and(|it| !it.is_file() && !it.is_dir())
+        || path.metadata().is_ok_and(|metadata| !metadata.is_file() && !metadata.is_dir())
 }
 
 /// An output file that is being written. Dropping it before [`NewFile::commit`] leaves a regular
@@ -46,9 +44,14 @@ pub enum NewFile {
     /// path, who may read it, and a copy of the content. The copy is used to overwrite the target
     /// if it can't be replaced.
     Replacement(TempFile, PathBuf, Readers, Zeroizing<Vec<u8>>),
-    /// A regular file that must be overwritten in place, such as a mount point. Holds the open
-    /// file, its path, who may read it, and the content to write on commit.
-    InPlace(File, PathBuf, Readers, Zeroizing<Vec<u8>>),
+    /// A regular file that must be overwritten in place, such as a mount point.
+    InPlace {
+        file: File,
+        target: PathBuf,
+        readers: Readers,
+        /// The content to write on commit.
+        buffer: Zeroizing<Vec<u8>>,
+    },
     /// A device, a pipe or an open descriptor, which is written to directly.
     Stream(File),
 }
@@ -68,32 +71,58 @@ impl NewFile {
         if let Some(stream) = open_stream(path, readers)? {
             return Ok(Self::Stream(stream));
         }
+
         // It's fine if the file is missing. Any other error occurs again below and is reported
         // there.
         let existing = path.metadata().ok();
-        if existing.as_ref().is_some_and(|existing| !existing.is_file()) {
-            check_owner(path)?;
-            return File::options().write(true).open(path).map(Self::Stream);
+        if let Some(existing) = &existing {
+            if !existing.is_file() {
+                check_owner(path)?;
+                return File::options().write(true).open(path).map(Self::Stream);
+            }
+            if existing.permissions().readonly() {
+                // Root can overwrite a read-only file, as with any other tool.
+                access(path, Access::WRITE_OK).map_err(|_| io::ErrorKind::PermissionDenied)?;
+            }
         }
-        if existing.as_ref().is_some_and(|existing| existing.permissions().readonly()) {
-            // Root can overwrite a read-only file, as with any other tool.
-            access(path, Access::WRITE_OK).map_err(|_| io::ErrorKind::PermissionDenied)?;
-        }
+
         own::check_outside_dev(path)?;
-        let target = resolved(path)?;
+        Self::open_regular(resolved(path)?, existing, readers)
+    }
+
+    /// Creates the temporary file that will become `target`. If the directory doesn't allow that,
+    /// opens the `existing` file to overwrite it in place.
+    fn open_regular(
+        target: PathBuf,
+        existing: Option<Metadata>,
+        readers: Readers,
+    ) -> io::Result<Self> {
+        let buffer = Zeroizing::default();
         // The mode to create the file with, before the umask is applied.
         let mode = if readers == Readers::Owner { 0o600 } else { 0o666 };
-        let mut file = match TempFile::create(directory(&target), mode).map_err(without_path) {
+        let mut temporary = match TempFile::create(directory(&target), mode).map_err(without_path) {
+            Ok(temporary) => temporary,
             Err(error) if existing.is_some() && is_irreplaceable(&error) => {
                 let file = open_in_place(&target, readers)?;
-                return Ok(Self::InPlace(file, target, readers, Zeroizing::default()));
+                return Ok(Self::InPlace { file, target, readers, buffer });
             }
-            created => created.inspect_err(write_tracker::note_error)?,
+            Err(error) => {
+                write_tracker::note_error(&error);
+                return Err(error);
+            }
         };
-        if let Some(existing) = existing.filter(|_| readers == Readers::Unrestricted) {
-            file.file().set_permissions(inherited_permissions(existing.permissions()))?;
+
+        if readers == Readers::Unrestricted
+            && let Some(existing) = existing
+        {
+            temporary.file().set_permissions(inherited_permissions(existing.permissions()))?;
         }
-        Ok(Self::Replacement(file, target, readers, Zeroizing::default()))
+        Ok(Self::Replacement(temporary, target, readers, buffer))
+    }
+
+    pub(crate) fn write_and_commit(mut self, content: &[u8]) -> io::Result<()> {
+        self.write(content)?;
+        self.commit()
     }
 
     pub fn write(&mut self, content: &[u8]) -> io::Result<()> {
@@ -102,14 +131,14 @@ impl NewFile {
 
     fn write_to_target(&mut self, content: &[u8]) -> io::Result<()> {
         match self {
-            Self::Replacement(file, .., copy) => {
-                copy.extend_from_slice(content);
-                file.file().write_all(content)?;
+            Self::Replacement(temporary, .., buffer) => {
+                buffer.extend_from_slice(content);
+                temporary.file().write_all(content)?;
                 // Sync before reporting success, so that the file survives a crash.
-                file.file().sync_all()
+                temporary.file().sync_all()
             }
-            Self::InPlace(.., new) => {
-                new.extend_from_slice(content);
+            Self::InPlace { buffer, .. } => {
+                buffer.extend_from_slice(content);
                 Ok(())
             }
             Self::Stream(stream) => write_directly(stream, content),
@@ -120,31 +149,50 @@ impl NewFile {
     /// fails partway, the error message ends with "the file may be incomplete".
     pub fn commit(self) -> io::Result<()> {
         match self {
-            Self::Replacement(file, target, readers, content) => {
-                match file.persist(&target, readers).map_err(without_path) {
-                    Err(error) if target.is_file() && is_irreplaceable(&error) => {
-                        let file = open_in_place(&target, readers)?;
-                        Self::InPlace(file, target, readers, content).commit()
-                    }
-                    done => {
-                        done.inspect_err(write_tracker::note_error)?;
-                        write_tracker::note_written(&target, readers);
-                        sync_directory(&target);
-                        Ok(())
-                    }
-                }
+            Self::Replacement(temporary, target, readers, buffer) => {
+                replace(temporary, &target, readers, &buffer)
             }
-            Self::InPlace(mut file, target, readers, content) => {
-                let written = file.write_all(&content);
-                let cut = written.and_then(|()| file.set_len(content.len() as u64));
-                let synced = cut.and_then(|()| file.sync_all());
-                synced.inspect_err(write_tracker::note_error).map_err(incomplete)?;
-                write_tracker::note_written(&target, readers);
-                Ok(())
+            Self::InPlace { file, target, readers, buffer } => {
+                overwrite(file, &target, readers, &buffer)
             }
             Self::Stream(_) => Ok(()),
         }
     }
+}
+
+/// Moves `temporary` to `target`. If the target can't be replaced, overwrites it with `content`.
+fn replace(temporary: TempFile, target: &Path, readers: Readers, content: &[u8]) -> io::Result<()> {
+    match temporary.persist(target, readers).map_err(without_path) {
+        Ok(()) => {
+            write_tracker::note_written(target, readers);
+            sync_directory(target);
+            Ok(())
+        }
+        Err(error) if target.is_file() && is_irreplaceable(&error) => {
+            let file = open_in_place(target, readers)?;
+            overwrite(file, target, readers, content)
+        }
+        Err(error) => {
+            write_tracker::note_error(&error);
+            Err(error)
+        }
+    }
+}
+
+/// Overwrites `target`, which is open as `file`.
+fn overwrite(file: File, target: &Path, readers: Readers, content: &[u8]) -> io::Result<()> {
+    if let Err(error) = set_content(file, content) {
+        write_tracker::note_error(&error);
+        return Err(incomplete(error));
+    }
+    write_tracker::note_written(target, readers);
+    Ok(())
+}
+
+fn set_content(mut file: File, content: &[u8]) -> io::Result<()> {
+    file.write_all(content)?;
+    file.set_len(content.len() as u64)?;
+    file.sync_all()
 }
 
 /// Syncs a file's directory, if supported, so that the directory entry survives a crash.
@@ -157,8 +205,15 @@ fn sync_directory(file: &Path) {
 /// Returns true if writing to one path would replace the output written to the other. That is the
 /// case if both resolve to the same regular file, or to the same file that doesn't exist yet.
 pub fn is_same_file(one: &Path, other: &Path) -> bool {
-    let ordinary = |path: &Path| path.metadata().map_or(true, |found| found.is_file());
-    matches!((resolved(one), resolved(other)), (Ok(one), Ok(other)) if one == other && ordinary(&one))
+    let Ok(one) = resolved(one) else { return false };
+    let Ok(other) = resolved(other) else { return false };
+    if one != other {
+        return false;
+    }
+    match one.metadata() {
+        Ok(metadata) => metadata.is_file(),
+        Err(_) => true,
+    }
 }
 
 /// Returns true if `error` means that a file can't be replaced, for example because its directory
@@ -196,11 +251,13 @@ fn write_directly(file: &mut File, content: &[u8]) -> io::Result<()> {
 
 /// Escapes content for a terminal, because another user's label could contain escape sequences.
 fn escaped(content: &[u8]) -> String {
-    let escape = |chunk: std::str::Utf8Chunk<'_>| {
+    let mut text = String::new();
+    for chunk in content.utf8_chunks() {
         let lines: Vec<_> = chunk.valid().split('\n').map(kmu_client::escape_controls).collect();
-        format!("{}{}", lines.join("\n"), chunk.invalid().escape_ascii())
-    };
-    content.utf8_chunks().map(escape).collect()
+        text += &lines.join("\n");
+        text += &chunk.invalid().escape_ascii().to_string();
+    }
+    text
 }
 
 fn incomplete(error: io::Error) -> io::Error {
@@ -213,20 +270,33 @@ fn incomplete(error: io::Error) -> io::Error {
 fn open_stream(path: &Path, readers: Readers) -> io::Result<Option<File>> {
     let file = match descriptor::named_by(path) {
         None => return Ok(None),
-        Some(1) => return Ok(Some(io::stdout().as_fd().try_clone_to_owned()?.into())),
-        Some(2) => return Ok(Some(io::stderr().as_fd().try_clone_to_owned()?.into())),
-        Some(number) => posix::inherited_output(number)
-            .filter(|_| !descriptor::is_standard_input(path))
-            .ok_or_else(|| io::Error::other("this stream is not open for output"))?,
+        Some(1) => io::stdout().as_fd().try_clone_to_owned()?.into(),
+        Some(2) => io::stderr().as_fd().try_clone_to_owned()?.into(),
+        Some(number) => open_inherited(number, path, readers)?,
     };
-    let is_file = file.metadata()?.is_file();
-    if path.exists() && (!is_file || readers == Readers::Owner) {
+    Ok(Some(file))
+}
+
+/// Duplicates the inherited descriptor `number`, which `path` refers to. A pipe, or a regular file
+/// that will hold a secret, must pass [`check_owner`].
+fn open_inherited(number: RawFd, path: &Path, readers: Readers) -> io::Result<File> {
+    let file = match posix::inherited_output(number) {
+        Some(file) if !descriptor::is_standard_input(path) => file,
+        _ => return Err(io::Error::other("this stream is not open for output")),
+    };
+
+    let is_regular = file.metadata()?.is_file();
+    if is_regular && readers == Readers::Unrestricted {
+        return Ok(file);
+    }
+
+    if path.exists() {
         check_owner(path)?;
     }
-    if is_file && readers == Readers::Owner {
+    if is_regular {
         make_private(&file)?;
     }
-    Ok(Some(file))
+    Ok(file)
 }
 
 /// Resolves symbolic links in a path whose last component may not exist yet.
@@ -234,21 +304,25 @@ fn resolved(path: &Path) -> io::Result<PathBuf> {
     if path.as_os_str().as_encoded_bytes().ends_with(b"/") {
         return Err(io::ErrorKind::IsADirectory.into());
     }
-    match (path.canonicalize(), path.file_name()) {
-        (Err(error), Some(name)) if error.kind() == io::ErrorKind::NotFound => {
+
+    match path.canonicalize() {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => {
+            let name = path.file_name().ok_or(error)?;
             Ok(directory(path).canonicalize()?.join(name))
         }
-        (found, _) => found,
+        result => result,
     }
 }
 
 /// Fails if another user owns the pipe or regular file at `path` and others can write to its
 /// directory. That user could have planted it there to capture a secret.
 fn check_owner(path: &Path) -> io::Result<()> {
-    let (found, parent) = (path.metadata()?, directory(&resolved(path)?).metadata()?);
+    let file = path.metadata()?;
+    let parent = directory(&resolved(path)?).metadata()?;
     let user = rustix::process::geteuid().as_raw();
-    let kind = found.file_type();
-    if (kind.is_file() || kind.is_fifo()) && is_untrusted(found.uid(), user, parent.mode()) {
+
+    let is_file_or_pipe = file.is_file() || file.file_type().is_fifo();
+    if is_file_or_pipe && is_untrusted(file.uid(), user, parent.mode()) {
         return Err(foreign_owner_error());
     }
     Ok(())
@@ -261,7 +335,8 @@ fn foreign_owner_error() -> io::Error {
 /// Whether a pipe or file may have been planted to capture a secret: it belongs to another user,
 /// and others can write to its directory.
 fn is_untrusted(owner: u32, user: u32, directory_mode: u32) -> bool {
-    owner != user && directory_mode & 0o022 != 0
+    const WRITABLE_BY_GROUP_OR_OTHERS: u32 = 0o022;
+    owner != user && directory_mode & WRITABLE_BY_GROUP_OR_OTHERS != 0
 }
 
 /// The permissions that a replacement file inherits. The setuid and setgid bits are dropped,
@@ -301,7 +376,12 @@ mod tests {
         let path = existing.path().to_owned();
         let commit = |file| {
             write_tracker::start();
-            let new = NewFile::InPlace(file, path.clone(), Readers::Owner, vec![1].into());
+            let new = NewFile::InPlace {
+                file,
+                target: path.clone(),
+                readers: Readers::Owner,
+                buffer: vec![1].into(),
+            };
             (new.commit().is_ok(), write_tracker::finish())
         };
         let (is_written, noted) = commit(existing.reopen().unwrap());

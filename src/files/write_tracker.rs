@@ -40,8 +40,9 @@ pub(super) fn note_written(file: &Path, readers: Readers) {
     });
 }
 
+/// Records `error` if it's the first one that was caused by the system rather than by the path.
 pub(super) fn note_error(error: &io::Error) {
-    let is_repeatable = matches!(
+    let is_caused_by_path = matches!(
         error.kind(),
         ErrorKind::NotFound
             | ErrorKind::NotADirectory
@@ -50,8 +51,12 @@ pub(super) fn note_error(error: &io::Error) {
             | ErrorKind::InvalidInput
             | ErrorKind::PermissionDenied
     );
+    if is_caused_by_path {
+        return;
+    }
+
     WRITES.with_borrow_mut(|writes| {
-        if let Some(writes) = writes.as_mut().filter(|_| !is_repeatable) {
+        if let Some(writes) = writes {
             writes.system_error.get_or_insert_with(|| error.to_string());
         }
     });
