@@ -120,7 +120,9 @@ impl Arguments {
         flag.map(|(_, value)| value.as_ref())
     }
 
+    /// Stores a flag's value, replacing the result of any earlier occurrence of the flag.
     pub(super) fn set(&mut self, name: &'static str, value: Box<dyn Any>) {
+        self.unreadable.retain(|(flag, _)| *flag != name);
         self.values.retain(|(flag, _)| *flag != name);
         self.values.push((name, value));
     }

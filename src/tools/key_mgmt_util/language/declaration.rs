@@ -159,19 +159,15 @@ impl Command {
     /// alone. Any other word takes the next one with it, even `-h`, an unknown word, or a switch
     /// that is repeated although it may not be.
     pub fn walk<'w, W: AsRef<str>>(&self, words: &'w [W]) -> Vec<Argument<'w, W>> {
-        let mut found: Vec<Argument<'w, W>> = Vec::new();
+        let mut arguments: Vec<Argument<'w, W>> = Vec::new();
         let mut words = words.iter().enumerate();
         while let Some((at, word)) = words.next() {
             let flag = self.flag(word.as_ref());
-            let is_new = || found.iter().all(|earlier| earlier.word.as_ref() != word.as_ref());
-            let stands_alone = |flag: &Declaration| flag.is_switch() && (flag.repeats || is_new());
-            let value = match flag {
-                Some(flag) if stands_alone(flag.declaration()) => None,
-                _ => words.next().map(|(_, value)| value),
-            };
-            found.push(Argument { at, word, flag, value });
+            let is_alone = flag.is_some_and(|flag| stands_alone(flag.declaration(), &arguments));
+            let value = if is_alone { None } else { words.next().map(|(_, value)| value) };
+            arguments.push(Argument { at, word, flag, value });
         }
-        found
+        arguments
     }
 
     /// Yields the index in `words` of each flag's value, with the flag.
@@ -179,11 +175,22 @@ impl Command {
         &self,
         words: &'w [W],
     ) -> impl Iterator<Item = (usize, &'static dyn AnyFlag)> + use<'w, W> {
-        self.walk(words).into_iter().filter_map(|it| it.value.and(Some(it.at + 1)).zip(it.flag))
+        self.walk(words)
+            .into_iter()
+            .filter(|argument| argument.value.is_some())
+            .filter_map(|argument| Some((argument.at + 1, argument.flag?)))
     }
 
     /// Whether any flag takes a password.
     pub fn takes_secret(&self) -> bool {
         self.flags.iter().any(|flag| flag.declaration().secret)
     }
+}
+
+/// Whether `flag` is a switch that is allowed after the `earlier` arguments.
+fn stands_alone<W: AsRef<str>>(flag: &Declaration, earlier: &[Argument<'_, W>]) -> bool {
+    if !flag.is_switch() {
+        return false;
+    }
+    flag.repeats || earlier.iter().all(|argument| argument.word.as_ref() != flag.name)
 }

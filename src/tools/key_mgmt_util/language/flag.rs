@@ -168,9 +168,13 @@ impl Declaration {
         if self.hidden {
             return Vec::new();
         }
+
         let mut text = self.description.join("\n");
         if !self.choices.is_empty() {
-            text.extend(self.choices.iter().map(|(value, name)| (self.choice_text)(value, name)));
+            for (value, name) in self.choices {
+                text += &(self.choice_text)(value, name);
+            }
+            // No separator follows the last choice.
             text.truncate(text.trim_end_matches([',', ';']).len());
         }
         text.split('\n').map(str::to_owned).collect()
@@ -194,16 +198,39 @@ impl Declaration {
     /// Parses `word` as `@LABEL` or `CLASS@LABEL`. Returns `None` if it's neither, or if this flag
     /// doesn't take a key handle.
     pub fn key_name<'w>(&self, word: &'w str) -> Option<KeyName<'w>> {
-        KeyName::parse(word).filter(|_| self.hint == ValueHint::Handle)
+        if self.hint != ValueHint::Handle {
+            return None;
+        }
+        KeyName::parse(word)
+    }
+
+    /// The real tool's message when this flag is missing, if it prints one.
+    pub(super) fn missing_message(&self) -> Option<Message> {
+        if self.missing.is_empty() {
+            return None;
+        }
+        let text = self.missing.to_owned();
+        Some(if self.missing_plainly { Message::Plain(text) } else { Message::Error(text) })
+    }
+
+    /// kmu's explanation when this flag is omitted.
+    pub(super) fn explain_omission(&self) -> String {
+        if self.advice.is_empty() {
+            format!("{} is missing", self.name)
+        } else {
+            self.advice.to_owned()
+        }
     }
 
     /// Explains why `word` was rejected and lists the valid values. Omits `word` if the flag is
     /// secret.
     pub(super) fn explain_rejection(&self, word: &str, vendor: Vendor) -> String {
-        let (name, takes) = (self.name, self.takes());
+        let name = self.name;
+        let takes = self.takes();
         if self.secret {
             return format!("{name}: must be {takes}");
         }
+
         let shown = word.escape_debug();
         if self.hint == ValueHint::Handle {
             return format!(
@@ -211,6 +238,7 @@ impl Declaration {
                  findKey -l LABEL"
             );
         }
+
         let suggestion = value_names::suggestion(&self.named_values(vendor), word);
         format!("{name} {shown}: must be {takes}{suggestion}")
     }

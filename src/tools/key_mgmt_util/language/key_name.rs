@@ -30,11 +30,17 @@ impl<'a> KeyName<'a> {
     /// Parses `@LABEL` or `CLASS@LABEL`, or returns `None` if `word` is neither. The label may
     /// itself contain `@`.
     pub fn parse(word: &'a str) -> Option<Self> {
-        let (class, label) = word.split_once('@')?;
-        let named = ALL_CLASSES.into_iter().find(|it| it.to_string() == class);
+        let (class_name, label) = word.split_once('@')?;
         // Reject an empty label: if `$LABEL` is unset, `@$LABEL` must not select an unlabeled key.
-        let is_name = !label.is_empty() && (class.is_empty() || named.is_some());
-        is_name.then_some(Self { class: named, label })
+        if label.is_empty() {
+            return None;
+        }
+        if class_name.is_empty() {
+            return Some(Self { class: None, label });
+        }
+
+        let class = ALL_CLASSES.into_iter().find(|class| class.to_string() == class_name)?;
+        Some(Self { class: Some(class), label })
     }
 
     /// Picks one key from `labeled`, the keys that have this label. The key must be of `self.class`
@@ -42,9 +48,13 @@ impl<'a> KeyName<'a> {
     ///
     /// Unless exactly one key qualifies, returns an error message for the user.
     pub fn select(self, classes: &[Class], labeled: &[(Handle, Class)]) -> Result<Handle, String> {
-        let classes = self.class.as_ref().map_or(classes, std::slice::from_ref);
+        let classes = match &self.class {
+            Some(class) => std::slice::from_ref(class),
+            None => classes,
+        };
         let mut matches = labeled.to_vec();
         matches.retain(|(_, class)| classes.contains(class));
+
         match matches[..] {
             [(handle, _)] => Ok(handle),
             [] => Err(self.explain_no_match(classes, labeled)),
@@ -55,26 +65,36 @@ impl<'a> KeyName<'a> {
     fn explain_no_match(self, classes: &[Class], labeled: &[(Handle, Class)]) -> String {
         if !labeled.is_empty() {
             let classes: Vec<_> = classes.iter().map(Class::to_string).collect();
-            let (classes, found) = (classes.join(" or "), list(labeled));
-            return format!("you have no {classes} key with this label, only {found}");
+            let classes = classes.join(" or ");
+            return format!("you have no {classes} key with this label, only {}", list(labeled));
         }
         if self.label.starts_with(['\'', '"']) {
             return String::from("you have no key with this label; put the quote before the @");
         }
-        let others = match classes.contains(&Class::Public) {
-            true => " (another user's public key needs its handle)",
-            false => "",
+
+        let others = if classes.contains(&Class::Public) {
+            " (another user's public key needs its handle)"
+        } else {
+            ""
         };
         format!("you have no key with this label{others}; $ keys lists your keys")
     }
 
+    /// Lists the matching keys, and suggests each `CLASS@LABEL` that would select exactly one.
     fn explain_ambiguity(self, matches: &[(Handle, Class)]) -> String {
-        let is_unique = |class: &Class| matches.iter().filter(|it| it.1 == *class).count() == 1;
-        let name = |class| quoted(&Self { class: Some(class), ..self }.to_string());
-        let names: Vec<_> = ALL_CLASSES.into_iter().filter(is_unique).map(name).collect();
-        let advice = match names.is_empty() {
-            true => String::from("use a handle"),
-            false => format!("use {} or a handle", names.join(", ")),
+        let mut unique_names = Vec::new();
+        for class in ALL_CLASSES {
+            let count = matches.iter().filter(|(_, key_class)| *key_class == class).count();
+            if count == 1 {
+                let name = Self { class: Some(class), ..self };
+                unique_names.push(quoted(&name.to_string()));
+            }
+        }
+
+        let advice = if unique_names.is_empty() {
+            String::from("use a handle")
+        } else {
+            format!("use {} or a handle", unique_names.join(", "))
         };
         format!("{} keys match: {}; {advice}", matches.len(), list(matches))
     }

@@ -33,19 +33,15 @@ pub fn parse(
     match command.words {
         Words::Ignored => return Ok(Arguments::default()),
         Words::None if words.is_empty() => return Ok(Arguments::default()),
-        Words::None => {
-            let help_requested = words.len() == 1 && asks_for_help(&words[0]);
-            let reason =
-                (!help_requested).then(|| format!("{} takes no arguments", command.name()));
-            let reasons = reason.into_iter().collect();
-            return Err(Usage { help_requested, reasons, ..Usage::default() });
-        }
+        Words::None => return Err(reject_any_arguments(command, words)),
         Words::Flags | Words::FlagsUntilHelp => {}
     }
+
     let mut parser = Parser { keys, ..Parser::default() };
     parser.arguments.fips_mode = fips_mode;
     parser.arguments.vendor = vendor;
     let rest = parser.read(command, words, vendor);
+
     if parser.usage.unknown_curve {
         // The real client stops parsing here. Parse the rest to report its errors too.
         let mut further = Parser::default();
@@ -55,6 +51,14 @@ pub fn parse(
         return Err(parser.usage);
     }
     parser.finish(command)
+}
+
+/// Builds the usage for a command that takes no arguments but was given `words`.
+fn reject_any_arguments(command: &Command, words: &[Word]) -> Usage {
+    match words {
+        [word] if asks_for_help(word) => Usage { help_requested: true, ..Usage::default() },
+        _ => Usage::with_reason(format!("{} takes no arguments", command.name())),
+    }
 }
 
 #[derive(Default)]
@@ -93,17 +97,18 @@ impl Parser<'_> {
                 }
                 continue;
             }
+
             let mut flags = command.flags_of(vendor);
             let flag = flags.find(|flag| flag.declaration().name == word.as_str());
-            let Some(flag) = flag.filter(|flag| !self.is_repetition(*flag)) else {
-                match flag {
-                    Some(_) => self.reject(format!("{} was specified twice", word.as_str())),
-                    None => {
-                        self.reject_unknown(word, || unknown_word(command, word, words, vendor))
-                    }
-                }
+            let Some(flag) = flag else {
+                self.reject_unknown(command, words, at, vendor);
                 continue;
             };
+            if self.is_repetition(flag) {
+                self.reject(format!("{} was specified twice", word.as_str()));
+                continue;
+            }
+
             self.follows_unknown = false;
             let Declaration { name, placeholder, .. } = *flag.declaration();
             if value.is_none() && !flag.declaration().is_switch() {
@@ -111,9 +116,12 @@ impl Parser<'_> {
                 self.reject(format!("{name} needs a value: {placeholder}"));
                 continue;
             }
-            self.take(flag, value.map_or("", |value| value), vendor);
+
+            let value = value.map(|value| value.as_str()).unwrap_or_default();
+            self.read_value(flag, value, vendor);
             if self.usage.unknown_curve {
-                return &words[at + 2..];
+                let after_value = at + 2;
+                return &words[after_value..];
             }
         }
         &[]
@@ -133,88 +141,112 @@ impl Parser<'_> {
 
     /// Records an error for an unknown word. In a run of unknown words, such as an unquoted label
     /// with spaces, only the first word and those that start with a dash are reported.
-    fn reject_unknown(&mut self, word: &str, reason: impl FnOnce() -> String) {
+    fn reject_unknown(&mut self, command: &Command, words: &[Word], at: usize, vendor: Vendor) {
         self.has_error = true;
-        if !self.follows_unknown || word.starts_with(is_dash) {
-            self.usage.reasons.push(reason());
+        if !self.follows_unknown || words[at].starts_with(is_dash) {
+            self.usage.reasons.push(unknown_word(command, words, at, vendor));
         }
-        (self.follows_unknown, self.saw_unknown) = (true, true);
+        self.follows_unknown = true;
+        self.saw_unknown = true;
     }
 
-    fn take(&mut self, flag: &dyn AnyFlag, word: &str, vendor: Vendor) {
+    /// Parses `word` as the value of `flag`, and stores the value or records why it's invalid.
+    fn read_value(&mut self, flag: &dyn AnyFlag, word: &str, vendor: Vendor) {
         let declaration = flag.declaration();
-        let name = declaration.name;
-        let error = |text: String| Message::Error(text);
-        let (read, name_error) = match self.resolve(declaration, word) {
-            Some(Ok(handle)) => (flag.read(&handle.to_string()), None),
+        let mut label_error = None;
+        let parsed = match self.resolve(declaration, word) {
+            Ok(Some(handle)) => flag.read(&handle.to_string()),
+            Ok(None) => flag.read(word),
             // The label didn't select a key. Parse `@LABEL` as if it were a handle, so that
             // standard output matches the real tool's (usually a missing flag error). The actual
             // reason goes to standard error.
-            Some(Err(reason)) => (flag.read(word), Some(reason)),
-            None => (flag.read(word), None),
-        };
-        self.usage.has_unresolved_name |= name_error.is_some();
-        let reason = match &read {
-            Ok(_) => None,
-            Err(Rejection::UnreadableFile(_, IfUnreadable::Continue)) => None,
-            Err(Rejection::UnreadableFile(file, _)) => Some(file.detail()),
-            Err(_) => {
-                name_error.or_else(|| Some(self.explain_rejection(declaration, word, vendor)))
+            Err(reason) => {
+                self.usage.has_unresolved_name = true;
+                label_error = Some(reason);
+                flag.read(word)
             }
         };
-        if let Some(reason) = reason {
-            self.usage.reasons.push(reason);
-            self.rejected.push(name);
-        }
-        match read {
+
+        match parsed {
             Ok(value) => {
                 if !declaration.valid.contains(word) {
                     self.arguments.hints.push(declaration.explain_rejection(word, vendor));
                 }
-                self.arguments.unreadable.retain(|(unreadable, _)| *unreadable != name);
-                self.arguments.set(name, value);
+                self.arguments.set(declaration.name, value);
             }
-            Err(Rejection::CountsAsMissing) if declaration.optional => {
-                self.usage.messages.push(error(format!("Invalid value for {name}.")));
-                self.has_error = true;
-            }
-            Err(Rejection::CountsAsMissing) => {}
-            Err(Rejection::ErrorAndMissing(text)) => self.usage.messages.push(error(text)),
             Err(Rejection::UnreadableFile(file, IfUnreadable::Continue)) => {
                 self.usage.unreadable_files.push(file.clone());
-                self.arguments.unreadable.push((name, file));
+                self.arguments.unreadable.push((declaration.name, file));
             }
-            Err(Rejection::UnreadableFile(file, effect)) => {
+            Err(rejection) => {
+                let reason = if let Rejection::UnreadableFile(file, _) = &rejection {
+                    file.detail()
+                } else if let Some(reason) = label_error {
+                    reason
+                } else {
+                    self.explain_rejection(declaration, word, vendor)
+                };
+                self.reject_value(declaration, rejection, reason);
+            }
+        }
+    }
+
+    /// Records an invalid value. `rejection` determines the real tool's message, and `reason` is
+    /// kmu's explanation.
+    fn reject_value(&mut self, flag: &Declaration, rejection: Rejection, reason: String) {
+        self.usage.reasons.push(reason);
+        self.rejected.push(flag.name);
+
+        // Where `has_error` stays unset, `finish` reports a required flag as missing.
+        match rejection {
+            Rejection::CountsAsMissing => {
+                if flag.optional {
+                    let text = format!("Invalid value for {}.", flag.name);
+                    self.usage.messages.push(Message::Error(text));
+                    self.has_error = true;
+                }
+            }
+            Rejection::ErrorAndMissing(text) => self.usage.messages.push(Message::Error(text)),
+            Rejection::UnreadableFile(file, effect) => {
                 self.usage.unreadable_files.push(file);
-                self.has_error |= declaration.optional || effect == IfUnreadable::ShowHelp;
+                if flag.optional || effect == IfUnreadable::ShowHelp {
+                    self.has_error = true;
+                }
             }
-            Err(Rejection::ShowHelp) => self.has_error = true,
-            Err(Rejection::Message(message)) => {
+            Rejection::ShowHelp => self.has_error = true,
+            Rejection::Message(message) => {
                 self.usage.messages.push(message);
                 self.has_error = true;
             }
-            Err(Rejection::UnknownCurve) => self.usage.unknown_curve = true,
+            Rejection::UnknownCurve => self.usage.unknown_curve = true,
         }
     }
 
     /// Resolves `@LABEL` to a handle. Returns `None` if `word` isn't such a reference, or if that
     /// syntax is disabled (`self.keys` is `None`).
-    fn resolve(&mut self, flag: &Declaration, word: &str) -> Option<Result<Handle, String>> {
-        let (keys, name) = self.keys.zip(flag.key_name(word))?;
-        let explained = |reason| format!("{} {}: {reason}", flag.name, quoted(word));
-        Some(match keys(name.label) {
-            Ok(labeled) => name.select(flag.classes, &labeled).map_err(explained),
+    fn resolve(&mut self, flag: &Declaration, word: &str) -> Result<Option<Handle>, String> {
+        let Some(find_keys) = self.keys else { return Ok(None) };
+        let Some(name) = flag.key_name(word) else { return Ok(None) };
+
+        let explain = |reason| format!("{} {}: {reason}", flag.name, quoted(word));
+        let handle = match find_keys(name.label) {
+            Ok(keys) => name.select(flag.classes, &keys).map_err(explain)?,
             // The keys can't be searched, e.g. because nobody is logged in. Run the command with a
             // dummy handle, so that it fails the same way as with a numeric handle.
             Err(status) => {
-                self.arguments.hints.extend(status.detail.map(explained));
-                Ok(NO_KEY)
+                if let Some(detail) = status.detail {
+                    self.arguments.hints.push(explain(detail));
+                }
+                NO_KEY
             }
-        })
+        };
+        Ok(Some(handle))
     }
 
+    /// Explains why `word` is invalid, and mentions `@LABEL` where that is accepted.
     fn explain_rejection(&self, flag: &Declaration, word: &str, vendor: Vendor) -> String {
-        if flag.hint != ValueHint::Handle || self.keys.is_none() {
+        let accepts_label = flag.hint == ValueHint::Handle && self.keys.is_some();
+        if !accepts_label {
             return flag.explain_rejection(word, vendor);
         }
         format!(
@@ -227,105 +259,139 @@ impl Parser<'_> {
 
     /// Reports missing required flags and runs the command's checks.
     fn finish(mut self, command: &Command) -> Result<Arguments, Usage> {
-        let missing =
-            |flag: &&&dyn AnyFlag| self.arguments.value(flag.declaration().name).is_none();
-        let missing: Vec<_> = command.required.iter().filter(missing).collect();
-        if !self.help_requested && !self.saw_unknown {
-            let is_left_out = |name| !self.rejected.contains(&name);
-            let left_out = missing.iter().map(|flag| flag.declaration());
-            let left_out = left_out.filter(|flag| is_left_out(flag.name));
-            self.usage.reasons.extend(left_out.map(|flag| match flag.advice {
-                "" => format!("{} is missing", flag.name),
-                advice => advice.to_owned(),
-            }));
+        if !self.help_requested {
+            self.report_missing_flags(command);
         }
-        if !self.help_requested
-            && !self.has_error
-            && let Some(flag) = missing.first()
-        {
-            let declaration = flag.declaration();
-            let text = declaration.missing.to_owned();
-            if !text.is_empty() {
-                let plainly = declaration.missing_plainly;
-                let message = if plainly { Message::Plain(text) } else { Message::Error(text) };
+
+        self.arguments.shows_help = self.help_requested || self.is_invalid();
+        self.usage.messages_before_checks = self.usage.messages.len();
+        for check in command.checks {
+            if let Some(message) = check(&self.arguments) {
+                self.usage.messages.push(message);
+            }
+        }
+
+        if self.help_requested || self.is_invalid() {
+            return Err(self.into_usage());
+        }
+        Ok(self.arguments)
+    }
+
+    /// Whether any error has been found so far.
+    fn is_invalid(&self) -> bool {
+        self.has_error || self.usage.has_unresolved_name || !self.usage.messages.is_empty()
+    }
+
+    /// Reports the required flags that have no value. The real tool reports only the first one,
+    /// and only if there is no other error, while kmu explains each one that was omitted.
+    fn report_missing_flags(&mut self, command: &Command) {
+        for flag in command.required {
+            let flag = flag.declaration();
+            if self.arguments.value(flag.name).is_some() {
+                continue;
+            }
+
+            let may_have_been_typed = self.saw_unknown || self.rejected.contains(&flag.name);
+            if !may_have_been_typed {
+                self.usage.reasons.push(flag.explain_omission());
+            }
+
+            if !self.has_error
+                && let Some(message) = flag.missing_message()
+            {
                 self.usage.messages.push(message);
             }
             self.has_error = true;
         }
-        self.has_error |= self.usage.has_unresolved_name;
-        let Self { mut arguments, mut usage, help_requested, has_error, .. } = self;
-        arguments.shows_help = help_requested || has_error || !usage.messages.is_empty();
-        usage.messages_before_checks = usage.messages.len();
-        usage.messages.extend(command.checks.iter().filter_map(|check| check(&arguments)));
-        if help_requested || has_error || !usage.messages.is_empty() {
-            usage.help_requested = help_requested && !has_error && usage.messages.is_empty();
-            usage.reasons.append(&mut arguments.hints);
-            // A file marked `IfUnreadable::Continue` normally has its read error reported when the
-            // command runs. The command won't run now, so report those errors here.
-            usage.reasons.extend(arguments.unreadable.iter().map(|(_, file)| file.detail()));
-            return Err(usage);
+    }
+
+    /// Collects what to print instead of running the command.
+    fn into_usage(mut self) -> Usage {
+        self.usage.help_requested = self.help_requested && !self.is_invalid();
+        self.usage.reasons.append(&mut self.arguments.hints);
+        // A file marked `IfUnreadable::Continue` normally has its read error reported when the
+        // command runs. The command won't run now, so report those errors here.
+        for file in self.arguments.unreadable_files() {
+            self.usage.reasons.push(file.detail());
         }
-        Ok(arguments)
+        self.usage
     }
 }
 
-/// Explains why `word` wasn't recognized. If it's the first argument, it may be a value whose flag
-/// was omitted.
-fn unknown_word(command: &Command, word: &Word, words: &[Word], vendor: Vendor) -> String {
+/// Explains why `words[at]` wasn't recognized. If it's the first argument, it may be a value whose
+/// flag was omitted.
+fn unknown_word(command: &Command, words: &[Word], at: usize, vendor: Vendor) -> String {
     if command.takes_secret() {
-        return unknown_secret(command, word, words, vendor);
+        return unknown_secret(command, words, at, vendor);
     }
-    let is_first = words.first() == Some(word);
-    let mut required = command.required.iter().filter(|_| is_first && !word.starts_with(is_dash));
-    let meant = required.find_map(|flag| {
-        let named =
-            flag.declaration().named_values(vendor).into_iter().find(|it| it.has_name(word));
-        let value =
-            named.map(|it| it.value).or_else(|| flag.read(word).ok().map(|_| word.to_string()));
-        Some((flag.declaration().name, value?))
-    });
-    let hint = if let Some((flag, value)) = meant {
-        format!("; did you mean {flag} {value}?")
+
+    let word = &words[at];
+    let may_lack_flag = words.first() == Some(word) && !word.starts_with(is_dash);
+    let hint = if may_lack_flag && let Some(argument) = suggest_omitted_flag(command, word, vendor)
+    {
+        format!("; did you mean {argument}?")
     } else if word.contains('\t') {
         String::from("; separate arguments with spaces, not tabs")
-    } else if continues_user_list(command, word, words) {
+    } else if continues_user_list(command, words, at) {
         String::from("; remove the space, and separate user IDs with commas, as in -u 4,5")
     } else if word.starts_with(char::is_alphanumeric) {
         String::from("; quote values that contain spaces")
+    } else if let Some(flag) = suggest_flag(command, word, vendor) {
+        format!("; did you mean {flag}?")
     } else {
-        suggest_flag(command, word, vendor)
-            .map_or_else(String::new, |it| format!("; did you mean {it}?"))
+        String::new()
     };
     format!("{} has no flag {:?}{hint}", command.name(), word.as_str())
 }
 
-/// Whether `word`, which is one of `words`, directly follows a list of user IDs and looks like more
-/// of it.
-fn continues_user_list(command: &Command, word: &Word, words: &[Word]) -> bool {
-    let before = words.windows(3).find(|three| std::ptr::eq(&three[2], word));
-    let hint = before.and_then(|three| Some(command.flag(&three[0])?.declaration().hint));
-    matches!(hint, Some(ValueHint::UserId | ValueHint::OtherCryptoUser))
-        && read::users(word).is_ok()
+/// Finds the first required flag that could take `word`, and returns it with its value, such as
+/// `-i 2` for `p256`.
+fn suggest_omitted_flag(command: &Command, word: &str, vendor: Vendor) -> Option<String> {
+    for flag in command.required {
+        let name = flag.declaration().name;
+        let choices = flag.declaration().named_values(vendor);
+        if let Some(choice) = choices.iter().find(|choice| choice.has_name(word)) {
+            return Some(format!("{name} {}", choice.value));
+        }
+        if flag.read(word).is_ok() {
+            return Some(format!("{name} {word}"));
+        }
+    }
+    None
+}
+
+/// Whether `words[at]` directly follows a list of user IDs and looks like more of it.
+fn continues_user_list(command: &Command, words: &[Word], at: usize) -> bool {
+    let [.., flag_name, _list] = &words[..at] else { return false };
+    let Some(flag) = command.flag(flag_name) else { return false };
+    matches!(flag.declaration().hint, ValueHint::UserId | ValueHint::OtherCryptoUser)
+        && read::users(&words[at]).is_ok()
 }
 
 /// Returns the error for an unrecognized word in a command that takes a password. The word might be
 /// the password, so it's identified by position, as in "argument 3". It's quoted only if it's one
 /// of a flag's listed choices, such as `CU`.
-fn unknown_secret(command: &Command, word: &Word, words: &[Word], vendor: Vendor) -> String {
-    let flags = || command.flags.iter().map(|flag| flag.declaration());
-    let is_value =
-        flags().any(|flag| flag.choices.iter().any(|(value, _)| *value == word.as_str()));
-    let position = words.iter().position(|it| std::ptr::eq(it, word)).unwrap_or_default() + 1;
-    let what =
-        if is_value { format!("{:?}", word.as_str()) } else { format!("argument {position}") };
+fn unknown_secret(command: &Command, words: &[Word], at: usize, vendor: Vendor) -> String {
+    let word = words[at].as_str();
+    let mut choices = command.flags.iter().flat_map(|flag| flag.declaration().choices);
+    let is_choice = choices.any(|(value, _)| *value == word);
+    let subject = if is_choice { format!("{word:?}") } else { format!("argument {}", at + 1) };
+
     let name = command.name();
-    if let Some(meant) = suggest_flag(command, word, vendor).filter(|_| word.starts_with('-')) {
-        return format!("{name}: {what} is not a flag; did you mean {meant}?");
+    if word.starts_with('-')
+        && let Some(flag) = suggest_flag(command, word, vendor)
+    {
+        return format!("{name}: {subject} is not a flag; did you mean {flag}?");
     }
-    let expected = flags().filter(|flag| !flag.optional);
-    let expected: String =
-        expected.map(|flag| format!(" {} {}", flag.name, flag.placeholder)).collect();
-    format!("{name}: {what} is not a flag; usage: {name}{expected}")
+
+    let required_flags: String = command
+        .flags
+        .iter()
+        .map(|flag| flag.declaration())
+        .filter(|flag| !flag.optional)
+        .map(|flag| format!(" {} {}", flag.name, flag.placeholder))
+        .collect();
+    format!("{name}: {subject} is not a flag; usage: {name}{required_flags}")
 }
 
 /// Returns the flag that the user probably meant by `word`. The words in each flag's placeholder
@@ -333,8 +399,10 @@ fn unknown_secret(command: &Command, word: &Word, words: &[Word], vendor: Vendor
 fn suggest_flag(command: &Command, word: &str, vendor: Vendor) -> Option<&'static str> {
     let flags = command.flags_of(vendor).map(|flag| {
         let Declaration { name, placeholder, .. } = *flag.declaration();
-        let parts: Vec<_> = placeholder.split(|it: char| !it.is_alphabetic()).collect();
-        (name, parts.iter().map(|part| (*part).to_owned()).chain([parts.concat()]).collect())
+        let parts = placeholder.split(|character: char| !character.is_alphabetic());
+        let mut synonyms: Vec<_> = parts.map(str::to_owned).collect();
+        synonyms.push(synonyms.concat());
+        (name, synonyms)
     });
     suggest::nearest_with_synonyms(word, flags)
 }

@@ -80,13 +80,15 @@ pub fn boolean(word: &str) -> Result<bool, Rejection> {
 pub fn users(word: &str) -> Result<Vec<UserId>, Rejection> {
     let items = word.split(',').filter(|item| !item.is_empty());
     let users: Option<BTreeSet<UserId>> = items.map(digits).collect();
-    match users {
-        Some(users) if users.len() <= MAX_USERS_SHARED => Ok(users.into_iter().collect()),
-        Some(_) => Err(Rejection::error(format!(
-            "more than {MAX_USERS_SHARED} user ids are passed with -u."
-        ))),
-        None => Err(Rejection::error(format!("Invalid value for -u: {word}."))),
+    let Some(users) = users else {
+        return Err(Rejection::error(format!("Invalid value for -u: {word}.")));
+    };
+
+    if users.len() > MAX_USERS_SHARED {
+        let message = format!("more than {MAX_USERS_SHARED} user ids are passed with -u.");
+        return Err(Rejection::error(message));
     }
+    Ok(users.into_iter().collect())
 }
 
 /// Parses `-m_value`, which must be 0 to 8. A larger number is a usage error that shows the help.
@@ -102,7 +104,10 @@ pub fn minimum_servers(word: &str) -> Result<u8, Rejection> {
 
 fn at_most(maximum: u8, word: &str, flag: &str) -> Result<u8, Rejection> {
     let value: u64 = digits(word).ok_or(Rejection::error(format!("Invalid value for {flag}.")))?;
-    u8::try_from(value).ok().filter(|value| *value <= maximum).ok_or(Rejection::ShowHelp)
+    match u8::try_from(value) {
+        Ok(value) if value <= maximum => Ok(value),
+        _ => Err(Rejection::ShowHelp),
+    }
 }
 
 /// Parses `-timeout`, a 32-bit number of seconds.
@@ -155,15 +160,15 @@ fn read_file_or(word: &str, effect: IfUnreadable) -> Result<FileContent, Rejecti
 
 /// Reads a whole file of up to 64 MiB. An empty file is an error.
 pub fn read_file(path: &Path) -> Result<FileContent, UnreadableFile> {
-    let unreadable =
-        |empty, reason: String| UnreadableFile { path: path.to_owned(), empty, reason };
-    let content = own::open(path)
-        .and_then(|file| read_whole(file, MAX_FILE_LENGTH))
-        .map_err(|error| unreadable(false, error.to_string()))?;
-    if content.is_empty() {
-        return Err(unreadable(true, String::from("it is empty")));
+    let content = own::open(path).and_then(|file| read_whole(file, MAX_FILE_LENGTH));
+    let path = path.to_owned();
+    match content {
+        Ok(content) if content.is_empty() => {
+            Err(UnreadableFile { path, empty: true, reason: String::from("it is empty") })
+        }
+        Ok(content) => Ok(FileContent { path, content }),
+        Err(error) => Err(UnreadableFile { path, empty: false, reason: error.to_string() }),
     }
-    Ok(FileContent { path: path.to_owned(), content })
 }
 
 /// Reads a PEM key file, or returns the system's error message if it can't be opened.
@@ -171,18 +176,19 @@ pub fn read_file(path: &Path) -> Result<FileContent, UnreadableFile> {
 /// Returns empty text if the file opens but reading fails, as it does for a directory. Returns at
 /// most one byte more than `pem::MAX_LENGTH`.
 pub fn key_text(path: &Path) -> Result<Zeroizing<Vec<u8>>, String> {
-    let reason = |error: io::Error| {
-        // Strip the "(os error N)" suffix that Rust appends to the system's message.
-        let text = error.to_string();
-        text.split(" (os error").next().unwrap_or_default().to_owned()
-    };
-    let file = own::open(path).map_err(reason)?;
+    let file = own::open(path).map_err(|error| system_message(&error))?;
     let mut text = Zeroizing::new(Vec::with_capacity(pem::MAX_LENGTH + 1));
     // On a read error, return empty text, which callers report as a file without a key.
     if Utf8::new(file).take(pem::MAX_LENGTH as u64 + 1).read_to_end(&mut text).is_err() {
         text.clear();
     }
     Ok(text)
+}
+
+/// The system's message for `error`, without the "(os error N)" suffix that Rust appends.
+fn system_message(error: &io::Error) -> String {
+    let text = error.to_string();
+    text.split(" (os error").next().unwrap_or_default().to_owned()
 }
 
 /// Parses a number in C notation: decimal, hex with a `0x` prefix, or octal with a leading zero.
@@ -193,14 +199,18 @@ pub fn c_number(word: &str) -> Option<u64> {
         None if lower.len() > 1 && lower.starts_with('0') => (&lower[1..], 8),
         None => (lower.as_str(), 10),
     };
-    let number = digits.bytes().all(|byte| byte.is_ascii_alphanumeric());
-    number.then(|| u64::from_str_radix(digits, radix).ok()).flatten()
+
+    // `from_str_radix` would accept a sign.
+    if !digits.bytes().all(|byte| byte.is_ascii_alphanumeric()) {
+        return None;
+    }
+    u64::from_str_radix(digits, radix).ok()
 }
 
 /// Parses a decimal number, rejecting signs and whitespace.
 fn digits<T: std::str::FromStr>(word: &str) -> Option<T> {
-    let decimal = !word.is_empty() && word.bytes().all(|byte| byte.is_ascii_digit());
-    decimal.then(|| word.parse().ok()).flatten()
+    let is_decimal = !word.is_empty() && word.bytes().all(|byte| byte.is_ascii_digit());
+    if is_decimal { word.parse().ok() } else { None }
 }
 
 #[cfg(test)]

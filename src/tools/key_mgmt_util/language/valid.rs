@@ -23,14 +23,16 @@ impl Valid {
         match self {
             Self::Any => true,
             Self::Numbers(ranges) => {
-                word.parse().is_ok_and(|number| ranges.iter().any(|it| it.contains(&number)))
+                let Ok(number) = word.parse() else { return false };
+                ranges.iter().any(|range| range.contains(&number))
             }
             Self::Words(words) => words.contains(&word),
             Self::Choices(choices) => choices.iter().any(|(value, _)| *value == word),
             Self::Length(range) => range.contains(&word.len()),
-            Self::Attribute => word
-                .parse()
-                .is_ok_and(|it| it == ALL_ATTRIBUTES || Attribute::from_number(it).is_some()),
+            Self::Attribute => {
+                let Ok(number) = word.parse() else { return false };
+                number == ALL_ATTRIBUTES || Attribute::from_number(number).is_some()
+            }
         }
     }
 
@@ -42,22 +44,38 @@ impl Valid {
             Self::Any | Self::Attribute => Vec::new(),
             Self::Numbers(ranges) => ranges.iter().map(range).collect(),
             Self::Words(words) => words.iter().map(|word| (*word).to_owned()).collect(),
-            Self::Choices(choices) => choices.iter().map(|(it, _)| (*it).to_owned()).collect(),
+            Self::Choices(choices) => {
+                choices.iter().map(|(value, _)| (*value).to_owned()).collect()
+            }
             Self::Length(length) => vec![range(length)],
         };
-        match &items[..] {
-            _ if !template.is_empty() => {
-                items.iter().fold(template.to_owned(), |text, it| text.replacen("{}", it, 1))
-            }
-            [first, _, _, .., last] if is_consecutive(&items) => format!("{first} to {last}"),
-            [others @ .., last] if !others.is_empty() => format!("{} or {last}", others.join(", ")),
-            _ => items.concat(),
+        if template.is_empty() {
+            return list(&items);
         }
+
+        let mut text = template.to_owned();
+        for item in &items {
+            text = text.replacen("{}", item, 1);
+        }
+        text
+    }
+}
+
+/// Joins `items` as in `4, 5 or 10`, or as in `4 to 7` for four or more consecutive numbers.
+fn list(items: &[String]) -> String {
+    match items {
+        [] => String::new(),
+        [only] => only.clone(),
+        [first, .., last] if items.len() >= 4 && is_consecutive(items) => {
+            format!("{first} to {last}")
+        }
+        [others @ .., last] => format!("{} or {last}", others.join(", ")),
     }
 }
 
 fn range<T: PartialEq + std::fmt::Display>(range: &RangeInclusive<T>) -> String {
-    let (start, end) = (range.start(), range.end());
+    let start = range.start();
+    let end = range.end();
     if start == end { start.to_string() } else { format!("{start} to {end}") }
 }
 
