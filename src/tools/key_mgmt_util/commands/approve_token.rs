@@ -41,6 +41,7 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
             return Ok(ReturnCode::OPEN_FILE);
         }
     };
+
     let code = approve(context, &template)?;
     if !code.is_success() {
         let hints = template.hints.iter().map(|hint| format!("{}: {hint}", file.display()));
@@ -53,6 +54,7 @@ fn approve(context: &mut Context<'_>, template: &ApprovalTemplate) -> Result<Ret
     for (name, length) in &template.incompatible {
         context.warn("Field {} has incompatible value of size {}\n", &[name, length]);
     }
+
     let Approvals { tokens, approvals } = match Approvals::load(template) {
         Ok(loaded) => loaded,
         Err(error) => {
@@ -60,6 +62,7 @@ fn approve(context: &mut Context<'_>, template: &ApprovalTemplate) -> Result<Ret
             return Ok(ReturnCode::INVALID_INPUT);
         }
     };
+
     let status = context.begin().approve_tokens(&tokens, &approvals).status;
     context.end(&Reply::Returned("Cfm3ApproveToken", status))
 }

@@ -47,7 +47,11 @@ pub static COMMAND: Command = Command {
     column: 16,
     example: Example::new(&[
         LOGIN,
-        "createPublicKey -l rsa -e 65537 -m b2132427c291dd56179bc5af9ec29eaa1a3d85ce4fc7a10d36cd65bf6bd068e45d31e7045ef99fc08dfca34e8773a29f4aa3205ff1025750bbcf0b1c19f82dbf414e795dc806adf5a91bbf45f6a468f930012add04598fa03e5ba3f87081852ce50138c9ef48574fbe4e9508e3bb028513c73ff70cb804ae73ade368b3c0ad57",
+        "createPublicKey -l rsa -e 65537 -m \
+         b2132427c291dd56179bc5af9ec29eaa1a3d85ce4fc7a10d36cd65bf6bd068e4\
+         5d31e7045ef99fc08dfca34e8773a29f4aa3205ff1025750bbcf0b1c19f82dbf\
+         414e795dc806adf5a91bbf45f6a468f930012add04598fa03e5ba3f87081852c\
+         e50138c9ef48574fbe4e9508e3bb028513c73ff70cb804ae73ade368b3c0ad57",
     ]),
     ..Command::new(run)
 };

@@ -33,12 +33,18 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
 
 /// Parses a 32-bit number in C's notation, or else as hex without a prefix.
 fn read_code(word: &str) -> Result<ReturnCode, Rejection> {
-    let without_prefix = || u32::from_str_radix(word, 16).ok().filter(|_| !word.starts_with('+'));
-    let number = read::c_number(word).and_then(|number| u32::try_from(number).ok());
-    let number = number.or_else(without_prefix);
-    number
-        .map(ReturnCode)
-        .ok_or_else(|| Rejection::error("Response code (-r) is not a number of up to 32 bits."))
+    if let Some(number) = read::c_number(word)
+        && let Ok(code) = u32::try_from(number)
+    {
+        return Ok(ReturnCode(code));
+    }
+    // `from_str_radix` would accept a plus sign.
+    if !word.starts_with('+')
+        && let Ok(code) = u32::from_str_radix(word, 16)
+    {
+        return Ok(ReturnCode(code));
+    }
+    Err(Rejection::error("Response code (-r) is not a number of up to 32 bits."))
 }
 
 #[cfg(test)]

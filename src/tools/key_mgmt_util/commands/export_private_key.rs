@@ -30,7 +30,8 @@ pub static COMMAND: Command = Command {
 };
 
 fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, Usage> {
-    let (key, wrapping_key) = (arguments.required(&KEY)?, arguments.required(&EXPORT_KEY)?);
+    let key = arguments.required(&KEY)?;
+    let wrapping_key = arguments.required(&EXPORT_KEY)?;
     export(context, arguments, Class::Private, key, wrapping_key, to_pem)
 }
 

@@ -32,6 +32,7 @@ pub static COMMAND: Command = Command {
 fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, Usage> {
     let file = arguments.required(&FILE)?;
     let answer = context.begin().export_public_key(arguments.required(&KEY)?);
+
     let mut status = answer.status;
     if let Some(der) = answer.value
         && let Err((code, detail)) = write(&file, &der)
@@ -44,12 +45,13 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
 
 /// Writes the public key as PEM. Open errors and write errors have different return codes.
 fn write(file: &Path, der: &[u8]) -> Result<(), (ReturnCode, String)> {
-    let named = |error: std::io::Error| format!("{}: {error}", file.display());
+    let describe = |error: std::io::Error| format!("{}: {error}", file.display());
     let text = pem::write_public_key(der)
         .map_err(|error| (ReturnCode::WRITE_OUTPUT_FILE, error.to_string()))?;
-    let mut new = NewFile::open(file, Readers::Unrestricted)
-        .map_err(|error| (ReturnCode::INVALID_INPUT, named(error)))?;
-    new.write(text.as_bytes())
-        .and_then(|()| new.commit())
-        .map_err(|error| (ReturnCode::WRITE_OUTPUT_FILE, named(error)))
+
+    let output = NewFile::open(file, Readers::Unrestricted)
+        .map_err(|error| (ReturnCode::INVALID_INPUT, describe(error)))?;
+    output
+        .write_and_commit(text.as_bytes())
+        .map_err(|error| (ReturnCode::WRITE_OUTPUT_FILE, describe(error)))
 }

@@ -37,6 +37,8 @@ pub static COMMAND: Command = Command {
 };
 
 fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, Usage> {
-    let (key, wrapping_key) = (arguments.required(&KEY)?, arguments.required(&WRAPPING_KEY)?);
+    let key = arguments.required(&KEY)?;
+    let wrapping_key = arguments.required(&WRAPPING_KEY)?;
+    // The file holds the key's raw bytes, so `Some` serves as the encoder.
     export(context, arguments, Class::Secret, key, wrapping_key, Some)
 }

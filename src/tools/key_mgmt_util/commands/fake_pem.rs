@@ -1,5 +1,6 @@
 //! The `getCaviumPrivKey` and `IsValidKeyHandlefile` commands.
 
+use std::io;
 use std::path::Path;
 
 use super::import_export::KEY_FILE;
@@ -10,10 +11,10 @@ use crate::tools::key_mgmt_util::language::RSA_PAIR;
 use crate::tools::key_mgmt_util::reply::{FakePem, HandleFileVerdict};
 use kmu_cluster_setup::key_file::read_private_key;
 use kmu_hsm::attribute::{Attribute, AttributeValue};
-use kmu_hsm::crypto::curve;
+use kmu_hsm::crypto::curve::{self, Curve};
 use kmu_hsm::crypto::fake_pem::{self, Examined};
 use kmu_hsm::key::{Class, KeyType};
-use kmu_hsm::{AttributeDump, FindKey};
+use kmu_hsm::{Admitted, AttributeDump, FindKey};
 
 /// Accepts the handle in C notation: decimal, hexadecimal or octal.
 static KEY: Flag<Handle> = key_flags::KEY
@@ -67,58 +68,89 @@ pub static IS_VALID: Command = Command {
     ..Command::new(is_valid)
 };
 
+/// Why `getCaviumPrivKey` wrote no file, and the command's return code.
+struct Failure {
+    code: ReturnCode,
+    reason: FakePem,
+}
+
+impl Failure {
+    fn invalid_input(reason: FakePem) -> Self {
+        Self { code: ReturnCode::INVALID_INPUT, reason }
+    }
+
+    fn not_written(file: &Path, error: &io::Error) -> Self {
+        let reason = FakePem::NotOpened(format!("{}: {error}", file.display()));
+        Self { code: ReturnCode::OPEN_FILE, reason }
+    }
+}
+
 fn get(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, Usage> {
     let key = arguments.required(&KEY)?;
     let file = arguments.required(&OUTPUT)?;
-    let unwritten = |error: std::io::Error| {
-        (ReturnCode::OPEN_FILE, FakePem::NotOpened(format!("{}: {error}", file.display())))
-    };
+
+    if let Err(Failure { code, reason }) = write_fake_pem(context, key, &file) {
+        context.show(&Reply::FakePemWritten(reason));
+        return Ok(code);
+    }
+    context.show(&Reply::FakePemWritten(FakePem::Written(file)));
+    Ok(ReturnCode::SUCCESS)
+}
+
+fn write_fake_pem(context: &mut Context<'_>, key: Handle, file: &Path) -> Result<(), Failure> {
+    let not_written = |error| Failure::not_written(file, &error);
     // Like the real client, open the file before requesting the key.
-    let (code, outcome) = NewFile::open(&file, Readers::Unrestricted)
-        .map_err(unwritten)
-        .and_then(|new| Ok((new, fake(context, key)?)))
-        .and_then(|(mut new, text)| {
-            new.write(text.as_bytes()).and_then(|()| new.commit()).map_err(unwritten)
-        })
-        .map_or_else(|failed| failed, |()| (ReturnCode::SUCCESS, FakePem::Written(file.clone())));
-    context.show(&Reply::FakePemWritten(outcome));
-    Ok(code)
+    let output = NewFile::open(file, Readers::Unrestricted).map_err(not_written)?;
+    let text = build_fake_pem(&context.begin(), key)?;
+    output.write_and_commit(text.as_bytes()).map_err(not_written)
 }
 
 /// Builds a fake PEM file, which holds a private key's handle in place of its secret values.
-fn fake(context: &mut Context<'_>, key: Handle) -> Result<String, (ReturnCode, FakePem)> {
-    let request = context.begin();
-    let value = |attribute: Attribute| {
-        let answer = request.get_attribute(key, attribute.number());
-        match answer.value {
-            Some(AttributeDump::One(_, value)) => Ok(value),
-            _ => Err((answer.status.code, FakePem::NoAttribute)),
-        }
-    };
-    let key_type = value(Attribute::KeyType)?;
-    let class = value(Attribute::Class)?;
-    let is = |value: &AttributeValue, number: u8| *value == AttributeValue::Byte(number);
-    let (rsa, ec) = (is(&key_type, KeyType::Rsa.number()), is(&key_type, KeyType::Ec.number()));
-    if !is(&class, Class::Private.number()) || !(rsa || ec) {
-        return Err((ReturnCode::INVALID_INPUT, FakePem::WrongKey));
+fn build_fake_pem(hsm: &Admitted<'_>, key: Handle) -> Result<String, Failure> {
+    let key_type = read_attribute(hsm, key, Attribute::KeyType)?;
+    let class = read_attribute(hsm, key, Attribute::Class)?;
+    let is_private = class == AttributeValue::Byte(Class::Private.number());
+    let is_rsa = key_type == AttributeValue::Byte(KeyType::Rsa.number());
+    let is_ec = key_type == AttributeValue::Byte(KeyType::Ec.number());
+    let is_supported = is_private && (is_rsa || is_ec);
+    if !is_supported {
+        return Err(Failure::invalid_input(FakePem::WrongKey));
     }
-    let modulus = bytes(value(Attribute::Modulus)?);
-    let text = if rsa {
-        fake_pem::rsa(&modulus, &bytes(value(Attribute::PublicExponent)?), key.0)
+
+    let modulus_or_point = bytes(read_attribute(hsm, key, Attribute::Modulus)?);
+    let text = if is_rsa {
+        let exponent = bytes(read_attribute(hsm, key, Attribute::PublicExponent)?);
+        fake_pem::rsa(&modulus_or_point, &exponent, key.0)
     } else {
-        let AttributeValue::Number(nid) = value(Attribute::ModulusBits)? else {
-            return Err((ReturnCode::INVALID_INPUT, FakePem::NoAttribute));
-        };
-        match curve::by_nid(nid) {
-            // The real client also fails for binary curves, because it assumes a prime field.
-            Some(curve) if curve.is_binary() || curve.is_edwards() => {
-                return Err((ReturnCode::INVALID_INPUT, FakePem::UnsupportedCurve));
-            }
-            Some(curve) => fake_pem::ec(curve, &modulus, key.0),
-            None => return Err((ReturnCode::INVALID_INPUT, FakePem::NoAttribute)),
-        }
+        fake_pem::ec(supported_curve(hsm, key)?, &modulus_or_point, key.0)
     };
-    text.map_err(|_| (ReturnCode::INVALID_INPUT, FakePem::NoAttribute))
+    text.map_err(|_| Failure::invalid_input(FakePem::NoAttribute))
+}
+
+/// Reads an EC key's curve, whose OpenSSL NID the HSM reports as the size of the modulus.
+fn supported_curve(hsm: &Admitted<'_>, key: Handle) -> Result<&'static Curve, Failure> {
+    let AttributeValue::Number(nid) = read_attribute(hsm, key, Attribute::ModulusBits)? else {
+        return Err(Failure::invalid_input(FakePem::NoAttribute));
+    };
+    let curve = curve::by_nid(nid).ok_or(Failure::invalid_input(FakePem::NoAttribute))?;
+
+    // The real client also fails for binary curves, because it assumes a prime field.
+    if curve.is_binary() || curve.is_edwards() {
+        return Err(Failure::invalid_input(FakePem::UnsupportedCurve));
+    }
+    Ok(curve)
+}
+
+fn read_attribute(
+    hsm: &Admitted<'_>,
+    key: Handle,
+    attribute: Attribute,
+) -> Result<AttributeValue, Failure> {
+    let answer = hsm.get_attribute(key, attribute.number());
+    match answer.value {
+        Some(AttributeDump::One(_, value)) => Ok(value),
+        _ => Err(Failure { code: answer.status.code, reason: FakePem::NoAttribute }),
+    }
 }
 
 fn bytes(value: AttributeValue) -> Vec<u8> {
@@ -130,12 +162,13 @@ fn bytes(value: AttributeValue) -> Vec<u8> {
 
 fn is_valid(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, Usage> {
     let file = arguments.required(&FILE)?;
-    let (code, verdict) = verdict(context, &file);
+    let (code, verdict) = examine_file(context, &file);
     context.show(&Reply::HandleFileExamined(file, verdict));
     Ok(code)
 }
 
-fn verdict(context: &mut Context<'_>, file: &Path) -> (ReturnCode, HandleFileVerdict) {
+/// Determines whether `file` holds a real key or a handle, and whether that handle is valid.
+fn examine_file(context: &mut Context<'_>, file: &Path) -> (ReturnCode, HandleFileVerdict) {
     // A file that opens but can't be read yields empty text, so no key is found in it.
     let text = match read::key_text(file) {
         Ok(text) => text,
@@ -144,35 +177,45 @@ fn verdict(context: &mut Context<'_>, file: &Path) -> (ReturnCode, HandleFileVer
             return (ReturnCode::OPEN_FILE, HandleFileVerdict::NotOpened);
         }
     };
+
     match fake_pem::examine(&text) {
+        Ok(Examined::RealKey) => (ReturnCode::SUCCESS, HandleFileVerdict::RealKey),
+        Ok(Examined::Handle(handle)) => {
+            // The real client compares only the lower 32 bits of key handles.
+            let handle = handle as u32;
+            match find_private_key(&context.begin(), handle) {
+                Ok(()) => (ReturnCode::SUCCESS, HandleFileVerdict::Known(handle)),
+                // The real client also reports a failed search as an invalid handle.
+                Err(code) => (code, HandleFileVerdict::Unknown(handle)),
+            }
+        }
         Err(_) => {
+            // This parser can explain what the file contains instead.
             if let Err(reason) = read_private_key(file, &text) {
                 context.show(&Reply::Hints(vec![format!("{}: {reason}", file.display())]));
             }
             (ReturnCode::INVALID_INPUT, HandleFileVerdict::NotRead)
         }
-        Ok(Examined::RealKey) => (ReturnCode::SUCCESS, HandleFileVerdict::RealKey),
-        Ok(Examined::Handle(handle)) => {
-            // The real client compares only the lower 32 bits of key handles.
-            let handle = handle as u32;
-            let request = context.begin();
-            // Listing every private key is slow. The 32 bits may be the whole handle, so look that
-            // key up first. If it's a private key, limit the search below to keys with its modulus.
-            let exact = request.describe_key(Handle(handle.into())).value;
-            let answer = request.find_key(&FindKey {
-                class: Some(Class::Private.number().into()),
-                modulus: exact.filter(|key| key.class == Class::Private).map(|key| key.modulus),
-                ..FindKey::default()
-            });
-            let found = answer.value.unwrap_or_default();
-            if !answer.status.code.is_success() {
-                // The real client reports a failed search as an invalid handle.
-                (answer.status.code, HandleFileVerdict::Unknown(handle))
-            } else if found.iter().any(|key| key.0 as u32 == handle) {
-                (ReturnCode::SUCCESS, HandleFileVerdict::Known(handle))
-            } else {
-                (ReturnCode::INVALID_HANDLE, HandleFileVerdict::Unknown(handle))
-            }
-        }
     }
+}
+
+/// Checks that the user can see a private key whose handle has these lower 32 bits.
+fn find_private_key(hsm: &Admitted<'_>, lower_bits: u32) -> Result<(), ReturnCode> {
+    let mut search = FindKey { class: Some(Class::Private.number().into()), ..FindKey::default() };
+    // Listing every private key is slow. The 32 bits may be the whole handle, so look that key up
+    // first. If it's a private key, limit the search to keys with its modulus.
+    if let Some(key) = hsm.describe_key(Handle(lower_bits.into())).value
+        && key.class == Class::Private
+    {
+        search.modulus = Some(key.modulus);
+    }
+
+    let answer = hsm.find_key(&search);
+    if !answer.status.code.is_success() {
+        return Err(answer.status.code);
+    }
+
+    let handles = answer.value.unwrap_or_default();
+    let exists = handles.iter().any(|handle| handle.0 as u32 == lower_bits);
+    if exists { Ok(()) } else { Err(ReturnCode::INVALID_HANDLE) }
 }

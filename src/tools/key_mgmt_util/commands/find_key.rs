@@ -93,20 +93,18 @@ pub static COMMAND: Command = Command {
 };
 
 fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, Usage> {
-    let id = match (arguments.get(&ID), arguments.get(&ID_HEXADECIMAL)) {
-        (Some(_), Some(_)) => {
-            let (text, bytes) = (ID.declaration.name, ID_HEXADECIMAL.declaration.name);
-            return Err(Usage::with_reason(format!("{text} and {bytes} are mutually exclusive")));
+    let id = key_id(arguments)?;
+    let mut modulus = None;
+    if let Some(path) = arguments.get(&MODULUS) {
+        match read_modulus(&path) {
+            Ok(bytes) => modulus = Some(bytes),
+            Err(file) => {
+                context.show(&Reply::UnreadableFile(file));
+                return Ok(ReturnCode::OPEN_FILE);
+            }
         }
-        (text, bytes) => text.map(String::into_bytes).or(bytes),
-    };
-    let modulus = match arguments.get(&MODULUS).map(|file| read_modulus(&file)).transpose() {
-        Ok(modulus) => modulus,
-        Err(file) => {
-            context.show(&Reply::UnreadableFile(file));
-            return Ok(ReturnCode::OPEN_FILE);
-        }
-    };
+    }
+
     let answer = context.begin().find_key(&FindKey {
         class: arguments.get(&CLASS),
         key_type: arguments.get(&KEY_TYPE),
@@ -120,12 +118,29 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
     context.end(&Reply::KeysFound(answer))
 }
 
+/// Returns the ID to search for, from either `-id` or `-idx`.
+fn key_id(arguments: &Arguments) -> Result<Option<Vec<u8>>, Usage> {
+    if arguments.has(&ID) && arguments.has(&ID_HEXADECIMAL) {
+        return Err(Usage::with_reason(format!(
+            "{} and {} are mutually exclusive",
+            ID.declaration.name, ID_HEXADECIMAL.declaration.name
+        )));
+    }
+
+    match arguments.get(&ID) {
+        Some(text) => Ok(Some(text.into_bytes())),
+        None => Ok(arguments.get(&ID_HEXADECIMAL)),
+    }
+}
+
 /// Reads the modulus from a file of hexadecimal digits, which may be broken into lines. Removes
 /// leading zero bytes.
 fn read_modulus(path: &Path) -> Result<Vec<u8>, UnreadableFile> {
     let file = read::read_file(path)?;
     let text = String::from_utf8_lossy(&utf8(&file.content)).into_owned();
-    match read::hexadecimal(&text.split_ascii_whitespace().collect::<String>()) {
+    let digits: String = text.split_ascii_whitespace().collect();
+
+    match read::hexadecimal(&digits) {
         Ok(bytes) => Ok(bytes.into_iter().skip_while(|byte| *byte == 0).collect()),
         Err(_) => Err(UnreadableFile {
             path: path.to_owned(),

@@ -7,7 +7,7 @@ use crate::shell::journal::forgive;
 use crate::tools::key_mgmt_util::NAME;
 use crate::tools::key_mgmt_util::reply::{KeyCreated, PairAlgorithm, Polled, PolledKey};
 use kmu_cluster_setup::run::journal::Difference;
-use kmu_hsm::{Answer, KeyPair, Status};
+use kmu_hsm::{Answer, KeyPair, Reason, Status};
 
 /// Prints the reply for a new key pair, including any attestation result, then waits for the pair
 /// to replicate to `-min_srv` nodes. Returns the command's return code.
@@ -17,18 +17,22 @@ pub fn pair(
     algorithm: PairAlgorithm,
     answer: Answer<KeyPair>,
 ) -> ReturnCode {
-    let attested = arguments
-        .has(&ATTEST)
-        .then(|| context.session.begin_without_fault().attest_key_pair(&answer))
-        .flatten();
-    let (status, pair) = (answer.status.clone(), answer.value);
+    let attested = if arguments.has(&ATTEST) {
+        context.session.begin_without_fault().attest_key_pair(&answer)
+    } else {
+        None
+    };
+
+    let status = answer.status.clone();
+    let pair = answer.value;
     context.show(&Reply::KeyPairGenerated(answer, attested, algorithm));
     let Some(pair) = pair else { return status.code };
-    let again = Some(Reply::KeyPairHandles(pair));
-    let code = wait(context, arguments, &status, &Created::Pair(pair), again);
+
+    let code = wait(context, arguments, &status, &Created::Pair(pair));
     // The real client prints a failed attestation but doesn't treat it as an error. Return an error
     // code so that a `--strict` run fails.
-    if code.is_success() && attested == Some(false) { ReturnCode::ATTESTATION_CHECK } else { code }
+    let attestation_failed = attested == Some(false);
+    if code.is_success() && attestation_failed { ReturnCode::ATTESTATION_CHECK } else { code }
 }
 
 /// Prints the reply for a new key, then waits for the key to replicate to `-min_srv` nodes. Returns
@@ -43,76 +47,88 @@ pub fn key(
     answer: Answer<Handle>,
     reply: impl FnOnce(KeyCreated) -> Reply,
 ) -> ReturnCode {
-    let attested = arguments
-        .has(&ATTEST)
-        .then(|| context.session.begin_without_fault().attest_key(&answer))
-        .flatten();
-    let (mut status, handle) = (answer.status.clone(), answer.value);
+    let attested = if arguments.has(&ATTEST) {
+        context.session.begin_without_fault().attest_key(&answer)
+    } else {
+        None
+    };
+
+    let mut status = answer.status.clone();
+    let handle = answer.value;
     context.show(&reply(KeyCreated { origin, answer, attested }));
     let Some(handle) = handle else { return status.code };
-    // `-attest` can settle the result without waiting for other nodes. A failed attestation fails
-    // the command, and a successful one is enough for a key that the HSM generated.
-    let generated =
-        matches!(origin, KeyOrigin::GenerateSymmetric | KeyOrigin::GeneratePasswordBased);
-    match attested {
-        Some(true) if generated => status.code = ReturnCode::SUCCESS,
-        Some(false) => return ReturnCode::ATTESTATION_CHECK,
-        _ => {}
+
+    if let Some(passed) = attested {
+        if !passed {
+            return ReturnCode::ATTESTATION_CHECK;
+        }
+        if matches!(origin, KeyOrigin::GenerateSymmetric | KeyOrigin::GeneratePasswordBased) {
+            // Only an `INCOMPLETE` request waits for the other nodes.
+            status.code = ReturnCode::SUCCESS;
+        }
     }
-    // The real client prints a PBE key's handle only once.
-    let repeats = origin != KeyOrigin::GeneratePasswordBased;
-    let again = repeats.then_some(Reply::KeyHandle(origin, handle));
-    wait(context, arguments, &status, &Created::Key(handle), again)
+    wait(context, arguments, &status, &Created::Key(origin, handle))
 }
 
 /// The limit on polling, in seconds, when the clock is virtual. It's extended if the nodes need
 /// longer to synchronize. Once they have, further polling can't change the result.
 const LONGEST_VIRTUAL_WAIT: u64 = 3600;
 
+/// What a command has created.
 enum Created {
-    Key(Handle),
+    Key(KeyOrigin, Handle),
     Pair(KeyPair),
 }
 
 impl Created {
-    /// Returns the keys to poll while waiting for replication. A pair's private key comes first,
-    /// because the first key determines whether the wait succeeds.
-    fn keys_to_poll(&self) -> Vec<(PolledKey, Handle)> {
-        match self {
-            Self::Key(handle) => vec![(PolledKey::Only, *handle)],
-            Self::Pair(pair) => {
-                vec![(PolledKey::Private, pair.private), (PolledKey::Public, pair.public)]
-            }
+    /// Returns the keys to poll. A pair's private key comes first, because the first key
+    /// determines whether the wait succeeds. `node_count` is the number of nodes that have it.
+    fn keys_to_poll(&self, node_count: usize) -> Vec<PendingKey> {
+        match *self {
+            Self::Key(_, handle) => vec![PendingKey { role: PolledKey::Only, handle, node_count }],
+            Self::Pair(pair) => vec![
+                PendingKey { role: PolledKey::Private, handle: pair.private, node_count },
+                PendingKey { role: PolledKey::Public, handle: pair.public, node_count: 0 },
+            ],
+        }
+    }
+
+    fn repeat_handles(&self, context: &mut Context<'_>) {
+        match *self {
+            // The real client prints a PBE key's handle only once.
+            Self::Key(KeyOrigin::GeneratePasswordBased, _) => {}
+            Self::Key(origin, handle) => context.show(&Reply::KeyHandle(origin, handle)),
+            Self::Pair(pair) => context.show(&Reply::KeyPairHandles(pair)),
         }
     }
 }
 
-/// The polling timeout in seconds, or `None` to wait indefinitely.
-fn timeout(context: &Context<'_>, arguments: &Arguments) -> Option<u64> {
-    let wanted = arguments.get(&TIMEOUT).filter(|timeout| *timeout > 0).map(u64::from);
-    if !context.session.clock().is_virtual() {
-        return wanted;
-    }
-    let longest = (context.session.time_to_settle() / 1000 + 1).max(LONGEST_VIRTUAL_WAIT);
-    Some(wanted.map_or(longest, |wanted| wanted.min(longest)))
+/// A new key that is still replicating.
+struct PendingKey {
+    role: PolledKey,
+    handle: Handle,
+    /// The number of nodes known to have the key.
+    node_count: usize,
 }
+
+/// The session ended during a poll, which returned this code.
+struct SessionLost(ReturnCode);
 
 /// Waits for a new key or key pair to replicate to `-min_srv` nodes, and returns the command's
 /// return code. Doesn't wait unless `status`, the result of the creation, is `INCOMPLETE`.
 ///
 /// If too few nodes have the key (for a pair, the private key) after a timeout or Ctrl-C, deletes
-/// what was created and fails. After a successful wait, shows `again`, a reply that repeats the
-/// handles.
+/// what was created and fails. After a successful wait, repeats the handles.
 fn wait(
     context: &mut Context<'_>,
     arguments: &Arguments,
     status: &Status,
     created: &Created,
-    again: Option<Reply>,
 ) -> ReturnCode {
     let minimum_servers = arguments.get(&MINIMUM_SERVERS).unwrap_or(0);
-    let timeout = timeout(context, arguments);
     let wanted = usize::from(minimum_servers);
+    let timeout = effective_timeout(context, requested_timeout(arguments));
+
     if status.code.is_success() && status.successes() < wanted {
         context.show(&Reply::TooFewServers(status.successes()));
         note_too_few(context, wanted, status.successes());
@@ -120,62 +136,113 @@ fn wait(
     if status.code != ReturnCode::INCOMPLETE {
         return status.code;
     }
-    let polled = created.keys_to_poll();
-    // `counts[i]` is the number of nodes known to have the key `polled[i]`. `status` gives the
-    // initial count for a single key or a private key. A public key starts at 0.
-    let mut counts = vec![0; polled.len()];
-    counts[0] = status.successes();
-    let mut code = status.code;
+
+    let mut keys = created.keys_to_poll(status.successes());
+    let code = match poll_until_replicated(context, arguments, &mut keys, wanted, timeout) {
+        Ok(code) => code,
+        Err(SessionLost(code)) => return code,
+    };
+
+    let deciding_key = &keys[0];
+    if deciding_key.node_count < wanted {
+        context.show(&Reply::RollingBack(minimum_servers));
+        delete_keys(context, &keys);
+        return ReturnCode::INCOMPLETE;
+    }
+
+    // A pair's public key may still have reached fewer nodes than requested.
+    if let Some(key) = keys.iter().find(|key| key.node_count < wanted) {
+        note_too_few(context, wanted, key.node_count);
+    }
+    created.repeat_handles(context);
+    code
+}
+
+/// Polls once a second until each key is on `wanted` nodes, the timeout expires, or the user
+/// presses Ctrl-C. Returns the last poll's return code.
+fn poll_until_replicated(
+    context: &mut Context<'_>,
+    arguments: &Arguments,
+    keys: &mut [PendingKey],
+    wanted: usize,
+    timeout: Option<u64>,
+) -> Result<ReturnCode, SessionLost> {
+    let mut code = ReturnCode::INCOMPLETE;
     let mut second = 0;
     context.console.begin_wait();
-    while counts.iter().any(|count| *count < wanted)
-        && timeout.is_none_or(|timeout| second <= timeout)
-    {
+    while keys.iter().any(|key| key.node_count < wanted) {
+        if timeout.is_some_and(|timeout| second > timeout) {
+            if requested_timeout(arguments).is_none() {
+                // Tell `kmu run` that the real tool would have waited forever.
+                forgive(NAME, Difference::EndlessWait);
+            }
+            break;
+        }
+
         context.session.clock().sleep_a_second();
         if context.console.interrupted() {
             context.show(&Reply::WaitEnded);
             break;
         }
-        for (count, (key, handle)) in counts.iter_mut().zip(&polled) {
-            let status = context.begin_another(Operation::Find).find_single_key(*handle).status;
-            // Update the count only if the reply has per-node results to count.
-            if status.nodes.is_some() {
-                *count = status.successes();
-            }
-            code = status.code;
-            let lost = status.reason().filter(|reason| *reason == kmu_hsm::Reason::SessionLost);
-            context.show(&Reply::Polled(Polled { key: *key, second, status }));
-            if let Some(reason) = lost {
-                // The session is gone, so the new key can't be polled or deleted. Stop, and tell
-                // the user that it was left on the HSM.
-                context.show(&Reply::Hints(vec![format!("{reason}; the key was not deleted")]));
-                return code;
-            }
+
+        for key in keys.iter_mut() {
+            code = poll(context, key, second)?;
         }
         second += 1;
     }
-    let has_given_up = timeout.is_some_and(|timeout| second > timeout)
-        && counts.iter().any(|count| *count < wanted);
-    if has_given_up && arguments.get(&TIMEOUT).unwrap_or(0) == 0 {
-        forgive(NAME, Difference::EndlessWait);
+    Ok(code)
+}
+
+/// The value of `-timeout`, or `None` if it's omitted or 0, which means no limit.
+fn requested_timeout(arguments: &Arguments) -> Option<u64> {
+    arguments.get(&TIMEOUT).filter(|seconds| *seconds > 0).map(u64::from)
+}
+
+/// The polling timeout in seconds, or `None` to wait indefinitely. A wait on a virtual clock is
+/// always limited.
+fn effective_timeout(context: &Context<'_>, requested: Option<u64>) -> Option<u64> {
+    if !context.session.clock().is_virtual() {
+        return requested;
     }
-    if counts[0] < wanted {
-        context.show(&Reply::RollingBack(minimum_servers));
-        for (_, handle) in polled.iter().rev() {
-            let status = context.begin_another(Operation::Delete).delete_key(*handle).status;
-            context.show(&Reply::KeyDeleted(status));
-        }
-        return ReturnCode::INCOMPLETE;
+
+    let seconds_to_settle = context.session.time_to_settle() / 1000 + 1;
+    let limit = seconds_to_settle.max(LONGEST_VIRTUAL_WAIT);
+    match requested {
+        Some(seconds) => Some(seconds.min(limit)),
+        None => Some(limit),
     }
-    // For a key pair, the `-min_srv` check above covers only the private key. The public key may
-    // have reached fewer nodes than requested.
-    if let Some(count) = counts.iter().find(|count| **count < wanted) {
-        note_too_few(context, wanted, *count);
+}
+
+/// Looks for `key` on every node, updates its node count, and shows the result.
+fn poll(
+    context: &mut Context<'_>,
+    key: &mut PendingKey,
+    second: u64,
+) -> Result<ReturnCode, SessionLost> {
+    let status = context.begin_another(Operation::Find).find_single_key(key.handle).status;
+    // Update the count only if the reply has per-node results to count.
+    if status.nodes.is_some() {
+        key.node_count = status.successes();
     }
-    if let Some(again) = again {
-        context.show(&again);
+
+    let code = status.code;
+    let is_session_lost = status.reason() == Some(Reason::SessionLost);
+    context.show(&Reply::Polled(Polled { key: key.role, second, status }));
+
+    if is_session_lost {
+        // The new key can't be polled or deleted, so tell the user that it was left on the HSM.
+        let hint = format!("{}; the key was not deleted", Reason::SessionLost);
+        context.show(&Reply::Hints(vec![hint]));
+        return Err(SessionLost(code));
     }
-    code
+    Ok(code)
+}
+
+fn delete_keys(context: &mut Context<'_>, keys: &[PendingKey]) {
+    for key in keys.iter().rev() {
+        let status = context.begin_another(Operation::Delete).delete_key(key.handle).status;
+        context.show(&Reply::KeyDeleted(status));
+    }
 }
 
 /// Records that a key is on fewer than `-min_srv` nodes, so that `--strict` fails. The real

@@ -64,10 +64,13 @@ pub static COMMAND: Command = Command {
 /// Returns an error if the modulus size isn't allowed. `genDSAKeyPair` checks the size before it
 /// checks flag combinations such as `-timeout` without `-min_srv`; `genRSAKeyPair` does so after.
 fn modulus_is_allowed(arguments: &Arguments) -> Option<Message> {
+    if arguments.shows_help() {
+        return None;
+    }
+
     let bits = arguments.get(&MODULUS);
     let is_allowed = |fips_mode| bits.is_some_and(|bits| dsa_modulus_allowed(fips_mode, bits));
     new_key_flags::incorrect_modulus(arguments.fips_mode(), is_allowed)
-        .filter(|_| !arguments.shows_help())
 }
 
 fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, Usage> {

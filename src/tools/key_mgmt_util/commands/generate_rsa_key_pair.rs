@@ -81,15 +81,18 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
         context.show(&Reply::PartitionQueryFailed(Usage::default(), status));
         return Ok(code);
     }
+
     let is_allowed = |fips_mode| rsa_modulus_allowed(fips_mode, modulus_bits);
     if let Some(message) = new_key_flags::incorrect_modulus(context.session.fips_mode(), is_allowed)
     {
         return Err(Usage::with_message(message));
     }
+
     let mut options = new_key_flags::options(arguments)?;
     options.m_value = arguments.get(&M_VALUE).unwrap_or(1);
     let request =
         GenerateRsaKeyPair { modulus_bits, exponent: arguments.required(&EXPONENT)?, options };
+
     let answer = context.begin().generate_rsa_key_pair(&request);
     Ok(finish::pair(context, arguments, PairAlgorithm::Rsa, answer))
 }
@@ -107,6 +110,7 @@ fn read_exponent(word: &str) -> Result<u32, Rejection> {
     if let Some(other) = word.chars().find(|character| !character.is_ascii_digit()) {
         return reject(format!("char {other} is not a digit "));
     }
+
     match word.parse::<u64>() {
         Ok(value) if value <= MAX_EXPONENT => Ok(value as u32),
         Ok(_) => reject(format!("exponent value {word} is more than {MAX_EXPONENT}")),

@@ -53,11 +53,10 @@ pub static COMMAND: Command = Command {
 };
 
 fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, Usage> {
+    let key_type = arguments.required(&SYMMETRIC_KEY_TYPE)?;
     let state = context.session.fips_state();
     // The real client rejects RC4 in FIPS mode without calling the HSM.
-    if arguments.required(&SYMMETRIC_KEY_TYPE)? == u32::from(KeyType::Rc4.number())
-        && state != FipsState::Off
-    {
+    if key_type == u32::from(KeyType::Rc4.number()) && state != FipsState::Off {
         context.error(
             "\n RC4 is not allowed in FIPS mode\n\n Current FIPS mode: {}\n",
             &[&format_args!("{:08x}", state.number())],
@@ -65,8 +64,9 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
         context.show(&Reply::Advice(error_hints::fips_mode("FIPS mode forbids RC4")));
         return Ok(ReturnCode::POLICY_VIOLATION);
     }
+
     let request = GenerateSymmetricKey {
-        key_type: arguments.required(&SYMMETRIC_KEY_TYPE)?,
+        key_type,
         length: arguments.required(&SIZE)?,
         options: new_key_flags::options(arguments)?,
     };

@@ -52,17 +52,19 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
     let answer = context
         .begin()
         .get_attribute(arguments.required(&OBJECT)?, arguments.required(&ATTRIBUTE)?);
-    let mut status = answer.status;
-    let mut written = false;
+
     let attestations = match &answer.value {
         Some(dump) if arguments.has(&ATTEST_ONCE) => {
             context.session.begin_without_fault().attest_attributes(dump)
         }
         _ => Vec::new(),
     };
+    let mut status = answer.status;
     status.code = attested_code(status.code, &attestations);
+
     // Don't write the attributes if attestation failed.
-    let dump = answer.value.filter(|_| status.code.is_success());
+    let dump = if status.code.is_success() { answer.value } else { None };
+    let mut written = false;
     if let Some(dump) = &dump {
         match write_file(&file, &context.presenter.attribute_file(dump), Readers::Unrestricted) {
             Ok(()) => written = true,
@@ -72,6 +74,7 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
             }
         }
     }
+
     context.end(&Reply::AttributesRead(AttributesRead {
         status,
         dump,

@@ -57,10 +57,13 @@ pub static COMMAND: Command = Command {
 fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, Usage> {
     let file = arguments.required(&FILE)?;
     let answer = context.begin().get_certificate(arguments.required(&SUBJECT)?);
+
     let mut status = answer.status;
-    match answer.value.map(|certificate| pem::write("CERTIFICATE", &certificate)).transpose() {
-        Ok(text) => output_file::write(&mut status, &file, text, Readers::Unrestricted),
-        Err(error) => output_file::fail(&mut status, &file, &std::io::Error::other(error)),
+    if let Some(certificate) = answer.value {
+        match pem::write("CERTIFICATE", &certificate) {
+            Ok(text) => output_file::write(&mut status, &file, Some(text), Readers::Unrestricted),
+            Err(error) => output_file::fail(&mut status, &file, &std::io::Error::other(error)),
+        }
     }
     context.end(&Reply::CertificateRead(status, file))
 }

@@ -95,7 +95,8 @@ pub static WRAP_UNWRAP: Command = Command {
     // missing `-i` is printed before the error about a missing `-m`.
     required: &[&FILE, &KEY],
     syntax: &[
-        "Syntax: aesWrapUnwrap -h -f <file to wrap/unwrap> -w <wrapping/unwrapping key handle> -m <wrap/unwrap mode> ",
+        "Syntax: aesWrapUnwrap -h -f <file to wrap/unwrap> -w <wrapping/unwrapping key handle> \
+         -m <wrap/unwrap mode> ",
         "\t\t      [-i <wrapping IV>] [-out <file to write the wrapped/unwrapped data out>]",
     ],
     column: 13,
@@ -147,26 +148,31 @@ fn input(
 
 fn wrap_or_unwrap(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, Usage> {
     let file = input(arguments, &FILE, arguments.get(&MODE))?;
-    warn(context, arguments);
+    warn_of_default_iv(context, arguments);
+
     let direction = arguments.required(&MODE)?;
     let key = arguments.required(&KEY)?;
-    let name = match direction {
+    let default_output = match direction {
         HostWrap::Wrap => "wrapped_key",
         HostWrap::Unwrap => "unwrapped_key",
     };
-    let output = arguments.get(&OUTPUT).unwrap_or_else(|| PathBuf::from(name));
-    Ok(run(context, arguments, direction, key, &file, output, false))
+    let output = arguments.get(&OUTPUT).unwrap_or_else(|| PathBuf::from(default_output));
+
+    let wrapped = run(context, arguments, direction, key, &file, output);
+    context.end(&Reply::HostWrapped(wrapped))
 }
 
 fn unwrap_pkcs8(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, Usage> {
     let file = input(arguments, &WRAPPED_FILE, Some(HostWrap::Unwrap))?;
-    warn(context, arguments);
+    warn_of_default_iv(context, arguments);
     let key = arguments.required(&UNWRAPPING_KEY)?;
     let output = arguments.get(&UNWRAPPED_OUTPUT).unwrap_or_else(|| PathBuf::from("unwrapped_key"));
-    Ok(run(context, arguments, HostWrap::Unwrap, key, &file, output, true))
+
+    let unwrapped = run(context, arguments, HostWrap::Unwrap, key, &file, output);
+    context.end(&Reply::HostWrapped(HostWrapped { pkcs8: true, ..unwrapped }))
 }
 
-fn warn(context: &mut Context<'_>, arguments: &Arguments) {
+fn warn_of_default_iv(context: &mut Context<'_>, arguments: &Arguments) {
     if !arguments.has(&IV) {
         context.warn(
             "\n{i}Warning: IV (-i) is missing.\n\
@@ -176,6 +182,7 @@ fn warn(context: &mut Context<'_>, arguments: &Arguments) {
     }
 }
 
+/// Wraps or unwraps `input` with `key`, and writes the result to `file`.
 fn run(
     context: &mut Context<'_>,
     arguments: &Arguments,
@@ -183,15 +190,12 @@ fn run(
     key: Handle,
     input: &FileContent,
     file: PathBuf,
-    pkcs8: bool,
-) -> ReturnCode {
+) -> HostWrapped {
     let iv = arguments.get(&IV);
     let answer = context.begin().wrap_on_host(direction, key, iv.as_deref(), &input.content);
+
     let mut status = answer.status;
     let readers = if direction == HostWrap::Wrap { Readers::Unrestricted } else { Readers::Owner };
     output_file::write(&mut status, &file, answer.value.as_deref(), readers);
-    let code = status.code;
-    let result = answer.value;
-    context.show(&Reply::HostWrapped(HostWrapped { direction, pkcs8, status, result, file }));
-    code
+    HostWrapped { direction, pkcs8: false, status, result: answer.value, file }
 }

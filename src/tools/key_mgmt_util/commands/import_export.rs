@@ -1,5 +1,7 @@
 //! Flags and steps shared by the commands that import and export secret key material.
 
+use std::io;
+
 use zeroize::Zeroizing;
 
 use super::prelude::*;
@@ -57,8 +59,12 @@ pub fn host_key(
     arguments: &Arguments,
     flag: &Flag<FileContent>,
 ) -> Result<Option<Zeroizing<Vec<u8>>>, ReturnCode> {
+    let is_given = arguments.has(flag) || arguments.is_unreadable(flag);
+    if !is_given {
+        return Ok(None);
+    }
+
     match arguments.get(flag) {
-        None if !arguments.is_unreadable(flag) => Ok(None),
         Some(file) if matches!(file.content.len(), 16 | 24 | 32) => Ok(Some(file.content)),
         _ => {
             context.error("\nInvalid file. Should be an AES key\n", &[]);
@@ -81,6 +87,7 @@ pub fn import(
     let on_host = host_key.is_some();
     let (step, answer) =
         context.begin().import_key(&ImportKey { incoming, wrapping_key, host_key, options });
+
     let reply = |created| Reply::KeyImported(created, step, on_host);
     Ok(finish::key(context, arguments, origin, answer, reply))
 }
@@ -102,33 +109,45 @@ pub fn export(
         Ok(host_key) => host_key,
         Err(code) => return Ok(code),
     };
+
     // Check the key's class before exporting it. If the class can't be read, carry on: the export
     // will report the error.
     let mut request = context.begin();
-    let found = request.get_attribute(key, Attribute::Class.number()).value;
-    if let Some(AttributeDump::One(_, AttributeValue::Byte(number))) = found
+    let actual_class = request.get_attribute(key, Attribute::Class.number()).value;
+    if let Some(AttributeDump::One(_, AttributeValue::Byte(number))) = actual_class
         && number != class.number()
     {
         let wanted = if class == Class::Secret { "symmetric" } else { "private" };
         context.error("\n{i}{} is not a {} key\n", &[&key, &wanted]);
         return Ok(ReturnCode::INVALID_INPUT);
     }
+
     let on_host = host_key.is_some();
     let (step, answer) =
         request.export_key(key, wrapping_key, host_key.as_ref().map(|key| key.as_slice()));
-    let mut status = answer.status;
-    let (mut opened, mut written) = (false, false);
-    if let Some(content) = answer.value.and_then(encode) {
-        let result = NewFile::open(&file, Readers::Owner).and_then(|mut new| {
-            opened = true;
-            new.write(&content)?;
-            new.commit()
-        });
-        match result {
-            Ok(()) => written = true,
-            Err(error) => output_file::fail(&mut status, &file, &error),
-        }
+
+    let mut exported = Exported {
+        class,
+        step,
+        on_host,
+        status: answer.status,
+        file,
+        opened: false,
+        written: false,
+    };
+    if let Some(content) = answer.value.and_then(encode)
+        && let Err(error) = write_key(&mut exported, &content)
+    {
+        output_file::fail(&mut exported.status, &exported.file, &error);
     }
-    let exported = Exported { class, step, on_host, status, file, opened, written };
     context.end(&Reply::KeyExported(exported))
+}
+
+/// Writes the key file, and records in `exported` which steps succeeded.
+fn write_key(exported: &mut Exported, content: &[u8]) -> io::Result<()> {
+    let output = NewFile::open(&exported.file, Readers::Owner)?;
+    exported.opened = true;
+    output.write_and_commit(content)?;
+    exported.written = true;
+    Ok(())
 }

@@ -1,5 +1,7 @@
 //! The `importPrivateKey` command.
 
+use std::path::Path;
+
 use super::import_export::{HOST_KEY, host_key, import};
 use super::key_flags;
 use super::new_key_flags::{
@@ -7,10 +9,11 @@ use super::new_key_flags::{
 };
 use super::prelude::*;
 use crate::tools::key_mgmt_util::reply::UnreadableKey;
-use kmu_cluster_setup::key_file::read_private_key;
+use kmu_cluster_setup::key_file::{Unusable, read_private_key};
 use kmu_hsm::Incoming;
 use kmu_hsm::crypto::asymmetric::PrivateKey;
 use kmu_hsm::crypto::fake_pem::{self, Examined};
+use kmu_hsm::settings::Vendor;
 
 /// `-f`, the PEM file to import. The parser stores the path instead of reading the file, because
 /// `run` must check `-wk` first.
@@ -61,6 +64,7 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
         Ok(host_key) => host_key,
         Err(code) => return Ok(code),
     };
+
     let text = match read::key_text(&file) {
         Ok(text) => text,
         Err(reason) => {
@@ -72,9 +76,8 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
         context.show(&Reply::AlreadyImported(Handle(handle)));
         return Ok(ReturnCode::INVALID_USER_INPUT);
     }
-    let vendor = context.session.vendor();
-    let known = |key: PrivateKey| Ok(vendor.check_curve(&key.public).map(|()| key)?);
-    match read_private_key(&file, &text).and_then(known) {
+
+    match read_supported_key(&file, &text, context.session.vendor()) {
         Ok(key) => {
             context.show(&Reply::BerLength(key.der.len()));
             let incoming = Incoming::Private(key.der);
@@ -85,4 +88,11 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
             Ok(ReturnCode::INVALID_INPUT)
         }
     }
+}
+
+/// Parses a private key, and checks that `vendor` supports its curve, if it has one.
+fn read_supported_key(file: &Path, text: &[u8], vendor: Vendor) -> Result<PrivateKey, Unusable> {
+    let key = read_private_key(file, text)?;
+    vendor.check_curve(&key.public)?;
+    Ok(key)
 }

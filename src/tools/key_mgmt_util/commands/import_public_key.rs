@@ -4,8 +4,9 @@ use super::finish;
 use super::new_key_flags::{self, ID, LABEL, MINIMUM_SERVERS, SESSION, TIMEOUT};
 use super::prelude::*;
 use crate::tools::key_mgmt_util::reply::UnreadableKey;
-use kmu_cluster_setup::key_file::read_public_key;
+use kmu_cluster_setup::key_file::{Unusable, read_public_key};
 use kmu_hsm::crypto::asymmetric::PublicKey;
+use kmu_hsm::settings::Vendor;
 
 static FILE: Flag<FileContent> = Flag::required(
     "-f",
@@ -44,9 +45,8 @@ pub static COMMAND: Command = Command {
 fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, Usage> {
     let file = arguments.required(&FILE)?;
     let options = new_key_flags::options(arguments)?;
-    let vendor = context.session.vendor();
-    let known = |key: PublicKey| Ok(vendor.check_curve(&key).map(|()| key)?);
-    match read_public_key(&file.path, &file.content).and_then(known) {
+
+    match read_supported_key(&file, context.session.vendor()) {
         Ok(key) => {
             let answer = context.begin().import_public_key(&key, &options);
             Ok(finish::key(context, arguments, KeyOrigin::ImportPublic, answer, Reply::KeyCreated))
@@ -57,4 +57,11 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
             Ok(ReturnCode::INVALID_INPUT)
         }
     }
+}
+
+/// Parses a public key, and checks that `vendor` supports its curve, if it has one.
+fn read_supported_key(file: &FileContent, vendor: Vendor) -> Result<PublicKey, Unusable> {
+    let key = read_public_key(&file.path, &file.content)?;
+    vendor.check_curve(&key)?;
+    Ok(key)
 }

@@ -67,6 +67,7 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
         // Single DES is equivalent to Triple DES with three identical keys.
         content = Zeroizing::new(content.repeat(3));
     }
+
     let incoming = Incoming::Symmetric(key_type, content);
     let wrapping_key = arguments.required(&IMPORT_KEY)?;
     match host_key(context, arguments, &HOST_KEY) {

@@ -64,30 +64,37 @@ pub static COMMAND: Command = Command {
 
 fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, Usage> {
     let user_type = arguments.required(&USER_TYPE)?;
-    let hidden = arguments.has(&HIDDEN);
-    if !hidden {
+    let asks_for_password = arguments.has(&HIDDEN);
+    if !asks_for_password {
+        // A missing password is reported before an invalid user type or a missing name.
         arguments.required(&PASSWORD)?;
     }
     let login_type = LoginType::from_word(&user_type)
         .ok_or_else(|| Usage::error("Invalid user type specified."))?;
     let name = arguments.required(&NAME)?;
-    let password = if hidden {
+
+    let password = if asks_for_password {
         match context.ask_password() {
             Ok(password) => password,
             Err(reason) => {
-                context.show(&match reason {
-                    NoAnswer::Cancelled => Reply::Cancelled,
-                    NoAnswer::NoTerminal => Reply::Rejected(NO_TERMINAL.to_owned()),
-                    NoAnswer::Unusable => Reply::Rejected(NO_PASSWORD.to_owned()),
-                });
+                context.show(&no_password_reply(reason));
                 return Ok(ReturnCode::INVALID_USER_INPUT);
             }
         }
     } else {
         arguments.required(&PASSWORD)?
     };
+
     // Match per-user faults against the user who is logging in.
     let request = RequestInfo { user: Some(&name), ..context.request };
     let status = context.session.begin(request).log_in(login_type, &name, &password).status;
     context.end(&Reply::LoginReturned("Cfm3LoginHSM", status))
+}
+
+fn no_password_reply(reason: NoAnswer) -> Reply {
+    match reason {
+        NoAnswer::Cancelled => Reply::Cancelled,
+        NoAnswer::NoTerminal => Reply::Rejected(NO_TERMINAL.to_owned()),
+        NoAnswer::Unusable => Reply::Rejected(NO_PASSWORD.to_owned()),
+    }
 }

@@ -119,26 +119,32 @@ pub static TIMEOUT: Flag<u32> = Flag::optional(
 pub const CHECKS: &[Check] = &[timeout_needs_minimum_servers, session_keys_are_not_shared];
 
 pub fn timeout_needs_minimum_servers(arguments: &Arguments) -> Option<Message> {
-    (arguments.has(&TIMEOUT) && !arguments.has(&MINIMUM_SERVERS))
-        .then(|| Message::Error("Minimum servers (-min_srv) option is missing".into()))
+    if arguments.has(&TIMEOUT) && !arguments.has(&MINIMUM_SERVERS) {
+        return Some(Message::Error("Minimum servers (-min_srv) option is missing".into()));
+    }
+    None
 }
 
 /// Rejects `-sess` with `-u`, because a session key can't be shared.
 pub fn session_keys_are_not_shared(arguments: &Arguments) -> Option<Message> {
-    (arguments.has(&SESSION) && arguments.has(&USERS))
-        .then(|| Message::Error("sharing session keys is not allowed".into()))
+    if arguments.has(&SESSION) && arguments.has(&USERS) {
+        return Some(Message::Error("sharing session keys is not allowed".into()));
+    }
+    None
 }
 
 /// Returns the "Incorrect Modulus Length" error if a key's modulus length isn't allowed.
 /// `is_allowed(true)` must return whether the length is allowed in FIPS mode, and
 /// `is_allowed(false)` whether it's allowed outside FIPS mode.
 pub fn incorrect_modulus(fips_mode: bool, is_allowed: impl Fn(bool) -> bool) -> Option<Message> {
-    let text = format!(
-        "Incorrect Modulus Length for {} mode",
-        if fips_mode { "FIPS" } else { "NON-FIPS" }
-    );
-    let message = if is_allowed(false) { Message::FipsRemark } else { Message::Remark };
-    (!is_allowed(fips_mode)).then(|| message(text))
+    if is_allowed(fips_mode) {
+        return None;
+    }
+
+    let mode = if fips_mode { "FIPS" } else { "NON-FIPS" };
+    let text = format!("Incorrect Modulus Length for {mode} mode");
+    let is_allowed_outside_fips = is_allowed(false);
+    Some(if is_allowed_outside_fips { Message::FipsRemark(text) } else { Message::Remark(text) })
 }
 
 /// Builds a new key's options from the shared flags.

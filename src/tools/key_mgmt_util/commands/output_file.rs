@@ -9,7 +9,9 @@ use kmu_hsm::return_code::ReturnCode;
 
 /// Writes `result`, if any, to `file`. A write error is recorded in `status`.
 pub fn write(status: &mut Status, file: &Path, result: Option<impl AsRef<[u8]>>, readers: Readers) {
-    if let Some(Err(error)) = result.map(|content| write_file(file, content.as_ref(), readers)) {
+    if let Some(content) = result
+        && let Err(error) = write_file(file, content.as_ref(), readers)
+    {
         fail(status, file, &error);
     }
 }

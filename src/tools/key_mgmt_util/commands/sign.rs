@@ -94,9 +94,8 @@ pub static SIGN: Command = Command {
     purpose: &["Signs a file with a private key."],
     flags: &[&SIGNED_MESSAGE, &PRIVATE_KEY, &SIGNATURE_MECHANISM, &OUTPUT],
     required: &[&SIGNED_MESSAGE, &PRIVATE_KEY, &SIGNATURE_MECHANISM, &OUTPUT],
-    syntax: &[
-        "Syntax: sign -h -f <msg file> -k <key handle> -m <signature mechanism> -out <signature file>",
-    ],
+    syntax: &["Syntax: sign -h -f <msg file> -k <key handle> -m <signature mechanism> \
+         -out <signature file>"],
     column: 12,
     example: Example::new(&[
         LOGIN,
@@ -137,30 +136,49 @@ fn run_sign(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCo
     if let Err(status) = read_key_type(context, key) {
         return context.end(&Reply::Signed(status, file));
     }
+
     let answer = context.begin().sign(key, mechanism, &message.content);
     let mut status = answer.status;
     report_if_unreachable(context, status.code);
     if status.code.is_success() && journal::is_kept() {
         note_differences(context, key);
     }
+
     output_file::write(&mut status, &file, answer.value, Readers::Unrestricted);
     context.end(&Reply::Signed(status, file))
 }
 
 /// Tells `kmu run` how the real tool's ECDSA signature would differ.
 fn note_differences(context: &mut Context<'_>, key: Handle) {
-    let Some(is_lacking) = lacks_curve(context, key) else { return };
-    forgive(NAME, if is_lacking { Difference::Curve } else { Difference::UnpaddedSignature });
+    match curve_support(context, key) {
+        CurveSupport::NotEc => {}
+        CurveSupport::Supported => forgive(NAME, Difference::UnpaddedSignature),
+        CurveSupport::Unsupported => forgive(NAME, Difference::Curve),
+    }
 }
 
-/// Whether the real tool lacks the key's curve, or `None` if it isn't an EC key.
-fn lacks_curve(context: &mut Context<'_>, key: Handle) -> Option<bool> {
+/// Whether the real tool can sign and verify on a key's curve.
+#[derive(PartialEq, Eq)]
+enum CurveSupport {
+    NotEc,
+    Supported,
+    Unsupported,
+}
+
+fn curve_support(context: &mut Context<'_>, handle: Handle) -> CurveSupport {
     /// The OpenSSL NIDs of prime256v1, secp256k1 and secp384r1.
     const AWS_CURVES: [u32; 3] = [415, 714, 715];
 
-    let key = context.session.begin_without_fault().describe_key(key).value;
-    let key = key.filter(|key| key.key_type == KeyType::Ec)?;
-    Some(context.session.vendor() == Vendor::Aws && !AWS_CURVES.contains(&key.modulus_bits))
+    let nid = match context.session.begin_without_fault().describe_key(handle).value {
+        // For an EC key, `modulus_bits` identifies the curve.
+        Some(key) if key.key_type == KeyType::Ec => key.modulus_bits,
+        _ => return CurveSupport::NotEc,
+    };
+    if context.session.vendor() == Vendor::Aws && !AWS_CURVES.contains(&nid) {
+        CurveSupport::Unsupported
+    } else {
+        CurveSupport::Supported
+    }
 }
 
 fn run_verify(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, Usage> {
@@ -168,16 +186,17 @@ fn run_verify(context: &mut Context<'_>, arguments: &Arguments) -> Result<Return
     let signature = arguments.required(&SIGNATURE)?;
     let mechanism = Mechanism::from_number(arguments.required(&VERIFY_MECHANISM)?);
     let key = arguments.required(&PUBLIC_KEY)?;
-    let answer = match read_key_type(context, key) {
-        Ok(()) => {
-            let answer =
-                context.begin().verify(key, mechanism, &message.content, &signature.content);
-            report_if_unreachable(context, answer.status.code);
-            answer
-        }
-        Err(status) => Answer { status, value: None },
-    };
-    if answer.value.is_some() && journal::is_kept() && lacks_curve(context, key) == Some(true) {
+    if let Err(status) = read_key_type(context, key) {
+        return context.end(&Reply::Verified(Answer { status, value: None }));
+    }
+
+    let answer = context.begin().verify(key, mechanism, &message.content, &signature.content);
+    report_if_unreachable(context, answer.status.code);
+
+    // Tell `kmu run` if the real tool couldn't have checked this signature.
+    let was_checked = answer.value.is_some();
+    if was_checked && journal::is_kept() && curve_support(context, key) == CurveSupport::Unsupported
+    {
         forgive(NAME, Difference::VerificationCurve);
     }
     context.end(&Reply::Verified(answer))

@@ -68,9 +68,8 @@ pub static GET: Command = Command {
     flags: &[&SERVICE, &KEY, &USER, &FILE, &RECREATE],
     required: &[&USER, &FILE],
     checks: &[service_is_known],
-    syntax: &[
-        "Syntax: getToken -n <ServiceNo> -k <Key> -u <user_name> -f <token_file_to_store> [-F flags]",
-    ],
+    syntax: &["Syntax: getToken -n <ServiceNo> -k <Key> -u <user_name> -f <token_file_to_store> \
+         [-F flags]"],
     gap: 1,
     column: 11,
     ending: Ending::TokenFlags,
@@ -126,8 +125,10 @@ fn key_service(number: u32) -> Option<Service> {
 /// Returns "Invalid service number" if `-n` is missing or isn't a service for keys. As in the real
 /// client, this check runs even if the line has other errors.
 fn service_is_known(arguments: &Arguments) -> Option<Message> {
-    let service = arguments.get(&SERVICE).and_then(key_service);
-    service.is_none().then(|| Message::Remark("Invalid service number".into()))
+    match arguments.get(&SERVICE).and_then(key_service) {
+        Some(_) => None,
+        None => Some(Message::Remark("Invalid service number".into())),
+    }
 }
 
 fn get(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, Usage> {
@@ -139,15 +140,17 @@ fn get(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
         recreate: arguments.has(&RECREATE),
     };
     let file = arguments.required(&FILE)?;
+
     // Like the real client, open the file before requesting the token.
-    let mut new = match NewFile::open(&file, Readers::Unrestricted) {
-        Ok(new) => new,
+    let output = match NewFile::open(&file, Readers::Unrestricted) {
+        Ok(output) => output,
         Err(error) => return Ok(file_not_opened(context, file, &error)),
     };
+
     let mut hsm = context.begin();
     let answer = hsm.get_token(&request);
     if let Some(issued) = &answer.value
-        && let Err(error) = new.write(&issued.record).and_then(|()| new.commit())
+        && let Err(error) = output.write_and_commit(&issued.record)
     {
         // Delete the token, because it can't be approved without its file. If the deletion fails
         // too, report just the write error.
@@ -165,19 +168,21 @@ fn file_not_opened(context: &mut Context<'_>, file: PathBuf, error: &io::Error) 
 
 fn delete(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, Usage> {
     let file = arguments.get(&TOKEN_FILE);
-    let which = match &file {
-        _ if arguments.has(&DELETE_ALL) => DeleteTokens::AllOfUser,
-        None => {
-            let (file, all) = (TOKEN_FILE.declaration.name, DELETE_ALL.declaration.name);
-            return Err(Usage::with_reason(format!("either {file} or {all} is required")));
+    let tokens = if arguments.has(&DELETE_ALL) {
+        DeleteTokens::AllOfUser
+    } else if let Some(file) = &file {
+        if !file.content.len().is_multiple_of(TOKEN_LENGTH) {
+            return Err(Usage::with_message(Message::Remark("Improper token passed".into())));
         }
-        Some(file) if !file.content.len().is_multiple_of(TOKEN_LENGTH) => {
-            let text = String::from("Improper token passed");
-            return Err(Usage::with_message(Message::Remark(text)));
-        }
-        Some(file) => DeleteTokens::These(&file.content),
+        DeleteTokens::These(&file.content)
+    } else {
+        return Err(Usage::with_reason(format!(
+            "either {} or {} is required",
+            TOKEN_FILE.declaration.name, DELETE_ALL.declaration.name
+        )));
     };
-    let status = context.begin().delete_tokens(which).status;
+
+    let status = context.begin().delete_tokens(tokens).status;
     context.end(&Reply::Returned("Cfm3DeleteToken", status))
 }
 

@@ -22,5 +22,6 @@ const AZURE: [(Group, &str); 13] = [
 
 /// The vendor's commands that kmu lists in its help but doesn't implement, with their groups.
 pub fn unsupported(vendor: Vendor) -> impl Iterator<Item = (Group, &'static str)> {
-    AZURE.into_iter().filter(move |_| vendor == Vendor::Azure)
+    let commands: &[_] = if vendor == Vendor::Azure { &AZURE } else { &[] };
+    commands.iter().copied()
 }

@@ -89,9 +89,12 @@ pub static COMMAND: Command = Command {
         "Syntax: unWrapKey -h -f <key file name> -w <wrapper key handle>",
         "                  [-sess] [-attest] [-m <mechanism>]",
         "                  [-min_srv <minimum number of servers>] [-timeout <number of seconds>]",
-        "                  [-t <hash type>] [-aad <additional authenticated data file>] [-tag_size <number of tag bytes>]",
-        "                  [-noheader] [-l <label>] [-id <key ID>] [-kc <key class>] [-kt <key type>]",
-        "                  [-i <wrapping IV>] [-iv_file <IV file>] [-nex] [-u <user-ids>] [-m_value <0..8>]",
+        "                  [-t <hash type>] [-aad <additional authenticated data file>] \
+         [-tag_size <number of tag bytes>]",
+        "                  [-noheader] [-l <label>] [-id <key ID>] [-kc <key class>] \
+         [-kt <key type>]",
+        "                  [-i <wrapping IV>] [-iv_file <IV file>] [-nex] [-u <user-ids>] \
+         [-m_value <0..8>]",
     ],
     column: 16,
     ending: Ending::EmptyLine,
@@ -108,20 +111,9 @@ pub static COMMAND: Command = Command {
 fn unwrap(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, Usage> {
     check_mechanism(context, arguments.has(&MECHANISM))?;
     let file = arguments.required(&FILE)?;
-    let bare = arguments.has(&NO_HEADER);
+    let has_header = !arguments.has(&NO_HEADER);
     let label = arguments.get(&LABEL);
-    let described = if bare {
-        if label.is_none() {
-            return Err(Usage::error("Key label (-l) is missing."));
-        }
-        let class = arguments.get(&CLASS);
-        let class = class.ok_or_else(|| Usage::error("Key class (-kc) is missing."))?;
-        let key_type = arguments.get(&KEY_TYPE);
-        let key_type = key_type.ok_or_else(|| Usage::error("Key type (-kt) is missing."))?;
-        Some(Described { class, key_type })
-    } else {
-        None
-    };
+    let described = if has_header { None } else { Some(describe_bare_key(arguments)?) };
     let iv = arguments.get(&IV_FILE).map(|file| file.content.to_vec());
     let request = UnwrapKey {
         wrapped: file.content.to_vec(),
@@ -132,15 +124,31 @@ fn unwrap(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode
         labelled: label.is_some(),
         options: new_key_flags::options_with_label(arguments, label.unwrap_or_default()),
     };
-    // Warn about flags that have no effect with the mechanism, but only with `-noheader`. Otherwise
-    // the file's header supplies the mechanism, which may differ from the one in `request`.
-    let ignored_flags = ignored_flags(arguments, request.how.mechanism).filter(|_| bare);
+
     let (step, mut answer) = context.begin().unwrap_key(&request);
-    if answer.status.code.is_success() {
-        answer.status.detail = answer.status.detail.or(ignored_flags);
+    if has_header {
+        return Ok(finish::key(context, arguments, KeyOrigin::Unwrap, answer, Reply::KeyCreated));
     }
-    Ok(finish::key(context, arguments, KeyOrigin::Unwrap, answer, |created| match bare {
-        true => Reply::BareKeyUnwrapped(created, step),
-        false => Reply::KeyCreated(created),
-    }))
+
+    // Warn about flags that have no effect with the mechanism. That's possible only without a
+    // header, whose mechanism may differ from the one in `request`.
+    if answer.status.code.is_success() && answer.status.detail.is_none() {
+        answer.status.detail = ignored_flags(arguments, request.how.mechanism);
+    }
+    let reply = |created| Reply::BareKeyUnwrapped(created, step);
+    Ok(finish::key(context, arguments, KeyOrigin::Unwrap, answer, reply))
+}
+
+/// Reads the flags that are required when there is no header to describe the key.
+fn describe_bare_key(arguments: &Arguments) -> Result<Described, Usage> {
+    if !arguments.has(&LABEL) {
+        return Err(Usage::error("Key label (-l) is missing."));
+    }
+    let Some(class) = arguments.get(&CLASS) else {
+        return Err(Usage::error("Key class (-kc) is missing."));
+    };
+    let Some(key_type) = arguments.get(&KEY_TYPE) else {
+        return Err(Usage::error("Key type (-kt) is missing."));
+    };
+    Ok(Described { class, key_type })
 }

@@ -7,6 +7,7 @@ use super::unwrap_key::FILE;
 use crate::tools::key_mgmt_util::language::{Message, WRAPPING_KEY};
 use crate::tools::key_mgmt_util::reply::KeyCreated;
 use kmu_hsm::crypto::wrap::Mechanism;
+use kmu_hsm::key::KeyType;
 use kmu_hsm::{KeyOptions, UnwrapWithSize};
 
 /// The IV length in bytes, whether it's passed with `-i` or prepended to the file.
@@ -124,38 +125,25 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
     let key_type = arguments.required(&KEY_TYPE)?;
     let unwrapping_key = arguments.required(&KEY)?;
     let mechanism = arguments.get(&MECHANISM).unwrap_or(Mechanism::NistAesWrapNoPad);
-    let size = if mechanism == Mechanism::AesKeyWrapPadPkcs5 {
-        if arguments.has(&SIZE) {
-            let message = "don't pass key size for CRYPTO_MECH_AES_KEY_WRAP_PKCS_PAD";
-            return Err(Usage::with_message(Message::NoNewline(message.into())));
-        }
-        None
-    } else {
-        Some(arguments.required(&SIZE)?)
-    };
+    let size = key_size(arguments, mechanism)?;
     let label = arguments.required(&LABEL)?;
-    let template = arguments.has(&TEMPLATE);
+
     let modulus_bits = arguments.get(&MODULUS_BITS);
-    if key_type == 0 && !template && modulus_bits.is_none() {
+    let needs_modulus = key_type == u32::from(KeyType::Rsa.number()) && !arguments.has(&TEMPLATE);
+    if needs_modulus && modulus_bits.is_none() {
         return Err(Usage::error(
             "Modulus size in bits (-m) is missing for RSA key type in no template case",
         ));
     }
     warn_of_defaults(context, arguments);
-    let (vector, wrapped) = match file.content.split_at_checked(IV_LENGTH) {
-        Some((vector, wrapped)) if template => (Some(vector.to_vec()), wrapped),
-        // With `-template`, the file starts with the IV. A file too short for an IV holds no key,
-        // so pass empty data to the HSM.
-        None if template => (None, &[][..]),
-        _ => (arguments.get(&IV), file.content.as_slice()),
-    };
-    // An all-zero IV means that the mechanism's default IV was used.
-    let vector = vector.filter(|vector| vector.iter().any(|byte| *byte != 0));
+
+    let (iv, wrapped) = iv_and_wrapped_key(arguments, &file.content);
     let answer = context.begin().unwrap_with_size(&UnwrapWithSize {
         wrapped: wrapped.to_vec(),
         unwrapping_key,
         mechanism,
-        vector,
+        // An all-zero IV means that the mechanism's default IV was used.
+        vector: iv.filter(|iv| iv.iter().any(|byte| *byte != 0)),
         key_type,
         size,
         modulus_bits,
@@ -169,6 +157,30 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
         answer,
         attested: None,
     }))
+}
+
+/// Reads `-s`, which is required unless the mechanism's padding encodes the key's size.
+fn key_size(arguments: &Arguments, mechanism: Mechanism) -> Result<Option<u32>, Usage> {
+    if mechanism != Mechanism::AesKeyWrapPadPkcs5 {
+        return Ok(Some(arguments.required(&SIZE)?));
+    }
+    if arguments.has(&SIZE) {
+        let message = "don't pass key size for CRYPTO_MECH_AES_KEY_WRAP_PKCS_PAD";
+        return Err(Usage::with_message(Message::NoNewline(message.into())));
+    }
+    Ok(None)
+}
+
+/// Returns the IV, if any, and the wrapped key. With `-template`, the file starts with the IV.
+fn iv_and_wrapped_key<'a>(arguments: &Arguments, content: &'a [u8]) -> (Option<Vec<u8>>, &'a [u8]) {
+    if !arguments.has(&TEMPLATE) {
+        return (arguments.get(&IV), content);
+    }
+    match content.split_at_checked(IV_LENGTH) {
+        Some((iv, wrapped)) => (Some(iv.to_vec()), wrapped),
+        // A file too short for an IV holds no key, so pass empty data to the HSM.
+        None => (None, &[]),
+    }
 }
 
 /// Prints the real client's warnings for each of `-i`, `-mech` and `-template` that was omitted. If
@@ -188,9 +200,11 @@ fn warn_of_defaults(context: &mut Context<'_>, arguments: &Arguments) {
             &[],
         );
     }
-    let warning = match arguments.has(&TEMPLATE) {
-        true => "\n{i}WARN IV is ignored for template case\n",
-        false => "\n{i}WARN template option is missing.\n{i}so unwrapping key without template.\n",
+
+    let warning = if arguments.has(&TEMPLATE) {
+        "\n{i}WARN IV is ignored for template case\n"
+    } else {
+        "\n{i}WARN template option is missing.\n{i}so unwrapping key without template.\n"
     };
     context.warn(warning, &[]);
 }

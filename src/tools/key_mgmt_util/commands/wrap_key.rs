@@ -142,9 +142,12 @@ pub static COMMAND: Command = Command {
     ],
     required: &[&WRAPPING_KEY, &KEY, &OUTPUT],
     syntax: &[
-        "Syntax: wrapKey -h -k <key to be wrapped> -w <wrapping key handle> -out <wrapped key file>",
-        "                [-m <mechanism>] [-t <hash type>] [-aad <additional authenticated data file>]",
-        "                [-noheader] [-i <wrapping IV>] [-iv_file <IV file>] [-tag_size <number of tag bytes>]",
+        "Syntax: wrapKey -h -k <key to be wrapped> -w <wrapping key handle> \
+         -out <wrapped key file>",
+        "                [-m <mechanism>] [-t <hash type>] \
+         [-aad <additional authenticated data file>]",
+        "                [-noheader] [-i <wrapping IV>] [-iv_file <IV file>] \
+         [-tag_size <number of tag bytes>]",
     ],
     column: 13,
     ending: Ending::EmptyLine,
@@ -185,18 +188,17 @@ pub fn check_mechanism(context: &Context<'_>, is_given: bool) -> Result<(), Usag
 /// Returns a warning if `-aad` or `-iv_file` was given but has no effect with `mechanism`. The real
 /// client ignores them silently.
 pub fn ignored_flags(arguments: &Arguments, mechanism: Mechanism) -> Option<String> {
-    let data = ADDITIONAL_DATA.declaration.name;
-    let iv = IV_OUTPUT.declaration.name;
+    let warning = |flag: &str| format!("{flag} has no effect with this mechanism");
     let authenticates = matches!(mechanism, Mechanism::AesGcm | Mechanism::CloudHsmAesGcm);
-    let warnings: Vec<_> = [
-        (arguments.has(&ADDITIONAL_DATA) && !authenticates).then_some(data),
-        (arguments.has(&IV_OUTPUT) && mechanism != Mechanism::AesGcm).then_some(iv),
-    ]
-    .into_iter()
-    .flatten()
-    .map(|flag| format!("{flag} has no effect with this mechanism"))
-    .collect();
-    (!warnings.is_empty()).then(|| warnings.join("; "))
+
+    let mut warnings = Vec::new();
+    if arguments.has(&ADDITIONAL_DATA) && !authenticates {
+        warnings.push(warning(ADDITIONAL_DATA.declaration.name));
+    }
+    if arguments.has(&IV_OUTPUT) && mechanism != Mechanism::AesGcm {
+        warnings.push(warning(IV_OUTPUT.declaration.name));
+    }
+    if warnings.is_empty() { None } else { Some(warnings.join("; ")) }
 }
 
 fn wrap(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, Usage> {
@@ -204,13 +206,16 @@ fn wrap(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, 
     let file = arguments.required(&OUTPUT)?;
     let header = !arguments.has(&NO_HEADER);
     let how = wrap_mechanism(arguments, None);
+
     let iv_file = arguments.get(&IV_OUTPUT);
-    if how.mechanism == Mechanism::AesGcm && !header && iv_file.is_none() {
+    let needs_iv_file = how.mechanism == Mechanism::AesGcm && !header;
+    if needs_iv_file && iv_file.is_none() {
         return Err(Usage::error("IV file (-iv_file) is missing for AES_GCM without header."));
     }
     if iv_file.as_ref().is_some_and(|iv| is_same_file(iv, &file)) {
         return Err(Usage::error("IV file (-iv_file) and wrapped key file (-out) are the same."));
     }
+
     let ignored_flags = ignored_flags(arguments, how.mechanism);
     let request = WrapKey {
         key: arguments.required(&KEY)?,
@@ -219,38 +224,52 @@ fn wrap(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, 
         header,
     };
     let answer = context.begin().wrap_key(&request);
+
     let mut status = answer.status;
     let mut length = 0;
     if let Some(wrapped) = &answer.value {
         length = wrapped.length;
-        let iv = wrapped.drawn_vector.as_deref().zip(iv_file.as_deref());
-        if let Err((file, error)) = write_wrapped(&file, &wrapped.file, iv) {
-            output_file::fail(&mut status, file, &error);
+        let mut outputs = vec![Output { path: &file, content: &wrapped.file }];
+        if let Some(iv) = &wrapped.drawn_vector
+            && let Some(path) = &iv_file
+        {
+            outputs.push(Output { path, content: iv });
+        }
+        if let Err((path, error)) = write_together(&outputs) {
+            output_file::fail(&mut status, path, &error);
         }
     }
-    if status.code.is_success() {
-        status.detail = status.detail.or(ignored_flags);
+
+    if status.code.is_success() && status.detail.is_none() {
+        status.detail = ignored_flags;
     }
     context.end(&Reply::KeyWrapped(status, file, length))
 }
 
-/// Writes the wrapped key and, if it has a separate file, the IV. Neither file is committed until
-/// both are written, because each is useless without the other. The error includes the path that
-/// failed.
-fn write_wrapped<'path>(
-    file: &'path Path,
-    wrapped: &[u8],
-    iv: Option<(&[u8], &'path Path)>,
-) -> Result<(), (&'path Path, io::Error)> {
+/// A file to write.
+struct Output<'a> {
+    path: &'a Path,
+    content: &'a [u8],
+}
+
+/// Writes every file before it commits any, because a wrapped key and its IV are useless without
+/// each other. The error includes the path that failed.
+fn write_together<'a>(outputs: &[Output<'a>]) -> Result<(), (&'a Path, io::Error)> {
     let mut files = Vec::new();
-    for (content, path) in [Some((wrapped, file)), iv].into_iter().flatten() {
-        let new = NewFile::open(path, Readers::Unrestricted).map_err(|error| (path, error))?;
-        files.push((new, content, path));
+    for output in outputs {
+        let file = NewFile::open(output.path, Readers::Unrestricted)
+            .map_err(|error| (output.path, error))?;
+        files.push((file, output));
     }
+
     // Write to streams last: unlike an uncommitted file, a stream can't be rolled back.
-    files.sort_by_key(|(new, ..)| matches!(new, NewFile::Stream(_)));
-    for (new, content, path) in &mut files {
-        new.write(content).map_err(|error| (*path, error))?;
+    files.sort_by_key(|(file, _)| matches!(file, NewFile::Stream(_)));
+    for (file, output) in &mut files {
+        file.write(output.content).map_err(|error| (output.path, error))?;
     }
-    files.into_iter().try_for_each(|(new, _, path)| new.commit().map_err(|error| (path, error)))
+
+    for (file, output) in files {
+        file.commit().map_err(|error| (output.path, error))?;
+    }
+    Ok(())
 }
