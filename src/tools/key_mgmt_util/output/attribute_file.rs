@@ -110,10 +110,11 @@ pub fn render(form: &AttributeFormat, dump: &AttributeDump) -> String {
             format!("{}\n{}\n", attribute.name(), standalone(form, value))
         }
         AttributeDump::All(all) => {
-            let lines = dumped(form, all).map(|(attribute, value)| {
-                format!("{}\n{}\n", attribute.name(), in_dump(form, value))
-            });
-            form.dump_prefix.to_owned() + &lines.collect::<String>()
+            let mut text = form.dump_prefix.to_owned();
+            for (attribute, value) in dumped(form, all) {
+                text += &format!("{}\n{}\n", attribute.name(), in_dump(form, value));
+            }
+            text
         }
     }
 }
@@ -123,17 +124,23 @@ pub fn size_and_count(
     form: &AttributeFormat,
     all: &[(Attribute, AttributeValue)],
 ) -> (usize, usize) {
-    dumped(form, all).fold((form.label_and_id_size, 0), |(size, count), (_, value)| {
+    let mut size = form.label_and_id_size;
+    let mut count = 0;
+    for (_, value) in dumped(form, all) {
         let length = match value {
             AttributeValue::Byte(_) => 1,
             AttributeValue::Number(_) => 4,
+            // Already counted in `label_and_id_size`.
             AttributeValue::Text(_) => 0,
             AttributeValue::Integer(bytes) | AttributeValue::Bytes(bytes) => bytes.len(),
         };
-        (size + HEADER + length, count + 1)
-    })
+        size += HEADER + length;
+        count += 1;
+    }
+    (size, count)
 }
 
+/// Selects the attributes that a full dump includes in this dialect, in file order.
 fn dumped<'a>(
     form: &AttributeFormat,
     all: &'a [(Attribute, AttributeValue)],

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use super::attribute_file::AttributeFormat;
 use super::files::unsupported_mechanism;
-use super::templates::{CallLabels, Style, Templates};
+use super::templates::{CallLabels, ImportLabels, Style, Templates};
 use kmu_hsm::crypto::signature::Verdict;
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::user::User;
@@ -21,17 +21,18 @@ pub const TEMPLATES: Templates = Templates {
     node: "{i}Node id {} and err state 0x{} : {}\n",
     highest_node_first: true,
     calls: CallLabels {
-        import_secret: [
-            "Cfm3WrapHostKey returned",
-            "Cfm3CreateUnwrapTemplate returned",
-            "Cfm3UnWrapKey returned",
-        ],
-        import_private: [
-            "Cfm3WrapHostKey returned",
-            "Cfm3CreateUnwrapTemplate returned",
-            "Cfm3UnWrapKey returned",
-        ],
-        export: ["Cfm3WrapKey returned", "Cfm3UnWrapHostKey returned"],
+        import_secret: ImportLabels {
+            wrap: "Cfm3WrapHostKey returned",
+            template: "Cfm3CreateUnwrapTemplate returned",
+            unwrap: "Cfm3UnWrapKey returned",
+        },
+        import_private: ImportLabels {
+            wrap: "Cfm3WrapHostKey returned",
+            template: "Cfm3CreateUnwrapTemplate returned",
+            unwrap: "Cfm3UnWrapKey returned",
+        },
+        export_wrap: "Cfm3WrapKey returned",
+        export_unwrap: "Cfm3UnWrapHostKey returned",
         wrap: "Cfm2WrapKey returned",
         unwrap: "Cfm3UnWrapKey returned",
         find_single_key: "Cfm3FindKey returned",
@@ -81,7 +82,8 @@ fn signed(s: Style, status: &Status, file: &Path) -> String {
 }
 
 fn verified(s: Style, answer: &Answer<Verdict>) -> String {
-    let (i, status) = (s.indent, &answer.status);
+    let i = s.indent;
+    let status = &answer.status;
     let result = s.returned("Cfm3Verify", status.code);
     match status.code {
         ReturnCode::SUCCESS => format!("\n{i}Signature verification successful\n") + &result,
@@ -94,8 +96,14 @@ fn verified(s: Style, answer: &Answer<Verdict>) -> String {
 }
 
 fn users(i: &str, users: &[User]) -> String {
-    let row = |(index, user): (usize, &User)| {
-        format!(
+    let mut text = format!("\n{i}Number Of Users found {}\n\n", users.len());
+    text += &format!(
+        "{i}{:<12}{:<12}{:<16}{:<20}{:<14}{:<24}{}\n",
+        "Index", "User ID", "User Type", "User Name", "MofnPubKey", "LoginFailureCnt", "2FA"
+    );
+
+    for (index, user) in users.iter().enumerate() {
+        text += &format!(
             "{i}{:<8}{:>10}      {:<16}{:<26}{:<17}{:<16}{}\n",
             index + 1,
             user.id,
@@ -104,12 +112,7 @@ fn users(i: &str, users: &[User]) -> String {
             if user.has_quorum_key { "YES" } else { "NO" },
             user.login_failures,
             if user.has_second_factor { "YES" } else { "NO" }
-        )
-    };
-    let heading = format!(
-        "{i}{:<12}{:<12}{:<16}{:<20}{:<14}{:<24}{}\n",
-        "Index", "User ID", "User Type", "User Name", "MofnPubKey", "LoginFailureCnt", "2FA"
-    );
-    let rows: String = users.iter().enumerate().map(row).collect();
-    format!("\n{i}Number Of Users found {}\n\n{heading}{rows}", users.len())
+        );
+    }
+    text
 }

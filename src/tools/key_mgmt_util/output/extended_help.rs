@@ -30,9 +30,12 @@ pub(super) fn wrapped(s: Style, command: &Command, width: usize) -> String {
         flags(s.vendor, command),
         example_heading(command)
     );
-    let file = command.example.file;
-    let file = file.map(|(name, lines)| format!("\nThe file `{name}`:\n{}", indented(lines)));
-    fit(&description, width) + &indented(command.example.lines) + &file.unwrap_or_default() + "\n"
+
+    let mut text = fit(&description, width) + &indented(command.example.lines);
+    if let Some((name, lines)) = command.example.file {
+        text += &format!("\nThe file `{name}`:\n{}", indented(lines));
+    }
+    text + "\n"
 }
 
 fn indented(lines: &[&str]) -> String {
@@ -57,31 +60,33 @@ fn other_names(command: &Command) -> String {
 
 /// The valid values and the default of each flag that takes a value.
 fn flags(vendor: Vendor, command: &Command) -> String {
-    let rows: String = command
-        .flags_of(vendor)
-        .filter(|flag| !flag.declaration().placeholder.is_empty())
-        .map(|flag| {
-            let declaration = flag.declaration();
-            let name = format!("{MARGIN}{} ", declaration.name);
-            let default = match declaration.default {
-                "" => String::new(),
-                default => format!(" [default: {default}]"),
-            };
-            format!("{name:<COLUMN$}{}{default}\n", declaration.takes())
-        })
-        .collect();
+    let mut rows = String::new();
+    for flag in command.flags_of(vendor) {
+        let flag = flag.declaration();
+        if flag.is_switch() {
+            continue;
+        }
+
+        let name = format!("{MARGIN}{} ", flag.name);
+        rows += &format!("{name:<COLUMN$}{}", flag.takes());
+        if !flag.default.is_empty() {
+            rows += &format!(" [default: {}]", flag.default);
+        }
+        rows.push('\n');
+    }
     if rows.is_empty() { rows } else { format!("\nValues:\n{rows}") }
 }
 
 fn example_heading(command: &Command) -> String {
     let Example { cluster, needs, .. } = &command.example;
-    let on = if cluster.is_empty() {
-        String::from("on a new cluster")
-    } else {
-        format!("on a new cluster with `{cluster}` in its cluster file")
-    };
-    let needs = if needs.is_empty() { String::new() } else { format!("; it needs {needs}") };
-    format!("\nExample, {on}{needs}:\n")
+    let mut heading = String::from("\nExample, on a new cluster");
+    if !cluster.is_empty() {
+        heading += &format!(" with `{cluster}` in its cluster file");
+    }
+    if !needs.is_empty() {
+        heading += &format!("; it needs {needs}");
+    }
+    heading + ":\n"
 }
 
 #[cfg(test)]

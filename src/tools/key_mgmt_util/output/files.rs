@@ -31,23 +31,35 @@ pub fn key_file_not_opened(file: &Path, reason: &str) -> String {
 
 /// Renders the result of `aesWrapUnwrap` or `aesUnwrapPkcs8Buffer`.
 pub fn host_wrapped(s: Style, wrapped: &HostWrapped) -> String {
-    let name = match wrapped.direction {
-        _ if wrapped.pkcs8 => "aesUnwrapPkcs8Buffer",
-        HostWrap::Wrap => "Cfm3WrapHostKey",
-        HostWrap::Unwrap => "Cfm3UnWrapHostKey",
+    let name = if wrapped.pkcs8 {
+        "aesUnwrapPkcs8Buffer"
+    } else if wrapped.direction == HostWrap::Wrap {
+        "Cfm3WrapHostKey"
+    } else {
+        "Cfm3UnWrapHostKey"
     };
     let result = s.returned(name, wrapped.status.code);
     let Some(bytes) = &wrapped.result else { return result };
-    let byte = |(index, byte): (usize, &u8)| {
-        format!("{}{byte:02X} ", if index % 8 == 0 { "\n" } else { "" })
-    };
-    let data: String = bytes.iter().enumerate().map(byte).collect();
-    let written = if wrapped.status.code.is_success() {
+
+    let data = hex_dump(bytes);
+    let file_message = if wrapped.status.code.is_success() {
         format!("\n\nresult written to file {} \n", wrapped.file.display())
     } else {
         String::from("\n\nFailed to write result into a file.\n")
     };
-    format!("{RESULT_DATA}{data}{written}{result}")
+    format!("{RESULT_DATA}{data}{file_message}{result}")
+}
+
+/// Formats `bytes` in rows of eight, with a newline before each row.
+fn hex_dump(bytes: &[u8]) -> String {
+    let mut text = String::new();
+    for row in bytes.chunks(8) {
+        text.push('\n');
+        for byte in row {
+            text += &format!("{byte:02X} ");
+        }
+    }
+    text
 }
 
 /// Renders the result of `getCaviumPrivKey`.
@@ -113,14 +125,39 @@ pub fn unreadable_public_key(i: &str, key: &UnreadableKey) -> String {
     }
 }
 
+/// Renders the result of `exportPubKey`.
+pub fn public_key_exported(s: Style, status: &Status, file: &Path) -> String {
+    let file = file.display();
+    let message = match status.code {
+        ReturnCode::SUCCESS => format!("\nPEM formatted public key is written to {file}\n"),
+        ReturnCode::WRITE_OUTPUT_FILE => String::from("unable to write key \n"),
+        _ => String::new(),
+    };
+    message + &s.returned("Cfm3ExportPubKey", status.code)
+}
+
+/// Renders the result of `extractMaskedObject`.
+pub fn masked_object_extracted(s: Style, status: &Status, file: &Path) -> String {
+    let i = s.indent;
+    let file = file.display();
+    let message = match status.code {
+        ReturnCode::SUCCESS => format!("\n{i}Object was masked and written to file \"{file}\" \n"),
+        ReturnCode::WRITE_OUTPUT_FILE => {
+            format!("\n{i}Failed to write masked object to a file. \n")
+        }
+        _ => String::new(),
+    };
+    message + &s.returned("Cfm3ExtractMaskedObject", status.code)
+}
+
 /// Renders the result of `getCert`.
 pub fn certificate_read(i: &str, status: &Status, file: &Path) -> String {
-    let got =
-        |code: ReturnCode| format!("\n{i}Cfm3GetCert() returned {} :{}\n", code.0, code.text());
+    let success = ReturnCode::SUCCESS;
+    let success_line = format!("\n{i}Cfm3GetCert() returned {} :{}\n", success.0, success.text());
     match status.code {
-        ReturnCode::SUCCESS => got(ReturnCode::SUCCESS),
+        ReturnCode::SUCCESS => success_line,
         ReturnCode::WRITE_OUTPUT_FILE => {
-            got(ReturnCode::SUCCESS) + &format!("\n{i}Error: Empty file: {}\n", file.display())
+            format!("{success_line}\n{i}Error: Empty file: {}\n", file.display())
         }
         // "erro" is the real client's typo.
         code => format!("\n{i}Cfm3GetCert() failed with erro code {} :{}\n", code.0, code.text()),

@@ -9,29 +9,25 @@ use crate::tools::key_mgmt_util::language::{Command, Ending, Group};
 pub fn render(s: Style, command: &Command) -> String {
     let i = s.indent;
     if command.syntax.is_empty() {
-        let (condition, purpose) = (command.condition, command.purpose.join(" "));
+        let condition = command.condition;
+        let purpose = command.purpose.join(" ");
         return format!(
             "\n{i}This command doesn't expect any arguments{condition}\n\
              \nDescription:\n{i}{purpose}\n"
         );
     }
-    let declarations = || command.flags_of(s.vendor).map(|flag| flag.declaration());
-    let (purpose, syntax) = (command.purpose.join("\n"), command.syntax.join("\n"));
-    let syntax = syntax + &"\n".repeat(command.gap);
-    // `command.syntax` omits vendor-specific flags. Split off its trailing blank lines so that
-    // those flags can be inserted before them.
-    let (syntax, end) = syntax.split_at(syntax.trim_end().len());
-    let vendor_flags: String = declarations()
-        .filter(|flag| flag.only_for.is_some() && flag.optional)
-        .map(|flag| format!("\n\t\t\t[{} {}]", flag.name, flag.placeholder))
-        .collect();
-    let syntax = [syntax, &vendor_flags, end].concat().replace('\t', i);
+
+    let purpose = command.purpose.join("\n");
+    let syntax = syntax_lines(s, command);
     let mut text = format!("\n\nDescription\n===========\n{purpose}\n\n{syntax}\n");
+
     // The real client prints trailing spaces here.
     let spaces = if command.group == Group::Quorum { "   " } else { "" };
     let help_flag = format!("Shows this text{spaces}");
     text += &format_flag(i, "Where: -h", &[help_flag], command.column);
-    for declaration in declarations() {
+
+    for flag in command.flags_of(s.vendor) {
+        let declaration = flag.declaration();
         let explanation = declaration.explanation();
         if explanation.is_empty() {
             continue;
@@ -42,18 +38,38 @@ pub fn render(s: Style, command: &Command) -> String {
     text + &ending(s, command)
 }
 
+/// Renders the command's syntax, and the blank lines that follow it.
+fn syntax_lines(s: Style, command: &Command) -> String {
+    let vendor_flags: String = command
+        .flags_of(s.vendor)
+        .map(|flag| flag.declaration())
+        .filter(|flag| flag.only_for.is_some() && flag.optional)
+        .map(|flag| format!("\n\t\t\t[{} {}]", flag.name, flag.placeholder))
+        .collect();
+
+    // `command.syntax` omits vendor-specific flags, so insert them before its trailing whitespace.
+    let mut text = command.syntax.join("\n");
+    text.insert_str(text.trim_end().len(), &vendor_flags);
+    text += &"\n".repeat(command.gap);
+    text.replace('\t', s.indent)
+}
+
 /// Formats a flag and its description for the help, aligning the description at `column`.
 ///
 /// Start a line with a tab to opt out of the alignment. The first line then begins two spaces after
-/// the flag, and a later line has its tabs replaced with the indent `i`.
+/// the flag, and a later line has its tabs replaced with `i`.
 fn format_flag(i: &str, flag: &str, explanation: &[String], column: usize) -> String {
-    let line = |line: &String| match line.chars().next() {
-        None => String::new(),
-        Some('\t') => line.replace('\t', i),
-        Some(_) => " ".repeat(column) + line,
-    };
-    let others = explanation.iter().skip(1).map(|other| String::from("\n") + &line(other));
-    let text = explanation.iter().take(1).cloned().chain(others).collect::<String>();
+    let mut text = explanation.first().cloned().unwrap_or_default();
+    for line in explanation.iter().skip(1) {
+        text.push('\n');
+        if line.starts_with('\t') {
+            text += &line.replace('\t', i);
+        } else if !line.is_empty() {
+            text += &" ".repeat(column);
+            text += line;
+        }
+    }
+
     // Leave at least one space after a flag that extends to `column`.
     let length = flag.trim_start_matches('\n').len();
     let spaces = " ".repeat(column.saturating_sub(length).max(1));

@@ -23,7 +23,7 @@ fn fips(state: FipsState) -> String {
 /// placeholders.
 pub fn hsm(i: &str, information: &HsmInformation) -> String {
     let row = |name: &str, value: &str| format!("{i}{name:<21}:{value}\n");
-    let number = |name: &str, value: u64| row(name, &value.to_string());
+    let number = |name: &str, value: u64| format!("{i}{name:<21}:{value}\n");
     let groups = [
         vec![
             row("Label", LABEL),
@@ -52,6 +52,8 @@ pub fn hsm(i: &str, information: &HsmInformation) -> String {
         vec![row("Build Number", BUILD)],
         vec![row("Firmware ID", FIRMWARE_ID)],
     ];
+
+    // A blank line follows each group, even the empty one.
     String::from("\n") + &groups.map(|rows| rows.concat() + "\n").concat()
 }
 
@@ -63,6 +65,7 @@ pub fn partition_heading(i: &str) -> String {
 /// Renders the `getPartitionInfo` listing, indented by `i`. Properties that kmu doesn't emulate get
 /// fixed values.
 pub fn partition(i: &str, information: &PartitionInformation) -> String {
+    let row = |name: &str, value: &str| format!("{i}{name:<28}:{value}\n");
     let number = |name: &str, value: u64| format!("{i}{name:<28}:{value:>5} \n");
     let numbers = [
         ("MaxUsers", information.max_users.into()),
@@ -83,16 +86,23 @@ pub fn partition(i: &str, information: &PartitionInformation) -> String {
         ("TwoKeyBackup", 0),
         ("Nvalue", 0),
     ];
-    let services =
-        OFFICER_SERVICES.map(|name| format!("{i}MValue[{name:>12}]        :{:>5} \n", 0));
-    format!("\n{i}{:<28}:PARTITION_1  \n{i}{:<28}:occupied  \n", "name", "status")
-        + &format!("{i}{:<28}:{}\n", "FIPS state", fips(information.fips_state))
-        + &numbers.map(|(name, value)| number(name, value)).concat()
-        + &services.concat()
-        + &number("Node ID", information.node.into())
-        + &format!("{i}{:<28}:kmu \n", "Group ID")
-        + &format!("{i}Export with user keys\n{i} (Other than KEK)           : Enabled \n")
-        + &format!("{i}{:<28}: Disabled \n", "MCO backup/restore")
-        + &format!("{i}{:<28}: Disabled \n", "Audit Log Status")
-        + &format!("{i}{:<28}: \n", "PCO fixed key fingerprint")
+
+    let mut text = String::from("\n");
+    text += &row("name", "PARTITION_1  ");
+    text += &row("status", "occupied  ");
+    text += &row("FIPS state", &fips(information.fips_state));
+    for (name, value) in numbers {
+        text += &number(name, value);
+    }
+    for service in OFFICER_SERVICES {
+        text += &format!("{i}MValue[{service:>12}]        :{:>5} \n", 0);
+    }
+    text += &number("Node ID", information.node.into());
+    text += &row("Group ID", "kmu ");
+    text += &format!("{i}Export with user keys\n");
+    text += &format!("{i} (Other than KEK)           : Enabled \n");
+    text += &row("MCO backup/restore", " Disabled ");
+    text += &row("Audit Log Status", " Disabled ");
+    text += &row("PCO fixed key fingerprint", " ");
+    text
 }

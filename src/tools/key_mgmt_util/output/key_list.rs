@@ -10,34 +10,43 @@ use kmu_hsm::names::Handle;
 /// in `v3::TEMPLATES`.
 const HANDLES_PER_CHUNK: usize = 1500;
 
+/// Yields the headings, the handles in chunks that are rendered on demand, and the result.
 pub fn parts(s: Style, answer: &Answer<Vec<Handle>>) -> impl Iterator<Item = String> {
-    let found = answer.value.as_deref();
-    let counted = found.map(|handles| s.fill(s.templates.key_count, &[&handles.len()]));
-    let handles = found.unwrap_or_default();
-    let heading =
-        (!handles.is_empty()).then(|| s.fill(s.templates.handles, &[&(handles.len() - 1)]));
-    let lines =
-        (0..handles.len()).step_by(HANDLES_PER_CHUNK).map(move |first| lines(s, handles, first));
-    let result = s.returned("Cfm3FindKey", answer.status.code);
-    let end = s.node_statuses(&answer.status) + &result;
-    counted.into_iter().chain(heading).chain(lines).chain([end])
+    let handles = answer.value.as_deref().unwrap_or_default();
+    let mut headings = Vec::new();
+    if answer.value.is_some() {
+        headings.push(s.fill(s.templates.key_count, &[&handles.len()]));
+    }
+    if !handles.is_empty() {
+        let last_index = handles.len() - 1;
+        headings.push(s.fill(s.templates.handles, &[&last_index]));
+    }
+
+    let chunk_starts = (0..handles.len()).step_by(HANDLES_PER_CHUNK);
+    let chunks = chunk_starts.map(move |first| lines(s, handles, first));
+    let result = s.node_statuses(&answer.status) + &s.returned("Cfm3FindKey", answer.status.code);
+    headings.into_iter().chain(chunks).chain([result])
 }
 
 /// Renders up to `HANDLES_PER_CHUNK` handles as a comma-separated list, starting at index `first`.
 fn lines(s: Style, handles: &[Handle], first: usize) -> String {
-    let Templates { handles_per_line: per_line, handles_indented: indented, .. } = *s.templates;
+    let Templates { handles_per_line, handles_indented, .. } = *s.templates;
     let mut text = String::new();
     for (index, handle) in handles.iter().enumerate().skip(first).take(HANDLES_PER_CHUNK) {
-        if index % per_line == 0 && indented {
+        let column = index % handles_per_line;
+        if column == 0 && handles_indented {
             text += s.indent;
         }
         // Writing to a String does not fail.
         let _ = write!(text, "{handle}");
-        text += match index + 1 {
-            next if next == handles.len() => "\n",
-            next if next % per_line == 0 => ", \n",
-            _ => ", ",
-        };
+
+        if index + 1 == handles.len() {
+            text += "\n";
+        } else if column + 1 == handles_per_line {
+            text += ", \n";
+        } else {
+            text += ", ";
+        }
     }
     text
 }

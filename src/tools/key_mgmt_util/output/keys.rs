@@ -8,6 +8,7 @@ use kmu_hsm::key::Class;
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::{Answer, ExportStep, ImportStep, KeyInfo, KeyPair, Status};
 
+/// Renders the result of generating a key pair.
 pub fn key_pair(
     s: Style,
     answer: &Answer<KeyPair>,
@@ -15,18 +16,23 @@ pub fn key_pair(
     algorithm: PairAlgorithm,
 ) -> String {
     let i = s.indent;
-    let lost = answer.status.code == ReturnCode::DAEMON_UNREACHABLE;
+    let is_unreachable = answer.status.code == ReturnCode::DAEMON_UNREACHABLE;
     let name = match algorithm {
         // The real client calls `Cfm3GetPartitionInfo` for the FIPS state before it generates an
         // RSA or DSA key. If the cluster is unreachable, that is the call that fails.
-        PairAlgorithm::Rsa | PairAlgorithm::Dsa if lost => "Cfm3GetPartitionInfo",
+        PairAlgorithm::Rsa | PairAlgorithm::Dsa if is_unreachable => "Cfm3GetPartitionInfo",
         PairAlgorithm::Dsa => "Cfm3GenerateKeyPair:",
         PairAlgorithm::Rsa | PairAlgorithm::Ecc => "Cfm3GenerateKeyPair",
     };
-    let result = s.returned(name, answer.status.code);
-    let handles = answer.value.map_or_else(String::new, |pair| key_pair_handles(i, pair));
-    let attestation = attestation.map_or_else(String::new, |passed| attested(i, passed));
-    result + &handles + &attestation + &s.node_statuses(&answer.status)
+
+    let mut text = s.returned(name, answer.status.code);
+    if let Some(pair) = answer.value {
+        text += &key_pair_handles(i, pair);
+    }
+    if let Some(passed) = attestation {
+        text += &attested(i, passed);
+    }
+    text + &s.node_statuses(&answer.status)
 }
 
 pub fn key_pair_handles(i: &str, pair: KeyPair) -> String {
@@ -38,19 +44,23 @@ pub fn key_pair_handles(i: &str, pair: KeyPair) -> String {
 
 /// Renders the result of `imSymKey` or `importPrivateKey`.
 pub fn key_imported(s: Style, created: &KeyCreated, reached: ImportStep, on_host: bool) -> String {
-    let calls = match created.origin {
-        KeyOrigin::ImportPrivate => s.templates.calls.import_private,
-        _ => s.templates.calls.import_secret,
+    let labels = match created.origin {
+        KeyOrigin::ImportPrivate => &s.templates.calls.import_private,
+        _ => &s.templates.calls.import_secret,
     };
-    let [wrap, template, unwrap] = calls;
-    let steps =
-        [(ImportStep::Wrap, wrap), (ImportStep::Template, template), (ImportStep::Unwrap, unwrap)];
-    // With `-wk`, the first step (wrapping) runs locally and has no result line. It prints just
-    // `AES_wrap_key failed` if it fails.
-    let (silent, shown) = steps.split_at(usize::from(on_host));
-    let host_failed = silent.iter().any(|(step, _)| *step == reached);
-    let host = if host_failed { "AES_wrap_key failed\n" } else { "" };
-    host.to_owned() + &import_steps(s, shown, created, reached) + &handle_and_rest(s, created)
+
+    // With `-wk`, wrapping runs on the host and has no result line, only a message if it fails.
+    if on_host && reached == ImportStep::Wrap {
+        return String::from("AES_wrap_key failed\n") + &handle_and_rest(s, created);
+    }
+
+    let mut steps = Vec::new();
+    if !on_host {
+        steps.push((ImportStep::Wrap, labels.wrap));
+    }
+    steps.push((ImportStep::Template, labels.template));
+    steps.push((ImportStep::Unwrap, labels.unwrap));
+    import_steps(s, &steps, created, reached) + &handle_and_rest(s, created)
 }
 
 /// Renders the result of `unWrapKey -noheader`.
@@ -69,66 +79,89 @@ fn import_steps(
     created: &KeyCreated,
     reached: ImportStep,
 ) -> String {
-    let line = |(step, words): &(ImportStep, &str)| {
-        let last = *step == reached;
-        s.result(words, if last { created.answer.status.code } else { ReturnCode::SUCCESS })
-    };
-    steps.iter().filter(|(step, _)| *step <= reached).map(line).collect()
+    let mut text = String::new();
+    for (step, label) in steps.iter().filter(|(step, _)| *step <= reached) {
+        let code = if *step == reached { created.answer.status.code } else { ReturnCode::SUCCESS };
+        text += &s.result(label, code);
+    }
+    text
 }
 
-/// Renders the result of `exSymKey` or `exportPrivateKey`.
+/// Renders the result of `exSymKey` or `exportPrivateKey`, which wrap the key in the HSM, unwrap
+/// the result to get the plaintext, and write it to a file.
 pub fn key_exported(s: Style, exported: &Exported) -> String {
-    let code =
-        |step| if step == exported.step { exported.status.code } else { ReturnCode::SUCCESS };
-    // To export a key, the HSM wraps it, and the result is unwrapped to get the plaintext. The file
-    // is written last, so a write error means that both of those steps succeeded.
-    let code = |step| match code(step) {
-        ReturnCode::WRITE_OUTPUT_FILE => ReturnCode::SUCCESS,
-        code => code,
-    };
-    let [wrap, unwrap] = s.templates.calls.export;
-    let mut text = s.result(wrap, code(ExportStep::Wrap));
+    let labels = &s.templates.calls;
+    let code = last_export_step_code(exported);
     if exported.step == ExportStep::Wrap {
-        return text;
+        return s.result(labels.export_wrap, code);
     }
-    let unwrapped = code(ExportStep::Unwrap);
+
+    let mut text = s.result(labels.export_wrap, ReturnCode::SUCCESS);
     if !exported.on_host {
-        text += &s.result(unwrap, unwrapped);
-    } else if !unwrapped.is_success() {
+        text += &s.result(labels.export_unwrap, code);
+    } else if !code.is_success() {
         text += "AES_unwrap_key failed\n";
     }
-    if !unwrapped.is_success() {
-        return text;
+
+    if code.is_success() {
+        text += &match exported.class {
+            Class::Private => private_key_file(exported),
+            _ => secret_key_file(s, exported),
+        };
     }
+    text
+}
+
+/// The return code of `exported.step`. The file is written after the last step, so a write error
+/// means that the step succeeded.
+pub fn last_export_step_code(exported: &Exported) -> ReturnCode {
+    match exported.status.code {
+        ReturnCode::WRITE_OUTPUT_FILE => ReturnCode::SUCCESS,
+        code => code,
+    }
+}
+
+/// Reports whether `exportPrivateKey` wrote its file.
+fn private_key_file(exported: &Exported) -> String {
     let file = exported.file.display();
-    text + &match (exported.class, exported.written) {
-        (Class::Private, true) => format!("\nPEM formatted private key is written to {file}\n"),
-        (Class::Private, false) if !exported.opened => String::from("failed to open file bio\n\n"),
+    let success = format!("\nPEM formatted private key is written to {file}\n");
+    if exported.written {
+        success
+    } else if exported.opened {
         // The real client prints the success message even after reporting the failure.
-        (Class::Private, false) => {
-            format!("failed to write to file\n\n\nPEM formatted private key is written to {file}\n")
-        }
-        (_, true) => s.fill(s.templates.secret_exported, &[&file]),
-        (_, false) => format!("\n\nCouldn't write to file {file}\n"),
+        format!("failed to write to file\n\n{success}")
+    } else {
+        String::from("failed to open file bio\n\n")
+    }
+}
+
+/// Reports whether `exSymKey` wrote its file.
+fn secret_key_file(s: Style, exported: &Exported) -> String {
+    let file = exported.file.display();
+    if exported.written {
+        s.fill(s.templates.secret_exported, &[&file])
+    } else {
+        format!("\n\nCouldn't write to file {file}\n")
     }
 }
 
 /// Renders the result of `wrapKey`.
 pub fn key_wrapped(s: Style, status: &Status, file: &Path, length: usize) -> String {
     let i = s.indent;
-    let written = match status.code {
+    let result = s.result(s.templates.calls.wrap, status.code);
+    let file_message = match status.code {
         ReturnCode::SUCCESS => s.fill(s.templates.wrapped, &[&file.display(), &length]),
         ReturnCode::WRITE_OUTPUT_FILE => {
             format!("\n{i}Failed to write Wrapped Key to a file.\n")
         }
-        _ => String::new(),
+        _ => return result,
     };
-    let wrapped =
-        if written.is_empty() { written } else { format!("\n{i}Key Wrapped.\n{written}") };
-    let result = s.result(s.templates.calls.wrap, status.code);
+
+    let wrapped = format!("\n{i}Key Wrapped.\n{file_message}");
     if s.templates.wrap_result_first { result + &wrapped } else { wrapped + &result }
 }
 
+/// Renders the result of a command that creates a key with a single API call.
 pub fn key_created(s: Style, created: &KeyCreated) -> String {
     let code = created.answer.status.code;
     match created.origin {
@@ -163,13 +196,19 @@ fn handle_when_complete(s: Style, created: &KeyCreated) -> String {
 }
 
 fn handle_line(s: Style, created: &KeyCreated) -> String {
-    created.answer.value.map_or_else(String::new, |key| s.new_handle(created.origin, key))
+    match created.answer.value {
+        Some(handle) => s.new_handle(created.origin, handle),
+        None => String::new(),
+    }
 }
 
 /// Renders the new key's handle, followed by the attestation result and the cluster status.
 fn handle_and_rest(s: Style, created: &KeyCreated) -> String {
-    let attestation = created.attested.map(|it| attested(s.indent, it)).unwrap_or_default();
-    handle_line(s, created) + &attestation + &s.node_statuses(&created.answer.status)
+    let mut text = handle_line(s, created);
+    if let Some(passed) = created.attested {
+        text += &attested(s.indent, passed);
+    }
+    text + &s.node_statuses(&created.answer.status)
 }
 
 pub fn attested(i: &str, passed: bool) -> String {
@@ -185,10 +224,12 @@ pub fn key_info(s: Style, info: &KeyInfo) -> String {
         text += &s.fill(s.templates.shared, &[&info.shared_with.len()]);
         text.extend(info.shared_with.iter().map(|user| format!("\n{i}{i} {user}")));
     }
+
     if info.m_value > 1 {
         text += &format!("\n{i} {} Users need to approve to use/manage this key", info.m_value);
     }
-    if usize::from(info.m_value) > info.shared_with.len() + 1 {
+    let users_with_owner = info.shared_with.len() + 1;
+    if usize::from(info.m_value) > users_with_owner {
         text += &format!("\n{i} This key is unusable as M > N. Better delete this.");
     }
     text + "\n"

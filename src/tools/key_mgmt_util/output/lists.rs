@@ -5,6 +5,7 @@ use crate::shell::output::wrap::fill;
 use crate::tools::key_mgmt_util::commands::{COMMANDS, unsupported};
 use crate::tools::key_mgmt_util::language::Group;
 use kmu_hsm::attribute::Attribute;
+use kmu_hsm::crypto::curve::Curve;
 use kmu_hsm::settings::Vendor;
 
 /// The command groups in the order that `help` lists them, each with the headings printed above it.
@@ -33,15 +34,16 @@ pub fn help_table(s: Style) -> String {
     );
     text += &row("exit", &["Exits this application"]);
     text += &row("help", &["Displays this information"]);
+
     for (group, headings) in GROUPS {
-        let commands: Vec<_> = COMMANDS.iter().filter(|command| command.group == group).collect();
         for heading in headings {
             text += &format!("\n\n{i}{heading}");
         }
-        for command in commands {
+        for command in COMMANDS.iter().filter(|command| command.group == group) {
             text += &row(command.name(), command.summary);
         }
-        for (_, name) in unsupported(s.vendor).filter(|(of, _)| *of == group) {
+        for (_, name) in unsupported(s.vendor).filter(|(command_group, _)| *command_group == group)
+        {
             text += &row(name, &[" (not supported by kmu)"]);
         }
     }
@@ -55,9 +57,11 @@ pub fn brief_help(vendor: Vendor, width: usize) -> String {
     for (group, headings) in GROUPS {
         let members = COMMANDS.iter().filter(|command| command.group == group);
         let names = members.map(|command| command.name()).collect::<Vec<_>>();
+        // The last heading is the most specific.
         let heading = headings.last().unwrap_or(&"").trim_end_matches(':');
         text += &line(&format!("  {heading}: {}", names.join(" ")), 4);
     }
+
     let missing = unsupported(vendor).count();
     if missing > 0 {
         text += &line(
@@ -77,15 +81,13 @@ fn row(name: &str, summary: &[&str]) -> String {
 
 /// The curves with their IDs, as `genECCKeyPair` prints them.
 pub fn curves(vendor: Vendor) -> String {
-    let row =
-        |curve: &kmu_hsm::crypto::curve::Curve| format!("\n      {:<25}- {}", curve.name, curve.id);
+    let row = |curve: &Curve| format!("\n      {:<25}- {}", curve.name, curve.id);
     let rows: String = vendor.curves().map(row).collect();
     format!("The following are the HSM supported ECC Curves\n{rows}\n")
 }
 
 pub fn curve_ids(vendor: Vendor) -> String {
-    let row =
-        |curve: &kmu_hsm::crypto::curve::Curve| format!("\n      {:<32}= {}", curve.name, curve.id);
+    let row = |curve: &Curve| format!("\n      {:<32}= {}", curve.name, curve.id);
     described("The following are HSM supported ECC CurveIds", vendor.curves().map(row))
 }
 

@@ -110,9 +110,15 @@ impl OutputFormat {
     /// Returns the `--brief-help` and `--program` options, if any, that a recording needs so that
     /// its replay uses this output format.
     pub fn recorded_options(self) -> impl Iterator<Item = String> {
-        let brief = self.is_brief.then(|| String::from("--brief-help"));
-        let program = if self.is_alibaba { ALIBABA_NAME } else { "key_mgmt_util" };
-        brief.into_iter().chain((!self.is_extended).then(|| format!("--program {program}")))
+        let mut options = Vec::new();
+        if self.is_brief {
+            options.push(String::from("--brief-help"));
+        }
+        if !self.is_extended {
+            let program = if self.is_alibaba { ALIBABA_NAME } else { super::NAME };
+            options.push(format!("--program {program}"));
+        }
+        options.into_iter()
     }
 
     /// Returns true if kmu's extensions are enabled: `@LABEL` in place of a key handle, and
@@ -154,7 +160,8 @@ impl OutputFormat {
 
     /// The startup output when the cluster is reachable.
     pub fn start(self, state: FipsState) -> String {
-        let (s, state) = (self.style(), format!("{:08x}", state.number()));
+        let s = self.style();
+        let state = format!("{:08x}", state.number());
         self.first_lines() + &s.fill(s.templates.started, &[&state])
     }
 
@@ -218,6 +225,7 @@ impl OutputFormat {
             }
             Notice::ShellRefused => String::from("shell lines are run with --allow-shell only."),
         };
+
         if format == Format::Json {
             json::failure(None, &reason)
         } else {
@@ -236,18 +244,20 @@ impl OutputFormat {
         if format == Format::Json {
             return json::failure(None, "Unknown commandline arguments.");
         }
+
         let i = self.indent.text();
-        self.start(state)
-            + &format!(
-                "\n{i}Error: Unknown commandline arguments. \n\
+        let message = format!(
+            "\n{i}Error: Unknown commandline arguments. \n\
              {i}{i}To run one command and end, type: \n\
              {i}{i}{i}\"Cfm3Util singlecmd <command>\" \n\
              {i}{i}where <command> is a command of the shell with its flags, \n\
              {i}{i}as the shell's own help shows it.\n\n\
              {i}{i}A command that only a user may run needs a login before it,\n\
              {i}{i}on the same line: \n\
-             {i}{i}{i}\"Cfm3Util singlecmd [loginHSM -u <CU> -s <username> -p <password>] <command>\" \n\n"
-            )
+             {i}{i}{i}\"Cfm3Util singlecmd \
+             [loginHSM -u <CU> -s <username> -p <password>] <command>\" \n\n"
+        );
+        self.start(state) + &message
     }
 
     /// The output of `-v`, which reports kmu's version as the utility, API and client versions.

@@ -4,7 +4,7 @@ use std::fmt::Display;
 
 use super::files::{
     INVALID_KEY_TYPE, certificate_read, fake_pem, handle_file, host_wrapped, key_file_not_opened,
-    unreadable_file, unreadable_public_key,
+    masked_object_extracted, public_key_exported, unreadable_file, unreadable_public_key,
 };
 use super::templates::Style;
 use super::{attribute_file, extended_help, help, information, key_list, keys, lists, tokens};
@@ -15,8 +15,8 @@ use crate::tools::key_mgmt_util::reply::{AttributesRead, Polled, PolledKey};
 use crate::tools::question::Question;
 use kmu_hsm::crypto;
 use kmu_hsm::return_code::ReturnCode;
-use kmu_hsm::user::UserType;
-use kmu_hsm::{AttributeDump, Status};
+use kmu_hsm::user::{User, UserType};
+use kmu_hsm::{Answer, AttributeDump};
 
 pub fn render(s: Style, reply: &Reply) -> String {
     let i = s.indent;
@@ -43,15 +43,8 @@ pub fn render(s: Style, reply: &Reply) -> String {
             s.returned(name, status.code) + &s.login_cluster(status)
         }
         Reply::LoginStatus(user_type) => login_status(i, *user_type),
-        Reply::LoginStatusFailed(status) => {
-            let code = status.code;
-            format!("\n{i}Cfm3GetLoginStatus Failure: 0x{:02x} : {}\n", code.0, code.text())
-        }
-        Reply::Users(answer) => {
-            let users = answer.value.as_ref();
-            let users = users.map_or_else(String::new, |users| (s.templates.users)(i, users));
-            users + &s.returned("Cfm3ListUsers", answer.status.code)
-        }
+        Reply::LoginStatusFailed(status) => call_failure(i, "Cfm3GetLoginStatus", status.code),
+        Reply::Users(answer) => users_listed(s, answer),
 
         Reply::KeyPairGenerated(answer, attestation, algorithm) => {
             keys::key_pair(s, answer, *attestation, *algorithm)
@@ -64,16 +57,7 @@ pub fn render(s: Style, reply: &Reply) -> String {
         Reply::BareKeyUnwrapped(created, step) => keys::bare_key_unwrapped(s, created, *step),
         Reply::BerLength(length) => format!("BER encoded key length is {length}\n"),
         Reply::KeyExported(exported) => keys::key_exported(s, exported),
-        Reply::PublicKeyExported(status, file) => {
-            let written = match status.code {
-                ReturnCode::SUCCESS => {
-                    format!("\nPEM formatted public key is written to {}\n", file.display())
-                }
-                ReturnCode::WRITE_OUTPUT_FILE => String::from("unable to write key \n"),
-                _ => String::new(),
-            };
-            written + &s.returned("Cfm3ExportPubKey", status.code)
-        }
+        Reply::PublicKeyExported(status, file) => public_key_exported(s, status, file),
         Reply::UnreadablePublicKey(key) => {
             unreadable_public_key(i, key)
                 + &s.returned("Cfm3CreatePublicKey", ReturnCode::INVALID_INPUT)
@@ -87,19 +71,7 @@ pub fn render(s: Style, reply: &Reply) -> String {
             _ => String::from("failed to read private key from file\n\n"),
         },
         Reply::KeyWrapped(status, file, length) => keys::key_wrapped(s, status, file, *length),
-        Reply::MaskedObjectExtracted(status, file) => {
-            let message = match status.code {
-                ReturnCode::SUCCESS => {
-                    let file = file.display();
-                    format!("\n{i}Object was masked and written to file \"{file}\" \n")
-                }
-                ReturnCode::WRITE_OUTPUT_FILE => {
-                    format!("\n{i}Failed to write masked object to a file. \n")
-                }
-                _ => String::new(),
-            };
-            message + &s.returned("Cfm3ExtractMaskedObject", status.code)
-        }
+        Reply::MaskedObjectExtracted(status, file) => masked_object_extracted(s, status, file),
         Reply::HostWrapped(wrapped) => host_wrapped(s, wrapped),
         Reply::FakePemWritten(outcome) => fake_pem(s, outcome),
         Reply::HandleFileExamined(file, verdict) => handle_file(i, file, *verdict),
@@ -122,17 +94,14 @@ pub fn render(s: Style, reply: &Reply) -> String {
         Reply::UnreadableFile(file) => unreadable_file(i, file),
         Reply::HsmInformation(answer) => match &answer.value {
             Some(listing) => information::hsm(i, listing),
-            None => {
-                let code = answer.status.code;
-                format!("\n{i}Cfm3GetHSMInfo2 Failure: 0x{:02x} : {}\n", code.0, code.text())
-            }
+            None => call_failure(i, "Cfm3GetHSMInfo2", answer.status.code),
         },
         Reply::PartitionInformation(answer) => {
-            information::partition_heading(i)
-                + &match &answer.value {
-                    Some(listing) => information::partition(i, listing),
-                    None => s.returned("Cfm3GetPartitionInfo", answer.status.code),
-                }
+            let body = match &answer.value {
+                Some(listing) => information::partition(i, listing),
+                None => s.returned("Cfm3GetPartitionInfo", answer.status.code),
+            };
+            information::partition_heading(i) + &body
         }
         Reply::CertificateRead(status, file) => certificate_read(i, status, file),
         Reply::KeysFound(answer) => key_list::parts(s, answer).collect(),
@@ -140,9 +109,11 @@ pub fn render(s: Style, reply: &Reply) -> String {
             s.result(s.templates.calls.find_single_key, status.code) + &s.node_statuses(status)
         }
         Reply::KeyInfo(answer) => {
-            let info = answer.value.as_ref();
-            let info = info.map_or_else(String::new, |info| keys::key_info(s, info));
-            s.returned("Cfm3GetKey", answer.status.code) + &info + "\n"
+            let mut text = s.returned("Cfm3GetKey", answer.status.code);
+            if let Some(info) = &answer.value {
+                text += &keys::key_info(s, info);
+            }
+            text + "\n"
         }
 
         Reply::AttributesRead(read) => attributes_read(s, read),
@@ -153,28 +124,27 @@ pub fn render(s: Style, reply: &Reply) -> String {
         Reply::AskPassword => format!("\n{i}Enter password: "),
         Reply::UnreadableInput => String::from("\nError reading the user input value\n"),
 
-        Reply::TokenIssued(answer) => {
-            let token = answer
-                .value
-                .as_ref()
-                .map_or_else(String::new, |issued| tokens::token(i, &issued.info));
-            s.returned("Cfm3GetToken", answer.status.code)
-                + &token
-                + &s.node_statuses(&answer.status)
-        }
+        Reply::TokenIssued(answer) => tokens::issued(s, answer),
         Reply::TokenFileNotWritten(file, _) => {
             format!("failed to open the file {}\n", file.display())
         }
-        Reply::TokensListed(answer) => {
-            let list = answer.value.as_ref().map_or_else(String::new, |list| tokens::list(i, list));
-            s.returned("Cfm3ListTokens", answer.status.code)
-                + &list
-                + &s.node_statuses(&answer.status)
-        }
+        Reply::TokensListed(answer) => tokens::listed(s, answer),
 
         Reply::ErrorText(code) => format!("\n{i}Error Code {:x} maps to {}\n", code.0, code.text()),
         Reply::AttributeList => lists::attributes(s.templates.attribute_file.listed()),
         Reply::CurveList => lists::curve_ids(s.vendor),
+    }
+}
+
+fn call_failure(i: &str, call: &str, code: ReturnCode) -> String {
+    format!("\n{i}{call} Failure: 0x{:02x} : {}\n", code.0, code.text())
+}
+
+fn users_listed(s: Style, answer: &Answer<Vec<User>>) -> String {
+    let result = s.returned("Cfm3ListUsers", answer.status.code);
+    match &answer.value {
+        Some(users) => (s.templates.users)(s.indent, users) + &result,
+        None => result,
     }
 }
 
@@ -191,7 +161,13 @@ fn login_status(i: &str, user_type: Option<UserType>) -> String {
 }
 
 fn usage_text(i: &str, usage: &Usage) -> String {
-    let message = |message: &Message| match message {
+    let warnings = usage.unreadable_files.iter().map(|file| unreadable_file(i, file));
+    let messages = usage.messages.iter().map(|message| usage_message(i, message));
+    warnings.chain(messages).collect()
+}
+
+fn usage_message(i: &str, message: &Message) -> String {
+    match message {
         Message::Error(text) => {
             format!("\n{i}Error: {}\n", text.replace('\n', &format!("\n\n{i}")))
         }
@@ -199,24 +175,23 @@ fn usage_text(i: &str, usage: &Usage) -> String {
         Message::Unindented(text) => format!("\nError: {text}\n"),
         Message::NoNewline(text) => format!("\n{i}Error: {text}"),
         Message::Remark(text) | Message::FipsRemark(text) => format!("{text}\n"),
-    };
-    let warnings: String =
-        usage.unreadable_files.iter().map(|file| unreadable_file(i, file)).collect();
-    warnings + &usage.messages.iter().map(message).collect::<String>()
+    }
 }
 
 /// Renders usage errors with a pointer to `-h` instead of the full help.
 pub fn brief_usage(s: Style, name: &str, usage: &Usage) -> String {
-    let help = match usage.unknown_curve {
-        true => usage_help(s, name, usage),
-        false => format!("\n{}Run {name} -h to see its flags.\n", s.indent),
+    let help = if usage.unknown_curve {
+        usage_help(s, name, usage)
+    } else {
+        format!("\n{}Run {name} -h to see its flags.\n", s.indent)
     };
     usage_text(s.indent, usage) + &help
 }
 
 fn usage_help(s: Style, name: &str, usage: &Usage) -> String {
     if usage.unknown_curve {
-        let (i, curves) = (s.indent, lists::curves(s.vendor));
+        let i = s.indent;
+        let curves = lists::curves(s.vendor);
         return format!("\n{i}Error: Invalid EC Curve ID.\n\n{curves}");
     }
     render_for_command(name, |command| help::render(s, command))
@@ -225,7 +200,7 @@ fn usage_help(s: Style, name: &str, usage: &Usage) -> String {
 /// Looks up the command called `name` and renders it with `text`. Returns an empty string if there
 /// is no such command.
 fn render_for_command(name: &str, text: impl FnOnce(&'static Command) -> String) -> String {
-    find(name).map_or_else(String::new, text)
+    find(name).map(text).unwrap_or_default()
 }
 
 fn too_few_servers(successes: usize) -> String {
@@ -243,40 +218,42 @@ fn polled_key(s: Style, polled: &Polled) -> String {
         PolledKey::Public => "public ",
     };
     let checking = format!("\n{i}Checking {which}key status ({} seconds)..\n", polled.second);
-    let Status { code, nodes, .. } = &polled.status;
-    checking
-        + &match nodes {
-            Some(_) => s.node_statuses(&polled.status),
-            None => format!(
-                "\n{i}Checking key status failed\n\n{i}Cfm3FindSingleKey returned : 0x{:02x} : {}\n",
-                code.0,
-                code.text()
-            ),
-        }
+    if polled.status.nodes.is_some() {
+        return checking + &s.node_statuses(&polled.status);
+    }
+
+    let code = polled.status.code;
+    format!(
+        "{checking}\n{i}Checking key status failed\n\n\
+         {i}Cfm3FindSingleKey returned : 0x{:02x} : {}\n",
+        code.0,
+        code.text()
+    )
 }
 
+/// Renders the result of `getAttribute`.
 fn attributes_read(s: Style, read: &AttributesRead) -> String {
     let i = s.indent;
-    let verifying = |index| match index {
-        0 => String::new(),
-        _ => format!("\n{i} Verifying attestation for value\n"),
-    };
-    let attested: String = (0..)
-        .zip(&read.attestations)
-        .map(|(index, passed)| verifying(index) + &keys::attested(i, *passed))
-        .collect();
-    let dumped = match &read.dump {
-        None => String::new(),
-        Some(_) if !read.written => String::from("Failed to open file\n "),
-        Some(AttributeDump::One(..)) => {
-            s.fill(s.templates.attributes_written, &[&read.file.display()])
+    let mut text = String::new();
+    for (index, passed) in read.attestations.iter().enumerate() {
+        // The first attestation covers the attributes' size, and has no heading.
+        if index > 0 {
+            text += &format!("\n{i} Verifying attestation for value\n");
         }
-        Some(AttributeDump::All(all)) => {
-            let form = &s.templates.attribute_file;
-            let (size, count) = attribute_file::size_and_count(form, all);
-            s.fill(s.templates.attribute_summary, &[&size, &count])
-                + &s.fill(s.templates.attributes_written, &[&read.file.display()])
+        text += &keys::attested(i, *passed);
+    }
+
+    match &read.dump {
+        Some(dump) if read.written => {
+            if let AttributeDump::All(attributes) = dump {
+                let format = &s.templates.attribute_file;
+                let (size, count) = attribute_file::size_and_count(format, attributes);
+                text += &s.fill(s.templates.attribute_summary, &[&size, &count]);
+            }
+            text += &s.fill(s.templates.attributes_written, &[&read.file.display()]);
         }
-    };
-    attested + &dumped + &s.returned("Cfm3GetAttribute", read.status.code)
+        Some(_) => text += "Failed to open file\n ",
+        None => {}
+    }
+    text + &s.returned("Cfm3GetAttribute", read.status.code)
 }

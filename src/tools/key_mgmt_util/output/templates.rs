@@ -78,19 +78,28 @@ pub struct Templates {
 /// The labels printed before the return codes of API calls, such as "Cfm2WrapKey5 returned".
 #[derive(Debug)]
 pub struct CallLabels {
-    /// The text before the return code for each step of `imSymKey`: wrapping the key, creating the
-    /// unwrap template, and unwrapping the key.
-    pub import_secret: [&'static str; 3],
+    /// The labels for the steps of `imSymKey`.
+    pub import_secret: ImportLabels,
     /// Like `import_secret`, but for `importPrivateKey`.
-    pub import_private: [&'static str; 3],
-    /// The text before the return code for the wrap and unwrap steps of `exSymKey` and
-    /// `exportPrivateKey`.
-    pub export: [&'static str; 2],
+    pub import_private: ImportLabels,
+    /// The label for the first step of `exSymKey` and `exportPrivateKey`.
+    pub export_wrap: &'static str,
+    /// The label for their second step.
+    pub export_unwrap: &'static str,
     pub wrap: &'static str,
     pub unwrap: &'static str,
     pub find_single_key: &'static str,
     /// The label printed when `deleteKey` fails because the handle doesn't exist.
     pub delete_unknown_key: &'static str,
+}
+
+/// The labels for the steps of an import: wrapping the key, creating the unwrap template, and
+/// unwrapping the key.
+#[derive(Debug)]
+pub struct ImportLabels {
+    pub wrap: &'static str,
+    pub template: &'static str,
+    pub unwrap: &'static str,
 }
 
 /// Everything that affects rendering: the dialect's templates, the indent and the vendor.
@@ -104,6 +113,7 @@ pub struct Style {
 }
 
 impl Style {
+    /// Replaces each `{i}` in `template` with the indent, and each `{}` with the next value.
     pub fn fill(self, template: &str, values: &[&dyn Display]) -> String {
         let mut values = values.iter();
         // Most values are short, so the text rarely has to grow.
@@ -140,25 +150,28 @@ impl Style {
 
     /// Renders the per-node status block. Empty if `status` has no node results.
     pub fn node_statuses(self, status: &Status) -> String {
-        self.block(status, self.templates.highest_node_first)
+        let Some(nodes) = &status.nodes else { return String::new() };
+        if self.templates.highest_node_first {
+            self.status_block(nodes.iter().rev())
+        } else {
+            self.status_block(nodes.iter())
+        }
     }
 
     /// Renders the per-node status lines for `loginHSM` and `logoutHSM`. These ignore
     /// `highest_node_first`.
     pub fn login_cluster(self, status: &Status) -> String {
-        self.block(status, false)
+        let Some(nodes) = &status.nodes else { return String::new() };
+        self.status_block(nodes.iter())
     }
 
-    fn block(self, status: &Status, highest_first: bool) -> String {
-        let Some(nodes) = &status.nodes else { return String::new() };
-        let line = |NodeStatus { node, code }: &NodeStatus| {
-            self.fill(self.templates.node, &[node, &format_args!("{:08x}", code.0), &code.text()])
-        };
-        let mut lines: Vec<_> = nodes.iter().map(line).collect();
-        if highest_first {
-            lines.reverse();
+    fn status_block<'a>(self, nodes: impl Iterator<Item = &'a NodeStatus>) -> String {
+        let mut text = self.fill(self.templates.cluster, &[]);
+        let template = self.templates.node;
+        for NodeStatus { node, code } in nodes {
+            text += &self.fill(template, &[node, &format_args!("{:08x}", code.0), &code.text()]);
         }
-        self.fill(self.templates.cluster, &[]) + &lines.concat()
+        text
     }
 
     /// Renders the line that reports a new key's handle.

@@ -1,16 +1,36 @@
 //! Renders quorum tokens for `getToken` and `listTokens`.
 
+use super::templates::Style;
 use crate::hexadecimal;
-use kmu_hsm::TokenInfo;
+use kmu_hsm::{Answer, IssuedToken, TokenInfo};
+
+/// Renders the result of `getToken`.
+pub fn issued(s: Style, answer: &Answer<IssuedToken>) -> String {
+    let mut text = s.returned("Cfm3GetToken", answer.status.code);
+    if let Some(issued) = &answer.value {
+        text += &token(s.indent, &issued.info);
+    }
+    text + &s.node_statuses(&answer.status)
+}
+
+/// Renders the result of `listTokens`.
+pub fn listed(s: Style, answer: &Answer<Vec<TokenInfo>>) -> String {
+    let mut text = s.returned("Cfm3ListTokens", answer.status.code);
+    if let Some(tokens) = &answer.value {
+        text += &list(s.indent, tokens);
+    }
+    text + &s.node_statuses(&answer.status)
+}
 
 /// Renders a token's properties, one per line.
-pub fn token(i: &str, info: &TokenInfo) -> String {
+fn token(i: &str, info: &TokenInfo) -> String {
     let token = &info.token;
     let nonce = hexadecimal::encode(&token.nonce).to_uppercase();
     let left = match info.time_left {
         0 => String::from("timed out"),
         milliseconds => format!("{} seconds", milliseconds.div_ceil(1000)),
     };
+
     let rows = [
         ("Token", nonce),
         ("Service", format!("{} - {}", token.service.number(), token.service.name())),
@@ -23,7 +43,7 @@ pub fn token(i: &str, info: &TokenInfo) -> String {
     String::from("\n") + &rows.map(row).concat()
 }
 
-pub fn list(i: &str, infos: &[TokenInfo]) -> String {
+fn list(i: &str, infos: &[TokenInfo]) -> String {
     if infos.is_empty() {
         return String::from("no tokens found\n");
     }

@@ -1,11 +1,11 @@
-//! The dialect of version 3 clients: two-line errors, cluster status with the lowest node first, and
-//! tabs for indentation.
+//! The dialect of version 3 clients: two-line errors, cluster status with the lowest node first,
+//! and tabs for indentation.
 
 use std::path::Path;
 
 use super::attribute_file::AttributeFormat;
 use super::files::{signature_error, unsupported_mechanism};
-use super::templates::{CallLabels, Style, Templates};
+use super::templates::{CallLabels, ImportLabels, Style, Templates};
 use kmu_hsm::crypto::signature::Verdict;
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::user::User;
@@ -21,18 +21,19 @@ pub const TEMPLATES: Templates = Templates {
     node: "{i}Node id {} status: 0x{} : {}\n",
     highest_node_first: false,
     calls: CallLabels {
-        import_secret: [
-            "Cfm3ImportWrapKey returned",
-            "Cfm3CreateUnwrapTemplate returned",
-            "Cfm3ImportUnWrapKey returned",
-        ],
+        import_secret: ImportLabels {
+            wrap: "Cfm3ImportWrapKey returned",
+            template: "Cfm3CreateUnwrapTemplate returned",
+            unwrap: "Cfm3ImportUnWrapKey returned",
+        },
         // The real client prints `Cfm3ImportUnWrapKey` without the word "returned" here.
-        import_private: [
-            "Cfm3ImportWrapKey returned",
-            "Cfm3CreateUnwrapTemplate2 returned",
-            "Cfm3ImportUnWrapKey",
-        ],
-        export: ["Cfm3ExportWrapKeyWithMech returned", "Cfm3ExportUnwrapKeyWithMech returned"],
+        import_private: ImportLabels {
+            wrap: "Cfm3ImportWrapKey returned",
+            template: "Cfm3CreateUnwrapTemplate2 returned",
+            unwrap: "Cfm3ImportUnWrapKey",
+        },
+        export_wrap: "Cfm3ExportWrapKeyWithMech returned",
+        export_unwrap: "Cfm3ExportUnwrapKeyWithMech returned",
         wrap: "Cfm2WrapKey5 returned",
         unwrap: "Cfm2UnWrapKey5 returned",
         find_single_key: "Cfm3FindSingleKey returned",
@@ -48,7 +49,8 @@ pub const TEMPLATES: Templates = Templates {
     verified,
     users,
     key_count: "\n{i}Total number of keys present: {}\n",
-    handles: "\n{i}Number of matching keys from start index 0::{}\n\n{i}Handles of matching keys:\n",
+    handles: "\n{i}Number of matching keys from start index 0::{}\n\n\
+              {i}Handles of matching keys:\n",
     handles_indented: true,
     handles_per_line: 15,
     owner: "\n{i}Owned by user: {}\n",
@@ -70,7 +72,8 @@ fn signed(s: Style, status: &Status, file: &Path) -> String {
         ReturnCode::SUCCESS | ReturnCode::WRITE_OUTPUT_FILE => {
             let file = file.display();
             format!(
-                "\n{i}Signature creation successful\n\n{i}signature is written to file {file}\n"
+                "\n{i}Signature creation successful\n\n\
+                 {i}signature is written to file {file}\n"
             )
         }
         _ => unsupported_mechanism(i, status, "signature"),
@@ -79,38 +82,45 @@ fn signed(s: Style, status: &Status, file: &Path) -> String {
 }
 
 fn verified(s: Style, answer: &Answer<Verdict>) -> String {
-    let (i, status) = (s.indent, &answer.status);
-    let line = |words: &str| format!("\n{i}{words}\n");
-    let (message, code) = match answer.value {
+    let i = s.indent;
+    let result = s.returned("Cfm3Verify", answer.status.code);
+    let Some(verdict) = answer.value else {
+        return unsupported_mechanism(i, &answer.status, "verification") + &result;
+    };
+
+    if verdict == Verdict::Valid {
         // "verifition" is a typo in AWS's client.
-        Some(Verdict::Valid) => {
-            let word = if s.is_alibaba { "verification" } else { "verifition" };
-            (line(&format!("Signature {word} successful")), status.code)
-        }
+        let word = if s.is_alibaba { "verification" } else { "verifition" };
+        return format!("\n{i}Signature {word} successful\n{result}");
+    }
+
+    match signature_error(verdict) {
         // When the real client rejects a signature itself, e.g. for having the wrong length, it
         // reports `INVALID_INPUT` instead of the HSM's return code.
-        Some(verdict) => match signature_error(verdict) {
-            Some(words) => (line(words), ReturnCode::INVALID_INPUT),
-            None => (String::new(), status.code),
-        },
-        None => (unsupported_mechanism(i, status, "verification"), status.code),
-    };
-    message + &s.returned("Cfm3Verify", code)
+        Some(error) => {
+            format!("\n{i}{error}\n") + &s.returned("Cfm3Verify", ReturnCode::INVALID_INPUT)
+        }
+        None => result,
+    }
 }
 
 fn users(i: &str, users: &[User]) -> String {
-    let row = |(index, user): (usize, &User)| {
-        let [quorum, factor] =
-            [user.has_quorum_key, user.has_second_factor].map(|has| if has { "YES" } else { "NO" });
-        let (index, id, kind) = (index + 1, user.id, user.user_type.word());
-        let (name, failures) = (&user.name, user.login_failures);
-        format!(
-            "{i}{index}{i}{id:>10}{i}{kind}{i}{i}{name:<32}{i}{quorum:>3} {failures:>15}{i}{i} {factor:>3}\n"
-        )
-    };
-    let heading = format!(
-        "{i}Index{i}    User ID    {i}User Type{i}User Name{i}{i}{i}   MofnPubKey{i} LoginFailureCnt{i} 2FA\n"
+    let mut text = format!("\n{i}Number of users found: {}\n\n", users.len());
+    text += &format!(
+        "{i}Index{i}    User ID    {i}User Type{i}User Name\
+         {i}{i}{i}   MofnPubKey{i} LoginFailureCnt{i} 2FA\n"
     );
-    let rows: String = users.iter().enumerate().map(row).collect();
-    format!("\n{i}Number of users found: {}\n\n{heading}{rows}", users.len())
+
+    for (index, user) in users.iter().enumerate() {
+        let User { id, name, login_failures, .. } = user;
+        let row = index + 1;
+        let user_type = user.user_type.word();
+        let quorum_key = if user.has_quorum_key { "YES" } else { "NO" };
+        let second_factor = if user.has_second_factor { "YES" } else { "NO" };
+        text += &format!(
+            "{i}{row}{i}{id:>10}{i}{user_type}{i}{i}{name:<32}\
+             {i}{quorum_key:>3} {login_failures:>15}{i}{i} {second_factor:>3}\n"
+        );
+    }
+    text
 }

@@ -83,7 +83,7 @@ pub const KEY_MATERIAL: &str = "(key material is not recorded)";
 /// Whether a line reports this return code. Some lines have only its number, or only its text.
 pub fn reports(line: &str, code: ReturnCode) -> bool {
     let number = line.split_once("returned: 0x").and_then(|(_, rest)| rest.split(' ').next());
-    number.is_some_and(|it| u32::from_str_radix(it, 16) == Ok(code.0))
+    number.is_some_and(|digits| u32::from_str_radix(digits, 16) == Ok(code.0))
         || line.contains(&code.text())
 }
 
@@ -99,7 +99,10 @@ pub fn without_key_material(text: &str) -> String {
     let mut lines = text.split_inclusive('\n').peekable();
     while let Some(line) = lines.next() {
         masked += line;
-        if line.trim_end() == RESULT_DATA && lines.peek().is_some_and(|row| is_bytes(row)) {
+        let starts_dump =
+            line.trim_end() == RESULT_DATA && lines.peek().is_some_and(|row| is_bytes(row));
+        if starts_dump {
+            // Skip all rows of the dump.
             while lines.next_if(|row| is_bytes(row)).is_some() {}
             masked += KEY_MATERIAL;
             masked += "\n";

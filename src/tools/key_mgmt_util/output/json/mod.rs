@@ -93,19 +93,21 @@ impl JsonRecord {
     /// example, because it couldn't be split into words). An unknown name is left out of the JSON,
     /// because it could be a password.
     pub fn finish(self, name: Option<&Word>, outcome: Outcome) -> String {
-        let name = name.map(|word| word.as_str());
-        let command = name.and_then(|name| {
-            let other = || commands::is_built_in_command(name).then_some(name);
-            commands::find(name)
-                .map(crate::tools::key_mgmt_util::language::Command::name)
-                .or_else(other)
-        });
+        let command = name.and_then(|name| canonical_name(name));
         let code = match outcome {
             Outcome::Ran(code) => Some(code.into()),
             _ => None,
         };
         line(&Object { schema: SCHEMA, command, ok: outcome.is_success(), code, record: self })
     }
+}
+
+/// Returns the canonical name of the command called `name`, or `None` if there is no such command.
+fn canonical_name(name: &str) -> Option<&str> {
+    if let Some(command) = commands::find(name) {
+        return Some(command.name());
+    }
+    if commands::is_built_in_command(name) { Some(name) } else { None }
 }
 
 /// Serializes a failure that occurred outside any command, as a newline-terminated line.
@@ -124,13 +126,13 @@ pub fn failure_object(code: Option<ReturnCode>, message: &str) -> impl Serialize
 /// Returns the line of JSON for a `kmu cluster` subcommand that succeeded. It holds `result` if
 /// there is one, and otherwise holds `text` as a message.
 pub fn cluster_action_line(action: &str, text: &str, result: Option<Value>) -> String {
-    let found = result.is_some();
-    let result = match result {
-        Some(Value::Object(result)) => result,
-        _ => Map::new(),
-    };
-    let messages = if found { Vec::new() } else { vec![text.trim().to_owned()] };
-    let record = JsonRecord { result, messages, ..JsonRecord::default() };
+    let mut record = JsonRecord::default();
+    match result {
+        Some(Value::Object(result)) => record.result = result,
+        Some(_) => {}
+        None => record.messages.push(text.trim().to_owned()),
+    }
+
     let command = format!("cluster {action}");
     line(&Object { schema: SCHEMA, command: Some(&command), ok: true, code: None, record })
 }

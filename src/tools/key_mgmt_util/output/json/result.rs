@@ -9,7 +9,7 @@ use super::{JsonRecord, JsonStep, Poll};
 use crate::tools::key_mgmt_util::commands::find;
 use crate::tools::key_mgmt_util::language::{Message, Usage};
 use crate::tools::key_mgmt_util::output::templates::Style;
-use crate::tools::key_mgmt_util::output::{files, replies};
+use crate::tools::key_mgmt_util::output::{files, keys, replies};
 use crate::tools::key_mgmt_util::reply::Reply;
 use crate::tools::key_mgmt_util::reply::{
     Exported, FakePem, HandleFileVerdict, KeyCreated, PolledKey,
@@ -19,15 +19,14 @@ use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::{Answer, ExportStep, ImportStep, KeyPair, Status};
 
 /// The JSON name of each import step, in execution order.
-const IMPORT_STEPS: [(ImportStep, &str); 3] = [
+const IMPORT_STEPS: &[(ImportStep, &str)] = &[
     (ImportStep::Wrap, "wrap"),
     (ImportStep::Template, "template"),
     (ImportStep::Unwrap, "unwrap"),
 ];
 
-/// The JSON name of each export step, in execution order.
-const EXPORT_STEPS: [(ExportStep, &str); 2] =
-    [(ExportStep::Wrap, "wrap"), (ExportStep::Unwrap, "unwrap")];
+/// The steps that remain if the key was wrapped outside the HSM.
+const IMPORT_STEPS_AFTER_WRAP: &[(ImportStep, &str)] = IMPORT_STEPS.split_at(1).1;
 
 impl JsonRecord {
     /// Adds the contents of `reply` to the command's JSON output. An error or warning without
@@ -66,10 +65,11 @@ impl JsonRecord {
             }
             Reply::KeyCreated(created) => self.add_key(created),
             Reply::KeyImported(created, reached, on_host) => {
-                self.add_import(&IMPORT_STEPS[usize::from(*on_host)..], *reached, created);
+                let steps = if *on_host { IMPORT_STEPS_AFTER_WRAP } else { IMPORT_STEPS };
+                self.add_import(steps, *reached, created);
             }
             Reply::BareKeyUnwrapped(created, reached) => {
-                self.add_import(&IMPORT_STEPS[1..], *reached, created);
+                self.add_import(IMPORT_STEPS_AFTER_WRAP, *reached, created);
             }
             Reply::BerLength(length) => self.set("ber_length", *length),
             Reply::KeyExported(exported) => self.add_export(exported),
@@ -88,8 +88,8 @@ impl JsonRecord {
             }
             // Omit the output bytes, because they may be an unencrypted key.
             Reply::HostWrapped(wrapped) => {
-                if let Some(bytes) =
-                    wrapped.result.as_ref().filter(|_| wrapped.status.code.is_success())
+                if let Some(bytes) = &wrapped.result
+                    && wrapped.status.code.is_success()
                 {
                     self.set("file", file(&wrapped.file));
                     self.set("length", bytes.len());
@@ -97,26 +97,8 @@ impl JsonRecord {
             }
             Reply::AlreadyImported(handle) => self.set("handle", handle.0),
             Reply::FakePemWritten(FakePem::Written(path)) => self.set("file", file(path)),
-            Reply::HandleFileExamined(path, verdict) => {
-                self.set("file", file(path));
-                let (words, handle) = match verdict {
-                    HandleFileVerdict::NotOpened => ("not opened", None),
-                    HandleFileVerdict::NotRead => ("not read", None),
-                    HandleFileVerdict::RealKey => ("real key", None),
-                    HandleFileVerdict::Known(handle) => ("known handle", Some(*handle)),
-                    HandleFileVerdict::Unknown(handle) => ("unknown handle", Some(*handle)),
-                };
-                self.set("verdict", words);
-                if let Some(handle) = handle {
-                    self.set("handle", handle);
-                }
-            }
-            Reply::Verified(answer) => {
-                self.add_value(answer, "valid", |verdict| (*verdict == Verdict::Valid).into());
-                let error = answer.value.and_then(files::signature_error);
-                self.messages.extend(error.map(String::from));
-                self.add_lines(&files::unsupported_mechanism("", &answer.status, "verification"));
-            }
+            Reply::HandleFileExamined(path, verdict) => self.add_handle_file(path, *verdict),
+            Reply::Verified(answer) => self.add_verification(answer),
             Reply::Rejected(reason) => self.add_lines(reason),
             Reply::UnreadablePublicKey(key) | Reply::UnreadablePrivateKey(key)
                 if matches!(key.reason.error, UnknownAlgorithm) =>
@@ -166,7 +148,9 @@ impl JsonRecord {
                 }
             }
             Reply::AttributesRead(read) => {
-                if let Some(dump) = read.dump.as_ref().filter(|_| read.written) {
+                if let Some(dump) = &read.dump
+                    && read.written
+                {
                     self.set("attributes", values::attributes(dump));
                     self.set("file", file(&read.file));
                 }
@@ -229,8 +213,8 @@ impl JsonRecord {
 
     /// Adds each non-blank line of `text` as a message.
     fn add_lines(&mut self, text: &str) {
-        self.messages
-            .extend(text.lines().map(str::trim).filter(|it| !it.is_empty()).map(Into::into));
+        let lines = text.lines().map(str::trim).filter(|line| !line.is_empty());
+        self.messages.extend(lines.map(str::to_owned));
     }
 
     fn add_usage(&mut self, usage: &Usage) {
@@ -262,10 +246,36 @@ impl JsonRecord {
         }
     }
 
-    fn add_value<T>(&mut self, answer: &Answer<T>, name: &str, value: impl Fn(&T) -> Value) {
-        if let Some(found) = &answer.value {
-            self.set(name, value(found));
+    fn add_value<T>(&mut self, answer: &Answer<T>, name: &str, to_json: impl Fn(&T) -> Value) {
+        if let Some(value) = &answer.value {
+            self.set(name, to_json(value));
         }
+    }
+
+    fn add_handle_file(&mut self, path: &Path, verdict: HandleFileVerdict) {
+        let description = match verdict {
+            HandleFileVerdict::NotOpened => "not opened",
+            HandleFileVerdict::NotRead => "not read",
+            HandleFileVerdict::RealKey => "real key",
+            HandleFileVerdict::Known(_) => "known handle",
+            HandleFileVerdict::Unknown(_) => "unknown handle",
+        };
+
+        self.set("file", file(path));
+        self.set("verdict", description);
+        if let HandleFileVerdict::Known(handle) | HandleFileVerdict::Unknown(handle) = verdict {
+            self.set("handle", handle);
+        }
+    }
+
+    fn add_verification(&mut self, answer: &Answer<Verdict>) {
+        if let Some(verdict) = answer.value {
+            self.set("valid", verdict == Verdict::Valid);
+            if let Some(error) = files::signature_error(verdict) {
+                self.messages.push(error.to_owned());
+            }
+        }
+        self.add_lines(&files::unsupported_mechanism("", &answer.status, "verification"));
     }
 
     fn add_pair(&mut self, answer: &Answer<KeyPair>) {
@@ -296,35 +306,33 @@ impl JsonRecord {
         reached: ImportStep,
         created: &KeyCreated,
     ) {
-        self.add_steps(steps, reached, &created.answer.status);
+        self.add_steps(steps, reached, created.answer.status.code);
         self.add_key(created);
     }
 
     fn add_export(&mut self, exported: &Exported) {
-        let steps = &EXPORT_STEPS[..EXPORT_STEPS.len() - usize::from(exported.on_host)];
-        // An export wraps the key, unwraps it and then writes the file. If only the write failed,
-        // report the earlier steps as successful.
-        let success = Status::local(ReturnCode::SUCCESS);
-        let unwritten = exported.status.code == ReturnCode::WRITE_OUTPUT_FILE;
-        let status = if unwritten { &success } else { &exported.status };
-        self.add_steps(steps, exported.step, status);
+        let mut steps = vec![(ExportStep::Wrap, "wrap")];
+        if !exported.on_host {
+            steps.push((ExportStep::Unwrap, "unwrap"));
+        }
+        self.add_steps(&steps, exported.step, keys::last_export_step_code(exported));
+
         if exported.written {
             self.set("file", file(&exported.file));
         }
     }
 
     /// Appends an entry to `self.steps` for each import or export step up to and including
-    /// `reached`. That step gets `status.code`, and the earlier ones are recorded as successful.
+    /// `reached`. That step gets `last_code`, and the earlier ones are recorded as successful.
     fn add_steps<S: PartialOrd>(
         &mut self,
         steps: &[(S, &'static str)],
         reached: S,
-        status: &Status,
+        last_code: ReturnCode,
     ) {
-        let done = steps.iter().filter(|(step, _)| *step <= reached);
-        self.steps.extend(done.map(|(step, name)| {
-            let code = if *step == reached { status.code } else { ReturnCode::SUCCESS };
-            JsonStep { step: name, code: code.into() }
-        }));
+        for (step, name) in steps.iter().filter(|(step, _)| *step <= reached) {
+            let code = if *step == reached { last_code } else { ReturnCode::SUCCESS };
+            self.steps.push(JsonStep { step: name, code: code.into() });
+        }
     }
 }

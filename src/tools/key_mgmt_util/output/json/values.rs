@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use super::{Code, RequestResult};
 use crate::hexadecimal;
 use crate::tools::key_mgmt_util::commands::COMMANDS;
-use crate::tools::key_mgmt_util::language::Command;
+use crate::tools::key_mgmt_util::language::{Command, Declaration};
 use kmu_hsm::attribute::{Attribute, AttributeValue};
 use kmu_hsm::information::{FipsState, HsmInformation, PartitionInformation};
 use kmu_hsm::settings::Vendor;
@@ -24,11 +24,11 @@ pub(super) struct NodeResult {
 
 /// The per-node results of `status`, in ascending node order.
 pub(super) fn nodes(status: &Status) -> Option<Vec<NodeResult>> {
-    let node = |NodeStatus { node, code }: &NodeStatus| NodeResult {
-        node: (*node).into(),
-        code: (*code).into(),
-    };
-    Some(status.nodes.as_ref()?.iter().map(node).collect())
+    let mut results = Vec::new();
+    for &NodeStatus { node, code } in status.nodes.as_ref()? {
+        results.push(NodeResult { node: node.into(), code: code.into() });
+    }
+    Some(results)
 }
 
 pub(super) fn request_result(status: &Status) -> RequestResult {
@@ -41,16 +41,17 @@ pub(super) fn file(path: &Path) -> Value {
 }
 
 pub(super) fn users(users: &[User]) -> Value {
-    let user = |user: &User| {
-        json!({
-            "id": user.id,
-            "type": user.user_type.word(),
-            "name": user.name,
-            "quorum_key": user.has_quorum_key,
-            "login_failures": user.login_failures,
-        })
-    };
     users.iter().map(user).collect()
+}
+
+fn user(user: &User) -> Value {
+    json!({
+        "id": user.id,
+        "type": user.user_type.word(),
+        "name": user.name,
+        "quorum_key": user.has_quorum_key,
+        "login_failures": user.login_failures,
+    })
 }
 
 /// Converts a quorum token to JSON. `time_left` is in milliseconds.
@@ -67,24 +68,24 @@ pub(super) fn token(info: &TokenInfo) -> Value {
     })
 }
 
+/// Builds an object that maps each attribute's name to its value.
 pub(super) fn attributes(dump: &AttributeDump) -> Value {
-    let pair = |attribute: &Attribute, value: &AttributeValue| {
-        let value = match value {
-            AttributeValue::Byte(byte) => (*byte).into(),
-            AttributeValue::Number(number) => (*number).into(),
-            AttributeValue::Text(text) => text.as_str().into(),
-            AttributeValue::Integer(bytes) | AttributeValue::Bytes(bytes) => {
-                hexadecimal::encode(bytes).into()
-            }
-        };
-        (attribute.name().to_owned(), value)
-    };
     match dump {
-        AttributeDump::One(attribute, value) => {
-            Value::Object([pair(attribute, value)].into_iter().collect())
-        }
-        AttributeDump::All(all) => {
-            Value::Object(all.iter().map(|(name, value)| pair(name, value)).collect())
+        AttributeDump::One(attribute, value) => json!({ attribute.name(): attribute_value(value) }),
+        AttributeDump::All(all) => all
+            .iter()
+            .map(|(attribute, value)| (attribute.name(), attribute_value(value)))
+            .collect(),
+    }
+}
+
+fn attribute_value(value: &AttributeValue) -> Value {
+    match value {
+        AttributeValue::Byte(byte) => (*byte).into(),
+        AttributeValue::Number(number) => (*number).into(),
+        AttributeValue::Text(text) => text.as_str().into(),
+        AttributeValue::Integer(bytes) | AttributeValue::Bytes(bytes) => {
+            hexadecimal::encode(bytes).into()
         }
     }
 }
@@ -114,24 +115,26 @@ pub(super) fn partition(information: &PartitionInformation) -> Value {
 
 /// Lists each command with its summary from the help table.
 pub(super) fn commands() -> Value {
-    let row = |command: &&Command| json!({ "name": command.name(), "text": command.summary.join(" ").trim() });
-    COMMANDS.iter().map(row).collect()
+    COMMANDS
+        .iter()
+        .map(|command| json!({ "name": command.name(), "text": command.summary.join(" ").trim() }))
+        .collect()
 }
 
 /// Lists a command's flags in the order that its help shows them.
 pub(super) fn flags(vendor: Vendor, command: &Command) -> Value {
-    let row = |flag: &dyn crate::tools::key_mgmt_util::language::AnyFlag| {
-        let declaration = flag.declaration();
-        json!({
-            "flag": declaration.name,
-            "value": declaration.placeholder,
-            "required": !declaration.optional && declaration.requirement.is_none(),
-            "takes": declaration.takes(),
-            "default": declaration.default,
-            "text": declaration.explanation().join(" ").trim(),
-        })
-    };
-    command.flags_of(vendor).map(row).collect()
+    command.flags_of(vendor).map(|flag| describe_flag(flag.declaration())).collect()
+}
+
+fn describe_flag(flag: &Declaration) -> Value {
+    json!({
+        "flag": flag.name,
+        "value": flag.placeholder,
+        "required": !flag.optional && flag.requirement.is_none(),
+        "takes": flag.takes(),
+        "default": flag.default,
+        "text": flag.explanation().join(" ").trim(),
+    })
 }
 
 pub(super) fn curves(vendor: Vendor) -> Value {
