@@ -1,7 +1,7 @@
 //! Tab completion of commands, flags and values.
 
 use super::commands::{self, BUILT_IN_COMMANDS, COMMANDS};
-use super::language::{Declaration, KeyName, ValueHint};
+use super::language::{Argument, Command, Declaration, KeyName, ValueHint};
 use crate::shell::completion::{Choice, Expected, NextWord};
 use crate::shell::input::words::Word;
 use crate::shell::inspect::{Inspection, PREFIX, SYNTAX};
@@ -15,66 +15,95 @@ pub fn next(words: &[Word], known: &CompletionSource, vendor: Vendor) -> NextWor
         return names(&[]);
     }
     if name.as_str() == PREFIX {
-        return inspection(rest, known);
+        return NextWord { expected: inspection(rest, known), hint: None };
     }
+
     let Some(command) = commands::find(name) else { return NextWord::default() };
     let arguments = command.walk(rest);
-    let open = arguments.last().filter(|last| last.value.is_none()).and_then(|last| last.flag);
-    if let Some(flag) = open.map(|flag| flag.declaration()).filter(|flag| !flag.is_switch()) {
+    if let Some(flag) = flag_awaiting_value(&arguments) {
         let hint = Some(flag.placeholder.to_owned());
         return NextWord { expected: value(flag, known, vendor), hint };
     }
+    next_flag(command, &arguments, vendor)
+}
+
+/// The flag at the end of the line, if it still needs its value.
+fn flag_awaiting_value(arguments: &[Argument<'_, Word>]) -> Option<&'static Declaration> {
+    let last = arguments.last()?;
+    let flag = last.flag?.declaration();
+    if flag.is_switch() || last.value.is_some() { None } else { Some(flag) }
+}
+
+/// Offers the flags that aren't in `arguments` yet, and hints at the first required one.
+fn next_flag(command: &Command, arguments: &[Argument<'_, Word>], vendor: Vendor) -> NextWord {
     let present: Vec<_> = arguments.iter().map(|argument| argument.word.as_str()).collect();
-    let flags = command.flags_of(vendor).map(|flag| flag.declaration());
-    let missing = flags.filter(|flag| !present.contains(&flag.name));
-    let choices = missing.map(|flag| Choice::new(flag.name, flag.placeholder)).collect();
+    let choices = command
+        .flags_of(vendor)
+        .map(|flag| flag.declaration())
+        .filter(|flag| !present.contains(&flag.name))
+        .map(|flag| Choice::new(flag.name, flag.placeholder))
+        .collect();
+
     let mut required = command.required.iter().map(|flag| flag.declaration());
-    let hint = required.find(|flag| !present.contains(&flag.name));
-    let hint = hint.map(|flag| format!("{} {}", flag.name, flag.placeholder));
+    let first_missing = required.find(|flag| !present.contains(&flag.name));
+    let hint = first_missing.map(|flag| format!("{} {}", flag.name, flag.placeholder));
     NextWord { expected: Expected::Names(choices), hint }
 }
 
+/// Offers the values that `flag` can take.
 fn value(flag: &Declaration, known: &CompletionSource, vendor: Vendor) -> Expected {
-    Expected::Values(match flag.hint {
+    match flag.hint {
         ValueHint::Nothing | ValueHint::Data | ValueHint::Curve | ValueHint::Attribute => {
-            flag.named_values(vendor)
+            Expected::Values(flag.named_values(vendor))
         }
-        ValueHint::File => return Expected::File,
-        ValueHint::Handle => {
-            let (handles, names) = (known.handles(Some(flag.classes)), key_names(flag, known));
-            return Expected::Key { handles, names };
+        ValueHint::File => Expected::File,
+        ValueHint::Handle => Expected::Key {
+            handles: known.handles(Some(flag.classes)),
+            names: key_names(flag, known),
+        },
+        ValueHint::Label => {
+            Expected::Values(known.keys.iter().map(|(.., label)| Choice::new(label, "")).collect())
         }
-        ValueHint::Label => known.keys.iter().map(|(.., label)| Choice::new(label, "")).collect(),
-        ValueHint::UserId => return Expected::List(user_ids(&known.users)),
-        ValueHint::OtherCryptoUser => return Expected::List(user_ids(&known.other_crypto_users)),
-        ValueHint::UserName => known.users.iter().map(|(_, name)| Choice::new(name, "")).collect(),
-    })
+        ValueHint::UserId => Expected::List(user_ids(&known.users)),
+        ValueHint::OtherCryptoUser => Expected::List(user_ids(&known.other_crypto_users)),
+        ValueHint::UserName => {
+            Expected::Values(known.users.iter().map(|(_, name)| Choice::new(name, "")).collect())
+        }
+    }
 }
 
 /// Returns `@LABEL` and `CLASS@LABEL` completions for the user's keys. Skips unlabeled keys, and
 /// keys of a class that `flag` doesn't accept.
 fn key_names(flag: &Declaration, known: &CompletionSource) -> Vec<Choice> {
-    let keys = known.own_keys.iter().filter(|(_, class, _)| flag.classes.contains(class));
-    let keys = keys.filter(|(.., label)| !label.is_empty());
-    keys.flat_map(|(_, class, label)| [None, Some(*class)].map(|class| KeyName { class, label }))
-        .map(|name| Choice::new(name, ""))
-        .collect()
+    let mut names = Vec::new();
+    for (_, class, label) in &known.own_keys {
+        if flag.classes.contains(class) && !label.is_empty() {
+            names.push(Choice::new(KeyName { class: None, label }, ""));
+            names.push(Choice::new(KeyName { class: Some(*class), label }, ""));
+        }
+    }
+    names
 }
 
 /// Completes an inspection command such as `$ keys`, given the words after the `$`.
-fn inspection(words: &[Word], known: &CompletionSource) -> NextWord {
-    let mut with_another: Vec<_> = words.iter().map(|word| word.as_str()).collect();
-    with_another.push("");
-    let expected = match (words, Inspection::after_prefix(&with_another)) {
-        ([], _) => Expected::Names(SYNTAX.map(|(name, rest)| Choice::new(name, rest)).into()),
-        (_, Some(Inspection::Keys(_))) => {
-            Expected::Values(known.own_keys.iter().map(|key| Choice::new(&key.2, "")).collect())
+fn inspection(words: &[Word], known: &CompletionSource) -> Expected {
+    if words.is_empty() {
+        return Expected::Names(SYNTAX.map(|(name, rest)| Choice::new(name, rest)).into());
+    }
+
+    // Parse the line with a placeholder for the next word, to learn what that word would be.
+    let mut line: Vec<_> = words.iter().map(|word| word.as_str()).collect();
+    line.push("");
+    match Inspection::after_prefix(&line) {
+        Some(Inspection::Keys(_)) => {
+            let labels = known.own_keys.iter().map(|(.., label)| Choice::new(label, ""));
+            Expected::Values(labels.collect())
         }
-        (_, Some(Inspection::Files(_))) => Expected::File,
-        ([name], None) if name.as_str() == "cmp" => Expected::File,
-        (_, None) => Expected::Unknown,
-    };
-    NextWord { expected, hint: None }
+        Some(Inspection::Files(_)) => Expected::File,
+        // `cmp` doesn't parse until it has both of its files.
+        None if line == ["cmp", ""] => Expected::File,
+        None => Expected::Unknown,
+    }
 }
 
 /// Returns the tab completions for a command name: the names in `COMMANDS`, plus `others`.

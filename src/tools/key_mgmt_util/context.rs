@@ -50,10 +50,12 @@ impl Context<'_> {
         while !Question::Boolean.is_answered_by(&answer) {
             answer = self.console.ask("")?;
         }
-        Question::Boolean.is_yes(&answer).ok_or_else(|| {
+
+        let Some(value) = Question::Boolean.is_yes(&answer) else {
             Question::Boolean.report_lost_command(&answer, self.nearest_name, self.console);
-            NoAnswer::Unusable
-        })
+            return Err(NoAnswer::Unusable);
+        };
+        Ok(value)
     }
 
     /// Reads a password from the terminal with echo off.

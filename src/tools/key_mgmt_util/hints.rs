@@ -48,11 +48,16 @@ impl Hints {
         let Some(command) = words.first().and_then(|name| commands::find(name)) else {
             return Vec::new();
         };
+
+        let arguments = &words[1..];
         let mut warnings = Vec::new();
-        for (at, flag) in command.values(&words[1..]) {
+        for (at, flag) in command.values(arguments) {
             let flag = flag.declaration();
-            let (name, value) = (flag.name, words[at + 1].as_str());
-            if !flag.secret && (value == "-h" || command.flag(value).is_some()) {
+            let name = flag.name;
+            let value = arguments[at].as_str();
+
+            let looks_like_flag = value == "-h" || command.flag(value).is_some();
+            if looks_like_flag && !flag.secret {
                 warnings
                     .push(format!("{value} is taken as the value of {name}; is a value missing?"));
             }

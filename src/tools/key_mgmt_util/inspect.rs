@@ -31,12 +31,13 @@ impl Inspector<'_> {
     }
 
     fn show_files(mut self, command: &str, files: FileInspection<'_>) -> Outcome {
-        let found = match files.run() {
-            Ok(found) => found,
+        let contents = match files.run() {
+            Ok(contents) => contents,
             Err(failure) => return self.fail(command, &failure.to_string()),
         };
+
         if self.console.presentation().is_json() {
-            let result = match found {
+            let result = match contents {
                 Found::Text(text) => json!({ "contents": *text }),
                 Found::Bytes(bytes) => json!({ "hex": hexadecimal::encode(&bytes) }),
                 Found::Names(names) => json!({ "files": names }),
@@ -44,7 +45,7 @@ impl Inspector<'_> {
             };
             self.console.print(&json::inspection_line(command, Ok(result)));
         } else {
-            self.console.print(&inspect::output(&Ok(found)));
+            self.console.print(&inspect::output(&Ok(contents)));
         }
         Outcome::Nothing
     }
@@ -61,17 +62,24 @@ impl Inspector<'_> {
                     }
                     _ => error_hints::explanation(&status),
                 };
-                hint.iter().for_each(|hint| self.console.advise(hint));
+                if let Some(hint) = hint {
+                    self.console.advise(&hint);
+                }
                 return outcome;
             }
         };
+
         let mut table = KeyTable::new(Layout::Full, self.session.user_names());
-        keys.iter().for_each(|own| table.add(&own.index, own.key.as_ref()));
-        let printed = match self.console.presentation().is_json() {
-            true => json::inspection_line(command, Ok(json!({ "keys": table.to_json() }))),
-            false => table.to_text(),
-        };
-        self.console.print(&printed);
+        for entry in &keys {
+            table.add(&entry.index, entry.key.as_ref());
+        }
+        if self.console.presentation().is_json() {
+            let result = json!({ "keys": table.to_json() });
+            self.console.print(&json::inspection_line(command, Ok(result)));
+        } else {
+            self.console.print(&table.to_text());
+        }
+
         if keys.is_empty() && label.is_some_and(|label| label.starts_with('@')) {
             self.console.warn("$ keys takes a label without the @");
         }

@@ -1,5 +1,5 @@
-//! `key_mgmt_util`, the Client SDK 3 key management shell. `language` parses a line, `commands` runs
-//! it and produces a typed `reply`, and `output` renders the reply.
+//! `key_mgmt_util`, the Client SDK 3 key management shell. `language` parses a line, `commands`
+//! runs it and produces a typed `reply`, and `output` renders the reply.
 
 pub mod commands;
 mod completion;

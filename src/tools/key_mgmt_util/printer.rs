@@ -32,7 +32,42 @@ impl Printer {
         if console.presentation().is_json() {
             console.print(&self.record.finish(name, outcome));
         }
-        self.details.iter().for_each(|detail| console.advise(detail));
+        for detail in &self.details {
+            console.advise(detail);
+        }
+    }
+
+    /// Prints a reply as text. A recording may get different text than the screen does.
+    fn print_text(&self, reply: &Reply, console: &mut dyn Console) {
+        let is_kmu_terminal = console.presentation().is_kmu_terminal();
+        for part in self.output.parts(reply) {
+            match reply {
+                Reply::HostWrapped(_) => console.print_secret(&part, &without_key_material(&part)),
+                Reply::HelpTable | Reply::ExtendedHelp(_) => self.print_help(reply, &part, console),
+                // The real tool's message would call the flag missing, which contradicts the hint,
+                // so it's only recorded.
+                Reply::Usage(_, usage) if usage.has_unresolved_name && is_kmu_terminal => {
+                    console.print_wrapped("", &part);
+                }
+                _ => console.print(&part),
+            }
+        }
+
+        if matches!(reply, Reply::HelpTable) && is_kmu_terminal {
+            // These lines are shown but not recorded.
+            console.print_wrapped(&extended_help::additions(console.width()), "");
+        }
+    }
+
+    /// Prints the help in `text`, wrapped to the terminal's width if possible.
+    fn print_help(&self, reply: &Reply, text: &str, console: &mut dyn Console) {
+        if let Some(width) = console.width()
+            && let Some(wrapped) = self.output.wrapped_help(reply, width)
+        {
+            console.print_wrapped(&wrapped, text);
+        } else {
+            console.print(text);
+        }
     }
 }
 
@@ -46,39 +81,26 @@ impl Presenter for Printer {
             self.details.extend(reply.details());
             return;
         }
+
         let is_failure = reply.is_failure();
         if is_failure {
             console.set_failing(true);
         }
-        let is_kmu_terminal = console.presentation().is_kmu_terminal();
-        for part in self.output.parts(reply) {
-            match reply {
-                Reply::HostWrapped(_) => console.print_secret(&part, &without_key_material(&part)),
-                Reply::HelpTable | Reply::ExtendedHelp(_) => {
-                    match console.width().and_then(|width| self.output.wrapped_help(reply, width)) {
-                        Some(wrapped) => console.print_wrapped(&wrapped, &part),
-                        None => console.print(&part),
-                    }
-                }
-                // The real tool's message would call the flag missing, which contradicts the hint.
-                Reply::Usage(_, usage) if usage.has_unresolved_name && is_kmu_terminal => {
-                    console.print_wrapped("", &part);
-                }
-                _ => console.print(&part),
-            }
-        }
-        if matches!(reply, Reply::HelpTable) && is_kmu_terminal {
-            console.print_wrapped(&extended_help::additions(console.width()), "");
-        }
+
+        self.print_text(reply, console);
         if let Reply::AttributesRead(read) = reply
-            && let Some(recorder) = console.recorder().filter(|_| read.written)
+            && read.written
+            && let Some(recorder) = console.recorder()
         {
             recorder.show_file(&read.file);
         }
+
         if reply.needs_login() {
             self.needs_login = true;
         } else {
-            reply.details().iter().for_each(|detail| console.advise(detail));
+            for detail in reply.details() {
+                console.advise(&detail);
+            }
         }
         if is_failure {
             console.set_failing(false);

@@ -1,7 +1,7 @@
 //! Identifies the arguments that are, or might be, passwords, including misplaced ones.
 
 use super::commands::{self, COMMANDS};
-use super::language::{Argument, Declaration, ValueHint};
+use super::language::{AnyFlag, Argument, Command, Declaration, ValueHint};
 use crate::shell::input::secrets::Secrecy;
 use crate::shell::input::words::Word;
 use crate::tools::passwords::with_malformed_words;
@@ -14,45 +14,73 @@ const HIDDEN: &str = "-hpswd";
 /// possibly a misplaced password (`Suspect`). Returns `None` if the line isn't a command.
 pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
     let (name, rest) = words.split_first()?;
-    let mut found = vec![Secrecy::Plain];
+    // The command's name is safe to show.
+    let mut secrecy = vec![Secrecy::Plain];
     if commands::is_built_in_command(name) {
-        let known = |word: &Word| commands::find(word).is_some();
-        let secrecy = |word| if known(word) { Secrecy::Plain } else { Secrecy::Suspect };
-        found.extend(rest.iter().map(secrecy));
-        return Some(found);
+        for word in rest {
+            secrecy.push(Secrecy::suspect_if(commands::find(word).is_none()));
+        }
+        return Some(secrecy);
     }
+
     let command = commands::find(name)?;
     let arguments = command.walk(rest);
+    if may_contain_password(command, rest) {
+        secrecy.extend(argument_secrecy(command, &arguments));
+    } else {
+        secrecy.resize(words.len(), Secrecy::Plain);
+    }
+
     let is_rejected = arguments.iter().any(|argument| argument.flag.is_none());
-    // If the command takes no password, treat the whole line as safe to show. There are two
-    // exceptions: a word that looks like a password flag, such as `-psecret`, and a command with no
-    // flags, where any argument could be a stray password.
-    if !command.takes_secret()
-        && !command.flags.is_empty()
-        && !rest.iter().any(|word| command.flag(word).is_none() && is_like_secret_flag(word))
-    {
-        found.resize(words.len(), Secrecy::Plain);
-        return Some(with_malformed_words(words, found, false, is_rejected));
+    Some(with_malformed_words(words, secrecy, command.takes_secret(), is_rejected))
+}
+
+/// Whether the words after the name of `command` could include a password.
+fn may_contain_password(command: &Command, words: &[Word]) -> bool {
+    // If a command has no flags, any argument could be a stray password.
+    if command.takes_secret() || command.flags.is_empty() {
+        return true;
     }
-    let is_source = |flag: &Declaration| flag.secret || flag.name == HIDDEN;
-    let lacks_password = command.takes_secret()
-        && !arguments.iter().any(|it| it.flag.is_some_and(|flag| is_source(flag.declaration())));
+    words.iter().any(|word| command.flag(word).is_none() && is_like_secret_flag(word))
+}
+
+/// Classifies each flag and value of a line that may contain a password.
+fn argument_secrecy(command: &Command, arguments: &[Argument<'_, Word>]) -> Vec<Secrecy> {
+    let mut flags = arguments.iter().filter_map(|argument| argument.flag).map(AnyFlag::declaration);
+    let has_password_flag = flags.any(|flag| flag.secret || flag.name == HIDDEN);
+    let lacks_password = command.takes_secret() && !has_password_flag;
+
+    let mut secrecy = Vec::new();
     for Argument { word, flag, value, .. } in arguments {
-        let flag = flag.map(|flag| flag.declaration());
         // An unknown word could be a password, or a mistyped flag followed by one.
-        found.push(Secrecy::suspect_if(flag.is_none() && word.as_str() != "-h"));
-        found.extend(value.map(|value| match flag {
-            Some(flag) if flag.secret => Secrecy::Secret,
-            Some(flag) if !is_value(flag, value) => Secrecy::Suspect,
-            // The missing password may be in another value. The line is rejected whatever the user
-            // name is, so it can be recorded with that name masked.
-            Some(flag) if lacks_password && value.len() >= *PASSWORD_LENGTH.start() => {
-                if flag.hint == ValueHint::UserName { Secrecy::Secret } else { Secrecy::Suspect }
-            }
-            _ => Secrecy::suspect_if(flag.is_none()),
-        }));
+        let is_unknown = flag.is_none() && word.as_str() != "-h";
+        secrecy.push(Secrecy::suspect_if(is_unknown));
+
+        let Some(value) = value else { continue };
+        secrecy.push(match flag {
+            Some(flag) => value_secrecy(flag.declaration(), value, lacks_password),
+            None => Secrecy::Suspect,
+        });
     }
-    Some(with_malformed_words(words, found, command.takes_secret(), is_rejected))
+    secrecy
+}
+
+/// Classifies a flag's value. If the line lacks its password, any value could be that password.
+fn value_secrecy(flag: &Declaration, value: &str, lacks_password: bool) -> Secrecy {
+    if flag.secret {
+        return Secrecy::Secret;
+    }
+    if !is_plausible_value(flag, value) {
+        return Secrecy::Suspect;
+    }
+
+    let may_be_password = lacks_password && value.len() >= *PASSWORD_LENGTH.start();
+    if may_be_password && flag.hint == ValueHint::UserName {
+        // The line is rejected whatever the user name is, so it can be recorded with that name
+        // masked.
+        return Secrecy::Secret;
+    }
+    Secrecy::suspect_if(may_be_password)
 }
 
 /// Replaces a `-p` that has no value with `-hpswd`, which prompts for the password. Returns `None`
@@ -60,23 +88,28 @@ pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
 pub fn asking_for_password(mut words: Vec<Word>) -> Option<Vec<Word>> {
     let command = commands::find(words.first()?)?;
     let hidden = command.flag(HIDDEN)?.declaration().name;
-    let flag_at = |at: usize| Some(command.flag(words.get(at)?)?.declaration());
-    let lacks_value = |at: &usize| {
-        flag_at(*at).is_some_and(|flag| flag.secret)
-            && (at + 1 == words.len() || flag_at(at + 1).is_some())
-    };
-    let at = (1..words.len()).find(lacks_value)?;
+    let at = (1..words.len()).find(|at| is_password_flag_without_value(command, &words, *at))?;
     words[at] = Word::new(hidden.to_owned());
     Some(words)
 }
 
-/// Whether `word` is a plausible value for `flag` rather than a misplaced password. A user name
-/// can't contain a colon, so one that does is probably `user:password`.
-fn is_value(flag: &Declaration, word: &str) -> bool {
-    let is_choice = flag.choices.is_empty()
-        || flag.choices.iter().any(|(value, _)| *value == word)
-        || word.len() < *PASSWORD_LENGTH.start();
-    is_choice && !(matches!(flag.hint, ValueHint::UserName) && word.contains(':'))
+/// Whether `words[at]` is a password flag that ends the line or is followed by another flag.
+fn is_password_flag_without_value(command: &Command, words: &[Word], at: usize) -> bool {
+    let is_password_flag = command.flag(&words[at]).is_some_and(|flag| flag.declaration().secret);
+    let has_value = words.get(at + 1).is_some_and(|next| command.flag(next).is_none());
+    is_password_flag && !has_value
+}
+
+/// Whether `word` is a plausible value for `flag` rather than a misplaced password.
+fn is_plausible_value(flag: &Declaration, word: &str) -> bool {
+    // A user name can't contain a colon, so one that does is probably `user:password`.
+    if flag.hint == ValueHint::UserName && word.contains(':') {
+        return false;
+    }
+    if word.len() < *PASSWORD_LENGTH.start() {
+        return true;
+    }
+    flag.choices.is_empty() || flag.choices.iter().any(|(value, _)| *value == word)
 }
 
 /// Whether `word` starts with any command's password flag, as in `-psecret`.
