@@ -17,37 +17,48 @@ use kmu_hsm::user::PASSWORD_LENGTH;
 /// Returns an error message for each invalid argument. `servers` is the number of servers.
 pub fn invalid_values(command: &Command, words: &[Word], servers: usize) -> Vec<String> {
     let secrecy = secrets::argument_secrecy(command, words);
-    let error = |(at, Parameter { name, kind, .. }): (usize, &Parameter)| {
-        let takes = unmet_rule(*kind, &words[at], servers)?;
+    let mut errors = Vec::new();
+    for (at, Parameter { name, kind, .. }) in command.values(words) {
+        let Some(rule) = unmet_rule(*kind, &words[at], servers) else { continue };
         // Don't echo a word that could be a misplaced password.
         let word = if secrecy[at] == Secrecy::Plain { words[at].as_str() } else { "" };
-        Some(format!("{}: must be {takes}", format!("{name} {word}").trim()))
-    };
-    command.values(words).filter_map(error).collect()
+        let argument = format!("{name} {word}");
+        errors.push(format!("{}: must be {rule}", argument.trim()));
+    }
+    errors
 }
 
 /// Returns a message for each key or user in `words` that doesn't exist.
 pub fn unknown(command: &Command, words: &[Word], session: &mut Session) -> Vec<String> {
-    let unknown = |(at, Parameter { name, kind, .. }): (usize, &Parameter)| {
+    let mut messages = Vec::new();
+    for (at, Parameter { name, kind, .. }) in command.values(words) {
         let word = words[at].as_str();
-        let (is_unknown, what) = match kind {
-            // In `findAllKeys`, user ID 0 means all users.
+        match kind {
             ValueKind::UserId | ValueKind::OtherCryptoUser => {
-                (is_unknown_user(session, word.parse().ok().filter(|id| *id != 0)?), "user")
+                let Ok(id) = word.parse() else { continue };
+                // In `findAllKeys`, user ID 0 means all users.
+                if id != 0 && is_unknown_user(session, id) {
+                    messages.push(format!("{name} {word}: there is no such user"));
+                }
             }
-            ValueKind::Handle => (is_unknown_key(session, Handle(word.parse().ok()?)), "key"),
-            _ => return None,
-        };
-        is_unknown.then(|| format!("{name} {word}: there is no such {what}"))
-    };
-    command.values(words).filter_map(unknown).collect()
+            ValueKind::Handle => {
+                let Ok(handle) = word.parse() else { continue };
+                if is_unknown_key(session, Handle(handle)) {
+                    messages.push(format!("{name} {word}: there is no such key"));
+                }
+            }
+            _ => {}
+        }
+    }
+    messages
 }
 
 /// Describes the valid values of `kind`, unless `word` is one of them.
 fn unmet_rule(kind: ValueKind, word: &Word, servers: usize) -> Option<String> {
-    let is_attribute = |it| it == ALL_ATTRIBUTES || Attribute::from_number(it).is_some();
-    let numbers = format!("0 to {}", servers.saturating_sub(1));
-    let (is_valid, takes) = match kind {
+    let is_attribute = |id| id == ALL_ATTRIBUTES || Attribute::from_number(id).is_some();
+    let server_range = format!("0 to {}", servers.saturating_sub(1));
+
+    let (is_valid, rule) = match kind {
         ValueKind::UserType => (login_type(word).is_some(), "CU, CO or PRECO"),
         ValueKind::Password => {
             (**word == HIDDEN || PASSWORD_LENGTH.contains(&word.len()), "7 to 32 bytes long")
@@ -60,15 +71,19 @@ fn unmet_rule(kind: ValueKind, word: &Word, servers: usize) -> Option<String> {
             (word.parse().is_ok_and(is_attribute), "an attribute number (see listAttributes)")
         }
         ValueKind::Service => (service(word).is_some(), "3 (user management) or 4 (other tasks)"),
-        ValueKind::Server => (word.parse().is_ok_and(|it: usize| it < servers), &*numbers),
+        ValueKind::Server => {
+            (word.parse().is_ok_and(|number: usize| number < servers), server_range.as_str())
+        }
         ValueKind::Approvers => (word.parse::<u8>().is_ok(), "the number of approvers, such as 2"),
-        ValueKind::OneOf(all, takes) => (word.parse().is_ok_and(|it| all.contains(&it)), takes),
+        ValueKind::OneOf(choices, rule) => {
+            (word.parse().is_ok_and(|number| choices.contains(&number)), rule)
+        }
         ValueKind::InputFile | ValueKind::ApprovalFile => {
             (Path::new(word.as_str()).is_file(), "an existing file")
         }
         ValueKind::UserName | ValueKind::Text | ValueKind::OutputFile => return None,
     };
-    (!is_valid).then(|| takes.to_owned())
+    if is_valid { None } else { Some(rule.to_owned()) }
 }
 
 #[cfg(test)]

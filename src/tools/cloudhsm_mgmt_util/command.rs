@@ -50,21 +50,40 @@ pub enum Role {
 impl Command {
     /// Declares a read-only command that asks no questions and works in global and server mode.
     pub const fn new(name: &'static str, parameters: &'static [Parameter], run: Handler) -> Self {
-        let (mode, operation) = (CommandMode::Both, Operation::Read);
-        Self { name, parameters, questions: &[], mode, needs_no_certificate: false, operation, run }
+        Self {
+            name,
+            parameters,
+            questions: &[],
+            mode: CommandMode::Both,
+            needs_no_certificate: false,
+            operation: Operation::Read,
+            run,
+        }
     }
 
     /// Returns the usage line: the command name followed by its argument syntax.
     pub fn usage(&self) -> String {
-        self.parameters.iter().fold(self.name.to_owned(), |line, it| line + " " + &it.syntax())
+        let mut words = vec![self.name.to_owned()];
+        words.extend(self.parameters.iter().map(Parameter::syntax));
+        words.join(" ")
     }
 
     /// The allowed number of words after the name.
     pub fn word_counts(&self) -> RangeInclusive<usize> {
-        let count = |is_so: fn(&&Parameter) -> bool| self.parameters.iter().filter(is_so).count();
-        let keywords = count(|it| matches!(it.form, Form::AfterKeyword(_)));
-        let flags = count(|it| it.flag().is_some());
-        count(|it| it.is_required()) + keywords..=self.parameters.len() + flags
+        let mut minimum = 0;
+        let mut maximum = 0;
+        for parameter in self.parameters {
+            let words = match parameter.form {
+                Form::Required => 1..=1,
+                Form::Optional => 0..=1,
+                Form::AfterKeyword(_) => 2..=2,
+                Form::AfterOptionalFlag(_) => 1..=2,
+                Form::Flagged(_) => 0..=2,
+            };
+            minimum += words.start();
+            maximum += words.end();
+        }
+        minimum..=maximum
     }
 
     pub fn takes_password(&self) -> bool {
@@ -75,18 +94,26 @@ impl Command {
     pub fn walk(&self, words: &[impl AsRef<str>]) -> Vec<Role> {
         let mut roles = Vec::new();
         for parameter in self.parameters {
-            let word = words.get(roles.len()).map(AsRef::as_ref);
+            let next_word = words.get(roles.len()).map(AsRef::as_ref);
             match parameter.form {
                 Form::Required | Form::Optional => {}
-                _ if word == parameter.flag() => roles.push(Role::Flag(parameter)),
-                Form::AfterOptionalFlag(_) => {}
-                Form::AfterKeyword(_) | Form::Flagged(_) => {
+                Form::AfterOptionalFlag(flag) => {
+                    if next_word == Some(flag) {
+                        roles.push(Role::Flag(parameter));
+                    }
+                }
+                Form::AfterKeyword(flag) | Form::Flagged(flag) => {
                     roles.push(Role::Flag(parameter));
-                    break;
+                    // After the wrong flag, the remaining words have no meaning.
+                    if next_word != Some(flag) {
+                        break;
+                    }
                 }
             }
             roles.push(Role::Value(parameter));
         }
+
+        // Drop the roles of missing words, or mark the surplus words as extra.
         roles.resize(words.len(), Role::Extra);
         roles
     }
@@ -114,17 +141,23 @@ impl Command {
 
     /// Whether `words` has every required value, and not too many words.
     pub fn accepts(&self, words: &[impl AsRef<str>]) -> bool {
-        let missing = self.parameters.get(self.values(words).count());
-        self.word_counts().contains(&words.len()) && !missing.is_some_and(Parameter::is_required)
+        let first_omitted = self.parameters.get(self.values(words).count());
+        let lacks_value = first_omitted.is_some_and(Parameter::is_required);
+        self.word_counts().contains(&words.len()) && !lacks_value
     }
 
     /// Returns the questions that the command asks, in order, if the values in `words` are valid.
     pub fn questions_for(&self, words: &[impl AsRef<str>]) -> Vec<Question> {
-        let is_asked = |question: &Question| match question {
+        if !self.accepts(words) {
+            return Vec::new();
+        }
+
+        let mut questions = self.questions.to_vec();
+        questions.retain(|question| match question {
             Question::Password(_) => self.password_in(words).is_none(),
             Question::SignedFile => self.position(ValueKind::OutputFile, words).is_some(),
             _ => true,
-        };
-        self.questions.iter().copied().filter(|it| self.accepts(words) && is_asked(it)).collect()
+        });
+        questions
     }
 }

@@ -1,6 +1,6 @@
 //! Tab completion of commands and arguments.
 
-use super::command::Role;
+use super::command::{Command, Role};
 use super::commands::{Lookup, find, names};
 use super::parameter::ValueKind;
 use super::wording::Wording;
@@ -16,25 +16,38 @@ pub struct CompletionContext<'a> {
     pub data: &'a CompletionSource,
 }
 
+/// Completes the word that follows `words`.
 pub fn next(words: &[Word], known: &CompletionContext<'_>) -> NextWord {
-    let names = || Expected::Names(plain(&names(known.wording, known.in_server_mode)));
     match words {
-        [] => NextWord { expected: names(), hint: None },
-        [help] if help.as_str() == "help" => NextWord { expected: names(), hint: None },
-        [name, rest @ ..] => {
-            let Lookup::Command(command) = find(name) else { return NextWord::default() };
-            let words: Vec<_> = rest.iter().map(|word| word.as_str()).chain([""]).collect();
-            match command.walk(&words).pop() {
-                Some(Role::Value(it)) => {
-                    NextWord { expected: expected(it.kind, known), hint: Some(it.placeholder()) }
-                }
-                Some(Role::Flag(it)) => NextWord {
-                    expected: Expected::Names(plain(it.flag().as_slice())),
-                    hint: it.is_required().then(|| it.syntax()),
-                },
-                Some(Role::Extra) | None => NextWord::default(),
-            }
-        }
+        [] => command_names(known),
+        [name] if name.as_str() == "help" => command_names(known),
+        [name, arguments @ ..] => match find(name) {
+            Lookup::Command(command) => next_argument(command, arguments, known),
+            _ => NextWord::default(),
+        },
+    }
+}
+
+fn command_names(known: &CompletionContext<'_>) -> NextWord {
+    let names = names(known.wording, known.in_server_mode);
+    NextWord { expected: Expected::Names(plain(&names)), hint: None }
+}
+
+fn next_argument(command: &Command, arguments: &[Word], known: &CompletionContext<'_>) -> NextWord {
+    // Add a placeholder for the next word, to learn what its role would be.
+    let mut words: Vec<_> = arguments.iter().map(|word| word.as_str()).collect();
+    words.push("");
+
+    match command.walk(&words).pop() {
+        Some(Role::Value(parameter)) => NextWord {
+            expected: expected(parameter.kind, known),
+            hint: Some(parameter.placeholder()),
+        },
+        Some(Role::Flag(parameter)) => NextWord {
+            expected: Expected::Names(plain(parameter.flag().as_slice())),
+            hint: if parameter.is_required() { Some(parameter.syntax()) } else { None },
+        },
+        Some(Role::Extra) | None => NextWord::default(),
     }
 }
 

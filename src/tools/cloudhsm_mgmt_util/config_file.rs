@@ -1,5 +1,5 @@
-//! Parses the configuration file that lists the servers. Every vendor's format is accepted, including
-//! comments and trailing commas.
+//! Parses the configuration file that lists the servers. Every vendor's format is accepted,
+//! including comments and trailing commas.
 
 use std::path::Path;
 
@@ -47,6 +47,7 @@ fn entries(content: &Value) -> Result<Vec<ServerEntry>, String> {
     Ok(servers)
 }
 
+/// Reads one server's entry. Its name and its hostname default to each other.
 fn entry(server: &Value) -> Option<ServerEntry> {
     let text = |name: &str| server.get(name).and_then(Value::as_str).map(str::to_owned);
     let hostname = text("hostname").or_else(|| text("name"))?;

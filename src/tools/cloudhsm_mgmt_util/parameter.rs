@@ -95,7 +95,9 @@ impl Parameter {
     pub fn flag(&self) -> Option<&'static str> {
         match self.form {
             Form::Required | Form::Optional => None,
-            Form::AfterKeyword(it) | Form::AfterOptionalFlag(it) | Form::Flagged(it) => Some(it),
+            Form::AfterKeyword(flag) | Form::AfterOptionalFlag(flag) | Form::Flagged(flag) => {
+                Some(flag)
+            }
         }
     }
 

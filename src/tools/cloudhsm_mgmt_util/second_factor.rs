@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 
 use super::context::Context;
 use super::read_file::read_file;
+use super::servers::Servers;
 use crate::files::write_file::{Readers, write_file};
 use crate::shell::input::words::Word;
 use crate::shell::output::messages::warn_of_replay;
@@ -40,28 +41,38 @@ pub fn sign(context: &mut Context<'_>, file: &Word) -> Result<SignedChallenge, S
     if context.console.recorder().is_some() {
         warn_of_replay(&"-2fa requires an external program to sign while the command runs");
     }
-    let listed = context.servers.list.iter().filter(|server| server.is_listed);
-    let servers: Vec<_> = listed.map(|server| format!("hsm-{:011}", server.node)).collect();
+
     let (message, digest) = context.servers.list[0].session.challenge();
-    let digest = Base64::encode_string(&digest);
-    let data = servers.iter().map(|id| json!({"HsmId": id, "Digest": digest, "Signature": ""}));
-    let content = json!({"Version": "1.0", "PublicKey": "", "Data": data.collect::<Value>()});
-    write_file(
-        Path::new(file.as_str()),
-        format!("{content:#}\n").as_bytes(),
-        Readers::Unrestricted,
-    )
-    .map_err(|error| format!("{} can't be written: {error}", file.as_str()))?;
+    let form = unsigned_form(context.servers, &digest);
+    write_file(Path::new(file.as_str()), form.as_bytes(), Readers::Unrestricted)
+        .map_err(|error| format!("{} can't be written: {error}", file.as_str()))?;
     context.print(&format!("Authentication data written to: \"{}\"\n", file.as_str()));
+
     let answer = context.ask(&format!("{SIGNED_FILE_PROMPT}{}", Question::SignedFile.prompt()));
-    let signed = if answer.trim().is_empty() { file } else { &answer };
-    read(signed, message).map_err(|reason| format!("{}: {reason}", signed.as_str()))
+    let signed_file = if answer.trim().is_empty() { file } else { &answer };
+    read(signed_file, message).map_err(|reason| format!("{}: {reason}", signed_file.as_str()))
 }
 
+/// Builds the JSON document in which the user fills in the signatures and the public key.
+fn unsigned_form(servers: &Servers, digest: &[u8]) -> String {
+    let digest = Base64::encode_string(digest);
+    let data: Value = servers
+        .list
+        .iter()
+        .filter(|server| server.is_listed)
+        .map(|server| json!({"HsmId": format!("hsm-{:011}", server.node), "Digest": digest, "Signature": ""}))
+        .collect();
+
+    let form = json!({"Version": "1.0", "PublicKey": "", "Data": data});
+    format!("{form:#}\n")
+}
+
+/// Reads the public key and the first signature from a completed form.
 fn read(file: &Word, message: [u8; 32]) -> Result<SignedChallenge, String> {
     let text = utf8(&read_file(file)?);
     let content: Value = serde_json::from_slice(&text)
         .map_err(|error| typography::explain(&error, &String::from_utf8_lossy(&text)))?;
+
     let signature = content["Data"][0]["Signature"].as_str().unwrap_or_default();
     let signature = base64::decode(signature)
         .filter(|signature| !signature.is_empty())
@@ -76,6 +87,7 @@ impl SignedChallenge {
         let key = pem::read_public_key(self.public_key.as_bytes())
             .map_err(|error| format!("\"PublicKey\": {error}"))?;
         let key = QuorumKey::new(&key).map_err(|error| format!("\"PublicKey\": {error}"))?;
+
         if !key.verifies(&self.message, &self.signature) {
             return Err(String::from(
                 "\"Signature\" doesn't belong to \"Digest\" and \"PublicKey\"",

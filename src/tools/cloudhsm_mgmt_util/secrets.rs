@@ -11,39 +11,65 @@ use crate::tools::passwords::with_malformed_words;
 /// (`Suspect`) or neither (`Plain`). Returns `None` if the line isn't a command.
 pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
     let (name, rest) = words.split_first()?;
-    let mut found = vec![Secrecy::Plain];
+    // The command's name is safe to show.
+    let mut secrecy = vec![Secrecy::Plain];
+    let mut takes_password = false;
+    let mut is_rejected = false;
+
     match find(name) {
-        Lookup::Command(it) => {
-            found.extend(argument_secrecy(it, rest));
-            Some(with_malformed_words(words, found, it.takes_password(), !it.accepts(rest)))
+        Lookup::Command(command) => {
+            secrecy.extend(argument_secrecy(command, rest));
+            takes_password = command.takes_password();
+            is_rejected = !command.accepts(rest);
         }
         // `help` takes one command name. Any further words could include a password.
-        Lookup::Help => {
-            found.extend((0..rest.len()).map(|at| Secrecy::suspect_if(at > 0)));
-            Some(with_malformed_words(words, found, false, false))
-        }
-        _ => None,
+        Lookup::Help => secrecy.extend((0..rest.len()).map(|at| Secrecy::suspect_if(at > 0))),
+        _ => return None,
     }
+    Some(with_malformed_words(words, secrecy, takes_password, is_rejected))
 }
 
 /// Classifies the words after the name of `command`.
 pub(super) fn argument_secrecy(command: &Command, words: &[Word]) -> Vec<Secrecy> {
-    let (takes_password, password) = (command.takes_password(), command.password_in(words));
-    let is_left_out = takes_password && command.position(ValueKind::Password, words).is_none();
-    let is_type = |word: &Word| login_type(&word.to_ascii_uppercase()).is_some();
-    let is_shifted = is_left_out || takes_password && !words.first().is_some_and(is_type);
-    let classify = |(at, (word, role)): (usize, (&Word, Role))| match role {
-        _ if password == Some(at) => Secrecy::Secret,
+    let password_at = command.password_in(words);
+    let max_words = *command.word_counts().end();
+    let may_be_misplaced = may_have_misplaced_password(command, words);
+
+    let mut secrecy = Vec::new();
+    for (at, role) in command.walk(words).into_iter().enumerate() {
+        let word = &words[at];
+        if password_at == Some(at) {
+            secrecy.push(Secrecy::Secret);
+            continue;
+        }
         // User names can't contain a colon, so the word is probably `user:password`. An extra
         // argument could be a misplaced password.
-        _ if word.contains(':') || at >= *command.word_counts().end() => Secrecy::Suspect,
-        // The password may have been typed in place of the user type or name.
-        Role::Value(_) if is_shifted => Secrecy::suspect_if(!is_type(word)),
-        Role::Value(_) => Secrecy::Plain,
-        Role::Flag(it) if it.flag() == Some(word) => Secrecy::Plain,
-        Role::Flag(_) | Role::Extra => Secrecy::suspect_if(takes_password),
-    };
-    words.iter().zip(command.walk(words)).enumerate().map(classify).collect()
+        if word.contains(':') || at >= max_words {
+            secrecy.push(Secrecy::Suspect);
+            continue;
+        }
+
+        secrecy.push(match role {
+            Role::Value(_) => Secrecy::suspect_if(may_be_misplaced && !is_user_type(word)),
+            Role::Flag(parameter) if parameter.flag() == Some(word) => Secrecy::Plain,
+            Role::Flag(_) | Role::Extra => Secrecy::suspect_if(command.takes_password()),
+        });
+    }
+    secrecy
+}
+
+/// Whether the password may have been typed in place of the user type or name.
+fn may_have_misplaced_password(command: &Command, words: &[Word]) -> bool {
+    if !command.takes_password() {
+        return false;
+    }
+    let lacks_password = command.position(ValueKind::Password, words).is_none();
+    let lacks_user_type = !words.first().is_some_and(is_user_type);
+    lacks_password || lacks_user_type
+}
+
+fn is_user_type(word: &Word) -> bool {
+    login_type(&word.to_ascii_uppercase()).is_some()
 }
 
 #[cfg(test)]

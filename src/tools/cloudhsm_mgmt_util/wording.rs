@@ -58,28 +58,24 @@ impl Wording {
 
     /// The CAUTION banner and confirmation prompt shown before a change.
     pub fn caution(self) -> String {
-        // These three lines of the CAUTION text vary by version. Each variable is named after a
-        // word in its line. The trailing spaces are intentional.
-        let [synchronizes, please, cluster] = match self {
-            Self::Aws => [
-                "cluster. AWS does NOT synchronize these changes automatically with the \n",
-                "nodes on which this operation is not executed or failed, please \n",
-                "ensure this operation is executed on all nodes in the cluster.  \n",
-            ],
-            Self::FirstAws | Self::Azure => [
-                "cluster. Cav server does NOT synchronize these changes with the\n",
-                "nodes on which this operation is not executed or failed, please\n",
-                "ensure this operation is executed on all nodes in the cluster.\n",
-            ],
+        // The trailing spaces are intentional.
+        let warning = match self {
+            Self::Aws => {
+                "This is a CRITICAL operation, should be done on all nodes in the\n\
+                 cluster. AWS does NOT synchronize these changes automatically with the \n\
+                 nodes on which this operation is not executed or failed, please \n\
+                 ensure this operation is executed on all nodes in the cluster.  \n"
+            }
+            Self::FirstAws | Self::Azure => {
+                "This is a CRITICAL operation, should be done on all nodes in the\n\
+                 cluster. Cav server does NOT synchronize these changes with the\n\
+                 nodes on which this operation is not executed or failed, please\n\
+                 ensure this operation is executed on all nodes in the cluster.\n"
+            }
         };
+
         let stars = |count| "*".repeat(count);
-        format!(
-            "{}CAUTION{}\nThis is a CRITICAL operation, should be done on all nodes in the\n\
-             {synchronizes}{please}{cluster}{}\n\n{QUESTION}",
-            stars(25),
-            stars(32),
-            stars(64)
-        )
+        format!("{}CAUTION{}\n{warning}{}\n\n{QUESTION}", stars(25), stars(32), stars(64))
     }
 
     /// Builds the startup messages printed while connecting to the servers.
@@ -91,26 +87,18 @@ impl Wording {
         let mut text = match self {
             Self::FirstAws => String::from("\n"),
             Self::Aws => String::from("Ignoring E2E enable flag in the configuration file\n\n"),
-            Self::Azure => {
-                [
-                    ("Liquidsec MGMT Util Version", "2.09.07.02"),
-                    ("SDK API Version", "2.09.07.02"),
-                    ("SDK Package Version", "2.0.1.0"),
-                ]
-                .map(|(name, version)| format!("{name:<40}:        {version}\n"))
-                .concat()
-                    + "\n"
-            }
+            Self::Azure => azure_versions() + "\n",
         };
         text += "Connecting to the server(s), it may take time\n\
                  depending on the server(s) load, please wait...\n";
+
         for (number, (entry, connection)) in servers.iter().enumerate() {
             text += &match self {
                 Self::FirstAws | Self::Aws => aws_connection(entry, *connection),
                 Self::Azure => azure_connection(number, entry, *connection),
             };
-            if let Some(file) =
-                missing_certificate.filter(|_| *connection != ConnectionState::Failed)
+            if let Some(file) = missing_certificate
+                && *connection != ConnectionState::Failed
             {
                 text += &without_certificate(number, entry, file);
             }
@@ -118,7 +106,9 @@ impl Wording {
         if missing_certificate.is_some() {
             return text;
         }
-        if self == Self::Aws && servers.iter().all(|(_, it)| *it == ConnectionState::Encrypted) {
+
+        let all_encrypted = servers.iter().all(|(_, state)| *state == ConnectionState::Encrypted);
+        if self == Self::Aws && all_encrypted {
             for (number, (entry, _)) in servers.iter().enumerate() {
                 text += &format!("E2E enabled on server {number}({})\n", entry.name);
             }
@@ -154,16 +144,29 @@ fn aws_connection(entry: &ServerEntry, connection: ConnectionState) -> String {
     format!("\nConnecting to {server}...\n{result}\n")
 }
 
+fn azure_versions() -> String {
+    let versions = [
+        ("Liquidsec MGMT Util Version", "2.09.07.02"),
+        ("SDK API Version", "2.09.07.02"),
+        ("SDK Package Version", "2.0.1.0"),
+    ];
+    versions.map(|(name, version)| format!("{name:<40}:        {version}\n")).concat()
+}
+
+/// What Azure's tool prints while it connects to server `number`.
 fn azure_connection(number: usize, entry: &ServerEntry, connection: ConnectionState) -> String {
     let ServerEntry { name, hostname, port } = entry;
     let server_name = format!("'server {number}': hostname '{hostname}', port {port}...\n");
-    let others = if number == 1 { "\nConnecting to servers in the cluster.\n" } else { "" };
-    let mut text = format!("{others}\nConnecting to {server_name}");
+    // A heading separates the first server from the others.
+    let heading = if number == 1 { "\nConnecting to servers in the cluster.\n" } else { "" };
+    let mut text = format!("{heading}\nConnecting to {server_name}");
+
     if connection != ConnectionState::Failed {
         text += "Received server version : 2.09.07.02, SDK version: 2.09.07.02, SDK Package \
                  Version: 2.0.1.0\n";
         text += &format!("Connected to {server_name}");
     }
+
     text += &match connection {
         ConnectionState::Encrypted => format!("\nE2E enabled on server {number}({name})\n"),
         ConnectionState::Unencrypted => format!(

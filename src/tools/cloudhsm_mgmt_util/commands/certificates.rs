@@ -1,5 +1,6 @@
 //! The `getCert`, `getCertReq` and `storeCert` commands.
 
+use std::io;
 use std::path::Path;
 
 use super::prelude::*;
@@ -50,41 +51,45 @@ fn write(
 ) -> Outcome {
     let mut failure = None;
     let outcome = context.send_to_each_with(send, |context, number, der| {
-        let path = Path::new(file.as_str());
-        let written = pem::write(label, &der).map_err(std::io::Error::other);
-        let written =
-            written.and_then(|text| write_file(path, text.as_bytes(), Readers::Unrestricted));
-        match written {
-            Ok(()) => {
-                let success = context.success(number);
-                context.print(&success);
-            }
+        match write_pem(Path::new(file.as_str()), label, &der) {
+            Ok(()) => context.print(&context.success(number)),
             Err(error) => failure = Some(format!("{} can't be written: {error}", file.as_str())),
         }
     });
+
     let Some(reason) = failure else { return outcome };
     context.reject(&reason);
     Outcome::Ran(ReturnCode::WRITE_OUTPUT_FILE)
 }
 
+fn write_pem(path: &Path, label: &'static str, der: &[u8]) -> io::Result<()> {
+    let text = pem::write(label, der).map_err(io::Error::other)?;
+    write_file(path, text.as_bytes(), Readers::Unrestricted)
+}
+
+/// Reads a PEM certificate, and returns it as DER.
+fn read_certificate(file: &Word) -> Result<Vec<u8>, String> {
+    let text = utf8(&read_file(file)?);
+    pem::read_certificate(&text).map_err(|error| {
+        let reason = typography::explain(&error, std::str::from_utf8(&text).unwrap_or_default());
+        format!("{}: {reason}", file.as_str())
+    })
+}
+
+/// Runs `storeCert <file> <type>`.
 fn store(context: &mut Context<'_>, words: &[Word]) -> Outcome {
+    const PARTITION_CERTIFICATE: u32 = 8;
+
     let Ok(subject) = words[1].parse() else { return context.show_usage() };
-    let content = match read_file(&words[0]) {
-        Ok(content) => content,
+    let certificate = match read_certificate(&words[0]) {
+        Ok(certificate) => certificate,
         Err(reason) => return context.reject(&reason),
     };
-    let text = utf8(&content);
-    let certificate = match pem::read_certificate(&text) {
-        Ok(certificate) => certificate,
-        Err(error) => {
-            let reason =
-                typography::explain(&error, std::str::from_utf8(&text).unwrap_or_default());
-            return context.reject(&format!("{}: {reason}", words[0].as_str()));
-        }
-    };
+
     let outcome = context.send_to_each(|request| request.store_certificate(subject, &certificate));
-    // Storing the partition certificate (type 8) restarts the connection, which logs the user out.
-    if subject == 8 && outcome.is_success() {
+
+    // Storing the partition certificate restarts the connection, which logs the user out.
+    if subject == PARTITION_CERTIFICATE && outcome.is_success() {
         let number = context.servers.selected.unwrap_or(0);
         // Ignore the result of logging out. The certificate is already stored, so the command has
         // succeeded either way.

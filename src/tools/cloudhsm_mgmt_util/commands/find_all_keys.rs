@@ -10,60 +10,74 @@ const KEY_HASH: Parameter =
 
 pub static COMMAND: Command = Command {
     operation: Operation::Find,
-    ..Command::new("findAllKeys", &[USER_ID, KEY_HASH, OPTIONAL_FILE], |context, words| {
-        let (Ok(user), "0" | "1") = (words[0].parse::<UserId>(), words[1].as_str()) else {
-            return context.show_usage();
-        };
-        let with_hash = words[1].as_str() == "1";
-        let to_file = words.len() > 2;
-        let mut text = String::new();
-        let outcome = context.send_to_each_with(
-            |request| find(request, user, with_hash),
-            |context, number, (found, hash)| {
-                let (server_name, success) = (context.server_name(number), context.success(number));
-                text += &format!("Keys on {server_name}:\n{}", keys(&found));
-                // Print one hash for the whole key list, unless the list is empty.
-                if let Some(hash) = hash.filter(|_| !found.is_empty()) {
-                    let hash = hexadecimal::encode(&hash);
-                    text += &format!("Key Hash:\n{hash}\n\n");
-                }
-                if to_file {
-                    context.print(&success);
-                    return;
-                }
-                text += &success;
-                if !with_hash && context.servers.selected.is_none() {
-                    text.push('\n');
-                }
-                context.print(&std::mem::take(&mut text));
-            },
-        );
-        context.write_or_print(outcome, &text, words.get(2))
-    })
+    ..Command::new("findAllKeys", &[USER_ID, KEY_HASH, OPTIONAL_FILE], run)
 };
 
-/// A (handle, is owner) pair for each key, and the key hash if it was requested.
-type Found = (Vec<(Handle, bool)>, Option<[u8; 32]>);
+/// The keys on one server.
+struct KeyList {
+    /// Each key's handle, and whether the user owns the key.
+    keys: Vec<(Handle, bool)>,
+    /// The hash of the whole list, if it was requested.
+    hash: Option<[u8; 32]>,
+}
+
+/// Runs `findAllKeys <user id> <key hash (0/1)> [<output file>]`.
+fn run(context: &mut Context<'_>, words: &[Word]) -> Outcome {
+    let Ok(user) = words[0].parse() else { return context.show_usage() };
+    let with_hash = match words[1].as_str() {
+        "0" => false,
+        "1" => true,
+        _ => return context.show_usage(),
+    };
+    let file = words.get(2);
+    let is_global_mode = context.servers.selected.is_none();
+    let separator = if is_global_mode && !with_hash { "\n" } else { "" };
+
+    let mut file_content = String::new();
+    let outcome = context.send_to_each_with(
+        |request| find(request, user, with_hash),
+        |context, server, list| {
+            let listing = format!("Keys on {}:\n{}", context.server_name(server), describe(&list));
+            let success = context.success(server);
+            if file.is_some() {
+                file_content += &listing;
+                context.print(&success);
+            } else {
+                context.print(&(listing + &success + separator));
+            }
+        },
+    );
+    context.write_or_print(outcome, &file_content, file)
+}
 
 /// Computes the hash only if requested, because that requires reading every key.
-fn find(request: &Admitted<'_>, user: UserId, with_hash: bool) -> Answer<Found> {
+fn find(request: &Admitted<'_>, user: UserId, with_hash: bool) -> Answer<KeyList> {
     if with_hash {
         let Answer { status, value } = request.find_all_keys(user);
-        Answer { status, value: value.map(|found| (found.keys, Some(found.hash))) }
+        Answer { status, value: value.map(|all| KeyList { keys: all.keys, hash: Some(all.hash) }) }
     } else {
         let Answer { status, value } = request.find_keys_of(user);
-        Answer { status, value: value.map(|keys| (keys, None)) }
+        Answer { status, value: value.map(|keys| KeyList { keys, hash: None }) }
     }
 }
 
-fn keys(found: &[(Handle, bool)]) -> String {
-    let count = found.len();
-    let key = |(handle, is_owner): &(Handle, bool)| {
-        format!("{handle}({})", if *is_owner { 'o' } else { 's' })
-    };
-    let list: Vec<_> = found.iter().map(key).collect();
-    format!(
+/// Lists the handles, each marked as owned (`o`) or shared (`s`), and then their hash.
+fn describe(list: &KeyList) -> String {
+    let count = list.keys.len();
+    let handles: Vec<_> = list
+        .keys
+        .iter()
+        .map(|(handle, is_owner)| format!("{handle}({})", if *is_owner { 'o' } else { 's' }))
+        .collect();
+    let mut text = format!(
         "Number of keys found {count}\nnumber of keys matched from start index 0::{count}\n{}\n",
-        list.join(",")
-    )
+        handles.join(",")
+    );
+
+    if count > 0
+        && let Some(hash) = &list.hash
+    {
+        text += &format!("Key Hash:\n{}\n\n", hexadecimal::encode(hash));
+    }
+    text
 }

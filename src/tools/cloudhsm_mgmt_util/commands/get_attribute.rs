@@ -7,56 +7,65 @@ use crate::tools::cloudhsm_mgmt_util::wording::Wording;
 use kmu_hsm::AttributeDump;
 use kmu_hsm::attribute::{ALL_ATTRIBUTES, ATTRIBUTES, Attribute, AttributeValue};
 
-pub static GET: Command = Command::new(
-    "getAttribute",
-    &[HANDLE, ATTRIBUTE, OPTIONAL_FILE.shown_as("filename")],
-    |context, words| {
-        let (Ok(handle), Ok(number)) = (words[0].parse().map(Handle), words[1].parse()) else {
-            return context.show_usage();
-        };
-        let mut text = String::new();
-        let outcome = context.send_to_each_with(
-            |request| request.get_attribute(handle, number),
-            |context, number, dump| {
-                let values = match dump {
-                    AttributeDump::One(attribute, value) => vec![(attribute, value)],
-                    AttributeDump::All(values) => values,
-                };
-                let values: String = values.iter().map(describe).collect();
-                text += &format!("Attribute Value on {}:\n{values}\n", context.server_name(number));
-            },
-        );
-        let outcome = context.write_or_print(outcome, &text, words.get(2));
-        if let Some(file) = words.get(2).filter(|_| outcome.is_success())
-            && let Some(recorder) = context.console.recorder()
-        {
-            recorder.show_file(std::path::Path::new(file.as_str()));
-        }
-        outcome
-    },
-);
+pub static GET: Command =
+    Command::new("getAttribute", &[HANDLE, ATTRIBUTE, OPTIONAL_FILE.shown_as("filename")], get);
 
-pub static LIST: Command = Command::new("listAttributes", &[], |context, _| {
-    // These are the attribute numbers to list. AWS's `cloudhsm_mgmt_util` printed `first` until
-    // about 2019. Newer versions and Azure's print `later`.
-    let first = [0, 1, 2, 3, 256, 260, 261, 262, 263, 264, 266, 355, 288, 289, 290, 353, 354, 371];
-    let later = [
-        0, 1, 2, 3, 134, 256, 258, 259, 260, 261, 262, 263, 264, 266, 268, 355, 288, 289, 290, 353,
-        354, 356, 357, 370, 371, 528, 1_073_742_353, 1_073_742_354, ALL_ATTRIBUTES,
-    ];
+pub static LIST: Command = Command::new("listAttributes", &[], list);
+
+/// The attributes that AWS's `listAttributes` printed until about 2019.
+const FIRST_ATTRIBUTES: &[u32] =
+    &[0, 1, 2, 3, 256, 260, 261, 262, 263, 264, 266, 355, 288, 289, 290, 353, 354, 371];
+
+/// The attributes that newer versions and Azure's print.
+const LATER_ATTRIBUTES: &[u32] = &[
+    0, 1, 2, 3, 134, 256, 258, 259, 260, 261, 262, 263, 264, 266, 268, 355, 288, 289, 290, 353,
+    354, 356, 357, 370, 371, 528, 1_073_742_353, 1_073_742_354, ALL_ATTRIBUTES,
+];
+
+/// Runs `getAttribute <key handle> <attribute id> [<filename>]`.
+fn get(context: &mut Context<'_>, words: &[Word]) -> Outcome {
+    let Ok(handle) = words[0].parse().map(Handle) else { return context.show_usage() };
+    let Ok(attribute_id) = words[1].parse() else { return context.show_usage() };
+    let file = words.get(2);
+
+    let mut text = String::new();
+    let outcome = context.send_to_each_with(
+        |request| request.get_attribute(handle, attribute_id),
+        |context, server, dump| {
+            let values = match dump {
+                AttributeDump::One(attribute, value) => describe(&(attribute, value)),
+                AttributeDump::All(values) => values.iter().map(describe).collect(),
+            };
+            text += &format!("Attribute Value on {}:\n{values}\n", context.server_name(server));
+        },
+    );
+
+    let outcome = context.write_or_print(outcome, &text, file);
+    if outcome.is_success()
+        && let Some(file) = file
+        && let Some(recorder) = context.console.recorder()
+    {
+        recorder.show_file(std::path::Path::new(file.as_str()));
+    }
+    outcome
+}
+
+fn list(context: &mut Context<'_>, _words: &[Word]) -> Outcome {
+    debug_assert!(ATTRIBUTES.len() < LATER_ATTRIBUTES.len());
     let numbers = match context.servers.wording {
-        Wording::FirstAws => &first[..],
-        Wording::Aws | Wording::Azure => &later[..],
+        Wording::FirstAws => FIRST_ATTRIBUTES,
+        Wording::Aws | Wording::Azure => LATER_ATTRIBUTES,
     };
-    let name = |number: u32| Attribute::from_number(number).map_or("OBJ_ATTR_ALL", Attribute::name);
-    let rows: String =
-        numbers.iter().map(|number| format!("      {:<32}= {number}\n", name(*number))).collect();
-    context.print(&format!(
-        "\nFollowing are the possible attribute values for getAttribute:\n\n{rows}"
-    ));
-    debug_assert!(ATTRIBUTES.len() < later.len());
+
+    let mut text =
+        String::from("\nFollowing are the possible attribute values for getAttribute:\n\n");
+    for &number in numbers {
+        let name = Attribute::from_number(number).map_or("OBJ_ATTR_ALL", Attribute::name);
+        text += &format!("      {name:<32}= {number}\n");
+    }
+    context.print(&text);
     Outcome::Ran(ReturnCode::SUCCESS)
-});
+}
 
 fn describe((attribute, value): &(Attribute, AttributeValue)) -> String {
     let value = match value {

@@ -18,9 +18,13 @@ pub static COMMAND: Command = Command::new("getHSMInfo", &[], |context, _| {
     )
 });
 
-/// Converts the rows' values to owned strings.
-fn text(rows: &[(&'static str, &str)]) -> Vec<(&'static str, String)> {
-    rows.iter().map(|(label, value)| (*label, (*value).to_owned())).collect()
+/// Formats a group of labeled values, followed by a blank line.
+fn group(rows: &[(&str, &str)]) -> String {
+    let mut text = String::new();
+    for (label, value) in rows {
+        text += &format!("       \t{label:<21}:{value}\n");
+    }
+    text + "\n"
 }
 
 fn describe(information: &HsmInformation) -> String {
@@ -28,37 +32,34 @@ fn describe(information: &HsmInformation) -> String {
         FipsState::Off => "0 [Non-FIPS mode]",
         FipsState::SingleFactor => "2 [FIPS mode with single factor authentication]",
     };
-    let memory = [
-        ("TotalPublicMemory", information.public_memory),
-        ("FreePublicMemory", information.free_public_memory),
-        ("TotalPrivateMemory", information.private_memory),
-        ("FreePrivateMemory", information.free_private_memory),
-    ]
-    .map(|(label, value)| (label, value.to_string()));
+
     let groups = [
-        text(&[("Label", "cavium"), ("Model", "NITROX-III CNN35XX-NFBE")]),
-        text(&[
+        group(&[("Label", "cavium"), ("Model", "NITROX-III CNN35XX-NFBE")]),
+        group(&[
             ("Serial Number", &information.serial_number),
             ("HSM Flags", "0"),
             ("FIPS state", mode),
         ]),
-        text(&[
+        group(&[
             ("Manufacturer ID", ""),
             ("Device ID", "10"),
             ("Class Code", "100000"),
             ("System vendor ID", "177D"),
             ("SubSystem ID", "10"),
         ]),
-        // Each entry in `groups` is followed by a blank line, so this empty one puts a second blank
-        // line before `TotalPublicMemory`.
-        Vec::new(),
-        memory.to_vec(),
-        text(&[("Hardware Major", "3"), ("Hardware Minor", "0")]),
-        text(&[("Firmware Major", "2"), ("Firmware Minor", "03")]),
-        text(&[("Temperature", "56 C")]),
-        text(&[("Build Number", "13")]),
-        text(&[("Firmware ID", FIRMWARE_ID)]),
+        // The real tool prints a second blank line here.
+        String::from("\n"),
+        group(&[
+            ("TotalPublicMemory", &information.public_memory.to_string()),
+            ("FreePublicMemory", &information.free_public_memory.to_string()),
+            ("TotalPrivateMemory", &information.private_memory.to_string()),
+            ("FreePrivateMemory", &information.free_private_memory.to_string()),
+        ]),
+        group(&[("Hardware Major", "3"), ("Hardware Minor", "0")]),
+        group(&[("Firmware Major", "2"), ("Firmware Minor", "03")]),
+        group(&[("Temperature", "56 C")]),
+        group(&[("Build Number", "13")]),
+        group(&[("Firmware ID", FIRMWARE_ID)]),
     ];
-    let row = |(label, value): &(&str, String)| format!("       \t{label:<21}:{value}\n");
-    groups.iter().map(|rows| rows.iter().map(row).collect::<String>() + "\n").collect()
+    groups.concat()
 }

@@ -3,15 +3,17 @@
 use super::prelude::*;
 use crate::tools::cloudhsm_mgmt_util::wording::Wording;
 
-const TITLES: &str = "Id     \tName   \t\t\tHostname       \t Port  \tState  \t        Partition      \t \
-                      LoginState\n";
+const TITLES: &str = "Id     \tName   \t\t\tHostname       \t Port  \tState  \t        \
+                      Partition      \t LoginState\n";
 
 pub static COMMAND: Command = Command {
     mode: CommandMode::Global,
     needs_no_certificate: true,
     ..Command::new("info", &[SERVER_ID.written(Form::AfterKeyword("server"))], |context, words| {
-        let number = words[0].parse().ok().filter(|number| *number < context.servers.count());
-        let Some(number) = number else { return context.show_usage() };
+        let Some(number) = words[0].parse().ok().filter(|number| *number < context.servers.count())
+        else {
+            return context.show_usage();
+        };
         let row = describe(context, number);
         context.print(&format!("{TITLES}{row}"));
         Outcome::Ran(ReturnCode::SUCCESS)
@@ -21,35 +23,45 @@ pub static COMMAND: Command = Command {
 pub static CLUSTER: Command = Command {
     mode: CommandMode::Global,
     needs_no_certificate: true,
-    ..Command::new("getClusterInfo", &[], |context, _| {
-        let server_name = context.server_name(0);
-        let mut text = format!("\nCluster info from {server_name}:\nNode Id\t\tHostname\t\tPort\n");
-        let finds_all = context.servers.wording == Wording::Azure;
-        let servers = context.servers.list.iter().filter(|server| server.is_listed || finds_all);
-        for (number, server) in (1..).zip(servers.clone()) {
-            text += &format!("{number}\t\t{}\t\t{}\n", server.entry.hostname, server.entry.port);
-        }
-        for (number, server) in servers.enumerate() {
-            if !server.is_listed || server.session.unreachable().is_some() {
-                text += &format!("Server {number} is not connected\n");
-            }
-        }
-        context.print(&text);
-        Outcome::Ran(ReturnCode::SUCCESS)
-    })
+    ..Command::new("getClusterInfo", &[], cluster_info)
 };
 
+fn cluster_info(context: &mut Context<'_>, _words: &[Word]) -> Outcome {
+    // Azure's tool discovers the other servers automatically.
+    let finds_all = context.servers.wording == Wording::Azure;
+    let servers: Vec<_> =
+        context.servers.list.iter().filter(|server| server.is_listed || finds_all).collect();
+
+    let server_name = context.server_name(0);
+    let mut text = format!("\nCluster info from {server_name}:\nNode Id\t\tHostname\t\tPort\n");
+    for (number, server) in servers.iter().enumerate() {
+        let node_id = number + 1;
+        text += &format!("{node_id}\t\t{}\t\t{}\n", server.entry.hostname, server.entry.port);
+    }
+    for (number, server) in servers.iter().enumerate() {
+        if !server.is_listed || server.session.unreachable().is_some() {
+            text += &format!("Server {number} is not connected\n");
+        }
+    }
+
+    context.print(&text);
+    Outcome::Ran(ReturnCode::SUCCESS)
+}
+
+/// Formats a server's row in the output of `info server`.
 fn describe(context: &Context<'_>, number: usize) -> String {
     let server = &context.servers.list[number];
     let state = match server.session.unreachable() {
         None => "Connected",
         Some(_) => "Disconnected",
     };
-    let login = server.session.user().map_or_else(
-        || String::from("Not logged in"),
-        |(user_type, name)| format!("Logged in as '{name}({})'", user_type.word()),
-    );
-    let (entry, partition) = (&server.entry, format!("hsm-{:011}", server.node));
+    let login = match server.session.user() {
+        Some((user_type, name)) => format!("Logged in as '{name}({})'", user_type.word()),
+        None => String::from("Not logged in"),
+    };
+
+    let entry = &server.entry;
+    let partition = format!("hsm-{:011}", server.node);
     let gap = if context.servers.wording == Wording::Azure { "  " } else { "\t" };
     format!(
         "{number:<7}\t{:<23}\t{:<15}{gap}{:<6}\t{state:<15}\t{partition:<15}\t {login}\n",

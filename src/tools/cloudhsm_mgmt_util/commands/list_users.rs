@@ -10,7 +10,8 @@ pub static COMMAND: Command = Command::new("listUsers", &[], |context, _| {
     context.send_to_each_with(
         |request| request.list_users(),
         |context, number, users| {
-            let (server_name, count) = (context.server_name(number), users.len());
+            let server_name = context.server_name(number);
+            let count = users.len();
             let rows: String = users.iter().map(row).collect();
             context.print(&format!(
                 "Users on {server_name}:\nNumber of users found:{count}\n\n{TITLES}{rows}"
@@ -20,15 +21,15 @@ pub static COMMAND: Command = Command::new("listUsers", &[], |context, _| {
 });
 
 fn row(user: &User) -> String {
-    let yes = |is_so| if is_so { "YES" } else { "NO" };
+    let yes_or_no = |value| if value { "YES" } else { "NO" };
     format!(
         "{:>10}     \t\t{:<7}\t\t{:<39}\t{:>3}{:>16}    \t       \t  {}\n",
         user.id,
         user.user_type.word(),
         user.name,
-        yes(user.has_quorum_key),
+        yes_or_no(user.has_quorum_key),
         user.login_failures,
-        yes(user.has_second_factor)
+        yes_or_no(user.has_second_factor)
     )
 }
 

@@ -22,31 +22,40 @@ pub static LOG_OUT: Command = Command {
 ///
 /// If the cluster owner's certificate was missing at startup, this command looks for it again, and
 /// fails if it's still missing.
-pub static ENABLE_E2E: Command = Command {
-    needs_no_certificate: true,
-    ..Command::new("enable_e2e", &[], |context, _| {
-        let servers = &mut context.servers;
-        servers.missing_certificate = servers.missing_certificate.take().filter(|it| !it.exists());
-        let missing = servers.missing_certificate.clone();
-        for number in servers.numbers() {
-            let server = &context.servers.list[number];
-            if server.is_listed {
-                let text = match &missing {
-                    Some(file) => without_certificate(number, &server.entry, file),
-                    None => format!("E2E enabled on {}\n", context.server_name(number)),
-                };
-                context.print(&text);
-            }
+pub static ENABLE_E2E: Command =
+    Command { needs_no_certificate: true, ..Command::new("enable_e2e", &[], enable_e2e) };
+
+fn enable_e2e(context: &mut Context<'_>, _words: &[Word]) -> Outcome {
+    // The user may have supplied the certificate since startup.
+    if context.servers.missing_certificate.as_ref().is_some_and(|file| file.exists()) {
+        context.servers.missing_certificate = None;
+    }
+
+    for number in context.servers.numbers() {
+        let server = &context.servers.list[number];
+        if !server.is_listed {
+            continue;
         }
-        if missing.is_some() { Outcome::Refused } else { Outcome::Ran(ReturnCode::SUCCESS) }
-    })
-};
+        let text = match &context.servers.missing_certificate {
+            Some(file) => without_certificate(number, &server.entry, file),
+            None => format!("E2E enabled on {}\n", context.server_name(number)),
+        };
+        context.print(&text);
+    }
+
+    if context.servers.missing_certificate.is_some() {
+        Outcome::Refused
+    } else {
+        Outcome::Ran(ReturnCode::SUCCESS)
+    }
+}
 
 /// Parses a user type for login. `PCO` is older firmware's name for the first CO.
 pub fn login_type(word: &str) -> Option<LoginType> {
     if word == "PCO" { Some(LoginType::CryptoOfficer) } else { LoginType::from_word(word) }
 }
 
+/// Runs `loginHSM <user-type> <user-name> [<password>] [-2fa <file>]`.
 fn log_in(context: &mut Context<'_>, words: &[Word]) -> Outcome {
     let Some(login_type) = login_type(&words[0]) else {
         return context.reject("invalid user type");
@@ -55,20 +64,25 @@ fn log_in(context: &mut Context<'_>, words: &[Word]) -> Outcome {
     let Some(password) = context.password(words.get(2)) else {
         return Outcome::Refused;
     };
-    let factor = match words.get(3) {
+
+    let challenge = match words.get(3) {
         Some(file) => match second_factor::sign(context, file) {
-            Ok(factor) => Some(factor),
+            Ok(challenge) => Some(challenge),
             Err(reason) => return context.reject(&reason),
         },
         None => None,
     };
+    let factor = challenge.as_ref().map(|signed| (&signed.message[..], &signed.signature[..]));
+
     context.user = Some(name.to_owned());
+    // A wrong password counts as one failed login, however many servers reject it.
     let mut is_repeated = false;
     context.send_to_each(|request| {
-        let factor = factor.as_ref().map(|factor| (&factor.message[..], &factor.signature[..]));
         let attempt = Attempt { is_repeated, factor };
         let answer = request.log_in_with(login_type, name, &password, attempt);
-        is_repeated |= answer.status.code == ReturnCode::LOGIN_FAILURE;
+        if answer.status.code == ReturnCode::LOGIN_FAILURE {
+            is_repeated = true;
+        }
         answer
     })
 }

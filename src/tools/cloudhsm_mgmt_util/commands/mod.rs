@@ -125,14 +125,18 @@ pub fn find(word: &str) -> Lookup {
     if asks_for_help(word) {
         return Lookup::Help;
     }
+    if word.is_empty() {
+        return Lookup::Nothing;
+    }
+
     let has_prefix = |name: &&'static str| name.starts_with(word);
     let mut matching: Vec<_> =
         COMMANDS.iter().map(|command| command.name).filter(has_prefix).collect();
     if matching.is_empty() {
         matching = UNSUPPORTED.into_iter().filter(has_prefix).collect();
     }
+
     let name = match matching.as_slice() {
-        _ if word.is_empty() => return Lookup::Nothing,
         [] => return Lookup::Nothing,
         [name] => *name,
         // An exact match wins over prefix matches.
@@ -141,6 +145,7 @@ pub fn find(word: &str) -> Lookup {
             None => return Lookup::Ambiguous(matching),
         },
     };
+
     match COMMANDS.iter().find(|command| command.name == name) {
         Some(command) => Lookup::Command(command),
         None if name == "help" => Lookup::Help,
@@ -160,16 +165,23 @@ pub fn named(word: &str) -> Option<&'static str> {
     COMMANDS.iter().map(|command| command.name).find(|name| *name == word)
 }
 
+/// The command names that `help` lists, in alphabetical order.
 pub fn names(wording: Wording, in_server_mode: bool) -> Vec<&'static str> {
-    let usable = |command: &&&Command| match command.mode {
-        CommandMode::Both => true,
-        CommandMode::Global => !in_server_mode,
-        CommandMode::Server => in_server_mode,
-    };
-    let mut names: Vec<_> = COMMANDS.iter().filter(usable).map(|command| command.name).collect();
-    // Azure's help lists the commands that kmu doesn't implement too. For the other vendors, take
-    // just `help`, which is in `UNSUPPORTED` because it has no entry in `COMMANDS`.
-    names.extend(UNSUPPORTED.iter().filter(|name| wording == Wording::Azure || **name == "help"));
+    let mode = if in_server_mode { CommandMode::Server } else { CommandMode::Global };
+    let mut names: Vec<_> = COMMANDS
+        .iter()
+        .filter(|command| command.mode == mode || command.mode == CommandMode::Both)
+        .map(|command| command.name)
+        .collect();
+
+    if wording == Wording::Azure {
+        // Azure's help also lists the commands that kmu doesn't implement. `UNSUPPORTED` already
+        // has an entry for `help`.
+        names.extend(UNSUPPORTED);
+    } else {
+        names.push("help");
+    }
+
     names.sort_unstable_by_key(|name| name.to_lowercase());
     names
 }

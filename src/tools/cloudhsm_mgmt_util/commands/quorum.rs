@@ -34,9 +34,9 @@ pub static SET_M_VALUE: Command = Command {
     operation: Operation::Set,
     questions: &[Question::Confirmation],
     ..Command::new("setMValue", &[SERVICE, M_VALUE], |context, words| {
-        let (Some(service), Ok(m_value)) = (service(&words[0]), words[1].parse()) else {
-            return context.show_usage();
-        };
+        let Some(service) = service(&words[0]) else { return context.show_usage() };
+        let Ok(m_value) = words[1].parse() else { return context.show_usage() };
+
         if !context.confirm() {
             return Outcome::Nothing;
         }
@@ -47,7 +47,8 @@ pub static SET_M_VALUE: Command = Command {
 
 pub static GET_M_VALUE: Command = Command::new("getMValue", &[SERVICE], |context, words| {
     let Some(service) = service(&words[0]) else { return context.show_usage() };
-    let (id, name) = (service.number(), service.name());
+    let id = service.number();
+    let name = service.name();
     context.send_to_each_with(
         |request| request.get_m_value(service),
         |context, server, m_value| {
@@ -63,12 +64,14 @@ pub fn service(word: &Word) -> Option<Service> {
     Service::from_number(word.parse().ok()?).filter(|service| service.is_officers())
 }
 
+/// Runs `registerQuorumPubKey <user-type> <user-name> <token> <signed-token> <public-key>`.
 fn register(context: &mut Context<'_>, words: &[Word]) -> Outcome {
     let Some(user_type) = login_type(&words[0]) else { return context.reject("invalid user type") };
     let key = match signed_key(&words[2], &words[3], &words[4]) {
         Ok(key) => key,
         Err(reason) => return context.reject(&reason),
     };
+
     if !context.confirm() {
         return Outcome::Nothing;
     }
@@ -76,23 +79,34 @@ fn register(context: &mut Context<'_>, words: &[Word]) -> Outcome {
 }
 
 /// Reads the public key, and uses it to verify the registration token's signature.
-fn signed_key(token: &Word, signature: &Word, key: &Word) -> Result<QuorumKey, String> {
-    let [token_content, signature_content, key_content] = [token, signature, key].map(read_file);
-    let token_content = token_content?;
-    if token_content.len() > MAX_TOKEN {
-        return Err(format!("{}: a token has {MAX_TOKEN} bytes at most", token.as_str()));
+fn signed_key(
+    token_file: &Word,
+    signature_file: &Word,
+    key_file: &Word,
+) -> Result<QuorumKey, String> {
+    // Read the files in the order given, but report each error only when that file is needed.
+    let token = read_file(token_file);
+    let signature = read_file(signature_file);
+    let key_text = read_file(key_file);
+
+    let token = token?;
+    if token.len() > MAX_TOKEN {
+        return Err(format!("{}: a token has {MAX_TOKEN} bytes at most", token_file.as_str()));
     }
-    let invalid = |reason: &dyn std::fmt::Display| format!("{}: {reason}", key.as_str());
-    let file = Path::new(key.as_str());
-    let public_key = read_public_key(file, &key_content?).map_err(|reason| invalid(&reason))?;
-    let public_key = QuorumKey::new(&public_key).map_err(|reason| invalid(&reason))?;
-    if !public_key.verifies(&token_content, &signature_content?) {
+
+    let key = parse_quorum_key(key_file, &key_text?)?;
+    if !key.verifies(&token, &signature?) {
         return Err(format!(
             "{} is not the signature of {} by the key {}",
-            signature.as_str(),
-            token.as_str(),
-            key.as_str()
+            signature_file.as_str(),
+            token_file.as_str(),
+            key_file.as_str()
         ));
     }
-    Ok(public_key)
+    Ok(key)
+}
+
+fn parse_quorum_key(file: &str, text: &[u8]) -> Result<QuorumKey, String> {
+    let key = read_public_key(Path::new(file), text).map_err(|error| format!("{file}: {error}"))?;
+    QuorumKey::new(&key).map_err(|error| format!("{file}: {error}"))
 }

@@ -8,12 +8,13 @@ pub static COMMAND: Command = Command {
     operation: Operation::Set,
     questions: &[Question::Confirmation],
     ..Command::new("setAttribute", &[HANDLE, ATTRIBUTE, VALUE], |context, words| {
-        let (Ok(handle), Ok(number)) = (words[0].parse().map(Handle), words[1].parse()) else {
-            return context.show_usage();
-        };
+        let Ok(handle) = words[0].parse().map(Handle) else { return context.show_usage() };
+        let Ok(attribute) = words[1].parse() else { return context.show_usage() };
+        let value = &words[2];
+
         if !context.confirm() {
             return Outcome::Nothing;
         }
-        context.send_to_each(|request| request.change_attribute(handle, number, &words[2]))
+        context.send_to_each(|request| request.change_attribute(handle, attribute, value))
     })
 };

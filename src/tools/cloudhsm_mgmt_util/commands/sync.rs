@@ -8,10 +8,10 @@ pub static KEY: Command = Command {
     mode: CommandMode::Server,
     operation: Operation::Set,
     ..Command::new("syncKey", &[HANDLE, SERVER_ID], |context, words| {
-        let (Ok(handle), Some(_)) = (words[0].parse().map(Handle), target(context, &words[1]))
-        else {
+        let Ok(handle) = words[0].parse().map(Handle) else { return context.show_usage() };
+        if target(context, &words[1]).is_none() {
             return context.show_usage();
-        };
+        }
         context.send_to_each(|request| request.find_any_key(handle))
     })
 };
@@ -20,10 +20,9 @@ pub static USER: Command = Command {
     mode: CommandMode::Server,
     operation: Operation::Set,
     ..Command::new("syncUser", &[USER_ID, SERVER_ID], |context, words| {
-        let (Ok(user), Some(target)) = (words[0].parse::<UserId>(), target(context, &words[1]))
-        else {
-            return context.show_usage();
-        };
+        let Ok(user) = words[0].parse::<UserId>() else { return context.show_usage() };
+        let Some(target) = target(context, &words[1]) else { return context.show_usage() };
+
         context.send_to_each_with(
             |request| request.copy_user(user, target),
             |context, number, ()| {

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use super::prelude::*;
 use crate::files::write_file::{NewFile, Readers};
-use crate::tools::approvals::{self, Approvals};
+use crate::tools::approvals::{self, ApprovalError, Approvals};
 use crate::tools::cloudhsm_mgmt_util::commands::quorum::service;
 use kmu_hsm::{DeleteTokens, GetToken, TokenInfo};
 
@@ -14,93 +14,119 @@ const APPROVAL_FILE: Parameter = Parameter::new("approval file", ValueKind::Appr
 
 pub static GET: Command = Command {
     operation: Operation::Token,
-    ..Command::new("getToken", &[SERVICE, OFFICER, FILE], |context, words| {
-        let Some(service) = service(&words[0]) else { return context.show_usage() };
-        let request =
-            GetToken { service, key: Handle(0), user_name: words[1].to_string(), recreate: true };
-        // Open the output file before requesting tokens. Approvers sign this file, so tokens that
-        // can't be written to it would be useless.
-        let file = words[2].as_str();
-        let mut new = match NewFile::open(Path::new(file), Readers::Unrestricted) {
-            Ok(new) => new,
-            Err(error) => return not_written(context, file, &error),
-        };
-        // Each server issues its own token. Collect them in one file, so that officers sign only
-        // once.
-        let mut records = Vec::new();
-        let outcome = context.send_to_each_with(
-            |admitted| admitted.get_token(&request),
-            |context, number, token| {
-                records.extend_from_slice(&token.record);
-                let success = context.success(number);
-                context.print(&(success + &describe(&token.info, number)));
-            },
-        );
-        if records.is_empty() {
-            return outcome;
-        }
-        let Err(error) = new.write(&records).and_then(|()| new.commit()) else { return outcome };
-        let first = context.servers.selected.unwrap_or(0);
-        let mut request = context.servers.list[first].session.begin_without_fault();
-        // Writing the token file failed, so nobody can sign the new tokens. Try to delete them from
-        // the HSM, and report the write error whether or not that works.
-        request.delete_tokens(DeleteTokens::These(&records));
-        not_written(context, file, &error)
-    })
+    ..Command::new("getToken", &[SERVICE, OFFICER, FILE], get)
 };
+
+pub static APPROVE: Command = Command {
+    operation: Operation::Token,
+    ..Command::new("approveToken", &[APPROVAL_FILE], approve)
+};
+
+pub static LIST: Command =
+    Command { operation: Operation::Token, ..Command::new("listTokens", &[], list) };
+
+/// Runs `getToken <service> <CO name> <file>`.
+fn get(context: &mut Context<'_>, words: &[Word]) -> Outcome {
+    let Some(service) = service(&words[0]) else { return context.show_usage() };
+    let request =
+        GetToken { service, key: Handle(0), user_name: words[1].to_string(), recreate: true };
+
+    // Open the output file before requesting tokens. Approvers sign this file, so tokens that
+    // can't be written to it would be useless.
+    let file = words[2].as_str();
+    let output = match NewFile::open(Path::new(file), Readers::Unrestricted) {
+        Ok(output) => output,
+        Err(error) => return not_written(context, file, &error),
+    };
+
+    // Each server issues its own token. Collect them in one file, so that officers sign only
+    // once.
+    let mut records = Vec::new();
+    let outcome = context.send_to_each_with(
+        |admitted| admitted.get_token(&request),
+        |context, number, token| {
+            records.extend_from_slice(&token.record);
+            let success = context.success(number);
+            context.print(&(success + &describe(&token.info, number)));
+        },
+    );
+    if records.is_empty() {
+        return outcome;
+    }
+
+    if let Err(error) = output.write_and_commit(&records) {
+        // Nobody can sign the new tokens. Try to delete them from the HSM, and report the write
+        // error whether or not that works.
+        let session = &mut context.servers.list[context.servers.selected.unwrap_or(0)].session;
+        session.begin_without_fault().delete_tokens(DeleteTokens::These(&records));
+        return not_written(context, file, &error);
+    }
+    outcome
+}
 
 fn not_written(context: &mut Context<'_>, file: &str, error: &io::Error) -> Outcome {
     context.reject(&format!("{file} can't be written: {error}"));
     Outcome::Ran(ReturnCode::WRITE_OUTPUT_FILE)
 }
 
-pub static APPROVE: Command = Command {
-    operation: Operation::Token,
-    ..Command::new("approveToken", &[APPROVAL_FILE], |context, words| {
-        let file = Path::new(words[0].as_str());
-        if let Some(recorder) = context.console.recorder() {
-            recorder.note_approvals(approvals::files_in(file));
-        }
-        let template = approvals::read_template(file);
-        let hints = template.as_ref().map(|template| template.hints.clone()).unwrap_or_default();
-        let outcome = match template.and_then(|template| Approvals::load(&template)) {
-            Ok(Approvals { tokens, approvals }) => {
-                context.send_to_each(|request| request.approve_tokens(&tokens, &approvals))
-            }
-            Err(error) => {
-                error.detail().inspect(|detail| context.console.warn(detail));
-                context.reject(&error.to_string())
-            }
-        };
-        for hint in hints.iter().filter(|_| !outcome.is_success()) {
-            context.console.warn(&format!("{}: {hint}", words[0].as_str()));
-        }
-        outcome
-    })
-};
+/// Runs `approveToken <approval file>`.
+fn approve(context: &mut Context<'_>, words: &[Word]) -> Outcome {
+    let file = Path::new(words[0].as_str());
+    if let Some(recorder) = context.console.recorder() {
+        recorder.note_approvals(approvals::files_in(file));
+    }
 
-pub static LIST: Command = Command {
-    operation: Operation::Token,
-    ..Command::new("listTokens", &[], |context, _| {
-        let outcome = context.send_to_each_with(
-            |request| request.list_tokens(),
-            |context, number, tokens| {
-                let frame = "=".repeat(21);
-                let name = &context.servers.list[number].entry.name;
-                let mut text = format!("\n{frame}\n    Server {number}({name})\n{frame}\n");
-                for (index, token) in tokens.iter().enumerate() {
-                    text += &format!("-------- Token - {index} ----------\n");
-                    text += &(describe(token, number) + &approvers(token));
-                }
-                context.print(&(text + &format!("Num of tokens = {}\n", tokens.len())));
-            },
-        );
-        if outcome.is_success() {
-            context.print("\nlistTokens success\n");
+    let template = match approvals::read_template(file) {
+        Ok(template) => template,
+        Err(error) => return reject_approval(context, &error),
+    };
+    let outcome = match Approvals::load(&template) {
+        Ok(Approvals { tokens, approvals }) => {
+            context.send_to_each(|request| request.approve_tokens(&tokens, &approvals))
         }
-        outcome
-    })
-};
+        Err(error) => reject_approval(context, &error),
+    };
+
+    if !outcome.is_success() {
+        for hint in &template.hints {
+            context.console.warn(&format!("{}: {hint}", file.display()));
+        }
+    }
+    outcome
+}
+
+fn reject_approval(context: &mut Context<'_>, error: &ApprovalError) -> Outcome {
+    if let Some(detail) = error.detail() {
+        context.console.warn(&detail);
+    }
+    context.reject(&error.to_string())
+}
+
+fn list(context: &mut Context<'_>, _words: &[Word]) -> Outcome {
+    let outcome = context.send_to_each_with(
+        |request| request.list_tokens(),
+        |context, number, tokens| print_tokens(context, number, &tokens),
+    );
+    if outcome.is_success() {
+        context.print("\nlistTokens success\n");
+    }
+    outcome
+}
+
+/// Prints the tokens of server `number`.
+fn print_tokens(context: &mut Context<'_>, number: usize, tokens: &[TokenInfo]) {
+    let frame = "=".repeat(21);
+    let name = &context.servers.list[number].entry.name;
+    let mut text = format!("\n{frame}\n    Server {number}({name})\n{frame}\n");
+
+    for (index, token) in tokens.iter().enumerate() {
+        text += &format!("-------- Token - {index} ----------\n");
+        text += &describe(token, number);
+        text += &approvers(token);
+    }
+    text += &format!("Num of tokens = {}\n", tokens.len());
+    context.print(&text);
+}
 
 fn describe(info: &TokenInfo, node: usize) -> String {
     format!(

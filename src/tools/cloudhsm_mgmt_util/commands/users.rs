@@ -35,9 +35,12 @@ pub static CHANGE_PASSWORD: Command = Command {
 pub static DELETE: Command = Command {
     operation: Operation::Delete,
     ..Command::new("deleteUser", &[USER_TYPE, USER_NAME], |context, words| {
-        let (word, name) = (words[0].as_str(), words[1].as_str());
-        let Some(user_type) = login_type(word) else { return context.reject("invalid user type") };
-        context.print_action(&format!("Deleting user {name}({word})"));
+        let type_name = words[0].as_str();
+        let name = words[1].as_str();
+        let Some(user_type) = login_type(type_name) else {
+            return context.reject("invalid user type");
+        };
+        context.print_action(&format!("Deleting user {name}({type_name})"));
         context.send_to_each(|request| request.delete_user(user_type, name))
     })
 };
@@ -59,8 +62,9 @@ pub static GET_INFO: Command =
         let outcome = context.send_to_each_with(
             |request| request.find_user(name),
             |context, number, user| {
-                let (server_name, success) = (context.server_name(number), context.success(number));
-                let info = format!(
+                let server_name = context.server_name(number);
+                let success = context.success(number);
+                text += &format!(
                     "getUserInfo on {server_name}\nUser ID: {}\nUser Type: {}\nUser Name: {}\n\
                      LoginFailureCnt: {}\n{success}",
                     user.id,
@@ -68,67 +72,85 @@ pub static GET_INFO: Command =
                     user.name,
                     user.login_failures
                 );
-                text += &info;
             },
         );
         context.write_or_print(outcome, &text, words.get(1))
     });
 
 fn create(context: &mut Context<'_>, words: &[Word]) -> Outcome {
-    let (word, name) = (words[0].as_str(), words[1].as_str());
-    let Some(user_type) = UserType::from_word(word) else {
+    let type_name = words[0].as_str();
+    let name = words[1].as_str();
+    let Some(user_type) = UserType::from_word(type_name) else {
         return context.reject("invalid user type");
     };
-    let what = format!("Creating User {name}({word})");
-    let Some(credentials) = credentials(context, words, &what) else {
+
+    let action = format!("Creating User {name}({type_name})");
+    let Some(credentials) = credentials(context, words, &action) else {
         return Outcome::Refused;
     };
     context.send_to_each(|request| request.create_user(user_type, name, &credentials))
 }
 
 fn change_password(context: &mut Context<'_>, words: &[Word]) -> Outcome {
-    let (word, name) = (words[0].as_str(), words[1].as_str());
-    let Some(user_type) = login_type(word) else { return context.reject("invalid user type") };
-    let what = format!("Changing password for {name}({word})");
-    let Some(credentials) = credentials(context, words, &what) else {
+    let type_name = words[0].as_str();
+    let name = words[1].as_str();
+    let Some(user_type) = login_type(type_name) else { return context.reject("invalid user type") };
+
+    let action = format!("Changing password for {name}({type_name})");
+    let Some(credentials) = credentials(context, words, &action) else {
         return Outcome::Refused;
     };
     context.send_to_each(|request| request.change_password(user_type, name, &credentials))
 }
 
 /// Prompts for the password if it's missing, then for confirmation, then for the second factor.
-/// Returns the user's new credentials.
-fn credentials(context: &mut Context<'_>, words: &[Word], what: &str) -> Option<Credentials> {
-    let second_factor = words.get(3);
-    if second_factor.is_some() && login_type(&words[0]) == Some(LoginType::CryptoUser) {
+/// `words` holds the user type, the name, and optionally the password and the 2FA file.
+///
+/// Returns the user's new credentials, or `None` if the user declines or an error was printed.
+fn credentials(context: &mut Context<'_>, words: &[Word], action: &str) -> Option<Credentials> {
+    let second_factor_file = words.get(3);
+    let is_crypto_user = login_type(&words[0]) == Some(LoginType::CryptoUser);
+    if is_crypto_user && second_factor_file.is_some() {
         context.reject("Only crypto officers can have a second factor");
         return None;
     }
+
     let password = context.password(words.get(2))?;
     if !context.confirm() {
         return None;
     }
-    context.print_action(what);
-    let key = match second_factor {
-        Some(file) => {
-            match second_factor::sign(context, file).and_then(|factor| factor.verified_key()) {
-                Ok(key) => Some(key),
-                Err(reason) => {
-                    context.reject(&reason);
-                    return None;
-                }
-            }
+    context.print_action(action);
+
+    match new_credentials(context, &password, second_factor_file) {
+        Ok(credentials) => Some(credentials),
+        Err(reason) => {
+            context.reject(&reason);
+            None
         }
+    }
+}
+
+/// Builds credentials from a password. With a 2FA file, first asks the user to sign a challenge.
+fn new_credentials(
+    context: &mut Context<'_>,
+    password: &str,
+    second_factor_file: Option<&Word>,
+) -> Result<Credentials, String> {
+    let key = match second_factor_file {
+        Some(file) => Some(second_factor::sign(context, file)?.verified_key()?),
         None => None,
     };
-    let first = context.servers.selected.unwrap_or(0);
-    let answer = context.servers.list[first].session.new_credentials(&password, key);
-    if answer.value.is_none() {
-        let reason = match answer.status.code {
-            ReturnCode::INVALID_PASSWORD => String::from("min pswd len 7 and max pswd len 32"),
-            _ => answer.status.to_string(),
-        };
-        context.reject(&format!("{} failed: HSM Error: {reason}", context.request.command));
+
+    let answer = context.servers.list[context.servers.selected.unwrap_or(0)]
+        .session
+        .new_credentials(password, key);
+    if let Some(credentials) = answer.value {
+        return Ok(credentials);
     }
-    answer.value
+
+    let reason = match answer.status.code {
+        ReturnCode::INVALID_PASSWORD => String::from("min pswd len 7 and max pswd len 32"),
+        _ => answer.status.to_string(),
+    };
+    Err(format!("{} failed: HSM Error: {reason}", context.request.command))
 }
