@@ -66,45 +66,45 @@ pub const TEMPLATES: Templates = Templates {
     },
 };
 
-fn signed(s: Style, status: &Status, file: &Path) -> String {
-    let i = s.indent;
+fn signed(style: Style, status: &Status, file: &Path) -> String {
+    let indent = style.indent;
     let message = match status.code {
         // The real client prints its success message even if writing the file failed.
         ReturnCode::SUCCESS | ReturnCode::WRITE_OUTPUT_FILE => {
-            format!("\n{i}signature is written to file {}\n", file.display())
+            format!("\n{indent}signature is written to file {}\n", file.display())
         }
         _ => String::new(),
     };
-    unsupported_mechanism(i, status, "signature")
-        + &s.returned("Cfm3Sign", status.code)
+    unsupported_mechanism(indent, status, "signature")
+        + &style.returned("Cfm3Sign", status.code)
         + &message
-        + &s.node_statuses(status)
+        + &style.node_statuses(status)
 }
 
-fn verified(s: Style, answer: &Answer<Verdict>) -> String {
-    let i = s.indent;
+fn verified(style: Style, answer: &Answer<Verdict>) -> String {
+    let indent = style.indent;
     let status = &answer.status;
-    let result = s.returned("Cfm3Verify", status.code);
+    let result = style.returned("Cfm3Verify", status.code);
     match status.code {
-        ReturnCode::SUCCESS => format!("\n{i}Signature verification successful\n") + &result,
+        ReturnCode::SUCCESS => format!("\n{indent}Signature verification successful\n") + &result,
         ReturnCode::BAD_PKCS_DATA => {
             let code = status.code;
-            format!("\n{i}Cfm3Verify returned: 0x{:02x}\n\n{i}{}\n", code.0, code.text())
+            format!("\n{indent}Cfm3Verify returned: 0x{:02x}\n\n{indent}{}\n", code.0, code.text())
         }
-        _ => unsupported_mechanism(i, status, "verification") + &result,
+        _ => unsupported_mechanism(indent, status, "verification") + &result,
     }
 }
 
-fn users(i: &str, users: &[User]) -> String {
-    let mut text = format!("\n{i}Number Of Users found {}\n\n", users.len());
+fn users(indent: &str, users: &[User]) -> String {
+    let mut text = format!("\n{indent}Number Of Users found {}\n\n", users.len());
     text += &format!(
-        "{i}{:<12}{:<12}{:<16}{:<20}{:<14}{:<24}{}\n",
+        "{indent}{:<12}{:<12}{:<16}{:<20}{:<14}{:<24}{}\n",
         "Index", "User ID", "User Type", "User Name", "MofnPubKey", "LoginFailureCnt", "2FA"
     );
 
     for (index, user) in users.iter().enumerate() {
         text += &format!(
-            "{i}{:<8}{:>10}      {:<16}{:<26}{:<17}{:<16}{}\n",
+            "{indent}{:<8}{:>10}      {:<16}{:<26}{:<17}{:<16}{}\n",
             index + 1,
             user.id,
             user.user_type.word(),

@@ -15,19 +15,19 @@ const MARGIN: &str = "       ";
 const COLUMN: usize = 18;
 
 /// Renders the extended help without wrapping.
-pub(super) fn render(s: Style, command: &Command) -> String {
-    wrapped(s, command, usize::MAX)
+pub(super) fn render(style: Style, command: &Command) -> String {
+    wrapped(style, command, usize::MAX)
 }
 
 /// Renders the extended help wrapped to `width`. Example commands aren't wrapped, so that they can
 /// be copied.
-pub(super) fn wrapped(s: Style, command: &Command, width: usize) -> String {
-    let help = help::render(s, command);
+pub(super) fn wrapped(style: Style, command: &Command, width: usize) -> String {
+    let help = help::render(style, command);
     let description = format!(
         "{}\n{}{}{}",
         help.trim_end_matches('\n'),
         other_names(command),
-        flags(s.vendor, command),
+        flags(style.vendor, command),
         example_heading(command)
     );
 

@@ -30,7 +30,7 @@ pub fn key_file_not_opened(file: &Path, reason: &str) -> String {
 }
 
 /// Renders the result of `aesWrapUnwrap` or `aesUnwrapPkcs8Buffer`.
-pub fn host_wrapped(s: Style, wrapped: &HostWrapped) -> String {
+pub fn host_wrapped(style: Style, wrapped: &HostWrapped) -> String {
     let name = if wrapped.pkcs8 {
         "aesUnwrapPkcs8Buffer"
     } else if wrapped.direction == HostWrap::Wrap {
@@ -38,7 +38,7 @@ pub fn host_wrapped(s: Style, wrapped: &HostWrapped) -> String {
     } else {
         "Cfm3UnWrapHostKey"
     };
-    let result = s.returned(name, wrapped.status.code);
+    let result = style.returned(name, wrapped.status.code);
     let Some(bytes) = &wrapped.result else { return result };
 
     let data = hex_dump(bytes);
@@ -63,47 +63,49 @@ fn hex_dump(bytes: &[u8]) -> String {
 }
 
 /// Renders the result of `getCaviumPrivKey`.
-pub fn fake_pem(s: Style, outcome: &FakePem) -> String {
-    let i = s.indent;
+pub fn fake_pem(style: Style, outcome: &FakePem) -> String {
+    let indent = style.indent;
     let reason = match outcome {
         FakePem::Written(file) => {
             let file = file.display();
             return format!("\n\nPrivate Key Handle is written to {file} in fake PEM format\n")
-                + &s.returned("getCaviumPrivKey", ReturnCode::SUCCESS);
+                + &style.returned("getCaviumPrivKey", ReturnCode::SUCCESS);
         }
         FakePem::NotOpened(_) => "Failed to open file for writing",
         FakePem::NoAttribute => "Failed to get key attribute",
         FakePem::WrongKey => "Input key handle should be RSA/ECDSA private key handle",
         FakePem::UnsupportedCurve => "EC_GROUP_get_curve_GFp failed",
     };
-    format!("\n{i}{reason}\n\n{i}Error in writing private key file\n")
+    format!("\n{indent}{reason}\n\n{indent}Error in writing private key file\n")
 }
 
 /// Renders the result of `IsValidKeyHandlefile`.
-pub fn handle_file(i: &str, file: &Path, verdict: HandleFileVerdict) -> String {
+pub fn handle_file(indent: &str, file: &Path, verdict: HandleFileVerdict) -> String {
     let file = file.display();
     match verdict {
-        HandleFileVerdict::NotOpened => format!("\n\n {i} error in opening file {file} \n\n"),
+        HandleFileVerdict::NotOpened => format!("\n\n {indent} error in opening file {file} \n\n"),
         HandleFileVerdict::NotRead => {
-            format!("\n\n: {i}error in Reading private key file {file} \n\n")
+            format!("\n\n: {indent}error in Reading private key file {file} \n\n")
         }
-        HandleFileVerdict::RealKey => format!("\n\n {i}Input key file has real private key \n\n"),
+        HandleFileVerdict::RealKey => {
+            format!("\n\n {indent}Input key file has real private key \n\n")
+        }
         HandleFileVerdict::Known(handle) => {
-            format!("\n\n {i}Input file has key handle: {handle} \n\n")
+            format!("\n\n {indent}Input file has key handle: {handle} \n\n")
         }
         HandleFileVerdict::Unknown(handle) => {
-            format!("\n\n {i}Input file has invalid key handle: {handle} \n")
+            format!("\n\n {indent}Input file has invalid key handle: {handle} \n")
         }
     }
 }
 
 /// Renders the error for a mechanism that doesn't match the key, or nothing if `status` isn't
 /// `INVALID_USER_INPUT`. `what` is "signature" or "verification".
-pub fn unsupported_mechanism(i: &str, status: &Status, what: &str) -> String {
+pub fn unsupported_mechanism(indent: &str, status: &Status, what: &str) -> String {
     if status.code != ReturnCode::INVALID_USER_INPUT {
         return String::new();
     }
-    format!("\n{i}Unsupported hash type/provided key not valid for {what} mechanism\n")
+    format!("\n{indent}Unsupported hash type/provided key not valid for {what} mechanism\n")
 }
 
 /// Returns the message that newer clients print for a bad signature, such as one of the wrong
@@ -118,56 +120,61 @@ pub fn signature_error(verdict: Verdict) -> Option<&'static str> {
 }
 
 /// The `importPubKey` error for a file that contains no usable public key.
-pub fn unreadable_public_key(i: &str, key: &UnreadableKey) -> String {
+pub fn unreadable_public_key(indent: &str, key: &UnreadableKey) -> String {
     match key.reason.error {
         crypto::Error::UnknownAlgorithm => format!("Error: {INVALID_KEY_TYPE}\n"),
-        _ => format!("\n{i} Failed to read Public Key from file {}\n", key.file.display()),
+        _ => format!("\n{indent} Failed to read Public Key from file {}\n", key.file.display()),
     }
 }
 
 /// Renders the result of `exportPubKey`.
-pub fn public_key_exported(s: Style, status: &Status, file: &Path) -> String {
+pub fn public_key_exported(style: Style, status: &Status, file: &Path) -> String {
     let file = file.display();
     let message = match status.code {
         ReturnCode::SUCCESS => format!("\nPEM formatted public key is written to {file}\n"),
         ReturnCode::WRITE_OUTPUT_FILE => String::from("unable to write key \n"),
         _ => String::new(),
     };
-    message + &s.returned("Cfm3ExportPubKey", status.code)
+    message + &style.returned("Cfm3ExportPubKey", status.code)
 }
 
 /// Renders the result of `extractMaskedObject`.
-pub fn masked_object_extracted(s: Style, status: &Status, file: &Path) -> String {
-    let i = s.indent;
+pub fn masked_object_extracted(style: Style, status: &Status, file: &Path) -> String {
+    let indent = style.indent;
     let file = file.display();
     let message = match status.code {
-        ReturnCode::SUCCESS => format!("\n{i}Object was masked and written to file \"{file}\" \n"),
+        ReturnCode::SUCCESS => {
+            format!("\n{indent}Object was masked and written to file \"{file}\" \n")
+        }
         ReturnCode::WRITE_OUTPUT_FILE => {
-            format!("\n{i}Failed to write masked object to a file. \n")
+            format!("\n{indent}Failed to write masked object to a file. \n")
         }
         _ => String::new(),
     };
-    message + &s.returned("Cfm3ExtractMaskedObject", status.code)
+    message + &style.returned("Cfm3ExtractMaskedObject", status.code)
 }
 
 /// Renders the result of `getCert`.
-pub fn certificate_read(i: &str, status: &Status, file: &Path) -> String {
+pub fn certificate_read(indent: &str, status: &Status, file: &Path) -> String {
     let success = ReturnCode::SUCCESS;
-    let success_line = format!("\n{i}Cfm3GetCert() returned {} :{}\n", success.0, success.text());
+    let success_line =
+        format!("\n{indent}Cfm3GetCert() returned {} :{}\n", success.0, success.text());
     match status.code {
         ReturnCode::SUCCESS => success_line,
         ReturnCode::WRITE_OUTPUT_FILE => {
-            format!("{success_line}\n{i}Error: Empty file: {}\n", file.display())
+            format!("{success_line}\n{indent}Error: Empty file: {}\n", file.display())
         }
         // "erro" is the real client's typo.
-        code => format!("\n{i}Cfm3GetCert() failed with erro code {} :{}\n", code.0, code.text()),
+        code => {
+            format!("\n{indent}Cfm3GetCert() failed with erro code {} :{}\n", code.0, code.text())
+        }
     }
 }
 
 /// Renders the warning for a file argument that can't be read.
-pub fn unreadable_file(i: &str, file: &UnreadableFile) -> String {
+pub fn unreadable_file(indent: &str, file: &UnreadableFile) -> String {
     let name = file.path.display();
     let empty =
-        if file.empty { format!("\n{i} {name} is an empty file.\n") } else { String::new() };
-    empty + &format!("\n{i}{UNREADABLE} \"{name}\".\n")
+        if file.empty { format!("\n{indent} {name} is an empty file.\n") } else { String::new() };
+    empty + &format!("\n{indent}{UNREADABLE} \"{name}\".\n")
 }

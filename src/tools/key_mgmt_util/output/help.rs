@@ -4,44 +4,44 @@ use super::lists;
 use super::templates::Style;
 use crate::tools::key_mgmt_util::language::{Command, Ending, Group};
 
-/// Renders the `-h` help for `command`, including any flags specific to `s.vendor`. Tabs in the
-/// syntax lines are replaced with `s.indent`.
-pub fn render(s: Style, command: &Command) -> String {
-    let i = s.indent;
+/// Renders the `-h` help for `command`, including any flags specific to `style.vendor`. Tabs in the
+/// syntax lines are replaced with `style.indent`.
+pub fn render(style: Style, command: &Command) -> String {
+    let indent = style.indent;
     if command.syntax.is_empty() {
         let condition = command.condition;
         let purpose = command.purpose.join(" ");
         return format!(
-            "\n{i}This command doesn't expect any arguments{condition}\n\
-             \nDescription:\n{i}{purpose}\n"
+            "\n{indent}This command doesn't expect any arguments{condition}\n\
+             \nDescription:\n{indent}{purpose}\n"
         );
     }
 
     let purpose = command.purpose.join("\n");
-    let syntax = syntax_lines(s, command);
+    let syntax = syntax_lines(style, command);
     let mut text = format!("\n\nDescription\n===========\n{purpose}\n\n{syntax}\n");
 
     // The real client prints trailing spaces here.
     let spaces = if command.group == Group::Quorum { "   " } else { "" };
     let help_flag = format!("Shows this text{spaces}");
-    text += &format_flag(i, "Where: -h", &[help_flag], command.column);
+    text += &format_flag(indent, "Where: -h", &[help_flag], command.column);
 
-    for flag in command.flags_of(s.vendor) {
+    for flag in command.flags_of(style.vendor) {
         let declaration = flag.declaration();
         let explanation = declaration.explanation();
         if explanation.is_empty() {
             continue;
         }
         let name = format!("\n       {}", declaration.name);
-        text += &format_flag(i, &name, &explanation, command.column);
+        text += &format_flag(indent, &name, &explanation, command.column);
     }
-    text + &ending(s, command)
+    text + &ending(style, command)
 }
 
 /// Renders the command's syntax, and the blank lines that follow it.
-fn syntax_lines(s: Style, command: &Command) -> String {
+fn syntax_lines(style: Style, command: &Command) -> String {
     let vendor_flags: String = command
-        .flags_of(s.vendor)
+        .flags_of(style.vendor)
         .map(|flag| flag.declaration())
         .filter(|flag| flag.only_for.is_some() && flag.optional)
         .map(|flag| format!("\n\t\t\t[{} {}]", flag.name, flag.placeholder))
@@ -51,19 +51,19 @@ fn syntax_lines(s: Style, command: &Command) -> String {
     let mut text = command.syntax.join("\n");
     text.insert_str(text.trim_end().len(), &vendor_flags);
     text += &"\n".repeat(command.gap);
-    text.replace('\t', s.indent)
+    text.replace('\t', style.indent)
 }
 
 /// Formats a flag and its description for the help, aligning the description at `column`.
 ///
 /// Start a line with a tab to opt out of the alignment. The first line then begins two spaces after
-/// the flag, and a later line has its tabs replaced with `i`.
-fn format_flag(i: &str, flag: &str, explanation: &[String], column: usize) -> String {
+/// the flag, and a later line has its tabs replaced with `indent`.
+fn format_flag(indent: &str, flag: &str, explanation: &[String], column: usize) -> String {
     let mut text = explanation.first().cloned().unwrap_or_default();
     for line in explanation.iter().skip(1) {
         text.push('\n');
         if line.starts_with('\t') {
-            text += &line.replace('\t', i);
+            text += &line.replace('\t', indent);
         } else if !line.is_empty() {
             text += &" ".repeat(column);
             text += line;
@@ -79,7 +79,7 @@ fn format_flag(i: &str, flag: &str, explanation: &[String], column: usize) -> St
     }
 }
 
-fn ending(s: Style, command: &Command) -> String {
+fn ending(style: Style, command: &Command) -> String {
     match command.ending {
         Ending::Line => String::from("\n"),
         Ending::EmptyLine => String::from("\n\n"),
@@ -87,7 +87,7 @@ fn ending(s: Style, command: &Command) -> String {
             "\n       4 - replaces your token for the same use,\
              \n           if it was not used within ten minutes\n\n",
         ),
-        Ending::Curves => format!("\n\n\n{}\n", lists::curves(s.vendor)),
+        Ending::Curves => format!("\n\n\n{}\n", lists::curves(style.vendor)),
         Ending::SettableAttributes => {
             let rows: String = command
                 .flags

@@ -21,9 +21,9 @@ fn fips(state: FipsState) -> String {
 
 /// Renders the `getHSMInfo` listing. Hardware details that an emulator doesn't have are
 /// placeholders.
-pub fn hsm(i: &str, information: &HsmInformation) -> String {
-    let row = |name: &str, value: &str| format!("{i}{name:<21}:{value}\n");
-    let number = |name: &str, value: u64| format!("{i}{name:<21}:{value}\n");
+pub fn hsm(indent: &str, information: &HsmInformation) -> String {
+    let row = |name: &str, value: &str| format!("{indent}{name:<21}:{value}\n");
+    let number = |name: &str, value: u64| format!("{indent}{name:<21}:{value}\n");
     let groups = [
         vec![
             row("Label", LABEL),
@@ -58,15 +58,15 @@ pub fn hsm(i: &str, information: &HsmInformation) -> String {
 }
 
 /// The heading that `getPartitionInfo` prints before sending its request.
-pub fn partition_heading(i: &str) -> String {
-    format!("\n{i}Getting Partition Info")
+pub fn partition_heading(indent: &str) -> String {
+    format!("\n{indent}Getting Partition Info")
 }
 
-/// Renders the `getPartitionInfo` listing, indented by `i`. Properties that kmu doesn't emulate get
-/// fixed values.
-pub fn partition(i: &str, information: &PartitionInformation) -> String {
-    let row = |name: &str, value: &str| format!("{i}{name:<28}:{value}\n");
-    let number = |name: &str, value: u64| format!("{i}{name:<28}:{value:>5} \n");
+/// Renders the `getPartitionInfo` listing, indented by `indent`. Properties that kmu doesn't
+/// emulate get fixed values.
+pub fn partition(indent: &str, information: &PartitionInformation) -> String {
+    let row = |name: &str, value: &str| format!("{indent}{name:<28}:{value}\n");
+    let number = |name: &str, value: u64| format!("{indent}{name:<28}:{value:>5} \n");
     let numbers = [
         ("MaxUsers", information.max_users.into()),
         ("AvailableUsers", information.available_users.into()),
@@ -95,12 +95,12 @@ pub fn partition(i: &str, information: &PartitionInformation) -> String {
         text += &number(name, value);
     }
     for service in OFFICER_SERVICES {
-        text += &format!("{i}MValue[{service:>12}]        :{:>5} \n", 0);
+        text += &format!("{indent}MValue[{service:>12}]        :{:>5} \n", 0);
     }
     text += &number("Node ID", information.node.into());
     text += &row("Group ID", "kmu ");
-    text += &format!("{i}Export with user keys\n");
-    text += &format!("{i} (Other than KEK)           : Enabled \n");
+    text += &format!("{indent}Export with user keys\n");
+    text += &format!("{indent} (Other than KEK)           : Enabled \n");
     text += &row("MCO backup/restore", " Disabled ");
     text += &row("Audit Log Status", " Disabled ");
     text += &row("PCO fixed key fingerprint", " ");

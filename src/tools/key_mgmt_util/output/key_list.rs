@@ -11,31 +11,32 @@ use kmu_hsm::names::Handle;
 const HANDLES_PER_CHUNK: usize = 1500;
 
 /// Yields the headings, the handles in chunks that are rendered on demand, and the result.
-pub fn parts(s: Style, answer: &Answer<Vec<Handle>>) -> impl Iterator<Item = String> {
+pub fn parts(style: Style, answer: &Answer<Vec<Handle>>) -> impl Iterator<Item = String> {
     let handles = answer.value.as_deref().unwrap_or_default();
     let mut headings = Vec::new();
     if answer.value.is_some() {
-        headings.push(s.fill(s.templates.key_count, &[&handles.len()]));
+        headings.push(style.fill(style.templates.key_count, &[&handles.len()]));
     }
     if !handles.is_empty() {
         let last_index = handles.len() - 1;
-        headings.push(s.fill(s.templates.handles, &[&last_index]));
+        headings.push(style.fill(style.templates.handles, &[&last_index]));
     }
 
     let chunk_starts = (0..handles.len()).step_by(HANDLES_PER_CHUNK);
-    let chunks = chunk_starts.map(move |first| lines(s, handles, first));
-    let result = s.node_statuses(&answer.status) + &s.returned("Cfm3FindKey", answer.status.code);
+    let chunks = chunk_starts.map(move |first| lines(style, handles, first));
+    let result =
+        style.node_statuses(&answer.status) + &style.returned("Cfm3FindKey", answer.status.code);
     headings.into_iter().chain(chunks).chain([result])
 }
 
 /// Renders up to `HANDLES_PER_CHUNK` handles as a comma-separated list, starting at index `first`.
-fn lines(s: Style, handles: &[Handle], first: usize) -> String {
-    let Templates { handles_per_line, handles_indented, .. } = *s.templates;
+fn lines(style: Style, handles: &[Handle], first: usize) -> String {
+    let Templates { handles_per_line, handles_indented, .. } = *style.templates;
     let mut text = String::new();
     for (index, handle) in handles.iter().enumerate().skip(first).take(HANDLES_PER_CHUNK) {
         let column = index % handles_per_line;
         if column == 0 && handles_indented {
-            text += s.indent;
+            text += style.indent;
         }
         // Writing to a String does not fail.
         let _ = write!(text, "{handle}");

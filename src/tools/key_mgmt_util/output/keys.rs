@@ -10,12 +10,12 @@ use kmu_hsm::{Answer, ExportStep, ImportStep, KeyInfo, KeyPair, Status};
 
 /// Renders the result of generating a key pair.
 pub fn key_pair(
-    s: Style,
+    style: Style,
     answer: &Answer<KeyPair>,
     attestation: Option<bool>,
     algorithm: PairAlgorithm,
 ) -> String {
-    let i = s.indent;
+    let indent = style.indent;
     let is_unreachable = answer.status.code == ReturnCode::DAEMON_UNREACHABLE;
     let name = match algorithm {
         // The real client calls `Cfm3GetPartitionInfo` for the FIPS state before it generates an
@@ -25,33 +25,38 @@ pub fn key_pair(
         PairAlgorithm::Rsa | PairAlgorithm::Ecc => "Cfm3GenerateKeyPair",
     };
 
-    let mut text = s.returned(name, answer.status.code);
+    let mut text = style.returned(name, answer.status.code);
     if let Some(pair) = answer.value {
-        text += &key_pair_handles(i, pair);
+        text += &key_pair_handles(indent, pair);
     }
     if let Some(passed) = attestation {
-        text += &attested(i, passed);
+        text += &attested(indent, passed);
     }
-    text + &s.node_statuses(&answer.status)
+    text + &style.node_statuses(&answer.status)
 }
 
-pub fn key_pair_handles(i: &str, pair: KeyPair) -> String {
+pub fn key_pair_handles(indent: &str, pair: KeyPair) -> String {
     format!(
-        "\n{i}Cfm3GenerateKeyPair:    public key handle: {}    private key handle: {}\n",
+        "\n{indent}Cfm3GenerateKeyPair:    public key handle: {}    private key handle: {}\n",
         pair.public, pair.private
     )
 }
 
 /// Renders the result of `imSymKey` or `importPrivateKey`.
-pub fn key_imported(s: Style, created: &KeyCreated, reached: ImportStep, on_host: bool) -> String {
+pub fn key_imported(
+    style: Style,
+    created: &KeyCreated,
+    reached: ImportStep,
+    on_host: bool,
+) -> String {
     let labels = match created.origin {
-        KeyOrigin::ImportPrivate => &s.templates.calls.import_private,
-        _ => &s.templates.calls.import_secret,
+        KeyOrigin::ImportPrivate => &style.templates.calls.import_private,
+        _ => &style.templates.calls.import_secret,
     };
 
     // With `-wk`, wrapping runs on the host and has no result line, only a message if it fails.
     if on_host && reached == ImportStep::Wrap {
-        return String::from("AES_wrap_key failed\n") + &handle_and_rest(s, created);
+        return String::from("AES_wrap_key failed\n") + &handle_and_rest(style, created);
     }
 
     let mut steps = Vec::new();
@@ -60,21 +65,21 @@ pub fn key_imported(s: Style, created: &KeyCreated, reached: ImportStep, on_host
     }
     steps.push((ImportStep::Template, labels.template));
     steps.push((ImportStep::Unwrap, labels.unwrap));
-    import_steps(s, &steps, created, reached) + &handle_and_rest(s, created)
+    import_steps(style, &steps, created, reached) + &handle_and_rest(style, created)
 }
 
 /// Renders the result of `unWrapKey -noheader`.
-pub fn bare_key_unwrapped(s: Style, created: &KeyCreated, reached: ImportStep) -> String {
+pub fn bare_key_unwrapped(style: Style, created: &KeyCreated, reached: ImportStep) -> String {
     let steps = [
         (ImportStep::Template, "Cfm3CreateUnwrapTemplate2 returned"),
         (ImportStep::Unwrap, "Cfm2UnWrapWithTemplate3 returned"),
     ];
-    import_steps(s, &steps, created, reached) + &handle_and_rest(s, created)
+    import_steps(style, &steps, created, reached) + &handle_and_rest(style, created)
 }
 
 /// Renders a result line for each import step up to and including `reached`.
 fn import_steps(
-    s: Style,
+    style: Style,
     steps: &[(ImportStep, &str)],
     created: &KeyCreated,
     reached: ImportStep,
@@ -82,23 +87,23 @@ fn import_steps(
     let mut text = String::new();
     for (step, label) in steps.iter().filter(|(step, _)| *step <= reached) {
         let code = if *step == reached { created.answer.status.code } else { ReturnCode::SUCCESS };
-        text += &s.result(label, code);
+        text += &style.result(label, code);
     }
     text
 }
 
 /// Renders the result of `exSymKey` or `exportPrivateKey`, which wrap the key in the HSM, unwrap
 /// the result to get the plaintext, and write it to a file.
-pub fn key_exported(s: Style, exported: &Exported) -> String {
-    let labels = &s.templates.calls;
+pub fn key_exported(style: Style, exported: &Exported) -> String {
+    let labels = &style.templates.calls;
     let code = last_export_step_code(exported);
     if exported.step == ExportStep::Wrap {
-        return s.result(labels.export_wrap, code);
+        return style.result(labels.export_wrap, code);
     }
 
-    let mut text = s.result(labels.export_wrap, ReturnCode::SUCCESS);
+    let mut text = style.result(labels.export_wrap, ReturnCode::SUCCESS);
     if !exported.on_host {
-        text += &s.result(labels.export_unwrap, code);
+        text += &style.result(labels.export_unwrap, code);
     } else if !code.is_success() {
         text += "AES_unwrap_key failed\n";
     }
@@ -106,7 +111,7 @@ pub fn key_exported(s: Style, exported: &Exported) -> String {
     if code.is_success() {
         text += &match exported.class {
             Class::Private => private_key_file(exported),
-            _ => secret_key_file(s, exported),
+            _ => secret_key_file(style, exported),
         };
     }
     text
@@ -136,101 +141,110 @@ fn private_key_file(exported: &Exported) -> String {
 }
 
 /// Reports whether `exSymKey` wrote its file.
-fn secret_key_file(s: Style, exported: &Exported) -> String {
+fn secret_key_file(style: Style, exported: &Exported) -> String {
     let file = exported.file.display();
     if exported.written {
-        s.fill(s.templates.secret_exported, &[&file])
+        style.fill(style.templates.secret_exported, &[&file])
     } else {
         format!("\n\nCouldn't write to file {file}\n")
     }
 }
 
 /// Renders the result of `wrapKey`.
-pub fn key_wrapped(s: Style, status: &Status, file: &Path, length: usize) -> String {
-    let i = s.indent;
-    let result = s.result(s.templates.calls.wrap, status.code);
+pub fn key_wrapped(style: Style, status: &Status, file: &Path, length: usize) -> String {
+    let indent = style.indent;
+    let result = style.result(style.templates.calls.wrap, status.code);
     let file_message = match status.code {
-        ReturnCode::SUCCESS => s.fill(s.templates.wrapped, &[&file.display(), &length]),
+        ReturnCode::SUCCESS => style.fill(style.templates.wrapped, &[&file.display(), &length]),
         ReturnCode::WRITE_OUTPUT_FILE => {
-            format!("\n{i}Failed to write Wrapped Key to a file.\n")
+            format!("\n{indent}Failed to write Wrapped Key to a file.\n")
         }
         _ => return result,
     };
 
-    let wrapped = format!("\n{i}Key Wrapped.\n{file_message}");
-    if s.templates.wrap_result_first { result + &wrapped } else { wrapped + &result }
+    let wrapped = format!("\n{indent}Key Wrapped.\n{file_message}");
+    if style.templates.wrap_result_first { result + &wrapped } else { wrapped + &result }
 }
 
 /// Renders the result of a command that creates a key with a single API call.
-pub fn key_created(s: Style, created: &KeyCreated) -> String {
+pub fn key_created(style: Style, created: &KeyCreated) -> String {
     let code = created.answer.status.code;
     match created.origin {
         KeyOrigin::CreatePublic => {
-            let result = s.returned("Cfm3CreateRSAPublicKey", code);
-            handle_when_complete(s, created) + &result + &s.node_statuses(&created.answer.status)
+            let result = style.returned("Cfm3CreateRSAPublicKey", code);
+            handle_when_complete(style, created)
+                + &result
+                + &style.node_statuses(&created.answer.status)
         }
         KeyOrigin::ImportPublic => {
-            let result = s.returned("Cfm3CreatePublicKey", code);
-            result + &handle_when_complete(s, created) + &s.node_statuses(&created.answer.status)
+            let result = style.returned("Cfm3CreatePublicKey", code);
+            result
+                + &handle_when_complete(style, created)
+                + &style.node_statuses(&created.answer.status)
         }
         KeyOrigin::GeneratePasswordBased => {
-            s.returned("Cfm3GeneratePBEKey", code) + &handle_and_rest(s, created)
+            style.returned("Cfm3GeneratePBEKey", code) + &handle_and_rest(style, created)
         }
         KeyOrigin::Unwrap => {
-            s.result(s.templates.calls.unwrap, code) + &handle_and_rest(s, created)
+            style.result(style.templates.calls.unwrap, code) + &handle_and_rest(style, created)
         }
         KeyOrigin::UnwrapWithSize => {
-            s.result("Cfm3UnWrapKeyWithSize", code) + &handle_line(s, created)
+            style.result("Cfm3UnWrapKeyWithSize", code) + &handle_line(style, created)
         }
         KeyOrigin::InsertMasked => {
-            s.returned("Cfm3InsertMaskedObject", code) + &handle_and_rest(s, created)
+            style.returned("Cfm3InsertMaskedObject", code) + &handle_and_rest(style, created)
         }
-        _ => s.returned("Cfm3GenerateSymmetricKey", code) + &handle_and_rest(s, created),
+        _ => style.returned("Cfm3GenerateSymmetricKey", code) + &handle_and_rest(style, created),
     }
 }
 
 /// Renders the line with the new key's handle if the request succeeded, and nothing otherwise. For
 /// a key that is still replicating, the handle is printed after the `-min_srv` wait.
-fn handle_when_complete(s: Style, created: &KeyCreated) -> String {
-    if created.answer.status.code.is_success() { handle_line(s, created) } else { String::new() }
+fn handle_when_complete(style: Style, created: &KeyCreated) -> String {
+    if created.answer.status.code.is_success() {
+        handle_line(style, created)
+    } else {
+        String::new()
+    }
 }
 
-fn handle_line(s: Style, created: &KeyCreated) -> String {
+fn handle_line(style: Style, created: &KeyCreated) -> String {
     match created.answer.value {
-        Some(handle) => s.new_handle(created.origin, handle),
+        Some(handle) => style.new_handle(created.origin, handle),
         None => String::new(),
     }
 }
 
 /// Renders the new key's handle, followed by the attestation result and the cluster status.
-fn handle_and_rest(s: Style, created: &KeyCreated) -> String {
-    let mut text = handle_line(s, created);
+fn handle_and_rest(style: Style, created: &KeyCreated) -> String {
+    let mut text = handle_line(style, created);
     if let Some(passed) = created.attested {
-        text += &attested(s.indent, passed);
+        text += &attested(style.indent, passed);
     }
-    text + &s.node_statuses(&created.answer.status)
+    text + &style.node_statuses(&created.answer.status)
 }
 
-pub fn attested(i: &str, passed: bool) -> String {
-    format!("\n{i}Attestation Check : [{}]\n", if passed { "PASS" } else { "FAIL" })
+pub fn attested(indent: &str, passed: bool) -> String {
+    format!("\n{indent}Attestation Check : [{}]\n", if passed { "PASS" } else { "FAIL" })
 }
 
 /// Renders `getKeyInfo`: the key's owner, the users it's shared with, its quorum size, and a
 /// warning if the key has too few users to reach that quorum.
-pub fn key_info(s: Style, info: &KeyInfo) -> String {
-    let i = s.indent;
-    let mut text = s.fill(s.templates.owner, &[&info.owner]);
+pub fn key_info(style: Style, info: &KeyInfo) -> String {
+    let indent = style.indent;
+    let mut text = style.fill(style.templates.owner, &[&info.owner]);
     if !info.shared_with.is_empty() {
-        text += &s.fill(s.templates.shared, &[&info.shared_with.len()]);
-        text.extend(info.shared_with.iter().map(|user| format!("\n{i}{i} {user}")));
+        text += &style.fill(style.templates.shared, &[&info.shared_with.len()]);
+        text.extend(info.shared_with.iter().map(|user| format!("\n{indent}{indent} {user}")));
     }
 
     if info.m_value > 1 {
-        text += &format!("\n{i} {} Users need to approve to use/manage this key", info.m_value);
+        text +=
+            &format!("\n{indent} {} Users need to approve to use/manage this key", info.m_value);
     }
     let users_with_owner = info.shared_with.len() + 1;
     if usize::from(info.m_value) > users_with_owner {
-        text += &format!("\n{i} This key is unusable as M > N. Better delete this.");
+        text += &format!("\n{indent} This key is unusable as M > N. Better delete this.");
     }
     text + "\n"
 }

@@ -24,8 +24,8 @@ const GROUPS: [(Group, &[&str]); 10] = [
 ];
 
 /// The full table of commands, printed for `help` and for an unknown command.
-pub fn help_table(s: Style) -> String {
-    let i = s.indent;
+pub fn help_table(style: Style) -> String {
+    let indent = style.indent;
     let mut text = format!(
         "\n\nHelp Commands Available:\n\nSyntax: <command> -h{}\n\n\
          \n   Command               Description\
@@ -37,12 +37,13 @@ pub fn help_table(s: Style) -> String {
 
     for (group, headings) in GROUPS {
         for heading in headings {
-            text += &format!("\n\n{i}{heading}");
+            text += &format!("\n\n{indent}{heading}");
         }
         for command in COMMANDS.iter().filter(|command| command.group == group) {
             text += &row(command.name(), command.summary);
         }
-        for (_, name) in unsupported(s.vendor).filter(|(command_group, _)| *command_group == group)
+        for (_, name) in
+            unsupported(style.vendor).filter(|(command_group, _)| *command_group == group)
         {
             text += &row(name, &[" (not supported by kmu)"]);
         }

@@ -160,9 +160,9 @@ impl OutputFormat {
 
     /// The startup output when the cluster is reachable.
     pub fn start(self, state: FipsState) -> String {
-        let s = self.style();
+        let style = self.style();
         let state = format!("{:08x}", state.number());
-        self.first_lines() + &s.fill(s.templates.started, &[&state])
+        self.first_lines() + &style.fill(style.templates.started, &[&state])
     }
 
     /// The text printed between the startup output and the first prompt.
@@ -208,7 +208,7 @@ impl OutputFormat {
 
     /// Renders a notice from the shell, as opposed to a command's reply.
     pub fn notice(&self, notice: Notice<'_>, format: Format) -> String {
-        let i = self.indent.text();
+        let indent = self.indent.text();
         let reason = match notice {
             Notice::SingleCommand(words) => {
                 let words: String =
@@ -229,7 +229,7 @@ impl OutputFormat {
         if format == Format::Json {
             json::failure(None, &reason)
         } else {
-            format!("\n{i}Error: {reason}\n")
+            format!("\n{indent}Error: {reason}\n")
         }
     }
 
@@ -245,16 +245,16 @@ impl OutputFormat {
             return json::failure(None, "Unknown commandline arguments.");
         }
 
-        let i = self.indent.text();
+        let indent = self.indent.text();
         let message = format!(
-            "\n{i}Error: Unknown commandline arguments. \n\
-             {i}{i}To run one command and end, type: \n\
-             {i}{i}{i}\"Cfm3Util singlecmd <command>\" \n\
-             {i}{i}where <command> is a command of the shell with its flags, \n\
-             {i}{i}as the shell's own help shows it.\n\n\
-             {i}{i}A command that only a user may run needs a login before it,\n\
-             {i}{i}on the same line: \n\
-             {i}{i}{i}\"Cfm3Util singlecmd \
+            "\n{indent}Error: Unknown commandline arguments. \n\
+             {indent}{indent}To run one command and end, type: \n\
+             {indent}{indent}{indent}\"Cfm3Util singlecmd <command>\" \n\
+             {indent}{indent}where <command> is a command of the shell with its flags, \n\
+             {indent}{indent}as the shell's own help shows it.\n\n\
+             {indent}{indent}A command that only a user may run needs a login before it,\n\
+             {indent}{indent}on the same line: \n\
+             {indent}{indent}{indent}\"Cfm3Util singlecmd \
              [loginHSM -u <CU> -s <username> -p <password>] <command>\" \n\n"
         );
         self.start(state) + &message
@@ -271,14 +271,14 @@ impl OutputFormat {
 
     /// The error printed if no node is reachable at startup.
     pub fn daemon_unreachable(&self, format: Format) -> String {
-        let i = self.indent.text();
+        let indent = self.indent.text();
         let code = kmu_hsm::return_code::ReturnCode::DAEMON_UNREACHABLE;
         if format == Format::Json {
             return json::failure(Some(code), "The cluster does not answer.");
         }
         self.first_lines()
             + &format!(
-                "\n{i}Cfm3GetPartitionInfo returned: 0x{:02x} \n\n{i}{}\n",
+                "\n{indent}Cfm3GetPartitionInfo returned: 0x{:02x} \n\n{indent}{}\n",
                 code.0,
                 code.text()
             )

@@ -5,25 +5,25 @@ use crate::hexadecimal;
 use kmu_hsm::{Answer, IssuedToken, TokenInfo};
 
 /// Renders the result of `getToken`.
-pub fn issued(s: Style, answer: &Answer<IssuedToken>) -> String {
-    let mut text = s.returned("Cfm3GetToken", answer.status.code);
+pub fn issued(style: Style, answer: &Answer<IssuedToken>) -> String {
+    let mut text = style.returned("Cfm3GetToken", answer.status.code);
     if let Some(issued) = &answer.value {
-        text += &token(s.indent, &issued.info);
+        text += &token(style.indent, &issued.info);
     }
-    text + &s.node_statuses(&answer.status)
+    text + &style.node_statuses(&answer.status)
 }
 
 /// Renders the result of `listTokens`.
-pub fn listed(s: Style, answer: &Answer<Vec<TokenInfo>>) -> String {
-    let mut text = s.returned("Cfm3ListTokens", answer.status.code);
+pub fn listed(style: Style, answer: &Answer<Vec<TokenInfo>>) -> String {
+    let mut text = style.returned("Cfm3ListTokens", answer.status.code);
     if let Some(tokens) = &answer.value {
-        text += &list(s.indent, tokens);
+        text += &list(style.indent, tokens);
     }
-    text + &s.node_statuses(&answer.status)
+    text + &style.node_statuses(&answer.status)
 }
 
 /// Renders a token's properties, one per line.
-fn token(i: &str, info: &TokenInfo) -> String {
+fn token(indent: &str, info: &TokenInfo) -> String {
     let token = &info.token;
     let nonce = hexadecimal::encode(&token.nonce).to_uppercase();
     let left = match info.time_left {
@@ -39,13 +39,13 @@ fn token(i: &str, info: &TokenInfo) -> String {
         ("Approvals", format!("{} of {}", info.approvers.len(), info.m_value)),
         ("Time left", left),
     ];
-    let row = |(name, value)| format!("{i}{name:<16}: {value}\n");
+    let row = |(name, value)| format!("{indent}{name:<16}: {value}\n");
     String::from("\n") + &rows.map(row).concat()
 }
 
-fn list(i: &str, infos: &[TokenInfo]) -> String {
+fn list(indent: &str, infos: &[TokenInfo]) -> String {
     if infos.is_empty() {
         return String::from("no tokens found\n");
     }
-    infos.iter().map(|info| token(i, info)).collect()
+    infos.iter().map(|info| token(indent, info)).collect()
 }

@@ -65,50 +65,51 @@ pub const TEMPLATES: Templates = Templates {
     },
 };
 
-fn signed(s: Style, status: &Status, file: &Path) -> String {
-    let i = s.indent;
+fn signed(style: Style, status: &Status, file: &Path) -> String {
+    let indent = style.indent;
     let message = match status.code {
         // The real client reports the signature as written even if the write failed.
         ReturnCode::SUCCESS | ReturnCode::WRITE_OUTPUT_FILE => {
             let file = file.display();
             format!(
-                "\n{i}Signature creation successful\n\n\
-                 {i}signature is written to file {file}\n"
+                "\n{indent}Signature creation successful\n\n\
+                 {indent}signature is written to file {file}\n"
             )
         }
-        _ => unsupported_mechanism(i, status, "signature"),
+        _ => unsupported_mechanism(indent, status, "signature"),
     };
-    message + &s.result("Cfm3Sign: sign returned", status.code)
+    message + &style.result("Cfm3Sign: sign returned", status.code)
 }
 
-fn verified(s: Style, answer: &Answer<Verdict>) -> String {
-    let i = s.indent;
-    let result = s.returned("Cfm3Verify", answer.status.code);
+fn verified(style: Style, answer: &Answer<Verdict>) -> String {
+    let indent = style.indent;
+    let result = style.returned("Cfm3Verify", answer.status.code);
     let Some(verdict) = answer.value else {
-        return unsupported_mechanism(i, &answer.status, "verification") + &result;
+        return unsupported_mechanism(indent, &answer.status, "verification") + &result;
     };
 
     if verdict == Verdict::Valid {
         // "verifition" is a typo in AWS's client.
-        let word = if s.is_alibaba { "verification" } else { "verifition" };
-        return format!("\n{i}Signature {word} successful\n{result}");
+        let word = if style.is_alibaba { "verification" } else { "verifition" };
+        return format!("\n{indent}Signature {word} successful\n{result}");
     }
 
     match signature_error(verdict) {
         // When the real client rejects a signature itself, e.g. for having the wrong length, it
         // reports `INVALID_INPUT` instead of the HSM's return code.
         Some(error) => {
-            format!("\n{i}{error}\n") + &s.returned("Cfm3Verify", ReturnCode::INVALID_INPUT)
+            format!("\n{indent}{error}\n")
+                + &style.returned("Cfm3Verify", ReturnCode::INVALID_INPUT)
         }
         None => result,
     }
 }
 
-fn users(i: &str, users: &[User]) -> String {
-    let mut text = format!("\n{i}Number of users found: {}\n\n", users.len());
+fn users(indent: &str, users: &[User]) -> String {
+    let mut text = format!("\n{indent}Number of users found: {}\n\n", users.len());
     text += &format!(
-        "{i}Index{i}    User ID    {i}User Type{i}User Name\
-         {i}{i}{i}   MofnPubKey{i} LoginFailureCnt{i} 2FA\n"
+        "{indent}Index{indent}    User ID    {indent}User Type{indent}User Name\
+         {indent}{indent}{indent}   MofnPubKey{indent} LoginFailureCnt{indent} 2FA\n"
     );
 
     for (index, user) in users.iter().enumerate() {
@@ -118,8 +119,8 @@ fn users(i: &str, users: &[User]) -> String {
         let quorum_key = if user.has_quorum_key { "YES" } else { "NO" };
         let second_factor = if user.has_second_factor { "YES" } else { "NO" };
         text += &format!(
-            "{i}{row}{i}{id:>10}{i}{user_type}{i}{i}{name:<32}\
-             {i}{quorum_key:>3} {login_failures:>15}{i}{i} {second_factor:>3}\n"
+            "{indent}{row}{indent}{id:>10}{indent}{user_type}{indent}{indent}{name:<32}\
+             {indent}{quorum_key:>3} {login_failures:>15}{indent}{indent} {second_factor:>3}\n"
         );
     }
     text
