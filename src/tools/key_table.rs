@@ -7,22 +7,31 @@ use crate::shell::output::escape::escape_controls;
 use kmu_hsm::attribute::Attribute;
 use kmu_hsm::crypto::curve::{CURVES, ED25519};
 use kmu_hsm::key::{Class, Key, KeyType, ML_DSA};
-use kmu_hsm::names::UserId;
+use kmu_hsm::names::{Handle, UserId};
 use kmu_hsm::store::KeyIndex;
 
-/// The title of each column, and its name in JSON.
-const COLUMNS: [(&str, &str); 11] = [
-    ("handle", "handle"),
-    ("class", "class"),
-    ("type", "type"),
-    ("size or curve", "size"),
-    ("label", "label"),
-    ("id", "id"),
-    ("owner", "owner"),
-    ("shared with", "shared_with"),
-    ("extractable", "extractable"),
-    ("storage", "storage"),
-    ("quorum", "m_value"),
+struct Column {
+    title: &'static str,
+    json_name: &'static str,
+    value: fn(&Row) -> Value,
+}
+
+const fn column(title: &'static str, json_name: &'static str, value: fn(&Row) -> Value) -> Column {
+    Column { title, json_name, value }
+}
+
+static COLUMNS: [Column; 11] = [
+    column("handle", "handle", |row| row.handle.0.into()),
+    column("class", "class", |row| row.class.map(|class| class.to_string()).into()),
+    column("type", "type", |row| row.key_type.into()),
+    column("size or curve", "size", |row| row.size.into()),
+    column("label", "label", |row| row.label.as_str().into()),
+    column("id", "id", |row| row.id.as_str().into()),
+    column("owner", "owner", |row| row.owner.as_str().into()),
+    column("shared with", "shared_with", |row| row.shared_with.as_slice().into()),
+    column("extractable", "extractable", |row| row.extractable.into()),
+    column("storage", "storage", |row| row.storage.name().into()),
+    column("quorum", "m_value", |row| row.m_value.into()),
 ];
 
 /// The number of columns in [`Layout::Brief`].
@@ -43,27 +52,95 @@ pub struct KeyTable {
     rows: Vec<Row>,
 }
 
-/// One key's cells, in the order of `COLUMNS`.
-#[derive(Clone, PartialEq, Eq)]
-pub struct Row([Value; COLUMNS.len()]);
+/// What the table shows of one key. `None` stands for a value that couldn't be read.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Row {
+    pub handle: Handle,
+    pub class: Option<Class>,
+    /// The algorithm, such as `AES`.
+    pub key_type: &'static str,
+    pub size: Option<KeySize>,
+    pub label: String,
+    pub id: String,
+    pub owner: String,
+    pub shared_with: Vec<String>,
+    pub extractable: Option<bool>,
+    pub storage: Storage,
+    /// The number of approvals needed to use the key.
+    pub m_value: Option<u8>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum KeySize {
+    Bits(usize),
+    /// OpenSSL's name for an elliptic curve.
+    Curve(&'static str),
+    /// An ML-DSA parameter set, such as `ML-DSA-44`.
+    ParameterSet(&'static str),
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Storage {
+    Token,
+    Session,
+}
 
 impl Row {
+    /// Describes a key, given the names of the `users`. `key` is `None` if it couldn't be decrypted.
+    pub fn new(index: &KeyIndex, key: Option<&Key>, users: &[(UserId, String)]) -> Self {
+        let is_session_key = key.is_some_and(|key| !key.token);
+        Self {
+            handle: Handle(index.handle),
+            class: Class::from_number(index.class),
+            key_type: type_name(index.key_type),
+            size: size(index, key),
+            label: index.label.clone(),
+            id: String::from_utf8_lossy(&index.id).into_owned(),
+            owner: user_name(index.owner, users),
+            shared_with: index.shared_with.iter().map(|id| user_name(*id, users)).collect(),
+            extractable: key.map(|key| key.booleans.has(Attribute::Extractable)),
+            storage: if is_session_key { Storage::Session } else { Storage::Token },
+            m_value: key.map(|key| key.m_value),
+        }
+    }
+
+    /// The class in words, such as `private`.
     pub fn class(&self) -> String {
-        plain_text(&self.0[1])
+        match self.class {
+            Some(class) => class.to_string(),
+            None => String::from("?"),
+        }
     }
 
     pub fn label(&self) -> &str {
-        self.0[4].as_str().unwrap_or_default()
+        &self.label
     }
 
-    pub fn with_id(mut self, id: String) -> Self {
-        self.0[5] = id.into();
-        self
+    pub fn with_id(self, id: String) -> Self {
+        Self { id, ..self }
     }
 
     /// All cells but the handle, with the titles of their columns.
-    pub fn attributes(&self) -> impl Iterator<Item = (&'static str, &Value)> {
-        COLUMNS.iter().map(|(title, _)| *title).zip(&self.0).skip(1)
+    pub fn attributes(&self) -> impl Iterator<Item = (&'static str, Value)> {
+        COLUMNS.iter().skip(1).map(|column| (column.title, (column.value)(self)))
+    }
+}
+
+impl From<KeySize> for Value {
+    fn from(size: KeySize) -> Self {
+        match size {
+            KeySize::Bits(bits) => bits.into(),
+            KeySize::Curve(name) | KeySize::ParameterSet(name) => name.into(),
+        }
+    }
+}
+
+impl Storage {
+    fn name(self) -> &'static str {
+        match self {
+            Self::Token => "token",
+            Self::Session => "session",
+        }
     }
 }
 
@@ -86,54 +163,36 @@ impl KeyTable {
 
     /// Returns the row that [`KeyTable::add`] would add.
     pub fn row(&self, index: &KeyIndex, key: Option<&Key>) -> Row {
-        let name = |id: &UserId| {
-            let user = self.users.iter().find(|(user, _)| user == id);
-            user.map_or_else(|| id.to_string(), |(_, name)| name.clone())
-        };
-        Row([
-            index.handle.into(),
-            Class::from_number(index.class).map(|class| class.to_string()).into(),
-            type_name(index.key_type).into(),
-            size(index, key).into(),
-            index.label.as_str().into(),
-            String::from_utf8_lossy(&index.id).into(),
-            name(&index.owner).into(),
-            index.shared_with.iter().map(name).collect(),
-            key.map(|key| key.booleans.has(Attribute::Extractable)).into(),
-            if key.is_none_or(|key| key.token) { "token" } else { "session" }.into(),
-            key.map(|key| key.m_value).into(),
-        ])
+        Row::new(index, key, &self.users)
     }
 
     /// Returns a JSON array with one object per key.
     pub fn to_json(&self) -> Value {
-        let object = |row: &[Value]| -> Value {
-            self.columns()
-                .iter()
-                .zip(row)
-                .map(|((_, name), value)| (*name, value.clone()))
-                .collect()
-        };
-        self.rows.iter().map(|row| object(&row.0)).collect()
+        self.rows.iter().map(|row| self.json_object(row)).collect()
     }
 
     pub fn to_text(&self) -> String {
-        let count = self.columns().len();
-        let mut lines = vec![self.columns().iter().map(|(title, _)| (*title).to_owned()).collect()];
-        let cells = |row: &[Value]| row.iter().map(|it| self.cell(it)).collect::<Vec<_>>();
-        lines.extend(self.rows.iter().map(|row| cells(&row.0[..count])));
-        let width = |column: usize| lines.iter().map(|line| line[column].width()).max();
-        let widths: Vec<_> = (0..count).filter_map(width).collect();
-        let line = |cells: &Vec<String>| {
-            let padded =
-                |(cell, width): (&String, &usize)| cell.clone() + &" ".repeat(width - cell.width());
-            let cells: Vec<_> = cells.iter().zip(&widths).map(padded).collect();
-            cells.join("  ").trim_end().to_owned() + "\n"
-        };
-        lines.iter().map(line).collect()
+        // Build the lines column by column, padding each cell to the widest in its column.
+        let mut lines = vec![String::new(); 1 + self.rows.len()];
+        for column in self.columns() {
+            let mut cells = vec![column.title.to_owned()];
+            cells.extend(self.rows.iter().map(|row| self.cell(&(column.value)(row))));
+
+            let width = cells.iter().map(|cell| cell.width()).max().unwrap_or_default();
+            for (line, cell) in lines.iter_mut().zip(&cells) {
+                let padding = " ".repeat(width - cell.width());
+                *line += &format!("{cell}{padding}  ");
+            }
+        }
+
+        lines.iter().map(|line| line.trim_end().to_owned() + "\n").collect()
     }
 
-    fn columns(&self) -> &'static [(&'static str, &'static str)] {
+    fn json_object(&self, row: &Row) -> Value {
+        self.columns().iter().map(|column| (column.json_name, (column.value)(row))).collect()
+    }
+
+    fn columns(&self) -> &'static [Column] {
         match self.layout {
             Layout::Brief => &COLUMNS[..BRIEF_COLUMNS],
             Layout::Full => &COLUMNS,
@@ -153,7 +212,7 @@ pub fn cells(line: &str) -> impl Iterator<Item = &str> {
 
 /// Whether a line is the header of a [`Layout::Full`] table.
 pub fn is_header(line: &str) -> bool {
-    cells(line).eq(COLUMNS.map(|(title, _)| title))
+    cells(line).eq(COLUMNS.iter().map(|column| column.title))
 }
 
 fn plain_text(value: &Value) -> String {
@@ -181,25 +240,53 @@ fn type_name(number: u8) -> &'static str {
     }
 }
 
-/// The key's length in bits, or the name of its curve or parameter set.
-fn size(index: &KeyIndex, key: Option<&Key>) -> Option<Value> {
-    let public = &index.modulus;
+/// The name of the user `id`, or the ID itself if the user has been deleted.
+fn user_name(id: UserId, users: &[(UserId, String)]) -> String {
+    match users.iter().find(|(user, _)| *user == id) {
+        Some((_, name)) => name.clone(),
+        None => id.to_string(),
+    }
+}
+
+fn size(index: &KeyIndex, key: Option<&Key>) -> Option<KeySize> {
+    let public_key = &index.modulus;
     if KeyType::from_number(index.key_type) == Some(KeyType::Ec) {
-        // A key's unencrypted columns (`index`) don't include its curve. If the decrypted key isn't
-        // available, pick the first curve that the public point is valid for.
-        let curve = CURVES.iter().chain([&ED25519]).find(|curve| match key {
-            Some(key) => curve.nid == key.modulus_bits,
-            None => curve.check_public(public).is_ok(),
-        });
-        return Some(curve?.openssl_name.into());
+        return curve_name(public_key, key).map(KeySize::Curve);
     }
     if index.key_type == ML_DSA {
-        // Identify the parameter set by its public key length in bytes, from FIPS 204.
-        let sets = [(1312, "ML-DSA-44"), (1952, "ML-DSA-65"), (2592, "ML-DSA-87")];
-        return sets.into_iter().find(|set| set.0 == public.len()).map(|set| set.1.into());
+        return parameter_set_name(public_key).map(KeySize::ParameterSet);
     }
-    let Some(first) = public.iter().position(|byte| *byte != 0) else {
-        return key.map(|secret| (8 * secret.value_length).into());
+
+    match bit_length(public_key) {
+        // A secret key has no modulus.
+        0 => Some(KeySize::Bits(8 * key?.value_length as usize)),
+        bits => Some(KeySize::Bits(bits)),
+    }
+}
+
+/// A key's unencrypted columns don't include its curve. Without the decrypted `key`, this picks the
+/// first curve that the public `point` is on.
+fn curve_name(point: &[u8], key: Option<&Key>) -> Option<&'static str> {
+    let mut curves = CURVES.iter().chain([&ED25519]);
+    let curve = match key {
+        Some(key) => curves.find(|curve| curve.nid == key.modulus_bits)?,
+        None => curves.find(|curve| curve.check_public(point).is_ok())?,
     };
-    Some((8 * (public.len() - first) - public[first].leading_zeros() as usize).into())
+    Some(curve.openssl_name)
+}
+
+/// Identifies an ML-DSA parameter set by the length of its public keys, from FIPS 204.
+fn parameter_set_name(public_key: &[u8]) -> Option<&'static str> {
+    match public_key.len() {
+        1312 => Some("ML-DSA-44"),
+        1952 => Some("ML-DSA-65"),
+        2592 => Some("ML-DSA-87"),
+        _ => None,
+    }
+}
+
+/// The number of significant bits in a big-endian number.
+fn bit_length(number: &[u8]) -> usize {
+    let Some(first) = number.iter().position(|byte| *byte != 0) else { return 0 };
+    8 * (number.len() - first) - number[first].leading_zeros() as usize
 }
