@@ -54,6 +54,7 @@ mod text_encodings;
 mod translate;
 mod translated_runbooks;
 mod translated_scripts;
+mod unlisted_servers;
 mod user_rights;
 mod user_scripts;
 mod without_proc;

@@ -1,9 +1,10 @@
 //! The context passed to each command, through which it sends requests and talks to the user.
 
+use std::mem;
 use std::path::Path;
 
 use super::parameter::HIDDEN;
-use super::servers::{Server, Servers};
+use super::servers::Servers;
 use super::wording::{FAREWELL, INVALID_CHOICE, NO_PASSWORD, PASSWORDS_DIFFER};
 use crate::files::write_file::{Readers, write_file};
 use crate::shell::input::words::Word;
@@ -11,7 +12,7 @@ use crate::shell::journal::forgive;
 use crate::shell::tool::{Console, Outcome};
 use crate::tools::error_hints;
 use crate::tools::question::Question;
-use kmu_cluster_setup::run::journal::{self, Difference};
+use kmu_cluster_setup::run::journal::Difference;
 use kmu_hsm::fault::{Operation, RequestInfo};
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::{Admitted, Answer, Reason, Status};
@@ -139,38 +140,31 @@ impl Context<'_> {
         mut send: impl FnMut(&mut Admitted<'_>) -> Answer<T>,
         mut show: impl FnMut(&mut Self, usize, T),
     ) -> Outcome {
+        let (listed, mut unlisted): (Vec<_>, Vec<_>) = self
+            .servers
+            .numbers()
+            .into_iter()
+            .partition(|number| self.servers.list[*number].is_listed);
+
         let mut code = ReturnCode::SUCCESS;
-        for number in self.servers.numbers() {
+        for &number in &listed {
             loop {
-                let Server { session, is_listed, .. } = &mut self.servers.list[number];
-                let is_listed = *is_listed;
-                let RequestInfo { command: name, operation, .. } = self.request;
-                let request = RequestInfo { user: self.user.as_deref(), ..self.request };
-                // The real tool sends nothing to a hidden server, so a run doesn't count or fail that
-                // request.
-                let answer = match is_listed || !journal::is_kept() {
-                    true => send(&mut session.begin(request)),
-                    false => send(&mut session.begin_without_fault()),
-                };
-                if !is_listed && USER_CHANGES.contains(&name) {
-                    forgive(super::NAME, Difference::OmittedHsm);
-                }
-                session.wipe_traces();
-                // This server is hidden from the tool's output, so report neither success nor
-                // failure.
-                if !is_listed {
-                    break;
-                }
-                if let Some(value) = answer.value {
+                let Answer { value, status } = self.send_to(number, &mut send);
+                if let Some(value) = value {
+                    // A script may exit as soon as it sees the last success, so finish first.
+                    if listed.last() == Some(&number) {
+                        self.send_to_unlisted(mem::take(&mut unlisted), &mut send);
+                    }
                     show(self, number, value);
                     break;
                 }
-                code = answer.status.code;
-                let is_lost = answer.status.reason() == Some(Reason::SessionLost);
-                match self.fail(number, &answer.status) {
+
+                code = status.code;
+                let is_lost = status.reason() == Some(Reason::SessionLost);
+                match self.fail(number, &status) {
                     // Losing the session also undid the logins that had already succeeded on other
                     // servers, so start again from the first server.
-                    Recovery::Retry if is_lost && operation == Operation::Login => {
+                    Recovery::Retry if is_lost && self.request.operation == Operation::Login => {
                         return self.send_to_each_with(send, show);
                     }
                     Recovery::Retry => code = ReturnCode::SUCCESS,
@@ -179,7 +173,33 @@ impl Context<'_> {
                 }
             }
         }
+
+        // These are still left if the last listed server failed, and the user ignored that.
+        self.send_to_unlisted(unlisted, &mut send);
         Outcome::Ran(code)
+    }
+
+    fn send_to<T>(
+        &mut self,
+        number: usize,
+        send: impl FnOnce(&mut Admitted<'_>) -> Answer<T>,
+    ) -> Answer<T> {
+        let request = RequestInfo { user: self.user.as_deref(), ..self.request };
+        self.servers.list[number].send(request, send)
+    }
+
+    /// Sends a request to servers that are hidden from the output, and ignores the results.
+    fn send_to_unlisted<T>(
+        &mut self,
+        numbers: Vec<usize>,
+        mut send: impl FnMut(&mut Admitted<'_>) -> Answer<T>,
+    ) {
+        for number in numbers {
+            self.send_to(number, &mut send);
+            if USER_CHANGES.contains(&self.request.command) {
+                forgive(super::NAME, Difference::OmittedHsm);
+            }
+        }
     }
 
     /// Prints a failure. In global mode, asks whether to retry, ignore or abort. Aborts in server
@@ -207,16 +227,12 @@ impl Context<'_> {
 
     /// Formats the success message for server `number`.
     pub fn success(&self, number: usize) -> String {
-        let name = self.request.command;
-        match self.servers.selected {
-            Some(_) => format!("{name} success\n"),
-            None => format!("{name} success on {}\n", self.server_name(number)),
-        }
+        self.servers.success(self.request.command, number)
     }
 
     /// The name of a server in messages: `server 0(10.0.0.1)`.
     pub fn server_name(&self, number: usize) -> String {
-        format!("server {number}({})", self.servers.list[number].entry.name)
+        self.servers.name(number)
     }
 
     /// Writes `text` to `file`, or prints it if there is no file. Empty text leaves the file

@@ -7,9 +7,11 @@ use super::config_file::{self, ServerEntry};
 use super::owner_certificate::missing;
 use super::wording::{ConnectionState, Wording};
 use crate::shell::Presentation;
+use kmu_cluster_setup::run::journal;
+use kmu_hsm::fault::RequestInfo;
 use kmu_hsm::names::NodeId;
 use kmu_hsm::settings::Vendor;
-use kmu_hsm::{Cluster, Session, StartError};
+use kmu_hsm::{Admitted, Answer, Cluster, Session, StartError};
 
 pub struct Server {
     /// The server's entry in the configuration file, or a default entry if it has none.
@@ -19,6 +21,26 @@ pub struct Server {
     /// go to the whole cluster (global mode), but its results aren't shown.
     pub is_listed: bool,
     pub session: Session,
+}
+
+impl Server {
+    /// Begins `request` on this server, and passes it to `send`.
+    pub fn send<T>(
+        &mut self,
+        request: RequestInfo<'_>,
+        send: impl FnOnce(&mut Admitted<'_>) -> Answer<T>,
+    ) -> Answer<T> {
+        // The real tool sends nothing to an unlisted server, so a run doesn't count or fail that
+        // request.
+        let answer = if !self.is_listed && journal::is_kept() {
+            send(&mut self.session.begin_without_fault())
+        } else {
+            send(&mut self.session.begin(request))
+        };
+
+        self.session.wipe_traces();
+        answer
+    }
 }
 
 /// Printed when a required server is unreachable.
@@ -145,6 +167,19 @@ impl Servers {
     /// The indexes of the servers that a command is sent to.
     pub fn numbers(&self) -> Vec<usize> {
         self.selected.map_or_else(|| (0..self.list.len()).collect(), |selected| vec![selected])
+    }
+
+    /// Formats the message that `command` succeeded on server `number`.
+    pub fn success(&self, command: &str, number: usize) -> String {
+        match self.selected {
+            Some(_) => format!("{command} success\n"),
+            None => format!("{command} success on {}\n", self.name(number)),
+        }
+    }
+
+    /// The name of a server in messages: `server 0(10.0.0.1)`.
+    pub fn name(&self, number: usize) -> String {
+        format!("server {number}({})", self.list[number].entry.name)
     }
 
     pub fn count(&self) -> usize {
