@@ -9,6 +9,7 @@ use super::{Cli, ClusterAction, TopCommand};
 use crate::session_options::is_fault;
 use crate::shell::completion::suggest::nearest;
 use crate::shell::input::words;
+use crate::shell::presentation::Persona;
 use crate::tools::key_mgmt_util::commands::nearest_name;
 use crate::tools::{cloudhsm_cli, cloudhsm_mgmt_util, find_command};
 use kmu_cluster_setup::environment;
@@ -39,18 +40,30 @@ impl Cli {
 
     /// Returns an error if `--login` is used where it would have no effect.
     pub fn login_option_error(&self) -> Option<String> {
-        let advice = match (&self.command, self.mode()) {
-            (_, RunMode::CloudhsmCli(_)) => {
-                "; for cloudhsm-cli, set CLOUDHSM_ROLE and CLOUDHSM_PIN"
+        if !self.login {
+            return None;
+        }
+
+        if self.persona() == Persona::RealTool {
+            let alternative = match self.mode() {
+                RunMode::CloudhsmCli(_) => Some("set CLOUDHSM_ROLE and CLOUDHSM_PIN"),
+                RunMode::CloudhsmMgmtUtil(..) => Some("use loginHSM"),
+                _ => None,
+            };
+            if let Some(alternative) = alternative {
+                return Some(format!(
+                    "--login doesn't apply under this tool's name; {alternative}"
+                ));
             }
-            (_, RunMode::CloudhsmMgmtUtil(..)) => "; in cloudhsm_mgmt_util, use loginHSM CO NAME",
-            (None | Some(TopCommand::Record { .. }), _) => return None,
-            (Some(TopCommand::Cluster { action: ClusterAction::Keys { .. } }), _) => return None,
-            (Some(TopCommand::Replay { .. }), _) => "; a recording contains its own login",
-            _ => "",
+        }
+
+        let advice = match &self.command {
+            None | Some(TopCommand::Record { .. }) => return None,
+            Some(TopCommand::Cluster { action: ClusterAction::Keys { .. } }) => return None,
+            Some(TopCommand::Replay { .. }) => "; a recording contains its own login",
+            Some(_) => "",
         };
-        self.login
-            .then(|| format!("--login applies only to key_mgmt_util and kmu cluster keys{advice}"))
+        Some(format!("--login applies only to the three tools and kmu cluster keys{advice}"))
     }
 
     /// Returns an error if `kmu run` or `kmu sweep` was given an option that can't apply to it.

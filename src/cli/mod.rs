@@ -21,7 +21,7 @@ use crate::replay;
 use crate::run;
 use crate::session_options::SessionOptions;
 use crate::shell;
-use crate::shell::presentation::{Format, Persona, Preferences, Presentation};
+use crate::shell::presentation::{Echo, Format, Persona, Preferences, Presentation};
 use crate::shell::terminal::TerminalMode;
 use crate::shell::terminal::editing::Editing;
 use crate::tools::start::Start;
@@ -262,25 +262,31 @@ impl Cli {
     }
 
     fn presentation(&self) -> Presentation {
-        let format = match self.mode() {
-            // `cloudhsm-cli` always prints its results as JSON. Here, the format decides whether
-            // there are prompts as well, which a terminal user needs.
-            RunMode::CloudhsmCli(_) if shell::is_interactive() => Format::Text,
-            RunMode::CloudhsmCli(_) => Format::Json,
-            _ => self.output,
-        };
-        let persona =
-            if self.session.program_profile.is_some() { Persona::RealTool } else { Persona::Kmu };
-        Presentation::for_process(Preferences {
-            format,
-            persona,
-            echo: self.echo,
+        let mut preferences = Preferences {
+            format: self.output,
+            persona: self.persona(),
+            echo: if self.echo { Echo::Verbatim } else { Echo::Off },
+            wants_json: self.output == Format::Json,
             editing: self.editing,
-            real_terminal_mode: match self.mode() {
-                RunMode::CloudhsmCli(_) => TerminalMode::Raw,
-                _ => TerminalMode::Canonical,
-            },
-        })
+            real_terminal_mode: TerminalMode::Canonical,
+        };
+
+        if let RunMode::CloudhsmCli(_) = self.mode() {
+            let echoes = self.echo && self.persona() == Persona::Kmu && !preferences.wants_json;
+            if echoes {
+                preferences.echo = Echo::Masked;
+            }
+            // `cloudhsm-cli` always prints its results as JSON. Here, the format decides whether
+            // there are prompts as well.
+            let has_prompts = echoes || shell::is_interactive();
+            preferences.format = if has_prompts { Format::Text } else { Format::Json };
+            preferences.real_terminal_mode = TerminalMode::Raw;
+        }
+        Presentation::for_process(preferences)
+    }
+
+    fn persona(&self) -> Persona {
+        if self.session.program_profile.is_some() { Persona::RealTool } else { Persona::Kmu }
     }
 
     /// Returns the mode that the positional arguments select.

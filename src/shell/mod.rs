@@ -16,6 +16,7 @@ mod current_line;
 pub mod input;
 pub mod inspect;
 pub mod journal;
+pub mod keys;
 pub mod memory_io;
 mod outcome;
 pub mod output;
@@ -45,6 +46,7 @@ pub use stdio::{
 use console::{LineSource, ShellConsole};
 use input::line::Line;
 use input::words::Word;
+use keys::KeysCommand;
 use kmu_cluster_setup::run::journal::{Argument, Difference};
 use kmu_hsm::key::Key;
 use kmu_hsm::return_code::ReturnCode;
@@ -259,35 +261,53 @@ impl Shell {
 
     /// Runs a line. Returns `None` at the end of the input. An empty line succeeds without output.
     pub fn run_line(&mut self, line: Line) -> io::Result<Option<Outcome>> {
-        let reason = match line {
+        let outcome = match line {
             Line::End => return Ok(None),
             Line::Interrupted => {
                 self.tool.cancel_command();
-                return Ok(Some(Outcome::Nothing));
+                Outcome::Nothing
             }
             Line::Unreadable(reason) => {
-                self.console.record_omission(&reason.to_string())?;
-                reason.to_string()
+                let reason = reason.to_string();
+                self.console.record_omission(&reason)?;
+                self.reject_line(&reason)?
             }
-            Line::Text(text) => {
-                self.console.record_command(&text, &*self.tool)?;
-                match input::words::split(&text) {
-                    _ if self.is_comment(&text) => return Ok(Some(Outcome::Nothing)),
-                    Ok(words) if words.is_empty() => return Ok(Some(Outcome::Nothing)),
-                    Ok(words) => {
-                        // Only an opening quote can make a word differ from what was typed.
-                        let has_quotes = text.split(' ').any(|word| word.starts_with(['"', '\'']));
-                        return self.run_split(&words, has_quotes).map(Some);
-                    }
-                    Err(reason) => reason.to_string(),
-                }
-            }
+            Line::Text(text) => self.run_text(&text)?,
         };
+        Ok(Some(outcome))
+    }
+
+    fn run_text(&mut self, line: &str) -> io::Result<Outcome> {
+        if let Some(command) = KeysCommand::parse(line, &*self.tool, self.options.presentation) {
+            command.run(&mut *self.tool);
+            return Ok(Outcome::Nothing);
+        }
+
+        self.console.record_command(line, &*self.tool)?;
+        if self.is_comment(line) {
+            return Ok(Outcome::Nothing);
+        }
+
+        match input::words::split(line) {
+            Ok(words) if words.is_empty() => Ok(Outcome::Nothing),
+            Ok(words) => {
+                // Only an opening quote can make a word differ from what was typed.
+                let has_quotes = line.split(' ').any(|word| word.starts_with(['"', '\'']));
+                self.run_split(&words, has_quotes)
+            }
+            Err(reason) => self.reject_line(&reason.to_string()),
+        }
+    }
+
+    /// Reports a line that can't be read or split into words.
+    fn reject_line(&mut self, reason: &str) -> io::Result<Outcome> {
         journal::reject(self.tool.name(), vec![Argument::Secret]);
-        self.console.note_error(&reason);
-        self.tool.refuse(&reason, &mut self.console);
+        self.console.note_error(reason);
+        self.tool.refuse(reason, &mut self.console);
+
         self.console.record_end(Outcome::Refused)?;
-        self.console.take_write_error().map(|()| Some(Outcome::Refused))
+        self.console.take_write_error()?;
+        Ok(Outcome::Refused)
     }
 
     /// Whether `line` is a `#` comment to skip. Comments are a kmu extension that `--strict`

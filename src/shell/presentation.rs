@@ -22,6 +22,8 @@ pub struct Presentation {
     pub echo: Echo,
     pub screen: Screen,
     pub verbosity: Verbosity,
+    /// Whether the shell answers the `keys` command.
+    pub has_key_view: bool,
 }
 
 /// The format of standard output.
@@ -57,6 +59,12 @@ pub enum Input {
     Terminal,
     /// A terminal with the line editor. Holds the editing mode from `--editing`, if given.
     Editor(Option<Editing>),
+}
+
+impl Input {
+    fn is_interactive(self) -> bool {
+        matches!(self, Self::Terminal | Self::Editor(_))
+    }
 }
 
 /// Whether and how kmu echoes input when the session isn't interactive.
@@ -103,7 +111,10 @@ pub enum Verbosity {
 pub struct Preferences {
     pub format: Format,
     pub persona: Persona,
-    pub echo: bool,
+    /// The echo that `--echo` asks for, or `Echo::Off` without that option.
+    pub echo: Echo,
+    /// Whether `--output json` was given. For `cloudhsm-cli`, `format` doesn't depend on that.
+    pub wants_json: bool,
     pub editing: Option<Editing>,
     /// The terminal mode of the real tool, which applies under that tool's name.
     pub real_terminal_mode: TerminalMode,
@@ -117,6 +128,49 @@ struct Streams {
     errors: Stream,
     can_redraw: bool,
     is_color_wanted: bool,
+}
+
+impl Streams {
+    fn input(self, preferences: Preferences) -> Input {
+        let wants_editor = preferences.persona == Persona::Kmu || preferences.editing.is_some();
+        if self.input != Stream::Terminal {
+            Input::Script
+        } else if self.output != Stream::Terminal {
+            Input::Keyboard
+        } else if wants_editor && self.can_redraw {
+            Input::Editor(preferences.editing)
+        } else {
+            Input::Terminal
+        }
+    }
+
+    fn screen(self) -> Screen {
+        match self.output {
+            Stream::Pipe | Stream::File => Screen::None,
+            Stream::Terminal if self.is_color_wanted => Screen::Color,
+            Stream::Terminal => Screen::Monochrome,
+        }
+    }
+
+    fn verbosity(self, persona: Persona) -> Verbosity {
+        if self.errors != Stream::Terminal {
+            return Verbosity::Warnings;
+        }
+        if persona == Persona::RealTool {
+            return Verbosity::Silent;
+        }
+        if !self.can_redraw {
+            return Verbosity::Warnings;
+        }
+
+        match self.output {
+            // Show warnings but no spinner, because the program reading the pipe may write to the
+            // same terminal and garble it.
+            Stream::Pipe => Verbosity::Warnings,
+            Stream::File if self.input != Stream::Terminal => Verbosity::LineCount,
+            Stream::File | Stream::Terminal => Verbosity::Spinner,
+        }
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -158,42 +212,31 @@ impl Presentation {
         Self { echo: Echo::Verbatim, verbosity: Verbosity::Silent, ..Self::default() }
     }
 
-    fn resolve(preferences: Preferences, to: Streams) -> Self {
-        use Stream::{File, Pipe, Terminal};
-
-        let Preferences { format, persona, echo, editing, real_terminal_mode } = preferences;
+    fn resolve(preferences: Preferences, streams: Streams) -> Self {
+        let Preferences { format, persona, .. } = preferences;
         let is_kmu = persona == Persona::Kmu;
-        let input = match (to.input, to.output) {
-            (Pipe | File, _) => Input::Script,
-            (Terminal, Pipe | File) => Input::Keyboard,
-            _ if to.can_redraw && (is_kmu || editing.is_some()) => Input::Editor(editing),
-            _ => Input::Terminal,
+        let input = streams.input(preferences);
+
+        let terminal_mode = if is_kmu || matches!(input, Input::Editor(_)) {
+            TerminalMode::Raw
+        } else {
+            preferences.real_terminal_mode
         };
-        let terminal_mode = match is_kmu || matches!(input, Input::Editor(_)) {
-            true => TerminalMode::Raw,
-            false => real_terminal_mode,
+        let echo = match preferences.echo {
+            Echo::Off if is_kmu && streams.output == Stream::Terminal => Echo::Masked,
+            echo => echo,
         };
-        let screen = match to.output {
-            Pipe | File => Screen::None,
-            Terminal if to.is_color_wanted => Screen::Color,
-            Terminal => Screen::Monochrome,
-        };
-        let echo = match echo {
-            true => Echo::Verbatim,
-            false if is_kmu && to.output == Terminal => Echo::Masked,
-            false => Echo::Off,
-        };
-        let verbosity = match to.output {
-            _ if to.errors != Terminal => Verbosity::Warnings,
-            _ if !is_kmu => Verbosity::Silent,
-            _ if !to.can_redraw => Verbosity::Warnings,
-            // Show warnings but no spinner, because the program reading the pipe may write to the
-            // same terminal and garble it.
-            Pipe => Verbosity::Warnings,
-            File if input == Input::Script => Verbosity::LineCount,
-            File | Terminal => Verbosity::Spinner,
-        };
-        Self { format, persona, input, terminal_mode, echo, screen, verbosity }
+
+        Self {
+            format,
+            persona,
+            input,
+            terminal_mode,
+            echo,
+            screen: streams.screen(),
+            verbosity: streams.verbosity(persona),
+            has_key_view: is_kmu && input.is_interactive() && !preferences.wants_json,
+        }
     }
 
     /// Returns these settings adjusted for `singlecmd` or a script file. In those modes, commands
@@ -210,7 +253,7 @@ impl Presentation {
 
     /// Whether commands are typed at a prompt, with standard input and output both on a terminal.
     pub fn is_interactive(self) -> bool {
-        matches!(self.input, Input::Terminal | Input::Editor(_))
+        self.input.is_interactive()
     }
 
     /// Whether this is an interactive session that was started as `kmu` rather than under a real

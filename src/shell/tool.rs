@@ -10,6 +10,7 @@ use super::journal::{self, Replaced, ValueKind};
 pub use super::outcome::Outcome;
 use super::output::hint::Hint;
 use super::output::progress::ProgressHook;
+use super::output::wrap::Window;
 use super::presentation::{Format, Presentation};
 use super::recorder::Recorder;
 use kmu_cluster_setup::run::journal::Argument;
@@ -70,6 +71,11 @@ pub trait Tool {
         Some(Word::new(line.to_owned()))
     }
 
+    /// Whether the next line continues an unfinished command.
+    fn is_continuing(&self) -> bool {
+        false
+    }
+
     /// Discards the lines of an unfinished command after Ctrl-C.
     fn cancel_command(&mut self) {}
 
@@ -103,6 +109,11 @@ pub trait Tool {
     /// command.
     fn secrecy(&self, words: &[Word]) -> Option<Vec<Secrecy>>;
 
+    /// Like `secrecy`, for echoing a line that may continue an unfinished command.
+    fn echo_secrecy(&self, words: &[Word]) -> Option<Vec<Secrecy>> {
+        self.secrecy(words)
+    }
+
     /// Masks the words in a comment that look like passwords.
     fn masked_comment(&self, text: &str) -> String;
 
@@ -124,6 +135,12 @@ pub trait Tool {
     fn nearest_command(&self, name: &str) -> Option<&'static str>;
 
     fn completer(&self) -> Completer;
+
+    /// Returns the answer to `keys`, or to `keys KEY` with a handle or a label. Sends no request.
+    fn key_view(&mut self, key: Option<&str>, window: Window) -> String;
+
+    /// The labels that Tab offers after `keys`.
+    fn key_labels(&self) -> Vec<String>;
 
     /// The logged-in user's keys, read without a request. A replay uses them to tell which of their
     /// attributes are random.

@@ -36,9 +36,12 @@ pub fn log_in(session: &mut Session, presentation: Presentation) -> Result<bool,
     let Some(name) = variable(environment::USER)? else { return Ok(false) };
     let password =
         password(presentation)?.ok_or("KMU_USER needs KMU_PASSWORD or KMU_PASSWORD_FILE")?;
-    attempt(session, &name, &password).map(|_| true).map_err(|status| {
-        format!("login as KMU_USER {} failed: {}", *name, error_hints::text(&status))
-    })
+
+    let status = send_login(session, key_mgmt_util::NAME, &name, &password);
+    if !status.code.is_success() {
+        return Err(format!("login as KMU_USER {} failed: {}", *name, error_hints::text(&status)));
+    }
+    Ok(true)
 }
 
 /// The user that `--login` logs in as.
@@ -54,55 +57,85 @@ pub fn known_credentials(documented: &DocumentedPasswords) -> Result<Option<(Wor
     Ok(password.map(|password| (name, password)))
 }
 
-/// Logs in for the `--login` option, with the password from the environment if one is set.
-///
-/// Otherwise, if the user was set up with one of kmu's default passwords, such as `example_pwd`,
-/// tries that. If there is no default or it's rejected, prompts for the password.
+/// Like [`log_in_with`], for one session of `key_mgmt_util` or `kmu cluster keys`.
 pub fn log_in_by_option(
     session: &mut Session,
     documented: &DocumentedPasswords,
     presentation: Presentation,
 ) -> Result<CompletedLogin, String> {
-    let name = user_name()?;
-    let failure = |reason: &str| format!("--login as {} failed: {reason}", *name);
-    let ask = |why: &str| {
-        let advice = || failure(&format!("{why}; set KMU_PASSWORD or KMU_PASSWORD_FILE"));
-        if !io::stdin().is_terminal() && !io::stderr().is_terminal() {
-            return Err(advice());
-        }
-        match ask_hidden(&format!("Enter password for {}: ", *name), presentation) {
-            // Don't submit an empty password: it would count toward locking the account.
-            Ok(password) if password.is_empty() => Err(failure("no password was entered")),
-            Err(error) if error.kind() == io::ErrorKind::Interrupted => Err(failure("canceled")),
-            Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => {
-                Err(failure(&error.to_string()))
-            }
-            answer => answer.map_err(|_| advice()),
-        }
-    };
-    let result = match (password(presentation)?, documented.password_for(&name)) {
-        (Some(password), _) => attempt(session, &name, &password),
-        (None, None) => attempt(session, &name, &ask("the password is unknown")?),
-        (None, Some(password)) => match attempt(session, &name, password) {
-            Err(status) if status.code == ReturnCode::LOGIN_FAILURE => {
-                attempt(session, &name, &ask("the default password was rejected")?)
-            }
-            result => result,
-        },
-    };
-    result.map_err(|status| failure(&error_hints::text(&status)))
+    log_in_with(documented, presentation, |name, password| {
+        send_login(session, key_mgmt_util::NAME, name, password)
+    })
 }
 
-fn attempt(session: &mut Session, name: &Word, password: &str) -> Result<CompletedLogin, Status> {
-    let request =
-        RequestInfo { command: "loginHSM", operation: Operation::Login, user: Some(name) };
-    let status = session.begin(request).log_in(LoginType::CryptoUser, name, password).status;
-    journal::end(key_mgmt_util::NAME, Outcome::Ran(status.code), false);
-    session.wipe_traces();
-    if !status.code.is_success() {
-        return Err(status);
+/// Logs in for the `--login` option, by passing a name and a password to `send`.
+///
+/// The password comes from the environment if one is set there. Otherwise, if the user was set up
+/// with one of kmu's default passwords, such as `example_pwd`, this tries that. If there is no
+/// default or it's rejected, it prompts for the password.
+pub fn log_in_with(
+    documented: &DocumentedPasswords,
+    presentation: Presentation,
+    mut send: impl FnMut(&str, &str) -> Status,
+) -> Result<CompletedLogin, String> {
+    let name = user_name()?;
+    let mut is_guess = false;
+    let mut password = if let Some(password) = password(presentation)? {
+        password
+    } else if let Some(default) = documented.password_for(&name) {
+        is_guess = true;
+        Word::new(default.to_owned())
+    } else {
+        ask_password(&name, "the password is unknown", presentation)?
+    };
+
+    let mut status = send(&name, &password);
+    if is_guess && status.code == ReturnCode::LOGIN_FAILURE {
+        password = ask_password(&name, "the default password was rejected", presentation)?;
+        status = send(&name, &password);
     }
-    Ok(CompletedLogin { name: name.clone(), password: Word::new(password.to_owned()), status })
+
+    if !status.code.is_success() {
+        return Err(failure(&name, &error_hints::text(&status)));
+    }
+    Ok(CompletedLogin { name, password, status })
+}
+
+/// The request that logs in the user `name`, as injected faults see it.
+pub fn login_request(name: &str) -> RequestInfo<'_> {
+    RequestInfo { command: "loginHSM", operation: Operation::Login, user: Some(name) }
+}
+
+/// Logs a crypto user in to a session of `tool`.
+pub fn send_login(session: &mut Session, tool: &str, name: &str, password: &str) -> Status {
+    let answer = session.begin(login_request(name)).log_in(LoginType::CryptoUser, name, password);
+    journal::end(tool, Outcome::Ran(answer.status.code), false);
+    session.wipe_traces();
+    answer.status
+}
+
+/// Prompts for the password of the user `name`. Without a terminal, the error says `why` the
+/// password was needed.
+fn ask_password(name: &str, why: &str, presentation: Presentation) -> Result<Word, String> {
+    let no_terminal = failure(name, &format!("{why}; set KMU_PASSWORD or KMU_PASSWORD_FILE"));
+    if !io::stdin().is_terminal() && !io::stderr().is_terminal() {
+        return Err(no_terminal);
+    }
+
+    match ask_hidden(&format!("Enter password for {name}: "), presentation) {
+        // Don't submit an empty password: it would count toward locking the account.
+        Ok(password) if password.is_empty() => Err(failure(name, "no password was entered")),
+        Ok(password) => Ok(password),
+        Err(error) => Err(match error.kind() {
+            io::ErrorKind::Interrupted => failure(name, "canceled"),
+            io::ErrorKind::UnexpectedEof => failure(name, &error.to_string()),
+            _ => no_terminal,
+        }),
+    }
+}
+
+fn failure(name: &str, reason: &str) -> String {
+    format!("--login as {name} failed: {reason}")
 }
 
 /// The password from `KMU_PASSWORD`, or else the first line of `KMU_PASSWORD_FILE`. `None` if

@@ -1,6 +1,6 @@
 //! The banner shown before the first interactive prompt, including how to log in.
 
-use crate::shell::Hint;
+use crate::shell::{Hint, Presentation};
 use kmu_cluster_setup::Opened;
 use kmu_hsm::StartError;
 use kmu_hsm::settings::Settings;
@@ -86,10 +86,11 @@ impl LoginSyntax {
 }
 
 /// Builds the banner: `first_line`, followed by where the cluster is stored and how to get help.
-pub fn greeting(opened: &Opened, first_line: &Hint) -> String {
-    let location = opened.location.as_ref().map_or_else(
-        || String::from("The cluster is in memory until you exit."),
-        |location| format!("The cluster is stored in {location}."),
-    );
-    format!("{first_line:#}\n{location} Type \"help\" to list the commands.")
+pub fn greeting(opened: &Opened, first_line: &Hint, presentation: Presentation) -> String {
+    let storage = match &opened.location {
+        Some(location) => format!("The cluster is stored in {location}."),
+        None => String::from("The cluster is in memory until you exit."),
+    };
+    let keys = if presentation.has_key_view { ", or \"keys\" to see your keys" } else { "" };
+    format!("{first_line:#}\n{storage}\nType \"help\" to list the commands{keys}.")
 }

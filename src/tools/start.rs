@@ -52,13 +52,19 @@ impl Start {
     ) -> Result<(T, Opened), Error> {
         let mut opened = open(self.cluster.clone())?;
         let connected = connect(&opened)?;
-        if let Some(login) = prompt.filter(|_| self.shell.presentation.is_interactive_kmu()) {
-            let first_line = match self.login {
-                true => format!("logged in as {}", *user_name().map_err(Error::Invalid)?).into(),
-                false => login.first_step(&opened)?,
+
+        let presentation = self.shell.presentation;
+        if let Some(syntax) = prompt
+            && presentation.is_interactive_kmu()
+        {
+            let first_line = if self.login {
+                format!("logged in as {}", *user_name().map_err(Error::Invalid)?).into()
+            } else {
+                syntax.first_step(&opened)?
             };
-            self.shell.presentation.warn(&greeting(&opened, &first_line));
+            presentation.warn(&greeting(&opened, &first_line, presentation));
         }
+
         // The users' passwords are not needed any more.
         opened.settings.users.clear();
         Ok((connected, opened))

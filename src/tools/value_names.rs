@@ -70,6 +70,21 @@ pub fn curves(vendor: Vendor) -> Vec<Choice> {
     choices.collect()
 }
 
+/// Returns OpenSSL's names, in lowercase, for the curves that `word` may stand for.
+pub fn openssl_curves_named(word: &str) -> Vec<String> {
+    // Azure has every curve.
+    let choices = curves(Vendor::Azure);
+    let matches = Choice::named(&choices, word);
+
+    let mut names = Vec::new();
+    for curve in Vendor::Azure.curves() {
+        if matches.iter().any(|choice| choice.value == curve.id.to_string()) {
+            names.push(curve.openssl_name.to_lowercase());
+        }
+    }
+    names
+}
+
 /// Returns a choice for each key attribute, plus `OBJ_ATTR_ALL`.
 pub fn attributes() -> Vec<Choice> {
     let attributes = ATTRIBUTES.iter().map(|(it, _)| named(it.number(), it.name()));

@@ -3,6 +3,7 @@
 use std::process::{Command, Stdio};
 
 use crate::support::Scratch;
+use crate::support::pty::Pty;
 
 /// A fenced code block.
 struct Block<'a> {
@@ -103,6 +104,24 @@ impl Reader {
         }
     }
 
+    /// Runs a `console terminal` block: one `$ kmu` line, and the session that an 80x24 terminal
+    /// then shows, up to `exit`.
+    fn run_on_terminal(&self, text: &str, at: &str) {
+        let (line, shown) = text.split_once('\n').unwrap();
+        let arguments: Vec<_> = line.strip_prefix("$ kmu").unwrap().split_whitespace().collect();
+        let mut command = Command::new(kmu_test_support::kmu());
+        command.args(arguments).current_dir(self.scratch.path(""));
+        command.env_clear().env("HOME", self.scratch.path("home"));
+
+        let mut pty = Pty::spawn(&mut command, None);
+        pty.resize(24, 80);
+        for typed in shown.lines().filter_map(|line| line.strip_prefix("Command:  ")) {
+            pty.enter(typed);
+        }
+        assert!(pty.wait().success(), "{at}: {}", pty.screen());
+        assert_shows(&pty.screen(), shown, at);
+    }
+
     /// Runs a page's code blocks, except for source excerpts and those marked `not-run`. Panics if
     /// there are none.
     pub fn follow(&self, name: &str, page: &str) {
@@ -115,6 +134,7 @@ impl Reader {
             match block.kind {
                 "sh" => printed = Some(self.run(&block.text, &at)),
                 "console" => self.run_console(&block.text, &at),
+                "console terminal" => self.run_on_terminal(&block.text, &at),
                 "text" | "json" => {
                     let printed = before.unwrap_or_else(|| panic!("{at}: nothing prints this"));
                     assert_shows(&printed, &block.text, &at);

@@ -135,13 +135,53 @@ fn automatic_login_prompts_for_the_password_if_it_is_not_the_default() {
 }
 
 #[test]
-fn login_option_is_rejected_outside_key_mgmt_util() {
+fn login_option_is_rejected_where_it_would_have_no_effect() {
     let scratch = Scratch::new();
-    for mode in ["cloudhsm_mgmt_util", "cloudhsm-cli key list", "replay x.txt", "cluster show"] {
+    for mode in ["replay x.txt", "cluster show"] {
         let finished = run(&scratch, &[], &format!("--login {mode}"));
         assert_eq!(finished.status(), 2, "{mode}");
-        assert!(finished.stderr().contains("--login applies only to key_mgmt_util"), "{mode}");
+        assert!(finished.stderr().contains("--login applies only to the three tools"), "{mode}");
     }
+    for name in ["cloudhsm_mgmt_util", "cloudhsm-cli"] {
+        let output = scratch.program(scratch.link(name)).arg("--login").output().unwrap();
+        assert_eq!(output.status.code(), Some(2), "{name}");
+        assert!(output.stderr.starts_with(b"kmu: --login doesn't apply"), "{output:?}");
+    }
+}
+
+#[test]
+fn only_the_login_option_logs_in_to_the_other_tools() {
+    let scratch = Scratch::new();
+    run(&scratch, &[USER], &format!("--login --strict {MAKE_KEY}")).succeeded();
+    scratch.write("lines", "getKeyInfo 6\n");
+    let status = |variables: &[(&str, &str)], line: &str| {
+        let mut command = scratch.command(&line.split(' ').collect::<Vec<_>>());
+        command.envs(variables.iter().copied());
+        command.stdin(std::fs::File::open(scratch.path("lines")).unwrap());
+        command.output().unwrap().status.code().unwrap()
+    };
+
+    let admin = [USER, ("CLOUDHSM_ROLE", "admin"), ("CLOUDHSM_PIN", "admin:admin_pwd")];
+    for (tool, login_failure) in [
+        ("--strict cloudhsm_mgmt_util", 255),
+        ("cloudhsm-cli key delete --filter key-reference=6", 1),
+    ] {
+        let with_login = format!("--login {tool}");
+        assert_eq!(status(&[USER, PASSWORD], tool), 1);
+        assert_eq!(status(&[], &with_login), 1, "the key isn't example_user's");
+        assert_eq!(status(&[USER, ("KMU_PASSWORD", "wrong_pwd")], &with_login), login_failure);
+        assert_eq!(status(&admin, &with_login), 0);
+    }
+}
+
+#[test]
+fn login_option_is_recorded_as_a_login_of_cloudhsm_mgmt_util() {
+    let scratch = Scratch::new();
+    let arguments = ["--ephemeral", "--login", "--strict", "record", "r.txt", "cloudhsm_mgmt_util"];
+    let output = scratch.run(&arguments, "logoutHSM\nquit\n").succeeded();
+    assert!(!output.contains("loginHSM"), "{output}");
+    assert!(scratch.read("r.txt").contains(">loginHSM CU example_user ********\n"));
+    scratch.run(&["replay", "--deny-warnings", "r.txt"], "").succeeded();
 }
 
 #[test]

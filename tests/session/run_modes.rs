@@ -323,7 +323,7 @@ fn usage_errors_are_explained_on_stderr() {
         ("findKey -l my label", "findKey has no flag \"label\"; quote values that contain spaces"),
         ("findKey -l", "-l needs a value: <key label>"),
         ("deleteKey 7", "deleteKey has no flag \"7\"; did you mean -k 7?\n"),
-        ("login", "unknown command \"login\"; did you mean loginHSM?\n"),
+        ("login", "unknown command \"login\"; did you mean loginHSM or loginStatus?\n"),
         ("listkeys", "unknown command \"listkeys\"; to list your keys, type $ keys\n"),
         ("findKey -l x -l y", "-l was specified twice"),
         ("findKey -sess 2", "-sess 2: must be 0 or 1\n"),

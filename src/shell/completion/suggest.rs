@@ -70,6 +70,19 @@ pub fn nearest_with_synonyms<'n>(
     close.iter().all(|other| other.0 > *cost || other.1 == *own).then_some(name)
 }
 
+/// Whether `name` starts with `word` or with a synonym of it, as `exSymKey` does with `export`.
+/// Case is ignored.
+pub fn starts_like(name: &str, word: &str) -> bool {
+    let word = word.to_lowercase();
+    if name.to_lowercase().starts_with(&word) {
+        return true;
+    }
+
+    let before_hyphen = name.split('-').next().unwrap_or(name);
+    let verb = &parts(before_hyphen)[0];
+    SYNONYMS.iter().any(|group| group.contains(&verb.as_str()) && group.contains(&word.as_str()))
+}
+
 /// Generates every variant of a name by substituting synonyms for its parts.
 fn synonym_spellings(name: &str) -> Vec<String> {
     parts(name).iter().fold(vec![String::new()], |starts, part| {

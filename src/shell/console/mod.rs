@@ -13,6 +13,7 @@ use super::input::secrets;
 use super::input::typography::password_remark;
 use super::input::words::{self, Word};
 use super::journal::forgive_convenience;
+use super::keys::{self, KeysCommand};
 use super::memory_io::MemoryIo;
 use super::output::color;
 use super::output::escape::{escape_controls, escape_output};
@@ -137,43 +138,50 @@ impl ShellConsole {
 
     /// Prompts for a command line and reads it.
     pub fn command_line(&mut self, tool: &dyn Tool) -> io::Result<Line> {
-        let (prompt, presentation) = (tool.prompt(), self.presentation);
-        // On a terminal, the line reader prints the prompt's last line and echoes the input.
-        let last_line = prompt.rfind('\n').map_or(0, |end| end + 1);
-        let printed = if self.is_terminal() { last_line } else { prompt.len() };
-        self.print_unrecorded(&prompt[..printed]);
+        let presentation = self.presentation;
+        let prompt = tool.prompt();
+        let reader_prompt = self.print_prompt(&prompt);
         self.take_write_error()?;
         let LineSource::Terminal(terminal) = &mut self.source else {
-            self.is_prompt_line_open = self.presentation.echo == Echo::Off;
-            let masked = |line: &str| {
-                masked_comment(line, tool).unwrap_or_else(|| {
-                    secrets::echoed(line, |name| tool.nearest_command(name), |it| tool.secrecy(it))
-                })
-            };
-            let line = self.read_piped(|line| without_prompt(line, tool, presentation), masked);
-            if matches!(&self.source, LineSource::Piped(input) if input.source().has_converted()) {
-                forgive_convenience(tool.name(), presentation, Difference::Encoding);
-            }
-            return line;
+            return self.piped_command_line(tool);
         };
+
         self.interrupts.clear();
-        let line =
-            terminal.read_command(&prompt[last_line..], tool.completer(), &self.interrupts)?;
+        let completer = keys::completer(tool, presentation);
+        let line = terminal.read_command(reader_prompt, completer, &self.interrupts)?;
         let Line::Text(text) = line else {
-            // Ctrl-D isn't echoed, so print a newline to keep later output off the prompt's line.
-            self.print_unrecorded(if line == Line::End { "\n" } else { "" });
+            if line == Line::End {
+                // Ctrl-D isn't echoed, so later output would start on the prompt's line.
+                self.print_unrecorded("\n");
+            }
             return Ok(line);
         };
-        let text = without_prompt(text, tool, presentation);
+
+        let mut text = without_prompt(text, tool, presentation);
         if let Some(command) = tool.whole_command(&text) {
-            remember(terminal, &command, tool);
+            remember(terminal, &command, tool, presentation);
             terminal.leave_raw_mode_if_named_in(&command);
         }
-        Ok(Line::Text(if terminal.may_be_recalled() {
-            asking_for_password(text, tool)
-        } else {
-            text
-        }))
+        if terminal.may_be_recalled() {
+            text = asking_for_password(text, tool);
+        }
+        Ok(Line::Text(text))
+    }
+
+    fn piped_command_line(&mut self, tool: &dyn Tool) -> io::Result<Line> {
+        let presentation = self.presentation;
+        self.is_prompt_line_open = presentation.echo == Echo::Off;
+        let line = self.read_piped(
+            |line| without_prompt(line, tool, presentation),
+            |line| masked_command(line, tool),
+        );
+
+        if let LineSource::Piped(input) = &self.source
+            && input.source().has_converted()
+        {
+            forgive_convenience(tool.name(), presentation, Difference::Encoding);
+        }
+        line
     }
 
     /// Prints text without adding it to the session's recording, e.g. a prompt or an echoed command
@@ -213,15 +221,25 @@ impl ShellConsole {
         self.write_error.take().map_or(Ok(()), Err)
     }
 
-    /// Prints `question` and adds it to the recording. On a terminal, its last line is returned
-    /// instead of printed, because the line reader displays that as its prompt. Otherwise, returns
-    /// an empty string.
-    fn print_to_prompt<'q>(&mut self, question: &'q str) -> &'q str {
-        let line_start = question.rfind('\n').map_or(0, |end| end + 1);
-        let printed = if self.is_terminal() { line_start } else { question.len() };
-        self.print_unrecorded(&question[..printed]);
+    /// Prints `prompt`, and returns the part that is left for the line reader to display: its last
+    /// line on a terminal, and otherwise nothing.
+    fn print_prompt<'p>(&mut self, prompt: &'p str) -> &'p str {
+        if !self.is_terminal() {
+            self.print_unrecorded(prompt);
+            return "";
+        }
+
+        let last_line_start = prompt.rfind('\n').map_or(0, |newline| newline + 1);
+        let (earlier_lines, last_line) = prompt.split_at(last_line_start);
+        self.print_unrecorded(earlier_lines);
+        last_line
+    }
+
+    /// Like `print_prompt`, but also adds `question` to the recording.
+    fn print_question<'q>(&mut self, question: &'q str) -> &'q str {
+        let reader_prompt = self.print_prompt(question);
         self.record_output(question);
-        &question[printed..]
+        reader_prompt
     }
 
     /// Reads a line of piped input, and echoes it if echo is on.
@@ -328,7 +346,7 @@ impl Console for ShellConsole {
     }
 
     fn ask(&mut self, question: &str) -> Result<Word, NoAnswer> {
-        let prompt = self.print_to_prompt(question);
+        let prompt = self.print_question(question);
         let answer = match &mut self.source {
             LineSource::Terminal(terminal) => terminal.ask(prompt, &self.interrupts),
             _ => self.read_piped(|answer| answer, masked_answer),
@@ -343,7 +361,7 @@ impl Console for ShellConsole {
         // The terminal must be restored before Ctrl-C ends the process.
         self.begin_wait();
         self.recorder.iter_mut().for_each(Recorder::note_password_prompt);
-        let prompt = if self.is_terminal() { self.print_to_prompt(question) } else { "" };
+        let prompt = if self.is_terminal() { self.print_question(question) } else { "" };
         let shows_length = self.presentation.shows_password_length();
         let answer = match (&mut self.source, self.memory.clone()) {
             (LineSource::Terminal(terminal), _) => {
@@ -366,7 +384,7 @@ impl Console for ShellConsole {
             return self.ask_hidden(question);
         }
         self.recorder.iter_mut().for_each(Recorder::note_password_prompt);
-        self.print_to_prompt(question);
+        self.print_question(question);
         let answer = self.read_piped(|answer| answer, |_| secrets::MASK.to_owned());
         self.password_of(answer)
     }
@@ -403,6 +421,17 @@ impl Console for ShellConsole {
     }
 }
 
+/// Masks the passwords in a command line, so that it can be echoed.
+fn masked_command(line: &str, tool: &dyn Tool) -> String {
+    // Inside a multi-line command, `#` may start a password.
+    if !tool.is_continuing()
+        && let Some(comment) = masked_comment(line, tool)
+    {
+        return comment;
+    }
+    secrets::echoed(line, |name| tool.nearest_command(name), |words| tool.echo_secrecy(words))
+}
+
 /// If the line is a comment, returns it with its passwords masked.
 fn masked_comment(line: &str, tool: &dyn Tool) -> Option<String> {
     Some(format!("#{}", tool.masked_comment(line.trim_start().strip_prefix('#')?)))
@@ -410,7 +439,13 @@ fn masked_comment(line: &str, tool: &dyn Tool) -> Option<String> {
 
 /// Adds a command to the history with its passwords removed. Mistyped commands are kept in memory
 /// but not saved to the history file.
-fn remember(terminal: &mut Terminal, command: &str, tool: &dyn Tool) {
+fn remember(terminal: &mut Terminal, command: &str, tool: &dyn Tool, presentation: Presentation) {
+    let keys_command = KeysCommand::parse(command, tool, presentation);
+    if matches!(keys_command, Some(KeysCommand::List | KeysCommand::Show(_))) {
+        terminal.remember(command, true);
+        return;
+    }
+
     let secrecy = |words: &[Word]| tool.secrecy(words);
     if let Some(kept) = secrets::for_history(command, secrecy) {
         terminal.remember(&kept, true);

@@ -4,6 +4,24 @@ use std::os::fd::AsFd;
 
 use unicode_width::UnicodeWidthStr;
 
+/// The size of a terminal, in characters.
+#[derive(Clone, Copy, Debug)]
+pub struct Window {
+    pub columns: usize,
+    pub rows: usize,
+}
+
+impl Window {
+    /// The size of `stream`'s terminal. A pipe, a file or a terminal without a size has no limits.
+    pub fn of(stream: impl AsFd) -> Self {
+        let rows = match rustix::termios::tcgetwinsize(&stream) {
+            Ok(size) if size.ws_row > 0 => size.ws_row.into(),
+            _ => usize::MAX,
+        };
+        Self { columns: window_width(stream).unwrap_or(usize::MAX), rows }
+    }
+}
+
 /// Returns the terminal's width in columns, or `None` if `stream` isn't a terminal or has no size.
 pub fn window_width(stream: impl AsFd) -> Option<usize> {
     let size = rustix::termios::tcgetwinsize(stream).ok()?;

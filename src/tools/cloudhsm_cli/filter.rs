@@ -6,6 +6,7 @@ use std::ops::Range;
 use super::attributes::{self, Attributes};
 use super::context::Context;
 use super::response::{Failure, reference};
+use crate::shell::presentation::Persona;
 use kmu_client::MIN_HSMS;
 use kmu_hsm::attribute::Attribute;
 use kmu_hsm::fault::Operation;
@@ -209,11 +210,7 @@ impl Context<'_> {
     pub fn select(&mut self, words: &[String]) -> Result<Key, Failure> {
         let found = self.find(&Filter::parse(words)?, 0..SELECTION_LIMIT, false)?;
         let ([handle], 1) = (found.handles.as_slice(), found.total) else {
-            return Err(Failure::new(format!(
-                "Key selection criteria matched {} keys. Refine selection criteria to select a \
-                 single key.",
-                found.total
-            )));
+            return Err(self.not_one_key(&found));
         };
         let answer = self.connection.session().begin_without_fault().describe_key(*handle);
         let status = answer.status.clone();
@@ -225,6 +222,32 @@ impl Context<'_> {
             )
         })?;
         Ok(key)
+    }
+
+    /// The failure for a filter that matches no key, or several. Its hint lists them.
+    fn not_one_key(&mut self, matches: &Matches) -> Failure {
+        let reason = format!(
+            "Key selection criteria matched {} keys. Refine selection criteria to select a single \
+             key.",
+            matches.total
+        );
+        if matches.handles.is_empty() || self.console.presentation().persona == Persona::RealTool {
+            return Failure::new(reason);
+        }
+
+        let mut lines = vec![String::from("to select one of the matching keys, use its filter:")];
+        for &handle in &matches.handles {
+            let mut line = format!("key-reference={}", reference(handle));
+            let answer = self.connection.session().begin_without_fault().describe_key(handle);
+            if let Some(key) = answer.value {
+                line += &format!("  {} key {:?}", key.class, key.label.as_str());
+            }
+            lines.push(line);
+        }
+        if matches.total > matches.handles.len() {
+            lines.push(format!("and {} more", matches.total - matches.handles.len()));
+        }
+        Failure::with_advice(reason, lines.join("\n"))
     }
 
     /// Like `select`, but also requires the key's `usage` attribute to be true.

@@ -4,6 +4,7 @@ use serde::Serialize;
 
 use crate::shell::output::escape::escape_json;
 use crate::shell::tool::Console;
+use crate::tools::key_view::Numbering;
 use kmu_client::Error;
 use kmu_hsm::names::Handle;
 use kmu_hsm::return_code::ReturnCode;
@@ -16,7 +17,7 @@ pub type CommandResult = Result<String, Failure>;
 pub struct Failure {
     reason: String,
     /// A hint printed on standard error, so that `reason` can keep the real tool's wording.
-    advice: Option<&'static str>,
+    advice: Option<String>,
 }
 
 #[derive(Serialize)]
@@ -48,15 +49,17 @@ impl Failure {
     }
 
     /// Creates a failure with `advice`, a hint that is printed separately on standard error.
-    pub fn with_advice(reason: impl Into<String>, advice: &'static str) -> Self {
-        Self { reason: reason.into(), advice: Some(advice) }
+    pub fn with_advice(reason: impl Into<String>, advice: impl Into<String>) -> Self {
+        Self { reason: reason.into(), advice: Some(advice.into()) }
     }
 
     /// Prints the JSON error response. If the failure has `advice`, prints that to standard error.
     pub fn print(&self, console: &mut dyn Console) {
         console.note_error(&self.reason);
         console.print_failure(&self.text());
-        self.advice.inspect(|advice| console.warn(advice));
+        if let Some(advice) = &self.advice {
+            console.warn(advice);
+        }
     }
 
     pub fn reason(self) -> String {
@@ -142,31 +145,50 @@ impl From<Status> for Failure {
         if status.reason() == Some(Reason::SessionLost) {
             return Self::with_advice("HSM is disconnected", "an injected fault ended the session");
         }
-        let quorum_advice = (status.code == ReturnCode::QUORUM_NOT_MET).then_some(QUORUM_ADVICE);
         if let Some(reason) = status.reason().and_then(explain) {
-            return Self { reason, advice: quorum_advice };
+            return Self { reason, advice: advice(&status) };
         }
         if let Some(reason) = kmu_client::fips_mode_hint(&status) {
             return Self::with_advice(sentence(&reason), FIPS_ADVICE);
         }
-        let Status { code, detail, .. } = status;
-        let reason = REASONS.iter().find(|(known, _)| *known == code).map(|(_, reason)| *reason);
-        let is_explained = detail.is_some();
-        let reason = match (reason, detail) {
-            // `BAD_PKCS_DATA` has a detail message only when a quorum approval's signature is
-            // invalid.
-            (_, Some(detail)) if code == ReturnCode::BAD_PKCS_DATA => {
-                format!("InvalidQuorumSignature: {detail}")
-            }
-            (Some(_), Some(detail)) if code != ReturnCode::UNWRAP_FAILED => sentence(&detail),
-            (Some(reason), _) => reason.to_owned(),
-            // Other codes have the same description as in the SDK 3 tools.
-            (None, None) => code.description().to_owned(),
-            (None, Some(detail)) => format!("{}: {detail}", code.description()),
-        };
-        let advice = ADVICE.iter().find(|(known, _)| *known == code && !is_explained);
-        Self { reason, advice: advice.map(|(_, advice)| *advice).or(quorum_advice) }
+        Self { reason: message(&status), advice: advice(&status) }
     }
+}
+
+/// Builds the error message from a status's return code and detail.
+fn message(status: &Status) -> String {
+    let code = status.code;
+    // `BAD_PKCS_DATA` has a detail only when a quorum approval's signature is invalid.
+    if code == ReturnCode::BAD_PKCS_DATA
+        && let Some(detail) = &status.detail
+    {
+        return format!("InvalidQuorumSignature: {detail}");
+    }
+
+    if let Some((_, reason)) = REASONS.iter().find(|(known, _)| *known == code) {
+        return match &status.detail {
+            Some(detail) if code != ReturnCode::UNWRAP_FAILED => sentence(detail),
+            _ => (*reason).to_owned(),
+        };
+    }
+
+    // Other codes have the same description as in the SDK 3 tools.
+    match &status.detail {
+        Some(detail) => format!("{}: {detail}", code.description()),
+        None => code.description().to_owned(),
+    }
+}
+
+fn advice(status: &Status) -> Option<String> {
+    if status.code == ReturnCode::QUORUM_NOT_MET {
+        return Some(QUORUM_ADVICE.to_owned());
+    }
+    if status.detail.is_some() {
+        return None;
+    }
+
+    let (_, advice) = ADVICE.iter().find(|(code, _)| *code == status.code)?;
+    Some((*advice).to_owned())
 }
 
 impl From<Error> for Failure {
@@ -182,7 +204,7 @@ impl From<Error> for Failure {
 
 /// Formats a handle as a key reference: `0x` and 16 digits.
 pub fn reference(handle: Handle) -> String {
-    format!("{:#018x}", handle.0)
+    Numbering::References.full(handle)
 }
 
 /// Returns `cloudhsm-cli`'s error message for `reason`. `None` means that the message is built from

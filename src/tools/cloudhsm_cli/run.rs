@@ -4,8 +4,8 @@ use std::ffi::OsString;
 use std::fmt::Display;
 use std::io;
 
-use clap::CommandFactory;
-use kmu_client::Client;
+use clap::{ArgMatches, CommandFactory};
+use kmu_client::{Client, ClusterConfig};
 
 use super::clusters::ClusterConnections;
 use super::commands::{Command, CommandLine, command_of, log_in_from_environment};
@@ -18,10 +18,12 @@ use crate::shell::input::typography;
 use crate::shell::input::words::Word;
 use crate::shell::output::messages::{exit_with, report_error};
 use crate::shell::tool::Outcome;
-use crate::shell::{Ended, Presentation, Shell, journal, print, run_standalone};
-use crate::tools::greeting::LoginSyntax;
+use crate::shell::{Ended, Hint, Presentation, Shell, journal, print, run_standalone};
+use crate::tools::command_finder::{CommandFinder, ToolKind};
+use crate::tools::environment_login::{log_in_with, send_login};
+use crate::tools::greeting::{DocumentedPasswords, LoginSyntax};
 use crate::tools::start::{RawArguments, Start};
-use kmu_cluster_setup::Error;
+use kmu_cluster_setup::{Error, Opened};
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::store::CLI_HISTORY_NAME;
 use kmu_hsm::user::LoginType;
@@ -37,90 +39,152 @@ const LOGIN: LoginSyntax = LoginSyntax {
 /// Runs the tool. Exits the process after printing the help, the version or a usage error.
 pub fn run(start: &Start, arguments: RawArguments) -> io::Result<Ended> {
     if start.recording.is_some() {
-        report_error(&"record doesn't support cloudhsm-cli, whose output is already JSON");
+        report_error(&Hint::with_command(
+            "record doesn't support cloudhsm-cli; for a golden test, pipe your script to this \
+             command, save its output, and compare later runs with diff",
+            "kmu --ephemeral --seed 1 --login --echo cloudhsm-cli interactive",
+        ));
         return Ok(Ended::NotStarted);
     }
-    let words = arguments.0.iter().map(|word| Word::new(word.to_string_lossy().into_owned()));
-    let words: Vec<_> = words.collect();
-    if let Some(remark) = typography::remark(&words, || secrecy(&words)) {
-        start.shell.presentation.warn(&remark);
-    }
-    let reject = || {
-        if let Some(run) = start.cluster.run() {
-            run.note_rejection(NAME, super::journal::arguments(&words));
-        }
-    };
-    let exit = |error: clap::Error| -> ! {
-        if error.use_stderr() {
-            reject();
-        }
-        exit_with(&error)
-    };
-    let arguments = [OsString::from(NAME)].into_iter().chain(arguments.0);
-    let matches = usage_errors::parse(CommandLine::command(), arguments.collect());
-    let matches = matches.unwrap_or_else(|error| exit(error));
-    let (command, name) = command_of(&matches).unwrap_or_else(|error| exit(error));
-    let is_interactive = matches!(command, Command::Interactive);
-    let id = matches.get_one::<String>("cluster_id").map(String::as_str);
-    let cluster = match command.replication() {
-        Some(ids) => configuration::related_cluster(start.cluster.clone(), &ids.source_cluster_id),
-        None => configuration::cluster(start.cluster.clone(), id),
-    };
-    let opened = cluster.inspect_err(|_| reject()).map_err(Error::Invalid).and_then(|cluster| {
-        let options = cluster.options.clone();
-        let start = Start { cluster: options, recording: None, ..*start };
-        start.open(is_interactive.then_some(&LOGIN), |opened| {
-            let connection = Connection::new(
-                Client::with_cluster(&cluster, opened, configuration::TOOL),
-                &start.cluster,
-            );
-            connection.map_err(|failure| Error::Invalid(failure.reason()))
-        })
-    });
-    let (clusters, opened) = match opened {
-        Ok((connection, opened)) => {
-            (ClusterConnections::new(start.cluster.clone(), connection), opened)
-        }
-        Err(error) => {
-            match error {
-                Error::Unreachable { .. } => fail(&"no HSM of the cluster can be reached"),
-                error => fail(&error),
-            }
+
+    let invocation = Invocation::parse_or_exit(start, arguments);
+    let cluster = match invocation.cluster(start) {
+        Ok(cluster) => cluster,
+        Err(reason) => {
+            note_rejection(start, &invocation.words);
+            fail(&reason);
             return Ok(Ended::CommandFailed);
         }
     };
-    journal::begin(NAME, || (!is_interactive).then(|| super::journal::arguments(&words)));
-    let ended = if is_interactive {
-        let history = opened.history(CLI_HISTORY_NAME);
-        Shell::for_user(CloudhsmCli::new(clusters), start.shell, history.as_deref())?.run_lines()?
-    } else if let Some(failure) =
-        invalid_values::combined_failure(&matches, &clusters.current().client)
-    {
-        print(&failure.text())?;
-        Ended::CommandFailed
-    } else {
-        run_command(clusters, command, name, start.shell.presentation)?
+
+    let is_interactive = matches!(invocation.command, Command::Interactive);
+    let prompt = if is_interactive { Some(&LOGIN) } else { None };
+    let (connection, opened) = match connect(start, &cluster, prompt) {
+        Ok(connected) => connected,
+        Err(Error::Unreachable { .. }) => {
+            fail(&"no HSM of the cluster can be reached");
+            return Ok(Ended::CommandFailed);
+        }
+        Err(error) => {
+            fail(&error);
+            return Ok(Ended::CommandFailed);
+        }
     };
+
+    let presentation = start.shell.presentation;
+    let clusters = ClusterConnections::new(start.cluster.clone(), connection);
+    let ended = if is_interactive {
+        let finder = CommandFinder::new(ToolKind::CloudhsmCli, &cluster.options, presentation);
+        let tool = CloudhsmCli::new(clusters).with_finder(finder);
+        let history = opened.history(CLI_HISTORY_NAME);
+        Shell::for_user(tool, start.shell, history.as_deref())?.run_lines()?
+    } else {
+        run_command(clusters, invocation, presentation)?
+    };
+
     let outcome =
         if ended == Ended::Normally { Outcome::Ran(ReturnCode::SUCCESS) } else { Outcome::Refused };
     journal::end(NAME, outcome, false);
     Ok(start.end(ended, &opened.cluster))
 }
 
+/// The tool's parsed command line.
+struct Invocation {
+    words: Vec<Word>,
+    matches: ArgMatches,
+    command: Command,
+    /// The name that injected faults are matched against.
+    fault_name: &'static str,
+}
+
+impl Invocation {
+    fn parse_or_exit(start: &Start, RawArguments(mut arguments): RawArguments) -> Self {
+        let presentation = start.shell.presentation;
+        let words: Vec<_> =
+            arguments.iter().map(|word| Word::new(word.to_string_lossy().into_owned())).collect();
+        if let Some(remark) = typography::remark(&words, || secrecy(&words)) {
+            presentation.warn(&remark);
+        }
+
+        arguments.insert(0, OsString::from(NAME));
+        let matches = usage_errors::parse(CommandLine::command(), arguments, presentation.persona)
+            .unwrap_or_else(|error| exit(start, &words, &error));
+        let (command, fault_name) =
+            command_of(&matches).unwrap_or_else(|error| exit(start, &words, &error));
+        Self { words, matches, command, fault_name }
+    }
+
+    /// The cluster that `--cluster-id` selects, or the source of a replication.
+    fn cluster(&self, start: &Start) -> Result<ClusterConfig, String> {
+        let options = start.cluster.clone();
+        if let Some(ids) = self.command.replication() {
+            return configuration::related_cluster(options, &ids.source_cluster_id);
+        }
+
+        let id = self.matches.get_one::<String>("cluster_id");
+        configuration::cluster(options, id.map(String::as_str))
+    }
+}
+
+/// Prints the help, the version or a usage error, and exits.
+fn exit(start: &Start, words: &[Word], error: &clap::Error) -> ! {
+    if error.use_stderr() {
+        note_rejection(start, words);
+    }
+    exit_with(error)
+}
+
+/// Tells `kmu run` that the command line was rejected.
+fn note_rejection(start: &Start, words: &[Word]) {
+    if let Some(run) = start.cluster.run() {
+        run.note_rejection(NAME, super::journal::arguments(words));
+    }
+}
+
+/// Opens `cluster`, and logs in if `--login` was given. See [`Start::open`] for `prompt`.
+fn connect(
+    start: &Start,
+    cluster: &ClusterConfig,
+    prompt: Option<&LoginSyntax>,
+) -> Result<(Connection, Opened), Error> {
+    let start = Start { cluster: cluster.options.clone(), recording: None, ..*start };
+    start.open(prompt, |opened| {
+        let client = Client::with_cluster(cluster, opened, configuration::TOOL);
+        let mut connection = Connection::new(client, &start.cluster)
+            .map_err(|failure| Error::Invalid(failure.reason()))?;
+
+        if start.login {
+            let documented = DocumentedPasswords::new(&opened.settings);
+            log_in_with(&documented, start.shell.presentation, |name, password| {
+                send_login(connection.session(), NAME, name, password)
+            })
+            .map_err(Error::Invalid)?;
+        }
+        Ok(connection)
+    })
+}
+
 /// Runs a single command, first logging in from environment variables unless the command is exempt
 /// (`Command::needs_no_login`).
 fn run_command(
     mut clusters: ClusterConnections,
-    command: Command,
-    name: &'static str,
+    invocation: Invocation,
     presentation: Presentation,
 ) -> io::Result<Ended> {
+    let Invocation { words, matches, command, fault_name } = invocation;
+    journal::begin(NAME, || Some(super::journal::arguments(&words)));
+    if let Some(failure) = invalid_values::combined_failure(&matches, &clusters.current().client) {
+        print(&failure.text())?;
+        return Ok(Ended::CommandFailed);
+    }
+
     let mut succeeded = false;
     run_standalone(presentation, |console| {
-        succeeded = clusters.execute(console, command, name, |context, needs_no_login| {
+        succeeded = clusters.execute(console, command, fault_name, |context, needs_no_login| {
             if needs_no_login { Ok(()) } else { log_in_from_environment(context) }
         });
     })?;
+
     clusters.sync()?;
     Ok(if succeeded { Ended::Normally } else { Ended::CommandFailed })
 }

@@ -47,6 +47,24 @@ pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
     Some(with_malformed_words(words, found, command.get_arguments().any(is_secret), false))
 }
 
+/// Like [`secrecy`], but judges `--option=value` as it does `--option value`, so that an echoed
+/// command stays readable.
+pub fn for_echo(words: &[Word]) -> Option<Vec<Secrecy>> {
+    let mut classes = secrecy(words)?;
+    for (at, word) in words.iter().enumerate() {
+        if classes[at] == Secrecy::Suspect
+            && let Some((option, value)) = word.split_once('=')
+        {
+            let mut separated = words[..at].to_vec();
+            separated.extend([Word::new(option.to_owned()), Word::new(value.to_owned())]);
+            if secrecy(&separated)?.ends_with(&[Secrecy::Plain, Secrecy::Plain]) {
+                classes[at] = Secrecy::Plain;
+            }
+        }
+    }
+    Some(classes)
+}
+
 /// Returns `words` without a `--password` that has no value, so that the command prompts for the
 /// password. Returns `None` if `--password` is absent or has a value.
 pub fn asking_for_password(mut words: Vec<Word>) -> Option<Vec<Word>> {

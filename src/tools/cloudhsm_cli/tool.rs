@@ -13,8 +13,12 @@ use crate::shell::input::words::{self, Word};
 use crate::shell::output::messages::without_passwords;
 use crate::shell::output::progress::ProgressHook;
 use crate::shell::output::workflow_commands::escape_commands;
+use crate::shell::output::wrap::Window;
+use crate::shell::presentation::Persona;
 use crate::shell::tool::{AfterPrompt, Console, Outcome, Tool};
+use crate::tools::command_finder::CommandFinder;
 use crate::tools::completion_source::CompletionSource;
+use crate::tools::key_view::{self, Numbering};
 use crate::tools::passwords;
 use kmu_client::Client;
 use kmu_cluster_setup::run::journal::Argument;
@@ -30,11 +34,31 @@ pub struct CloudhsmCli {
     shows_cluster: bool,
     /// The words of an unfinished command, saved when a line ends with a backslash.
     pending: Vec<Word>,
+    finder: Option<CommandFinder>,
 }
 
 impl CloudhsmCli {
     pub fn new(clusters: ClusterConnections) -> Self {
-        Self { clusters, shows_cluster: false, pending: Vec::new() }
+        Self { clusters, shows_cluster: false, pending: Vec::new(), finder: None }
+    }
+
+    pub(super) fn with_finder(self, finder: Option<CommandFinder>) -> Self {
+        Self { finder, ..self }
+    }
+
+    /// Answers a line that isn't a command to run: with the commands that may be meant, or else with
+    /// clap's help or usage error.
+    fn explain(&self, words: &[Word], error: &clap::Error, console: &mut dyn Console) -> Outcome {
+        // The finder knows how to open only the cluster that the tool started on.
+        let is_first_cluster = self.clusters.current == 0;
+        if is_first_cluster
+            && let Some(finder) = &self.finder
+            && let Some(hint) = finder.hint(words, &self.clusters.current().client.login())
+        {
+            console.advise(&hint);
+            return Outcome::Refused;
+        }
+        print_help_or_error(error, console)
     }
 
     /// Runs a command on cluster `id`, or on the current cluster if `id` is `None`. Returns whether
@@ -74,14 +98,15 @@ struct ParsedLine {
 }
 
 /// Parses a command typed at the prompt. `words` doesn't include the program name.
-fn parse(words: &[Word], client: &Client) -> Result<ParsedLine, clap::Error> {
+fn parse(words: &[Word], client: &Client, persona: Persona) -> Result<ParsedLine, clap::Error> {
     let mut words = rejoin_quoted_filters(words);
     if words.pop_if(|word| word == "?").is_some() {
         // A trailing `?` is short for `--help`. On its own, it lists the commands like `help`.
         words.push(String::from(if words.is_empty() { "help" } else { "--help" }));
     }
-    let matches =
-        usage_errors::parse(prompt_commands(), words.into_iter().map(OsString::from).collect())?;
+
+    let arguments = words.into_iter().map(OsString::from).collect();
+    let matches = usage_errors::parse(prompt_commands(), arguments, persona)?;
     Ok(ParsedLine {
         command: command_of(&matches)?,
         cluster_id: matches.get_one::<String>("cluster_id").cloned(),
@@ -170,10 +195,10 @@ impl Tool for CloudhsmCli {
         }
         let words = std::mem::take(&mut self.pending);
         let ParsedLine { command, cluster_id, invalid_values } =
-            match parse(&words, &self.clusters.current().client) {
+            match parse(&words, &self.clusters.current().client, console.presentation().persona) {
                 Ok(ParsedLine { command: (Command::Quit, _), .. }) => return Outcome::Exit,
                 Ok(parsed) => parsed,
-                Err(error) => return print_help_or_error(&error, console),
+                Err(error) => return self.explain(&words, &error, console),
             };
         if let Some(failure) = invalid_values {
             failure.print(console);
@@ -193,6 +218,10 @@ impl Tool for CloudhsmCli {
             }
             _ => Some(Word::new(line.to_owned())),
         }
+    }
+
+    fn is_continuing(&self) -> bool {
+        !self.pending.is_empty()
     }
 
     fn cancel_command(&mut self) {
@@ -218,6 +247,11 @@ impl Tool for CloudhsmCli {
         secrecy::secrecy(words)
     }
 
+    fn echo_secrecy(&self, words: &[Word]) -> Option<Vec<Secrecy>> {
+        let mut secrecy = secrecy::for_echo(&[&self.pending, words].concat())?;
+        Some(secrecy.split_off(self.pending.len()))
+    }
+
     fn masked_comment(&self, text: &str) -> String {
         passwords::masked_comment(text)
     }
@@ -237,6 +271,14 @@ impl Tool for CloudhsmCli {
         let known = CompletionSource::new(&self.clusters.current().client.login());
         let pending = self.pending.clone();
         Box::new(move |words| completion::next(&[&pending, words].concat(), &known))
+    }
+
+    fn key_view(&mut self, key: Option<&str>, window: Window) -> String {
+        key_view::render(self.clusters.current_mut().session(), key, Numbering::References, window)
+    }
+
+    fn key_labels(&self) -> Vec<String> {
+        key_view::labels(&self.clusters.current().client.login())
     }
 
     fn report_progress(&mut self, _: ProgressHook) {}

@@ -8,10 +8,17 @@ use clap::builder::OsStringValueParser;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{ArgMatches, Command, Error};
 
+use crate::shell::presentation::Persona;
+use crate::tools::value_names;
+
 const MAX_ERRORS: usize = 8;
 
 /// Parses a command line, combining up to `MAX_ERRORS` usage errors into one.
-pub fn parse(mut command: Command, mut words: Vec<OsString>) -> Result<ArgMatches, Error> {
+pub fn parse(
+    mut command: Command,
+    mut words: Vec<OsString>,
+    persona: Persona,
+) -> Result<ArgMatches, Error> {
     let mut errors: Vec<Error> = Vec::new();
     loop {
         let mut error = match command.clone().try_get_matches_from(&words) {
@@ -34,6 +41,9 @@ pub fn parse(mut command: Command, mut words: Vec<OsString>) -> Result<ArgMatche
             break;
         }
         suggest(&mut error);
+        if persona == Persona::Kmu && argument.starts_with("--curve ") {
+            suggest_curve(&mut error);
+        }
         errors.push(error);
         // clap stops at the first error. To find the next one, parse again with the invalid value
         // allowed or the unknown argument removed.
@@ -88,6 +98,23 @@ fn suggest(error: &mut Error) {
     error.insert(ContextKind::SuggestedValue, ContextValue::String(role.to_owned()));
 }
 
+/// If an invalid `--curve` is another name for a curve, suggests that curve, or nothing if this tool
+/// lacks it. clap goes by spelling, and would suggest secp256k1 for p256.
+fn suggest_curve(error: &mut Error) {
+    let Some(ContextValue::String(typed)) = error.get(ContextKind::InvalidValue) else { return };
+    let Some(ContextValue::Strings(valid)) = error.get(ContextKind::ValidValue) else { return };
+    let mut curves = value_names::openssl_curves_named(typed);
+    if curves.is_empty() {
+        return;
+    }
+
+    curves.retain(|curve| valid.contains(curve));
+    error.remove(ContextKind::SuggestedValue);
+    if !curves.is_empty() {
+        error.insert(ContextKind::SuggestedValue, ContextValue::Strings(curves));
+    }
+}
+
 fn joined(mut errors: Vec<Error>) -> Error {
     if errors.len() == 1 {
         return errors.remove(0);
@@ -111,7 +138,10 @@ mod tests {
 
     fn text(words: &[String]) -> String {
         let words = words.iter().map(OsString::from).collect();
-        parse(prompt_commands(), words).err().map(|error| error.to_string()).unwrap_or_default()
+        parse(prompt_commands(), words, Persona::Kmu)
+            .err()
+            .map(|error| error.to_string())
+            .unwrap_or_default()
     }
 
     /// Collects the path and the options of every subcommand, at any depth.

@@ -20,10 +20,13 @@ use crate::shell::journal::forgive_convenience;
 use crate::shell::output::escape::escape_controls;
 use crate::shell::output::messages::warn_of_replay;
 use crate::shell::output::progress::ProgressHook;
+use crate::shell::output::wrap::Window;
 use crate::shell::tool::{
     AfterPrompt, COMMENT_HINT, Console, FileArgument, Outcome, Tool, asks_for_help,
 };
+use crate::tools::command_finder::CommandFinder;
 use crate::tools::completion_source::CompletionSource;
+use crate::tools::key_view::{self, Numbering};
 use crate::tools::passwords;
 use kmu_cluster_setup::run::journal::Difference;
 use kmu_hsm::fault::RequestInfo;
@@ -31,17 +34,50 @@ use kmu_hsm::fault::RequestInfo;
 pub struct CloudhsmMgmtUtil {
     servers: Servers,
     stops_at_failure: bool,
+    finder: Option<CommandFinder>,
 }
 
 impl CloudhsmMgmtUtil {
     pub fn new(servers: Servers) -> Self {
-        Self { servers, stops_at_failure: false }
+        Self { servers, stops_at_failure: false, finder: None }
     }
 
     /// Sets whether `--strict` ends the session at the first failure. A question then isn't repeated
     /// after it has consumed a command, because a later answer is meant for another question.
     pub fn stopping_at_failure(self, stops_at_failure: bool) -> Self {
         Self { stops_at_failure, ..self }
+    }
+
+    pub(super) fn with_finder(self, finder: Option<CommandFinder>) -> Self {
+        Self { finder, ..self }
+    }
+
+    /// The server whose login `keys` and hints go by: the selected one, or else the first with a
+    /// login. A cluster has at least one server.
+    fn current_server(&self) -> usize {
+        if let Some(selected) = self.servers.selected {
+            return selected;
+        }
+        self.servers.list.iter().position(|server| server.session.user().is_some()).unwrap_or(0)
+    }
+
+    /// If `line` starts with no command or abbreviation of this tool, says which may be meant.
+    fn suggest_command(&self, line: &[Word], console: &dyn Console) {
+        let Some(finder) = &self.finder else { return };
+        let Some(name) = line.first() else { return };
+        if !matches!(commands::find(name), Lookup::Nothing | Lookup::Unsupported(_)) {
+            return;
+        }
+
+        // The tool's own message already corrects a name in the wrong case.
+        if commands::nearest_name(name).is_some_and(|nearest| nearest.eq_ignore_ascii_case(name)) {
+            return;
+        }
+
+        let session = &self.servers.list[self.current_server()].session;
+        if let Some(hint) = finder.hint(line, session) {
+            console.advise(&hint);
+        }
     }
 
     /// Checks that the command can run: the mode (global or server) is right, the owner certificate
@@ -138,8 +174,8 @@ impl Tool for CloudhsmMgmtUtil {
         self.servers.entries.iter().map(line).collect()
     }
 
-    fn run(&mut self, words: &[Word], console: &mut dyn Console) -> Outcome {
-        let Some((name, words)) = words.split_first() else { return Outcome::Nothing };
+    fn run(&mut self, line: &[Word], console: &mut dyn Console) -> Outcome {
+        let Some((name, words)) = line.split_first() else { return Outcome::Nothing };
         let command = match commands::find(name) {
             // `exit` normally leaves server mode. In global mode there is nothing to leave but the
             // program, so treat it as `quit`.
@@ -156,6 +192,7 @@ impl Tool for CloudhsmMgmtUtil {
             Lookup::Command(command) => command,
             Lookup::Help => {
                 console.print(&self.help(words.first()));
+                self.suggest_command(words, console);
                 return Outcome::Helped;
             }
             found => {
@@ -165,6 +202,7 @@ impl Tool for CloudhsmMgmtUtil {
                 if is_comment(name) {
                     console.warn(COMMENT_HINT);
                 }
+                self.suggest_command(line, console);
                 return Outcome::Refused;
             }
         };
@@ -251,6 +289,15 @@ impl Tool for CloudhsmMgmtUtil {
                 &completion::CompletionContext { wording, in_server_mode, servers, data: &known },
             )
         })
+    }
+
+    fn key_view(&mut self, key: Option<&str>, window: Window) -> String {
+        let server = self.current_server();
+        key_view::render(&mut self.servers.list[server].session, key, Numbering::Handles, window)
+    }
+
+    fn key_labels(&self) -> Vec<String> {
+        key_view::labels(&self.servers.list[self.current_server()].session)
     }
 
     fn report_progress(&mut self, _hook: ProgressHook) {}

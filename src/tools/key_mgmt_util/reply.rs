@@ -23,7 +23,7 @@ pub enum Reply {
     ExtendedHelp(&'static str),
     /// The command name wasn't recognized. Holds a hint for standard error. The text output is the
     /// list of commands, unless brief help is enabled.
-    UnknownCommand(String),
+    UnknownCommand(Hint),
     /// A command's name and its usage errors, if any. The text output is normally the errors
     /// followed by the command's help.
     Usage(&'static str, Usage),
@@ -301,7 +301,7 @@ impl Reply {
             }
             Self::Hints(hints) => hints.iter().map(Hint::from).collect(),
             Self::UnreadablePublicKey(key) | Self::UnreadablePrivateKey(key) => vec![key.hint()],
-            Self::Advice(hint) => vec![hint.clone()],
+            Self::Advice(hint) | Self::UnknownCommand(hint) => vec![hint.clone()],
             // Later firmware returns `UNKNOWN_USER` for an unknown user name. Give the same advice
             // as for `UNKNOWN_USER_NAME`.
             Self::LoginReturned(_, status) if status.code == ReturnCode::UNKNOWN_USER => {
@@ -321,7 +321,6 @@ impl Reply {
 
     fn detail(&self) -> Option<String> {
         match self {
-            Self::UnknownCommand(hint) => Some(hint.clone()),
             Self::TokenFileNotWritten(_, reason)
             | Self::FakePemWritten(FakePem::NotOpened(reason)) => Some(reason.clone()),
             Self::UnreadableFile(file) => Some(file.detail()),

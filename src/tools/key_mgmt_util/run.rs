@@ -15,6 +15,7 @@ use crate::shell::output::workflow_commands::escape_commands_in_json;
 use crate::shell::presentation::{Format, Persona};
 use crate::shell::tool::asks_for_help;
 use crate::shell::{self, Ended, Shell, SilentCommand, journal, print};
+use crate::tools::command_finder::{CommandFinder, ToolKind};
 use crate::tools::environment_login::{self, CompletedLogin};
 use crate::tools::greeting::{DocumentedPasswords, LoginSyntax};
 use crate::tools::start::{RawArguments, Start, configuration_directory, sdk3_session};
@@ -93,7 +94,8 @@ pub fn run(start: &Start, input: InputMode, indent: Option<Indent>) -> io::Resul
                 .filter(|_| presentation.persona == Persona::RealTool)
                 .as_deref(),
         );
-    let tool = KeyMgmtUtil::new(session, output).with_hints(hints);
+    let finder = CommandFinder::new(ToolKind::KeyMgmtUtil, &start.cluster, presentation);
+    let tool = KeyMgmtUtil::new(session, output).with_hints(hints).with_finder(finder);
     // Keep the login, which holds the password, only if the session is being recorded.
     let login = login.filter(|_| start.recording.is_some()).map(|it| recorded_login(it, output));
     let ended = match input {

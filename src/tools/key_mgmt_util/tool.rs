@@ -14,15 +14,19 @@ use super::printer::Printer;
 use super::reply::Reply;
 use super::secrets;
 use crate::recording::{line, prompt};
+use crate::shell::Hint;
 use crate::shell::completion::Completer;
 use crate::shell::input::secrets::Secrecy;
 use crate::shell::input::words::Word;
 use crate::shell::inspect::Inspection;
 use crate::shell::journal::{self, Replaced, ValueKind};
 use crate::shell::output::progress::ProgressHook;
+use crate::shell::output::wrap::Window;
 use crate::shell::presentation::Format;
 use crate::shell::tool::{AfterPrompt, Console, FileArgument, Notice, Outcome, Tool};
+use crate::tools::command_finder::CommandFinder;
 use crate::tools::completion_source::CompletionSource;
+use crate::tools::key_view::{self, Numbering};
 use crate::tools::passwords;
 use kmu_cluster_setup::run::journal::{Argument, Difference};
 use kmu_hsm::Session;
@@ -33,15 +37,42 @@ pub struct KeyMgmtUtil {
     session: Session,
     output: OutputFormat,
     hints: Hints,
+    finder: Option<CommandFinder>,
 }
 
 impl KeyMgmtUtil {
     pub fn new(session: Session, output: OutputFormat) -> Self {
-        Self { session, output, hints: Hints::default() }
+        Self { session, output, hints: Hints::default(), finder: None }
     }
 
     pub(super) fn with_hints(self, hints: Hints) -> Self {
         Self { hints, ..self }
+    }
+
+    pub(super) fn with_finder(self, finder: Option<CommandFinder>) -> Self {
+        Self { finder, ..self }
+    }
+
+    /// Runs a command, or answers an unknown one with the commands that may be meant.
+    fn run_command(
+        &mut self,
+        words: &[Word],
+        printer: &mut Printer,
+        console: &mut dyn Console,
+    ) -> Outcome {
+        if let Some(hint) = self.finder_hint(words) {
+            printer.show(&Reply::UnknownCommand(hint), console);
+            return if words[0].as_str() == "help" { Outcome::Helped } else { Outcome::Refused };
+        }
+        commands::run(&mut self.session, console, printer, words, self.output.is_extended())
+    }
+
+    fn finder_hint(&self, words: &[Word]) -> Option<Hint> {
+        let hint = self.finder.as_ref()?.hint(words, &self.session)?;
+
+        // A command that only the real tool has gets its own message, on standard output.
+        let name = words.iter().find(|word| word.as_str() != "help")?;
+        if commands::is_unsupported(name, self.session.vendor()) { None } else { Some(hint) }
     }
 
     fn inspection<'w>(&self, words: &'w [Word]) -> Option<Inspection<'w>> {
@@ -90,8 +121,7 @@ impl Tool for KeyMgmtUtil {
             recorder.note_approvals(approval_files(words));
         }
         let mut printer = Printer::new(self.output);
-        let is_extended = self.output.is_extended();
-        let outcome = commands::run(&mut self.session, console, &mut printer, words, is_extended);
+        let outcome = self.run_command(words, &mut printer, console);
         if printer.needs_login {
             console.advise(&self.hints.login(&mut self.session));
         }
@@ -166,6 +196,14 @@ impl Tool for KeyMgmtUtil {
             known.own_keys = self.session.newest_own_keys();
         }
         Box::new(move |words| completion::next(words, &known, vendor))
+    }
+
+    fn key_view(&mut self, key: Option<&str>, window: Window) -> String {
+        key_view::render(&mut self.session, key, Numbering::Handles, window)
+    }
+
+    fn key_labels(&self) -> Vec<String> {
+        key_view::labels(&self.session)
     }
 
     fn own_keys(&self) -> Vec<Key> {

@@ -59,7 +59,11 @@ pub fn log_out(context: &mut Context<'_>) -> CommandResult {
 /// `DESTINATION_CLOUDHSM_ROLE` and `DESTINATION_CLOUDHSM_PIN` for the destination cluster.
 pub fn log_in_from_environment(context: &mut Context<'_>) -> Result<(), Failure> {
     let presentation = context.console.presentation();
-    log_in_with_variables(context.connection, "CLOUDHSM_ROLE", "CLOUDHSM_PIN", presentation)?;
+    // A login by `--login` overrides the variables.
+    if context.connection.client.role().is_none() {
+        log_in_with_variables(context.connection, "CLOUDHSM_ROLE", "CLOUDHSM_PIN", presentation)?;
+    }
+
     let Some(destination) = &mut context.destination else { return Ok(()) };
     let [role, pin] = ["DESTINATION_CLOUDHSM_ROLE", "DESTINATION_CLOUDHSM_PIN"];
     if env::var_os(role).is_none() || env::var_os(pin).is_none() {

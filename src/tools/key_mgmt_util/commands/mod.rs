@@ -47,8 +47,8 @@ mod wrap_key;
 
 use crate::shell::completion::suggest::nearest_with_synonyms;
 use crate::shell::input::words::{Word, is_comment};
-use crate::shell::inspect;
 use crate::shell::tool::{COMMENT_HINT, Console, Outcome, asks_for_help};
+use crate::shell::{Presentation, inspect, keys};
 use crate::tools::existence::{is_unknown_key, is_unknown_user};
 use crate::tools::key_mgmt_util::context::{Context, Presenter};
 use crate::tools::key_mgmt_util::language::{
@@ -139,26 +139,26 @@ pub fn run(
     words: &[Word],
     is_extended: bool,
 ) -> Outcome {
-    let (name, words) =
-        words.split_first().map_or(("help", words), |(name, rest)| (name.as_str(), rest));
+    let (name, words) = match words {
+        [] => ("help", words),
+        [name, rest @ ..] => (name.as_str(), rest),
+    };
     if is_exit(name) {
         return Outcome::Exit;
     }
-    let Some(command) = find(name) else {
-        if name == "help" || asks_for_help(name) {
-            presenter.show(
-                &help_reply(words.first().map(|word| word.as_str()), session.vendor()),
-                console,
-            );
-            return Outcome::Helped;
-        }
-        let reply = match inspection_hint(name).filter(|_| is_extended) {
-            Some(hint) => Reply::UnknownCommand(hint),
-            None => unknown_or_unsupported(name, session.vendor()),
-        };
+
+    let unknown = |name| unknown_reply(name, session.vendor(), is_extended, console.presentation());
+    if name == "help" || asks_for_help(name) {
+        let topic = words.first().map_or("help", |word| word.as_str());
+        let reply = help_reply(topic).unwrap_or_else(|| unknown(topic));
         presenter.show(&reply, console);
+        return Outcome::Helped;
+    }
+    let Some(command) = find(name) else {
+        presenter.show(&unknown(name), console);
         return Outcome::Refused;
     };
+
     let request = RequestInfo { command: command.name(), operation: command.operation, user: None };
     let context = &mut Context { session, request, console, presenter, nearest_name };
     match parse_and_run(command, words, context, is_extended) {
@@ -252,24 +252,34 @@ fn failure_hints(session: &mut Session, arguments: &Arguments, code: ReturnCode)
     unknown
 }
 
-/// Builds the reply to `help` or `help COMMAND`. The real tool ignores the argument.
-fn help_reply(word: Option<&str>, vendor: Vendor) -> Reply {
-    match word {
-        None => Reply::HelpTable,
-        Some(name) if is_built_in_command(name) => Reply::HelpTable,
-        Some(name) => find(name).map_or_else(
-            || unknown_or_unsupported(name, vendor),
-            |command| Reply::ExtendedHelp(command.name()),
-        ),
+/// Builds the reply to `help TOPIC`, or returns `None` if `topic` isn't a command. The real tool
+/// ignores the topic.
+fn help_reply(topic: &str) -> Option<Reply> {
+    if is_built_in_command(topic) {
+        return Some(Reply::HelpTable);
     }
+    Some(Reply::ExtendedHelp(find(topic)?.name()))
+}
+
+/// Whether `name` is a command of `vendor`'s tool that kmu doesn't implement.
+pub fn is_unsupported(name: &str, vendor: Vendor) -> bool {
+    unsupported(vendor).any(|(_, unsupported)| unsupported == name)
 }
 
 /// The reply to an unknown or unsupported command.
-fn unknown_or_unsupported(name: &str, vendor: Vendor) -> Reply {
-    if unsupported(vendor).any(|(_, unsupported)| unsupported == name) {
+fn unknown_reply(
+    name: &str,
+    vendor: Vendor,
+    is_extended: bool,
+    presentation: Presentation,
+) -> Reply {
+    if is_extended && let Some(hint) = inspection_hint(name, presentation) {
+        return Reply::UnknownCommand(hint.into());
+    }
+    if is_unsupported(name, vendor) {
         return Reply::Rejected(format!("kmu doesn't support {name}"));
     }
-    Reply::UnknownCommand(unknown_command(name))
+    Reply::UnknownCommand(unknown_command(name).into())
 }
 
 /// The hint for an unknown command. It echoes `name` only if that resembles a command, because
@@ -291,13 +301,14 @@ fn unknown_command(name: &str) -> String {
 }
 
 /// Suggests an inspection command, such as `$ ls`, for an unknown command such as `ls` or `cat`.
-fn inspection_hint(name: &str) -> Option<String> {
+fn inspection_hint(name: &str, presentation: Presentation) -> Option<String> {
+    let keys = if presentation.has_key_view { keys::NAME } else { "$ keys" };
     let name = name.to_lowercase();
-    let advice = match name.strip_prefix(inspect::PREFIX).unwrap_or(&name) {
+    let advice: &str = match name.strip_prefix(inspect::PREFIX).unwrap_or(&name) {
         "" => return Some(format!("unknown command; a $ line must be {}", inspect::usage())),
-        "keys" | "listkeys" => "to list your keys, type $ keys",
+        "keys" | "listkeys" => &format!("to list your keys, type {keys}"),
         "list" | "ls" | "dir" => {
-            "type $ keys for your keys, $ ls for files, or listUsers for users"
+            &format!("type {keys} for your keys, $ ls for files, or listUsers for users")
         }
         "cat" | "less" | "more" => "to show a file, type $ cat FILE",
         "hex" | "hexdump" | "xxd" => "to show a binary file, type $ hex FILE",

@@ -1,0 +1,88 @@
+//! The `keys` command, which shows keys to a person at any tool's prompt.
+//!
+//! The shell answers it on standard error, before the line reaches the tool. It therefore leaves no
+//! trace in standard output, a recording, a report of `kmu run` or the exit status.
+
+use std::io::{self, Write};
+
+use super::completion::{Choice, Completer, Expected, NextWord};
+use super::input::words::{self, Word};
+use super::output::wrap::{Window, fit};
+use super::presentation::Presentation;
+use super::tool::{Tool, asks_for_help};
+use crate::files::blocking::Blocking;
+
+pub const NAME: &str = "keys";
+
+const HELP: &str = "\
+keys         List your keys, and those that are shared with you.
+keys LABEL   Show the keys with this label in full. Quote any spaces.
+keys HANDLE  Show the key with this handle or key reference in full.
+";
+
+pub(super) enum KeysCommand {
+    List,
+    /// Shows the keys with this handle or label.
+    Show(Word),
+    Help,
+}
+
+impl KeysCommand {
+    /// Returns `None` if `line` is for the tool, as it is in the middle of a multi-line command.
+    pub fn parse(line: &str, tool: &dyn Tool, presentation: Presentation) -> Option<Self> {
+        if !presentation.has_key_view || tool.is_continuing() {
+            return None;
+        }
+
+        let words = words::split(line).ok()?;
+        let words: Vec<_> = words.iter().map(|word| word.as_str()).collect();
+        match words[..] {
+            [NAME] => Some(Self::List),
+            [NAME, key] if !asks_for_help(key) => Some(Self::Show(Word::new(key.to_owned()))),
+            [NAME, ..] | ["help", NAME] => Some(Self::Help),
+            _ => None,
+        }
+    }
+
+    pub fn run(self, tool: &mut dyn Tool) {
+        let window = Window::of(io::stderr());
+        let text = match self {
+            Self::List => tool.key_view(None, window),
+            Self::Show(key) => tool.key_view(Some(&key), window),
+            Self::Help => fit(HELP, window.columns),
+        };
+
+        // There is nowhere left to report a failed write to standard error.
+        let _ = Blocking(io::stderr()).write_all(text.as_bytes());
+    }
+}
+
+/// Returns the tool's completer, extended with `keys` and its labels where that command works.
+pub(super) fn completer(tool: &dyn Tool, presentation: Presentation) -> Completer {
+    let tool_completer = tool.completer();
+    if !presentation.has_key_view || tool.is_continuing() {
+        return tool_completer;
+    }
+
+    let labels = tool.key_labels();
+    Box::new(move |words| next_word(words, &tool_completer, &labels))
+}
+
+fn next_word(words: &[Word], tool_completer: &Completer, labels: &[String]) -> NextWord {
+    let typed: Vec<_> = words.iter().map(|word| word.as_str()).collect();
+    match typed[..] {
+        [] | ["help"] => {
+            let mut next = tool_completer(words);
+            if let Expected::Names(commands) = &mut next.expected {
+                commands.push(Choice::new(NAME, ""));
+            }
+            next
+        }
+        [NAME] => {
+            let choices = labels.iter().map(|label| Choice::new(label, "")).collect();
+            NextWord { expected: Expected::Values(choices), hint: Some(String::from("[<label>]")) }
+        }
+        [NAME, ..] => NextWord::default(),
+        _ => tool_completer(words),
+    }
+}

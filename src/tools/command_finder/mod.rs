@@ -1,0 +1,171 @@
+//! Leads from an unknown command to the right one, in the same tool or in another.
+
+mod catalog;
+
+use std::ffi::OsStr;
+
+pub use catalog::ToolKind;
+
+use super::environment_login::user_name;
+use crate::shell::input::words::Word;
+use crate::shell::output::messages::without_passwords;
+use crate::shell::presentation::Persona;
+use crate::shell::quoting::quoted;
+use crate::shell::{Hint, Presentation, keys};
+use kmu_cluster_setup::{Options, PROFILES, environment};
+use kmu_hsm::Session;
+use kmu_hsm::user::UserType;
+
+/// A word must be this long to be taken for the start of a command.
+const MIN_PREFIX_LENGTH: usize = 2;
+
+pub struct CommandFinder {
+    /// The tool that is running.
+    tool: ToolKind,
+    /// The options that give another kmu process this cluster. `None` if it is in memory.
+    cluster_arguments: Option<Vec<String>>,
+    has_key_view: bool,
+}
+
+impl CommandFinder {
+    /// Returns `None` under a real tool's name, where kmu gives none of these hints.
+    pub fn new(tool: ToolKind, cluster: &Options, presentation: Presentation) -> Option<Self> {
+        if presentation.persona == Persona::RealTool {
+            return None;
+        }
+        let has_key_view = presentation.has_key_view;
+        Some(Self { tool, cluster_arguments: cluster_arguments(cluster), has_key_view })
+    }
+
+    /// Returns a hint if `line`, after any `help`, starts with a word that this tool doesn't know,
+    /// but that is a command of another tool or the start of a command.
+    ///
+    /// The hint repeats nothing else from the line, which may contain a password.
+    pub fn hint(&self, line: &[Word], session: &Session) -> Option<Hint> {
+        let words: Vec<_> = line.iter().map(|word| word.as_str()).collect();
+        let words = words.strip_prefix(&["help"]).unwrap_or(&words);
+        let word = *words.first()?;
+        let is_known =
+            matches!(word, "help" | "exit" | "quit") || self.tool.command_in(words).is_some();
+        if is_known || word.len() < MIN_PREFIX_LENGTH {
+            return None;
+        }
+
+        let local_commands = self.local_commands_like(word);
+        if !local_commands.is_empty() {
+            let choices = enumerate(&local_commands, "or");
+            return Some(format!("unknown command {word:?}; did you mean {choices}?").into());
+        }
+
+        for tool in [ToolKind::KeyMgmtUtil, ToolKind::CloudhsmMgmtUtil, ToolKind::CloudhsmCli] {
+            if let Some(command) = tool.command_in(words) {
+                return Some(self.refer_to(tool, &[command], session));
+            }
+        }
+        for tool in [ToolKind::KeyMgmtUtil, ToolKind::CloudhsmMgmtUtil] {
+            let commands = tool.commands_like(word);
+            if !commands.is_empty() {
+                return Some(self.refer_to(tool, &commands, session));
+            }
+        }
+        None
+    }
+
+    /// Lists the commands at this prompt that `word` may stand for.
+    fn local_commands_like(&self, word: &str) -> Vec<String> {
+        let mut commands = self.tool.commands_like(word);
+        if word.eq_ignore_ascii_case("list") {
+            if self.has_key_view {
+                commands.insert(0, keys::NAME.to_owned());
+            } else if self.tool == ToolKind::KeyMgmtUtil {
+                commands.insert(0, String::from("$ keys"));
+            }
+        }
+        commands
+    }
+
+    /// Says that `commands` belong to another `tool`, and how to open it.
+    fn refer_to(&self, tool: ToolKind, commands: &[String], session: &Session) -> Hint {
+        let mut text = match commands {
+            [command] => format!("{command} is a {} command", tool.name()),
+            _ => format!("{} are {} commands", enumerate(commands, "and"), tool.name()),
+        };
+        if self.tool == ToolKind::CloudhsmCli {
+            let equivalents = catalog::cli_equivalents(commands);
+            if !equivalents.is_empty() {
+                text += &format!(" (here, see {})", enumerate(&equivalents, "or"));
+            }
+        }
+
+        match self.command_to_open(tool, commands, session) {
+            Some(command) => Hint::with_command(text + "; open that tool with", command),
+            None => text.into(),
+        }
+    }
+
+    /// Builds the shell command that opens `tool` on this cluster, ready to run `commands`.
+    fn command_to_open(
+        &self,
+        tool: ToolKind,
+        commands: &[String],
+        session: &Session,
+    ) -> Option<String> {
+        let mut words = vec![String::from("kmu")];
+        words.extend_from_slice(self.cluster_arguments.as_ref()?);
+
+        if commands.iter().all(|command| tool.allows_crypto_user(command)) {
+            words.push(String::from("--login"));
+            if let Some(user) = other_crypto_user(session) {
+                words.insert(0, format!("{}={}", environment::USER, quoted(user)));
+            }
+        }
+
+        words.extend(tool.arguments().iter().map(|word| (*word).to_owned()));
+        Some(words.join(" "))
+    }
+}
+
+/// The name of the logged-in crypto user, if `--login` would log in as someone else.
+fn other_crypto_user(session: &Session) -> Option<&str> {
+    let (UserType::CryptoUser, name) = session.user()? else { return None };
+    let is_default = user_name().is_ok_and(|default| default.eq_ignore_ascii_case(name));
+    if is_default { None } else { Some(name) }
+}
+
+/// Returns the options that select `cluster`, except for those that the environment supplies, or
+/// `None` if another process can't open it.
+fn cluster_arguments(cluster: &Options) -> Option<Vec<String>> {
+    if cluster.ephemeral {
+        return None;
+    }
+
+    let mut state = cluster.state.clone();
+    if cluster.is_further {
+        state = Some(cluster.location().ok()?.to_string().into());
+    }
+    let file = cluster.cluster_file.as_ref().map(|file| file.as_os_str());
+    let profile = PROFILES.iter().find(|profile| Some(profile.value) == cluster.profile);
+
+    let mut arguments = Vec::new();
+    for (option, variable, value) in [
+        ("--state", environment::STATE, state.as_deref()),
+        ("--cluster", environment::CLUSTER, file),
+        ("--profile", environment::PROFILE, profile.map(|profile| OsStr::new(profile.name))),
+    ] {
+        if let Some(value) = value
+            && environment::variable(variable).as_deref() != Some(value)
+        {
+            arguments.push(option.to_owned());
+            arguments.push(quoted(&without_passwords(value.to_str()?)));
+        }
+    }
+    Some(arguments)
+}
+
+/// Joins `names` as in "a, b or c".
+fn enumerate(names: &[String], conjunction: &str) -> String {
+    match names {
+        [] | [_] => names.concat(),
+        [others @ .., last] => format!("{} {conjunction} {last}", others.join(", ")),
+    }
+}

@@ -1,0 +1,143 @@
+//! The list that `keys` shows, with one line per key.
+
+use super::{Numbering, ShownKey, text};
+use crate::shell::output::escape::escape_controls;
+use crate::shell::output::wrap::Window;
+use crate::tools::key_table::{KeySize, Row, Storage};
+use kmu_hsm::attribute::Attribute;
+use kmu_hsm::token::Service;
+
+const GAP: &str = "  ";
+
+/// The rows of the screen that hold no key: the command, the titles, the count of older keys, and
+/// the next prompt with the empty line before it.
+const RESERVED_ROWS: usize = 5;
+
+/// Labels and notes are shortened to this width before the `key` column is.
+const MIN_TEXT_WIDTH: usize = 12;
+
+struct Table {
+    number: Column,
+    kind: Column,
+    label: Column,
+    notes: Column,
+}
+
+struct Column {
+    /// The title, and then one cell per key.
+    cells: Vec<String>,
+    width: usize,
+}
+
+/// Lists as many of the newest `keys` as fit in `window`.
+pub fn lines(keys: &[ShownKey], numbering: Numbering, window: Window) -> Vec<String> {
+    let room = window.rows.saturating_sub(RESERVED_ROWS).max(1);
+    let (older, newest) = keys.split_at(keys.len().saturating_sub(room));
+
+    let mut table = Table {
+        number: Column::new(numbering.title(), newest, |key| numbering.full(key.row.handle)),
+        kind: Column::new("key", newest, |key| kind(&key.row)),
+        label: Column::new("label", newest, |key| key.row.label.clone()),
+        notes: Column::new("notes", newest, |key| notes(key).join(", ")),
+    };
+    if table.width() > window.columns {
+        table.number =
+            Column::new(numbering.title(), newest, |key| numbering.short(key.row.handle));
+        table.shrink_to(window.columns);
+    }
+
+    let mut lines: Vec<_> = (0..=newest.len()).map(|index| table.line(index)).collect();
+    if !older.is_empty() {
+        let footer = format!("… and {} more; type keys LABEL to see an older key", older.len());
+        lines.extend(text::wrap(&footer, window.columns));
+    }
+    lines
+}
+
+impl Table {
+    fn columns(&self) -> [&Column; 4] {
+        [&self.number, &self.kind, &self.label, &self.notes]
+    }
+
+    fn width(&self) -> usize {
+        let widths = self.columns().map(|column| column.width);
+        widths.iter().sum::<usize>() + GAP.len() * (widths.len() - 1)
+    }
+
+    /// Narrows the widest columns until the table fits. A key's number is never shortened.
+    fn shrink_to(&mut self, columns: usize) {
+        while self.width() > columns {
+            let mut widest =
+                if self.label.width > self.notes.width { &mut self.label } else { &mut self.notes };
+            if widest.width <= MIN_TEXT_WIDTH && self.kind.width > widest.width {
+                widest = &mut self.kind;
+            }
+
+            if widest.width == 1 {
+                return;
+            }
+            widest.width -= 1;
+        }
+    }
+
+    /// Formats a line of the table. Line 0 has the titles.
+    fn line(&self, index: usize) -> String {
+        let cells = self.columns().map(|column| text::cell(&column.cells[index], column.width));
+        cells.join(GAP).trim_end().to_owned()
+    }
+}
+
+impl Column {
+    fn new(title: &str, keys: &[ShownKey], cell: impl Fn(&ShownKey) -> String) -> Self {
+        let mut cells = vec![title.to_owned()];
+        cells.extend(keys.iter().map(|key| escape_controls(&cell(key))));
+
+        let width = cells.iter().map(|cell| text::width(cell)).max().unwrap_or_default();
+        Self { cells, width }
+    }
+}
+
+/// Describes a key's class, type and size, as in `private EC prime256v1`.
+fn kind(row: &Row) -> String {
+    let class = row.class();
+    match row.size {
+        Some(KeySize::Bits(bits)) => format!("{class} {} {bits}", row.key_type),
+        Some(KeySize::Curve(curve)) => format!("{class} {} {curve}", row.key_type),
+        Some(KeySize::ParameterSet(name)) => format!("{class} {name}"),
+        None => format!("{class} {}", row.key_type),
+    }
+}
+
+/// Lists what sets a key apart from one that the user created without options.
+fn notes(shown: &ShownKey) -> Vec<String> {
+    let row = &shown.row;
+    let Some(key) = &shown.key else { return vec![String::from("damaged")] };
+
+    let mut notes = Vec::new();
+    if row.storage == Storage::Session {
+        notes.push(String::from("session key"));
+    }
+    if !key.booleans.has(Attribute::Extractable) {
+        notes.push(String::from("non-extractable"));
+    }
+    if key.booleans.has(Attribute::Trusted) {
+        notes.push(String::from("trusted"));
+    }
+    if !key.booleans.has(Attribute::Destroyable) {
+        notes.push(String::from("non-destroyable"));
+    }
+
+    let quorum = key.m_value_for(Service::UseKey).max(key.m_value_for(Service::ManageKey));
+    if quorum > 1 {
+        notes.push(format!("quorum of {quorum}"));
+    }
+    if !shown.is_owned {
+        notes.push(format!("owned by {}", row.owner));
+    } else if !row.shared_with.is_empty() {
+        notes.push(format!("shared with {}", row.shared_with.join(" and ")));
+    }
+    if let Some(id) = shown.id() {
+        notes.push(format!("ID {id}"));
+    }
+    notes
+}

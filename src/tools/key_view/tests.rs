@@ -1,0 +1,89 @@
+//! Checks that both views fit the window, whatever the keys are.
+
+use std::sync::LazyLock;
+
+use proptest::prelude::*;
+use proptest::sample::select;
+use unicode_width::UnicodeWidthStr;
+
+use super::*;
+use crate::tools::key_table::{KeySize, Storage};
+use kmu_hsm::clock::Clock;
+use kmu_hsm::key::Class;
+use kmu_hsm::settings::Settings;
+use kmu_hsm::store::Store;
+use kmu_hsm::user::LoginType;
+use kmu_hsm::{Cluster, GenerateSymmetricKey, KeyOptions};
+
+/// Words, double-width text, emoji sequences, combining marks, escape sequences, or anything at all.
+const TEXT: &str = "[a-z ]{0,127}|[a鍵 ]{0,60}|[a❤👩\u{200d}\u{fe0f}\u{301}\x1b\n\t]{0,60}|.{0,60}";
+
+static AES_KEY: LazyLock<ShownKey> = LazyLock::new(|| {
+    let store = Store::in_memory().unwrap();
+    let cluster = Cluster::open(Settings::default(), store, Clock::new_virtual(), Some(1)).unwrap();
+    let mut session = cluster.session().unwrap();
+    session.begin_without_fault().log_in(LoginType::CryptoUser, "example_user", "example_pwd");
+    let key = GenerateSymmetricKey { key_type: 31, length: 32, options: KeyOptions::default() };
+    session.begin_without_fault().generate_symmetric_key(&key);
+    read_keys(&session, None).unwrap().remove(0)
+});
+
+prop_compose! {
+    fn any_key()(
+        handle in prop_oneof![6..1000u64, any::<u64>()],
+        class in select(vec![Class::Public, Class::Private, Class::Secret]),
+        size in select(vec![
+            KeySize::Bits(4096), KeySize::Curve("prime256v1"), KeySize::ParameterSet("ML-DSA-87"),
+        ]),
+        label in TEXT,
+        id in TEXT,
+        owner in "[a-z_]{1,31}",
+        shared_with in prop::collection::vec("[a-z_]{1,31}", 0..9),
+        storage in select(vec![Storage::Token, Storage::Session]),
+        m_value in 0..9u8,
+        is_owned in any::<bool>(),
+        is_damaged in prop::bool::weighted(0.1),
+    ) -> ShownKey {
+        let row = Row {
+            handle: Handle(handle), class: Some(class), size: Some(size),
+            label, id, owner, shared_with, storage, ..AES_KEY.row.clone()
+        };
+        let key = Key { m_value, ..AES_KEY.key.clone().unwrap() };
+        ShownKey { row, key: if is_damaged { None } else { Some(key) }, is_owned }
+    }
+}
+
+proptest! {
+    #[test]
+    fn no_line_is_wider_than_the_window(
+        keys in prop::collection::vec(any_key(), 1..8),
+        numbering in select(vec![Numbering::Handles, Numbering::References]),
+        columns in 60..160usize,
+        rows in 6..14usize,
+    ) {
+        let list = list::lines(&keys, numbering, Window { columns, rows });
+        // The command and the next prompt take three rows.
+        prop_assert!(list.len() + 3 <= rows);
+        let newest = keys.last().unwrap().row.handle;
+        let mut numbers = list.iter().filter_map(|line| parse_handle(line.split(' ').next()?));
+        prop_assert_eq!(numbers.next_back(), Some(newest));
+
+        for line in list.iter().chain(&details::lines(&keys, numbering, columns)) {
+            prop_assert!(line.width() <= columns, "{line}");
+            prop_assert!(!line.contains(char::is_control), "{line:?}");
+        }
+    }
+
+    #[test]
+    fn wrapping_loses_only_spaces(value in "[a-z鍵 ]{0,200}", columns in 0..80usize) {
+        let wrapped = text::wrap(&value, columns).concat();
+        prop_assert_eq!(wrapped.replace(' ', ""), value.replace(' ', ""));
+    }
+}
+
+#[test]
+fn tiny_window_still_shows_the_handle() {
+    let keys = std::slice::from_ref(&*AES_KEY);
+    let lines = list::lines(keys, Numbering::Handles, Window { columns: 1, rows: 1 });
+    assert_eq!(lines, ["handle  …  …  …", "6       …"]);
+}

@@ -1,0 +1,54 @@
+//! Fits text of any content into a number of terminal columns.
+
+use unicode_width::{UnicodeWidthChar, UnicodeWidthStr};
+
+use crate::shell::output::escape::escape_controls;
+use crate::shell::output::wrap::fill;
+
+/// The number of columns that `text` may take. Some terminals draw a sequence of emoji as one
+/// picture and others draw each part, so this allows for whichever is wider.
+pub fn width(text: &str) -> usize {
+    let drawn_separately = text.chars().filter_map(UnicodeWidthChar::width).sum();
+    text.width().max(drawn_separately)
+}
+
+/// Makes `text` exactly `columns` wide, by padding it or by shortening it with `…`.
+pub fn cell(text: &str, columns: usize) -> String {
+    let mut cell = text.to_owned();
+    if width(text) > columns {
+        cell = format!("{}…", fitting_prefix(text, columns.saturating_sub(1)));
+    }
+
+    let padding = columns.saturating_sub(width(&cell));
+    cell + &" ".repeat(padding)
+}
+
+/// Escapes control characters, and wraps `text` between words. Only a word that is longer than a
+/// line is split.
+pub fn wrap(text: &str, columns: usize) -> Vec<String> {
+    let mut lines = Vec::new();
+    for mut rest in fill(&escape_controls(text), columns, 0).split('\n') {
+        while width(rest) > columns {
+            let line = fitting_prefix(rest, columns);
+            if line.is_empty() {
+                // The window is narrower than one character.
+                break;
+            }
+            lines.push(line.to_owned());
+            rest = &rest[line.len()..];
+        }
+        lines.push(rest.to_owned());
+    }
+    lines
+}
+
+/// The longest start of `text` that fits in `columns`.
+fn fitting_prefix(text: &str, columns: usize) -> &str {
+    for (start, character) in text.char_indices() {
+        let end = start + character.len_utf8();
+        if width(&text[..end]) > columns {
+            return &text[..start];
+        }
+    }
+    text
+}
