@@ -87,10 +87,12 @@ impl ShellOptions {
     /// The real tools exit with status 0 in these cases. kmu does the same when it is invoked under
     /// one of their names, unless `--strict` is given.
     pub fn refused(self) -> Ended {
-        match (self.strict, self.presentation.persona) {
-            (true, _) => Ended::CommandFailed,
-            (false, Persona::RealTool) => Ended::Normally,
-            (false, Persona::Kmu) => Ended::Refused,
+        if self.strict {
+            return Ended::CommandFailed;
+        }
+        match self.presentation.persona {
+            Persona::RealTool => Ended::Normally,
+            Persona::Kmu => Ended::Refused,
         }
     }
 }
@@ -149,6 +151,7 @@ impl Shell {
                 LineSource::Terminal(Terminal::with_editor(history, editing, hints)?)
             }
         };
+
         let interrupts = match source {
             LineSource::Terminal(_) => Interrupts::caught()?,
             LineSource::Typed(_) | LineSource::Piped(_) => Interrupts::fatal()?,
@@ -167,6 +170,7 @@ impl Shell {
             memory.interrupts(),
             options.presentation.verbosity,
         ));
+
         let source = LineSource::piped(memory.clone());
         let sink = Box::new(memory.clone());
         let mut shell = Self::with_source(tool, options, source, sink, memory.interrupts());
@@ -217,11 +221,14 @@ impl Shell {
     pub fn begin(&mut self) -> io::Result<()> {
         self.print_text(&self.tool.greeting());
         self.print_text(&self.tool.introduction());
+
         if let Some(SilentCommand { line, output }) = self.silent_command.take() {
             self.console.record_command(&line, &*self.tool)?;
             self.console.record_output(&output);
             self.console.record_end(Outcome::Ran(ReturnCode::SUCCESS))?;
-            self.console.recorder().into_iter().for_each(Recorder::note_automatic_commands);
+            if let Some(recorder) = self.console.recorder() {
+                recorder.note_automatic_commands();
+            }
         }
         self.console.take_write_error()
     }
@@ -230,6 +237,7 @@ impl Shell {
     /// at the first failed command, but a terminal session continues.
     pub fn run_lines(&mut self) -> io::Result<Ended> {
         self.begin()?;
+
         let mut failed = false;
         loop {
             StandardOutput::count_line()?;
@@ -237,6 +245,7 @@ impl Shell {
                 self.tool.sync()?;
                 self.console.record_idle()?;
             }
+
             let line = self.read_line()?;
             let Some(outcome) = self.run_line(line)? else {
                 journal::forgive(self.tool.name(), Difference::NoExit);
@@ -244,6 +253,7 @@ impl Shell {
                 self.console.print(&self.tool.farewell());
                 break;
             };
+
             failed |= self.console.line.has_failed(outcome);
             if self.options.strict && failed && !self.console.is_terminal() {
                 self.warn_of_stop(outcome);
@@ -255,6 +265,7 @@ impl Shell {
                 break;
             }
         }
+
         self.console.finish_recording(&*self.tool, true)?;
         self.finish(failed)
     }
@@ -316,6 +327,8 @@ impl Shell {
         self.options.strict && input::words::is_comment(line)
     }
 
+    /// Runs a command that has been split into words, and notes it in the journal and the recording.
+    /// `has_quotes` says whether a word was quoted, which the real tools don't support.
     fn run_split(&mut self, words: &[Word], has_quotes: bool) -> io::Result<Outcome> {
         if let Some(remark) = input::typography::remark(words, || self.tool.secrecy(words)) {
             self.console.warn(&remark);
@@ -323,6 +336,7 @@ impl Shell {
         if self.options.strict {
             self.console.line.command = self.tool.command_name(words);
         }
+
         let name = self.tool.name();
         journal::begin(name, || self.tool.journaled(words));
         if has_quotes {
@@ -330,12 +344,16 @@ impl Shell {
         }
         let outcome = self.tool.run(words, &mut self.console);
         journal::end(name, outcome, self.console.line.unmet.is_some());
-        if let Some(hint) = inspect::program_hint(words).filter(|_| outcome == Outcome::Refused) {
+
+        if outcome == Outcome::Refused
+            && let Some(hint) = inspect::program_hint(words)
+        {
             self.console.warn(hint);
         }
         self.console.record_end(outcome)?;
         self.console.interrupts().end_wait();
-        self.console.take_write_error().map(|()| outcome)
+        self.console.take_write_error()?;
+        Ok(outcome)
     }
 
     /// Syncs changes to disk and returns how the session ended. With `--strict`, the result is
@@ -364,8 +382,15 @@ impl Shell {
 
     fn warn_of_stop(&self, outcome: Outcome) {
         let line = &self.console.line;
-        let what = line.number.map_or_else(|| "a command".into(), |it| format!("line {it}"));
-        let failure = line.failure(outcome).map(|it| format!(": {it}")).unwrap_or_default();
+        let what = match line.number {
+            Some(number) => format!("line {number}"),
+            None => String::from("a command"),
+        };
+        let failure = match line.failure(outcome) {
+            Some(failure) => format!(": {failure}"),
+            None => String::new(),
+        };
+
         self.console.warn_without_line_number(&format_args!(
             "stopping because {what} failed (--strict){failure}"
         ));

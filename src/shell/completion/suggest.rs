@@ -9,14 +9,17 @@ pub fn nearest<'c>(word: &str, candidates: impl Iterator<Item = &'c str>) -> Opt
     let lower = word.to_lowercase();
     let distance =
         |candidate: &&str| strsim::damerau_levenshtein(&lower, &candidate.to_lowercase());
-    let candidates: Vec<_> = candidates.collect();
+    let mut candidates: Vec<_> = candidates.collect();
     let nearest = candidates.iter().copied().min_by_key(distance)?;
     if distance(&nearest) <= word.chars().count() / 3 {
         return Some(nearest);
     }
-    let mut longer = candidates.iter().filter(|it| it.to_lowercase().starts_with(&lower));
-    let only = longer.next().filter(|_| word.chars().count() > 2)?;
-    longer.next().is_none().then_some(*only)
+
+    candidates.retain(|candidate| candidate.to_lowercase().starts_with(&lower));
+    match candidates[..] {
+        [only] if word.chars().count() > 2 => Some(only),
+        _ => None,
+    }
 }
 
 /// Groups of words that users may substitute for each other in a command or flag name, such as
@@ -49,25 +52,48 @@ pub fn nearest_with_synonyms<'n>(
     names: impl Iterator<Item = (&'n str, Vec<String>)>,
 ) -> Option<&'n str> {
     let word = normalized(word);
-    let allowed = word.chars().count() / 3;
-    let edits = |text: &str| strsim::damerau_levenshtein(&word, text);
-    let mut close: Vec<_> = names
-        .filter_map(|(name, others)| {
-            let own = normalized(name);
-            // Allow up to two typos in the real name, but only one in an alternative spelling.
-            let direct = Some(edits(&own)).filter(|edits| *edits <= allowed.min(2));
-            let others =
-                others.iter().map(|other| normalized(other)).chain(synonym_spellings(name));
-            let other = others.map(|it| edits(&it)).min().filter(|it| *it <= allowed.min(1));
-            let is_start = word.len() > 2 && own.starts_with(&word);
-            let costs =
-                [direct.map(|it| 2 * it), other.map(|it| 2 * it + 1), is_start.then_some(9)];
-            Some((costs.into_iter().flatten().min()?, own, name))
-        })
-        .collect();
-    close.sort_by_key(|(cost, ..)| *cost);
-    let (cost, own, name) = close.first()?;
-    close.iter().all(|other| other.0 > *cost || other.1 == *own).then_some(name)
+    let mut close_names = Vec::new();
+    for (name, aliases) in names {
+        if let Some(cost) = match_cost(&word, name, &aliases) {
+            close_names.push((cost, name));
+        }
+    }
+
+    let &(best_cost, best) = close_names.iter().min_by_key(|(cost, _)| *cost)?;
+    let is_tie = close_names
+        .iter()
+        .any(|(cost, name)| *cost == best_cost && normalized(name) != normalized(best));
+    if is_tie { None } else { Some(best) }
+}
+
+/// Rates how well the normalized `word` matches `name`: the lower, the better. Returns `None` if
+/// they aren't close.
+fn match_cost(word: &str, name: &str, aliases: &[String]) -> Option<usize> {
+    const TYPO_COST: usize = 2;
+    const ALTERNATIVE_COST: usize = 1;
+    const PREFIX_COST: usize = 9;
+
+    // Allow up to two typos in the real name, but only one in an alternative spelling.
+    let allowed_typos = word.chars().count() / 3;
+    let mut costs = Vec::new();
+
+    let real_name = normalized(name);
+    let typos = strsim::damerau_levenshtein(word, &real_name);
+    if typos <= allowed_typos.min(2) {
+        costs.push(typos * TYPO_COST);
+    }
+
+    for spelling in aliases.iter().map(|alias| normalized(alias)).chain(synonym_spellings(name)) {
+        let typos = strsim::damerau_levenshtein(word, &spelling);
+        if typos <= allowed_typos.min(1) {
+            costs.push(typos * TYPO_COST + ALTERNATIVE_COST);
+        }
+    }
+
+    if word.len() > 2 && real_name.starts_with(word) {
+        costs.push(PREFIX_COST);
+    }
+    costs.into_iter().min()
 }
 
 /// Whether `name` starts with `word` or with a synonym of it, as `exSymKey` does with `export`.
@@ -85,24 +111,38 @@ pub fn starts_like(name: &str, word: &str) -> bool {
 
 /// Generates every variant of a name by substituting synonyms for its parts.
 fn synonym_spellings(name: &str) -> Vec<String> {
-    parts(name).iter().fold(vec![String::new()], |starts, part| {
-        let own = [part.as_str()];
-        let synonyms = SYNONYMS.iter().find(|it| it.contains(&own[0])).map_or(&own[..], |it| it);
-        starts
-            .iter()
-            .flat_map(|start| synonyms.iter().map(move |it| format!("{start}{it}")))
-            .collect()
-    })
+    let mut spellings = vec![String::new()];
+    for part in parts(name) {
+        let synonyms = match SYNONYMS.iter().find(|group| group.contains(&part.as_str())) {
+            Some(group) => group.to_vec(),
+            None => vec![part.as_str()],
+        };
+
+        let mut extended = Vec::new();
+        for start in &spellings {
+            extended.extend(synonyms.iter().map(|synonym| format!("{start}{synonym}")));
+        }
+        spellings = extended;
+    }
+    spellings
 }
 
 /// Splits `genECCKeyPair` into `gen`, `ecc`, `key` and `pair`.
 fn parts(name: &str) -> Vec<String> {
     let is_upper = |at: usize| name.as_bytes().get(at).is_some_and(u8::is_ascii_uppercase);
     let is_lower = |at: usize| name.as_bytes().get(at).is_some_and(u8::is_ascii_lowercase);
-    let starts =
-        (1..name.len()).filter(|at| is_upper(*at) && (is_lower(at - 1) || is_lower(at + 1)));
-    let bounds: Vec<_> = [0].into_iter().chain(starts).chain([name.len()]).collect();
-    bounds.windows(2).map(|pair| normalized(&name[pair[0]..pair[1]])).collect()
+
+    let mut parts = Vec::new();
+    let mut start = 0;
+    for at in 1..name.len() {
+        // A capital starts a part, unless it is inside an acronym.
+        if is_upper(at) && (is_lower(at - 1) || is_lower(at + 1)) {
+            parts.push(normalized(&name[start..at]));
+            start = at;
+        }
+    }
+    parts.push(normalized(&name[start..]));
+    parts
 }
 
 #[cfg(test)]

@@ -92,7 +92,6 @@ impl ShellConsole {
         presentation: Presentation,
         interrupts: Interrupts,
     ) -> Self {
-        let (write_error, memory, recorder) = (None, None, None);
         Self {
             source,
             sink,
@@ -102,9 +101,9 @@ impl ShellConsole {
             line: CurrentLine::default(),
             counter: LineCounter::begin(presentation.verbosity),
             interrupts,
-            write_error,
-            memory,
-            recorder,
+            write_error: None,
+            memory: None,
+            recorder: None,
         }
     }
 
@@ -125,7 +124,7 @@ impl ShellConsole {
 
     /// The number of the next line in a piped script.
     pub fn next_line_number(&self) -> Option<usize> {
-        (self.presentation.input == Input::Script).then_some(self.lines_read + 1)
+        if self.presentation.input == Input::Script { Some(self.lines_read + 1) } else { None }
     }
 
     pub fn warn_without_line_number(&self, text: &dyn Display) {
@@ -195,9 +194,10 @@ impl ShellConsole {
     /// Writes output. When running as `kmu` on a terminal, control characters are escaped, because
     /// labels and file names may contain escape sequences.
     fn write(&mut self, text: &str) {
-        match self.presentation.is_kmu_terminal() {
-            true => self.write_raw(&Word::new(escape_output(text))),
-            false => self.write_raw(text),
+        if self.presentation.is_kmu_terminal() {
+            self.write_raw(&Word::new(escape_output(text)));
+        } else {
+            self.write_raw(text);
         }
     }
 
@@ -218,7 +218,10 @@ impl ShellConsole {
 
     /// Returns and clears the first write error, if any.
     pub fn take_write_error(&mut self) -> io::Result<()> {
-        self.write_error.take().map_or(Ok(()), Err)
+        match self.write_error.take() {
+            Some(error) => Err(error),
+            None => Ok(()),
+        }
     }
 
     /// Prints `prompt`, and returns the part that is left for the line reader to display: its last
@@ -244,11 +247,11 @@ impl ShellConsole {
 
     /// Reads a line of piped input, and echoes it if echo is on.
     ///
-    /// The line is first passed through `typed`, e.g. to remove a pasted prompt. If passwords must
+    /// The line is first passed through `clean`, e.g. to remove a pasted prompt. If passwords must
     /// be hidden, the echo shows the result of calling `masked` on it.
     fn read_piped(
         &mut self,
-        typed: impl FnOnce(Word) -> Word,
+        clean: impl FnOnce(Word) -> Word,
         masked: impl FnOnce(&str) -> String,
     ) -> io::Result<Line> {
         let (line, has_lone_return) = match &mut self.source {
@@ -257,24 +260,38 @@ impl ShellConsole {
             LineSource::Piped(input) => line::read(input)?,
         };
         let line = match line {
-            Line::Text(text) => Line::Text(typed(text)),
+            Line::Text(text) => Line::Text(clean(text)),
             line => line,
         };
         self.lines_read += 1;
-        match (self.presentation.echo, &line) {
-            (Echo::Off, _) | (Echo::Verbatim, Line::Interrupted | Line::End) => {}
-            (Echo::Verbatim, Line::Text(text)) => {
-                self.print_unrecorded(&format!("{}\n", text.as_str()))
-            }
-            (Echo::Masked, Line::Text(text)) => {
-                self.print_unrecorded(&(escape_controls(&masked(text)) + "\n"))
-            }
-            _ => self.print_unrecorded("\n"),
-        }
+
+        self.echo(&line, masked);
         if has_lone_return {
             self.warn(line::LONE_RETURN);
         }
         Ok(line)
+    }
+
+    /// Echoes a line of piped input, if echo is on. `mask` hides its passwords.
+    fn echo(&mut self, line: &Line, mask: impl FnOnce(&str) -> String) {
+        match self.presentation.echo {
+            Echo::Off => {}
+            Echo::Verbatim => match line {
+                Line::Text(text) => self.print_unrecorded(&format!("{}\n", text.as_str())),
+                Line::Unreadable(_) => self.print_unrecorded("\n"),
+                Line::Interrupted | Line::End => {}
+            },
+            Echo::Masked => match line {
+                Line::Text(text) => self.print_unrecorded(&(escape_controls(&mask(text)) + "\n")),
+                _ => self.print_unrecorded("\n"),
+            },
+        }
+    }
+
+    fn note_password_prompt(&mut self) {
+        if let Some(recorder) = &mut self.recorder {
+            recorder.note_password_prompt();
+        }
     }
 
     fn password_of(&self, line: io::Result<Line>) -> Result<Word, NoAnswer> {
@@ -285,6 +302,7 @@ impl ShellConsole {
         Ok(password)
     }
 
+    /// Converts the result of reading a line to the answer to a question.
     fn answer_of(&self, line: io::Result<Line>) -> Result<Word, NoAnswer> {
         match line {
             Ok(Line::Text(text)) => return Ok(text),
@@ -295,6 +313,7 @@ impl ShellConsole {
             }
             _ => return Err(NoAnswer::Unusable),
         }
+
         // The line editor reads Ctrl-C as a keystroke rather than a signal, so `record_end` won't
         // warn about the interruption. Warn here instead.
         if self.recorder.is_some() && !self.interrupts.pressed() {
@@ -333,7 +352,7 @@ impl Console for ShellConsole {
     }
 
     fn width(&self) -> Option<usize> {
-        self.presentation.is_kmu_terminal().then(|| window_width(io::stdout()))?
+        if self.presentation.is_kmu_terminal() { window_width(io::stdout()) } else { None }
     }
 
     fn print_wrapped(&mut self, text: &str, original: &str) {
@@ -351,7 +370,10 @@ impl Console for ShellConsole {
             LineSource::Terminal(terminal) => terminal.ask(prompt, &self.interrupts),
             _ => self.read_piped(|answer| answer, masked_answer),
         };
-        if let (Some(recorder), Ok(Line::Text(text))) = (&mut self.recorder, &answer) {
+
+        if let Some(recorder) = &mut self.recorder
+            && let Ok(Line::Text(text)) = &answer
+        {
             recorder.answer(text);
         }
         self.answer_of(answer)
@@ -360,21 +382,18 @@ impl Console for ShellConsole {
     fn ask_hidden(&mut self, question: &str) -> Result<Word, NoAnswer> {
         // The terminal must be restored before Ctrl-C ends the process.
         self.begin_wait();
-        self.recorder.iter_mut().for_each(Recorder::note_password_prompt);
+        self.note_password_prompt();
+
         let prompt = if self.is_terminal() { self.print_question(question) } else { "" };
         let shows_length = self.presentation.shows_password_length();
-        let answer = match (&mut self.source, self.memory.clone()) {
-            (LineSource::Terminal(terminal), _) => {
-                terminal.ask_password(prompt, shows_length, &self.interrupts)
-            }
-            (_, Some(memory)) => {
-                self.print(question);
-                memory.password().ok_or_else(|| io::ErrorKind::NotFound.into())
-            }
-            (_, None) => {
-                self.record_output(question);
-                password::ask(question, self.presentation, &self.interrupts).map(Line::Text)
-            }
+        let answer = if let LineSource::Terminal(terminal) = &mut self.source {
+            terminal.ask_password(prompt, shows_length, &self.interrupts)
+        } else if let Some(memory) = self.memory.clone() {
+            self.print(question);
+            memory.password().ok_or_else(|| io::ErrorKind::NotFound.into())
+        } else {
+            self.record_output(question);
+            password::ask(question, self.presentation, &self.interrupts).map(Line::Text)
         };
         self.password_of(answer)
     }
@@ -383,7 +402,8 @@ impl Console for ShellConsole {
         if self.is_terminal() || self.memory.is_some() || password::has_terminal() {
             return self.ask_hidden(question);
         }
-        self.recorder.iter_mut().for_each(Recorder::note_password_prompt);
+        self.note_password_prompt();
+
         self.print_question(question);
         let answer = self.read_piped(|answer| answer, |_| secrets::MASK.to_owned());
         self.password_of(answer)
@@ -459,8 +479,11 @@ fn remember(terminal: &mut Terminal, command: &str, tool: &dyn Tool, presentatio
 /// Rewrites a command whose password option has no value so that it prompts for the password.
 /// Commands recalled from the history look like that, because they are saved without passwords.
 fn asking_for_password(line: Word, tool: &dyn Tool) -> Word {
-    let asking = words::split(&line).ok().and_then(|words| tool.asking_for_password(words));
-    asking.map_or(line, |words| words::join(&words))
+    let Ok(words) = words::split(&line) else { return line };
+    match tool.asking_for_password(words) {
+        Some(rewritten) => words::join(&rewritten),
+        None => line,
+    }
 }
 
 /// Returns the text to echo for the answer to a prompt: asterisks, unless the answer is shorter

@@ -46,40 +46,57 @@ pub fn break_at(
     indent: usize,
 ) -> Vec<&str> {
     let mut lines = Vec::new();
-    let (mut start, mut end, mut column) = (0, 0, 0);
-    for next in spaces.chain([text.len()]) {
-        let mut part = &text[end..next];
-        if column > indent && column + part.width() > width {
-            lines.push(&text[start..end]);
+    let mut line_start = 0;
+    let mut line_end = 0;
+    let mut column = 0;
+
+    for part_end in spaces.chain([text.len()]) {
+        // A part is the text up to the next possible break, with the spaces before it.
+        let mut part = &text[line_end..part_end];
+        let line_has_text = column > indent;
+        if line_has_text && column + part.width() > width {
+            lines.push(&text[line_start..line_end]);
             part = part.trim_start_matches(' ');
-            (start, column) = (next - part.len(), indent);
+            line_start = part_end - part.len();
+            column = indent;
         }
         column += part.width();
-        end = next;
+        line_end = part_end;
     }
-    lines.push(&text[start..]);
+
+    lines.push(&text[line_start..]);
     lines
 }
 
 /// Wraps long lines in help text. A table row wraps within its last column if that column gets at
 /// least half of the terminal width.
 pub fn fit(text: &str, width: usize) -> String {
-    let fitted = |line: &str| {
-        let expanded = line.replace('\t', "        ");
-        if expanded.width() <= width {
-            return line.to_owned();
-        }
-        let words = expanded.trim();
-        let margin = expanded.trim_end().len() - words.len();
-        let column = words.rfind("  ").map_or(0, |gap| words[..gap].width() + 2) + margin;
-        if column <= width / 2 {
-            return fill(&expanded, width, column);
-        }
-        let margin = margin.min(width / 4);
-        let words: Vec<_> = words.split_whitespace().collect();
-        fill(&(" ".repeat(margin) + &words.join(" ")), width, margin + 2)
+    text.split('\n').map(|line| fit_line(line, width)).collect::<Vec<_>>().join("\n")
+}
+
+fn fit_line(line: &str, width: usize) -> String {
+    const COLUMN_GAP: &str = "  ";
+    const HANGING_INDENT: usize = 2;
+
+    let expanded = line.replace('\t', "        ");
+    if expanded.width() <= width {
+        return line.to_owned();
+    }
+
+    let content = expanded.trim();
+    let margin = expanded.trim_end().len() - content.len();
+    let last_column = match content.rfind(COLUMN_GAP) {
+        Some(gap) => margin + content[..gap].width() + COLUMN_GAP.len(),
+        None => margin,
     };
-    text.split('\n').map(fitted).collect::<Vec<_>>().join("\n")
+    if last_column <= width / 2 {
+        return fill(&expanded, width, last_column);
+    }
+
+    // The last column would be too narrow, so wrap the row as a paragraph.
+    let indent = margin.min(width / 4);
+    let words: Vec<_> = content.split_whitespace().collect();
+    fill(&(" ".repeat(indent) + &words.join(" ")), width, indent + HANGING_INDENT)
 }
 
 #[cfg(test)]
