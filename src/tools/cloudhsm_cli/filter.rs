@@ -35,75 +35,54 @@ pub struct Matches {
     pub has_more: bool,
 }
 
+struct Search {
+    request: FindKey,
+    /// False if the request can also return keys that don't match, because some attributes aren't
+    /// indexed. Each key must then be decrypted and checked.
+    is_exact: bool,
+}
+
 impl Filter {
     /// Parses a list of conditions. An empty list matches every key.
     pub fn parse(words: &[String]) -> Result<Self, Failure> {
         let mut filter = Self::default();
         for word in words {
-            let condition = attributes::pair(word);
-            match condition.map(|(name, value)| (name.strip_prefix("attr."), name, value)) {
-                Some((None, "key-reference", value)) => filter.reference = Some(handle(value)?),
-                Some((Some(name), _, value)) => {
-                    attributes::check_name(name)?;
-                    if attributes::BOOLEANS.iter().any(|(boolean, _)| *boolean == name) {
-                        attributes::boolean(name, value)?;
-                    }
-                    attributes::check_value(name, value)?;
-                    filter.attributes.push((name.to_owned(), value.to_owned()));
-                }
-                _ => {
-                    return Err(Failure::new(format!(
-                        "{word:?} is not a filter. Use key-reference=0xabc or \
-                         attr.KEY_ATTRIBUTE_NAME=KEY_ATTRIBUTE_VALUE."
-                    )));
-                }
+            let Some((name, value)) = attributes::pair(word) else {
+                return Err(not_a_filter(word));
+            };
+            if name == "key-reference" {
+                filter.reference = Some(handle(value)?);
+            } else if let Some(attribute) = name.strip_prefix("attr.") {
+                check_condition(attribute, value)?;
+                filter.attributes.push((attribute.to_owned(), value.to_owned()));
+            } else {
+                return Err(not_a_filter(word));
             }
         }
         Ok(filter)
     }
 
-    /// Builds an indexed search for this filter, and returns it along with whether it is exact.
-    ///
-    /// An inexact search can also return keys that don't match, because some attributes aren't
-    /// indexed. The caller must then decrypt each key to check them.
-    fn request(&self) -> (FindKey, bool) {
-        /// Sets a field of the search request. Returns false if the field was already set.
-        fn set<T>(criterion: &mut Option<T>, value: T) -> bool {
-            criterion.replace(value).is_none()
+    /// Builds an indexed search for this filter.
+    fn search(&self) -> Search {
+        if self.reference.is_some() {
+            return Search { request: no_key(), is_exact: false };
         }
-        let mut request = FindKey::default();
-        let mut is_exact = true;
-        let mut implied_type = None;
+
+        let mut search = Search { request: FindKey::default(), is_exact: true };
         for (name, value) in &self.attributes {
-            let lowercase = value.to_ascii_lowercase();
-            let bytes = attributes::bytes(&lowercase).filter(|_| lowercase.starts_with("0x"));
-            is_exact &= match (name.as_str(), bytes) {
-                ("label", _) => set(&mut request.label, value.clone()),
-                ("token", _) => set(&mut request.session, lowercase == "false"),
-                ("class", _) => attributes::number(name, value)
-                    .is_some_and(|class| set(&mut request.class, class)),
-                ("key-type", _) => attributes::number(name, value)
-                    .is_some_and(|key_type| set(&mut request.key_type, key_type)),
-                ("id", Some(id)) => set(&mut request.id, id),
-                ("id" | "check-value" | "modulus" | "ec-point", None) => return (no_key(), true),
-                (name, bytes) => {
-                    match name {
-                        "check-value" => request.check_value = bytes,
-                        "modulus" => request.modulus = bytes,
-                        "ec-point" => request.modulus = bytes.map(attributes::octet_string_content),
-                        "curve" => implied_type = Some(KeyType::Ec.number()),
-                        "modulus-size-bits" | "public-exponent" => {
-                            implied_type = Some(KeyType::Rsa.number());
-                        }
-                        "mldsa-algorithm" => implied_type = Some(ML_DSA),
-                        _ => {}
-                    }
-                    false
-                }
-            };
+            let takes_bytes =
+                matches!(name.as_str(), "id" | "check-value" | "modulus" | "ec-point");
+            if takes_bytes && hexadecimal_bytes(value).is_none() {
+                return Search { request: no_key(), is_exact: true };
+            }
+            search.is_exact &= add_condition(&mut search.request, name, value);
         }
-        request.key_type = request.key_type.or(implied_type.map(u32::from));
-        (request, is_exact)
+
+        if search.request.key_type.is_none() {
+            let implied = self.attributes.iter().rev().find_map(|(name, _)| implied_key_type(name));
+            search.request.key_type = implied.map(u32::from);
+        }
+        search
     }
 
     /// Whether a value has an unclosed quote. Matching quotes were removed during parsing.
@@ -113,14 +92,74 @@ impl Filter {
 
     fn matches(&self, key: &Key) -> bool {
         let attributes = Attributes::from_key(key);
-        let matches = |(name, value): &(String, String)| match attributes.text(name) {
+        self.attributes.iter().all(|(name, value)| match attributes.text(name) {
             Some(actual) if name == "label" => actual == *value,
             // Hexadecimal digits may be uppercase.
             Some(actual) => actual.eq_ignore_ascii_case(value),
             None => false,
-        };
-        self.attributes.iter().all(matches)
+        })
     }
+}
+
+fn not_a_filter(word: &str) -> Failure {
+    Failure::new(format!(
+        "{word:?} is not a filter. Use key-reference=0xabc or \
+         attr.KEY_ATTRIBUTE_NAME=KEY_ATTRIBUTE_VALUE."
+    ))
+}
+
+fn check_condition(name: &str, value: &str) -> Result<(), Failure> {
+    attributes::check_name(name)?;
+    if attributes::BOOLEANS.iter().any(|(boolean, _)| *boolean == name) {
+        attributes::boolean(name, value)?;
+    }
+    attributes::check_value(name, value)
+}
+
+/// Narrows `request` by one condition. Returns whether the index alone can decide that condition.
+fn add_condition(request: &mut FindKey, name: &str, value: &str) -> bool {
+    match name {
+        "label" => set_once(&mut request.label, Some(value.to_owned())),
+        "token" => set_once(&mut request.session, Some(value.eq_ignore_ascii_case("false"))),
+        "class" => set_once(&mut request.class, attributes::number(name, value)),
+        "key-type" => set_once(&mut request.key_type, attributes::number(name, value)),
+        "id" => set_once(&mut request.id, hexadecimal_bytes(value)),
+        "check-value" => {
+            request.check_value = hexadecimal_bytes(value);
+            false
+        }
+        "modulus" => {
+            request.modulus = hexadecimal_bytes(value);
+            false
+        }
+        "ec-point" => {
+            request.modulus = hexadecimal_bytes(value).map(attributes::octet_string_content);
+            false
+        }
+        _ => false,
+    }
+}
+
+/// Sets a field of a search request. Returns false if there is no value, or it replaced another.
+fn set_once<T>(field: &mut Option<T>, value: Option<T>) -> bool {
+    let Some(value) = value else { return false };
+    field.replace(value).is_none()
+}
+
+/// The only key type that has the attribute `name`, if there is just one.
+fn implied_key_type(name: &str) -> Option<u8> {
+    match name {
+        "curve" => Some(KeyType::Ec.number()),
+        "modulus-size-bits" | "public-exponent" => Some(KeyType::Rsa.number()),
+        "mldsa-algorithm" => Some(ML_DSA),
+        _ => None,
+    }
+}
+
+/// Decodes a value that starts with `0x`, in either case.
+fn hexadecimal_bytes(value: &str) -> Option<Vec<u8>> {
+    let lowercase = value.to_ascii_lowercase();
+    if lowercase.starts_with("0x") { attributes::bytes(&lowercase) } else { None }
 }
 
 /// Returns a search that matches no keys. It is used for filters that can't match, and when just
@@ -153,39 +192,49 @@ impl Context<'_> {
         page: Range<usize>,
         applies_faults: bool,
     ) -> Result<Matches, Failure> {
-        let (search, is_exact) = match filter.reference {
-            Some(_) => (no_key(), false),
-            None => filter.request(),
+        // An inexact search can be split into pages only after its results have been checked.
+        let search = filter.search();
+        let range = if search.is_exact { page.clone() } else { 0..usize::MAX };
+        let request = if applies_faults {
+            self.begin(Operation::Find)
+        } else {
+            self.connection.session().begin_without_fault()
         };
-        let request = match applies_faults {
-            true => self.begin(Operation::Find),
-            false => self.connection.session().begin_without_fault(),
-        };
-        let answer =
-            request.find_key_page(&search, if is_exact { page.clone() } else { 0..usize::MAX });
+        let answer = request.find_key_page(&search.request, range);
         let Some(candidates) = answer.value else { return Err(answer.status.into()) };
         self.check_status(true, &answer.status, unavailable)?;
+
         let (handles, total) = match filter.reference {
             Some(handle) => (vec![handle], 1),
             None => (candidates.handles, candidates.total),
         };
-        let mut found = Matches { handles, total, has_more: page.end < total };
-        if filter.reference.is_some() || !filter.attributes.is_empty() {
-            for handle in std::mem::take(&mut found.handles) {
-                match self.is_match(filter, handle)? {
-                    true => found.handles.push(handle),
-                    false => found.total -= 1,
-                }
-            }
+        let mut matches = Matches { handles, total, has_more: page.end < total };
+        self.remove_mismatches(&mut matches, filter)?;
+        if !search.is_exact {
+            matches.has_more = page.end < matches.total;
+            matches.handles = matches.handles.into_iter().take(page.end).skip(page.start).collect();
         }
-        if !is_exact {
-            found.has_more = page.end < found.total;
-            found.handles = found.handles.into_iter().take(page.end).skip(page.start).collect();
-        }
-        if found.total == 0 && filter.has_open_quote() {
+
+        if matches.total == 0 && filter.has_open_quote() {
             self.console.warn("the filter has an unclosed quote");
         }
-        Ok(found)
+        Ok(matches)
+    }
+
+    fn remove_mismatches(&mut self, matches: &mut Matches, filter: &Filter) -> Result<(), Failure> {
+        let matches_every_key = filter.reference.is_none() && filter.attributes.is_empty();
+        if matches_every_key {
+            return Ok(());
+        }
+
+        for handle in std::mem::take(&mut matches.handles) {
+            if self.is_match(filter, handle)? {
+                matches.handles.push(handle);
+            } else {
+                matches.total -= 1;
+            }
+        }
+        Ok(())
     }
 
     /// Whether a key exists, is visible to the user, and has the filter's attributes.
@@ -208,11 +257,13 @@ impl Context<'_> {
 
     /// Finds the only key that matches a filter.
     pub fn select(&mut self, words: &[String]) -> Result<Key, Failure> {
-        let found = self.find(&Filter::parse(words)?, 0..SELECTION_LIMIT, false)?;
-        let ([handle], 1) = (found.handles.as_slice(), found.total) else {
-            return Err(self.not_one_key(&found));
+        let matches = self.find(&Filter::parse(words)?, 0..SELECTION_LIMIT, false)?;
+        let handle = match matches.handles[..] {
+            [only] if matches.total == 1 => only,
+            _ => return Err(self.not_one_key(&matches)),
         };
-        let answer = self.connection.session().begin_without_fault().describe_key(*handle);
+
+        let answer = self.connection.session().begin_without_fault().describe_key(handle);
         let status = answer.status.clone();
         let key = answer.into_result()?;
         self.check_status(key.token, &status, || {
@@ -256,8 +307,9 @@ impl Context<'_> {
         if key.booleans.has(usage) {
             return Ok(key);
         }
-        let name =
-            attributes::BOOLEANS.iter().find(|row| row.1 == Some(usage)).map_or("", |row| row.0);
+
+        let boolean = attributes::BOOLEANS.iter().find(|(_, attribute)| *attribute == Some(usage));
+        let name = boolean.map_or("", |(name, _)| name);
         Err(Failure::new(format!(
             "The key {} doesn't allow this: its attribute {name} is false. Its owner can change \
              that with key set-attribute.",

@@ -22,29 +22,30 @@ pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
     if rest.len() == words.len() {
         return None;
     }
-    let is_secret = |option: &Arg| option.get_long().is_some_and(|name| SECRET.contains(&name));
-    let mut found = vec![Secrecy::Plain; words.len() - rest.len()];
-    let mut expected: Option<&Arg> = None;
+
+    let mut classes = vec![Secrecy::Plain; words.len() - rest.len()];
+    // The option that the next word would be a value of.
+    let mut open_option: Option<&Arg> = None;
     for word in rest {
-        let option = option_of(command, word);
-        // A word that starts with `-` ends the previous option, unless that option takes a password
-        // and the word isn't a known option. The word may be a misspelled option, in which case any
-        // values after it count as possible passwords.
-        expected = expected.filter(|option| is_secret(option) || !word.starts_with('-'));
-        found.push(match (option, expected) {
-            (Some(_), _) => Secrecy::Plain,
-            (None, Some(option)) if is_secret(option) => Secrecy::Secret,
-            (None, Some(option)) if is_value(option, word) => Secrecy::Plain,
-            // A lone backslash continues the command on the next line, so it isn't a password.
-            _ if word.as_str() == "\\" => Secrecy::Plain,
-            _ => Secrecy::Suspect,
-        });
-        expected = match option {
-            Some(option) => Some(option).filter(|option| option.get_action().takes_values()),
-            None => expected.filter(|option| takes_several(option)),
-        };
+        if let Some(option) = option_of(command, word) {
+            classes.push(Secrecy::Plain);
+            open_option = if option.get_action().takes_values() { Some(option) } else { None };
+            continue;
+        }
+
+        // Unless it is a password, a word that starts with `-` may be a misspelled option. The
+        // values after it then count as possible passwords.
+        if word.starts_with('-') && !open_option.is_some_and(is_secret) {
+            open_option = None;
+        }
+        classes.push(value_secrecy(word, open_option));
+        if !open_option.is_some_and(takes_several) {
+            open_option = None;
+        }
     }
-    Some(with_malformed_words(words, found, command.get_arguments().any(is_secret), false))
+
+    let takes_password = command.get_arguments().any(is_secret);
+    Some(with_malformed_words(words, classes, takes_password, false))
 }
 
 /// Like [`secrecy`], but judges `--option=value` as it does `--option value`, so that an echoed
@@ -71,16 +72,35 @@ pub fn asking_for_password(mut words: Vec<Word>) -> Option<Vec<Word>> {
     let at = words.iter().position(|word| word.as_str() == "--password")?;
     words.remove(at);
     let ends_option = |word: &Word| word.starts_with("--") || word.as_str() == "mfa-token-sign";
-    words.get(at).is_none_or(ends_option).then_some(words)
+    let lacks_value = words.get(at).is_none_or(ends_option);
+    if lacks_value { Some(words) } else { None }
+}
+
+fn is_secret(option: &Arg) -> bool {
+    option.get_long().is_some_and(|name| SECRET.contains(&name))
+}
+
+/// Classifies a word that is in the position of a value of `option`, or of no option.
+fn value_secrecy(word: &str, option: Option<&Arg>) -> Secrecy {
+    match option {
+        Some(option) if is_secret(option) => Secrecy::Secret,
+        Some(option) if is_value(option, word) => Secrecy::Plain,
+        // A lone backslash continues the command on the next line, so it isn't a password.
+        _ if word == "\\" => Secrecy::Plain,
+        _ => Secrecy::Suspect,
+    }
 }
 
 /// Returns true if `word` is a plausible value for `option`. Rejects a user name that contains a
 /// colon, because it may be `user:password`.
 fn is_value(option: &Arg, word: &str) -> bool {
-    let values = option.get_possible_values();
     let is_name = option.get_long().is_some_and(|name| NAMES.contains(&name));
-    (values.is_empty() || values.iter().any(|value| value.matches(word, false)))
-        && !(is_name && word.contains(':'))
+    if is_name && word.contains(':') {
+        return false;
+    }
+
+    let values = option.get_possible_values();
+    values.is_empty() || values.iter().any(|value| value.matches(word, false))
 }
 
 #[cfg(test)]

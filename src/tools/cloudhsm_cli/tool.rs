@@ -68,21 +68,25 @@ impl CloudhsmCli {
     /// command alone.
     fn execute(
         &mut self,
-        (command, name): (Command, &'static str),
+        command: Command,
+        fault_name: &'static str,
         id: Option<&str>,
         console: &mut dyn Console,
     ) -> bool {
-        let before = self.clusters.current;
-        if let Err(failure) = id.map_or(Ok(()), |id| self.clusters.choose(id)) {
+        let previous_cluster = self.clusters.current;
+        if let Some(id) = id
+            && let Err(failure) = self.clusters.choose(id)
+        {
             failure.print(console);
             return false;
         }
+
         let is_login = matches!(command, Command::Login(_));
-        let succeeded = self.clusters.execute(console, command, name, |_, _| Ok(()));
+        let succeeded = self.clusters.execute(console, command, fault_name, |_, _| Ok(()));
         if is_login && succeeded {
             self.shows_cluster = id.is_some();
         } else {
-            self.clusters.current = before;
+            self.clusters.current = previous_cluster;
         }
         succeeded
     }
@@ -90,7 +94,9 @@ impl CloudhsmCli {
 
 /// A command that was typed at the prompt.
 struct ParsedLine {
-    command: (Command, &'static str),
+    command: Command,
+    /// The name that injected faults are matched against.
+    fault_name: &'static str,
     /// The value of `--cluster-id`.
     cluster_id: Option<String>,
     /// The combined failure, if several values are invalid.
@@ -107,8 +113,10 @@ fn parse(words: &[Word], client: &Client, persona: Persona) -> Result<ParsedLine
 
     let arguments = words.into_iter().map(OsString::from).collect();
     let matches = usage_errors::parse(prompt_commands(), arguments, persona)?;
+    let (command, fault_name) = command_of(&matches)?;
     Ok(ParsedLine {
-        command: command_of(&matches)?,
+        command,
+        fault_name,
         cluster_id: matches.get_one::<String>("cluster_id").cloned(),
         invalid_values: invalid_values::combined_failure(&matches, client),
     })
@@ -135,27 +143,34 @@ fn is_continuation(word: &Word) -> bool {
 /// prompt.
 fn strip_cluster_prompt(line: &str) -> Option<&str> {
     let (prompt, rest) = line.split_once(" > ")?;
-    (prompt.contains('@') && !prompt.contains(char::is_whitespace)).then_some(rest)
+    let is_prompt = prompt.contains('@') && !prompt.contains(char::is_whitespace);
+    if is_prompt { Some(rest) } else { None }
 }
 
 /// Rejoins filters such as `attr.label="my key"` that were split at a space inside the quotes.
 /// Lines are split as in the SDK 3 tools, which only recognize quotes around whole words.
 fn rejoin_quoted_filters(words: &[Word]) -> Vec<String> {
     let mut joined: Vec<String> = Vec::new();
-    let mut is_open = false;
     for word in words {
-        let mut word = word.to_string();
-        if let Some(begin) = joined.pop_if(|_| is_open) {
-            word = format!("{begin} {word}");
+        match joined.last_mut() {
+            Some(filter) if is_unclosed_filter(filter) => {
+                filter.push(' ');
+                filter.push_str(word);
+            }
+            _ => joined.push(word.to_string()),
         }
-        let value = word.strip_prefix("attr.").and_then(|condition| condition.split_once('='));
-        is_open = value.is_some_and(|(_, value)| {
-            let quote = value.chars().next().filter(|it| ['"', '\''].contains(it));
-            quote.is_some_and(|quote| !value[1..].ends_with(quote))
-        });
-        joined.push(word);
     }
     joined
+}
+
+/// Whether `word` is a filter whose value lacks its closing quote, such as `attr.label="my`.
+fn is_unclosed_filter(word: &str) -> bool {
+    let Some(condition) = word.strip_prefix("attr.") else { return false };
+    let Some((_, value)) = condition.split_once('=') else { return false };
+    match value.chars().next() {
+        Some(quote @ ('"' | '\'')) => !value[1..].ends_with(quote),
+        _ => false,
+    }
 }
 
 impl Tool for CloudhsmCli {
@@ -167,13 +182,15 @@ impl Tool for CloudhsmCli {
         if !self.pending.is_empty() {
             return String::from("> ");
         }
-        let current = self.clusters.current();
-        match (current.client.login().user(), &current.client.cluster_id) {
-            (Some((_, user)), Some(id)) if self.shows_cluster => {
-                format!("{}@{id} > ", user.to_lowercase())
-            }
-            _ => PROMPT.to_owned(),
+
+        let client = &self.clusters.current().client;
+        if self.shows_cluster
+            && let Some(id) = &client.cluster_id
+            && let Some((_, user)) = client.login().user()
+        {
+            return format!("{}@{id} > ", user.to_lowercase());
         }
+        PROMPT.to_owned()
     }
 
     fn after_prompt(&self) -> AfterPrompt {
@@ -189,25 +206,29 @@ impl Tool for CloudhsmCli {
             // Ignore comments, which are often pasted along with commands.
             return Outcome::Nothing;
         }
+
         self.pending.extend_from_slice(words);
         if self.pending.pop_if(|word| is_continuation(word)).is_some() {
             return Outcome::Nothing;
         }
+
         let words = std::mem::take(&mut self.pending);
-        let ParsedLine { command, cluster_id, invalid_values } =
-            match parse(&words, &self.clusters.current().client, console.presentation().persona) {
-                Ok(ParsedLine { command: (Command::Quit, _), .. }) => return Outcome::Exit,
-                Ok(parsed) => parsed,
-                Err(error) => return self.explain(&words, &error, console),
-            };
-        if let Some(failure) = invalid_values {
+        let persona = console.presentation().persona;
+        let line = match parse(&words, &self.clusters.current().client, persona) {
+            Ok(line) => line,
+            Err(error) => return self.explain(&words, &error, console),
+        };
+        if matches!(line.command, Command::Quit) {
+            return Outcome::Exit;
+        }
+        if let Some(failure) = line.invalid_values {
             failure.print(console);
             return Outcome::Refused;
         }
-        match self.execute(command, cluster_id.as_deref(), console) {
-            true => Outcome::Ran(ReturnCode::SUCCESS),
-            false => Outcome::Refused,
-        }
+
+        let succeeded =
+            self.execute(line.command, line.fault_name, line.cluster_id.as_deref(), console);
+        if succeeded { Outcome::Ran(ReturnCode::SUCCESS) } else { Outcome::Refused }
     }
 
     fn whole_command(&self, line: &str) -> Option<Word> {
@@ -236,7 +257,7 @@ impl Tool for CloudhsmCli {
         let words = [self.pending.as_slice(), words].concat();
         let (_, options) = completion::command_of(&prompt_commands(), &words);
         let name = &words[..words.len() - options.len()];
-        (!name.is_empty()).then(|| words::join(name).to_string())
+        if name.is_empty() { None } else { Some(words::join(name).to_string()) }
     }
 
     fn asking_for_password(&self, words: Vec<Word>) -> Option<Vec<Word>> {
@@ -260,7 +281,7 @@ impl Tool for CloudhsmCli {
         let words = [self.pending.as_slice(), words].concat();
         let is_command =
             !words.first()?.starts_with('#') && !words.last().is_some_and(is_continuation);
-        is_command.then(|| journal::arguments(&words))
+        if is_command { Some(journal::arguments(&words)) } else { None }
     }
 
     fn nearest_command(&self, _: &str) -> Option<&'static str> {

@@ -1,8 +1,8 @@
 //! Reports several usage errors in a command line at once, where clap would stop at the first.
 
-use std::borrow::Cow;
 use std::ffi::OsString;
 use std::num::{IntErrorKind, ParseIntError};
+use std::ops::Range;
 
 use clap::builder::OsStringValueParser;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
@@ -28,38 +28,31 @@ pub fn parse(
             Err(help) if errors.is_empty() => return Err(help),
             Err(_) => break,
         };
-        let argument = match error.get(ContextKind::InvalidArg) {
-            Some(ContextValue::String(argument)) => argument.clone(),
-            _ => String::new(),
-        };
-        let kind = error.kind();
-        let text = error.to_string();
-        // Don't report a misspelled option as missing too, and don't repeat an error.
-        let follows = kind == ErrorKind::MissingRequiredArgument
-            && errors.iter().any(|it| it.kind() == ErrorKind::UnknownArgument);
-        if follows || errors.iter().any(|known| known.to_string() == text) {
+        if is_redundant(&error, &errors) {
             break;
         }
+
+        let argument = context_text(&error, ContextKind::InvalidArg).to_owned();
+        let kind = error.kind();
         suggest(&mut error);
         if persona == Persona::Kmu && argument.starts_with("--curve ") {
             suggest_curve(&mut error);
         }
         errors.push(error);
+        if errors.len() == MAX_ERRORS || argument.is_empty() {
+            break;
+        }
+
         // clap stops at the first error. To find the next one, parse again with the invalid value
         // allowed or the unknown argument removed.
         match kind {
-            _ if errors.len() == MAX_ERRORS || argument.is_empty() => break,
             ErrorKind::InvalidValue | ErrorKind::ValueValidation => {
                 let name = argument.split([' ', '=']).next().unwrap_or_default();
                 command = accepting_any_value(command, name.trim_start_matches('-'));
             }
             ErrorKind::UnknownArgument => {
-                let texts: Vec<_> = words.iter().map(|word| word.to_string_lossy()).collect();
-                let is_match = |word: &Cow<'_, str>| word.split('=').next() == Some(&*argument);
-                let Some(index) = texts.iter().position(is_match) else { break };
-                let values = texts[index + 1..].iter().take_while(|word| !word.starts_with('-'));
-                let end = index + 1 + values.count();
-                words.drain(index..end);
+                let Some(range) = argument_range(&words, &argument) else { break };
+                words.drain(range);
             }
             _ => break,
         }
@@ -67,11 +60,42 @@ pub fn parse(
     Err(joined(errors))
 }
 
+/// Whether `error` repeats an `earlier` one, or reports a misspelled option as missing too.
+fn is_redundant(error: &Error, earlier: &[Error]) -> bool {
+    let has_unknown_argument =
+        earlier.iter().any(|other| other.kind() == ErrorKind::UnknownArgument);
+    if has_unknown_argument && error.kind() == ErrorKind::MissingRequiredArgument {
+        return true;
+    }
+
+    let text = error.to_string();
+    earlier.iter().any(|other| other.to_string() == text)
+}
+
+/// The text that `error` holds for `kind`, or an empty string.
+fn context_text(error: &Error, kind: ContextKind) -> &str {
+    match error.get(kind) {
+        Some(ContextValue::String(text)) => text,
+        _ => "",
+    }
+}
+
+/// Finds `argument` and the values that follow it in `words`.
+fn argument_range(words: &[OsString], argument: &str) -> Option<Range<usize>> {
+    let words: Vec<_> = words.iter().map(|word| word.to_string_lossy()).collect();
+    let start = words.iter().position(|word| word.split('=').next() == Some(argument))?;
+    let values = words[start + 1..].iter().take_while(|word| !word.starts_with('-'));
+    Some(start..start + 1 + values.count())
+}
+
 /// Makes `option` accept any value, in `command` and all its subcommands.
 fn accepting_any_value(command: Command, option: &str) -> Command {
-    let command = command.mut_args(|argument| match argument.get_long() == Some(option) {
-        true => argument.value_parser(OsStringValueParser::new()),
-        false => argument,
+    let command = command.mut_args(|argument| {
+        if argument.get_long() == Some(option) {
+            argument.value_parser(OsStringValueParser::new())
+        } else {
+            argument
+        }
     });
     command.mut_subcommands(|command| accepting_any_value(command, option))
 }
@@ -79,18 +103,18 @@ fn accepting_any_value(command: Command, option: &str) -> Command {
 /// Adds a suggestion to a clap error for an invalid value. A malformed number gets "enter a whole
 /// number", and an SDK 3 role name gets its equivalent, e.g. `crypto-user` for `CU`.
 fn suggest(error: &mut Error) {
-    let cause = std::error::Error::source(error).and_then(|it| it.downcast_ref::<ParseIntError>());
+    let cause =
+        std::error::Error::source(error).and_then(|cause| cause.downcast_ref::<ParseIntError>());
     if cause.is_some_and(|cause| *cause.kind() == IntErrorKind::InvalidDigit) {
         let tip = ContextValue::StyledStrs(vec!["enter a whole number".into()]);
         error.insert(ContextKind::Suggested, tip);
         return;
     }
-    let text = |kind| match error.get(kind) {
-        Some(ContextValue::String(text)) => text.to_lowercase(),
-        _ => String::new(),
-    };
-    let role = match &*text(ContextKind::InvalidValue) {
-        _ if !text(ContextKind::InvalidArg).starts_with("--role ") => return,
+
+    if !context_text(error, ContextKind::InvalidArg).starts_with("--role ") {
+        return;
+    }
+    let role = match context_text(error, ContextKind::InvalidValue).to_lowercase().as_str() {
         "co" | "pco" | "preco" | "crypto-officer" | "officer" => "admin",
         "cu" | "user" => "crypto-user",
         _ => return,
@@ -115,20 +139,28 @@ fn suggest_curve(error: &mut Error) {
     }
 }
 
+/// Combines one or more errors. Only the last keeps its usage and its `--help` hint.
 fn joined(mut errors: Vec<Error>) -> Error {
     if errors.len() == 1 {
         return errors.remove(0);
     }
-    let kind = errors[0].kind();
-    let texts: Vec<_> = errors.iter().map(ToString::to_string).collect();
-    let (last, others) = texts.split_last().unwrap_or((&texts[0], &[]));
-    // Keep the usage and the `--help` hint only on the last error.
-    let others = others.iter().map(|text| {
-        let end = ["\n\nUsage: ", "\n\nFor more "].iter().filter_map(|end| text.find(end)).min();
-        text[..end.unwrap_or(text.len())].trim_end().to_owned() + "\n"
-    });
-    let text = others.chain([last.clone()]).collect::<Vec<_>>().join("\n");
-    Error::raw(kind, text.trim_start_matches("error: "))
+
+    let last = errors.len() - 1;
+    let mut text = String::new();
+    for error in &errors[..last] {
+        text += without_usage(&error.to_string());
+        text += "\n\n";
+    }
+    text += &errors[last].to_string();
+
+    // clap adds the first prefix back.
+    Error::raw(errors[0].kind(), text.trim_start_matches("error: "))
+}
+
+fn without_usage(message: &str) -> &str {
+    let footers = ["\n\nUsage: ", "\n\nFor more "];
+    let end = footers.iter().filter_map(|footer| message.find(footer)).min();
+    message[..end.unwrap_or(message.len())].trim_end()
 }
 
 #[cfg(test)]

@@ -84,9 +84,9 @@ impl Context<'_> {
     fn choose(&mut self, question: Question, first: &str, again: &str) -> Option<Word> {
         let mut answer = self.console.ask(first).ok()?;
         while !question.is_answered_by(&answer) {
-            if question.report_lost_command(&answer, self.nearest_name, self.console)
-                && self.stops_at_failure
-            {
+            let was_command =
+                question.report_lost_command(&answer, self.nearest_name, self.console);
+            if was_command && self.stops_at_failure {
                 return None;
             }
             answer = self.console.ask(again).ok()?;
@@ -103,23 +103,26 @@ impl Context<'_> {
     /// `-hpswd`. Each password question of the command is asked in turn. If an answer is missing
     /// or the answers differ, prints an error and returns `None`.
     pub fn password(&mut self, word: Option<&Word>) -> Option<Word> {
-        if let Some(word) = word.filter(|word| word.as_str() != HIDDEN) {
+        if let Some(word) = word
+            && word.as_str() != HIDDEN
+        {
             return Some(word.clone());
         }
-        let mut typed: Option<Word> = None;
+
+        let mut password: Option<Word> = None;
         for question in self.questions {
             let Question::Password(prompt) = question else { continue };
-            let Ok(again) = self.console.ask_password(prompt) else {
+            let Ok(answer) = self.console.ask_password(prompt) else {
                 self.reject(NO_PASSWORD);
                 return None;
             };
-            if typed.as_ref().is_some_and(|typed| *typed != again) {
+            if password.as_ref().is_some_and(|earlier| *earlier != answer) {
                 self.reject(PASSWORDS_DIFFER);
                 return None;
             }
-            typed = Some(again);
+            password = Some(answer);
         }
-        typed
+        password
     }
 
     /// Sends a request to each server in turn, and prints the standard message for each success.
@@ -214,13 +217,15 @@ impl Context<'_> {
         if let Some(explanation) = error_hints::explanation(status) {
             self.console.advise(&explanation);
         }
+
         if self.servers.selected.is_some() {
             return Recovery::Abort;
         }
         let prompt = format!("\n{}", Question::Recovery.prompt());
-        match self.choose(Question::Recovery, &prompt, &prompt).as_ref().map(|it| it.trim()) {
-            Some("R" | "r") => Recovery::Retry,
-            Some("I" | "i") => Recovery::Ignore,
+        let answer = self.choose(Question::Recovery, &prompt, &prompt).unwrap_or_default();
+        match answer.trim() {
+            "R" | "r" => Recovery::Retry,
+            "I" | "i" => Recovery::Ignore,
             _ => Recovery::Abort,
         }
     }
@@ -238,10 +243,14 @@ impl Context<'_> {
     /// Writes `text` to `file`, or prints it if there is no file. Empty text leaves the file
     /// untouched. Returns `outcome` unless the write fails.
     pub fn write_or_print(&mut self, outcome: Outcome, text: &str, file: Option<&Word>) -> Outcome {
-        let Some(file) = file.filter(|_| !text.is_empty()) else {
-            self.print(text);
-            return outcome;
+        let file = match file {
+            Some(file) if !text.is_empty() => file,
+            _ => {
+                self.print(text);
+                return outcome;
+            }
         };
+
         match write_file(Path::new(file.as_str()), text.as_bytes(), Readers::Unrestricted) {
             Ok(()) => outcome,
             Err(error) => {

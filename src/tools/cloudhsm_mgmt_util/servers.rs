@@ -49,13 +49,37 @@ const CONNECTION_FAILED: &str = "Connection to one of servers failed, exiting...
 /// Reads the server list from a configuration file. Returns an empty list, meaning all nodes, if
 /// there is no file. If the file is unusable, prints a warning and does the same.
 fn entries(file: Option<&Path>, presentation: Presentation) -> Vec<ServerEntry> {
-    let read = |file: &Path| {
-        config_file::read(file).unwrap_or_else(|reason| {
-            presentation.warn(&format_args!("{}: {reason}; using all nodes", file.display()));
-            Vec::new()
-        })
-    };
-    file.map(read).unwrap_or_default()
+    let Some(file) = file else { return Vec::new() };
+    config_file::read(file).unwrap_or_else(|reason| {
+        presentation.warn(&format_args!("{}: {reason}; using all nodes", file.display()));
+        Vec::new()
+    })
+}
+
+/// The state of each connection that the tool reports at startup. `is_new` is true for an Azure
+/// cluster that hasn't been set up.
+fn connections<'s>(
+    servers: &'s [Server],
+    entries: &'s [ServerEntry],
+    is_new: bool,
+) -> Vec<(&'s ServerEntry, ConnectionState)> {
+    let mut connections = Vec::new();
+    for server in servers.iter().filter(|server| server.is_listed || is_new) {
+        let state = if server.session.unreachable().is_some() || !server.is_listed {
+            ConnectionState::Failed
+        } else if is_new {
+            ConnectionState::Unencrypted
+        } else {
+            ConnectionState::Encrypted
+        };
+        connections.push((&server.entry, state));
+    }
+
+    // The configuration file may list more servers than the cluster has nodes.
+    for extra in entries.iter().skip(servers.len()) {
+        connections.push((extra, ConnectionState::Failed));
+    }
+    connections
 }
 
 /// Whether the connection is unencrypted, as with Azure's tool before the cluster has certificates.
@@ -87,7 +111,8 @@ impl Servers {
         file: Option<&Path>,
         presentation: Presentation,
     ) -> Result<Self, StartError> {
-        let missing_certificate = file.filter(|_| wording != Wording::Azure).and_then(missing);
+        let missing_certificate =
+            if wording == Wording::Azure { None } else { file.and_then(missing) };
         Self::connect_to(cluster, wording, entries(file, presentation), missing_certificate)
     }
 
@@ -99,7 +124,7 @@ impl Servers {
         missing_certificate: Option<PathBuf>,
     ) -> Result<Self, StartError> {
         // Azure's tool discovers the other servers automatically.
-        let all = entries.is_empty() || wording == Wording::Azure;
+        let lists_all = entries.is_empty() || wording == Wording::Azure;
         let mut list = Vec::new();
         let mut is_new = false;
         for (number, node) in cluster.nodes().into_iter().enumerate() {
@@ -109,33 +134,26 @@ impl Servers {
                 None => is_new = is_unencrypted(&mut session),
                 Some(Server { session: first, .. }) => session.join(first),
             }
+
+            let is_configured = lists_all || entry.is_some();
+            // Until a new Azure cluster has been set up, only its first server is listed.
+            let awaits_setup = is_new && number > 0;
             list.push(Server {
-                // Until a new Azure cluster has been set up, only its first server is listed.
-                is_listed: (all || entry.is_some()) && !(is_new && number > 0),
+                is_listed: is_configured && !awaits_setup,
                 entry: entry.unwrap_or_else(|| ServerEntry::default_for(number)),
                 node,
                 session,
             });
         }
-        let connection = |server: &Server| match server.session.unreachable() {
-            None if server.is_listed && is_new => ConnectionState::Unencrypted,
-            None if server.is_listed => ConnectionState::Encrypted,
-            _ => ConnectionState::Failed,
-        };
-        let mut connections: Vec<_> = list
-            .iter()
-            .filter(|server| server.is_listed || is_new)
-            .map(|server| (&server.entry, connection(server)))
-            .collect();
-        // The configuration file may list more servers than the cluster has nodes. Report the extra
-        // ones as failed connections.
-        let beyond = entries.iter().skip(list.len());
-        connections.extend(beyond.map(|entry| (entry, ConnectionState::Failed)));
-        let up = connections.iter().filter(|(_, it)| *it != ConnectionState::Failed).count();
+
+        let connections = connections(&list, &entries, is_new);
+        let failures =
+            connections.iter().filter(|(_, state)| *state == ConnectionState::Failed).count();
         let is_connected = match wording {
-            Wording::Azure => up > 0,
-            Wording::FirstAws | Wording::Aws => up == connections.len(),
+            Wording::Azure => failures < connections.len(),
+            Wording::FirstAws | Wording::Aws => failures == 0,
         };
+
         let mut start = wording.start(&connections, missing_certificate.as_deref());
         if !is_connected {
             start += CONNECTION_FAILED;
@@ -166,7 +184,10 @@ impl Servers {
 
     /// The indexes of the servers that a command is sent to.
     pub fn numbers(&self) -> Vec<usize> {
-        self.selected.map_or_else(|| (0..self.list.len()).collect(), |selected| vec![selected])
+        match self.selected {
+            Some(selected) => vec![selected],
+            None => (0..self.list.len()).collect(),
+        }
     }
 
     /// Formats the message that `command` succeeded on server `number`.

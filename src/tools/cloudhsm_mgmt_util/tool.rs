@@ -96,6 +96,7 @@ impl CloudhsmMgmtUtil {
             }
             _ => {}
         }
+
         if let Some(file) = &self.servers.missing_certificate
             && !command.needs_no_certificate
         {
@@ -106,28 +107,83 @@ impl CloudhsmMgmtUtil {
                 file.display()
             ));
         }
+
         if command.accepts(words) { Ok(()) } else { Err(format!("Syntax: {}", command.usage())) }
     }
 
     /// Returns the syntax of the command `word`, or lists the command names if there is no `word`.
     fn help(&self, word: Option<&Word>) -> String {
-        let Some(word) = word.filter(|it| !matches!(commands::find(it), Lookup::Help)) else {
-            let names = commands::names(self.servers.wording, self.servers.selected.is_some());
-            return names.join("\n") + "\n";
-        };
+        let word = word.map_or("help", |word| word.as_str());
         match commands::find(word) {
+            Lookup::Help => {
+                let names = commands::names(self.servers.wording, self.servers.selected.is_some());
+                names.join("\n") + "\n"
+            }
             Lookup::Command(command) => format!("Syntax: {}\n", command.usage()),
-            found => explain(word, &found),
+            lookup => explain(word, &lookup),
         }
+    }
+
+    /// Checks and runs a command. If it fails, warns about the arguments that may be the cause.
+    fn run_command(
+        &mut self,
+        command: &'static Command,
+        words: &[Word],
+        console: &mut dyn Console,
+    ) -> Outcome {
+        let mut warnings = arguments::invalid_values(command, words, self.servers.count());
+        let outcome = match self.check(command, words) {
+            Ok(()) => self.call_handler(command, words, console),
+            Err(reason) => {
+                console.note_error(&reason);
+                console.print_failure(&(reason + "\n"));
+                Outcome::Refused
+            }
+        };
+        if outcome.is_success() {
+            return outcome;
+        }
+
+        if let Some(server) = self.servers.list.get_mut(self.servers.selected.unwrap_or(0)) {
+            warnings.extend(arguments::unknown(command, words, &mut server.session));
+        }
+        for warning in &warnings {
+            console.warn(warning);
+        }
+        outcome
+    }
+
+    fn call_handler(
+        &mut self,
+        command: &'static Command,
+        words: &[Word],
+        console: &mut dyn Console,
+    ) -> Outcome {
+        let values: Vec<_> = command.values(words).map(|(at, _)| words[at].clone()).collect();
+        let mut context = Context {
+            servers: &mut self.servers,
+            request: RequestInfo {
+                command: command.name,
+                operation: command.operation,
+                user: None,
+            },
+            usage: command.usage(),
+            questions: command.questions,
+            nearest_name: commands::nearest_name,
+            user: None,
+            stops_at_failure: self.stops_at_failure,
+            console,
+        };
+        (command.run)(&mut context, &values)
     }
 }
 
 /// The error for an unknown, unsupported or ambiguous command.
-fn explain(word: &Word, found: &Lookup) -> String {
-    match found {
+fn explain(word: &str, lookup: &Lookup) -> String {
+    match lookup {
         Lookup::Unsupported(name) => format!("kmu doesn't support {name}\n"),
         Lookup::Ambiguous(names) => {
-            format!("{:?} can mean {}\n", word.as_str(), names.join(", "))
+            format!("{word:?} can mean {}\n", names.join(", "))
         }
         _ => match commands::nearest_name(word) {
             Some(meant) => format!("Unknown command; did you mean {meant}?\n"),
@@ -142,10 +198,10 @@ impl Tool for CloudhsmMgmtUtil {
     }
 
     fn prompt(&self) -> String {
-        self.servers.selected.map_or_else(
-            || self.servers.wording.prompt().to_owned(),
-            |selected| format!("server{selected}>"),
-        )
+        match self.servers.selected {
+            Some(selected) => format!("server{selected}>"),
+            None => self.servers.wording.prompt().to_owned(),
+        }
     }
 
     fn after_prompt(&self) -> AfterPrompt {
@@ -164,14 +220,14 @@ impl Tool for CloudhsmMgmtUtil {
         if let Some(file) = &self.servers.missing_certificate {
             warn_of_replay(&format_args!("the certificate {} is missing", file.display()));
         }
-        let line = |ServerEntry { name, hostname, port }: &ServerEntry| {
-            format!(
-                "# server: {} {} {port}\n",
-                quoted(&escape_controls(name)),
-                quoted(&escape_controls(hostname))
-            )
-        };
-        self.servers.entries.iter().map(line).collect()
+
+        let mut lines = String::new();
+        for ServerEntry { name, hostname, port } in &self.servers.entries {
+            let name = quoted(&escape_controls(name));
+            let hostname = quoted(&escape_controls(hostname));
+            lines += &format!("# server: {name} {hostname} {port}\n");
+        }
+        lines
     }
 
     fn run(&mut self, line: &[Word], console: &mut dyn Console) -> Outcome {
@@ -185,7 +241,7 @@ impl Tool for CloudhsmMgmtUtil {
                 forgive_convenience(super::NAME, console.presentation(), Difference::Exit);
                 &commands::QUIT
             }
-            Lookup::Command(_) if words.first().is_some_and(|it| asks_for_help(it)) => {
+            Lookup::Command(_) if words.first().is_some_and(|word| asks_for_help(word)) => {
                 console.print(&self.help(Some(name)));
                 return Outcome::Helped;
             }
@@ -195,8 +251,8 @@ impl Tool for CloudhsmMgmtUtil {
                 self.suggest_command(words, console);
                 return Outcome::Helped;
             }
-            found => {
-                let error = explain(name, &found);
+            lookup => {
+                let error = explain(name, &lookup);
                 console.note_error(&error);
                 console.print_failure(&error);
                 if is_comment(name) {
@@ -206,40 +262,8 @@ impl Tool for CloudhsmMgmtUtil {
                 return Outcome::Refused;
             }
         };
-        let invalid_values = arguments::invalid_values(command, words, self.servers.count());
-        let outcome = match self.check(command, words) {
-            Ok(()) => {
-                let values: Vec<_> =
-                    command.values(words).map(|(at, _)| words[at].clone()).collect();
-                let (servers, stops_at_failure) = (&mut self.servers, self.stops_at_failure);
-                let mut context = Context {
-                    servers,
-                    request: RequestInfo {
-                        command: command.name,
-                        operation: command.operation,
-                        user: None,
-                    },
-                    usage: command.usage(),
-                    questions: command.questions,
-                    nearest_name: commands::nearest_name,
-                    user: None,
-                    stops_at_failure,
-                    console,
-                };
-                (command.run)(&mut context, &values)
-            }
-            Err(reason) => {
-                console.note_error(&reason);
-                console.print_failure(&(reason + "\n"));
-                Outcome::Refused
-            }
-        };
-        if !outcome.is_success() {
-            let server = self.servers.list.get_mut(self.servers.selected.unwrap_or(0));
-            let unknown = server.map(|it| arguments::unknown(command, words, &mut it.session));
-            invalid_values.iter().chain(unknown.iter().flatten()).for_each(|it| console.warn(it));
-        }
-        outcome
+
+        self.run_command(command, words, console)
     }
 
     fn refuse(&mut self, reason: &str, console: &mut dyn Console) {
@@ -267,9 +291,9 @@ impl Tool for CloudhsmMgmtUtil {
         };
         let files = command.values(&words[1..]).filter(|(_, parameter)| parameter.kind.is_file());
         files
-            .map(|(at, it)| FileArgument {
+            .map(|(at, parameter)| FileArgument {
                 at: at + 1,
-                is_output: it.kind == ValueKind::OutputFile,
+                is_output: parameter.kind == ValueKind::OutputFile,
             })
             .collect()
     }
@@ -279,10 +303,12 @@ impl Tool for CloudhsmMgmtUtil {
     }
 
     fn completer(&self) -> Completer {
-        let (wording, in_server_mode) = (self.servers.wording, self.servers.selected.is_some());
+        let wording = self.servers.wording;
+        let in_server_mode = self.servers.selected.is_some();
         let first = self.servers.list.first();
         let known = first.map(|server| CompletionSource::new(&server.session)).unwrap_or_default();
         let servers = self.servers.count();
+
         Box::new(move |words| {
             completion::next(
                 words,
@@ -304,7 +330,7 @@ impl Tool for CloudhsmMgmtUtil {
 
     fn sync(&mut self) -> io::Result<()> {
         // All sessions share one store, so syncing one is enough.
-        let first = self.servers.list.iter_mut().next();
-        first.map_or(Ok(()), |server| server.session.sync().map_err(io::Error::other))
+        let Some(server) = self.servers.list.first_mut() else { return Ok(()) };
+        server.session.sync().map_err(io::Error::other)
     }
 }

@@ -287,7 +287,9 @@ impl Reply {
 
     /// Whether the request failed only because no user is logged in.
     pub fn needs_login(&self) -> bool {
-        self.status().is_some_and(|it| it.code == ReturnCode::NOT_LOGGED_IN && it.detail.is_none())
+        self.status().is_some_and(|status| {
+            status.code == ReturnCode::NOT_LOGGED_IN && status.detail.is_none()
+        })
     }
 
     /// Diagnostics for standard error that the real client doesn't print, such as why the help was
@@ -295,9 +297,11 @@ impl Reply {
     pub fn details(&self) -> Vec<Hint> {
         match self {
             Self::Usage(_, usage) | Self::PartitionQueryFailed(usage, _) => {
-                let is_fips = usage.messages.iter().any(|it| matches!(it, Message::FipsRemark(_)));
-                let fips = is_fips.then(|| error_hints::fips_mode("FIPS mode forbids this size"));
-                usage.reasons.iter().map(Hint::from).chain(fips).collect()
+                let mut hints: Vec<_> = usage.reasons.iter().map(Hint::from).collect();
+                if usage.messages.iter().any(|message| matches!(message, Message::FipsRemark(_))) {
+                    hints.push(error_hints::fips_mode("FIPS mode forbids this size"));
+                }
+                hints
             }
             Self::Hints(hints) => hints.iter().map(Hint::from).collect(),
             Self::UnreadablePublicKey(key) | Self::UnreadablePrivateKey(key) => vec![key.hint()],
@@ -307,16 +311,18 @@ impl Reply {
             Self::LoginReturned(_, status) if status.code == ReturnCode::UNKNOWN_USER => {
                 advice(ReturnCode::UNKNOWN_USER_NAME).into_iter().collect()
             }
-            _ => {
-                let explained =
-                    |status| error_hints::explanation(status).or_else(|| advice(status.code));
-                self.detail()
-                    .map(Hint::from)
-                    .or_else(|| explained(self.status()?))
-                    .into_iter()
-                    .collect()
-            }
+            _ => Vec::from_iter(self.explanation()),
         }
+    }
+
+    /// This reply's own detail, or else the explanation of its status.
+    fn explanation(&self) -> Option<Hint> {
+        if let Some(detail) = self.detail() {
+            return Some(detail.into());
+        }
+
+        let status = self.status()?;
+        error_hints::explanation(status).or_else(|| advice(status.code))
     }
 
     fn detail(&self) -> Option<String> {
@@ -329,9 +335,9 @@ impl Reply {
                 Some("the wait was interrupted before enough servers had the key".into())
             }
             Self::ErrorText(code) => {
-                let is_invented =
-                    |row: &&(ReturnCode, &str, Origin)| row.0 == *code && row.2 == Origin::Kmu;
-                RETURN_CODES.iter().find(is_invented)?;
+                RETURN_CODES
+                    .iter()
+                    .find(|(known, _, origin)| known == code && *origin == Origin::Kmu)?;
                 Some("this code is specific to kmu, because the real one isn't published".into())
             }
             _ => None,

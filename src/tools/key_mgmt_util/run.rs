@@ -21,7 +21,7 @@ use crate::tools::greeting::{DocumentedPasswords, LoginSyntax};
 use crate::tools::start::{RawArguments, Start, configuration_directory, sdk3_session};
 use kmu_client::sdk_3_file::{self, DAEMON_FILE};
 use kmu_cluster_setup::run::journal::{Argument, Difference};
-use kmu_cluster_setup::{Error, read_settings};
+use kmu_cluster_setup::{Error, Opened, read_settings};
 use kmu_hsm::Session;
 use kmu_hsm::fault::Operation;
 use kmu_hsm::settings::Settings;
@@ -41,7 +41,8 @@ impl InputMode {
         let Self::Single(RawArguments(words)) = self else { return false };
         let words: Vec<_> = words.iter().map(|word| word.to_string_lossy()).collect();
         let command = words.first().and_then(|word| commands::find(word));
-        command.is_some_and(|it| it.needs_login) && !words.iter().any(|word| asks_for_help(word))
+        command.is_some_and(|command| command.needs_login)
+            && !words.iter().any(|word| asks_for_help(word))
     }
 
     /// Whether this is `singlecmd` without a leading `loginHSM`.
@@ -64,16 +65,11 @@ pub fn run(start: &Start, input: InputMode, indent: Option<Indent>) -> io::Resul
         report_error(&"record needs typed or piped input, not singlecmd or scriptfile");
         return Ok(Ended::NotStarted);
     }
-    let prompt = matches!(input, InputMode::Lines).then_some(&LOGIN);
-    let opened = start.open(prompt, |opened| {
-        let mut session = sdk3_session(&opened.cluster)?;
-        session.set_minimum_nodes(minimum_nodes(start).map_err(Error::Invalid)?);
-        let documented = DocumentedPasswords::new(&opened.settings);
-        let login = log_in(start, &input, &mut session, &documented).map_err(Error::Invalid)?;
-        Ok((session, Hints { documented, nodes: opened.cluster.nodes().len() }, login))
-    });
-    let ((session, hints, login), opened) = match opened {
-        Ok(opened) => opened,
+
+    let prompt = if input == InputMode::Lines { Some(&LOGIN) } else { None };
+    let connected = start.open(prompt, |opened| connect(start, &input, opened));
+    let (Connected { session, hints, login }, opened) = match connected {
+        Ok(connected) => connected,
         Err(Error::Unreachable { firmware, vendor }) => {
             let output = OutputFormat::new(firmware, vendor, indent);
             // Ignore write errors: startup has already failed.
@@ -85,42 +81,80 @@ pub fn run(start: &Start, input: InputMode, indent: Option<Indent>) -> io::Resul
             return Ok(Ended::NotStarted);
         }
     };
-    let Settings { firmware, vendor, .. } = opened.settings;
-    let is_at_prompt = matches!(input, InputMode::Lines) && presentation.is_interactive_kmu();
-    let output =
-        OutputFormat::new(firmware, vendor, indent).with_brief_help(is_at_prompt).with_program(
-            std::env::args_os()
-                .next()
-                .filter(|_| presentation.persona == Persona::RealTool)
-                .as_deref(),
-        );
+
+    let output = output_format(start, &input, &opened.settings, indent);
     let finder = CommandFinder::new(ToolKind::KeyMgmtUtil, &start.cluster, presentation);
     let tool = KeyMgmtUtil::new(session, output).with_hints(hints).with_finder(finder);
-    // Keep the login, which holds the password, only if the session is being recorded.
-    let login = login.filter(|_| start.recording.is_some()).map(|it| recorded_login(it, output));
+
     let ended = match input {
         InputMode::Lines => {
             let history = opened.history(HISTORY_NAME);
             let shell = Shell::for_user(tool, start.shell, history.as_deref())?;
+            let login = login.map(|login| recorded_login(login, output));
             start.run_lines(shell.with_silent_command(login))
         }
         InputMode::Script(file) => Shell::on_standard_streams(tool, start.shell)?.run_script(&file),
-        InputMode::Single(RawArguments(words)) => match shell::argument_words(words) {
-            Ok(words) => Shell::on_standard_streams(tool, start.shell)?.run_single(&words),
-            Err(argument) => {
-                journal::reject(
-                    super::NAME,
-                    vec![Argument::Text("singlecmd".into()), Argument::Secret],
-                );
-                fail(
-                    presentation.format,
-                    &format_args!("the argument {argument:?} is not valid UTF-8"),
-                );
-                Ok(Ended::NotStarted)
-            }
-        },
+        InputMode::Single(arguments) => run_single(start, tool, arguments),
     }?;
     Ok(start.end(ended, &opened.cluster))
+}
+
+struct Connected {
+    session: Session,
+    hints: Hints,
+    /// The result of `--login`. It holds the password, so it is kept only if the session is being
+    /// recorded.
+    login: Option<CompletedLogin>,
+}
+
+/// Opens a session, and logs in if the options or the environment say so.
+fn connect(start: &Start, input: &InputMode, opened: &Opened) -> Result<Connected, Error> {
+    let mut session = sdk3_session(&opened.cluster)?;
+    session.set_minimum_nodes(minimum_nodes(start).map_err(Error::Invalid)?);
+
+    let documented = DocumentedPasswords::new(&opened.settings);
+    let login = log_in(start, input, &mut session, &documented).map_err(Error::Invalid)?;
+    Ok(Connected {
+        session,
+        hints: Hints { documented, nodes: opened.cluster.nodes().len() },
+        login: if start.recording.is_some() { login } else { None },
+    })
+}
+
+fn output_format(
+    start: &Start,
+    input: &InputMode,
+    settings: &Settings,
+    indent: Option<Indent>,
+) -> OutputFormat {
+    let presentation = start.shell.presentation;
+    let is_at_prompt = *input == InputMode::Lines && presentation.is_interactive_kmu();
+    let real_name = match presentation.persona {
+        Persona::RealTool => std::env::args_os().next(),
+        Persona::Kmu => None,
+    };
+
+    OutputFormat::new(settings.firmware, settings.vendor, indent)
+        .with_brief_help(is_at_prompt)
+        .with_program(real_name.as_deref())
+}
+
+fn run_single(
+    start: &Start,
+    tool: KeyMgmtUtil,
+    RawArguments(arguments): RawArguments,
+) -> io::Result<Ended> {
+    match shell::argument_words(arguments) {
+        Ok(words) => Shell::on_standard_streams(tool, start.shell)?.run_single(&words),
+        Err(argument) => {
+            let masked = vec![Argument::Text("singlecmd".into()), Argument::Secret];
+            journal::reject(super::NAME, masked);
+
+            let reason = format!("the argument {argument:?} is not valid UTF-8");
+            fail(start.shell.presentation.format, &reason);
+            Ok(Ended::NotStarted)
+        }
+    }
 }
 
 /// Reads `create_object_minimum_nodes` from the installation, if kmu runs under the real tool's name.
@@ -143,17 +177,16 @@ fn log_in(
     documented: &DocumentedPasswords,
 ) -> Result<Option<CompletedLogin>, String> {
     let presentation = start.shell.presentation;
-    let forgive =
-        || journal::forgive_convenience(super::NAME, presentation, Difference::AutomaticLogin);
     if start.login {
-        forgive();
+        journal::forgive_convenience(super::NAME, presentation, Difference::AutomaticLogin);
         return environment_login::log_in_by_option(session, documented, presentation).map(Some);
     }
-    if input.runs_without_login()
-        && environment_login::log_in(session, presentation)?
-        && input.needs_login()
-    {
-        forgive();
+
+    if input.runs_without_login() {
+        let has_logged_in = environment_login::log_in(session, presentation)?;
+        if has_logged_in && input.needs_login() {
+            journal::forgive_convenience(super::NAME, presentation, Difference::AutomaticLogin);
+        }
     }
     Ok(None)
 }

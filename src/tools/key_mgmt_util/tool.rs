@@ -76,7 +76,7 @@ impl KeyMgmtUtil {
     }
 
     fn inspection<'w>(&self, words: &'w [Word]) -> Option<Inspection<'w>> {
-        Inspection::parse(words).filter(|_| self.output.is_extended())
+        if self.output.is_extended() { Inspection::parse(words) } else { None }
     }
 }
 
@@ -116,16 +116,21 @@ impl Tool for KeyMgmtUtil {
             self.session.wipe_traces();
             return outcome;
         }
-        self.hints.warnings(words).iter().for_each(|warning| console.warn(warning));
+
+        for warning in self.hints.warnings(words) {
+            console.warn(&warning);
+        }
         if let Some(recorder) = console.recorder() {
             recorder.note_approvals(approval_files(words));
         }
+
         let mut printer = Printer::new(self.output);
         let outcome = self.run_command(words, &mut printer, console);
         if printer.needs_login {
             console.advise(&self.hints.login(&mut self.session));
         }
         self.session.wipe_traces();
+
         if outcome == Outcome::Exit && words[0].as_str() == "quit" {
             journal::forgive(super::NAME, Difference::Quit);
         }
@@ -142,13 +147,19 @@ impl Tool for KeyMgmtUtil {
     /// Returns the number of words in a leading `loginHSM` that is followed by another command, or
     /// 0 if there is no such login.
     fn login_length(&self, words: &[Word]) -> usize {
-        let command = words.first().and_then(|name| commands::find(name));
-        let Some(login) = command.filter(|it| it.operation == Operation::Login) else { return 0 };
-        // A login is 7 words (`loginHSM -u TYPE -s NAME -p PASSWORD`), or 6 if the `-hpswd` switch
-        // replaces `-p PASSWORD`.
-        let is_switch =
-            |word: &Word| login.flag(word).is_some_and(|it| it.declaration().is_switch());
-        let length = if words.iter().take(6).any(is_switch) { 6 } else { 7 };
+        /// The number of words in `loginHSM -u TYPE -s NAME -p PASSWORD`.
+        const WITH_PASSWORD: usize = 7;
+        /// The number of words if the `-hpswd` switch replaces `-p PASSWORD`.
+        const WITH_SWITCH: usize = 6;
+
+        let Some(command) = words.first().and_then(|name| commands::find(name)) else { return 0 };
+        if command.operation != Operation::Login {
+            return 0;
+        }
+
+        let mut flags = words.iter().take(WITH_SWITCH).filter_map(|word| command.flag(word));
+        let has_switch = flags.any(|flag| flag.declaration().is_switch());
+        let length = if has_switch { WITH_SWITCH } else { WITH_PASSWORD };
         if words.len() > length { length } else { 0 }
     }
 
@@ -169,8 +180,10 @@ impl Tool for KeyMgmtUtil {
     }
 
     fn secrecy(&self, words: &[Word]) -> Option<Vec<Secrecy>> {
-        let plain = self.inspection(words).map(|_| vec![Secrecy::Plain; words.len()]);
-        plain.or_else(|| secrets::secrecy(words))
+        if self.inspection(words).is_some() {
+            return Some(vec![Secrecy::Plain; words.len()]);
+        }
+        secrets::secrecy(words)
     }
 
     fn masked_comment(&self, text: &str) -> String {
@@ -191,7 +204,8 @@ impl Tool for KeyMgmtUtil {
     }
 
     fn completer(&self) -> Completer {
-        let (mut known, vendor) = (CompletionSource::new(&self.session), self.session.vendor());
+        let vendor = self.session.vendor();
+        let mut known = CompletionSource::new(&self.session);
         if self.output.is_extended() {
             known.own_keys = self.session.newest_own_keys();
         }
@@ -207,7 +221,8 @@ impl Tool for KeyMgmtUtil {
     }
 
     fn own_keys(&self) -> Vec<Key> {
-        self.session.own_keys(None).value.into_iter().flatten().filter_map(|it| it.key).collect()
+        let keys = self.session.own_keys(None).value.unwrap_or_default();
+        keys.into_iter().filter_map(|stored| stored.key).collect()
     }
 
     fn report_progress(&mut self, hook: ProgressHook) {
@@ -221,12 +236,14 @@ impl Tool for KeyMgmtUtil {
 
 /// Masks a command for the report of `kmu run`.
 pub fn journal_arguments(words: &[Word], secrecy: Option<Vec<Secrecy>>) -> Vec<Argument> {
-    let replaced = |(at, flag): (usize, &Declaration)| match flag.hint {
-        ValueHint::File => Some(Replaced::word(at, ValueKind::File)),
-        ValueHint::Data => Some(Replaced::word(at, ValueKind::Data)),
-        _ => None,
-    };
-    let replaced: Vec<_> = flag_values(words).filter_map(replaced).collect();
+    let mut replaced = Vec::new();
+    for (at, flag) in flag_values(words) {
+        match flag.hint {
+            ValueHint::File => replaced.push(Replaced::word(at, ValueKind::File)),
+            ValueHint::Data => replaced.push(Replaced::word(at, ValueKind::Data)),
+            _ => {}
+        }
+    }
     journal::arguments(words, secrecy, &replaced)
 }
 
@@ -239,7 +256,7 @@ pub fn file_flags(words: &[Word]) -> impl Iterator<Item = (usize, &'static Decla
 fn flag_values(words: &[Word]) -> impl Iterator<Item = (usize, &'static Declaration)> {
     let command = words.first().and_then(|name| commands::find(name));
     let values = command.into_iter().flat_map(|command| command.values(&words[1..]));
-    values.map(|(at, it)| (at + 1, it.declaration()))
+    values.map(|(at, flag)| (at + 1, flag.declaration()))
 }
 
 /// Lists the files referenced by the command's approval template.

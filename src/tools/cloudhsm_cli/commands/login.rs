@@ -44,6 +44,7 @@ impl LoginArgs {
         };
         let factors: Vec<_> =
             signed.iter().map(|(message, signed)| (&message[..], &signed[..])).collect();
+
         let role = self.role.login_type();
         context.connection.log_in_with(role, &self.username, &password, &factors)?;
         success(NamedUser::new(&self.username, self.role))
@@ -65,7 +66,8 @@ pub fn log_in_from_environment(context: &mut Context<'_>) -> Result<(), Failure>
     }
 
     let Some(destination) = &mut context.destination else { return Ok(()) };
-    let [role, pin] = ["DESTINATION_CLOUDHSM_ROLE", "DESTINATION_CLOUDHSM_PIN"];
+    let role = "DESTINATION_CLOUDHSM_ROLE";
+    let pin = "DESTINATION_CLOUDHSM_PIN";
     if env::var_os(role).is_none() || env::var_os(pin).is_none() {
         let reason = format!("The destination needs a login, too: set {role} and {pin}.");
         return Err(Failure::new(reason));
@@ -79,13 +81,16 @@ fn log_in_with_variables(
     pin_name: &str,
     presentation: Presentation,
 ) -> Result<(), Failure> {
-    let (Ok(role), Ok(pin)) = (env::var(role_name), env::var(pin_name)) else { return Ok(()) };
+    let Ok(role) = env::var(role_name) else { return Ok(()) };
+    let Ok(pin) = env::var(pin_name) else { return Ok(()) };
+
     let role = Role::from_str(&role, false).map_err(|_| {
         Failure::new(format!("{role_name} is crypto-user or admin, but not {role:?}."))
     })?;
     let (name, password) = kmu_client::name_and_password(&pin).ok_or_else(|| {
         Failure::new(format!("{pin_name} is USERNAME:PASSWORD, but it has no colon."))
     })?;
+
     check_password(pin_name, password, presentation);
     connection.log_in(role.login_type(), name, password)
 }

@@ -55,13 +55,13 @@ use crate::tools::key_mgmt_util::language::{
     Arguments, Command, KeyLookup, PartitionQuery, Usage, parse,
 };
 use crate::tools::key_mgmt_util::reply::Reply;
-use kmu_hsm::Session;
 use kmu_hsm::fault::{Operation, RequestInfo};
 use kmu_hsm::key::Class;
 use kmu_hsm::names::{Handle, UserId};
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::settings::Vendor;
 use kmu_hsm::user::UserType;
+use kmu_hsm::{Session, Status};
 pub use unsupported::unsupported;
 
 /// Every command, in the order that the help table lists them.
@@ -176,19 +176,18 @@ fn parse_and_run(
     is_extended: bool,
 ) -> Result<ReturnCode, Usage> {
     let session = &*context.session;
-    let labeled = |label: &str| {
-        let keys = session.own_keys(Some(label)).into_result()?.into_iter().map(|key| key.index);
-        Ok(keys.filter_map(|it| Some((Handle(it.handle), Class::from_number(it.class)?))).collect())
-    };
-    let keys = is_extended.then_some::<KeyLookup<'_>>(&labeled);
+    let lookup = |label: &str| keys_labeled(session, label);
+    let keys: Option<KeyLookup<'_>> = if is_extended { Some(&lookup) } else { None };
     let arguments = parse(command, words, session.fips_mode(), session.vendor(), keys)?;
     for file in arguments.unreadable_files() {
         context.show(&Reply::UnreadableFile(file.clone()));
     }
+
     let code = (command.run)(context, &arguments).map_err(|mut usage| {
         usage.reasons.extend_from_slice(arguments.hints());
         usage
     })?;
+
     // Show hints about bad flag values after a failure. Show them after a search too, because a
     // search with an invalid filter succeeds and just finds nothing.
     if !code.is_success() || command.operation == Operation::Find {
@@ -198,6 +197,17 @@ fn parse_and_run(
         }
     }
     Ok(code)
+}
+
+/// The handle and class of each of the user's keys that has this label.
+fn keys_labeled(session: &Session, label: &str) -> Result<Vec<(Handle, Class)>, Status> {
+    let mut keys = Vec::new();
+    for key in session.own_keys(Some(label)).into_result()? {
+        if let Some(class) = Class::from_number(key.index.class) {
+            keys.push((Handle(key.index.handle), class));
+        }
+    }
+    Ok(keys)
 }
 
 /// Prints a command's usage errors or help instead of running it.
@@ -215,6 +225,7 @@ fn reject(command: &Command, mut usage: Usage, context: &mut Context<'_>) -> Out
         context.show(&Reply::PartitionQueryFailed(usage, status));
         return Outcome::Ran(code);
     }
+
     let outcome = if usage.help_requested { Outcome::Helped } else { Outcome::Refused };
     context.show(&Reply::Usage(command.name(), usage));
     outcome
@@ -223,33 +234,36 @@ fn reject(command: &Command, mut usage: Usage, context: &mut Context<'_>) -> Out
 /// Returns hints about the arguments that may have made a command fail: key handles or user IDs
 /// that don't exist, and an `-m_value` that is too large. Omits what `code` already makes clear.
 fn failure_hints(session: &mut Session, arguments: &Arguments, code: ReturnCode) -> Vec<String> {
-    let mut unknown = Vec::new();
+    let mut hints = Vec::new();
     let is_clear = code == ReturnCode::INVALID_HANDLE && arguments.all::<Handle>().count() == 1;
     if is_clear || code.is_success() {
-        return unknown;
+        return hints;
     }
+
     // Check the key handles only if a crypto user is logged in, since other users can't use keys.
     let is_crypto_user = session.user().is_some_and(|(kind, _)| kind == UserType::CryptoUser);
-    for (flag, key) in arguments.all::<Handle>().filter(|_| is_crypto_user) {
-        if is_unknown_key(session, *key) {
-            unknown.push(format!("{flag} {key}: there is no such key"));
+    for (flag, key) in arguments.all::<Handle>() {
+        if is_crypto_user && is_unknown_key(session, *key) {
+            hints.push(format!("{flag} {key}: there is no such key"));
         }
     }
+
     for (flag, users) in arguments.all::<Vec<UserId>>() {
         for user in users.iter().filter(|user| is_unknown_user(session, **user)) {
-            unknown.push(format!(
+            hints.push(format!(
                 "{flag} {user}: there is no such user; listUsers shows the user IDs"
             ));
         }
     }
-    let Some(m_value) = arguments.get(&new_key_flags::M_VALUE) else { return unknown };
+
+    let Some(m_value) = arguments.get(&new_key_flags::M_VALUE) else { return hints };
     let users = arguments.get(&new_key_flags::USERS).map_or(0, |users| users.len()) + 1;
     if usize::from(m_value) > users && code != ReturnCode::M_VALUE_TOO_LARGE {
-        unknown.push(format!(
+        hints.push(format!(
             "-m_value {m_value}: must be at most {users} (the owner plus the users in -u)"
         ));
     }
-    unknown
+    hints
 }
 
 /// Builds the reply to `help TOPIC`, or returns `None` if `topic` isn't a command. The real tool
@@ -294,10 +308,10 @@ fn unknown_command(name: &str) -> String {
     if let Some(advice) = advice_for(name) {
         return format!("unknown command {name:?}; {advice}");
     }
-    nearest_name(name).map_or_else(
-        || String::from("unknown command; type help to list the commands"),
-        |nearest| format!("unknown command {name:?}; did you mean {nearest}?"),
-    )
+    match nearest_name(name) {
+        Some(nearest) => format!("unknown command {name:?}; did you mean {nearest}?"),
+        None => String::from("unknown command; type help to list the commands"),
+    }
 }
 
 /// Suggests an inspection command, such as `$ ls`, for an unknown command such as `ls` or `cat`.
@@ -321,7 +335,7 @@ fn inspection_hint(name: &str, presentation: Presentation) -> Option<String> {
 /// Advice for a commonly guessed command name that this tool doesn't have.
 pub fn advice_for(name: &str) -> Option<&'static str> {
     let is_name = |word: &&str| word.eq_ignore_ascii_case(name);
-    COMMON_GUESSES.iter().find(|(words, _)| words.iter().any(is_name)).map(|guess| guess.1)
+    COMMON_GUESSES.iter().find(|(words, _)| words.iter().any(is_name)).map(|(_, advice)| *advice)
 }
 
 /// Command names that users commonly guess, and what to use instead.
