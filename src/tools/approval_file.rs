@@ -26,10 +26,12 @@ const fn number(name: &'static str) -> TemplateField {
     TemplateField { name, max_length: None }
 }
 
+const APPROVAL_COUNT: &str = "Number of Approvals";
+
 static HEADER: [TemplateField; 3] = [
     text("Token File Path", MAX_PATH),
     text("Multi Token File Path", MAX_PATH),
-    number("Number of Approvals"),
+    number(APPROVAL_COUNT),
 ];
 
 static APPROVAL: [TemplateField; 3] = [
@@ -85,22 +87,26 @@ impl ApprovalTemplate {
     pub fn parse(content: &str) -> Self {
         let mut template = Self::default();
         let mut lines = content.lines().map(str::trim_start);
+
         let header = read_fields(&HEADER, &mut lines, &mut template.incompatible);
-        let [token_file, multi_token_file, declared_approval_count] = header.0;
+        let [token_file, multi_token_file, count] = header.values;
         template.token_file = token_file.into();
         template.multi_token_file = multi_token_file.into();
-        template.declared_approval_count =
-            to_number(&declared_approval_count).and_then(|n| n.try_into().ok()).unwrap_or(0);
+        template.declared_approval_count = to_number(&count).unwrap_or(0) as usize;
+
         while template.approvals.len() < template.declared_approval_count.min(MAX_APPROVALS) {
-            let (values, complete) = read_fields(&APPROVAL, &mut lines, &mut template.incompatible);
-            if !complete {
+            let approval = read_fields(&APPROVAL, &mut lines, &mut template.incompatible);
+            if !approval.is_complete {
                 break;
             }
-            let [user_type, name, file] = values;
+            let [user_type, name, file] = approval.values;
             let user_type = to_number(&user_type).unwrap_or(0);
             template.approvals.push(ApproverEntry { user_type, name, file: file.into() });
         }
-        template.hints.extend(typography::in_text(content));
+
+        if let Some(hint) = typography::in_text(content) {
+            template.hints.push(hint);
+        }
         template.hints.extend(missing_lines(content));
         template
     }
@@ -110,27 +116,33 @@ impl ApprovalTemplate {
 /// and then blames whatever follows.
 fn missing_lines(content: &str) -> Vec<String> {
     let lines: Vec<_> = content.lines().map(str::trim_start).collect();
-    let count = |lines: &[&str], field: &TemplateField| {
-        lines.iter().filter(|line| line.starts_with(field.name)).count()
-    };
     let is_approval = |line: &&str| APPROVAL.iter().any(|field| line.starts_with(field.name));
-    let (header, approvals) =
-        lines.split_at(lines.iter().position(is_approval).unwrap_or(lines.len()));
-    let absent = HEADER.iter().filter(|field| count(header, field) == 0);
-    let in_header = absent
-        .map(|field| format!("the template needs a {:?} line before the approvers", field.name));
-    let declared =
-        header.iter().find_map(|line| to_number(value(line.strip_prefix(HEADER[2].name)?)));
-    let declared = declared.map_or(0, |number| number as usize);
-    let in_approvals = APPROVAL.iter().filter_map(|field| {
-        let (name, found) = (field.name, count(approvals, field));
-        (found < declared).then(|| {
-            format!(
-                "the template declares {declared} approval(s), but has {found} {name:?} line(s)"
-            )
-        })
-    });
-    in_header.chain(in_approvals).collect()
+    let header_length = lines.iter().position(is_approval).unwrap_or(lines.len());
+    let (header, approvals) = lines.split_at(header_length);
+
+    let mut hints = Vec::new();
+    for TemplateField { name, .. } in &HEADER {
+        if !header.iter().any(|line| line.starts_with(name)) {
+            hints.push(format!("the template needs a {name:?} line before the approvers"));
+        }
+    }
+
+    let declared = declared_count(header);
+    for TemplateField { name, .. } in &APPROVAL {
+        let count = approvals.iter().filter(|line| line.starts_with(name)).count();
+        if count < declared {
+            hints.push(format!(
+                "the template declares {declared} approval(s), but has {count} {name:?} line(s)"
+            ));
+        }
+    }
+    hints
+}
+
+/// The first valid `Number of Approvals` in the lines of a header, or 0.
+fn declared_count(header: &[&str]) -> usize {
+    let mut values = header.iter().filter_map(|line| line.strip_prefix(APPROVAL_COUNT)).map(value);
+    values.find_map(to_number).unwrap_or(0) as usize
 }
 
 /// Extracts a field's value from the text after its name.
@@ -139,21 +151,28 @@ fn value(rest: &str) -> &str {
     rest.split(';').next().unwrap_or_default().trim_end()
 }
 
-/// Reads `lines` until it has found as many valid values as there are `fields`. Returns the values,
-/// and false if the lines ran out first. Invalid values are skipped and added to `incompatible`.
+/// The values of a header or of one approval.
+struct FieldValues {
+    /// One value per field, in the order of the fields. Empty if it wasn't found.
+    values: [String; 3],
+    /// False if the template ended too soon.
+    is_complete: bool,
+}
+
+/// Reads `lines` until it has found as many valid values as there are `fields`. Invalid values are
+/// skipped and added to `incompatible`.
 fn read_fields<'a>(
     fields: &'static [TemplateField; 3],
     lines: &mut impl Iterator<Item = &'a str>,
     incompatible: &mut Vec<(&'static str, usize)>,
-) -> ([String; 3], bool) {
+) -> FieldValues {
     let mut values = <[String; 3]>::default();
-    let mut counted = 0;
-    while counted < fields.len() {
-        let Some(line) = lines.next() else { return (values, false) };
-        let pairs = fields.iter().zip(&mut values);
-        let found =
-            pairs.filter_map(|(field, value)| Some((field, value, line.strip_prefix(field.name)?)));
-        for (field, slot, rest) in found {
+    let mut valid_count = 0;
+    while valid_count < fields.len() {
+        let Some(line) = lines.next() else { return FieldValues { values, is_complete: false } };
+
+        for (field, slot) in fields.iter().zip(&mut values) {
+            let Some(rest) = line.strip_prefix(field.name) else { continue };
             let value = value(rest);
             let is_valid = match field.max_length {
                 Some(max_length) => value.len() <= max_length,
@@ -161,13 +180,13 @@ fn read_fields<'a>(
             };
             if is_valid {
                 value.clone_into(slot);
-                counted += 1;
+                valid_count += 1;
             } else {
                 incompatible.push((field.name, value.len()));
             }
         }
     }
-    (values, true)
+    FieldValues { values, is_complete: true }
 }
 
 /// Parses a decimal number, or a hexadecimal one after `0x`. Any text before the `0x` is ignored.

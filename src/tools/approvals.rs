@@ -111,47 +111,58 @@ pub fn read_template(file: &Path) -> Result<ApprovalTemplate, ApprovalError> {
 /// Reads the signed tokens from the token file or the multi-token file. If both are set, the token
 /// file is used unless the multi-token file holds several tokens.
 fn load_tokens(template: &ApprovalTemplate) -> Result<Vec<u8>, ApprovalError> {
-    let (token_file, multi_file) = (&template.token_file, &template.multi_token_file);
-    let is_set = |file: &Path| !file.as_os_str().is_empty();
-    let token = if is_set(token_file) {
-        let token = read_file(token_file)?;
-        if token.len() != TOKEN_LENGTH {
-            return Err(ApprovalError::TokenNotRead(token_file.clone()));
-        }
-        Some(token)
-    } else {
-        None
+    let single = load_single_token(&template.token_file)?;
+    let has_multi_file = !template.multi_token_file.as_os_str().is_empty();
+    let multi = match &single {
+        Some(token) if !has_multi_file => token.clone(),
+        _ => read_file(&template.multi_token_file)?,
     };
-    let multi = match &token {
-        Some(token) if !is_set(multi_file) => token.clone(),
-        _ => read_file(multi_file)?,
-    };
+
     if multi.is_empty() || !multi.len().is_multiple_of(TOKEN_LENGTH) {
         return Err(ApprovalError::TokenSize(multi.len()));
     }
     if template.declared_approval_count > MAX_APPROVALS {
         return Err(ApprovalError::TooManyApprovals);
     }
+
     match multi.len() / TOKEN_LENGTH {
-        1 => Ok(token.unwrap_or(multi)),
+        1 => Ok(single.unwrap_or(multi)),
         2..=MAX_TOKENS => Ok(multi),
         _ => Err(ApprovalError::TooManyTokens),
     }
 }
 
+/// Reads the token in `file`. Returns `None` if the template leaves that path empty.
+fn load_single_token(file: &Path) -> Result<Option<Vec<u8>>, ApprovalError> {
+    if file.as_os_str().is_empty() {
+        return Ok(None);
+    }
+
+    let token = read_file(file)?;
+    if token.len() != TOKEN_LENGTH {
+        return Err(ApprovalError::TokenNotRead(file.to_owned()));
+    }
+    Ok(Some(token))
+}
+
 fn load_approvals(template: &ApprovalTemplate) -> Result<Vec<Approval>, ApprovalError> {
     let approvals = template.approvals.iter().map(load_approval).collect::<Result<Vec<_>, _>>()?;
     if approvals.len() < template.declared_approval_count {
-        let (found, expected) = (approvals.len(), template.declared_approval_count);
-        return Err(ApprovalError::TooFewApprovers { found, expected });
+        return Err(ApprovalError::TooFewApprovers {
+            found: approvals.len(),
+            expected: template.declared_approval_count,
+        });
     }
     Ok(approvals)
 }
 
 fn load_approval(approval: &ApproverEntry) -> Result<Approval, ApprovalError> {
-    let ApproverEntry { user_type, name, file } = approval;
-    let known = APPROVER_TYPES.iter().find(|row| row.0 == *user_type);
-    let user_type = known.ok_or_else(|| ApprovalError::UserType(*user_type, name.clone()))?.1;
+    let ApproverEntry { user_type: type_number, name, file } = approval;
+    let Some(&(_, user_type)) = APPROVER_TYPES.iter().find(|(number, _)| number == type_number)
+    else {
+        return Err(ApprovalError::UserType(*type_number, name.clone()));
+    };
+
     let signature = read_file(file)?;
     if signature.len() != APPROVAL_LENGTH {
         return Err(ApprovalError::ApprovalNotRead(file.clone()));

@@ -26,7 +26,10 @@ impl CompletionSource {
 
     /// Completions for the handles of keys in the `wanted` classes, or of all keys if `None`.
     pub fn handles(&self, wanted: Option<&[Class]>) -> Vec<Choice> {
-        let keys = self.keys.iter().filter(|key| wanted.is_none_or(|it| it.contains(&key.1)));
+        let keys = self
+            .keys
+            .iter()
+            .filter(|(_, class, _)| wanted.is_none_or(|classes| classes.contains(class)));
         keys.map(|(handle, class, label)| Choice::new(handle, &format!("{class} {label}")))
             .collect()
     }

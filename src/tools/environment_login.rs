@@ -3,7 +3,6 @@
 //! The password can come from `KMU_PASSWORD` or `KMU_PASSWORD_FILE`. That keeps it off the command
 //! line, where other users could see it.
 
-use std::ffi::OsString;
 use std::io::{self, IsTerminal};
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
@@ -145,6 +144,7 @@ fn password(presentation: Presentation) -> Result<Option<Word>, String> {
         check_password(environment::PASSWORD, &password, presentation);
         return Ok(Some(password));
     }
+
     let Some(file) = variable(environment::PASSWORD_FILE)? else { return Ok(None) };
     let text = read_private(Path::new(&*file))
         .map_err(|reason| format!("KMU_PASSWORD_FILE {}: {reason}", *file))?;
@@ -153,13 +153,15 @@ fn password(presentation: Presentation) -> Result<Option<Word>, String> {
     if password.is_empty() {
         return Err(format!("KMU_PASSWORD_FILE {}: its first line is empty", *file));
     }
+
     check_password("the password in KMU_PASSWORD_FILE", &password, presentation);
     Ok(Some(password))
 }
 
 fn variable(name: &str) -> Result<Option<Zeroizing<String>>, String> {
-    let text = environment::variable(name).map(OsString::into_string).transpose();
-    text.map(|text| text.map(Zeroizing::new)).map_err(|_| format!("{name} is not valid UTF-8"))
+    let Some(value) = environment::variable(name) else { return Ok(None) };
+    let text = value.into_string().map_err(|_| format!("{name} is not valid UTF-8"))?;
+    Ok(Some(Zeroizing::new(text)))
 }
 
 /// Reads a file, failing if its group or others have any permissions on it.

@@ -34,7 +34,10 @@ pub fn explanation(status: &Status) -> Option<Hint> {
                 .into()
         }
         Some(reason @ Reason::FipsMode(_)) => fips_mode(&reason.to_string()),
-        _ => return status.detail.clone().map(Hint::from).or_else(|| advice(status.code)),
+        _ => match &status.detail {
+            Some(detail) => detail.into(),
+            None => advice(status.code)?,
+        },
     })
 }
 

@@ -27,12 +27,13 @@ pub struct DocumentedPasswords(Vec<(String, String)>);
 
 impl DocumentedPasswords {
     pub fn new(settings: &Settings) -> Self {
-        let users = settings.users.iter();
-        Self(
-            users
-                .filter_map(|it| Some((it.name.clone(), it.published_password()?.to_owned())))
-                .collect(),
-        )
+        let mut passwords = Vec::new();
+        for user in &settings.users {
+            if let Some(password) = user.published_password() {
+                passwords.push((user.name.clone(), password.to_owned()));
+            }
+        }
+        Self(passwords)
     }
 
     /// Returns the initial password of the user `name`, if it's one of the defaults in kmu's
@@ -49,14 +50,15 @@ impl LoginSyntax {
     /// can log in to this tool.
     pub fn example(&self, users: &[User], documented: &DocumentedPasswords) -> Option<String> {
         let Self { login_type, command, before_password, without_password, .. } = self;
-        let mut eligible = users.iter().filter(|user| login_type.admits(user.user_type));
-        let known = eligible
-            .clone()
-            .find_map(|user| Some((&user.name, documented.password_for(&user.name)?)));
-        Some(match known {
-            Some((name, password)) => format!("{command} {name} {before_password}{password}"),
-            None => format!("{command} {}{without_password}", eligible.next()?.name),
-        })
+        let eligible: Vec<_> =
+            users.iter().filter(|user| login_type.admits(user.user_type)).collect();
+
+        for user in &eligible {
+            if let Some(password) = documented.password_for(&user.name) {
+                return Some(format!("{command} {} {before_password}{password}", user.name));
+            }
+        }
+        Some(format!("{command} {}{without_password}", eligible.first()?.name))
     }
 
     /// Returns the hint for a user who isn't logged in: how to log in, or how to activate a new
@@ -72,12 +74,14 @@ impl LoginSyntax {
                 format!("{command} NAME{without_password}"),
             ));
         };
+
         if users.iter().any(|user| user.user_type == UserType::PrecryptoOfficer) {
             return Ok(Hint::with_command(
                 "this cluster is new; activate it first",
                 self.activation,
             ));
         }
+
         Ok(match self.example(&users, &DocumentedPasswords::new(&opened.settings)) {
             Some(command) => Hint::with_command("log in with", command),
             None => Hint::from("the cluster has no user who can log in to this tool"),

@@ -13,9 +13,18 @@ use kmu_cluster_setup::typography::is_invisible;
 
 /// The names of the SDK 3 commands that take a password.
 static NAMES: LazyLock<Vec<&str>> = LazyLock::new(|| {
-    let keys = key_mgmt_util::commands::COMMANDS.iter().filter(|it| it.takes_secret());
-    let users = mgmt_util::commands::COMMANDS.iter().filter(|it| it.takes_password());
-    let mut names: Vec<_> = keys.map(|it| it.name()).chain(users.map(|it| it.name)).collect();
+    let mut names = Vec::new();
+    for command in key_mgmt_util::commands::COMMANDS {
+        if command.takes_secret() {
+            names.push(command.name());
+        }
+    }
+    for command in mgmt_util::commands::COMMANDS {
+        if command.takes_password() {
+            names.push(command.name);
+        }
+    }
+
     names.sort_unstable();
     names.dedup();
     names
@@ -38,20 +47,36 @@ pub struct TranscriptMask {
 
 impl TranscriptMask {
     pub fn apply(&mut self, line: &str) -> String {
-        let (typed, shown) = if let Some(typed) = prompt::after_key_mgmt_util(line) {
-            let nearest = key_mgmt_util::commands::nearest_name;
-            (typed, echoed(typed, nearest, key_mgmt_util::secrets::secrecy))
-        } else if let Some(typed) = prompt::after_mgmt_util(line) {
-            (typed, echoed(typed, mgmt_util::commands::nearest_name, mgmt_util::secrets::secrecy))
-        } else {
-            let source = if line.starts_with(['#', '$']) { Source::Typed } else { Source::Printed };
-            let line = masked(line, source);
-            return self.hidden.iter().fold(line, |line, word| line.replace(&**word, MASK));
-        };
+        if let Some(typed) = prompt::after_key_mgmt_util(line) {
+            let shown = echoed(
+                typed,
+                key_mgmt_util::commands::nearest_name,
+                key_mgmt_util::secrets::secrecy,
+            );
+            return self.replace_command(line, typed, &shown);
+        }
+        if let Some(typed) = prompt::after_mgmt_util(line) {
+            let shown =
+                echoed(typed, mgmt_util::commands::nearest_name, mgmt_util::secrets::secrecy);
+            return self.replace_command(line, typed, &shown);
+        }
+
+        let source = if line.starts_with(['#', '$']) { Source::Typed } else { Source::Printed };
+        let mut shown = masked(line, source);
+        for word in &self.hidden {
+            shown = shown.replace(word.as_str(), MASK);
+        }
+        shown
+    }
+
+    /// Replaces the command `typed` in `line` with its masked form, `shown`, and remembers the words to
+    /// hide in its output.
+    fn replace_command(&mut self, line: &str, typed: &str, shown: &str) -> String {
         let hidden = typed.split(' ').filter(|word| is_joined(word) && !shown.contains(word));
         self.hidden = hidden.map(|word| Word::new(word.to_owned())).collect();
+
         let start = line.rfind(typed).unwrap_or_default();
-        [&line[..start], &shown, &line[start + typed.len()..]].concat()
+        [&line[..start], shown, &line[start + typed.len()..]].concat()
     }
 }
 
@@ -68,20 +93,24 @@ pub fn with_malformed_words(
     takes_password: bool,
     is_rejected: bool,
 ) -> Vec<Secrecy> {
-    let joined =
+    let first_joined =
         (0..words.len()).find(|at| secrecy[*at] == Secrecy::Plain && is_joined(&words[*at]));
-    if !is_rejected && joined.is_none() {
+    if !is_rejected && first_joined.is_none() {
         return secrecy;
     }
+
+    // Suspect the arguments from a joined word on, and those after a name such as `loginHSM`.
     let arguments = Word::new(words[1..].iter().flat_map(|word| [word, " "]).collect());
-    let start = secret_start(&arguments, Source::Typed).unwrap_or(usize::MAX);
-    let mut offset = 0;
-    for (at, (word, secrecy)) in words.iter().zip(&mut secrecy).enumerate().skip(1) {
-        let follows_joined = takes_password && joined.is_some_and(|joined| at >= joined);
-        if *secrecy == Secrecy::Plain {
-            *secrecy = Secrecy::suspect_if(follows_joined || offset + word.len() > start);
+    let secret_offset = secret_start(&arguments, Source::Typed);
+    let mut word_start = 0;
+    for (index, word) in words.iter().enumerate().skip(1) {
+        let word_end = word_start + word.len();
+        let follows_joined = takes_password && first_joined.is_some_and(|first| index >= first);
+        let follows_name = secret_offset.is_some_and(|offset| word_end > offset);
+        if secrecy[index] == Secrecy::Plain {
+            secrecy[index] = Secrecy::suspect_if(follows_joined || follows_name);
         }
-        offset += word.len() + 1;
+        word_start = word_end + " ".len();
     }
     secrecy
 }
@@ -89,11 +118,11 @@ pub fn with_malformed_words(
 /// Whether `word` may be several words that are separated by something other than spaces, such as
 /// tabs or no-break spaces.
 pub fn is_joined(word: &str) -> bool {
-    word.contains(|it: char| it != ' ' && it.is_whitespace() || is_invisible(it))
+    word.contains(|c: char| (c != ' ' && c.is_whitespace()) || is_invisible(c))
 }
 
 fn masked(text: &str, source: Source) -> String {
-    let is_padding = |it: char| it.is_whitespace() || ".,:;)`'\"".contains(it);
+    let is_padding = |c: char| c.is_whitespace() || ".,:;)`'\"".contains(c);
     match secret_start(text, source) {
         Some(start) if !text[start..].chars().all(is_padding) => {
             format!("{} {MASK}", &text[..start])
@@ -105,27 +134,39 @@ fn masked(text: &str, source: Source) -> String {
 /// Returns the offset after the first name in `text` that a password may follow: that of a command,
 /// of an option such as `--password`, or of a variable such as `KMU_PASSWORD` or `HSM_PIN`.
 fn secret_start(text: &str, source: Source) -> Option<usize> {
-    let words = text.split(|it: char| !it.is_ascii_alphanumeric() && !"_-".contains(it));
+    let words = text.split(|c: char| !c.is_ascii_alphanumeric() && !"_-".contains(c));
     let mut words = words.filter(|word| !word.is_empty()).peekable();
     let mut end = 0;
     while let Some(word) = words.next() {
         let start = end + text[end..].find(word)?;
         end = start + word.len();
         let has_arguments = words.peek().is_some_and(|next| is_first_argument(next));
-        let is_command = |name: &&str| word.contains(name) || word.eq_ignore_ascii_case(name);
-        if (has_arguments || source == Source::Typed)
-            && let Some(name) = NAMES.iter().copied().find(is_command)
-        {
-            return Some(start + word.find(name).unwrap_or_default() + name.len());
+
+        let may_be_command = has_arguments || source == Source::Typed;
+        if may_be_command && let Some(name_end) = command_name_end(word) {
+            return Some(start + name_end);
         }
+
+        // Abbreviations such as `login` are English words too, so they need arguments to count.
+        let is_abbreviation = has_arguments && resembles_name(word);
         let is_option = word.starts_with("--") && word.ends_with("password");
         let is_variable = word.ends_with("PASSWORD") || word.ends_with("_PIN");
-        // Abbreviations such as `login` are English words too, so they need arguments to count.
-        if has_arguments && resembles_name(word)
-            || is_option
-            || is_variable && text[end..].starts_with('=')
-        {
+        let is_assignment = is_variable && text[end..].starts_with('=');
+        if is_abbreviation || is_option || is_assignment {
             return Some(end);
+        }
+    }
+    None
+}
+
+/// If `word` contains one of `NAMES`, or is one in another case, returns the offset after that name.
+fn command_name_end(word: &str) -> Option<usize> {
+    for name in NAMES.iter() {
+        if let Some(start) = word.find(name) {
+            return Some(start + name.len());
+        }
+        if word.eq_ignore_ascii_case(name) {
+            return Some(word.len());
         }
     }
     None
@@ -138,6 +179,6 @@ fn is_first_argument(word: &str) -> bool {
 
 /// Whether `word` is an abbreviation or a misspelling of one of `NAMES`.
 fn resembles_name(word: &str) -> bool {
-    word.len() > 1 && NAMES.iter().any(|name| name.starts_with(word))
-        || nearest(word, NAMES.iter().copied()).is_some()
+    let is_abbreviation = word.len() > 1 && NAMES.iter().any(|name| name.starts_with(word));
+    is_abbreviation || nearest(word, NAMES.iter().copied()).is_some()
 }

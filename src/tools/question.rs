@@ -37,7 +37,12 @@ impl Question {
 
     /// Finds a question in a line of a transcript, and returns it with the text after its prompt.
     pub fn find_in(line: &str) -> Option<(Self, &str)> {
-        Self::VISIBLE.into_iter().find_map(|it| Some((it, line.split_once(it.prompt())?.1)))
+        for question in Self::VISIBLE {
+            if let Some((_, answer)) = line.split_once(question.prompt()) {
+                return Some((question, answer));
+            }
+        }
+        None
     }
 
     /// Whether the tool takes `line` as the answer. Otherwise, it discards the line, even if that
@@ -63,15 +68,21 @@ impl Question {
     ) -> bool {
         let line = line.trim();
         let name = line.split_whitespace().next().and_then(nearest);
-        if is_comment(line) || name.is_none() && line.chars().all(char::is_alphanumeric) {
+        let is_plain_word = name.is_none() && line.chars().all(char::is_alphanumeric);
+        if is_comment(line) || is_plain_word {
             return false;
         }
+
         // The line itself may contain a password.
-        let what = name.map_or_else(|| String::from("a line"), |name| format!("a {name} line"));
+        let what = match name {
+            Some(name) => format!("a {name} line"),
+            None => String::from("a line"),
+        };
         console.warn(&format!(
             "{what} is read as an invalid answer and doesn't run; first answer {:?}",
             self.prompt()
         ));
+
         let failure = "its question wasn't answered";
         console.note_unmet(failure);
         console.note_error(failure);

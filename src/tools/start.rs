@@ -80,6 +80,7 @@ impl Start {
         for index in &unused {
             self.shell.presentation.warn(&unused_fault_warning(&self.cluster.faults[*index]));
         }
+
         match ended {
             Ended::Normally if !unused.is_empty() && self.shell.strict => Ended::CommandFailed,
             ended => ended,
@@ -110,13 +111,15 @@ pub fn unused_fault_warning(line: &str) -> String {
 /// fails.
 pub fn sdk3_session(cluster: &Arc<Cluster>) -> Result<Session, Error> {
     let session = cluster.session()?;
-    let is_admitted = session.admits(None).into_result();
-    if is_admitted.map_err(|status| Error::Invalid(status.to_string()))? {
+    let answer = session.admits(None).into_result();
+    let is_admitted = answer.map_err(|status| Error::Invalid(status.to_string()))?;
+    if is_admitted {
         return Ok(session);
     }
+
     Err(Error::Invalid(String::from(
-        "the HSMs require mutual TLS, which this tool doesn't support; use cloudhsm-cli, or turn it off \
-         with cloudhsm-cli cluster mtls set-enforcement --level none",
+        "the HSMs require mutual TLS, which this tool doesn't support; use cloudhsm-cli, or turn \
+         it off with cloudhsm-cli cluster mtls set-enforcement --level none",
     )))
 }
 

@@ -28,32 +28,48 @@ pub fn untriggered(
     nodes: &[Node],
     elapsed: Milliseconds,
 ) -> (Vec<usize>, Vec<Pending>) {
-    let pending = |faults: Vec<Fault>, nodes: &[Node]| -> Vec<Pending> {
-        let timers = nodes.iter().flat_map(|node| {
-            let times = [node.down_after, node.up_after].into_iter().flatten();
-            times.filter(|time| *time > elapsed).map(|time| Pending::Timer(node.id, time))
-        });
-        faults.into_iter().map(Pending::Request).chain(timers).collect()
-    };
-    let mut left = pending(unused, nodes);
-    let is_untriggered = |index: &usize| {
-        let nodes = nodes.iter().map(|node| Node::new(node.id)).collect();
-        let mut described = Settings { nodes, ..Settings::default() };
-        // The line was validated when the cluster was opened. At worst, it would match no fault.
-        let _ = fault_words::apply(&lines[*index], &mut described, find_target);
-        let count = left.len();
-        for fault in pending(described.faults, &described.nodes) {
-            if let Some(at) = left.iter().position(|it| *it == fault) {
-                left.remove(at);
-            }
-        }
-        left.len() < count
-    };
+    let mut unexplained = pending(unused, nodes, elapsed);
+    let mut indexes = Vec::new();
+
     // If the same fault is given twice, the earlier one is triggered first. Search from the end so
     // that the later one is reported.
-    let mut indexes: Vec<_> = (0..lines.len()).rev().filter(is_untriggered).collect();
+    for (index, line) in lines.iter().enumerate().rev() {
+        let mut is_untriggered = false;
+        for fault in described_by(line, nodes, elapsed) {
+            if let Some(position) = unexplained.iter().position(|other| *other == fault) {
+                unexplained.remove(position);
+                is_untriggered = true;
+            }
+        }
+        if is_untriggered {
+            indexes.push(index);
+        }
+    }
+
     indexes.reverse();
-    (indexes, left)
+    (indexes, unexplained)
+}
+
+/// Lists `faults`, and the timers of `nodes` that are still running after `elapsed` milliseconds.
+fn pending(faults: Vec<Fault>, nodes: &[Node], elapsed: Milliseconds) -> Vec<Pending> {
+    let mut pending: Vec<_> = faults.into_iter().map(Pending::Request).collect();
+    for node in nodes {
+        for time in [node.down_after, node.up_after].into_iter().flatten() {
+            if time > elapsed {
+                pending.push(Pending::Timer(node.id, time));
+            }
+        }
+    }
+    pending
+}
+
+/// Lists what would be pending if `line` were the only fault, and no request had triggered it.
+fn described_by(line: &str, nodes: &[Node], elapsed: Milliseconds) -> Vec<Pending> {
+    let healthy_nodes = nodes.iter().map(|node| Node::new(node.id)).collect();
+    let mut settings = Settings { nodes: healthy_nodes, ..Settings::default() };
+    // The line was validated when the cluster was opened. At worst, it would match no fault.
+    let _ = fault_words::apply(line, &mut settings, find_target);
+    pending(settings.faults, &settings.nodes, elapsed)
 }
 
 impl fmt::Display for Pending {
@@ -66,9 +82,11 @@ impl fmt::Display for Pending {
 }
 
 fn target_name(target: Target) -> &'static str {
-    let operation = OPERATIONS.iter().find(|(_, it)| Target::Operation(*it) == target);
-    match target {
-        Target::Command(name) => name,
-        _ => operation.map_or("any", |(name, _)| name),
+    if let Target::Command(name) = target {
+        return name;
+    }
+    match OPERATIONS.iter().find(|(_, operation)| Target::Operation(*operation) == target) {
+        Some((name, _)) => name,
+        None => "any",
     }
 }

@@ -3,6 +3,7 @@
 
 use crate::shell::completion::Choice;
 use kmu_hsm::attribute::{ALL_ATTRIBUTES, ATTRIBUTES};
+use kmu_hsm::crypto::curve::Curve;
 use kmu_hsm::settings::Vendor;
 
 /// Extra names for each curve, as (curve ID, FIPS 186 name, other aliases). `curves` adds the names
@@ -58,16 +59,22 @@ const SYNONYMS: [(&str, &[&str]); 25] = [
 
 /// Returns a choice, with its aliases, for each curve that `vendor` supports.
 pub fn curves(vendor: Vendor) -> Vec<Choice> {
-    let choices = vendor.curves().map(|curve| {
-        let row = CURVES.iter().find(|(id, ..)| *id == curve.id);
-        let (nist, others) = row.map_or((None, &[][..]), |(_, nist, others)| (*nist, *others));
-        let nist_names = nist.into_iter().flat_map(|it| [it.to_owned(), format!("nist{it}")]);
-        let builtin = [curve.name, curve.name.trim_start_matches("NID_"), curve.openssl_name];
-        let names = builtin.iter().chain(others).map(|name| (*name).to_owned()).chain(nist_names);
-        let meaning = nist.map_or(curve.name.to_owned(), |it| format!("{} ({it})", curve.name));
-        Choice::new(curve.id, &meaning).known_as(names)
-    });
-    choices.collect()
+    vendor.curves().map(curve_choice).collect()
+}
+
+fn curve_choice(curve: &Curve) -> Choice {
+    let standard_names = [curve.name, curve.name.trim_start_matches("NID_"), curve.openssl_name];
+    let mut names = Vec::from(standard_names.map(str::to_owned));
+    let mut meaning = curve.name.to_owned();
+
+    if let Some(&(_, nist_name, aliases)) = CURVES.iter().find(|(id, ..)| *id == curve.id) {
+        names.extend(aliases.iter().map(|alias| (*alias).to_owned()));
+        if let Some(nist_name) = nist_name {
+            names.extend([nist_name.to_owned(), format!("nist{nist_name}")]);
+            meaning += &format!(" ({nist_name})");
+        }
+    }
+    Choice::new(curve.id, &meaning).known_as(names)
 }
 
 /// Returns OpenSSL's names, in lowercase, for the curves that `word` may stand for.
@@ -87,7 +94,8 @@ pub fn openssl_curves_named(word: &str) -> Vec<String> {
 
 /// Returns a choice for each key attribute, plus `OBJ_ATTR_ALL`.
 pub fn attributes() -> Vec<Choice> {
-    let attributes = ATTRIBUTES.iter().map(|(it, _)| named(it.number(), it.name()));
+    let attributes =
+        ATTRIBUTES.iter().map(|(attribute, _)| named(attribute.number(), attribute.name()));
     attributes.chain([named(ALL_ATTRIBUTES, "OBJ_ATTR_ALL")]).collect()
 }
 
@@ -101,8 +109,10 @@ pub fn named(value: impl ToString, name: &str) -> Choice {
     } else if !name.is_empty() {
         names.extend([format!("CKK_{name}"), format!("CKM_{name}")]);
     }
-    let synonyms = SYNONYMS.iter().filter(|(builtin, _)| *builtin == name).flat_map(|(_, it)| *it);
-    names.extend(synonyms.map(|synonym| (*synonym).to_owned()));
+
+    if let Some((_, synonyms)) = SYNONYMS.iter().find(|(builtin, _)| *builtin == name) {
+        names.extend(synonyms.iter().map(|synonym| (*synonym).to_owned()));
+    }
     Choice::new(value, name).known_as(names)
 }
 
@@ -110,15 +120,22 @@ pub fn named(value: impl ToString, name: &str) -> Choice {
 /// there is no good suggestion. Up to three choices are suggested. A partial match needs `word` to
 /// be at least three bytes long.
 pub fn suggestion(choices: &[Choice], word: &str) -> String {
-    let described = |it: &&Choice| format!("{} for {}", it.value, it.meaning);
-    let meant = match &Choice::named(choices, word)[..] {
-        [only] if only.has_name(word) => only.value.clone(),
-        few @ ([_] | [_, _] | [_, _, _]) if word.len() > 2 => {
-            few.iter().map(described).collect::<Vec<_>>().join(", or ")
-        }
-        _ => return String::new(),
-    };
-    format!("; did you mean {meant}?")
+    const MAX_SUGGESTIONS: usize = 3;
+    const MIN_PARTIAL_LENGTH: usize = 3;
+
+    let matches = Choice::named(choices, word);
+    if let [only] = matches[..]
+        && only.has_name(word)
+    {
+        return format!("; did you mean {}?", only.value);
+    }
+    if matches.is_empty() || matches.len() > MAX_SUGGESTIONS || word.len() < MIN_PARTIAL_LENGTH {
+        return String::new();
+    }
+
+    let described: Vec<_> =
+        matches.iter().map(|choice| format!("{} for {}", choice.value, choice.meaning)).collect();
+    format!("; did you mean {}?", described.join(", or "))
 }
 
 #[cfg(test)]
