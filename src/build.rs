@@ -9,25 +9,42 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
+/// The number of digits in a commit hash, and the number that the version shows.
+const FULL_HASH: usize = 40;
+const SHORT_HASH: usize = 12;
+
 fn main() {
     println!("cargo::rerun-if-changed=src/build.rs");
-    let version = env::var("CARGO_PKG_VERSION").unwrap_or_default();
-    let release = env::var("PROFILE").is_ok_and(|profile| profile == "release");
-    let found = || if release { commit_of_git().or_else(commit_of_package) } else { None };
+
+    let mut version = env::var("CARGO_PKG_VERSION").unwrap_or_default();
     // If the commit hash can't be determined, leave it out of the version rather than fail.
-    let commit = commit_of_environment().or_else(found);
-    let version = commit.map_or(version.clone(), |commit| format!("{version} ({commit})"));
+    if let Some(commit) = commit() {
+        version += &format!(" ({commit})");
+    }
     println!("cargo::rustc-env=KMU_VERSION={version}");
+}
+
+fn commit() -> Option<String> {
+    if let Some(commit) = commit_of_environment() {
+        return Some(commit);
+    }
+
+    let is_release = env::var("PROFILE").is_ok_and(|profile| profile == "release");
+    if is_release { commit_of_git().or_else(commit_of_package) } else { None }
 }
 
 fn commit_of_environment() -> Option<String> {
     println!("cargo::rerun-if-env-changed=KMU_BUILD_COMMIT");
     let commit = env::var("KMU_BUILD_COMMIT").ok().filter(|commit| !commit.is_empty())?;
-    let short = commit.get(..12).filter(|_| commit.bytes().all(|byte| byte.is_ascii_hexdigit()));
-    if short.is_none() {
-        println!("cargo::error=KMU_BUILD_COMMIT must be at least 12 digits of a commit hash");
+
+    let is_hexadecimal = commit.bytes().all(|byte| byte.is_ascii_hexdigit());
+    if !is_hexadecimal || commit.len() < SHORT_HASH {
+        println!(
+            "cargo::error=KMU_BUILD_COMMIT must be at least {SHORT_HASH} digits of a commit hash"
+        );
+        return None;
     }
-    short.map(str::to_owned)
+    Some(commit[..SHORT_HASH].to_owned())
 }
 
 /// Returns the current commit, if this is a Git checkout and `git` is installed.
@@ -38,6 +55,7 @@ fn commit_of_git() -> Option<String> {
     if fs::canonicalize(top).ok()? != fs::canonicalize(home).ok()? {
         return None;
     }
+
     // Rebuild after a commit or checkout, which changes at least one of these files. Skip a missing
     // file, because Cargo would treat it as always changed.
     for file in ["HEAD", "logs/HEAD"] {
@@ -47,19 +65,20 @@ fn commit_of_git() -> Option<String> {
             println!("cargo::rerun-if-changed={path}");
         }
     }
-    git(&["rev-parse", "--short=12", "HEAD"])
+    git(&["rev-parse", &format!("--short={SHORT_HASH}"), "HEAD"])
 }
 
 fn git(arguments: &[&str]) -> Option<String> {
     let output = Command::new("git").args(arguments).output().ok()?;
     let text = String::from_utf8(output.stdout).ok()?;
-    (output.status.success() && !text.trim().is_empty()).then(|| text.trim().to_owned())
+    let text = text.trim();
+    if output.status.success() && !text.is_empty() { Some(text.to_owned()) } else { None }
 }
 
 /// Returns the commit that `cargo package` recorded.
 fn commit_of_package() -> Option<String> {
-    let noted = fs::read_to_string(".cargo_vcs_info.json").ok()?;
-    let (_, rest) = noted.split_once("\"sha1\": \"")?;
+    let vcs_info = fs::read_to_string(".cargo_vcs_info.json").ok()?;
+    let (_, rest) = vcs_info.split_once("\"sha1\": \"")?;
     let commit = rest.split('"').next()?;
-    (commit.len() == 40).then(|| commit[..12].to_owned())
+    if commit.len() == FULL_HASH { Some(commit[..SHORT_HASH].to_owned()) } else { None }
 }

@@ -1,7 +1,9 @@
 //! Maps the result of a run to an exit status. A command line that clap rejects never gets this
 //! far, and exits with 2.
 
+use super::mode::RunMode;
 use crate::replay::ReplayResult;
+use crate::run;
 use crate::shell::Ended;
 
 /// The result of a run, which decides the exit status.
@@ -10,7 +12,7 @@ pub enum Exit {
     Shell(Ended),
     /// An I/O error ended the run.
     IoError,
-    /// `kmu cluster`, `kmu install` or `kmu library` succeeded.
+    /// A subcommand such as `kmu cluster` or `kmu man` succeeded.
     Succeeded,
     /// `kmu cluster`, `kmu install` or `kmu library` failed.
     Failed,
@@ -22,9 +24,31 @@ pub enum Exit {
     NotTranslated,
     /// `kmu run` or `kmu sweep` ended with this status.
     Ran(u8),
+    /// `kmu sweep` couldn't test its program.
+    NotSwept,
 }
 
 impl Exit {
+    /// How the tool that `mode` selects exits if it can't start.
+    pub(super) fn startup_failure(mode: &RunMode) -> Self {
+        match mode {
+            RunMode::CloudhsmCli(_) => Self::Shell(Ended::CommandFailed),
+            _ => Self::Shell(Ended::NotStarted),
+        }
+    }
+
+    pub(super) fn after_run(result: Result<run::Status, run::Error>) -> Self {
+        let status = result.unwrap_or_else(|error| error.status());
+        Self::Ran(status.pass_on())
+    }
+
+    pub(super) fn after_sweep(result: Result<run::Status, run::Error>) -> Self {
+        match result {
+            Ok(_) | Err(run::Error::Interrupted(_)) => Self::after_run(result),
+            Err(_) => Self::NotSwept,
+        }
+    }
+
     /// Returns the process's exit status.
     ///
     /// Like the SDK 3 tools, kmu exits with 0 even if commands failed, and with 255 if startup or
@@ -50,6 +74,7 @@ impl Exit {
             | Self::Replayed(ReplayResult::Different) => 1,
             Self::Shell(Ended::Refused)
             | Self::Replayed(ReplayResult::Unreadable)
+            | Self::NotSwept
             | Self::NotTranslated => 2,
             Self::Ran(status) => status,
             Self::Shell(Ended::LoginFailed | Ended::NotStarted) => 255,

@@ -53,15 +53,22 @@ pub const VARIABLES: [HelpRow; 13] = [
 /// Formats a section of `--help`, without a trailing newline. If the window is too narrow for two
 /// columns, each description goes below its term.
 pub fn section(heading: &str, rows: &[HelpRow]) -> String {
+    const GAP: &str = "  ";
+
     let style = *clap::builder::Styles::default().get_header();
     let width = rows.iter().map(|(term, _)| term.len()).max().unwrap_or_default();
     let window = window();
-    let fits = rows.iter().all(|(_, text)| width + 4 + text.len() <= window);
-    let row = |(term, text): &HelpRow| match fits {
-        true => format!("\n  {term:width$}  {text}"),
-        false => format!("\n  {term}\n          {text}"),
-    };
-    format!("{style}{heading}:{style:#}{}", rows.iter().map(row).collect::<String>())
+    let fits = rows.iter().all(|(_, text)| GAP.len() + width + GAP.len() + text.len() <= window);
+
+    let mut section = format!("{style}{heading}:{style:#}");
+    for (term, text) in rows {
+        if fits {
+            section += &format!("\n{GAP}{term:width$}{GAP}{text}");
+        } else {
+            section += &format!("\n{GAP}{term}\n          {text}");
+        }
+    }
+    section
 }
 
 /// Wraps help text to the terminal width. clap's own wrapping would break the column alignment.

@@ -17,17 +17,22 @@ use kmu_cluster_setup::environment;
 impl Cli {
     /// Returns an error if `--fault` or `--faults` is used in a way that would have no effect.
     pub fn fault_option_error(&self) -> Option<String> {
-        for line in &self.session.fault {
-            let Some((command, _)) = line.split_once(':') else { continue };
-            if !is_fault(&format!("{command}: down"))
-                && let Some(meant) = nearest_name(command.trim()).and_then(find_command)
-            {
-                return Some(format!(
-                    "--fault: unknown command {command:?}; did you mean {meant}?"
-                ));
-            }
+        let takes_faults = matches!(
+            self.command,
+            None | Some(TopCommand::Record { .. } | TopCommand::Replay { .. })
+        );
+        if !takes_faults {
+            return None;
         }
-        let file = self.session.faults.as_ref().filter(|file| !file.exists())?;
+        if let Some(error) = self.session.fault.iter().find_map(|line| misspelled_command(line)) {
+            return Some(error);
+        }
+
+        let file = self.session.faults.as_ref()?;
+        if file.exists() {
+            return None;
+        }
+
         let name = file.display().to_string();
         if name.contains(": ") || is_fault(&name) {
             return Some(format!(
@@ -35,7 +40,7 @@ impl Cli {
                 words::quoted(&name)
             ));
         }
-        self.strict.then(|| format!("the faults file {name} does not exist"))
+        if self.strict { Some(format!("the faults file {name} does not exist")) } else { None }
     }
 
     /// Returns an error if `--login` is used where it would have no effect.
@@ -60,6 +65,8 @@ impl Cli {
         let advice = match &self.command {
             None | Some(TopCommand::Record { .. }) => return None,
             Some(TopCommand::Cluster { action: ClusterAction::Keys { .. } }) => return None,
+            // `run_option_error` covers these.
+            Some(TopCommand::Run(_) | TopCommand::Sweep(_)) => return None,
             Some(TopCommand::Replay { .. }) => "; a recording contains its own login",
             Some(_) => "",
         };
@@ -68,25 +75,25 @@ impl Cli {
 
     /// Returns an error if `kmu run` or `kmu sweep` was given an option that can't apply to it.
     pub(super) fn run_option_error(&self) -> Option<String> {
-        let state = self.state != environment::variable(environment::STATE);
-        let (option, advice, _) = [
-            ("--state", "; to start from a copy of that cluster, use --from", state),
-            (
-                "--seed",
-                "; the report doesn't depend on the keys' bytes",
-                self.session.seed.is_some(),
-            ),
-            ("--ephemeral", "; the cluster is always temporary", self.ephemeral),
-            ("--login", "; to create keys first, use --setup", self.login),
-            ("--strict", "; did you mean --deny-warnings?", self.strict),
-            ("--echo", "", self.echo),
-            ("--editing", "", self.editing.is_some()),
-            ("--indent", "", self.session.indent.is_some()),
-            ("--allow-shell", "", self.allow_shell),
-        ]
-        .into_iter()
-        .find(|(.., is_given)| *is_given)?;
-        Some(format!("{option} doesn't apply to kmu run and kmu sweep{advice}"))
+        let has_state_option = self.state != environment::variable(environment::STATE);
+        let has_seed = self.session.seed.is_some();
+
+        for (option, is_given, advice) in [
+            ("--state", has_state_option, "; to start from a copy of that cluster, use --from"),
+            ("--seed", has_seed, "; the report doesn't depend on the keys' bytes"),
+            ("--ephemeral", self.ephemeral, "; the cluster is always temporary"),
+            ("--login", self.login, "; to create keys first, use --setup"),
+            ("--strict", self.strict, "; did you mean --deny-warnings?"),
+            ("--echo", self.echo, ""),
+            ("--editing", self.editing.is_some(), ""),
+            ("--indent", self.session.indent.is_some(), ""),
+            ("--allow-shell", self.allow_shell, ""),
+        ] {
+            if is_given {
+                return Some(format!("{option} doesn't apply to kmu run and kmu sweep{advice}"));
+            }
+        }
+        None
     }
 
     /// Suggests a correction for an unrecognized first argument, such as `kmu singlecmd` for
@@ -99,23 +106,42 @@ impl Cli {
             let word = words::quoted(word);
             return Some(format!("kmu < {word} or kmu scriptfile {word}"));
         }
+
         let kmu = Self::command();
-        let names = |command: &clap::Command| -> Vec<String> {
-            command.get_subcommands().map(|it| it.get_name().to_owned()).collect()
-        };
-        let about_the_cluster = kmu.find_subcommand("cluster").map(names).unwrap_or_default();
-        if about_the_cluster.iter().any(|name| name == word) {
+        if kmu.find_subcommand("cluster")?.get_subcommands().any(|action| action.get_name() == word)
+        {
             return Some(format!("kmu cluster {word}"));
         }
         if cloudhsm_cli::commands::prompt_commands().find_subcommand(word).is_some() {
             return Some(format!("kmu cloudhsm-cli {word}"));
         }
-        let mut names = names(&kmu);
-        names.extend(MODES.iter().chain(&[cloudhsm_cli::NAME]).map(|it| (*it).to_owned()));
-        names.extend(cloudhsm_mgmt_util::NAMES.iter().map(|(name, _)| (*name).to_owned()));
-        let name = nearest(word, names.iter().map(String::as_str))
-            .or_else(|| nearest_name(word).filter(|name| find_command(name).is_some()))
-            .filter(|name| *name != word)?;
-        Some(format!("kmu {name}"))
+
+        let name = nearest_first_argument(word, &kmu)?;
+        if name == word { None } else { Some(format!("kmu {name}")) }
     }
+}
+
+/// Finds the subcommand, mode or tool that `word` resembles, or else the `key_mgmt_util` command.
+fn nearest_first_argument<'c>(word: &str, kmu: &'c clap::Command) -> Option<&'c str> {
+    let mut names: Vec<_> = kmu.get_subcommands().map(clap::Command::get_name).collect();
+    names.extend(MODES);
+    names.push(cloudhsm_cli::NAME);
+    names.extend(cloudhsm_mgmt_util::NAMES.map(|(name, _)| name));
+    if let Some(name) = nearest(word, names.into_iter()) {
+        return Some(name);
+    }
+
+    nearest_name(word).filter(|name| find_command(name).is_some())
+}
+
+/// Returns an error if the target of a `--fault` is a misspelled command.
+fn misspelled_command(fault: &str) -> Option<String> {
+    let (target, _) = fault.split_once(':')?;
+    let is_valid_target = is_fault(&format!("{target}: down"));
+    if is_valid_target {
+        return None;
+    }
+
+    let command = find_command(nearest_name(target.trim())?)?;
+    Some(format!("--fault: unknown command {target:?}; did you mean {command}?"))
 }

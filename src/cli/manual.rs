@@ -1,6 +1,5 @@
 //! Generates the manual page and the shell completions from the command-line definition.
 
-use std::collections::VecDeque;
 use std::io::{self, Write};
 
 use clap::CommandFactory;
@@ -18,10 +17,12 @@ pub fn page(sink: &mut dyn Write) -> io::Result<()> {
     let mut text = Vec::new();
     let mut command = Cli::command();
     command.build();
+
     // The manual page also lists the options that are hidden from `-h`.
     let explained = Cli::command().mut_args(|option| option.hide_short_help(false));
     let explained = explained.long_about(env!("CARGO_PKG_DESCRIPTION"));
     let man = Man::new(explained).section("1");
+
     man.render_title(&mut text)?;
     man.render_name_section(&mut text)?;
     man.render_synopsis_section(&mut text)?;
@@ -41,31 +42,46 @@ pub fn page(sink: &mut dyn Write) -> io::Result<()> {
 fn subcommands(command: &clap::Command) -> Roff {
     let mut roff = Roff::new();
     roff.control("SH", ["SUBCOMMANDS"]);
-    let mut rest: VecDeque<_> = command.get_subcommands().cloned().collect();
-    while let Some(mut subcommand) = rest.pop_front() {
-        let nested: Vec<_> = subcommand.get_subcommands().cloned().collect();
-        if nested.is_empty() {
-            let usage = subcommand.render_usage().to_string();
-            let about = subcommand.get_about().map(ToString::to_string).unwrap_or_default();
-            roff.control("TP", []);
-            roff.text([bold(usage.trim_start_matches("Usage: "))]);
-            roff.text([roman(about)]);
-            for argument in subcommand.get_arguments().filter(|it| !it.is_global_set()) {
-                let help = argument.get_help().map(ToString::to_string).unwrap_or_default();
-                if let Some(name) = argument.get_long().filter(|name| *name != "help") {
-                    let value = argument.get_value_names().and_then(<[_]>::first);
-                    let value = value.filter(|_| argument.get_action().takes_values());
-                    let value = value.map(|value| format!(" {value}")).unwrap_or_default();
-                    roff.control("br", []);
-                    roff.text([bold(format!("--{name}")), roman(format!("{value}: {help}"))]);
-                }
-            }
-        }
-        for subcommand in nested.into_iter().rev() {
-            rest.push_front(subcommand);
-        }
+    for subcommand in command.get_subcommands() {
+        add_subcommand(&mut roff, subcommand);
     }
     roff
+}
+
+/// Adds an entry for `command` or, if it is a group such as `cluster`, for each of its subcommands.
+fn add_subcommand(roff: &mut Roff, command: &clap::Command) {
+    if command.has_subcommands() {
+        for subcommand in command.get_subcommands() {
+            add_subcommand(roff, subcommand);
+        }
+        return;
+    }
+
+    let usage = command.clone().render_usage().to_string();
+    let about = command.get_about().map(ToString::to_string).unwrap_or_default();
+    roff.control("TP", []);
+    roff.text([bold(usage.trim_start_matches("Usage: "))]);
+    roff.text([roman(about)]);
+
+    for argument in command.get_arguments() {
+        add_option(roff, argument);
+    }
+}
+
+/// Adds a line for a subcommand's argument, if it is an option of that subcommand alone.
+fn add_option(roff: &mut Roff, option: &clap::Arg) {
+    let Some(name) = option.get_long() else { return };
+    if option.is_global_set() || name == "help" {
+        return;
+    }
+
+    let value = match option.get_value_names() {
+        Some([value, ..]) if option.get_action().takes_values() => format!(" {value}"),
+        _ => String::new(),
+    };
+    let help = option.get_help().map(ToString::to_string).unwrap_or_default();
+    roff.control("br", []);
+    roff.text([bold(format!("--{name}")), roman(format!("{value}: {help}"))]);
 }
 
 fn commands() -> Roff {
@@ -141,12 +157,13 @@ fn with_modes(kmu: clap::Command) -> clap::Command {
         .iter()
         .map(|command| clap::Command::new(command.name()).about(command.summary.join(" ")));
     let file = clap::Arg::new("file").value_hint(clap::ValueHint::FilePath);
+
     // Build a new command without kmu's positional arguments, because they would stop zsh from
     // suggesting the subcommands.
-    let is_option = |argument: &&clap::Arg| {
-        !argument.is_positional() && !matches!(argument.get_action(), clap::ArgAction::Version)
-    };
-    let options = kmu.get_arguments().filter(is_option);
+    let options = kmu
+        .get_arguments()
+        .filter(|argument| !argument.is_positional())
+        .filter(|option| !matches!(option.get_action(), clap::ArgAction::Version));
     let command = clap::Command::new("kmu").args(options).subcommands(kmu.get_subcommands());
     command
         .subcommand(

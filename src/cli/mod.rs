@@ -1,12 +1,14 @@
 //! kmu's own options and subcommands. The doc comments on the clap types are the text of `kmu
 //! --help`.
 
+pub mod actions;
 mod arguments;
 pub mod exit;
 mod help;
 mod hints;
 pub mod manual;
 pub mod mode;
+mod own_options;
 mod rejection;
 
 use std::ffi::OsString;
@@ -25,7 +27,6 @@ use crate::shell::presentation::{Echo, Format, Persona, Preferences, Presentatio
 use crate::shell::terminal::TerminalMode;
 use crate::shell::terminal::editing::Editing;
 use crate::tools::start::Start;
-pub use arguments::note_rejection;
 use kmu_cluster_setup::{Options, environment};
 use mode::RunMode;
 
@@ -246,7 +247,9 @@ impl Cli {
 
     /// The cluster for `kmu run` or `kmu sweep`. Fails if an option was given that can't apply.
     pub fn scenario(&self, options: &run::ClusterOptions) -> Result<run::Scenario, run::Error> {
-        self.run_option_error().map_or(Ok(()), |reason| Err(run::Error::Invalid(reason)))?;
+        if let Some(reason) = self.run_option_error() {
+            return Err(run::Error::Invalid(reason));
+        }
         Ok(run::Scenario::new(options, &self.session, self.cluster().lock_timeout))
     }
 
@@ -299,7 +302,8 @@ impl Cli {
     pub(crate) fn words(&self) -> &[OsString] {
         match &self.command {
             Some(TopCommand::Record { tool, .. }) => tool,
-            _ => &self.mode[usize::from(self.configuration().is_some())..],
+            _ if self.configuration().is_some() => &self.mode[1..],
+            _ => &self.mode,
         }
     }
 
@@ -307,9 +311,12 @@ impl Cli {
     /// real tool's name. Oracle's manual passes such a file to `key_mgmt_util`. kmu ignores its
     /// contents.
     pub fn configuration(&self) -> Option<&Path> {
-        self.session.program_profile?;
+        if self.persona() == Persona::Kmu {
+            return None;
+        }
+
         let file = Path::new(self.mode.first()?);
-        file.extension().is_some_and(|extension| extension == "cfg").then_some(file)
+        if file.extension()? == "cfg" { Some(file) } else { None }
     }
 }
 

@@ -38,32 +38,33 @@ impl RunMode {
     /// Parses the run mode from the positional arguments, skipping any leading `key_mgmt_util`,
     /// `azcloudhsm_util` or `Cfm3Util`.
     pub fn from_words(words: &[OsString]) -> Self {
-        match words {
-            [first, rest @ ..] if [NAME, AWS_NAME, AZURE_NAME].iter().any(|it| first == it) => {
-                Self::from_words(rest)
-            }
-            [] => Self::KeyMgmtUtil(InputMode::Lines),
-            [first, rest @ ..] if first == SINGLE_COMMAND => {
-                Self::KeyMgmtUtil(InputMode::Single(RawArguments(rest.to_vec())))
-            }
-            [first, rest @ ..] if first == cloudhsm_cli::NAME => {
-                Self::CloudhsmCli(RawArguments(rest.to_vec()))
-            }
-            [first, file] if first == "scriptfile" => {
-                Self::KeyMgmtUtil(InputMode::Script(PathBuf::from(file)))
-            }
-            [first, rest @ ..] if first == "scriptfile" => Self::not_one_file(first, rest),
-            [first, rest @ ..] => match (mgmt_util_wording(first), rest) {
-                (Some(wording), []) => Self::CloudhsmMgmtUtil(wording, None),
-                (Some(wording), [file]) => Self::CloudhsmMgmtUtil(wording, Some(file.into())),
-                (Some(_), _) => Self::not_one_file(first, rest),
-                (None, _) => Self::Unknown(unknown_mode(&first.to_string_lossy())),
+        let Some((first, rest)) = words.split_first() else {
+            return Self::KeyMgmtUtil(InputMode::Lines);
+        };
+
+        if let Some(wording) = mgmt_util_wording(first) {
+            return match rest {
+                [] => Self::CloudhsmMgmtUtil(wording, None),
+                [file] => Self::CloudhsmMgmtUtil(wording, Some(file.into())),
+                _ => Self::not_one_file(first, rest),
+            };
+        }
+
+        match &*first.to_string_lossy() {
+            NAME | AWS_NAME | AZURE_NAME => Self::from_words(rest),
+            SINGLE_COMMAND => Self::KeyMgmtUtil(InputMode::Single(RawArguments(rest.to_vec()))),
+            cloudhsm_cli::NAME => Self::CloudhsmCli(RawArguments(rest.to_vec())),
+            "scriptfile" => match rest {
+                [file] => Self::KeyMgmtUtil(InputMode::Script(file.into())),
+                _ => Self::not_one_file(first, rest),
             },
+            unknown => Self::Unknown(unknown_mode(unknown)),
         }
     }
 
     fn not_one_file(mode: &OsStr, arguments: &[OsString]) -> Self {
-        let (mode, count) = (mode.display(), arguments.len());
+        let mode = mode.display();
+        let count = arguments.len();
         Self::Unknown(format!("{mode} takes one file, but got {count} arguments"))
     }
 }

@@ -22,40 +22,61 @@ pub fn note(program: &OsStr, options: &[OsString], words: &[OsString]) {
         Some((first, rest)) if is_tool(first) => (first.as_os_str(), rest),
         _ => (program, words),
     };
-    let words: Vec<_> = words.iter().map(|it| Word::new(it.to_string_lossy().into())).collect();
-    let is_subcommand = |word: &Word| Cli::command().find_subcommand(word.as_str()).is_some();
-    let is_help = |word: &Word| word.as_str() == "help" || asks_for_help(word);
-    if words.first().is_some_and(is_help) || !is_tool(name) && words.iter().any(is_subcommand) {
+    let words: Vec<_> = words.iter().map(|word| Word::new(word.to_string_lossy().into())).collect();
+
+    let is_help = words.first().is_some_and(|word| word.as_str() == "help" || asks_for_help(word));
+    let is_for_kmu = !is_tool(name) && words.iter().any(|word| is_subcommand(word));
+    if is_help || is_for_kmu {
         return;
     }
+
     let name = Path::new(name).file_stem().unwrap_or_default();
     if name == cloudhsm_cli::NAME {
         run.note_rejection(cloudhsm_cli::NAME, cloudhsm_cli::journal::arguments(&words));
     } else if mode::mgmt_util_wording(name).is_some() {
-        let is_known = |word: &&Word| cloudhsm_mgmt_util::is_command(word);
-        let command = words.iter().find(is_known).map(|it| Argument::Text(it.to_string()));
-        let shown = command.into_iter().chain([Argument::Secret]).collect();
-        run.note_rejection(cloudhsm_mgmt_util::NAME, shown);
+        run.note_rejection(cloudhsm_mgmt_util::NAME, mgmt_util_arguments(&words));
     } else {
         run.note_rejection(key_mgmt_util::NAME, key_mgmt_util_arguments(&words));
     }
 }
 
+fn is_subcommand(word: &str) -> bool {
+    Cli::command().find_subcommand(word).is_some()
+}
+
 fn is_tool(word: &OsStr) -> bool {
     // A tool's configuration file is named after it.
-    Profile::of_program(word).is_some() && Path::new(word).extension().is_none_or(|it| it != "cfg")
+    Profile::of_program(word).is_some()
+        && Path::new(word).extension().is_none_or(|extension| extension != "cfg")
 }
 
 /// The cluster that kmu's `options` select. clap can't tell, because it stops at an invalid option.
 fn cluster(options: &[OsString]) -> Options {
-    let state = options.iter().enumerate().find_map(|(at, option)| match option.to_str()? {
-        "--state" => options.get(at + 1).cloned(),
-        option => option.strip_prefix("--state=").map(OsString::from),
-    });
     Options {
-        state: state.or_else(|| environment::variable(environment::STATE)),
+        state: state_option(options).or_else(|| environment::variable(environment::STATE)),
         ephemeral: options.iter().any(|option| option == "--ephemeral"),
         ..Options::default()
+    }
+}
+
+/// The value of `--state DIR` or `--state=DIR`.
+fn state_option(options: &[OsString]) -> Option<OsString> {
+    for (index, option) in options.iter().enumerate() {
+        if option == "--state" {
+            return options.get(index + 1).cloned();
+        }
+        if let Some(value) = option.to_str().and_then(|text| text.strip_prefix("--state=")) {
+            return Some(value.into());
+        }
+    }
+    None
+}
+
+/// Masks everything but the name of the first known command.
+fn mgmt_util_arguments(words: &[Word]) -> Vec<Argument> {
+    match words.iter().find(|word| cloudhsm_mgmt_util::is_command(word)) {
+        Some(command) => vec![Argument::Text(command.to_string()), Argument::Secret],
+        None => vec![Argument::Secret],
     }
 }
 
@@ -63,13 +84,16 @@ fn cluster(options: &[OsString]) -> Options {
 fn key_mgmt_util_arguments(words: &[Word]) -> Vec<Argument> {
     let start = words.iter().position(|word| key_mgmt_util::commands::find(word).is_some());
     let (leading, command) = words.split_at(start.unwrap_or(words.len()));
-    let mode = |word: &Word| match MODES.contains(&word.as_str()) {
-        true => Argument::Text(word.to_string()),
-        false => Argument::Secret,
-    };
-    let mut shown: Vec<_> = leading.iter().map(mode).collect();
+
+    let mut shown = Vec::new();
+    for word in leading {
+        let is_mode = MODES.contains(&word.as_str());
+        shown.push(if is_mode { Argument::Text(word.to_string()) } else { Argument::Secret });
+    }
     shown.dedup();
-    if !command.is_empty() || shown.is_empty() {
+
+    // An empty command line is shown as an unknown command is.
+    if !command.is_empty() || words.is_empty() {
         shown.extend(tool::journal_arguments(command, secrets::secrecy(command)));
     }
     shown

@@ -203,20 +203,21 @@ fn recorded_login(
 }
 
 /// Prints the real tool's error for unknown arguments, followed by `reason`. The text depends on
-/// the cluster's settings. If those can't be read, reports that instead and returns false.
-pub fn reject_arguments(start: &Start, indent: Option<Indent>, reason: &str) -> io::Result<bool> {
+/// the cluster's settings. If those can't be read, reports that instead.
+pub fn reject_arguments(start: &Start, indent: Option<Indent>, reason: &str) -> io::Result<Ended> {
     let format = start.shell.presentation.format;
     let settings = match read_settings(&start.cluster) {
         Ok(settings) => settings,
         Err(reason) => {
             fail(format, &reason);
-            return Ok(false);
+            return Ok(Ended::NotStarted);
         }
     };
+
     let output = OutputFormat::new(settings.firmware, settings.vendor, indent);
     print(&output.unknown_arguments(settings.fips_state(), format))?;
     report_error(&format_args!("{reason}; see kmu --help"));
-    Ok(true)
+    Ok(start.shell.refused())
 }
 
 /// Reports a fatal error on standard error. In JSON mode, also prints a failure object.
