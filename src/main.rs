@@ -28,7 +28,8 @@ fn main() -> ExitCode {
     // `watch` lets the process ID be cached, which is safe because kmu never forks without `exec`.
     kmu_hsm::forks::watch();
 
-    // Under the name of a helper program, such as `configure` or `sudo`, kmu has none of its options.
+    // Under the name of a helper program, such as `configure` or `sudo`, kmu has none of its
+    // options.
     let arguments: Vec<_> = std::env::args_os().collect();
     if let Some(status) = installation::run_as_named(&arguments) {
         return status;

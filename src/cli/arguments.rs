@@ -84,8 +84,8 @@ impl Cli {
             Err(error) => error,
         };
 
-        // An option that a subcommand such as `record` doesn't know may be one of kmu's. After `run`
-        // or `sweep`, though, it may belong to the user's program.
+        // An option that a subcommand such as `record` doesn't know may be one of kmu's. After
+        // `run` or `sweep`, though, it may belong to the user's program.
         let subcommand = subcommand_name(arguments).unwrap_or_default();
         if error.kind() != ErrorKind::UnknownArgument
             || TAKES_PROGRAM.contains(&subcommand.as_str())
@@ -100,8 +100,8 @@ impl Cli {
             .unwrap_or_else(|error| exit_with_usage(error, &reordered, &subcommand))
     }
 
-    /// Parses the arguments, with defaults from environment variables. Under `kmu run`, that includes
-    /// the variables that the user's program has dropped.
+    /// Parses the arguments, with defaults from environment variables. Under `kmu run`, that
+    /// includes the variables that the user's program has dropped.
     fn parse_with_environment(arguments: &[OsString]) -> Result<Self, clap::Error> {
         let command = || Self::command().mut_args(without_empty_variable);
         let mut matches = command().try_get_matches_from(arguments)?;
@@ -144,8 +144,8 @@ fn subcommand_name(arguments: &[OsString]) -> Option<String> {
     matches.subcommand_name().map(str::to_owned)
 }
 
-/// Parses `options` alone, before they are moved to the front of the command line. If one lacked its
-/// value there, clap would take the next word, such as `singlecmd`, for it.
+/// Parses `options` alone, before they are moved to the front of the command line. If one lacked
+/// its value there, clap would take the next word, such as `singlecmd`, for it.
 fn exit_if_invalid(program: &[OsString], options: &[OsString]) {
     if !options.is_empty() {
         Cli::parse_or_exit(&[program, options].concat());

@@ -14,8 +14,8 @@ use crate::tools::{cloudhsm_cli, cloudhsm_mgmt_util, key_mgmt_util};
 use kmu_cluster_setup::run::journal::Argument;
 use kmu_cluster_setup::{Options, Profile, environment};
 
-/// Notes a command line as rejected, if it would have used the cluster of a run. `options` are kmu's
-/// own, and `words` are the other arguments.
+/// Notes a command line as rejected, if it would have used the cluster of a run. `options` are
+/// kmu's own, and `words` are the other arguments.
 pub fn note(program: &OsStr, options: &[OsString], words: &[OsString]) {
     let Some(run) = cluster(options).run() else { return };
     let (name, words) = match words.split_first() {

@@ -327,8 +327,8 @@ impl Shell {
         self.options.strict && input::words::is_comment(line)
     }
 
-    /// Runs a command that has been split into words, and notes it in the journal and the recording.
-    /// `has_quotes` says whether a word was quoted, which the real tools don't support.
+    /// Runs a command that has been split into words, and notes it in the journal and the
+    /// recording. `has_quotes` says whether a word was quoted, which the real tools don't support.
     fn run_split(&mut self, words: &[Word], has_quotes: bool) -> io::Result<Outcome> {
         if let Some(remark) = input::typography::remark(words, || self.tool.secrecy(words)) {
             self.console.warn(&remark);

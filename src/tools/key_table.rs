@@ -86,7 +86,8 @@ pub enum Storage {
 }
 
 impl Row {
-    /// Describes a key, given the names of the `users`. `key` is `None` if it couldn't be decrypted.
+    /// Describes a key, given the names of the `users`. `key` is `None` if it couldn't be
+    /// decrypted.
     pub fn new(index: &KeyIndex, key: Option<&Key>, users: &[(UserId, String)]) -> Self {
         let is_session_key = key.is_some_and(|key| !key.token);
         Self {

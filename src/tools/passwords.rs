@@ -69,8 +69,8 @@ impl TranscriptMask {
         shown
     }
 
-    /// Replaces the command `typed` in `line` with its masked form, `shown`, and remembers the words to
-    /// hide in its output.
+    /// Replaces the command `typed` in `line` with its masked form, `shown`, and remembers the
+    /// words to hide in its output.
     fn replace_command(&mut self, line: &str, typed: &str, shown: &str) -> String {
         let hidden = typed.split(' ').filter(|word| is_joined(word) && !shown.contains(word));
         self.hidden = hidden.map(|word| Word::new(word.to_owned())).collect();
@@ -159,7 +159,8 @@ fn secret_start(text: &str, source: Source) -> Option<usize> {
     None
 }
 
-/// If `word` contains one of `NAMES`, or is one in another case, returns the offset after that name.
+/// If `word` contains one of `NAMES`, or is one in another case, returns the offset after that
+/// name.
 fn command_name_end(word: &str) -> Option<usize> {
     for name in NAMES.iter() {
         if let Some(start) = word.find(name) {

@@ -55,7 +55,8 @@ impl LineSource {
         }
         Ok(match io::stdin().as_fd().try_clone_to_owned() {
             Ok(descriptor) => Self::piped(Blocking(std::fs::File::from(descriptor))),
-            // If `dup` fails, fall back to the standard library's buffered reader, which isn't wiped.
+            // If `dup` fails, fall back to the standard library's buffered reader, which isn't
+            // wiped.
             Err(_) => Self::piped(Blocking(io::stdin())),
         })
     }

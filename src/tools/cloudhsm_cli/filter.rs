@@ -346,7 +346,8 @@ impl Context<'_> {
 /// cluster with a single HSM.
 fn unavailable() -> String {
     format!(
-        "Cannot perform the requested key operation as the key must be available on at least {MIN_HSMS} \
-         HSMs.\nEither increase the number of HSMs in the cluster, or disable the key availability check."
+        "Cannot perform the requested key operation as the key must be available on at least \
+         {MIN_HSMS} HSMs.\nEither increase the number of HSMs in the cluster, or disable the key \
+         availability check."
     )
 }

@@ -216,8 +216,8 @@ fn explain(reason: Reason) -> Option<String> {
              with user change-password."
         ),
         Reason::SecondFactor => String::from(
-            "The second factor is missing or wrong. Use login mfa-token-sign at the prompt, and sign each \
-             token with the user's key.",
+            "The second factor is missing or wrong. Use login mfa-token-sign at the prompt, and \
+             sign each token with the user's key.",
         ),
         Reason::NotDestroyable => {
             String::from("The key can't be deleted: its attribute destroyable is false.")
@@ -249,8 +249,8 @@ fn explain(reason: Reason) -> Option<String> {
              enforcement.",
         ),
         Reason::UnrelatedCluster => String::from(
-            "The clusters have different keys. One must be a copy of the other, made with kmu cluster \
-             copy.",
+            "The clusters have different keys. One must be a copy of the other, made with kmu \
+             cluster copy.",
         ),
         Reason::OtherOfficer => String::from("An Admin must be logged in to set policy on an HSM"),
         reason @ Reason::StateDeleted(_) => format!("{reason}: start kmu again for a new one."),

@@ -46,8 +46,8 @@ impl CloudhsmCli {
         Self { finder, ..self }
     }
 
-    /// Answers a line that isn't a command to run: with the commands that may be meant, or else with
-    /// clap's help or usage error.
+    /// Answers a line that isn't a command to run: with the commands that may be meant, or else
+    /// with clap's help or usage error.
     fn explain(&self, words: &[Word], error: &clap::Error, console: &mut dyn Console) -> Outcome {
         // The finder knows how to open only the cluster that the tool started on.
         let is_first_cluster = self.clusters.current == 0;

@@ -122,8 +122,8 @@ fn suggest(error: &mut Error) {
     error.insert(ContextKind::SuggestedValue, ContextValue::String(role.to_owned()));
 }
 
-/// If an invalid `--curve` is another name for a curve, suggests that curve, or nothing if this tool
-/// lacks it. clap goes by spelling, and would suggest secp256k1 for p256.
+/// If an invalid `--curve` is another name for a curve, suggests that curve, or nothing if this
+/// tool lacks it. clap goes by spelling, and would suggest secp256k1 for p256.
 fn suggest_curve(error: &mut Error) {
     let Some(ContextValue::String(typed)) = error.get(ContextKind::InvalidValue) else { return };
     let Some(ContextValue::Strings(valid)) = error.get(ContextKind::ValidValue) else { return };

@@ -17,7 +17,8 @@ pub fn log_in(
 ) -> Result<CompletedLogin, String> {
     if let Some(file) = &servers.missing_certificate {
         return Err(format!(
-            "--login needs an encrypted connection: copy the certificate of the cluster's owner to {}",
+            "--login needs an encrypted connection: copy the certificate of the cluster's owner \
+             to {}",
             file.display()
         ));
     }

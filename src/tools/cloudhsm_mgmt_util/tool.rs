@@ -42,8 +42,9 @@ impl CloudhsmMgmtUtil {
         Self { servers, stops_at_failure: false, finder: None }
     }
 
-    /// Sets whether `--strict` ends the session at the first failure. A question then isn't repeated
-    /// after it has consumed a command, because a later answer is meant for another question.
+    /// Sets whether `--strict` ends the session at the first failure. A question then isn't
+    /// repeated after it has consumed a command, because a later answer is meant for another
+    /// question.
     pub fn stopping_at_failure(self, stops_at_failure: bool) -> Self {
         Self { stops_at_failure, ..self }
     }

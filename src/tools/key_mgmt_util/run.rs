@@ -157,7 +157,8 @@ fn run_single(
     }
 }
 
-/// Reads `create_object_minimum_nodes` from the installation, if kmu runs under the real tool's name.
+/// Reads `create_object_minimum_nodes` from the installation, if kmu runs under the real tool's
+/// name.
 fn minimum_nodes(start: &Start) -> Result<usize, String> {
     match configuration_directory() {
         Some(directory) if start.shell.presentation.persona == Persona::RealTool => {

@@ -33,8 +33,8 @@ struct ShownKey {
     is_owned: bool,
 }
 
-/// Lists the user's keys, or shows those whose number or label is `wanted` in full. No line is wider
-/// than `window`.
+/// Lists the user's keys, or shows those whose number or label is `wanted` in full. No line is
+/// wider than `window`.
 pub fn render(
     session: &mut Session,
     wanted: Option<&str>,

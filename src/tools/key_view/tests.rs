@@ -15,7 +15,8 @@ use kmu_hsm::store::Store;
 use kmu_hsm::user::LoginType;
 use kmu_hsm::{Cluster, GenerateSymmetricKey, KeyOptions};
 
-/// Words, double-width text, emoji sequences, combining marks, escape sequences, or anything at all.
+/// Words, double-width text, emoji sequences, combining marks, escape sequences, or anything at
+/// all.
 const TEXT: &str = "[a-z ]{0,127}|[a鍵 ]{0,60}|[a❤👩\u{200d}\u{fe0f}\u{301}\x1b\n\t]{0,60}|.{0,60}";
 
 static AES_KEY: LazyLock<ShownKey> = LazyLock::new(|| {
