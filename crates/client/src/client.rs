@@ -2,7 +2,6 @@
 //! Threads that use the same client share one login and one connection pool.
 
 use std::ops::{Deref, DerefMut};
-use std::path::PathBuf;
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 
 use kmu_cluster_setup::client_file::Behaviour;
@@ -125,26 +124,20 @@ impl Client {
     ) -> Result<Self, Error> {
         let policy = Policy::of(emulated);
         let certificate = config.options.certificate.read().map_err(Error::OpenFailed)?;
-        let daemon_file = config.daemon_file.as_ref().filter(|_| emulated == Library::Aws3);
-        let read = |file: &PathBuf| sdk_3_file::minimum_nodes(file, config.options.warn);
-        let minimum_nodes = daemon_file.map_or(Ok(0), read).map_err(Error::OpenFailed)?;
+        let minimum_nodes = match &config.daemon_file {
+            Some(file) if emulated == Library::Aws3 => {
+                sdk_3_file::minimum_nodes(file, config.options.warn).map_err(Error::OpenFailed)?
+            }
+            _ => 0,
+        };
+
         let primary = opened.cluster.session()?;
         if !primary.admits(certificate.as_ref()).into_result()? {
-            let cause = match certificate {
-                Some(_) => "the client's certificate isn't signed by any of their trust anchors",
-                None => "the client has no certificate",
-            };
-            let how = match policy.has_configure_tool {
-                true => format!(
-                    "with {configure} --client-cert-hsm-tls-file and --client-key-hsm-tls-file"
-                ),
-                false => String::from("in the configuration file"),
-            };
-            return Err(Error::MutualTls(format!(
-                "the HSMs require mutual TLS, but {cause}: set a certificate {how}"
-            )));
+            return Err(mutual_tls_error(certificate.as_ref(), policy, configure));
         }
-        let is_shared = opened.location.as_ref().is_some_and(|it| it.directory().is_none());
+
+        let is_shared =
+            opened.location.as_ref().is_some_and(|location| location.directory().is_none());
         let client = Self {
             cluster_id: config.options.cluster_id.clone(),
             rules: opened.clients,
@@ -261,15 +254,21 @@ impl Client {
         work: impl FnOnce(&mut Session) -> Result<T, E>,
     ) -> Result<T, E> {
         let (permit, idle) = self.acquire()?;
-        let another = || {
-            let mut another = lock(&self.primary).another()?;
-            another.reserve_handles(RESERVED_HANDLES);
-            Ok::<_, Error>(Box::new(another))
+        let mut session = match idle {
+            Some(session) => session,
+            None => self.open_connection()?,
         };
-        let mut session = idle.map_or_else(another, Ok)?;
+
         let result = stacker::maybe_grow(NEEDED_STACK, EXTRA_STACK, || work(&mut session));
         permit.release(session);
         result
+    }
+
+    /// Opens a connection that shares the primary session's login.
+    fn open_connection(&self) -> Result<Box<Session>, Error> {
+        let mut session = lock(&self.primary).another()?;
+        session.reserve_handles(RESERVED_HANDLES);
+        Ok(Box::new(session))
     }
 
     /// Takes a permit, and an idle connection if there is one. Waits if all connections are in use,
@@ -283,17 +282,17 @@ impl Client {
                 detail: None,
             }));
         }
+
         while connections.busy >= self.max_connections {
             connections.waiting += 1;
-            let returned = || self.returned.wait(connections);
-            connections = forks::waiting(returned).unwrap_or_else(PoisonError::into_inner);
+            let wait = || self.returned.wait(connections);
+            connections = forks::waiting(wait).unwrap_or_else(PoisonError::into_inner);
             connections.waiting -= 1;
         }
+
         connections.busy += 1;
-        Ok((
-            ConnectionPermit { client: self, generation: connections.generation },
-            connections.idle.pop(),
-        ))
+        let permit = ConnectionPermit { client: self, generation: connections.generation };
+        Ok((permit, connections.idle.pop()))
     }
 }
 
@@ -309,8 +308,8 @@ impl ConnectionPermit<'_> {
     /// connections, or if the client has logged in or out since the permit was acquired.
     fn release(self, session: Box<Session>) {
         let mut connections = lock(&self.client.connections);
-        let enough = IDLE_CONNECTIONS.max(connections.busy);
-        if connections.generation == self.generation && connections.idle.len() < enough {
+        let max_idle = IDLE_CONNECTIONS.max(connections.busy);
+        if connections.generation == self.generation && connections.idle.len() < max_idle {
             connections.idle.push(session);
         } else {
             // Closing the session is slow, so release the lock first.
@@ -355,12 +354,12 @@ impl LoginGuard<'_> {
     /// Discards the pooled connections that were opened under the previous login. Call this after
     /// every login or logout.
     pub fn invalidate_connections(&self) {
-        let former = {
+        let stale_connections = {
             let mut connections = lock(&self.client.connections);
             connections.generation += 1;
             std::mem::take(&mut connections.idle)
         };
-        drop(former);
+        drop(stale_connections);
     }
 }
 
@@ -398,6 +397,24 @@ pub fn request(command: &str, operation: Operation) -> RequestInfo<'_> {
 
 fn login_request<'a>(command: &'a str, name: &'a str) -> RequestInfo<'a> {
     RequestInfo { command, operation: Operation::Login, user: Some(name) }
+}
+
+/// Explains why the HSMs rejected the client, and how to configure a certificate.
+fn mutual_tls_error(
+    certificate: Option<&ClientCertificate>,
+    policy: &Policy,
+    configure: &str,
+) -> Error {
+    let cause = match certificate {
+        Some(_) => "the client's certificate isn't signed by any of their trust anchors",
+        None => "the client has no certificate",
+    };
+    let how = if policy.has_configure_tool {
+        format!("with {configure} --client-cert-hsm-tls-file and --client-key-hsm-tls-file")
+    } else {
+        String::from("in the configuration file")
+    };
+    Error::MutualTls(format!("the HSMs require mutual TLS, but {cause}: set a certificate {how}"))
 }
 
 #[cfg(test)]

@@ -24,9 +24,14 @@ pub struct Frontend {
     name: &'static str,
     /// The logger, which is configured when the configuration file is read.
     pub log: Logger,
-    /// The last result of `clusters`, and the ID of the process that computed it. This is kept so
-    /// that a forked child can reuse its parent's result. The ID is how the fork is detected.
-    cached_clusters: Mutex<Option<(u32, Vec<ClusterConfig>)>>,
+    cached_clusters: Mutex<Option<CachedClusters>>,
+}
+
+/// The last result of [`Frontend::clusters`], kept so that a forked child can reuse it.
+struct CachedClusters {
+    /// The ID of the process that computed the result, which is how a fork is detected.
+    process: u32,
+    clusters: Vec<ClusterConfig>,
 }
 
 impl Frontend {
@@ -52,18 +57,20 @@ impl Frontend {
     pub fn clusters(
         &self,
         library: Option<&Path>,
-        options: impl FnOnce(Options) -> Options,
+        adjust_options: impl FnOnce(Options) -> Options,
     ) -> Result<Vec<ClusterConfig>, ConfigurationError> {
         let mut cached = self.cached_clusters();
         let process = forks::process();
         let clusters = match cached.take() {
-            Some((owner, clusters)) if owner != process => clusters,
+            Some(inherited) if inherited.process != process => inherited.clusters,
             _ => {
-                let clusters = self.read_clusters(library, options(options_of(library)?))?;
+                let options = adjust_options(options_of(library)?);
+                let clusters = self.read_clusters(library, options)?;
                 clusters.into_iter().map(|cluster| cluster.with_daemon_file(library)).collect()
             }
         };
-        *cached = Some((process, clusters.clone()));
+
+        *cached = Some(CachedClusters { process, clusters: clusters.clone() });
         Ok(clusters)
     }
 
@@ -73,15 +80,15 @@ impl Frontend {
     /// This isn't an error, because `command` may be valid for the command-line tools. `supported`
     /// is a phrase for the log message that lists what this library's faults can target.
     pub fn ignore_command(&self, command: &str, supported: &str) -> Option<&'static str> {
-        let ignored = format!("the fault for {command} is");
+        let ignored = format!("the fault for {command} is ignored");
         match misspelled_target(command) {
             Some(suggestion) => {
-                self.log.warn(&format_args!("{ignored} ignored; did you mean {suggestion}?"))
+                self.log.warn(&format_args!("{ignored}; did you mean {suggestion}?"))
             }
             None => self.log.write(
                 Level::Info,
                 &format_args!(
-                    "{ignored} ignored because it applies only to the command-line tools; \
+                    "{ignored} because it applies only to the command-line tools; \
                      {supported}, and groups such as use"
                 ),
             ),
@@ -99,14 +106,14 @@ impl Frontend {
     /// Returns true if the cached cluster configurations were inherited from a parent process. That
     /// is the case from a fork until the child first calls `Frontend::clusters`.
     pub fn is_inherited(&self) -> bool {
-        self.cached_clusters().as_ref().is_some_and(|(owner, _)| *owner != forks::process())
+        self.cached_clusters().as_ref().is_some_and(|cached| cached.process != forks::process())
     }
 
     /// Locks `self.cached_clusters`.
     ///
     /// This avoids `process::lock`, which allows forks while it waits. A fork at that moment could
     /// leave the mutex locked in the child.
-    fn cached_clusters(&self) -> MutexGuard<'_, Option<(u32, Vec<ClusterConfig>)>> {
+    fn cached_clusters(&self) -> MutexGuard<'_, Option<CachedClusters>> {
         self.cached_clusters.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -120,14 +127,16 @@ impl Frontend {
         let name = format!("cloudhsm-{}.cfg", self.name);
         let Some(file) = file(&name, library) else { return Ok(vec![options.into()]) };
         let content = ClientFile::read(&file)?;
+
         let mut logging = content.logging.clone();
         logging.log_file = logging.log_file.map(|log| rebase_log_path(&file, &name, log));
         self.log.configure(logging);
+
         if let Err(reason) = content.check_addresses_of(&self.configure()) {
             return Err(ConfigurationError::NoAddress { file, reason });
         }
-        Ok(clusters_in(&content, &options)
-            .map_err(|reason| format!("{}: {reason}", file.display()))?)
+        clusters_in(&content, &options)
+            .map_err(|reason| ConfigurationError::Invalid(format!("{}: {reason}", file.display())))
     }
 }
 
@@ -184,10 +193,12 @@ pub fn options_of(library: Option<&Path>) -> Result<Options, String> {
 /// Whether the library's file name contains `azcloudhsm`, before or after resolving symlinks.
 #[must_use]
 pub fn is_azure(library: Option<&Path>) -> bool {
-    let has_name = |file: &Path| {
-        file.file_name().is_some_and(|name| name.to_string_lossy().contains("azcloudhsm"))
-    };
-    library.is_some_and(|file| has_name(file) || file.canonicalize().is_ok_and(|it| has_name(&it)))
+    let Some(library) = library else { return false };
+    has_azure_name(library) || library.canonicalize().is_ok_and(|target| has_azure_name(&target))
+}
+
+fn has_azure_name(file: &Path) -> bool {
+    file.file_name().is_some_and(|name| name.to_string_lossy().contains("azcloudhsm"))
 }
 
 /// Whether the library's path, or any symlink that it resolves through, has the file name `name`.
@@ -242,44 +253,55 @@ impl From<Options> for ClusterConfig {
 /// Returns a `ClusterConfig` for each cluster listed in a configuration file.
 pub fn clusters_in(content: &ClientFile, options: &Options) -> Result<Vec<ClusterConfig>, String> {
     let details = content.behaviours().zip(content.servers());
-    let clusters = content.clusters(options)?.into_iter().zip(details);
-    let config = |(options, (behaviour, servers)): (_, (_, &[Server]))| ClusterConfig {
-        options,
-        behaviour,
-        servers: servers.to_vec(),
-        daemon_file: None,
-    };
-    Ok(clusters.map(config).collect())
+    let mut clusters = Vec::new();
+    for (options, (behaviour, servers)) in content.clusters(options)?.into_iter().zip(details) {
+        let servers = servers.to_vec();
+        clusters.push(ClusterConfig { options, behaviour, servers, daemon_file: None });
+    }
+    Ok(clusters)
 }
 
 /// Moves a log path under `/opt/cloudhsm` to the installation's root, if the configuration file is
 /// installed under a root other than `/`.
 fn rebase_log_path(file: &Path, name: &str, log: PathBuf) -> PathBuf {
-    let root = || {
-        let file = std::path::absolute(file).ok()?;
-        let directory = file.ancestors().nth(4)?;
-        file.ends_with(Path::new("opt/cloudhsm/etc").join(name)).then(|| directory.to_owned())
-    };
-    match (log.strip_prefix("/"), root()) {
-        (Ok(inner), Some(root)) if inner.starts_with("opt/cloudhsm") => root.join(inner),
-        _ => log,
+    if let Ok(relative) = log.strip_prefix("/")
+        && relative.starts_with("opt/cloudhsm")
+        && let Some(root) = installation_root(file, name)
+    {
+        return root.join(relative);
     }
+    log
+}
+
+/// Returns `ROOT` if `file` is `ROOT/opt/cloudhsm/etc/NAME`.
+fn installation_root(file: &Path, name: &str) -> Option<PathBuf> {
+    let file = std::path::absolute(file).ok()?;
+    let suffix = Path::new("opt/cloudhsm/etc").join(name);
+    if !file.ends_with(&suffix) {
+        return None;
+    }
+    file.ancestors().nth(suffix.components().count()).map(Path::to_owned)
 }
 
 /// Locates the configuration file: `CLOUDHSM_CONFIG_FILENAME` if it is set, or else the installed
 /// file.
 fn file(name: &str, library: Option<&Path>) -> Option<PathBuf> {
-    let named = std::env::var_os("CLOUDHSM_CONFIG_FILENAME").filter(|name| !name.is_empty());
-    named.map(PathBuf::from).or_else(|| installed_file(name, library?))
+    match std::env::var_os("CLOUDHSM_CONFIG_FILENAME") {
+        Some(path) if !path.is_empty() => Some(PathBuf::from(path)),
+        _ => installed_file(name, library?),
+    }
 }
 
 /// Returns `../etc/NAME` relative to the library's directory, if that file exists.
 fn installed_file(name: &str, library: &Path) -> Option<PathBuf> {
-    // Try the resolved path too: the library may have been loaded through a symlink from outside
-    // the installation.
-    let installed = |library: &Path| {
-        let file = library.parent()?.parent()?.join("etc").join(name);
-        file.exists().then_some(file)
-    };
-    installed(library).or_else(|| installed(&library.canonicalize().ok()?))
+    if let Some(file) = file_in_etc(name, library) {
+        return Some(file);
+    }
+    // The library may have been loaded through a symlink from outside the installation.
+    file_in_etc(name, &library.canonicalize().ok()?)
+}
+
+fn file_in_etc(name: &str, library: &Path) -> Option<PathBuf> {
+    let file = library.parent()?.parent()?.join("etc").join(name);
+    if file.exists() { Some(file) } else { None }
 }

@@ -9,12 +9,18 @@ use kmu_hsm::key::{Class, Key, KeyType};
 use crate::client::Client;
 use crate::error::Error;
 
+const DER_OCTET_STRING: u8 = 0x04;
+const DER_OBJECT_IDENTIFIER: u8 = 0x06;
+
+/// Precedes a DER length of 128 to 255.
+const DER_LONG_LENGTH: u8 = 0x81;
+
 /// The curve's DER-encoded OID, as in `CKA_EC_PARAMS`.
 #[must_use]
 pub fn curve_oid(curve: &Curve) -> Vec<u8> {
     let name = curve.object_identifier.as_bytes();
     // No curve OID exceeds 127 bytes, so the length fits in one byte.
-    [&[0x06, name.len() as u8], name].concat()
+    [&[DER_OBJECT_IDENTIFIER, name.len() as u8], name].concat()
 }
 
 /// Returns the key's curve, or `None` if it isn't an EC key on a known curve.
@@ -27,17 +33,24 @@ pub fn curve_of(key: &Key) -> Option<&'static Curve> {
 /// is detected by length, because a raw point can also begin with 0x04.
 #[must_use]
 pub fn raw_point<'p>(curve: &Curve, value: &'p [u8]) -> &'p [u8] {
-    let coordinate = usize::from(curve.key_bits).div_ceil(8);
-    let is_point = |value: &[u8]| [1 + coordinate, 1 + 2 * coordinate].contains(&value.len());
-    match value {
-        value if is_point(value) => value,
-        [0x04, 0x81, length, point @ ..] | [0x04, length @ 0..=0x7f, point @ ..]
-            if is_point(point) && usize::from(*length) == point.len() =>
-        {
-            point
-        }
-        _ => value,
+    if has_point_length(curve, value) {
+        return value;
     }
+
+    let (stated_length, point) = match value {
+        [DER_OCTET_STRING, DER_LONG_LENGTH, length, point @ ..] => (*length, point),
+        [DER_OCTET_STRING, length @ 0..=0x7f, point @ ..] => (*length, point),
+        _ => return value,
+    };
+    let is_wrapped_point =
+        usize::from(stated_length) == point.len() && has_point_length(curve, point);
+    if is_wrapped_point { point } else { value }
+}
+
+/// Whether `value` is as long as a compressed or uncompressed point on `curve`.
+fn has_point_length(curve: &Curve, value: &[u8]) -> bool {
+    let coordinate = usize::from(curve.key_bits).div_ceil(8);
+    value.len() == 1 + coordinate || value.len() == 1 + 2 * coordinate
 }
 
 /// Strips the leading zeros that some programs add to a big-endian integer.
@@ -47,15 +60,24 @@ pub fn strip_leading_zeros(number: &[u8]) -> &[u8] {
     &number[start..]
 }
 
-/// The PKCS#11 attribute types of key components, with their names for error messages.
-const VALUE: (u32, &str) = (0x11, "VALUE");
-const MODULUS: (u32, &str) = (0x120, "MODULUS");
-const PUBLIC_EXPONENT: (u32, &str) = (0x122, "PUBLIC_EXPONENT");
-const PRIVATE_EXPONENT: (u32, &str) = (0x123, "PRIVATE_EXPONENT");
+/// A part of a key, such as its modulus.
+struct Component {
+    /// The PKCS#11 attribute type.
+    attribute: u32,
+    /// The name for error messages.
+    name: &'static str,
+}
+
+const VALUE: Component = Component { attribute: 0x11, name: "VALUE" };
+const MODULUS: Component = Component { attribute: 0x120, name: "MODULUS" };
+const PUBLIC_EXPONENT: Component = Component { attribute: 0x122, name: "PUBLIC_EXPONENT" };
+const PRIVATE_EXPONENT: Component = Component { attribute: 0x123, name: "PRIVATE_EXPONENT" };
+const EC_PARAMS: Component = Component { attribute: 0x180, name: "EC_PARAMS" };
+const EC_POINT: Component = Component { attribute: 0x181, name: "EC_POINT" };
+
+/// The attribute types of an RSA key's optional components.
 const PRIMES: [u32; 2] = [0x124, 0x125];
 const CRT_VALUES: [u32; 3] = [0x126, 0x127, 0x128];
-const EC_PARAMS: (u32, &str) = (0x180, "EC_PARAMS");
-const EC_POINT: (u32, &str) = (0x181, "EC_POINT");
 
 impl Client {
     /// Builds a key from its components. `get` looks up a component by its PKCS#11 attribute type.
@@ -64,51 +86,92 @@ impl Client {
         (class, key_type): (Class, KeyType),
         get: impl Fn(u32) -> Option<&'a [u8]>,
     ) -> Result<KeyMaterial, Error> {
-        let required = |(number, name)| get(number).ok_or(Error::Missing(name));
-        let number = |attribute| required(attribute).map(strip_leading_zeros);
-        let curve = || self.curve(required(EC_PARAMS)?);
-        // The `EC_POINT` or `VALUE` attribute may hold a whole DER-encoded key instead of a raw
-        // value. That is allowed if the curve is Ed25519 or `EC_PARAMS` is missing.
-        let is_encoded = || curve().map_or(get(EC_PARAMS.0).is_none(), Curve::is_edwards);
+        let components = KeyComponents { client: self, get: &get };
         Ok(match (class, key_type) {
-            (Class::Secret, _) => KeyMaterial::Secret(key_type, required(VALUE)?.to_vec().into()),
-            (Class::Public, KeyType::Rsa) => {
-                let modulus = number(MODULUS)?;
-                self.check_public_modulus(numbers::bits(modulus))?;
-                KeyMaterial::Public(PublicKey::from_rsa(modulus, number(PUBLIC_EXPONENT)?)?)
+            (Class::Secret, _) => {
+                KeyMaterial::Secret(key_type, components.required(VALUE)?.to_vec().into())
             }
+            (Class::Public, KeyType::Rsa) => KeyMaterial::Public(components.rsa_public_key()?),
             (Class::Private, KeyType::Rsa) => {
-                let modulus = number(MODULUS)?;
-                if numbers::bits(modulus) > 4096 {
-                    return Err(Error::Forbidden(
-                        "an RSA key can't be larger than 4096 bits".to_owned(),
-                    ));
-                }
-                let primes: Option<Vec<_>> = PRIMES.map(&get).into_iter().collect();
-                let key = PrivateKey::from_rsa_numbers(
-                    modulus,
-                    number(PUBLIC_EXPONENT)?,
-                    number(PRIVATE_EXPONENT)?,
-                    &primes.unwrap_or_default(),
-                    CRT_VALUES.map(&get),
-                );
-                KeyMaterial::Private(key?.der)
+                KeyMaterial::Private(components.rsa_private_key()?.der)
             }
-            (Class::Public, _) => {
-                let point = required(EC_POINT)?;
-                KeyMaterial::Public(match PublicKey::from_der(point) {
-                    Ok(key) if is_encoded() => key,
-                    _ => PublicKey::from_point(curve()?, raw_point(curve()?, point))?,
-                })
-            }
-            (Class::Private, _) => {
-                let value = required(VALUE)?;
-                KeyMaterial::Private(match PrivateKey::from_der(value) {
-                    Ok(key) if is_encoded() => key.der,
-                    _ => PrivateKey::from_scalar(curve()?, strip_leading_zeros(value))?.der,
-                })
-            }
+            (Class::Public, _) => KeyMaterial::Public(components.ec_public_key()?),
+            (Class::Private, _) => KeyMaterial::Private(components.ec_private_key()?.der),
         })
+    }
+}
+
+/// The components that a program supplied for one key.
+struct KeyComponents<'c, 'a> {
+    client: &'c Client,
+    get: &'c dyn Fn(u32) -> Option<&'a [u8]>,
+}
+
+impl<'a> KeyComponents<'_, 'a> {
+    fn rsa_public_key(&self) -> Result<PublicKey, Error> {
+        let modulus = self.integer(MODULUS)?;
+        self.client.check_public_modulus(numbers::bits(modulus))?;
+        Ok(PublicKey::from_rsa(modulus, self.integer(PUBLIC_EXPONENT)?)?)
+    }
+
+    fn rsa_private_key(&self) -> Result<PrivateKey, Error> {
+        let modulus = self.integer(MODULUS)?;
+        if numbers::bits(modulus) > 4096 {
+            return Err(Error::Forbidden("an RSA key can't be larger than 4096 bits".to_owned()));
+        }
+
+        let primes = match PRIMES.map(self.get) {
+            [Some(p), Some(q)] => vec![p, q],
+            _ => Vec::new(),
+        };
+        Ok(PrivateKey::from_rsa_numbers(
+            modulus,
+            self.integer(PUBLIC_EXPONENT)?,
+            self.integer(PRIVATE_EXPONENT)?,
+            &primes,
+            CRT_VALUES.map(self.get),
+        )?)
+    }
+
+    fn ec_public_key(&self) -> Result<PublicKey, Error> {
+        let point = self.required(EC_POINT)?;
+        if let Ok(key) = PublicKey::from_der(point)
+            && self.allows_encoded_key()
+        {
+            return Ok(key);
+        }
+
+        let curve = self.curve()?;
+        Ok(PublicKey::from_point(curve, raw_point(curve, point))?)
+    }
+
+    fn ec_private_key(&self) -> Result<PrivateKey, Error> {
+        let value = self.required(VALUE)?;
+        if let Ok(key) = PrivateKey::from_der(value)
+            && self.allows_encoded_key()
+        {
+            return Ok(key);
+        }
+
+        Ok(PrivateKey::from_scalar(self.curve()?, strip_leading_zeros(value))?)
+    }
+
+    /// Whether `EC_POINT` or `VALUE` may hold a whole DER-encoded key instead of a raw value.
+    fn allows_encoded_key(&self) -> bool {
+        let is_curve_missing = (self.get)(EC_PARAMS.attribute).is_none();
+        is_curve_missing || self.curve().is_ok_and(Curve::is_edwards)
+    }
+
+    fn curve(&self) -> Result<&'static Curve, Error> {
+        self.client.curve(self.required(EC_PARAMS)?)
+    }
+
+    fn integer(&self, component: Component) -> Result<&'a [u8], Error> {
+        self.required(component).map(strip_leading_zeros)
+    }
+
+    fn required(&self, component: Component) -> Result<&'a [u8], Error> {
+        (self.get)(component.attribute).ok_or(Error::Missing(component.name))
     }
 }
 

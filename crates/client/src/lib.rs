@@ -4,8 +4,8 @@
 //! - `config` finds the clusters in the vendor's configuration file, and `open_clusters` opens
 //!   them. `sdk_3_file` reads Client SDK 3's files.
 //! - `client` holds a login and a pool of connections.
-//! - `rules` has the checks that the real client makes itself, `policy` says how they differ between
-//!   clients, and `keys` decodes imported keys.
+//! - `rules` has the checks that the real client makes itself, `policy` says how they differ
+//!   between clients, and `keys` decodes imported keys.
 //! - `process` handles forks and panics, and `log` writes a library's log.
 //! - `posix` inspects the process's signals and descriptors.
 #![deny(unsafe_code)]

@@ -20,6 +20,9 @@ use kmu_cluster_setup::client_file::{Level, LogType, Logging};
 
 use crate::escape::escape_controls;
 
+/// The permission bit that lets every user write.
+const WORLD_WRITABLE: u32 = 0o002;
+
 /// Writes a library's log messages to a file or to standard error.
 pub struct Logger {
     /// The library name that appears in log lines.
@@ -75,13 +78,14 @@ impl Logger {
     /// Returns the log file named by this logger's environment variable, such as `KMU_PKCS11_LOG`,
     /// or `None` if the variable is unset or empty.
     pub fn file(&self) -> Option<&PathBuf> {
-        let name = || {
-            let name = std::env::var_os(self.variable).filter(|name| !name.is_empty())?;
-            // This fails only if the current directory is gone, in which case the log file couldn't
-            // be created anyway.
-            std::path::absolute(name).ok()
-        };
-        self.destination().file.get_or_init(name).as_ref()
+        self.destination().file.get_or_init(|| self.file_from_environment()).as_ref()
+    }
+
+    fn file_from_environment(&self) -> Option<PathBuf> {
+        let name = std::env::var_os(self.variable).filter(|name| !name.is_empty())?;
+        // This fails only if the current directory is gone, in which case the log file couldn't be
+        // created anyway.
+        std::path::absolute(name).ok()
     }
 
     /// Applies the settings of the configuration file. Only the first call has an effect, until the
@@ -98,29 +102,44 @@ impl Logger {
             || self.destination().configured.get().is_some_and(|log| level <= log.log_level)
     }
 
-    /// Logs `text` as a single line if `level` is enabled.
+    /// Logs `text` as a single line if `level` is enabled. Write errors aren't returned, because
+    /// they must not fail the call that is being logged.
     pub fn write(&self, level: Level, text: &dyn Display) {
         if !self.is_enabled(level) {
             return;
         }
+
         // Escape the text so that a label or user name can't forge a log line.
-        let (process, text) = (std::process::id(), escape_controls(&text.to_string()));
-        // Failing to write the log must not fail the call.
-        if let Some(name) = self.file() {
-            if let Err(error) = append(name, false, &format!("[{process}] {text}\n"))
-                && !is_pipe(name)
-                && !self.destination().has_failed.swap(true, Ordering::Relaxed)
-            {
-                warn_without_log(&format_args!("{} {}: {error}", self.variable, name.display()));
-            }
-            return;
+        let text = escape_controls(&text.to_string());
+        match self.file() {
+            Some(file) => self.write_to_file(file, &text),
+            None => self.write_as_configured(level, &text),
         }
+    }
+
+    /// Writes to the file that the environment variable names, and warns of the first failure.
+    fn write_to_file(&self, file: &Path, text: &str) {
+        let line = format!("[{}] {text}\n", std::process::id());
+        if let Err(error) = append(file, Writers::Owner, &line)
+            && !is_pipe(file)
+        {
+            let was_reported = self.destination().has_failed.swap(true, Ordering::Relaxed);
+            if !was_reported {
+                warn_without_log(&format_args!("{} {}: {error}", self.variable, file.display()));
+            }
+        }
+    }
+
+    /// Writes a line in the real client's format to the configuration file's destination.
+    fn write_as_configured(&self, level: Level, text: &str) {
         let level = format!("{level:?}").to_uppercase();
-        let (thread, name) = (thread::current().id(), self.name);
-        let line = format!("{} {level:<5} [{process}] {thread:?} [{name}] {text}\n", now());
+        let process = std::process::id();
+        let thread = thread::current().id();
+        let line = format!("{} {level:<5} [{process}] {thread:?} [{}] {text}\n", now(), self.name);
+
         match self.destination().configured.get() {
-            Some(Logging { log_type: LogType::File, log_file: Some(name), .. }) => {
-                drop(append(name, true, &line));
+            Some(Logging { log_type: LogType::File, log_file: Some(file), .. }) => {
+                drop(append(file, Writers::LikeDirectory, &line));
             }
             _ => drop(write_stderr(&line)),
         }
@@ -149,9 +168,18 @@ impl Logger {
     }
 }
 
+/// Who can write to a new log file.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Writers {
+    /// The file gets the default permissions.
+    Owner,
+    /// If the directory is world-writable, so is the file, so that other users can log to it.
+    LikeDirectory,
+}
+
 /// Appends a line to a log file. The file is reopened for each line, because a program may close
 /// all open descriptors and then reuse the number for another file.
-fn append(name: &Path, is_shared: bool, line: &str) -> io::Result<()> {
+fn append(name: &Path, writers: Writers, line: &str) -> io::Result<()> {
     let mut options = File::options();
     options.append(true);
     if is_pipe(name) {
@@ -159,26 +187,28 @@ fn append(name: &Path, is_shared: bool, line: &str) -> io::Result<()> {
         // or kill the program with SIGPIPE.
         options.read(true).custom_flags(libc::O_NONBLOCK);
     }
+
     let file = match options.open(name) {
-        Err(error) if error.kind() == ErrorKind::NotFound => match create(name, is_shared) {
+        Err(error) if error.kind() == ErrorKind::NotFound => match create(name, writers) {
             // Another process created it first.
             Err(error) if error.kind() == ErrorKind::AlreadyExists => options.open(name),
             created => created,
         },
         opened => opened,
     };
+
     // Use a single write so that lines from different processes don't interleave.
     file?.write_all(line.as_bytes())
 }
 
-/// Creates a log file. If `is_shared` is true and the directory is world-writable, the file is made
-/// world-writable too, so that other users can log to it.
-fn create(name: &Path, is_shared: bool) -> io::Result<File> {
+/// Creates a log file and its directory.
+fn create(name: &Path, writers: Writers) -> io::Result<File> {
     kmu_cluster_setup::own::check_outside_dev(name)?;
     let directory = name.parent().unwrap_or(Path::new("."));
     fs::create_dir_all(directory)?;
+
     let file = File::options().append(true).create_new(true).open(name)?;
-    if is_shared && directory.metadata()?.mode() & 0o002 != 0 {
+    if writers == Writers::LikeDirectory && directory.metadata()?.mode() & WORLD_WRITABLE != 0 {
         file.set_permissions(Permissions::from_mode(0o666))?;
     }
     Ok(file)
@@ -195,22 +225,25 @@ fn warn_without_log(text: &dyn Display) {
 
 fn write_stderr(line: &str) -> io::Result<()> {
     let name = Path::new("/dev/stderr");
-    if is_pipe(name) {
-        let written = append(name, false, line);
-        // Fall back to the existing descriptor if reopening the pipe is denied, which can happen
-        // after the process has changed its user ID.
-        if !written.as_ref().is_err_and(|error| error.kind() == ErrorKind::PermissionDenied) {
-            return written;
-        }
+    if !is_pipe(name) {
+        return io::stderr().write_all(line.as_bytes());
     }
-    io::stderr().write_all(line.as_bytes())
+
+    // Unlike the existing descriptor, `append` can't raise SIGPIPE.
+    match append(name, Writers::Owner, line) {
+        // Reopening the pipe can be denied after the process has changed its user ID.
+        Err(error) if error.kind() == ErrorKind::PermissionDenied => {
+            io::stderr().write_all(line.as_bytes())
+        }
+        result => result,
+    }
 }
 
 /// The current UTC time, formatted like `2026-06-23T11:24:38.628Z`.
 fn now() -> String {
     let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     let seconds =
-        DateTime::from_unix_duration(now).map_or_else(|_| String::new(), |it| it.to_string());
+        DateTime::from_unix_duration(now).map(|time| time.to_string()).unwrap_or_default();
     format!("{}.{:03}Z", seconds.trim_end_matches('Z'), now.subsec_millis())
 }
 
@@ -232,13 +265,15 @@ mod tests {
     #[test]
     fn shared_log_in_world_writable_directory_is_world_writable() {
         let directory = tempfile::tempdir().unwrap();
-        for (permissions, is_shared, expected) in
-            [(0o1777, true, true), (0o1777, false, false), (0o755, true, false)]
-        {
+        for (permissions, writers, expected) in [
+            (0o1777, Writers::LikeDirectory, true),
+            (0o1777, Writers::Owner, false),
+            (0o755, Writers::LikeDirectory, false),
+        ] {
             fs::set_permissions(&directory, Permissions::from_mode(permissions)).unwrap();
             let name = directory.path().join("log");
-            append(&name, is_shared, "one\n").unwrap();
-            append(&name, is_shared, "two\n").unwrap();
+            append(&name, writers, "one\n").unwrap();
+            append(&name, writers, "two\n").unwrap();
             let mode = name.metadata().unwrap().mode();
             assert_eq!(mode & 0o022 == 0o022, expected, "{permissions:o} {mode:o}");
             assert_eq!(fs::read_to_string(&name).unwrap(), "one\ntwo\n");

@@ -27,31 +27,34 @@ struct ClusterIdentity {
     location: Option<String>,
     /// The database's creation time, which distinguishes a recreated cluster from the deleted one.
     created: Option<SystemTime>,
-    fault_files: [Option<PathBuf>; 2],
+    cluster_file: Option<PathBuf>,
+    faults_file: Option<PathBuf>,
 }
 
 /// Opens a cluster. Several front ends can safely open the same one, as long as they share one
 /// loaded copy of the library.
 pub fn open(options: Options) -> Result<Opened, Error> {
-    let mut earlier = lock(OPENED.get());
-    let open_failed = |reason: String| Error::OpenFailed(reason);
-    store::close_inherited().map_err(|error| open_failed(error.to_string()))?;
-    if !options.ephemeral && is_open_in_another_copy(&options) == Some(true) {
-        return Err(open_failed(String::from(
+    let mut fault_counts = lock(OPENED.get());
+    store::close_inherited().map_err(|error| Error::OpenFailed(error.to_string()))?;
+    if !options.ephemeral && is_open_in_another_copy(&options) {
+        return Err(Error::OpenFailed(String::from(
             "this process has loaded two copies of the library: load it from the same file \
              everywhere",
         )));
     }
-    let fault_files = [options.cluster_file.clone(), options.faults_file.clone()];
+
+    let cluster_file = options.cluster_file.clone();
+    let faults_file = options.faults_file.clone();
     let opened =
-        kmu_cluster_setup::open(options).map_err(|error| open_failed(error.to_string()))?;
-    let location = opened.location.as_ref();
-    // Some file systems don't record creation times. There, a recreated cluster can't be told apart
-    // from the deleted one.
-    let created = location.and_then(|it| database(it)?.metadata().ok()?.created().ok());
-    let identity =
-        ClusterIdentity { location: location.map(ToString::to_string), created, fault_files };
-    opened.cluster.remember(earlier.entry(identity).or_default());
+        kmu_cluster_setup::open(options).map_err(|error| Error::OpenFailed(error.to_string()))?;
+
+    let identity = ClusterIdentity {
+        location: opened.location.as_ref().map(ToString::to_string),
+        created: opened.location.as_ref().and_then(creation_time),
+        cluster_file,
+        faults_file,
+    };
+    opened.cluster.remember(fault_counts.entry(identity).or_default());
     Ok(opened)
 }
 
@@ -66,10 +69,18 @@ fn database(location: &Location) -> Option<PathBuf> {
     Store::files(location.directory()?).into_iter().next()
 }
 
+/// When the database was created. Some file systems don't record that. There, a recreated cluster
+/// can't be told apart from the deleted one.
+fn creation_time(location: &Location) -> Option<SystemTime> {
+    database(location)?.metadata().ok()?.created().ok()
+}
+
 /// Whether something else in this process, such as a second copy of the library, has the database
-/// open while this copy doesn't. Returns `None` if there is no database file or the location is
-/// invalid. An invalid location is reported when the cluster is opened.
-fn is_open_in_another_copy(options: &Options) -> Option<bool> {
-    let database = own::identity(&database(&options.location().ok()?)?)?;
-    Some(!store::is_open(database) && posix::is_open(database))
+/// open while this copy doesn't.
+fn is_open_in_another_copy(options: &Options) -> bool {
+    // An invalid location is reported when the cluster is opened.
+    let Ok(location) = options.location() else { return false };
+    let Some(path) = database(&location) else { return false };
+    let Some(file) = own::identity(&path) else { return false };
+    !store::is_open(file) && posix::is_open(file)
 }

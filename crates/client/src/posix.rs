@@ -1,5 +1,5 @@
-//! POSIX calls that have no safe wrappers, for example because they take descriptor numbers that may
-//! be closed, or use C structs. Unlike `/proc`, they also work on macOS.
+//! POSIX calls that have no safe wrappers, for example because they take descriptor numbers that
+//! may be closed, or use C structs. Unlike `/proc`, they also work on macOS.
 
 use std::ffi::c_int;
 use std::fs::File;
@@ -43,13 +43,15 @@ pub fn inherited_output(descriptor: RawFd) -> Option<File> {
         // SAFETY: none of the three commands used below takes a pointer or modifies the descriptor.
         // They fail if it is closed.
         let result = unsafe { libc::fcntl(descriptor, command, 0) };
-        (result >= 0).then_some(result)
+        if result < 0 { None } else { Some(result) }
     };
+
     let is_inherited = fcntl(libc::F_GETFD)? & libc::FD_CLOEXEC == 0;
     let access = fcntl(libc::F_GETFL)? & libc::O_ACCMODE;
     if !is_inherited || !matches!(access, libc::O_WRONLY | libc::O_RDWR) {
         return None;
     }
+
     let copy = fcntl(libc::F_DUPFD_CLOEXEC)?;
     // SAFETY: `copy` was just created, so nothing else owns it.
     Some(unsafe { File::from_raw_fd(copy) })
@@ -64,7 +66,7 @@ pub fn identity(descriptor: RawFd) -> Option<(u64, u64)> {
     let result = unsafe { libc::fstat(descriptor, status.as_mut_ptr()) };
     // SAFETY: an all-zero `stat` is valid.
     let status = unsafe { status.assume_init() };
-    (result == 0).then_some((status.st_dev as u64, status.st_ino as u64))
+    if result == 0 { Some((status.st_dev as u64, status.st_ino as u64)) } else { None }
 }
 
 /// Whether the process has the file with this device and inode open. This doesn't open or close the

@@ -19,14 +19,15 @@ pub fn call<T, E: From<Error>>(run: impl FnOnce() -> Result<T, E>) -> Result<T, 
     WATCHED.call_once(|| {
         // SAFETY: the handlers stay valid because the library is never unloaded. They only update
         // counters and wait for other threads' calls to finish.
-        let failure =
+        let status =
             unsafe { libc::pthread_atfork(Some(before_fork), Some(in_parent), Some(in_child)) };
         // `pthread_atfork` fails only if memory runs out. Carry on in that case, although `fork`
         // then won't wait for other threads' calls to finish.
-        if failure == 0 {
+        if status == 0 {
             forks::watch();
         }
     });
+
     let _work = Work::begin();
     // State stays usable after a panic, because the locks ignore poisoning.
     catch_unwind(AssertUnwindSafe(run)).unwrap_or_else(|_| Err(Error::Panicked.into()))
@@ -86,14 +87,16 @@ impl<T: Default + Sync> PerProcess<T> {
     /// instance is never dropped.
     pub fn get(&'static self) -> &'static T {
         let process = forks::process();
-        let found = self.value.load(Ordering::Acquire);
+        let current = self.value.load(Ordering::Acquire);
         // SAFETY: the pointer is null, or points to a value that was leaked below.
-        match unsafe { found.as_ref() } {
-            Some(owned) if owned.process == process => return &owned.value,
-            _ => {}
+        if let Some(existing) = unsafe { current.as_ref() }
+            && existing.process == process
+        {
+            return &existing.value;
         }
+
         let new = Box::into_raw(Box::new(ProcessValue { process, value: T::default() }));
-        match self.value.compare_exchange(found, new, Ordering::AcqRel, Ordering::Acquire) {
+        match self.value.compare_exchange(current, new, Ordering::AcqRel, Ordering::Acquire) {
             // SAFETY: the value was just leaked.
             Ok(_) => unsafe { &(*new).value },
             // SAFETY: another thread stored its pointer first. `new` was never shared, so it can be

@@ -22,15 +22,17 @@ const MIN_EXPONENT: u32 = 65_537;
 const MAX_SECRET_LENGTH: u32 = 800;
 
 impl Client {
-    /// Checks that a token key is on enough HSMs, unless the check is disabled. `found` is the
+    /// Checks that a token key is on enough HSMs, unless the check is disabled. `lookup` is the
     /// result of a request for the key, which shows how many HSMs have it.
-    pub fn check_availability(&self, is_token: bool, found: &Status) -> Result<(), Error> {
+    pub fn check_availability(&self, is_token: bool, lookup: &Status) -> Result<(), Error> {
         let by_default = self.policy().checks_availability;
         let is_checked = self.rules.key_availability_check.unwrap_or(by_default);
-        if !is_checked || !is_token || found.successes() >= MIN_HSMS {
+        if !is_checked || !is_token || lookup.successes() >= MIN_HSMS {
             return Ok(());
         }
+
         let setting = "key_availability_check = false in a cluster file";
+
         let remedy = match self.configure_tool() {
             Some(tool) => format!("{tool} --disable-key-availability-check, or {setting},"),
             None => setting.to_owned(),
@@ -42,54 +44,57 @@ impl Client {
 
     /// In FIPS mode, checks that a hash of `length` bytes is strong enough for ECDSA with `key`.
     pub fn check_hash(&self, key: &Key, length: usize) -> Result<(), Error> {
-        let functions = [Hash::Sha512, Hash::Sha384, Hash::Sha256, Hash::Sha224];
-        let hash = functions.into_iter().find(|hash| hash.length() <= length);
-        let hash = hash.unwrap_or(Hash::Sha1);
+        let hash = longest_hash_within(length);
         let is_weak = match self.policy().weak_hashes {
             WeakHashes::None => false,
             WeakHashes::Sha1 => hash == Hash::Sha1,
-            WeakHashes::WeakerThanKey => curve_of(key).is_some_and(|it| hash.is_weaker_than(it)),
+            WeakHashes::WeakerThanKey => {
+                curve_of(key).is_some_and(|curve| hash.is_weaker_than(curve))
+            }
         };
         if !is_weak || !self.fips_mode || self.behaviour.takes_weak_hashes {
             return Ok(());
         }
+
         let remedy = match self.configure_tool() {
             Some(tool) => format!("run {tool} --enable-ecdsa-with-weak-hash-function"),
             None => String::from("set fips_mode = false in a cluster file"),
         };
         Err(Error::Forbidden(format!(
-            "in FIPS mode, the hash must be as strong as the ECDSA key: choose a longer one, or {remedy}"
+            "in FIPS mode, the hash must be as strong as the ECDSA key: choose a longer one, or \
+             {remedy}"
         )))
     }
 
     /// The name of the configuration tool, if the emulated client has one.
     fn configure_tool(&self) -> Option<&str> {
-        self.policy().has_configure_tool.then_some(&self.configure)
+        if self.policy().has_configure_tool { Some(&self.configure) } else { None }
     }
 
     /// Validates the modulus size and big-endian public exponent of a new RSA key pair.
     pub fn rsa_pair(&self, modulus_bits: u32, exponent: &[u8]) -> Result<PairKind, Error> {
-        let exponent = exponent.iter().try_fold(0_u32, |number, byte| {
-            number.checked_mul(256).and_then(|number| number.checked_add((*byte).into()))
-        });
         if self.policy().has_weak_rsa && !self.fips_mode {
             return any_rsa_pair(modulus_bits, exponent);
         }
-        let is_strict = self.fips_mode && !self.policy().hsm_rejects_short_rsa;
-        if !kmu_hsm::rsa_modulus_allowed(is_strict || !self.has_short_rsa, modulus_bits) {
+
+        let client_enforces_fips = self.fips_mode && !self.policy().hsm_rejects_short_rsa;
+        let rejects_short_keys = client_enforces_fips || !self.has_short_rsa;
+        if !kmu_hsm::rsa_modulus_allowed(rejects_short_keys, modulus_bits) {
             return Err(Error::invalid("an RSA modulus has 2048 to 4096 bits, in steps of 256"));
         }
-        let exponent = exponent.filter(|exponent| *exponent >= MIN_EXPONENT && exponent % 2 == 1);
-        let reason = "the exponent must be odd, at least 65537, and below 2^32";
-        let exponent = exponent.ok_or_else(|| Error::invalid(reason))?;
+
+        let exponent = public_exponent(exponent, MIN_EXPONENT)?;
         Ok(PairKind::Rsa { modulus_bits, exponent })
     }
 
     /// Checks that a public key can be imported.
     pub fn check_public(&self, key: &PublicKey) -> Result<(), Error> {
-        match key.algorithm {
-            Algorithm::Rsa => self.check_public_modulus(key.modulus_bits),
-            _ => key.curve().map_or(Ok(()), |curve| self.check_curve(curve)),
+        if matches!(key.algorithm, Algorithm::Rsa) {
+            self.check_public_modulus(key.modulus_bits)
+        } else if let Some(curve) = key.curve() {
+            self.check_curve(curve)
+        } else {
+            Ok(())
         }
     }
 
@@ -97,8 +102,10 @@ impl Client {
     /// be from the policy's minimum to 4096. That minimum doesn't apply to private keys.
     pub(crate) fn check_public_modulus(&self, bits: u32) -> Result<(), Error> {
         let minimum = self.policy().min_public_modulus;
-        let reason = || Error::Invalid(format!("a public RSA key has {minimum} to 4096 bits"));
-        if (minimum..=4096).contains(&bits) { Ok(()) } else { Err(reason()) }
+        if !(minimum..=4096).contains(&bits) {
+            return Err(Error::Invalid(format!("a public RSA key has {minimum} to 4096 bits")));
+        }
+        Ok(())
     }
 
     /// Like [`Client::secret_length`], but also enforces the FIPS minimum for a generated key.
@@ -135,25 +142,30 @@ impl Client {
     }
 
     /// Looks up a supported curve by its DER-encoded OID.
-    pub fn curve(&self, name: &[u8]) -> Result<&'static Curve, Error> {
-        let (shortest, has_ed25519) = (self.policy().min_curve, self.policy().has_ed25519);
-        let is_known = |curve: &&Curve| !curve.is_binary() && curve.key_bits >= shortest;
-        let found = CURVES.iter().filter(is_known).find(|curve| curve_oid(curve) == name);
-        if has_ed25519 && name == curve_oid(&ED25519) {
+    pub fn curve(&self, oid: &[u8]) -> Result<&'static Curve, Error> {
+        let policy = self.policy();
+        if policy.has_ed25519 && oid == curve_oid(&ED25519) {
             self.check_curve(&ED25519)?;
             return Ok(&ED25519);
         }
-        let outside_fips = match (has_ed25519, shortest) {
-            (false, _) => "",
-            (true, 192) => " and, outside FIPS mode, P-192 and Ed25519",
-            (true, _) => " and, outside FIPS mode, Ed25519",
+
+        let mut supported =
+            CURVES.iter().filter(|curve| !curve.is_binary() && curve.key_bits >= policy.min_curve);
+        if let Some(curve) = supported.find(|curve| curve_oid(curve) == oid) {
+            return Ok(curve);
+        }
+
+        let outside_fips = if !policy.has_ed25519 {
+            ""
+        } else if policy.min_curve == 192 {
+            " and, outside FIPS mode, P-192 and Ed25519"
+        } else {
+            " and, outside FIPS mode, Ed25519"
         };
-        found.ok_or_else(|| {
-            Error::Invalid(format!(
-                "CloudHSM supports P-224, P-256, P-384, P-521, secp256k1{outside_fips}: specify \
-                 the curve by its DER-encoded object identifier"
-            ))
-        })
+        Err(Error::Invalid(format!(
+            "CloudHSM supports P-224, P-256, P-384, P-521, secp256k1{outside_fips}: specify the \
+             curve by its DER-encoded object identifier"
+        )))
     }
 
     /// Rejects Ed25519 in FIPS mode.
@@ -166,15 +178,40 @@ impl Client {
 
 /// Validates the parameters of a new RSA key pair in standard PKCS#11 mode, which allows weak keys
 /// outside FIPS mode.
-fn any_rsa_pair(modulus_bits: u32, exponent: Option<u32>) -> Result<PairKind, Error> {
+fn any_rsa_pair(modulus_bits: u32, exponent: &[u8]) -> Result<PairKind, Error> {
     if !(512..=4096).contains(&modulus_bits) || !modulus_bits.is_multiple_of(256) {
         return Err(Error::invalid("the RSA modulus must be 512 to 4096 bits, in steps of 256"));
     }
-    let exponent = exponent.filter(|exponent| *exponent >= 3 && exponent % 2 == 1);
-    let reason = "the exponent must be odd, at least 3, and below 2^32";
-    let exponent = exponent.ok_or_else(|| Error::invalid(reason))?;
-    Ok(match kmu_hsm::rsa_modulus_allowed(false, modulus_bits) && exponent >= MIN_EXPONENT {
-        true => PairKind::Rsa { modulus_bits, exponent },
-        false => PairKind::WeakRsa { modulus_bits, exponent },
-    })
+    let exponent = public_exponent(exponent, 3)?;
+
+    let fips_mode = false;
+    if kmu_hsm::rsa_modulus_allowed(fips_mode, modulus_bits) && exponent >= MIN_EXPONENT {
+        Ok(PairKind::Rsa { modulus_bits, exponent })
+    } else {
+        Ok(PairKind::WeakRsa { modulus_bits, exponent })
+    }
+}
+
+/// Parses and validates a big-endian public exponent.
+fn public_exponent(bytes: &[u8], minimum: u32) -> Result<u32, Error> {
+    match big_endian_u32(bytes) {
+        Some(exponent) if exponent >= minimum && exponent % 2 == 1 => Ok(exponent),
+        _ => Err(Error::Invalid(format!(
+            "the exponent must be odd, at least {minimum}, and below 2^32"
+        ))),
+    }
+}
+
+fn big_endian_u32(bytes: &[u8]) -> Option<u32> {
+    let mut number = 0_u32;
+    for &byte in bytes {
+        number = number.checked_mul(256)?.checked_add(byte.into())?;
+    }
+    Some(number)
+}
+
+/// The strongest hash function whose digest fits in `length` bytes, or else SHA-1.
+fn longest_hash_within(length: usize) -> Hash {
+    let functions = [Hash::Sha512, Hash::Sha384, Hash::Sha256, Hash::Sha224];
+    functions.into_iter().find(|hash| hash.length() <= length).unwrap_or(Hash::Sha1)
 }

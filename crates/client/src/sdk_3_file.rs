@@ -47,13 +47,16 @@ fn minimum_nodes_in(text: &str) -> Result<usize, String> {
     if !text.contains(MINIMUM_NODES) {
         return Ok(0);
     }
+
     let content = parse(text)?;
     let Some(value) = content["client"].get(MINIMUM_NODES) else {
-        return match content.to_string().contains(&format!("\"{MINIMUM_NODES}\":")) {
-            true => Err(format!("{MINIMUM_NODES} belongs in the \"client\" object")),
-            false => Ok(0),
-        };
+        // The parsed content has no comments, so the name can only be a misplaced setting.
+        if content.to_string().contains(&format!("\"{MINIMUM_NODES}\":")) {
+            return Err(format!("{MINIMUM_NODES} belongs in the \"client\" object"));
+        }
+        return Ok(0);
     };
+
     let number = value.as_u64().and_then(|number| number.try_into().ok());
     number.ok_or_else(|| format!("{MINIMUM_NODES} must be a number of HSMs, such as 2"))
 }
