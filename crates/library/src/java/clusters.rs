@@ -17,7 +17,7 @@ use kmu_hsm::fault::Operation;
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::store::{self, Store};
 use kmu_hsm::user::LoginType;
-use kmu_hsm::{ClientSdk, StartError};
+use kmu_hsm::{ClientSdk, Session, StartError, Status};
 use zeroize::Zeroizing;
 
 use super::error::{Error, ErrorKind, Result};
@@ -39,7 +39,7 @@ pub struct OpenCluster {
     /// A counter that increases each time a cluster is opened. Java key objects record it, because
     /// a recreated cluster reuses handles for different keys.
     pub generation: u32,
-    implicit: Mutex<Option<ImplicitLogin>>,
+    implicit_login: Mutex<Option<ImplicitLogin>>,
 }
 
 /// The credentials from `HSM_USER` and `HSM_PASSWORD`, which Client SDK 5 uses to log in again
@@ -75,13 +75,16 @@ const MAX_RANDOM: usize = 1 << 20;
 ///
 /// If the session was lost, first logs in again with any saved `HSM_USER` and `HSM_PASSWORD`.
 pub fn client(input: &mut Decoder<'_>) -> Result<Arc<OpenCluster>> {
-    let (number, generation) = (input.number()?, input.number()?);
+    let number = input.number()?;
+    let generation = input.number()?;
     let open = lock(CLUSTERS.get()).get(number)?;
+
     // A Java key object records the generation of its cluster, so a different one means that the
     // cluster was recreated. Requests that use no key send 0.
     if generation != 0 && generation != open.generation {
         return Err(Error::other("the key belongs to a cluster that was deleted"));
     }
+
     open.restore_login()?;
     Ok(open)
 }
@@ -96,12 +99,12 @@ pub fn run_reporting_lost_connection(
     let number = input.clone().number()?;
     let open = lock(CLUSTERS.get()).open.get(&number).cloned();
     let losses = || open.as_ref().map(|open| open.login().losses());
-    let before = losses();
-    run(input).map_err(
-        |error| {
-            if error.ends_session || losses() == before { error } else { Error::lost() }
-        },
-    )
+    let losses_before = losses();
+
+    match run(input) {
+        Err(error) if !error.ends_session && losses() != losses_before => Err(Error::lost()),
+        result => result,
+    }
 }
 
 /// Opens the cluster that the Java application's configuration describes, or the default cluster if
@@ -110,29 +113,15 @@ pub fn run_reporting_lost_connection(
 /// A provider with its own configuration gets its own login. Providers without one share a login
 /// for each Client SDK version.
 pub fn open(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
-    let (sdk, _generation, text) = (input.number()?, input.number()?, input.text()?);
-    let sdk = if sdk == 3 { ClientSdk::Three } else { ClientSdk::Five };
+    let sdk = if input.number()? == 3 { ClientSdk::Three } else { ClientSdk::Five };
+    let _generation = input.number()?;
+    let config_text = input.text()?;
+
     let mut clusters = lock(CLUSTERS.get());
-    let is_default = text.is_empty();
-    let is_same = |open: &OpenCluster| is_default && open.is_default && open.sdk() == sdk;
-    let number = match clusters.open.iter().find(|(_, open)| is_same(open)) {
-        Some((&number, open)) => {
-            if open.is_deleted() {
-                clusters.reopen(number)?;
-            }
-            number
-        }
-        None => {
-            let config =
-                if sdk == ClientSdk::Three { default_config() } else { resolve_config(text) };
-            let open = clusters.connect(config?, sdk, is_default)?;
-            let number = open.generation;
-            clusters.open.insert(number, open);
-            number
-        }
-    };
+    let number = clusters.find_or_open(sdk, config_text)?;
+
     output.number(number);
-    output.byte((clusters.get(number)?.rules.ecdh_without_kdf == Some(true)).into());
+    output.flag(clusters.get(number)?.rules.ecdh_without_kdf == Some(true));
     Ok(())
 }
 
@@ -155,6 +144,32 @@ pub fn reset() {
 impl OpenClusters {
     fn get(&self, number: u32) -> Result<Arc<OpenCluster>> {
         self.open.get(&number).cloned().ok_or_else(|| Error::other("the provider is closed"))
+    }
+
+    /// Returns the ID of the connection that a new provider should use.
+    fn find_or_open(&mut self, sdk: ClientSdk, config_text: &str) -> Result<u32> {
+        let is_default = config_text.is_empty();
+        if is_default && let Some(number) = self.find_default(sdk) {
+            if self.get(number)?.is_deleted() {
+                self.reopen(number)?;
+            }
+            return Ok(number);
+        }
+
+        let config =
+            if sdk == ClientSdk::Three { default_config()? } else { resolve_config(config_text)? };
+        let cluster = self.connect(config, sdk, is_default)?;
+        // Generations are unique, so a connection's first one can serve as its ID.
+        let number = cluster.generation;
+        self.open.insert(number, cluster);
+        Ok(number)
+    }
+
+    /// The ID of the connection that this SDK's providers share if they have no configuration.
+    fn find_default(&self, sdk: ClientSdk) -> Option<u32> {
+        let (number, _) =
+            self.open.iter().find(|(_, cluster)| cluster.is_default && cluster.sdk() == sdk)?;
+        Some(*number)
     }
 
     /// Reconnects to a cluster that was deleted and recreated. The new connection is stored under
@@ -180,6 +195,7 @@ impl OpenClusters {
                 .log
                 .write(Level::Info, &format!("the provider uses the cluster in {location}"));
         }
+
         let library = if sdk == ClientSdk::Three { Library::Aws3 } else { Library::Aws5 };
         let mut client = Client::open_as(&config, &FRONTEND.configure(), |_| library)
             .map_err(|error| Error::other(error.to_string()))?;
@@ -191,10 +207,17 @@ impl OpenClusters {
             client.has_short_rsa = true;
         }
         client.max_calls = SESSIONS;
+
         self.last_generation += 1;
         let file = database_file_identity(&config);
-        let (generation, implicit) = (self.last_generation, Mutex::default());
-        Ok(Arc::new(OpenCluster { client, config, is_default, file, generation, implicit }))
+        Ok(Arc::new(OpenCluster {
+            client,
+            config,
+            is_default,
+            file,
+            generation: self.last_generation,
+            implicit_login: Mutex::default(),
+        }))
     }
 }
 
@@ -202,11 +225,13 @@ impl OpenCluster {
     /// Logs in again with the saved `HSM_USER` and `HSM_PASSWORD` credentials, if there are any and
     /// an injected fault has ended the session.
     fn restore_login(&self) -> Result<()> {
-        let mut implicit = lock(&self.implicit);
+        let mut implicit = lock(&self.implicit_login);
         let Some(user) = implicit.as_mut() else { return Ok(()) };
         let mut login = self.login();
         let losses = login.losses();
-        if losses != user.losses && login.user().is_none() {
+        let was_logged_out = losses != user.losses && login.user().is_none();
+
+        if was_logged_out {
             if self.is_deleted() {
                 return Err(Error::new(
                     ErrorKind::Internal,
@@ -214,13 +239,15 @@ impl OpenCluster {
                 ));
             }
             let answer = login.log_in(LOGIN, LoginType::CryptoUser, &user.name, &user.password);
-            if answer.as_ref().is_err_and(|status| status.code == ReturnCode::LOGIN_FAILURE) {
-                // Discard the rejected credentials, because retrying them would lock the user out.
-                *implicit = None;
-                return Ok(answer?);
+            if let Err(status) = answer {
+                if status.code == ReturnCode::LOGIN_FAILURE {
+                    // Discard the credentials, because retrying them would lock the user out.
+                    *implicit = None;
+                }
+                return Err(status.into());
             }
-            answer?;
         }
+
         user.losses = losses;
         Ok(())
     }
@@ -277,47 +304,67 @@ fn resolve_config(text: &str) -> Result<ClusterConfig, ConfigurationError> {
     if text.is_empty() {
         return Ok(first_cluster(installed?)?);
     }
+
     let content = ClientFile::from_text(text)?;
     let options = for_java(Options::from_environment().and_then(Options::lasting)?);
-    let mut described = first_cluster(clusters_in(&content, &options)?)?;
+    let requested = first_cluster(clusters_in(&content, &options)?)?;
+    FRONTEND.log.configure(content.logging);
+
     // If `cloudhsm-jce.cfg` can't be loaded, treat it as listing no clusters. The Java application
     // has passed its own configuration in `text`.
-    let known = installed.unwrap_or_default();
-    FRONTEND.log.configure(content.logging);
-    let id = &described.options.cluster_id;
-    let has_id = |known: &ClusterConfig| id.is_some() && known.options.cluster_id == *id;
-    let has_address = |known: &ClusterConfig| {
-        known.servers.iter().any(|server| described.servers.contains(server))
-    };
-    let same = known.iter().find(|it| has_id(it)).or(known.iter().find(|it| has_address(it)));
-    match (same.cloned(), id) {
-        (Some(known), _) if described.servers.is_empty() => return Ok(known),
-        // The matching entry in `cloudhsm-jce.cfg` determines which stored cluster is opened
-        // (`cluster_id` and `is_further`). The other settings come from `text`.
-        (Some(ClusterConfig { options: Options { cluster_id, is_further, .. }, .. }), _) => {
-            described.options = Options { cluster_id, is_further, ..described.options };
-        }
-        (None, Some(id)) if described.servers.is_empty() => {
-            return Err(format!(
-                "cloudhsm-jce.cfg has no cluster {id}, and the program specifies no server: add \
-                 one with withServer"
-            )
-            .into());
-        }
-        (None, Some(id)) => {
-            FRONTEND.log.write(
-                Level::Info,
-                &format!(
-                    "cloudhsm-jce.cfg lists neither {id} nor its address, so kmu treats it as a \
-                     separate cluster: to use your default cluster instead, run configure-jce -a \
-                     ADDRESS"
-                ),
-            );
-            described.options.is_further = true;
-        }
-        (None, None) => {}
+    let installed = installed.unwrap_or_default();
+    match find_listed(&installed, &requested) {
+        Some(listed) => Ok(listed_config(listed, requested)),
+        None => unlisted_config(requested),
     }
-    Ok(described)
+}
+
+/// Finds the cluster in `cloudhsm-jce.cfg` with the requested ID, or else with a requested address.
+fn find_listed<'a>(
+    installed: &'a [ClusterConfig],
+    requested: &ClusterConfig,
+) -> Option<&'a ClusterConfig> {
+    let id = &requested.options.cluster_id;
+    if id.is_some()
+        && let Some(listed) = installed.iter().find(|listed| listed.options.cluster_id == *id)
+    {
+        return Some(listed);
+    }
+
+    installed
+        .iter()
+        .find(|listed| listed.servers.iter().any(|server| requested.servers.contains(server)))
+}
+
+/// Combines the application's configuration with its entry in `cloudhsm-jce.cfg`.
+fn listed_config(listed: &ClusterConfig, mut requested: ClusterConfig) -> ClusterConfig {
+    if requested.servers.is_empty() {
+        return listed.clone();
+    }
+
+    // The entry only determines which stored cluster is opened.
+    requested.options.cluster_id = listed.options.cluster_id.clone();
+    requested.options.is_further = listed.options.is_further;
+    requested
+}
+
+/// Completes a configuration that matches no entry in `cloudhsm-jce.cfg`.
+fn unlisted_config(mut requested: ClusterConfig) -> Result<ClusterConfig, ConfigurationError> {
+    let Some(id) = &requested.options.cluster_id else { return Ok(requested) };
+    if requested.servers.is_empty() {
+        return Err(ConfigurationError::Invalid(format!(
+            "cloudhsm-jce.cfg has no cluster {id}, and the program specifies no server: add one \
+             with withServer"
+        )));
+    }
+
+    let message = format!(
+        "cloudhsm-jce.cfg lists neither {id} nor its address, so kmu treats it as a separate \
+         cluster: to use your default cluster instead, run configure-jce -a ADDRESS"
+    );
+    FRONTEND.log.write(Level::Info, &message);
+    requested.options.is_further = true;
+    Ok(requested)
 }
 
 fn first_cluster(clusters: Vec<ClusterConfig>) -> Result<ClusterConfig, String> {
@@ -333,38 +380,51 @@ fn ignore_command(name: &str) -> Option<&'static str> {
 /// Logs a user in. For an implicit login (one from `HSM_USER` and `HSM_PASSWORD`), it isn't an
 /// error if another provider has already logged in the same user.
 pub fn log_in(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
-    let (number, _generation) = (input.number()?, input.number()?);
-    let (is_implicit, name, password) = (input.flag()?, input.text()?, input.text()?);
+    let number = input.number()?;
+    let _generation = input.number()?;
+    let is_implicit = input.flag()?;
+    let name = input.text()?;
+    let password = input.text()?;
+
     let client = current(number)?;
-    let mut implicit = lock(&client.implicit);
+    let mut implicit = lock(&client.implicit_login);
     let mut login = client.login();
-    // Check that the current login is still valid: its user might have been deleted, and a new user
-    // might have the same name.
-    let is_valid = matches!(login.begin_without_fault().login_status().value, Some(Some(_)));
-    let is_same = login.user().is_some_and(|(_, user)| user.eq_ignore_ascii_case(name));
-    if is_implicit && is_valid && is_same {
-        drop((implicit, login));
-        // This user is already logged in, so just check the password. Logging in again would
-        // destroy the session keys of the providers that share this login.
-        return Ok(client.check_password(LOGIN, name, password).map(drop)?);
+    let is_logged_in = is_logged_in_as(&mut login, name);
+    if is_implicit && is_logged_in {
+        drop(implicit);
+        drop(login);
+        // Just check the password. Logging in again would destroy the session keys of the providers
+        // that share this login.
+        client.check_password(LOGIN, name, password)?;
+        return Ok(());
     }
-    let answer = login.log_in(LOGIN, LoginType::CryptoUser, name, password);
-    if answer.is_ok() {
-        *implicit = (is_implicit && client.sdk() == ClientSdk::Five).then(|| ImplicitLogin {
+
+    login.log_in(LOGIN, LoginType::CryptoUser, name, password).map_err(login_error)?;
+    *implicit = if is_implicit && client.sdk() == ClientSdk::Five {
+        Some(ImplicitLogin {
             name: name.to_owned(),
             password: Zeroizing::new(password.to_owned()),
             losses: login.losses(),
-        });
+        })
+    } else {
+        None
+    };
+    Ok(())
+}
+
+fn is_logged_in_as(session: &mut Session, name: &str) -> bool {
+    // The logged-in user might have been deleted, and a new user might have the same name.
+    let is_valid = session.begin_without_fault().login_status().value.flatten().is_some();
+    is_valid && session.user().is_some_and(|(_, user)| user.eq_ignore_ascii_case(name))
+}
+
+fn login_error(status: Status) -> Error {
+    if status.code != ReturnCode::ALREADY_LOGGED_IN {
+        return status.into();
     }
-    answer.map_err(|status| match status.code {
-        ReturnCode::ALREADY_LOGGED_IN => {
-            let reason =
-                "a user is already logged in, either by an earlier login or because HSM_USER and \
-                 HSM_PASSWORD are set";
-            Error::new(ErrorKind::LoggedIn, reason).with_code(status.code)
-        }
-        _ => status.into(),
-    })
+    let reason = "a user is already logged in, either by an earlier login or because HSM_USER and \
+                  HSM_PASSWORD are set";
+    Error::new(ErrorKind::LoggedIn, reason).with_code(status.code)
 }
 
 /// Returns the open cluster with ID `number`, first reopening it if its storage was deleted.
@@ -384,10 +444,11 @@ fn current(number: u32) -> Result<Arc<OpenCluster>> {
 /// Logs the user out.
 pub fn log_out(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
     let client = client(input)?;
-    *lock(&client.implicit) = None;
+    *lock(&client.implicit_login) = None;
     let mut login = client.login();
     let answer = login.begin(request(LOGIN, Operation::Logout)).log_out();
     login.invalidate_connections();
+
     answer.into_result().map_err(|status| match status.code {
         ReturnCode::NOT_LOGGED_IN => Error::other("no user is logged in").with_code(status.code),
         _ => status.into(),
@@ -398,14 +459,16 @@ pub fn log_out(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
 pub fn random(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let length = input.length()?;
-    // Injected faults can target `SecureRandom` by name, so leave the name empty for an IV. The
-    // flag is false for an IV, and older JARs omit it.
-    let command = if input.flag().unwrap_or(true) { SECURE_RANDOM } else { "" };
+    // Older JARs omit this flag.
+    let is_secure_random = input.flag().unwrap_or(true);
     if length > MAX_RANDOM {
         return Err(Error::other(format!(
             "the HSM returns at most {MAX_RANDOM} random bytes per request"
         )));
     }
+
+    // Injected faults can target `SecureRandom` by name, so leave the name empty for an IV.
+    let command = if is_secure_random { SECURE_RANDOM } else { "" };
     let mut bytes = vec![0; length];
     client.with(|session| {
         session.generate_random(command, &mut bytes).into_result().map_err(Error::from)
@@ -416,7 +479,8 @@ pub fn random(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
 
 /// Logs an error that the Java classes raised themselves.
 pub fn log(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
-    let (_cluster, _generation) = (input.number()?, input.number()?);
+    let _cluster = input.number()?;
+    let _generation = input.number()?;
     FRONTEND.log.write(Level::Error, &input.text()?);
     Ok(())
 }

@@ -31,8 +31,8 @@ pub enum ErrorKind {
 }
 
 /// The real provider's message for a lost connection.
-const LOST: &str = "The underlying Provider connection was lost: Communication with the device was lost \
-                    during the execution of the function.";
+const LOST: &str = "The underlying Provider connection was lost: Communication with the device \
+                    was lost during the execution of the function.";
 
 pub type Result<T, E = Error> = std::result::Result<T, E>;
 
@@ -76,7 +76,7 @@ impl Error {
     /// Converts a key search's "not logged in" error to a lost connection, which is how Client SDK
     /// 5 reports it. Other errors are unchanged.
     pub fn for_search(self, sdk: ClientSdk) -> Self {
-        if (self.kind, sdk) != (ErrorKind::Unauthenticated, ClientSdk::Five) {
+        if self.kind != ErrorKind::Unauthenticated || sdk != ClientSdk::Five {
             return self;
         }
         let advice = "No user is logged in: call login, or set HSM_USER and HSM_PASSWORD";
@@ -112,28 +112,36 @@ impl From<Status> for Error {
         if ends_session && status.code == ReturnCode::INVALID_SESSION {
             return Self::lost();
         }
-        let known = KINDS.iter().find(|(code, _)| *code == status.code);
-        let kind = known.map_or(ErrorKind::Other, |(_, kind)| *kind);
-        // Don't reword these messages: programs match on them, and users look them up.
-        let known = match status.code {
-            ReturnCode::DAEMON_UNREACHABLE => LOST,
-            ReturnCode::IN_PROGRESS => {
-                "Unexpected error with the Provider: The HSM could not queue the request for \
-                 processing."
-            }
-            ReturnCode::TOO_MANY_SESSIONS => {
-                "There are too many operations happening at the same time: Reached max number of \
-                 sessions in session pool: 1000"
-            }
-            _ => "",
+
+        let row = KINDS.iter().find(|(code, _)| *code == status.code);
+        let kind = row.map_or(ErrorKind::Other, |(_, kind)| *kind);
+
+        let provider_message = provider_message(status.code);
+        let reason = match provider_message {
+            Some(message) => message.to_owned(),
+            None if kind == ErrorKind::Locked => format!("{status}; run kmu cluster unlock NAME"),
+            None => kmu_client::explain(&status),
         };
-        let reason = match known {
-            "" if kind == ErrorKind::Locked => format!("{status}; run kmu cluster unlock NAME"),
-            "" => kmu_client::explain(&status),
-            known => known.to_owned(),
-        };
-        let is_reworded = !known.is_empty() || kmu_client::fips_mode_hint(&status).is_some();
+        let is_reworded =
+            provider_message.is_some() || kmu_client::fips_mode_hint(&status).is_some();
         Self { kind, reason, code: Some(status.code), is_reworded, ends_session }
+    }
+}
+
+/// The real provider's message for a return code, if it is known. Don't reword these messages:
+/// programs match on them, and users look them up.
+fn provider_message(code: ReturnCode) -> Option<&'static str> {
+    match code {
+        ReturnCode::DAEMON_UNREACHABLE => Some(LOST),
+        ReturnCode::IN_PROGRESS => Some(
+            "Unexpected error with the Provider: The HSM could not queue the request for \
+             processing.",
+        ),
+        ReturnCode::TOO_MANY_SESSIONS => Some(
+            "There are too many operations happening at the same time: Reached max number of \
+             sessions in session pool: 1000",
+        ),
+        _ => None,
     }
 }
 

@@ -24,7 +24,9 @@ unsafe extern "system" fn Java_com_amazonaws_cloudhsm_jce_jni_Core_call(
         let length = (functions.GetArrayLength)(java, request);
         let mut bytes = vec![0_u8; usize::try_from(length).unwrap_or(0)];
         (functions.GetByteArrayRegion)(java, request, 0, length, bytes.as_mut_ptr().cast());
+
         let response = super::handle(&bytes);
+
         let Ok(length) = i32::try_from(response.len()) else { return null_mut() };
         let array = (functions.NewByteArray)(java, length);
         if !array.is_null() {

@@ -35,17 +35,18 @@ fn write(
         Class::Public => admitted.export_public_key(key.handle).into_result()?,
         _ => Vec::new(),
     };
+
     output.handle(key.handle);
     output.byte(key.class.number());
     output.byte(key.type_number());
-    output.byte(key.token.into());
+    output.flag(key.token);
     output.bytes(key.label.as_str().as_bytes());
     output.number(size(key));
     output.bytes(&key.modulus);
     output.bytes(&key.public_exponent);
-    output.bytes(&curve_of(key).map_or_else(Vec::new, curve_oid));
+    output.bytes(&curve_of(key).map(curve_oid).unwrap_or_default());
     output.bytes(&encoded);
-    output.byte((client.behaviour.extracts_keys && key.can_leave_in_clear()).into());
+    output.flag(client.behaviour.extracts_keys && key.can_leave_in_clear());
     output.number(key.booleans.to_bits());
     output.number(client.generation);
     Ok(())
@@ -66,37 +67,49 @@ pub fn write_by_handle(
 /// Runs a key search or lookup, which injected faults can target as `KeyStore`. For Client SDK 5, a
 /// "not logged in" error becomes a lost-connection error, as in the real provider.
 fn search<T>(client: &Client, run: impl FnOnce(&mut Admitted<'_>) -> Result<T>) -> Result<T> {
-    let found = client.send(request("KeyStore", Operation::Find), run);
-    found.map_err(|error| error.for_search(client.sdk()))
+    let result = client.send(request("KeyStore", Operation::Find), run);
+    result.map_err(|error| error.for_search(client.sdk()))
 }
 
 /// Responds with the properties of every key that matches the requested attributes.
 pub fn find(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let attributes = AttributeList::read(input)?;
-    let byte = |attribute: Attribute| match attributes.get(attribute.number()) {
-        Some([byte]) => Some(*byte),
-        _ => None,
-    };
-    let text = |label: &[u8]| String::from_utf8_lossy(label).into_owned();
-    let modulus = attributes.get(Attribute::Modulus.number()).map(strip_leading_zeros);
-    let wanted = FindKey {
-        class: byte(Attribute::Class).map(u32::from),
-        key_type: byte(Attribute::KeyType).map(u32::from),
-        session: byte(Attribute::Token).map(|token| token == 0),
-        label: attributes.get(Attribute::Label.number()).map(text),
-        id: attributes.get(Attribute::Id.number()).map(<[u8]>::to_vec),
-        modulus: modulus.or(attributes.get(EC_POINT)).map(<[u8]>::to_vec),
-        ..FindKey::default()
-    };
+    let filter = search_filter(&attributes);
+
     search(&client, |admitted| {
-        let mut found = Vec::new();
-        for key in admitted.describe_keys(&wanted).into_result()? {
-            found.extend(attributes.matches(&key)?.then_some(key));
+        let mut keys = Vec::new();
+        for key in admitted.describe_keys(&filter).into_result()? {
+            if attributes.matches(&key)? {
+                keys.push(key);
+            }
         }
-        output.length(found.len());
-        found.iter().try_for_each(|key| write(&client, admitted, key, output))
+
+        output.length(keys.len());
+        for key in &keys {
+            write(&client, admitted, key, output)?;
+        }
+        Ok(())
     })
+}
+
+/// Builds a filter from the attributes that the cluster can search by.
+fn search_filter(attributes: &AttributeList<'_>) -> FindKey {
+    let label = attributes.get(Attribute::Label.number());
+    // The cluster stores an EC key's point as its modulus.
+    let modulus = match attributes.get(Attribute::Modulus.number()) {
+        Some(modulus) => Some(strip_leading_zeros(modulus)),
+        None => attributes.get(EC_POINT),
+    };
+    FindKey {
+        class: attributes.byte(Attribute::Class).map(u32::from),
+        key_type: attributes.byte(Attribute::KeyType).map(u32::from),
+        session: attributes.byte(Attribute::Token).map(|token| token == 0),
+        label: label.map(|label| String::from_utf8_lossy(label).into_owned()),
+        id: attributes.get(Attribute::Id.number()).map(<[u8]>::to_vec),
+        modulus: modulus.map(<[u8]>::to_vec),
+        ..FindKey::default()
+    }
 }
 
 /// Lists the labels of all keys that the user can see.
@@ -121,14 +134,10 @@ fn allow_absence(
 ) -> Result<()> {
     // The flag may be missing from the request, which means that the key is required.
     let is_optional = input.flag().unwrap_or(false);
-    match result {
-        Err(Error { code: Some(code), ends_session: false, .. })
-            if is_optional && is_expected(code) =>
-        {
-            Ok(())
-        }
-        result => result,
-    }
+    let Err(error) = result else { return Ok(()) };
+
+    let is_absence = error.code.is_some_and(is_expected) && !error.ends_session;
+    if is_optional && is_absence { Ok(()) } else { Err(error) }
 }
 
 /// Responds with the properties of one key, identified by its handle.
@@ -145,11 +154,13 @@ pub fn check(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let handle = input.handle()?;
     let ability = Attribute::from_number(input.number()?).ok_or_else(malformed)?;
+
     client.with(|session| {
         let answer = session.begin_without_fault().describe_key(handle);
         let status = answer.status.clone();
         let key = answer.into_result()?;
         client.check_availability(key.token, &status)?;
+
         if !key.booleans.has(ability) {
             let name = ability.name().trim_start_matches("OBJ_ATTR_");
             return Err(Error::new(
@@ -164,30 +175,16 @@ pub fn check(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
 /// Generates an RSA, EC or ML-DSA key pair. Responds with the public key, then the private key.
 pub fn generate_pair(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let client = client(input)?;
-    let number = input.byte()?;
-    let key_type = key_type(number)?;
-    let (public, private) = (AttributeList::read(input)?, AttributeList::read(input)?);
+    let key_type = key_type(input.byte()?)?;
+    let public = AttributeList::read(input)?;
+    let private = AttributeList::read(input)?;
+
     public.check_new()?;
     private.check_new()?;
-    let kind = match key_type {
-        KeyType::Rsa => {
-            let bits = public.number(Attribute::ModulusBits);
-            let exponent = public.get(Attribute::PublicExponent.number());
-            client.rsa_pair(
-                bits.ok_or_else(|| Error::incomplete("MODULUS_BITS"))?,
-                exponent.unwrap_or(DEFAULT_EXPONENT),
-            )?
-        }
-        KeyType::Ec => PairKind::Ec(client.curve(public.required(EC_PARAMS, "EC_PARAMS")?)?),
-        _ => {
-            let set = public.required(PARAMETER_SET, "MLDSA_ALGORITHM")?;
-            let index = set.first().copied().map(usize::from);
-            let set = index.and_then(|index| PARAMETER_SETS.get(index)).ok_or_else(malformed)?;
-            PairKind::MlDsa(*set)
-        }
-    };
+    let kind = pair_kind(&client, key_type, &public)?;
     let public = public.template(&client, Class::Public, key_type)?;
     let private = private.template(&client, Class::Private, key_type)?;
+
     client.update(request("KeyPairGenerator", Operation::Create), |admitted| {
         let pair = admitted.generate_key_pair(kind, &public, &private).into_result()?;
         write_by_handle(&client, admitted, pair.public, output)?;
@@ -195,15 +192,40 @@ pub fn generate_pair(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()
     })
 }
 
+/// Reads a new key pair's size, curve or parameter set from the public key's attributes.
+fn pair_kind(client: &Client, key_type: KeyType, public: &AttributeList<'_>) -> Result<PairKind> {
+    match key_type {
+        KeyType::Rsa => {
+            let bits = public
+                .number(Attribute::ModulusBits)
+                .ok_or_else(|| Error::incomplete("MODULUS_BITS"))?;
+            let exponent = public.get(Attribute::PublicExponent.number());
+            Ok(client.rsa_pair(bits, exponent.unwrap_or(DEFAULT_EXPONENT))?)
+        }
+        KeyType::Ec => {
+            let oid = public.required(EC_PARAMS, "EC_PARAMS")?;
+            Ok(PairKind::Ec(client.curve(oid)?))
+        }
+        _ => {
+            let value = public.required(PARAMETER_SET, "MLDSA_ALGORITHM")?;
+            let index = *value.first().ok_or_else(malformed)?;
+            let parameter_set = PARAMETER_SETS.get(usize::from(index)).ok_or_else(malformed)?;
+            Ok(PairKind::MlDsa(*parameter_set))
+        }
+    }
+}
+
 /// Generates a secret key and responds with its properties.
 pub fn generate(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let key_type = key_type(input.byte()?)?;
     let attributes = AttributeList::read(input)?;
+
     attributes.check_new()?;
-    let length =
-        client.generated_length(key_type, secret_length(&client, &attributes, key_type)?)?;
+    let requested_length = secret_length(&client, &attributes, key_type)?;
+    let length = client.generated_length(key_type, requested_length)?;
     let template = attributes.template(&client, Class::Secret, key_type)?;
+
     client.update(request("KeyGenerator", Operation::Create), |admitted| {
         let handle = admitted.generate_key(key_type, length, &template).into_result()?;
         write_by_handle(&client, admitted, handle, output)
@@ -214,15 +236,26 @@ pub fn generate(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
 /// HSMs.
 pub fn check_size(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
     let client = client(input)?;
-    match (key_type(input.byte()?)?, input.number()?) {
-        (KeyType::Rsa, bits) => Ok(client.rsa_pair(bits, DEFAULT_EXPONENT).map(drop)?),
-        (KeyType::Des3, 168 | 192) => Ok(()),
-        (KeyType::Des3, _) => Err(Error::other("a Triple DES key must be 168 or 192 bits")),
-        (key_type, bits) if bits.is_multiple_of(8) => {
-            Ok(client.generated_length(key_type, bits / 8).map(drop)?)
+    let key_type = key_type(input.byte()?)?;
+    let bits = input.number()?;
+
+    match key_type {
+        KeyType::Rsa => {
+            client.rsa_pair(bits, DEFAULT_EXPONENT)?;
         }
-        _ => Err(Error::other("the size must be a multiple of 8")),
+        KeyType::Des3 => {
+            if !matches!(bits, 168 | 192) {
+                return Err(Error::other("a Triple DES key must be 168 or 192 bits"));
+            }
+        }
+        _ => {
+            if !bits.is_multiple_of(8) {
+                return Err(Error::other("the size must be a multiple of 8"));
+            }
+            client.generated_length(key_type, bits / 8)?;
+        }
     }
+    Ok(())
 }
 
 /// Returns a new secret key's length in bytes, converted from the bit size that Java sends. For
@@ -236,8 +269,13 @@ pub fn secret_length(
     if bits.is_none() && key_type != KeyType::Des3 {
         return Err(Error::incomplete("SIZE"));
     }
-    let bits = bits.filter(|bits| bits.is_multiple_of(8));
-    Ok(client.secret_length(key_type, bits.unwrap_or(0) / 8)?)
+
+    let length = match bits {
+        Some(bits) if bits.is_multiple_of(8) => bits / 8,
+        // The client rejects a length of 0 with the valid sizes, or ignores it for Triple DES.
+        _ => 0,
+    };
+    Ok(client.secret_length(key_type, length)?)
 }
 
 /// Imports a key from its encoding, or from the components in its attributes.
@@ -245,33 +283,54 @@ pub fn import(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let class = Class::from_number(input.byte()?).ok_or_else(malformed)?;
     let key_type = key_type(input.byte()?)?;
-    let (encoded, attributes) = (input.bytes()?, AttributeList::read(input)?);
-    let length = encoded.len().max(attributes.get(VALUE).map_or(0, <[u8]>::len));
-    let size = attributes.number(Attribute::ValueLength).filter(|_| class == Class::Secret);
-    if size.is_some_and(|size| size as usize != 8 * length) {
-        return Err(Error::other("SIZE doesn't match the length of the key"));
+    let encoded = input.bytes()?;
+    let attributes = AttributeList::read(input)?;
+
+    if class == Class::Secret
+        && let Some(bits) = attributes.number(Attribute::ValueLength)
+    {
+        let value = attributes.get(VALUE).unwrap_or_default();
+        let length = encoded.len().max(value.len());
+        if bits as usize != 8 * length {
+            return Err(Error::other("SIZE doesn't match the length of the key"));
+        }
     }
-    let material = match (class, encoded.is_empty()) {
-        (Class::Public, false) => {
-            let key = PublicKey::from_der(encoded)?;
-            check_algorithm(&client, &key, key_type)?;
-            client.check_public(&key)?;
-            KeyMaterial::Public(key)
-        }
-        (Class::Private, false) => {
-            let key = PrivateKey::from_der(encoded)?;
-            check_algorithm(&client, &key.public, key_type)?;
-            KeyMaterial::Private(key.der)
-        }
-        (Class::Secret, false) => KeyMaterial::Secret(key_type, encoded.to_vec().into()),
-        (_, true) => client.key_from((class, key_type), |number| attributes.get(number))?,
+
+    let material = if encoded.is_empty() {
+        client.key_from((class, key_type), |number| attributes.get(number))?
+    } else {
+        decode_key(&client, class, key_type, encoded)?
     };
     let template = attributes.template(&client, class, key_type)?;
     let service = if class == Class::Secret { "SecretKeyFactory" } else { "KeyFactory" };
+
     client.update(request(service, Operation::Create), |admitted| {
         let handle = admitted.create_object(material, &template).into_result()?;
         write_by_handle(&client, admitted, handle, output)
     })
+}
+
+/// Parses and validates a DER-encoded public or private key, or the raw bytes of a secret key.
+fn decode_key(
+    client: &Client,
+    class: Class,
+    key_type: KeyType,
+    encoded: &[u8],
+) -> Result<KeyMaterial> {
+    match class {
+        Class::Public => {
+            let key = PublicKey::from_der(encoded)?;
+            check_algorithm(client, &key, key_type)?;
+            client.check_public(&key)?;
+            Ok(KeyMaterial::Public(key))
+        }
+        Class::Private => {
+            let key = PrivateKey::from_der(encoded)?;
+            check_algorithm(client, &key.public, key_type)?;
+            Ok(KeyMaterial::Private(key.der))
+        }
+        Class::Secret => Ok(KeyMaterial::Secret(key_type, encoded.to_vec().into())),
+    }
 }
 
 /// Checks that an encoded key is an RSA or EC key of the requested type and, for EC, has a
@@ -280,6 +339,7 @@ fn check_algorithm(client: &Client, key: &PublicKey, key_type: KeyType) -> Resul
     if let Some(curve) = key.curve() {
         client.check_curve(curve)?;
     }
+
     let is_same = match key.algorithm {
         Algorithm::Rsa => key_type == KeyType::Rsa,
         Algorithm::Ec => key_type == KeyType::Ec,
@@ -303,6 +363,7 @@ pub fn label(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let handle = input.handle()?;
     let label = Label::new(input.text()?).map_err(|_| Error::other("the label is too long"))?;
+
     client.update(request("KeyStore", Operation::Set), |admitted| {
         admitted.edit_key_with(handle, |key| {
             let mut template = current_template(key);
@@ -316,14 +377,16 @@ pub fn label(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
 /// user can already see a token key with that label.
 pub fn persist(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
     let client = client(input)?;
-    let (handle, is_unique) = (input.handle()?, input.flag()?);
+    let handle = input.handle()?;
+    let is_unique = input.flag()?;
+
     client.update(request("KeyStore", Operation::Create), |admitted| {
-        let kept = if is_unique {
+        let answer = if is_unique {
             admitted.keep_as_only(handle)
         } else {
             admitted.set_token(handle, true)
         };
-        Ok(kept.into_result()?)
+        Ok(answer.into_result()?)
     })
 }
 
@@ -338,6 +401,7 @@ pub fn extract(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
              --enable-clear-key-extraction-in-software",
         ));
     }
+
     let extracted = client.send(request("KeyStore", Operation::Use), |admitted| {
         let key = admitted.extract_key(handle).into_result()?;
         output.bytes(&key);
@@ -351,6 +415,7 @@ pub fn extract(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
 pub fn delete(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let handle = input.handle()?;
+
     client.update(request("KeyStore", Operation::Delete), |admitted| {
         Ok(admitted.delete_key(handle).into_result()?)
     })

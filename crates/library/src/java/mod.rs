@@ -15,12 +15,14 @@ mod wire;
 use kmu_cluster_setup::client_file::Level;
 use kmu_cluster_setup::run::journal::{self, CallResult};
 use kmu_hsm::crypto::cipher::Direction;
-use kmu_hsm::return_code::ReturnCode;
 
 use clusters::FRONTEND;
 pub use clusters::reset;
 use error::{Error, Result};
 use wire::{Decoder, Encoder};
+
+/// The first byte of a successful response. Any other value is an `ErrorKind`.
+const SUCCESS: u8 = 0;
 
 /// Reads the rest of a request and writes its response.
 type Handler = fn(&mut Decoder<'_>, &mut Encoder) -> Result<()>;
@@ -61,36 +63,49 @@ const OPERATIONS: [(&str, Handler); 27] = [
 /// message.
 fn handle(request: &[u8]) -> Vec<u8> {
     let mut input = Decoder::new(request);
+    // The name for the log, which is known once the operation has been decoded.
     let mut name = "a request";
     let result: Result<_> = kmu_client::call(|| {
         let operation = OPERATIONS.get(usize::from(input.byte()?));
         let (operation_name, run) = operation.ok_or_else(wire::malformed)?;
         name = operation_name;
+
         let mut output = Encoder::default();
-        output.byte(0);
+        output.byte(SUCCESS);
         clusters::run_reporting_lost_connection(&mut input, |input| run(input, &mut output))?;
         Ok(output)
     });
+
     journal::end_call("Java", || match &result {
         Ok(_) => CallResult::Ok,
-        Err(error) => error.code.map_or(CallResult::Failed, |code| CallResult::Code(code.0)),
+        Err(Error { code: Some(code), .. }) => CallResult::Code(code.0),
+        Err(_) => CallResult::Failed,
     });
     match result {
         Ok(output) => {
             FRONTEND.log.write(Level::Debug, &format_args!("{name}: done"));
             output.into_bytes()
         }
-        Err(Error { kind, reason, code, is_reworded, .. }) => {
-            FRONTEND.log.write(Level::Error, &format_args!("{name}: {reason}"));
-            let mut output = Encoder::default();
-            output.byte(kind as u8);
-            output.bytes(reason.as_bytes());
-            // Append the HSM's own return code and message, for Client SDK 3 to report.
-            output.number(code.map_or(0, |code| code.0));
-            output.bytes(code.filter(|_| is_reworded).map_or(reason, ReturnCode::text).as_bytes());
-            output.into_bytes()
+        Err(error) => {
+            FRONTEND.log.write(Level::Error, &format_args!("{name}: {}", error.reason));
+            error_response(error)
         }
     }
+}
+
+fn error_response(error: Error) -> Vec<u8> {
+    let mut output = Encoder::default();
+    output.byte(error.kind as u8);
+    output.bytes(error.reason.as_bytes());
+
+    // Append the HSM's own return code and message, for Client SDK 3 to report.
+    let hsm_message = match error.code {
+        Some(code) if error.is_reworded => code.text(),
+        _ => error.reason,
+    };
+    output.number(error.code.map_or(0, |code| code.0));
+    output.bytes(hsm_message.as_bytes());
+    output.into_bytes()
 }
 
 #[cfg(test)]

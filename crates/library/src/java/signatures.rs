@@ -12,7 +12,7 @@ use kmu_hsm::{MessageScheme, SignatureScheme};
 use super::clusters::{client, request};
 use super::error::{Error, Result};
 use super::wire::{Decoder, Encoder, malformed};
-use crate::pkcs11::mechanisms::{MECHANISMS, Mechanism, SignMethod};
+use crate::pkcs11::mechanisms::{MECHANISMS, SignMethod};
 
 /// The hash functions, in the same order as the Java class `Hash`.
 const HASHES: [Hash; 5] = [Hash::Sha1, Hash::Sha224, Hash::Sha256, Hash::Sha384, Hash::Sha512];
@@ -20,7 +20,19 @@ const HASHES: [Hash; 5] = [Hash::Sha1, Hash::Sha224, Hash::Sha256, Hash::Sha384,
 /// Reads a hash function by its number, where 0 means none.
 pub fn hash(input: &mut Decoder<'_>) -> Result<Option<Hash>> {
     let Some(index) = input.byte()?.checked_sub(1) else { return Ok(None) };
-    HASHES.get(usize::from(index)).copied().map(Some).ok_or_else(malformed)
+    let hash = HASHES.get(usize::from(index)).ok_or_else(malformed)?;
+    Ok(Some(*hash))
+}
+
+/// The ordinals of the Java enum `SignatureScheme`.
+mod java_scheme {
+    pub const RSA: u8 = 0;
+    pub const PSS: u8 = 1;
+    pub const ECDSA: u8 = 2;
+    pub const ED25519: u8 = 3;
+    pub const ED25519PH: u8 = 4;
+    pub const MLDSA: u8 = 5;
+    pub const MLDSA_MU: u8 = 6;
 }
 
 /// The arguments of a sign or verify request.
@@ -34,27 +46,33 @@ struct SignatureCall {
 
 const ECDSA: SignatureScheme = SignatureScheme::Hash(HashScheme::Ecdsa);
 
-/// Reads the key, scheme and data. Schemes are numbered as in the Java class `SignatureScheme`.
+/// Reads the key, scheme and data.
 fn read(input: &mut Decoder<'_>) -> Result<SignatureCall> {
     let key = input.handle()?;
-    let (scheme, hash, salt) = (input.byte()?, hash(input)?, input.length()?);
+    let ordinal = input.byte()?;
+    let hash = hash(input)?;
+    let salt_length = input.length()?;
     let mut data = input.bytes()?.to_vec();
-    let scheme = match (scheme, hash) {
-        (0, hash) => {
+
+    let scheme = match ordinal {
+        java_scheme::RSA => {
             // If the data is a digest, wrap it in a DigestInfo. Otherwise, it is signed as is.
             if let Some(hash) = hash {
                 data = HashScheme::Pkcs1.signed(hash, &data);
             }
             SignatureScheme::Hash(HashScheme::Pkcs1)
         }
-        (1, Some(hash)) => SignatureScheme::Hash(HashScheme::Pss(hash, salt)),
-        (2, _) => ECDSA,
-        (3, _) => SignatureScheme::Message(MessageScheme::Ed25519),
-        (4, _) => SignatureScheme::Hash(HashScheme::Ed25519ph),
-        (5, _) => SignatureScheme::Message(MessageScheme::MlDsa),
-        (6, _) => SignatureScheme::Message(MessageScheme::MlDsaMu),
+        java_scheme::PSS => {
+            SignatureScheme::Hash(HashScheme::Pss(hash.ok_or_else(malformed)?, salt_length))
+        }
+        java_scheme::ECDSA => ECDSA,
+        java_scheme::ED25519 => SignatureScheme::Message(MessageScheme::Ed25519),
+        java_scheme::ED25519PH => SignatureScheme::Hash(HashScheme::Ed25519ph),
+        java_scheme::MLDSA => SignatureScheme::Message(MessageScheme::MlDsa),
+        java_scheme::MLDSA_MU => SignatureScheme::Message(MessageScheme::MlDsaMu),
         _ => return Err(malformed()),
     };
+
     if matches!(scheme, SignatureScheme::Message(_)) && data.len() > MAX_SINGLE_PART {
         let reason = format!("this signature algorithm accepts at most {MAX_SINGLE_PART} bytes");
         return Err(Error::other(reason));
@@ -66,12 +84,16 @@ fn read(input: &mut Decoder<'_>) -> Result<SignatureCall> {
 pub fn sign(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let SignatureCall { key, scheme, hash, data } = read(input)?;
+
     let signature = client.send(request("Signature", Operation::Use), |admitted| {
-        if let (ECDSA, Some(hash)) = (scheme, hash) {
+        if scheme == ECDSA
+            && let Some(hash) = hash
+        {
             client.check_hash(&admitted.describe_key(key).into_result()?, hash.length())?;
         }
         Ok::<_, Error>(admitted.sign_with(key, scheme, &data).into_result()?)
     })?;
+
     if scheme == ECDSA {
         // Java expects r and s to be DER-encoded.
         let (r, s) = signature.split_at(signature.len() / 2);
@@ -87,10 +109,11 @@ pub fn verify(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let SignatureCall { key, scheme, data, .. } = read(input)?;
     let mut signature = input.bytes()?.to_vec();
+
     let is_valid = client.send(request("Signature", Operation::Use), |admitted| {
         if scheme == ECDSA {
-            let key = admitted.describe_key(key).into_result()?;
-            let bits = curve_of(&key).map_or(0, |curve| curve.key_bits);
+            let public_key = admitted.describe_key(key).into_result()?;
+            let bits = curve_of(&public_key).map_or(0, |curve| curve.key_bits);
             match raw_signature(&signature, usize::from(bits).div_ceil(8)) {
                 Some(raw) => signature = raw,
                 None => return Ok(false),
@@ -99,7 +122,7 @@ pub fn verify(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
         let verified = admitted.verify_with(key, scheme, &data, &signature);
         Ok::<_, Error>(verified.into_result()?)
     })?;
-    output.byte(is_valid.into());
+    output.flag(is_valid);
     Ok(())
 }
 
@@ -117,18 +140,33 @@ fn raw_signature(signature: &[u8], length: usize) -> Option<Vec<u8>> {
 pub fn authenticate(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let handle = input.handle()?;
-    let scheme = SignatureScheme::Mac(hash(input)?.map_or(MacScheme::Cmac, MacScheme::Hmac));
+    let scheme = match hash(input)? {
+        Some(hash) => SignatureScheme::Mac(MacScheme::Hmac(hash)),
+        None => SignatureScheme::Mac(MacScheme::Cmac),
+    };
     let message = input.bytes()?;
-    let is_same =
-        |row: &&Mechanism| matches!(row.signs, Some(SignMethod::Data(known)) if known == scheme);
-    let limit = MECHANISMS.iter().find(is_same).map_or(0, |row| row.limit);
+
+    let limit = max_message_length(scheme);
     if message.len() > limit {
         return Err(Error::other(format!("this MAC algorithm accepts at most {limit} bytes")));
     }
-    let code = client.send(request("Mac", Operation::Use), |admitted| {
+
+    let mac = client.send(request("Mac", Operation::Use), |admitted| {
         client.check_hmac_key(&admitted.describe_key(handle).into_result()?)?;
         Ok::<_, Error>(admitted.sign_with(handle, scheme, message).into_result()?)
     })?;
-    output.bytes(&code);
+    output.bytes(&mac);
     Ok(())
+}
+
+/// The input limit of the PKCS#11 mechanism for a MAC, which also applies to Java.
+fn max_message_length(scheme: SignatureScheme) -> usize {
+    for row in MECHANISMS {
+        if let Some(SignMethod::Data(row_scheme)) = row.signs
+            && row_scheme == scheme
+        {
+            return row.limit;
+        }
+    }
+    0
 }

@@ -27,13 +27,24 @@ pub struct AttributeList<'a>(Vec<(AttributeNumber, &'a [u8])>);
 impl<'a> AttributeList<'a> {
     pub fn read(input: &mut Decoder<'a>) -> Result<Self> {
         let count = input.length()?;
-        let attribute = |_| Ok((input.number()?, input.bytes()?));
-        (0..count).map(attribute).collect::<Result<_>>().map(Self)
+        let mut attributes = Vec::new();
+        for _ in 0..count {
+            attributes.push((input.number()?, input.bytes()?));
+        }
+        Ok(Self(attributes))
     }
 
     /// Returns an attribute's raw value, or `None` if the request omits it.
     pub fn get(&self, number: AttributeNumber) -> Option<&'a [u8]> {
         self.0.iter().find(|(known, _)| *known == number).map(|(_, value)| *value)
+    }
+
+    /// Returns an attribute's value if it is a single byte.
+    pub fn byte(&self, attribute: Attribute) -> Option<u8> {
+        match self.get(attribute.number())? {
+            [byte] => Some(*byte),
+            _ => None,
+        }
     }
 
     /// Returns an attribute's value as a 32-bit big-endian integer.
@@ -52,8 +63,8 @@ impl<'a> AttributeList<'a> {
     /// # Errors
     /// Fails if the template has a key value, private exponent, prime or EC point.
     pub fn check_new(&self) -> Result<()> {
-        let secrets = [VALUE, PRIVATE_EXPONENT].into_iter().chain(PRIMES);
-        if secrets.chain([EC_POINT]).any(|number| self.get(number).is_some()) {
+        let mut key_material = [VALUE, PRIVATE_EXPONENT, EC_POINT].into_iter().chain(PRIMES);
+        if key_material.any(|number| self.get(number).is_some()) {
             return Err(Error::other(
                 "the template of a generated key can't contain key material: use a key factory to \
                  import a key",
@@ -64,17 +75,19 @@ impl<'a> AttributeList<'a> {
 
     /// Checks that the class and key type attributes, if present, match the key.
     fn check_kind(&self, class: Class, key_type: KeyType) -> Result<()> {
-        let is = |attribute: Attribute, numbers: &[u8]| {
-            self.get(attribute.number())
-                .is_none_or(|value| numbers.iter().any(|it| *value == [*it]))
-        };
         // `KeyType::Dsa` stands for ML-DSA here: those keys are stored as DSA keys, but their key
         // type attribute is `ML_DSA`.
-        let types = if key_type == KeyType::Dsa { &[ML_DSA] } else { &[key_type.number()] };
-        if is(Attribute::Class, &[class.number()]) && is(Attribute::KeyType, types) {
-            return Ok(());
+        let type_number = if key_type == KeyType::Dsa { ML_DSA } else { key_type.number() };
+        if self.contradicts(Attribute::Class, class.number())
+            || self.contradicts(Attribute::KeyType, type_number)
+        {
+            return Err(Error::other("OBJECT_CLASS or KEY_TYPE doesn't match the key"));
         }
-        Err(Error::other("OBJECT_CLASS or KEY_TYPE doesn't match the key"))
+        Ok(())
+    }
+
+    fn contradicts(&self, attribute: Attribute, expected: u8) -> bool {
+        self.get(attribute.number()).is_some_and(|value| value != [expected])
     }
 
     /// Builds the template for a new key by applying these attributes to the provider's defaults.
@@ -85,6 +98,7 @@ impl<'a> AttributeList<'a> {
         key_type: KeyType,
     ) -> Result<KeyTemplate> {
         self.check_kind(class, key_type)?;
+
         let is_sensitive = class != Class::Public;
         let mut template = KeyTemplate::new(
             Booleans::of(default_usage(class))
@@ -95,22 +109,25 @@ impl<'a> AttributeList<'a> {
         );
         template.token = false;
         if client.sdk() == ClientSdk::Three {
-            let agrees = class == Class::Private && key_type == KeyType::Ec;
-            template.booleans = template.booleans.with(Attribute::Derive, agrees);
+            let can_derive = class == Class::Private && key_type == KeyType::Ec;
+            template.booleans = template.booleans.with(Attribute::Derive, can_derive);
             if self.get(Attribute::Label.number()).is_none() {
                 template.label = random_label(client)?;
             }
         }
-        let too_long = |name| move |_| Error::other(format!("{name} is too long"));
+
         for (number, value) in &self.0 {
             let Some(attribute) = Attribute::from_number(*number) else { continue };
             match attribute {
                 Attribute::Token => template.token = *value == [1],
                 Attribute::Label => {
                     let label = String::from_utf8_lossy(value);
-                    template.label = Label::new(&label).map_err(too_long("LABEL"))?;
+                    template.label =
+                        Label::new(&label).map_err(|_| Error::other("LABEL is too long"))?;
                 }
-                Attribute::Id => template.id = KeyId::new(value).map_err(too_long("ID"))?,
+                Attribute::Id => {
+                    template.id = KeyId::new(value).map_err(|_| Error::other("ID is too long"))?
+                }
                 // Any attribute can be passed here, because `booleans.with` ignores non-boolean
                 // ones.
                 _ => template.booleans = template.booleans.with(attribute, *value == [1]),
@@ -125,39 +142,49 @@ impl<'a> AttributeList<'a> {
     /// Fails if one of the attributes isn't searchable.
     pub fn matches(&self, key: &Key) -> Result<bool> {
         for (number, value) in &self.0 {
-            let has = match (Attribute::from_number(*number), *number) {
-                (Some(Attribute::Class), _) => *value == [key.class.number()],
-                (Some(Attribute::KeyType), _) => *value == [key.type_number()],
-                (Some(Attribute::Token), _) => *value == [u8::from(key.token)],
-                (Some(Attribute::Label), _) => *value == key.label.as_str().as_bytes(),
-                (Some(Attribute::Id), _) => *value == key.id.as_bytes(),
-                (Some(Attribute::ValueLength), _) => *value == size(key).to_be_bytes(),
-                (Some(Attribute::ModulusBits), _) => {
-                    key.key_type == KeyType::Rsa && *value == key.modulus_bits.to_be_bytes()
-                }
-                (Some(Attribute::Modulus), _) => {
-                    strip_leading_zeros(value) == strip_leading_zeros(&key.modulus)
-                }
-                (Some(Attribute::PublicExponent), _) => {
-                    strip_leading_zeros(value) == strip_leading_zeros(&key.public_exponent)
-                }
-                (Some(attribute), _) if Booleans::of(&[attribute]).has(attribute) => {
-                    *value == [u8::from(key.booleans.has(attribute))]
-                }
-                (_, EC_PARAMS) => curve_of(key).is_some_and(|it| curve_oid(it) == *value),
-                (_, EC_POINT) => key.key_type == KeyType::Ec && *value == key.modulus,
-                (_, PARAMETER_SET) => {
-                    let set = key.parameter_set().and_then(parameter_set_index);
-                    set.is_some_and(|index| *value == [index])
-                }
-                _ => return Err(Error::other("keys can't be searched by their secret values")),
-            };
-            if !has {
+            if !has_value(key, *number, value)? {
                 return Ok(false);
             }
         }
         Ok(true)
     }
+}
+
+/// Whether a key's attribute has this value. Fails if the attribute isn't searchable.
+fn has_value(key: &Key, number: AttributeNumber, value: &[u8]) -> Result<bool> {
+    Ok(match Attribute::from_number(number) {
+        Some(Attribute::Class) => value == [key.class.number()],
+        Some(Attribute::KeyType) => value == [key.type_number()],
+        Some(Attribute::Token) => value == [u8::from(key.token)],
+        Some(Attribute::Label) => value == key.label.as_str().as_bytes(),
+        Some(Attribute::Id) => value == key.id.as_bytes(),
+        Some(Attribute::ValueLength) => value == size(key).to_be_bytes(),
+        Some(Attribute::ModulusBits) => {
+            key.key_type == KeyType::Rsa && value == key.modulus_bits.to_be_bytes()
+        }
+        Some(Attribute::Modulus) => strip_leading_zeros(value) == strip_leading_zeros(&key.modulus),
+        Some(Attribute::PublicExponent) => {
+            strip_leading_zeros(value) == strip_leading_zeros(&key.public_exponent)
+        }
+        Some(attribute) if is_boolean(attribute) => {
+            value == [u8::from(key.booleans.has(attribute))]
+        }
+        // The remaining attributes have no variant in `Attribute`.
+        _ => match number {
+            EC_PARAMS => curve_of(key).is_some_and(|curve| curve_oid(curve) == value),
+            EC_POINT => key.key_type == KeyType::Ec && value == key.modulus,
+            PARAMETER_SET => {
+                let index = key.parameter_set().and_then(parameter_set_index);
+                index.is_some_and(|index| value == [index])
+            }
+            _ => return Err(Error::other("keys can't be searched by their secret values")),
+        },
+    })
+}
+
+fn is_boolean(attribute: Attribute) -> bool {
+    // `Booleans` ignores any other attribute.
+    Booleans::of(&[attribute]).has(attribute)
 }
 
 /// Generates the random label that Client SDK 3 assigns to a key without one.
@@ -189,9 +216,11 @@ fn parameter_set_index(set: ParameterSet) -> Option<u8> {
 
 /// Returns the key size in bits: the value length, curve size or modulus size.
 pub fn size(key: &Key) -> u32 {
-    match (key.class, curve_of(key)) {
-        (Class::Secret, _) => key.value_length.saturating_mul(8),
-        (_, Some(curve)) => curve.key_bits.into(),
-        _ => key.modulus_bits,
+    if key.class == Class::Secret {
+        key.value_length.saturating_mul(8)
+    } else if let Some(curve) = curve_of(key) {
+        curve.key_bits.into()
+    } else {
+        key.modulus_bits
     }
 }

@@ -67,6 +67,10 @@ impl Encoder {
         self.0.push(byte);
     }
 
+    pub fn flag(&mut self, flag: bool) {
+        self.byte(flag.into());
+    }
+
     pub fn number(&mut self, number: u32) {
         self.0.extend(number.to_be_bytes());
     }
