@@ -23,6 +23,14 @@ struct Builtin {
     digests: Vec<(c_int, *const c_void)>,
 }
 
+impl Builtin {
+    /// The digest with this NID, or NULL.
+    fn digest(&self, nid: c_int) -> *const c_void {
+        let entry = self.digests.iter().find(|(known, _)| *known == nid);
+        entry.map_or(null(), |(_, digest)| *digest)
+    }
+}
+
 // SAFETY: the digests are never modified or freed after they are created.
 unsafe impl Send for Builtin {}
 // SAFETY: the digests are never modified or freed, so threads can share them.
@@ -52,18 +60,21 @@ unsafe fn load(library: &SharedObject) -> Result<Builtin, LoadError> {
     // it is used.
     unsafe {
         let functions = BuiltinFunctions::find(library)?;
+
         // Copy each built-in digest, because OpenSSL 3 allocates no digest state when an engine
-        // returns the original.
-        let copy = |(number, name): (c_int, &CStr)| {
-            let builtin = (functions.EVP_get_digestbyname)(name.as_ptr());
-            let copy = (!builtin.is_null()).then(|| (functions.EVP_MD_meth_dup)(builtin))?;
-            let is_ready =
-                !copy.is_null() && (functions.EVP_MD_meth_set_app_datasize)(copy, STATE_SIZE) == 1;
-            is_ready.then_some((number, copy.cast_const()))
-        };
-        // Leave out any digest for which `copy` fails. OpenSSL reports an error if a program
-        // requests that digest.
-        let digests = DIGESTS.into_iter().filter_map(copy).collect();
+        // returns the original. One that can't be copied is left out, so OpenSSL reports an error
+        // if a program requests it.
+        let mut digests = Vec::new();
+        for (nid, name) in DIGESTS {
+            let original = (functions.EVP_get_digestbyname)(name.as_ptr());
+            if original.is_null() {
+                continue;
+            }
+            let copy = (functions.EVP_MD_meth_dup)(original);
+            if !copy.is_null() && (functions.EVP_MD_meth_set_app_datasize)(copy, STATE_SIZE) == 1 {
+                digests.push((nid, copy.cast_const()));
+            }
+        }
         Ok(Builtin { functions, digests })
     }
 }
@@ -78,12 +89,8 @@ unsafe extern "C" fn digest(
     list: *mut *const c_int,
     number: c_int,
 ) -> c_int {
-    let find = |builtin: &Builtin| {
-        let found = builtin.digests.iter().find(|(known, _)| *known == number);
-        found.map_or(null(), |(_, digest)| *digest)
-    };
     // SAFETY: guaranteed by the caller.
-    unsafe { look_up(out, list, find) }
+    unsafe { look_up(out, list, |builtin| builtin.digest(number)) }
 }
 
 /// The engine callback that looks up an `EVP_PKEY` method by its NID, `number`.
@@ -115,8 +122,12 @@ unsafe fn look_up(
         unsafe { list.write(null()) };
         return 0;
     }
-    let found = BUILTIN.get().and_then(|builtin| builtin.as_ref().ok()).map_or(null(), find);
+
+    let algorithm = match BUILTIN.get() {
+        Some(Ok(builtin)) => find(builtin),
+        _ => null(),
+    };
     // SAFETY: guaranteed by the caller.
-    unsafe { out.write(found) };
-    c_int::from(!found.is_null())
+    unsafe { out.write(algorithm) };
+    if algorithm.is_null() { 0 } else { 1 }
 }

@@ -3,15 +3,23 @@
 use std::ffi::{CStr, c_char, c_int, c_ulong, c_void};
 
 use super::libcrypto::{Engine, EngineFunctions, LoadError, SharedObject};
-use super::{builtin, methods};
+use super::methods::{self, KeyGeneration};
+use super::{Product, builtin};
 use crate::pkcs11::ffi::library_path;
 
 /// The version of OpenSSL's dynamic engine interface.
 const VERSION: c_ulong = 0x30000;
 
-/// The ID and display name of AWS's engine.
-const AWS: (&CStr, &CStr) = (c"cloudhsm", c"CloudHSM OpenSSL Engine");
-const AZURE: (&CStr, &CStr) = (c"azcloudhsm_openssl", c"CloudHSM hardware engine support");
+/// The ID and display name of a vendor's engine.
+#[derive(PartialEq, Eq)]
+struct EngineName {
+    id: &'static CStr,
+    display: &'static CStr,
+}
+
+const AWS: EngineName = EngineName { id: c"cloudhsm", display: c"CloudHSM OpenSSL Engine" };
+const AZURE: EngineName =
+    EngineName { id: c"azcloudhsm_openssl", display: c"CloudHSM hardware engine support" };
 
 /// The start of OpenSSL's `dynamic_fns`, which it passes to `bind_engine`.
 #[repr(C)]
@@ -39,35 +47,60 @@ unsafe extern "C" fn bind_engine(
     host: *const LoaderInfo,
 ) -> c_int {
     // SAFETY: the arguments come from OpenSSL. `state` points into libcrypto, which stays loaded
-    // while the program uses engines. The ID and the name are static.
+    // while the program uses engines.
     unsafe {
-        let known = match id.is_null() {
-            true => Some(if kmu_client::is_azure(library_path().as_deref()) { AZURE } else { AWS }),
-            false => [AWS, AZURE].into_iter().find(|(known, _)| *known == CStr::from_ptr(id)),
-        };
-        // Fail if `id` is neither AWS's nor Azure's engine ID.
-        let Some((id, name)) = known else { return 0 };
-        let is_azure = id == AZURE.0;
-        super::load(if is_azure {
-            &super::AZURE_ENGINE
-        } else if kmu_client::is_loaded_as(library_path().as_deref(), super::SDK_3_FILE) {
-            &super::SDK_3_ENGINE
-        } else {
-            &super::ENGINE
-        });
+        let id = if id.is_null() { None } else { Some(CStr::from_ptr(id)) };
+        let Some(name) = select_engine(id) else { return 0 };
+        super::load(product(&name));
+
         let library = SharedObject::containing((*host).state);
-        let bind = || {
-            let functions = EngineFunctions::find(&library)?;
-            let methods = methods::load(&library, true)?;
-            let is_set = (functions.ENGINE_set_id)(engine, id.as_ptr()) == 1
-                && (functions.ENGINE_set_name)(engine, name.as_ptr()) == 1
-                && (functions.ENGINE_set_RSA)(engine, methods.rsa) == 1
-                && (functions.ENGINE_set_EC)(engine, methods.ec) == 1;
-            if !is_set {
-                return Err(LoadError::Failed);
-            }
-            if is_azure { builtin::offer(&library, engine) } else { Ok(()) }
-        };
-        super::report_loading(bind())
+        super::report_loading(bind(&library, engine, &name))
+    }
+}
+
+/// Returns the engine with the requested ID. Without an ID, the library's file name decides.
+fn select_engine(id: Option<&CStr>) -> Option<EngineName> {
+    match id {
+        Some(id) => [AWS, AZURE].into_iter().find(|name| name.id == id),
+        None if kmu_client::is_azure(library_path().as_deref()) => Some(AZURE),
+        None => Some(AWS),
+    }
+}
+
+fn product(name: &EngineName) -> &'static Product {
+    if *name == AZURE {
+        &super::AZURE_ENGINE
+    } else if kmu_client::is_loaded_as(library_path().as_deref(), super::SDK_3_FILE) {
+        &super::SDK_3_ENGINE
+    } else {
+        &super::ENGINE
+    }
+}
+
+/// Fills in `engine` with its name and kmu's key methods.
+///
+/// # Safety
+/// `library` must be libcrypto, and `engine` must be a live `ENGINE` that it created.
+unsafe fn bind(
+    library: &SharedObject,
+    engine: *mut Engine,
+    name: &EngineName,
+) -> Result<(), LoadError> {
+    // SAFETY: guaranteed by the caller. The ID and the name are static.
+    unsafe {
+        let functions = EngineFunctions::find(library)?;
+        let methods = methods::load(library, KeyGeneration::InCluster)?;
+        let is_set = (functions.ENGINE_set_id)(engine, name.id.as_ptr()) == 1
+            && (functions.ENGINE_set_name)(engine, name.display.as_ptr()) == 1
+            && (functions.ENGINE_set_RSA)(engine, methods.rsa) == 1
+            && (functions.ENGINE_set_EC)(engine, methods.ec) == 1;
+        if !is_set {
+            return Err(LoadError::Failed);
+        }
+
+        if *name == AZURE {
+            builtin::offer(library, engine)?;
+        }
+        Ok(())
     }
 }

@@ -53,7 +53,8 @@ impl fmt::Display for LoadError {
                  deprecated functions: 1.1.1 or 3 for the engine, or 3 or later for the provider"
             ),
             Self::Failed => formatter.write_str(
-                "libcrypto couldn't set up the key methods. Check that the program has enough memory",
+                "libcrypto couldn't set up the key methods. Check that the program has enough \
+                 memory",
             ),
         }
     }
@@ -83,12 +84,12 @@ macro_rules! functions {
                     // matches the C function of that name, and those prototypes are the same in
                     // OpenSSL 1.1.1 and later.
                     $($name: unsafe {
-                        let found = library.find(concat!(stringify!($name), "\0"));
-                        let found = found.ok_or(LoadError::Missing(stringify!($name)))?;
+                        let symbol = library.find(concat!(stringify!($name), "\0"));
+                        let symbol = symbol.ok_or(LoadError::Missing(stringify!($name)))?;
                         std::mem::transmute::<
                             *mut c_void,
                             unsafe extern "C" fn($($argument,)* $($more)?) $(-> $result)?,
-                        >(found)
+                        >(symbol)
                     },)*
                 })
             }
@@ -201,9 +202,9 @@ impl SharedObject {
         // SAFETY: all zeros is a valid `Dl_info`, and `dli_fname` lives as long as its library.
         // That library is already loaded, so `dlopen` runs none of its code.
         unsafe {
-            let mut found: libc::Dl_info = std::mem::zeroed();
-            if libc::dladdr(address, &mut found) != 0 && !found.dli_fname.is_null() {
-                let library = libc::dlopen(found.dli_fname, libc::RTLD_LAZY | libc::RTLD_NOLOAD);
+            let mut info: libc::Dl_info = std::mem::zeroed();
+            if libc::dladdr(address, &mut info) != 0 && !info.dli_fname.is_null() {
+                let library = libc::dlopen(info.dli_fname, libc::RTLD_LAZY | libc::RTLD_NOLOAD);
                 if !library.is_null() {
                     return Self(library);
                 }
@@ -218,15 +219,29 @@ impl SharedObject {
     fn find(&self, name: &str) -> Option<*mut c_void> {
         let name = CStr::from_bytes_with_nul(name.as_bytes()).ok()?;
         // SAFETY: the library stays open.
-        let found = unsafe { libc::dlsym(self.0, name.as_ptr()) };
-        (!found.is_null()).then_some(found)
+        let symbol = unsafe { libc::dlsym(self.0, name.as_ptr()) };
+        if symbol.is_null() { None } else { Some(symbol) }
     }
 }
+
+/// The reason code of all of kmu's errors.
+const REJECTED: c_int = 1;
 
 /// The API for adding to OpenSSL's error queue, which depends on the version.
 enum ErrorQueue {
     New(NewErrors),
     Old(OldErrors),
+}
+
+impl ErrorQueue {
+    /// Packs a library's number into an error code, whose layout depends on the version.
+    fn library_code(&self, number: c_int) -> c_ulong {
+        let shift = match self {
+            Self::New(_) => 23,
+            Self::Old(_) => 24,
+        };
+        c_ulong::try_from(number).unwrap_or(0) << shift
+    }
 }
 
 /// The resolved libcrypto functions, and the state for reporting errors.
@@ -248,30 +263,39 @@ impl Libcrypto {
     /// # Safety
     /// The library must be libcrypto.
     pub unsafe fn load(library: &SharedObject) -> Result<&'static Self, LoadError> {
-        let find = || {
-            // SAFETY: the caller guarantees that `library` is libcrypto. The error string tables
-            // are leaked on purpose, because libcrypto modifies them and keeps pointers to them.
-            unsafe {
-                let functions = Functions::find(library)?;
-                // OpenSSL 1.1.1 lacks the new error API, and stores the library number at a
-                // different position within an error code.
-                let (errors, shift) = match NewErrors::find(library) {
-                    Ok(errors) => (ErrorQueue::New(errors), 23),
-                    Err(_) => (ErrorQueue::Old(OldErrors::find(library)?), 24),
-                };
-                let number = (functions.ERR_get_next_error_library)();
-                let name = c_ulong::try_from(number).unwrap_or(0) << shift;
-                for (number, text) in
-                    [(name, c"CloudHSM"), (name | 1, c"the cluster rejected the request")]
-                {
-                    let texts = [(number, text.as_ptr()), (0, null())];
-                    let texts = texts.map(|(number, text)| ErrorText { number, text });
-                    (functions.ERR_load_strings)(0, Box::leak(Box::new(texts)).as_mut_ptr());
-                }
-                Ok(Self { functions, errors, number })
-            }
+        // SAFETY: guaranteed by the caller.
+        let result = LIBCRYPTO.get_or_init(|| unsafe { Self::new(library) });
+        result.as_ref().map_err(|error| *error)
+    }
+
+    /// # Safety
+    /// The library must be libcrypto.
+    unsafe fn new(library: &SharedObject) -> Result<Self, LoadError> {
+        // SAFETY: the caller guarantees that `library` is libcrypto.
+        let libcrypto = unsafe {
+            let functions = Functions::find(library)?;
+            let errors = match NewErrors::find(library) {
+                Ok(errors) => ErrorQueue::New(errors),
+                // OpenSSL 1.1.1 lacks the new error API.
+                Err(_) => ErrorQueue::Old(OldErrors::find(library)?),
+            };
+            let number = (functions.ERR_get_next_error_library)();
+            Self { functions, errors, number }
         };
-        LIBCRYPTO.get_or_init(find).as_ref().map_err(|error| *error)
+
+        let code = libcrypto.errors.library_code(libcrypto.number);
+        libcrypto.register_text(code, c"CloudHSM");
+        libcrypto.register_text(code | REJECTED as c_ulong, c"the cluster rejected the request");
+        Ok(libcrypto)
+    }
+
+    /// Sets the text that OpenSSL prints for an error code.
+    fn register_text(&self, code: c_ulong, text: &'static CStr) {
+        let entry = ErrorText { number: code, text: text.as_ptr() };
+        let terminator = ErrorText { number: 0, text: null() };
+        let table = Box::leak(Box::new([entry, terminator]));
+        // SAFETY: the table is leaked, because libcrypto modifies it and keeps pointers to it.
+        unsafe { (self.functions.ERR_load_strings)(0, table.as_mut_ptr()) };
     }
 
     /// Returns the instance that `load` created, if any.
@@ -290,9 +314,11 @@ impl Libcrypto {
                 ErrorQueue::New(errors) => {
                     (errors.ERR_new)();
                     (errors.ERR_set_debug)(name, 0, null());
-                    (errors.ERR_set_error)(self.number, 1, null());
+                    (errors.ERR_set_error)(self.number, REJECTED, null());
                 }
-                ErrorQueue::Old(errors) => (errors.ERR_put_error)(self.number, 0, 1, name, 0),
+                ErrorQueue::Old(errors) => {
+                    (errors.ERR_put_error)(self.number, 0, REJECTED, name, 0)
+                }
             }
             (self.functions.ERR_add_error_data)(1, text.as_ptr());
         }

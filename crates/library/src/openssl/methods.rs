@@ -34,47 +34,69 @@ unsafe impl Sync for Methods {}
 
 static METHODS: OnceLock<Result<Methods, LoadError>> = OnceLock::new();
 
-/// Copies OpenSSL's built-in methods and overrides the private key operations. If `generates_keys`
-/// is true, also overrides RSA key generation. Later calls return the first call's result.
+/// Where new RSA keys are generated.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum KeyGeneration {
+    InCluster,
+    InSoftware,
+}
+
+/// Creates kmu's methods. Later calls return the first call's result.
 ///
 /// # Safety
 /// `library` must be libcrypto.
 pub unsafe fn load(
     library: &SharedObject,
-    generates_keys: bool,
+    generation: KeyGeneration,
 ) -> Result<&'static Methods, LoadError> {
+    // SAFETY: guaranteed by the caller.
+    let result = METHODS.get_or_init(|| unsafe { create(library, generation) });
+    result.as_ref().map_err(|error| *error)
+}
+
+/// Copies OpenSSL's built-in methods and overrides the private key operations.
+///
+/// # Safety
+/// `library` must be libcrypto.
+unsafe fn create(library: &SharedObject, generation: KeyGeneration) -> Result<Methods, LoadError> {
     // SAFETY: the caller guarantees that `library` is libcrypto, so its functions have the types
     // declared in the `libcrypto` module.
-    let make = || unsafe {
+    unsafe {
         let functions = &Libcrypto::load(library)?.functions;
-        let builtin = (functions.RSA_PKCS1_OpenSSL)();
-        let rsa = (functions.RSA_meth_dup)(builtin);
+        let builtin_rsa = (functions.RSA_PKCS1_OpenSSL)();
+        let rsa = (functions.RSA_meth_dup)(builtin_rsa);
         let builtin_ec = (functions.EC_KEY_OpenSSL)();
         let ec = (functions.EC_KEY_METHOD_new)(builtin_ec);
         if rsa.is_null() || ec.is_null() {
             return Err(LoadError::Failed);
         }
+
         (functions.RSA_meth_set_priv_enc)(rsa, sign_rsa);
         (functions.RSA_meth_set_priv_dec)(rsa, decrypt_rsa);
-        if generates_keys {
+        if generation == KeyGeneration::InCluster {
             (functions.RSA_meth_set_keygen)(rsa, generate_rsa as Generate);
         }
-        let (mut sign, mut prepare, mut sign_hash) = (null_mut(), null_mut(), None);
+
+        // The three signing callbacks are set together, so pass the first two back unchanged.
+        let mut sign = null_mut();
+        let mut prepare = null_mut();
+        let mut sign_hash = None;
         (functions.EC_KEY_METHOD_get_sign)(builtin_ec, &mut sign, &mut prepare, &mut sign_hash);
         (functions.EC_KEY_METHOD_set_sign)(ec, sign, prepare, sign_ec);
+
         let mut derive = None;
         (functions.EC_KEY_METHOD_get_compute_key)(builtin_ec, &mut derive);
         (functions.EC_KEY_METHOD_set_compute_key)(ec, derive_ec);
+
         Ok(Methods {
             rsa,
             ec,
-            sign_rsa: (functions.RSA_meth_get_priv_enc)(builtin).ok_or(LoadError::Failed)?,
-            decrypt_rsa: (functions.RSA_meth_get_priv_dec)(builtin).ok_or(LoadError::Failed)?,
+            sign_rsa: (functions.RSA_meth_get_priv_enc)(builtin_rsa).ok_or(LoadError::Failed)?,
+            decrypt_rsa: (functions.RSA_meth_get_priv_dec)(builtin_rsa).ok_or(LoadError::Failed)?,
             sign_ec: sign_hash.ok_or(LoadError::Failed)?,
             derive_ec: derive.ok_or(LoadError::Failed)?,
         })
-    };
-    METHODS.get_or_init(make).as_ref().map_err(|error| *error)
+    }
 }
 
 /// Returns the state that `load` set up. OpenSSL calls the callbacks below only after that.
@@ -124,7 +146,9 @@ fn number(functions: &Functions, bytes: &[u8]) -> *mut BigNum {
 /// # Safety
 /// `key` must be a live `RSA` of this libcrypto.
 unsafe fn rsa_reference(functions: &Functions, key: *const Rsa) -> Option<KeyReference> {
-    let (mut modulus, mut exponent, mut secret) = (null(), null(), null());
+    let mut modulus = null();
+    let mut exponent = null();
+    let mut secret = null();
     // SAFETY: OpenSSL writes three pointers to `BIGNUM`s that the key owns.
     unsafe {
         (functions.RSA_get0_key)(key, &mut modulus, &mut exponent, &mut secret);
@@ -145,14 +169,17 @@ unsafe fn ec_reference(functions: &Functions, key: *const EcKey) -> Option<KeyRe
     unsafe {
         let secret = (functions.EC_KEY_get0_private_key)(key);
         let handle = fake_pem::ec_handle(&bytes(functions, secret))?;
+
         let group = (functions.EC_KEY_get0_group)(key);
         let point = (functions.EC_KEY_get0_public_key)(key);
         if group.is_null() || point.is_null() {
             // Don't pass NULL to OpenSSL, which would crash. An empty point matches no key.
             return Some(KeyReference { handle: Handle(handle), public: Vec::new() });
         }
+
         let mut public = vec![0; 256];
-        let (buffer, capacity) = (public.as_mut_ptr(), public.len());
+        let buffer = public.as_mut_ptr();
+        let capacity = public.len();
         let length = (functions.EC_POINT_point2oct)(
             group,
             point,
@@ -166,6 +193,15 @@ unsafe fn ec_reference(functions: &Functions, key: *const EcKey) -> Option<KeyRe
     }
 }
 
+/// The arguments that OpenSSL passes to a [`Transform`] callback.
+struct RsaCall {
+    length: c_int,
+    from: *const u8,
+    to: *mut u8,
+    key: *mut Rsa,
+    padding: c_int,
+}
+
 /// Signs or decrypts in the cluster if `key` is a reference, and otherwise calls OpenSSL's built-in
 /// function.
 ///
@@ -173,8 +209,7 @@ unsafe fn ec_reference(functions: &Functions, key: *const EcKey) -> Option<KeyRe
 /// `key` must be a live `RSA` of the loaded libcrypto, `from` must be NULL or valid for reads of
 /// `length` bytes, and `to` must be valid for writes of as many bytes as the key's modulus has.
 unsafe fn transform<T: AsRef<[u8]>>(
-    (length, from, to): (c_int, *const u8, *mut u8),
-    (key, padding): (*mut Rsa, c_int),
+    RsaCall { length, from, to, key, padding }: RsaCall,
     run: fn(&KeyReference, Padding, &[u8]) -> Result<T, String>,
     original: fn(&Methods) -> Transform,
 ) -> c_int {
@@ -185,27 +220,39 @@ unsafe fn transform<T: AsRef<[u8]>>(
         let Some(reference) = rsa_reference(&libcrypto.functions, key) else {
             return original(methods)(length, from, to, key, padding);
         };
+
         let data = input(from, length);
-        let result = match padding {
-            // Padding mode 8 is PKCS #1 v1.5 without implicit rejection, as in older OpenSSL
-            // versions.
-            1 | 8 => run(&reference, Padding::Pkcs1, data),
-            3 => run(&reference, Padding::Raw, data),
-            4 => run(&reference, Padding::Oaep, data),
-            _ => Err(format!("the HSM doesn't support OpenSSL padding mode {padding}")),
-        };
+        let result = parse_padding(padding).and_then(|padding| run(&reference, padding, data));
+
+        let capacity = reference.public.len();
         match result {
-            Ok(result) if result.as_ref().len() <= reference.public.len() => {
-                let result = result.as_ref();
-                to.copy_from_nonoverlapping(result.as_ptr(), result.len());
-                c_int::try_from(result.len()).unwrap_or(-1)
+            Ok(output) => {
+                let output = output.as_ref();
+                if output.len() > capacity {
+                    return -1;
+                }
+                to.copy_from_nonoverlapping(output.as_ptr(), output.len());
+                c_int::try_from(output.len()).unwrap_or(-1)
             }
-            Ok(_) => -1,
             Err(reason) => {
                 libcrypto.report(&reason);
                 -1
             }
         }
+    }
+}
+
+fn parse_padding(mode: c_int) -> Result<Padding, String> {
+    const PKCS1: c_int = 1;
+    const NONE: c_int = 3;
+    const OAEP: c_int = 4;
+    const PKCS1_WITHOUT_IMPLICIT_REJECTION: c_int = 8;
+
+    match mode {
+        PKCS1 | PKCS1_WITHOUT_IMPLICIT_REJECTION => Ok(Padding::Pkcs1),
+        NONE => Ok(Padding::Raw),
+        OAEP => Ok(Padding::Oaep),
+        _ => Err(format!("the HSM doesn't support OpenSSL padding mode {mode}")),
     }
 }
 
@@ -222,7 +269,9 @@ unsafe extern "C" fn sign_rsa(
 ) -> c_int {
     // SAFETY: guaranteed by the caller.
     unsafe {
-        transform((length, from, to), (key, padding), super::sign_rsa, |methods| methods.sign_rsa)
+        transform(RsaCall { length, from, to, key, padding }, super::sign_rsa, |methods| {
+            methods.sign_rsa
+        })
     }
 }
 
@@ -239,8 +288,9 @@ unsafe extern "C" fn decrypt_rsa(
 ) -> c_int {
     // SAFETY: guaranteed by the caller.
     unsafe {
-        let builtin = |methods: &Methods| methods.decrypt_rsa;
-        transform((length, from, to), (key, padding), super::decrypt_rsa, builtin)
+        transform(RsaCall { length, from, to, key, padding }, super::decrypt_rsa, |methods| {
+            methods.decrypt_rsa
+        })
     }
 }
 
@@ -260,37 +310,42 @@ unsafe extern "C" fn generate_rsa(
     // SAFETY: OpenSSL passes a live exponent and a new key, which takes ownership of the `BIGNUM`s.
     unsafe {
         let exponent = bytes(functions, exponent);
-        match super::generate_rsa(u32::try_from(bits).unwrap_or(0), &exponent) {
-            Ok(KeyReference { handle, public }) => {
-                // `rsa_number` fails only if the modulus is too short to embed a handle, and no HSM
-                // key is that short.
-                let secret = fake_pem::rsa_number(public.len(), handle.0).unwrap_or_default();
-                let new = |bytes| number(functions, bytes);
-                // Set the primes and CRT parameters to zero, because OpenSSL can't write the key to
-                // a file if they are missing.
-                let zero = || new(&[]);
-                c_int::from(
-                    (functions.RSA_set0_key)(key, new(&public), new(&exponent), new(&secret)) == 1
-                        && (functions.RSA_set0_factors)(key, zero(), zero()) == 1
-                        && (functions.RSA_set0_crt_params)(key, zero(), zero(), zero()) == 1,
-                )
-            }
+        let reference = match super::generate_rsa(u32::try_from(bits).unwrap_or(0), &exponent) {
+            Ok(reference) => reference,
             Err(reason) => {
                 libcrypto.report(&reason);
-                0
+                return 0;
             }
-        }
+        };
+
+        // The private exponent holds the handle. `rsa_number` fails only if the modulus is too
+        // short for that, and no HSM key is.
+        let secret =
+            fake_pem::rsa_number(reference.public.len(), reference.handle.0).unwrap_or_default();
+        let n = number(functions, &reference.public);
+        let e = number(functions, &exponent);
+        let d = number(functions, &secret);
+
+        // Set the primes and CRT parameters to zero, because OpenSSL can't write the key to a file
+        // if they are missing.
+        let zero = || number(functions, &[]);
+        let is_set = (functions.RSA_set0_key)(key, n, e, d) == 1
+            && (functions.RSA_set0_factors)(key, zero(), zero()) == 1
+            && (functions.RSA_set0_crt_params)(key, zero(), zero(), zero()) == 1;
+        if is_set { 1 } else { 0 }
     }
 }
 
+/// Signs a hash in the cluster if `key` is a reference, and otherwise in OpenSSL.
+///
 /// # Safety
 /// `key` must be a live `EC_KEY` of the loaded libcrypto, `hash` must be NULL or valid for reads of
-/// `length` bytes, and `inverse` and `r` must be NULL or live `BIGNUM`s.
+/// `length` bytes, and `inverse` and `precomputed_r` must be NULL or live `BIGNUM`s.
 unsafe extern "C" fn sign_ec(
     hash: *const u8,
     length: c_int,
     inverse: *const BigNum,
-    r: *const BigNum,
+    precomputed_r: *const BigNum,
     key: *mut EcKey,
 ) -> *mut EcdsaSig {
     let Some((libcrypto, methods)) = loaded() else { return null_mut() };
@@ -299,8 +354,9 @@ unsafe extern "C" fn sign_ec(
     // of `r` and `s`.
     unsafe {
         let Some(reference) = ec_reference(functions, key) else {
-            return (methods.sign_ec)(hash, length, inverse, r, key);
+            return (methods.sign_ec)(hash, length, inverse, precomputed_r, key);
         };
+
         let hash = input(hash, length);
         match super::sign_ec(&reference, hash) {
             Ok(signed) => {

@@ -37,7 +37,7 @@ use kmu_hsm::key::{Class, Key, KeyType};
 use kmu_hsm::names::Handle;
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::user::LoginType;
-use kmu_hsm::{Admitted, KeyTemplate, SignatureScheme};
+use kmu_hsm::{Admitted, KeyTemplate, SignatureScheme, Status};
 use zeroize::Zeroizing;
 
 use crate::pkcs11::error::{Error, Result};
@@ -65,7 +65,7 @@ static ENGINE: Product = Product {
     frontend: Frontend::new("dyn", Logger::new("cloudhsm_dyn", OPENSSL_LOG)),
     curves: [P256, P384, SECP256K1],
     library: Library::Aws5,
-    pin: PINS[0],
+    pin: SDK_5_PIN,
 };
 
 /// The engine under the file name [`SDK_3_FILE`].
@@ -73,7 +73,7 @@ static SDK_3_ENGINE: Product = Product {
     frontend: Frontend::new("dyn", Logger::new("cloudhsm_dyn", OPENSSL_LOG)),
     curves: [P256, P384, SECP256K1],
     library: Library::Aws3,
-    pin: PINS[1],
+    pin: SDK_3_PIN,
 };
 
 const SDK_3_FILE: &str = "libcloudhsm_openssl.so";
@@ -82,7 +82,7 @@ static AZURE_ENGINE: Product = Product {
     frontend: Frontend::new("dyn", Logger::new("azcloudhsm_openssl", OPENSSL_LOG)),
     curves: [P256, P384, SECP256K1],
     library: Library::Azure,
-    pin: PINS[2],
+    pin: AZURE_PIN,
 };
 
 static PROVIDER: Product = Product {
@@ -92,11 +92,15 @@ static PROVIDER: Product = Product {
     ),
     curves: [P256, P384, (716, "secp521r1")],
     library: Library::Aws5,
-    pin: PINS[0],
+    pin: SDK_5_PIN,
 };
 
-/// The environment variables that can hold `user:password`, for Client SDK 5, older SDKs and Azure.
-const PINS: [&str; 3] = ["CLOUDHSM_PIN", "n3fips_password", "azcloudhsm_password"];
+const SDK_5_PIN: &str = "CLOUDHSM_PIN";
+const SDK_3_PIN: &str = "n3fips_password";
+const AZURE_PIN: &str = "azcloudhsm_password";
+
+/// The environment variables that can hold `user:password`, in order of precedence.
+const PINS: [&str; 3] = [SDK_5_PIN, SDK_3_PIN, AZURE_PIN];
 
 /// The engine or provider that was loaded first. Only one can be active, because they share their
 /// RSA and EC key methods.
@@ -125,7 +129,7 @@ fn loaded() -> &'static Product {
 /// Initializes the library as `product`, and reads the cluster configuration. The configuration is
 /// cached now because forked children, such as a web server's workers, may have no environment.
 fn load(product: &'static Product) {
-    let read = kmu_client::call(|| {
+    let result = kmu_client::call(|| {
         LOADED.get_or_init(|| {
             product.frontend.log.capture_panics();
             // Resolve the log file now, because a web server clears its workers' environment.
@@ -134,7 +138,8 @@ fn load(product: &'static Product) {
         });
         cluster()
     });
-    if let Err(error) = read {
+
+    if let Err(error) = result {
         // Log the error instead of failing; it is reported again when a key is used. If loading
         // failed, some programs would carry on without this library, and sign with the fake private
         // key in their PEM file instead of the HSM's key.
@@ -161,20 +166,26 @@ fn cluster() -> Result<ClusterConfig> {
     if let Some(config) = lock_cluster().clone() {
         return Ok(config);
     }
-    let clusters = loaded().frontend.clusters(library_path().as_deref(), |options| Options {
-        warn: |text| loaded().frontend.log.warn(text),
-        find_command: |name| {
-            loaded()
-                .frontend
-                .ignore_command(name, "OpenSSL faults can target functions such as C_Sign")
-        },
-        ..options
-    });
-    let first = clusters.map(|clusters| clusters.into_iter().next());
-    let failed = |reason| Error::new(CKR_GENERAL_ERROR, reason);
-    let first = first.map_err(|error| failed(error.message_for(loaded().library)))?;
-    let first = first.ok_or_else(|| failed("the configuration contains no cluster".to_owned()))?;
+
+    let product = loaded();
+    let clusters = product
+        .frontend
+        .clusters(library_path().as_deref(), for_openssl)
+        .map_err(|error| Error::new(CKR_GENERAL_ERROR, error.message_for(product.library)))?;
+    let Some(first) = clusters.into_iter().next() else {
+        return Err(Error::new(CKR_GENERAL_ERROR, "the configuration contains no cluster"));
+    };
     Ok(lock_cluster().get_or_insert(first).clone())
+}
+
+/// Sends warnings to the log, and ignores faults that target the command-line tools.
+fn for_openssl(options: Options) -> Options {
+    const TARGETS: &str = "OpenSSL faults can target functions such as C_Sign";
+    Options {
+        warn: |text| loaded().frontend.log.warn(text),
+        find_command: |name| loaded().frontend.ignore_command(name, TARGETS),
+        ..options
+    }
 }
 
 /// Locks [`CLUSTER`]. This avoids `kmu_client::lock`, which allows other threads to fork while it
@@ -193,21 +204,32 @@ pub fn reset() {
 
 /// Runs an operation for OpenSSL, logging in first if necessary. The error message is for OpenSSL's
 /// error queue, which web servers log.
-fn run<T>(name: &'static str, run: impl FnOnce(&Client) -> Result<T>) -> Result<T, String> {
-    let result = kmu_client::call(|| {
-        let client = log_in()?;
-        run(&client).inspect_err(|error: &Error| {
-            if error.code == CKR_USER_NOT_LOGGED_IN || client.role().is_none() {
-                // The user was deleted or the session was lost, so drop the client to make the next
-                // call log in again.
-                lock(LOGIN.get()).client = None;
-            }
-        })
-    });
-    end_call("OpenSSL", result.as_ref().map_or_else(|error| error.code, |_| CKR_OK));
-    let result = result.map_err(|error| log_failure(name, &error))?;
-    loaded().frontend.log.write(Level::Debug, &format_args!("{name}: CKR_OK"));
-    Ok(result)
+fn run<T>(name: &'static str, operation: impl FnOnce(&Client) -> Result<T>) -> Result<T, String> {
+    match kmu_client::call(|| run_logged_in(operation)) {
+        Ok(value) => {
+            end_call("OpenSSL", CKR_OK);
+            loaded().frontend.log.write(Level::Debug, &format_args!("{name}: CKR_OK"));
+            Ok(value)
+        }
+        Err(error) => {
+            end_call("OpenSSL", error.code);
+            Err(log_failure(name, &error))
+        }
+    }
+}
+
+fn run_logged_in<T>(operation: impl FnOnce(&Client) -> Result<T>) -> Result<T> {
+    let client = log_in()?;
+    let result = operation(&client);
+
+    if let Err(error) = &result
+        && (error.code == CKR_USER_NOT_LOGGED_IN || client.role().is_none())
+    {
+        // The user was deleted or the session was lost, so drop the client to make the next call
+        // log in again.
+        lock(LOGIN.get()).client = None;
+    }
+    result
 }
 
 /// Logs a failed operation, and returns the message for OpenSSL's error queue.
@@ -227,47 +249,64 @@ fn log_in() -> Result<Arc<Client>> {
     if let Some(error) = &login.rejected {
         return Err(error.clone());
     }
-    let variable = |name: &&'static str| {
-        let pin = env::var(name).ok().filter(|pin| !pin.is_empty())?;
-        Some((*name, Zeroizing::new(pin)))
-    };
-    let (variable, pin) = PINS.iter().find_map(variable).ok_or_else(|| {
-        let pin = loaded().pin;
-        let reason = format!(
-            "{pin} is not set: set it to user:password, and make sure that a web server's workers \
-             inherit it. For nginx, add the line env {pin};"
-        );
-        Error::new(CKR_USER_NOT_LOGGED_IN, reason)
-    })?;
+
+    let (variable, pin) = read_pin()?;
     let (name, password) = name_and_password(&pin).ok_or_else(|| {
         Error::new(CKR_PIN_INCORRECT, format!("{variable} must be user:password"))
     })?;
+
     let configure = loaded().frontend.configure();
     let mut client = Client::open_as(&cluster()?, &configure, |_| loaded().library)?;
     // Azure's engine doesn't generate short RSA keys, although its PKCS#11 library does.
     client.has_short_rsa = false;
+
     let answer = client.login().log_in("C_Login", LoginType::CryptoUser, name, password);
     if let Err(status) = answer {
-        let advice = match status.code {
-            ReturnCode::LOGIN_FAILURE => format!(
-                ": correct {variable} and restart the program. Each web server process tries the \
-                 password, and the fifth failure locks the user"
-            ),
-            ReturnCode::USER_LOCKED => format!(
-                ". A web server's processes may have tried a wrong {variable}: correct it, run kmu \
-                 cluster unlock {name}, and restart the program"
-            ),
-            _ => String::new(),
-        };
-        let is_wrong = status.code == ReturnCode::LOGIN_FAILURE;
-        let mut error = Error::from(status);
-        error.reason.to_mut().push_str(&advice);
-        if is_wrong {
+        let is_wrong_password = status.code == ReturnCode::LOGIN_FAILURE;
+        let error = login_error(status, variable, name);
+        if is_wrong_password {
             login.rejected = Some(error.clone());
         }
         return Err(error);
     }
     Ok(Arc::clone(login.client.insert(Arc::new(client))))
+}
+
+/// Returns the name and value of the first environment variable that holds a PIN.
+fn read_pin() -> Result<(&'static str, Zeroizing<String>)> {
+    for variable in PINS {
+        if let Ok(pin) = env::var(variable)
+            && !pin.is_empty()
+        {
+            return Ok((variable, Zeroizing::new(pin)));
+        }
+    }
+
+    let variable = loaded().pin;
+    let reason = format!(
+        "{variable} is not set: set it to user:password, and make sure that a web server's workers \
+         inherit it. For nginx, add the line env {variable};"
+    );
+    Err(Error::new(CKR_USER_NOT_LOGGED_IN, reason))
+}
+
+/// Adds advice to the error from logging in as `name` with the PIN in `variable`.
+fn login_error(status: Status, variable: &str, name: &str) -> Error {
+    let advice = match status.code {
+        ReturnCode::LOGIN_FAILURE => format!(
+            ": correct {variable} and restart the program. Each web server process tries the \
+             password, and the fifth failure locks the user"
+        ),
+        ReturnCode::USER_LOCKED => format!(
+            ". A web server's processes may have tried a wrong {variable}: correct it, run kmu \
+             cluster unlock {name}, and restart the program"
+        ),
+        _ => String::new(),
+    };
+
+    let mut error = Error::from(status);
+    error.reason.to_mut().push_str(&advice);
+    error
 }
 
 /// A private key in the cluster.
@@ -283,18 +322,8 @@ impl KeyReference {
     fn check(&self, client: &Client, admitted: &Admitted<'_>) -> Result<Key> {
         let answer = admitted.describe_key(self.handle);
         let status = answer.status.clone();
-        let key = answer.into_result().map_err(|status| {
-            let mut error = Error::from(status);
-            if error.code == CKR_KEY_HANDLE_INVALID {
-                error.reason = format!(
-                    "the user in {} has no such key in this cluster: the key was deleted or \
-                     belongs to another user, or KMU_STATE is unset or points to another cluster",
-                    loaded().pin
-                )
-                .into();
-            }
-            error
-        })?;
+        let key = answer.into_result().map_err(lookup_error)?;
+
         if key.class != Class::Private || key.modulus != self.public {
             let command = match loaded().library {
                 Library::Aws3 | Library::Azure => "getCaviumPrivKey",
@@ -306,9 +335,24 @@ impl KeyReference {
             );
             return Err(Error::new(CKR_KEY_HANDLE_INVALID, reason));
         }
+
         client.check_availability(key.token, &status)?;
         Ok(key)
     }
+}
+
+/// Converts a failed key lookup to an error, listing the likely causes if the key wasn't found.
+fn lookup_error(status: Status) -> Error {
+    let mut error = Error::from(status);
+    if error.code == CKR_KEY_HANDLE_INVALID {
+        let reason = format!(
+            "the user in {} has no such key in this cluster: the key was deleted or belongs to \
+             another user, or KMU_STATE is unset or points to another cluster",
+            loaded().pin
+        );
+        error.reason = reason.into();
+    }
+    error
 }
 
 /// The padding that OpenSSL asks the RSA method to add or remove.
@@ -332,6 +376,7 @@ fn sign_rsa(key: &KeyReference, padding: Padding, data: &[u8]) -> Result<Vec<u8>
             );
         }
     };
+
     run("C_Sign", |client| {
         client.send(request("C_Sign", Operation::Use), |admitted| {
             key.check(client, admitted)?;
@@ -353,8 +398,9 @@ fn decrypt_rsa(
                 Padding::Oaep => CipherScheme::RsaOaep { hash: Hash::Sha1, label: Vec::new() },
                 Padding::Raw => CipherScheme::RsaBlock,
             };
-            let begun = admitted.begin_encryption(key.handle, scheme, Direction::Decrypt);
-            Ok(admitted.end_encryption(begun.into_result()?, data).into_result()?)
+            let cipher =
+                admitted.begin_encryption(key.handle, scheme, Direction::Decrypt).into_result()?;
+            Ok(admitted.end_encryption(cipher, data).into_result()?)
         })
     })
 }
@@ -363,19 +409,27 @@ fn decrypt_rsa(
 fn sign_ec(key: &KeyReference, hash: &[u8]) -> Result<Vec<u8>, String> {
     run("C_Sign", |client| {
         client.send(request("C_Sign", Operation::Use), |admitted| {
-            let found = key.check(client, admitted)?;
-            let curves = loaded().curves;
-            if curves.iter().all(|(number, _)| *number != found.modulus_bits) {
-                let names = curves.map(|(_, name)| name).join(", ");
-                let reason = format!("with OpenSSL, CloudHSM signs only on the curves {names}");
-                return Err(Error::new(CKR_KEY_TYPE_INCONSISTENT, reason));
-            }
-            client.check_hash(&found, hash.len())?;
+            let private_key = key.check(client, admitted)?;
+            check_signing_curve(&private_key)?;
+            client.check_hash(&private_key, hash.len())?;
+
             let signed =
                 admitted.sign_with(key.handle, SignatureScheme::Hash(HashScheme::Ecdsa), hash);
             Ok(signed.into_result()?)
         })
     })
+}
+
+fn check_signing_curve(key: &Key) -> Result<()> {
+    let curves = loaded().curves;
+    // For an EC key, `modulus_bits` holds the curve's NID.
+    if curves.iter().any(|(nid, _)| *nid == key.modulus_bits) {
+        return Ok(());
+    }
+
+    let names = curves.map(|(_, name)| name).join(", ");
+    let reason = format!("with OpenSSL, CloudHSM signs only on the curves {names}");
+    Err(Error::new(CKR_KEY_TYPE_INCONSISTENT, reason))
 }
 
 /// Logs and returns the error message for ECDH with a key in the cluster, which isn't supported.
@@ -390,8 +444,8 @@ fn generate_rsa(modulus_bits: u32, exponent: &[u8]) -> Result<KeyReference, Stri
     run("C_GenerateKeyPair", |client| {
         let kind = client.rsa_pair(modulus_bits, exponent)?;
         client.update(request("C_GenerateKeyPair", Operation::Create), |admitted| {
-            let [public, private] = [Class::Public, Class::Private]
-                .map(|class| KeyTemplate::initial(class, KeyType::Rsa));
+            let public = KeyTemplate::initial(Class::Public, KeyType::Rsa);
+            let private = KeyTemplate::initial(Class::Private, KeyType::Rsa);
             let pair = admitted.generate_key_pair(kind, &public, &private).into_result()?;
             let key = admitted.describe_key(pair.private).into_result()?;
             Ok::<_, Error>(KeyReference { handle: pair.private, public: key.modulus })

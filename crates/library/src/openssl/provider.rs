@@ -8,8 +8,8 @@ use std::ffi::{CStr, c_int, c_void};
 use std::ptr::null;
 use std::sync::OnceLock;
 
-use super::libcrypto::{Libcrypto, OsslParam, ProviderFunctions, SharedObject};
-use super::methods;
+use super::libcrypto::{Libcrypto, LoadError, OsslParam, ProviderFunctions, SharedObject};
+use super::methods::{self, KeyGeneration};
 
 /// OpenSSL's `OSSL_DISPATCH`: a function ID and pointer. ID 0 terminates a table.
 #[repr(C)]
@@ -38,6 +38,9 @@ const PROVIDER_INFO: [(&CStr, &CStr); 3] = [
     (c"buildinfo", c"5.18.1"),
 ];
 
+/// The `status` of a provider that is ready for use.
+const STATUS_ACTIVE: c_int = 1;
+
 static FUNCTIONS: OnceLock<ProviderFunctions> = OnceLock::new();
 
 /// Initializes the provider.
@@ -53,22 +56,35 @@ unsafe extern "C" fn OSSL_provider_init(
     state: *mut *mut c_void,
 ) -> c_int {
     // SAFETY: the arguments come from OpenSSL. The functions in `core_table` are in the libcrypto
-    // that loaded this library. The methods are never freed.
+    // that loaded this library.
     unsafe {
         let library = SharedObject::containing((*core_table).function);
         super::load(&super::PROVIDER);
-        let start = || {
-            let found = ProviderFunctions::find(&library)?;
-            FUNCTIONS.get_or_init(|| found);
-            let methods = methods::load(&library, false)?;
-            let functions = &Libcrypto::load(&library)?.functions;
-            (functions.RSA_set_default_method)(methods.rsa);
-            (functions.EC_KEY_set_default_method)(methods.ec);
+
+        let result = install_methods(&library);
+        if result.is_ok() {
             provider_table.write(DISPATCH_TABLE.0.as_ptr());
             state.write(core);
-            Ok(())
-        };
-        super::report_loading(start())
+        }
+        super::report_loading(result)
+    }
+}
+
+/// Makes kmu's RSA and EC methods OpenSSL's defaults.
+///
+/// # Safety
+/// `library` must be libcrypto.
+unsafe fn install_methods(library: &SharedObject) -> Result<(), LoadError> {
+    // SAFETY: guaranteed by the caller. The methods are never freed.
+    unsafe {
+        let provider_functions = ProviderFunctions::find(library)?;
+        FUNCTIONS.get_or_init(|| provider_functions);
+
+        let methods = methods::load(library, KeyGeneration::InSoftware)?;
+        let functions = &Libcrypto::load(library)?.functions;
+        (functions.RSA_set_default_method)(methods.rsa);
+        (functions.EC_KEY_set_default_method)(methods.ec);
+        Ok(())
     }
 }
 
@@ -88,7 +104,12 @@ unsafe extern "C" fn describe(_: *mut c_void, wanted: *mut OsslParam) -> c_int {
                 return 0;
             }
         }
+
         let parameter = (functions.OSSL_PARAM_locate)(wanted, c"status".as_ptr());
-        if parameter.is_null() { 1 } else { (functions.OSSL_PARAM_set_int)(parameter, 1) }
+        if parameter.is_null() {
+            1
+        } else {
+            (functions.OSSL_PARAM_set_int)(parameter, STATUS_ACTIVE)
+        }
     }
 }
