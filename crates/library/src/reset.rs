@@ -6,7 +6,7 @@ use std::ffi::c_int;
 /// next call that needs a cluster reads the environment again. Returns 0 on success.
 #[unsafe(no_mangle)]
 extern "C" fn kmu_reset() -> c_int {
-    let done = kmu_client::call(|| {
+    let result = kmu_client::call(|| {
         crate::pkcs11::ffi::reset();
         crate::openssl::reset();
         #[cfg(feature = "java")]
@@ -14,5 +14,5 @@ extern "C" fn kmu_reset() -> c_int {
         kmu_client::reset_faults();
         Ok::<_, kmu_client::Error>(())
     });
-    done.is_err().into()
+    if result.is_ok() { 0 } else { 1 }
 }

@@ -6,8 +6,10 @@ use super::vendor::PARAMETER_SET as CKA_CLOUDHSM_PARAMETER_SET;
 
 /// Returns an attribute's `CKA_*` name, or its number if neither PKCS#11 nor CloudHSM defines it.
 pub fn name(attribute: CK_ATTRIBUTE_TYPE) -> String {
-    let known = NAMES.iter().find(|(number, _)| *number == attribute);
-    known.map_or_else(|| format!("attribute {attribute:#x}"), |(_, name)| (*name).to_owned())
+    match NAMES.iter().find(|(number, _)| *number == attribute) {
+        Some((_, name)) => (*name).to_owned(),
+        None => format!("attribute {attribute:#x}"),
+    }
 }
 
 macro_rules! names {

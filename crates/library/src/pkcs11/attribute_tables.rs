@@ -20,6 +20,22 @@ use cryptoki_sys::*;
 
 use super::vendor::PARAMETER_SET;
 
+/// Names for the symbols in the tables.
+pub mod symbol {
+    pub const ACCEPTED: u8 = b'+';
+    pub const REQUIRED: u8 = b'!';
+    pub const IGNORED: u8 = b'i';
+    pub const UNSUPPORTED: u8 = b'-';
+    pub const READ_ONLY: u8 = b'r';
+    pub const BAD_ARGUMENT: u8 = b'a';
+    pub const ONLY_TRUE: u8 = b'1';
+    pub const ONLY_FALSE: u8 = b'0';
+    pub const SAME_AS_USAGE: u8 = b'=';
+    pub const READABLE: u8 = b'v';
+    pub const SENSITIVE: u8 = b's';
+    pub const READABLE_UNLESS_SENSITIVE: u8 = b'x';
+}
+
 /// The way that a PKCS#11 call uses a key attribute. Each variant corresponds to one column of the
 /// attribute tables in this module.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

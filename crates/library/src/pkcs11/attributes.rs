@@ -1,7 +1,6 @@
 //! `C_GetAttributeValue` and `C_SetAttributeValue`.
 
 use cryptoki_sys::*;
-use kmu_client::lock;
 use kmu_hsm::StoredCertificate;
 use kmu_hsm::attribute::Attribute;
 use kmu_hsm::fault::Operation;
@@ -12,7 +11,7 @@ use super::error::{Error, Result};
 use super::key_kind::KeyKind;
 use super::objects::{self, AttributeData};
 use super::secret_values::SecretValues;
-use super::template::{self, TemplateAttribute};
+use super::template::{self, Edit, TemplateAttribute};
 use super::{certificates, new_keys, stored_objects};
 
 /// Returns the value or error code of each attribute, in order. `attributes` pairs each type with
@@ -25,25 +24,30 @@ pub fn read(
     let handle = call.object(object)?;
     if StoredCertificate::has(handle) {
         let certificate = stored_objects::read(call, handle)?;
-        let read = |(attribute, _): &_| certificates::read(&certificate, *attribute);
-        return Ok(attributes.iter().map(read).collect());
+        let values =
+            attributes.iter().map(|(attribute, _)| certificates::read(&certificate, *attribute));
+        return Ok(values.collect());
     }
+
     call.send(Operation::Read, |request| {
         let key = request.describe_key(handle).into_result()?;
         if KeyKind::from_key(&key).is_none() {
             return Err(Error::CKR_KEY_HANDLE_INVALID);
         }
+
         let mut secrets = SecretValues::new(&key);
-        let read = |&(attribute, capacity): &_| {
-            Ok(match objects::read(call.token.rules, &key, attribute) {
-                Ok(AttributeData::Secret) => {
-                    let value = secrets.read(request, attribute, capacity)?;
-                    value.map(AttributeData::Known).ok_or(CKR_ATTRIBUTE_SENSITIVE)
-                }
+        let mut values = Vec::new();
+        for &(attribute, capacity) in attributes {
+            let value = match objects::read(call.token.rules, &key, attribute) {
+                Ok(AttributeData::Secret) => match secrets.read(request, attribute, capacity)? {
+                    Some(bytes) => Ok(AttributeData::Known(bytes)),
+                    None => Err(CKR_ATTRIBUTE_SENSITIVE),
+                },
                 other => other,
-            })
-        };
-        attributes.iter().map(read).collect()
+            };
+            values.push(value);
+        }
+        Ok(values)
     })
 }
 
@@ -53,21 +57,26 @@ pub fn set(
     object: CK_OBJECT_HANDLE,
     template: &[TemplateAttribute<'_>],
 ) -> Result<()> {
-    let certificate = lock(&call.token.objects).find(object);
-    if let Some(handle) = certificate.filter(|handle| StoredCertificate::has(*handle)) {
+    // Don't report an invalid handle yet, because the error from `check_edits` takes precedence.
+    if let Ok(handle) = call.object(object)
+        && StoredCertificate::has(handle)
+    {
         return stored_objects::change(call, handle, template);
     }
-    new_keys::check_edits(call)?;
+
+    new_keys::check_edits(call, Edit::Modify)?;
     let handle = call.object(object)?;
-    if let [trusted @ TemplateAttribute { attribute: CKA_TRUSTED, .. }] = template
+    if let [entry] = template
+        && entry.attribute == CKA_TRUSTED
         && call.token.is_officer()
     {
-        return set_trust(call, handle, trusted.boolean()?);
+        return set_trust(call, handle, entry.boolean()?);
     }
+
     call.update(Operation::Set, |request| {
         request.edit_key_with(handle, |key| {
             call.check_writable(key.token)?;
-            template::change(call.token.rules, key, template, false)
+            template::change(call.token.rules, key, template, Edit::Modify)
         })
     })
 }

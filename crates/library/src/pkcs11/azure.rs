@@ -1,6 +1,6 @@
 //! Rules specific to Azure's library, from Microsoft's guides to PKCS#11 and certificate storage.
 
-use std::path::Path;
+use std::path::PathBuf;
 
 use cryptoki_sys::*;
 use kmu_client::curve_of;
@@ -21,10 +21,19 @@ const SIGNING_CURVES: [u32; 2] = [415, 715];
 /// Looks for the file in the current directory and then next to the executable. The file is
 /// optional, so an unreadable one counts as missing.
 pub fn has_certificate_storage() -> bool {
-    let beside_program = std::env::current_exe().map(|it| it.with_file_name(APPLICATION_FILE));
-    let files = [Path::new(APPLICATION_FILE)].into_iter().chain(beside_program.as_deref());
-    let content = files.filter(|file| file.is_file()).find_map(|file| std::fs::read(file).ok());
-    has_storage_url(&String::from_utf8_lossy(&content.unwrap_or_default()))
+    let mut files = vec![PathBuf::from(APPLICATION_FILE)];
+    if let Ok(program) = std::env::current_exe() {
+        files.push(program.with_file_name(APPLICATION_FILE));
+    }
+
+    for file in files {
+        if file.is_file()
+            && let Ok(content) = std::fs::read(file)
+        {
+            return has_storage_url(&String::from_utf8_lossy(&content));
+        }
+    }
+    false
 }
 
 fn has_storage_url(content: &str) -> bool {
@@ -35,8 +44,8 @@ fn has_storage_url(content: &str) -> bool {
 
 /// Checks that the library can sign and verify with the key's curve.
 pub fn check_signing_curve(rules: &Rules, key: &Key) -> Result<()> {
-    let is_other = curve_of(key).is_some_and(|curve| !SIGNING_CURVES.contains(&curve.nid));
-    if rules.is_azure && is_other {
+    let is_unsupported = curve_of(key).is_some_and(|curve| !SIGNING_CURVES.contains(&curve.nid));
+    if rules.is_azure && is_unsupported {
         let reason = "Azure's library signs and verifies only with P-256 and P-384";
         return Err(Error::new(CKR_KEY_SIZE_RANGE, reason));
     }

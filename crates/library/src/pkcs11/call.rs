@@ -61,20 +61,19 @@ impl Call<'_> {
 
     /// Resolves a PKCS#11 object handle to the HSM's handle.
     pub fn object(self, number: CK_OBJECT_HANDLE) -> Result<Handle> {
-        let found = lock(&self.token.objects).find(number);
-        found.ok_or(Error::CKR_KEY_HANDLE_INVALID)
+        lock(&self.token.objects).find(number).ok_or(Error::CKR_KEY_HANDLE_INVALID)
     }
 
-    /// Assigns an object handle to a new key. A session key is also added to `keys`, so that it is
-    /// destroyed when the session closes.
+    /// Assigns an object handle to a new key. A session key is also added to `session_keys`, so
+    /// that it is destroyed when the session closes.
     pub fn register_new_key(
         self,
-        keys: &mut Vec<Handle>,
+        session_keys: &mut Vec<Handle>,
         handle: Handle,
-        token: bool,
+        is_token: bool,
     ) -> CK_OBJECT_HANDLE {
-        if !token {
-            keys.push(handle);
+        if !is_token {
+            session_keys.push(handle);
         }
         if !self.token.rules.is_standard && FRONTEND.log.is_enabled(Level::Warn) {
             self.warn_of_duplicate_id(handle);
@@ -84,33 +83,40 @@ impl Call<'_> {
 
     /// Logs a warning if another key of the same class has the new key's `CKA_ID`.
     fn warn_of_duplicate_id(self, new: Handle) {
-        let found = self.token.with(|session| {
+        let is_duplicate = self.token.with(|session| {
             let request = session.begin_without_fault();
             let key = request.describe_key(new).into_result()?;
-            let (id, class) = (key.id.as_bytes().to_vec(), key.class.number().into());
-            let is_named = !id.is_empty();
-            let same = FindKey { id: Some(id), class: Some(class), ..FindKey::default() };
-            Ok(is_named && request.find_key(&same).into_result()?.len() > 1)
+            let id = key.id.as_bytes();
+            if id.is_empty() {
+                return Ok(false);
+            }
+
+            let filter = FindKey {
+                id: Some(id.to_vec()),
+                class: Some(key.class.number().into()),
+                ..FindKey::default()
+            };
+            Ok(request.find_key(&filter).into_result()?.len() > 1)
         });
+
         // If the search for duplicates failed, skip the warning. The key has already been created,
         // so the call must succeed.
-        if found.unwrap_or(false) {
+        if is_duplicate.unwrap_or(false) {
             FRONTEND.log.warn(&"another key has the same CKA_ID, which hsm1.medium would reject");
         }
     }
 
-    /// Checks that the session may create, modify or delete token objects (if `token` is true) or
-    /// session objects.
-    pub fn check_writable(self, token: bool) -> Result<()> {
-        if self.is_writable || !token && self.token.rules.allows_read_only_session_keys {
+    /// Checks that the session may create, modify or delete a token object or a session object.
+    pub fn check_writable(self, is_token: bool) -> Result<()> {
+        if self.is_writable {
             return Ok(());
         }
-        if self.token.rules.allows_read_only_session_keys {
-            return Err(Error::CKR_SESSION_READ_ONLY);
+        if !self.token.rules.allows_read_only_session_keys {
+            let reason =
+                "open the session with CKF_RW_SESSION: CloudHSM requires it even for session keys";
+            return Err(Error::new(CKR_SESSION_READ_ONLY, reason));
         }
-        let reason =
-            "open the session with CKF_RW_SESSION: CloudHSM requires it even for session keys";
-        Err(Error::new(CKR_SESSION_READ_ONLY, reason))
+        if is_token { Err(Error::CKR_SESSION_READ_ONLY) } else { Ok(()) }
     }
 
     /// Checks that the session may create a key from this template.

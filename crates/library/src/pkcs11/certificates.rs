@@ -7,56 +7,71 @@ use kmu_hsm::crypto::signature::Hash;
 use kmu_hsm::names::Handle;
 
 use super::attribute_names;
+use super::attribute_tables::symbol::{ACCEPTED, ONLY_FALSE, ONLY_TRUE, READ_ONLY, REQUIRED};
 use super::error::{Error, Result};
 use super::objects::AttributeData;
 use super::rules::Rules;
 use super::template::{self, TemplateAttribute};
 
-/// The rule for one attribute: its type, a one-character code such as `!` for required (see
-/// `attribute_tables`), and its maximum length in bytes.
-pub type ObjectAttributeRow = (CK_ATTRIBUTE_TYPE, u8, usize);
+/// The rule for one attribute of a certificate or data object.
+pub struct ObjectAttributeRow {
+    pub attribute: CK_ATTRIBUTE_TYPE,
+    /// One of the symbols of `attribute_tables`, such as `REQUIRED`.
+    pub symbol: u8,
+    /// The maximum length in bytes.
+    max_length: usize,
+}
+
+const fn row(attribute: CK_ATTRIBUTE_TYPE, symbol: u8, max_length: usize) -> ObjectAttributeRow {
+    ObjectAttributeRow { attribute, symbol, max_length }
+}
 
 /// The attributes that a certificate can have.
 ///
-/// In AWS's libraries, an attribute marked `1` must be true, and one marked `0` must be false or
-/// zero. In standard mode (`KMU_PKCS11=standard`) and in Azure's library, the `defaults` module or
-/// a template can override these values. However, Azure's library still requires `CKA_PRIVATE` to
-/// be false.
+/// `ONLY_TRUE` and `ONLY_FALSE` (false or zero) apply to AWS's libraries. In standard mode
+/// (`KMU_PKCS11=standard`) and in Azure's library, the `defaults` module or a template can override
+/// these values. However, Azure's library still requires `CKA_PRIVATE` to be false.
 const CERTIFICATE: [ObjectAttributeRow; 19] = [
-    (CKA_CLASS, b'!', 8),
-    (CKA_CERTIFICATE_TYPE, b'!', 8),
-    (CKA_VALUE, b'!', 32 << 10),
-    (CKA_SUBJECT, b'!', 32 << 10),
-    (CKA_TOKEN, b'1', 1),
-    (CKA_MODIFIABLE, b'1', 1),
-    (CKA_DESTROYABLE, b'1', 1),
-    (CKA_PRIVATE, b'0', 1),
-    (CKA_COPYABLE, b'0', 1),
-    (CKA_TRUSTED, b'0', 1),
-    (CKA_CERTIFICATE_CATEGORY, b'0', 8),
-    (CKA_LABEL, b'+', 127),
-    (CKA_ID, b'+', 128),
-    (CKA_ISSUER, b'+', 32 << 10),
-    (CKA_SERIAL_NUMBER, b'+', 32 << 10),
-    (CKA_START_DATE, b'+', 8),
-    (CKA_END_DATE, b'+', 8),
-    (CKA_PUBLIC_KEY_INFO, b'+', 16 << 10),
-    (CKA_CHECK_VALUE, b'r', 0),
+    row(CKA_CLASS, REQUIRED, 8),
+    row(CKA_CERTIFICATE_TYPE, REQUIRED, 8),
+    row(CKA_VALUE, REQUIRED, 32 << 10),
+    row(CKA_SUBJECT, REQUIRED, 32 << 10),
+    row(CKA_TOKEN, ONLY_TRUE, 1),
+    row(CKA_MODIFIABLE, ONLY_TRUE, 1),
+    row(CKA_DESTROYABLE, ONLY_TRUE, 1),
+    row(CKA_PRIVATE, ONLY_FALSE, 1),
+    row(CKA_COPYABLE, ONLY_FALSE, 1),
+    row(CKA_TRUSTED, ONLY_FALSE, 1),
+    row(CKA_CERTIFICATE_CATEGORY, ONLY_FALSE, 8),
+    row(CKA_LABEL, ACCEPTED, 127),
+    row(CKA_ID, ACCEPTED, 128),
+    row(CKA_ISSUER, ACCEPTED, 32 << 10),
+    row(CKA_SERIAL_NUMBER, ACCEPTED, 32 << 10),
+    row(CKA_START_DATE, ACCEPTED, 8),
+    row(CKA_END_DATE, ACCEPTED, 8),
+    row(CKA_PUBLIC_KEY_INFO, ACCEPTED, 16 << 10),
+    row(CKA_CHECK_VALUE, READ_ONLY, 0),
 ];
 
 /// The attributes of a data object.
 const DATA: [ObjectAttributeRow; 10] = [
-    (CKA_CLASS, b'!', 8),
-    (CKA_TOKEN, b'0', 1),
-    (CKA_PRIVATE, b'0', 1),
-    (CKA_MODIFIABLE, b'1', 1),
-    (CKA_DESTROYABLE, b'1', 1),
-    (CKA_COPYABLE, b'1', 1),
-    (CKA_LABEL, b'+', 1 << 10),
-    (CKA_APPLICATION, b'+', 1 << 10),
-    (CKA_OBJECT_ID, b'+', 1 << 10),
-    (CKA_VALUE, b'+', 1 << 20),
+    row(CKA_CLASS, REQUIRED, 8),
+    row(CKA_TOKEN, ONLY_FALSE, 1),
+    row(CKA_PRIVATE, ONLY_FALSE, 1),
+    row(CKA_MODIFIABLE, ONLY_TRUE, 1),
+    row(CKA_DESTROYABLE, ONLY_TRUE, 1),
+    row(CKA_COPYABLE, ONLY_TRUE, 1),
+    row(CKA_LABEL, ACCEPTED, 1 << 10),
+    row(CKA_APPLICATION, ACCEPTED, 1 << 10),
+    row(CKA_OBJECT_ID, ACCEPTED, 1 << 10),
+    row(CKA_VALUE, ACCEPTED, 1 << 20),
 ];
+
+/// The highest `CKA_CERTIFICATE_CATEGORY`, "other entity".
+const MAX_CATEGORY: CK_ULONG = 3;
+
+/// The number of bytes of a certificate's SHA-1 hash that form its `CKA_CHECK_VALUE`.
+const CHECK_VALUE_LENGTH: usize = 3;
 
 /// The handle bits that identify a session object.
 const SESSION_FLAG: u64 = 0b11 << 48;
@@ -129,12 +144,20 @@ pub fn is_session_object(handle: Handle) -> bool {
 pub fn is_class(rules: &Rules, class: &TemplateAttribute<'_>) -> bool {
     match class.number() {
         Ok(CKO_DATA) => rules.is_standard,
-        class => class.ok() == Some(CKO_CERTIFICATE),
+        Ok(CKO_CERTIFICATE) => true,
+        _ => false,
     }
 }
 
 pub fn rows(class: CK_OBJECT_CLASS) -> &'static [ObjectAttributeRow] {
     if class == CKO_DATA { &DATA } else { &CERTIFICATE }
+}
+
+fn find_row(
+    class: CK_OBJECT_CLASS,
+    attribute: CK_ATTRIBUTE_TYPE,
+) -> Option<&'static ObjectAttributeRow> {
+    rows(class).iter().find(|row| row.attribute == attribute)
 }
 
 /// Returns an attribute's stored value, without falling back to a default.
@@ -159,23 +182,22 @@ pub fn read(
     certificate: &StoredCertificate,
     attribute: CK_ATTRIBUTE_TYPE,
 ) -> Result<AttributeData, CK_RV> {
-    let number = |number: CK_ULONG| number.to_ne_bytes().to_vec();
     let class = class(certificate);
-    let row = rows(class).iter().find(|(known, ..)| *known == attribute);
-    let (_, symbol, length) = row.ok_or(CKR_ATTRIBUTE_TYPE_INVALID)?;
-    let value = stored(certificate, attribute);
-    Ok(match (attribute, symbol, value) {
-        (CKA_CLASS, ..) => AttributeData::Known(number(class)),
-        (CKA_CERTIFICATE_TYPE, ..) => AttributeData::Known(number(CKC_X_509)),
-        (CKA_CHECK_VALUE, ..) => {
-            let value = stored(certificate, CKA_VALUE).unwrap_or_default();
-            AttributeData::Known(Hash::Sha1.of(value)[..3].to_vec())
+    let row = find_row(class, attribute).ok_or(CKR_ATTRIBUTE_TYPE_INVALID)?;
+
+    let value = match attribute {
+        CKA_CLASS => class.to_ne_bytes().to_vec(),
+        CKA_CERTIFICATE_TYPE => CKC_X_509.to_ne_bytes().to_vec(),
+        CKA_CHECK_VALUE => {
+            let der = stored(certificate, CKA_VALUE).unwrap_or_default();
+            Hash::Sha1.of(der)[..CHECK_VALUE_LENGTH].to_vec()
         }
-        (.., Some(value)) => AttributeData::Known(value.to_vec()),
-        (_, b'1', _) => AttributeData::from_bool(true),
-        (_, b'0', _) => AttributeData::Known(vec![0; *length]),
-        _ => AttributeData::Known(Vec::new()),
-    })
+        _ => match stored(certificate, attribute) {
+            Some(value) => value.to_vec(),
+            None => row.default_value(),
+        },
+    };
+    Ok(AttributeData::Known(value))
 }
 
 /// Validates a template, and returns the attributes to store.
@@ -185,63 +207,133 @@ pub fn attributes_to_store<'a>(
     rules: &Rules,
 ) -> Result<Vec<(u32, &'a [u8])>> {
     let mut attributes = Vec::new();
-    for (at, entry) in template.iter().enumerate() {
+    for (index, entry) in template.iter().enumerate() {
         if rules.is_standard {
-            template::check_repetition(rules, &template[..at], entry)?;
-            if template::find(&template[..at], entry.attribute).is_some() {
+            let earlier = &template[..index];
+            template::check_repetition(rules, earlier, entry)?;
+            if template::find(earlier, entry.attribute).is_some() {
                 continue;
             }
         }
-        let refused = |code, reason: &str| {
-            Error::new(code, format!("{} {reason}", attribute_names::name(entry.attribute)))
-        };
-        let row = rows(class).iter().find(|(known, ..)| *known == entry.attribute);
-        let Some((attribute, symbol, max_length)) = row else {
+
+        let Some(row) = find_row(class, entry.attribute) else {
             let reason = "isn't valid for this class of object";
-            return Err(refused(CKR_ATTRIBUTE_TYPE_INVALID, reason));
+            return Err(rejection(entry, CKR_ATTRIBUTE_TYPE_INVALID, reason));
         };
-        let takes_any = rules.is_standard || rules.is_azure && *attribute != CKA_PRIVATE;
-        let is_free =
-            takes_any && matches!(symbol, b'0' | b'1') && entry.value.len() == *max_length;
-        // Azure keeps certificates outside the HSM, so the HSM's limits on ID and label length
-        // don't apply. Its sample code uses a 256-byte ID, for example.
-        let is_long = rules.is_azure && matches!(*attribute, CKA_ID | CKA_LABEL);
-        let max_length = if is_long { &(32 << 10) } else { max_length };
-        let is_boolean = *max_length == 1;
-        let fits = match symbol {
-            b'0' if is_free && !is_boolean => entry.number()? <= 3,
-            b'1' | b'0' if takes_any && is_boolean => entry.boolean().is_ok(),
-            b'1' => entry.boolean()?,
-            b'0' => entry.value.iter().all(|byte| *byte == 0),
-            b'r' => {
-                return Err(refused(
-                    CKR_ATTRIBUTE_READ_ONLY,
-                    "is computed by the token: remove it from the template",
-                ));
-            }
-            _ => true,
-        };
-        let fits = fits
-            && entry.value.len() <= *max_length
-            && match *attribute {
-                CKA_CLASS => entry.number()? == class,
-                CKA_CERTIFICATE_TYPE => entry.number()? == CKC_X_509,
-                _ => true,
-            };
-        if !fits {
-            let reason = "has a value that this library doesn't allow for this class of object";
-            return Err(refused(CKR_ATTRIBUTE_VALUE_INVALID, reason));
-        }
-        let is_implied = match *attribute {
-            CKA_CLASS => class == CKO_CERTIFICATE,
-            attribute => attribute == CKA_CERTIFICATE_TYPE,
-        };
-        if (is_free || matches!(symbol, b'+' | b'!')) && !is_implied {
-            let value = if is_boolean { template::boolean(entry.boolean()?) } else { entry.value };
-            attributes.push((u32::try_from(*attribute).unwrap_or(u32::MAX), value));
+        row.check(rules, class, entry)?;
+
+        if row.is_stored(rules, class, entry) {
+            let value =
+                if row.is_boolean() { template::boolean(entry.boolean()?) } else { entry.value };
+            attributes.push((u32::try_from(entry.attribute).unwrap_or(u32::MAX), value));
         }
     }
     Ok(attributes)
+}
+
+impl ObjectAttributeRow {
+    /// Checks a template's entry for this attribute.
+    fn check(
+        &self,
+        rules: &Rules,
+        class: CK_OBJECT_CLASS,
+        entry: &TemplateAttribute<'_>,
+    ) -> Result<()> {
+        if self.symbol == READ_ONLY {
+            let reason = "is computed by the token: remove it from the template";
+            return Err(rejection(entry, CKR_ATTRIBUTE_READ_ONLY, reason));
+        }
+
+        let is_valid = self.allows_value(rules, entry)?
+            && entry.value.len() <= self.length_limit(rules)
+            && matches_class(entry, class)?;
+        if !is_valid {
+            let reason = "has a value that this library doesn't allow for this class of object";
+            return Err(rejection(entry, CKR_ATTRIBUTE_VALUE_INVALID, reason));
+        }
+        Ok(())
+    }
+
+    /// Whether the entry has the attribute's fixed value, if there is one, or a valid replacement.
+    fn allows_value(&self, rules: &Rules, entry: &TemplateAttribute<'_>) -> Result<bool> {
+        if self.can_override_fixed_value(rules) {
+            if self.is_boolean() {
+                return Ok(entry.boolean().is_ok());
+            }
+            // The only other attribute with a fixed value is `CKA_CERTIFICATE_CATEGORY`.
+            if entry.value.len() == self.max_length {
+                return Ok(entry.number()? <= MAX_CATEGORY);
+            }
+        }
+
+        match self.symbol {
+            ONLY_TRUE => entry.boolean(),
+            ONLY_FALSE => Ok(entry.value.iter().all(|byte| *byte == 0)),
+            _ => Ok(true),
+        }
+    }
+
+    /// Whether a valid entry must be stored, because [`read`] couldn't infer its value.
+    fn is_stored(
+        &self,
+        rules: &Rules,
+        class: CK_OBJECT_CLASS,
+        entry: &TemplateAttribute<'_>,
+    ) -> bool {
+        if self.has_fixed_value() {
+            return self.can_override_fixed_value(rules) && entry.value.len() == self.max_length;
+        }
+
+        match self.attribute {
+            CKA_CLASS => class != CKO_CERTIFICATE,
+            CKA_CERTIFICATE_TYPE => false,
+            _ => true,
+        }
+    }
+
+    fn has_fixed_value(&self) -> bool {
+        matches!(self.symbol, ONLY_TRUE | ONLY_FALSE)
+    }
+
+    fn can_override_fixed_value(&self, rules: &Rules) -> bool {
+        let is_lenient = rules.is_standard || (rules.is_azure && self.attribute != CKA_PRIVATE);
+        self.has_fixed_value() && is_lenient
+    }
+
+    fn is_boolean(&self) -> bool {
+        self.max_length == size_of::<CK_BBOOL>()
+    }
+
+    fn length_limit(&self, rules: &Rules) -> usize {
+        // Azure keeps certificates outside the HSM, so the HSM's limits on ID and label length
+        // don't apply. Its sample code uses a 256-byte ID, for example.
+        if rules.is_azure && matches!(self.attribute, CKA_ID | CKA_LABEL) {
+            32 << 10
+        } else {
+            self.max_length
+        }
+    }
+
+    fn default_value(&self) -> Vec<u8> {
+        match self.symbol {
+            ONLY_TRUE => vec![CK_TRUE],
+            ONLY_FALSE => vec![0; self.max_length],
+            _ => Vec::new(),
+        }
+    }
+}
+
+/// Returns false if the entry names another class, or a certificate type other than X.509.
+fn matches_class(entry: &TemplateAttribute<'_>, class: CK_OBJECT_CLASS) -> Result<bool> {
+    match entry.attribute {
+        CKA_CLASS => Ok(entry.number()? == class),
+        CKA_CERTIFICATE_TYPE => Ok(entry.number()? == CKC_X_509),
+        _ => Ok(true),
+    }
+}
+
+fn rejection(entry: &TemplateAttribute<'_>, code: CK_RV, reason: &str) -> Error {
+    Error::new(code, format!("{} {reason}", attribute_names::name(entry.attribute)))
 }
 
 #[cfg(test)]

@@ -25,9 +25,13 @@ pub fn cipher_scheme(
     row: &Mechanism,
     direction: Direction,
 ) -> Result<CipherScheme> {
-    let nothing = |scheme| mechanism.check_no_parameter().map(|()| scheme);
-    Ok(match row.encrypts.ok_or(Error::CKR_MECHANISM_INVALID)? {
-        CipherMode::Ecb => nothing(CipherScheme::Ecb)?,
+    let mode = row.encrypts.ok_or(Error::CKR_MECHANISM_INVALID)?;
+    if matches!(mode, CipherMode::Ecb | CipherMode::RsaPkcs1 | CipherMode::RsaBlock) {
+        mechanism.check_no_parameter()?;
+    }
+
+    Ok(match mode {
+        CipherMode::Ecb => CipherScheme::Ecb,
         CipherMode::Cbc => CipherScheme::Cbc(mechanism.bytes()?.to_vec()),
         CipherMode::CbcPadded => CipherScheme::CbcPadded(mechanism.bytes()?.to_vec()),
         CipherMode::Counter => {
@@ -36,7 +40,8 @@ pub fn cipher_scheme(
             CipherScheme::Counter { block: block.to_vec(), bits: u32::try_from(bits).unwrap_or(0) }
         }
         CipherMode::Gcm => {
-            let (iv, additional_data, tag_length) = gcm_with_iv(token, mechanism, direction)?;
+            let GcmParameters { iv, additional_data, tag_length } =
+                gcm_with_iv(token, mechanism, direction)?;
             CipherScheme::Gcm { vector: iv, additional_data, tag_length }
         }
         CipherMode::GcmWithVector => {
@@ -50,8 +55,8 @@ pub fn cipher_scheme(
             let label = oaep.label.unwrap_or_default().to_vec();
             CipherScheme::RsaOaep { hash: oaep_hash(token.rules, oaep)?, label }
         }
-        CipherMode::RsaPkcs1 => nothing(CipherScheme::RsaPkcs1)?,
-        CipherMode::RsaBlock => nothing(CipherScheme::RsaBlock)?,
+        CipherMode::RsaPkcs1 => CipherScheme::RsaPkcs1,
+        CipherMode::RsaBlock => CipherScheme::RsaBlock,
         CipherMode::KeyWrap => {
             CipherScheme::KeyWrap(wrap_mechanism(token, mechanism, row, direction)?.mechanism)
         }
@@ -65,50 +70,69 @@ pub fn wrap_mechanism(
     row: &Mechanism,
     direction: Direction,
 ) -> Result<WrapMechanism> {
-    let mut how = without_parameters(match row.wraps {
-        Some(WrapMethod::With(wrapping)) => wrapping,
-        Some(WrapMethod::Mapped(index)) => {
-            token.key_wraps.ok_or_else(|| cannot_wrap(token))?[index]
+    let mut how = without_parameters(wrap_algorithm(token, row)?);
+    match how.mechanism {
+        Wrapping::AesGcm => {
+            let gcm = gcm_with_iv(token, mechanism, direction)?;
+            if !token.rules.generates_iv(direction) {
+                how.initialization_vector = Some(gcm.iv);
+            }
+            how.additional_data = gcm.additional_data;
+            how.tag_length = tag_byte(gcm.tag_length)?;
         }
-        Some(WrapMethod::Cipher) | None => return Err(cannot_wrap(token)),
-    });
-    match (how.mechanism, &mechanism.parameter) {
-        (Wrapping::AesGcm, _) => {
-            let (iv, additional_data, tag) = gcm_with_iv(token, mechanism, direction)?;
-            let is_generated = direction == Direction::Encrypt && !token.rules.accepts_ivs;
-            how.initialization_vector = (!is_generated).then_some(iv);
-            (how.additional_data, how.tag_length) = (additional_data, tag_byte(tag)?);
+        Wrapping::CloudHsmAesGcm => {
+            let (additional_data, tag_length) = cloudhsm_gcm(mechanism)?;
+            how.additional_data = additional_data;
+            how.tag_length = tag_byte(tag_length)?;
         }
-        (Wrapping::CloudHsmAesGcm, _) => {
-            let (additional_data, tag) = cloudhsm_gcm(mechanism)?;
-            (how.additional_data, how.tag_length) = (additional_data, tag_byte(tag)?);
-        }
-        (Wrapping::RsaOaep, Parameter::Oaep(oaep))
-        | (Wrapping::RsaAes, Parameter::RsaAes(256, oaep))
-            if oaep.label.unwrap_or_default().is_empty() =>
-        {
-            how.hash = oaep_hash(token.rules, oaep)?;
-        }
-        (Wrapping::RsaOaep | Wrapping::RsaAes, _) => {
-            return Err(invalid("the OAEP label must be empty, and any ulAESKeyBits must be 256"));
+        Wrapping::RsaOaep | Wrapping::RsaAes => {
+            how.hash = wrapping_hash(token.rules, &mechanism.parameter)?;
         }
         _ if row.number == CKM_AES_KEY_WRAP && token.rules.accepts_key_wrap_ivs => {
-            how.initialization_vector = match mechanism.bytes()? {
-                [] => None,
-                iv if iv.len() == DEFAULT_IV.len() => Some(iv.to_vec()),
-                _ => return Err(invalid("the IV must be NULL or 8 bytes long")),
-            };
+            how.initialization_vector = key_wrap_iv(mechanism.bytes()?)?;
         }
-        (Wrapping::NistAesWrapNoPad | Wrapping::AesKeyWrapPadPkcs5, _) => {
-            if ![&[][..], &DEFAULT_IV].contains(&mechanism.bytes()?) {
-                return Err(invalid(
-                    "the IV must be NULL or the default value, eight bytes of 0xA6",
-                ));
-            }
+        Wrapping::NistAesWrapNoPad | Wrapping::AesKeyWrapPadPkcs5 => {
+            check_default_iv(mechanism.bytes()?)?;
         }
         _ => mechanism.check_no_parameter()?,
     }
     Ok(how)
+}
+
+/// The algorithm that implements a wrap mechanism in this library.
+fn wrap_algorithm(token: &Token, row: &Mechanism) -> Result<Wrapping> {
+    let algorithm = match row.wraps {
+        Some(WrapMethod::With(wrapping)) => Some(wrapping),
+        Some(WrapMethod::AesKeyWrap) => token.key_wraps.map(|wraps| wraps.key_wrap),
+        Some(WrapMethod::AesKeyWrapPad) => token.key_wraps.map(|wraps| wraps.key_wrap_pad),
+        Some(WrapMethod::Cipher) | None => None,
+    };
+    algorithm.ok_or_else(|| cannot_wrap(token))
+}
+
+/// Validates the parameter for wrapping with RSA-OAEP or RSA-AES, and returns its hash function.
+fn wrapping_hash(rules: &Rules, parameter: &Parameter<'_>) -> Result<Hash> {
+    if let Parameter::Oaep(oaep) | Parameter::RsaAes(256, oaep) = parameter
+        && oaep.label.unwrap_or_default().is_empty()
+    {
+        return oaep_hash(rules, oaep);
+    }
+    Err(invalid("the OAEP label must be empty, and any ulAESKeyBits must be 256"))
+}
+
+fn key_wrap_iv(parameter: &[u8]) -> Result<Option<Vec<u8>>> {
+    match parameter {
+        [] => Ok(None),
+        iv if iv.len() == DEFAULT_IV.len() => Ok(Some(iv.to_vec())),
+        _ => Err(invalid("the IV must be NULL or 8 bytes long")),
+    }
+}
+
+fn check_default_iv(iv: &[u8]) -> Result<()> {
+    if iv.is_empty() || iv == DEFAULT_IV {
+        return Ok(());
+    }
+    Err(invalid("the IV must be NULL or the default value, eight bytes of 0xA6"))
 }
 
 /// The error for a mechanism that can't wrap keys in this library.
@@ -136,18 +160,26 @@ pub fn without_parameters(mechanism: Wrapping) -> WrapMechanism {
     }
 }
 
+struct GcmParameters {
+    iv: Vec<u8>,
+    additional_data: Vec<u8>,
+    /// The tag length in bytes.
+    tag_length: usize,
+}
+
 /// Returns the IV, additional data and tag length for AES-GCM. When encrypting, the HSM generates
 /// the IV, unless `Rules::accepts_ivs` lets the program choose it.
 fn gcm_with_iv(
     token: &Token,
     mechanism: &RequestedMechanism<'_>,
     direction: Direction,
-) -> Result<(Vec<u8>, Vec<u8>, usize)> {
+) -> Result<GcmParameters> {
     let Parameter::Gcm { iv, additional_data, tag_bits } = &mechanism.parameter else {
         return Err(invalid("the parameter must be a CK_GCM_PARAMS"));
     };
+
     let mut iv = iv.clone().unwrap_or_default();
-    if direction == Direction::Encrypt && !token.rules.accepts_ivs {
+    if token.rules.generates_iv(direction) {
         if iv != [0; GCM_IV_LENGTH] {
             return Err(invalid(
                 "pIv must be 12 zero bytes: CloudHSM generates the IV and writes it to that buffer",
@@ -158,7 +190,9 @@ fn gcm_with_iv(
             Ok(())
         })?;
     }
-    Ok((iv, additional_data.clone(), tag_length(*tag_bits)?))
+
+    let tag_length = tag_length(*tag_bits)?;
+    Ok(GcmParameters { iv, additional_data: additional_data.clone(), tag_length })
 }
 
 /// Returns the additional data and tag length for CloudHSM's vendor-defined AES-GCM mechanism.
@@ -173,8 +207,10 @@ fn cloudhsm_gcm(mechanism: &RequestedMechanism<'_>) -> Result<(Vec<u8>, usize)> 
 }
 
 fn tag_length(bits: CK_ULONG) -> Result<usize> {
-    let length = usize::try_from(bits).ok().filter(|bits| bits.is_multiple_of(8));
-    length.map(|bits| bits / 8).ok_or_else(|| invalid("ulTagBits must be a multiple of 8"))
+    match usize::try_from(bits) {
+        Ok(bits) if bits.is_multiple_of(8) => Ok(bits / 8),
+        _ => Err(invalid("ulTagBits must be a multiple of 8")),
+    }
 }
 
 /// Returns the hash function that the OAEP parameters select. Fails if they include a label, unless
@@ -186,7 +222,7 @@ fn oaep_hash(rules: &Rules, oaep: &OaepParameters<'_>) -> Result<Hash> {
             "pSourceData must be NULL and ulSourceDataLen 0: CloudHSM doesn't support OAEP labels";
         return Err(invalid(reason));
     }
-    Ok(parameter::common_hash(oaep.functions)?.into())
+    Ok(parameter::common_hash(oaep.hash, oaep.mask)?.into())
 }
 
 fn tag_byte(tag_length: usize) -> Result<u8> {

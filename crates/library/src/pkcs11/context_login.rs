@@ -39,26 +39,31 @@ pub fn log_in<'a>(
     operations: impl Iterator<Item = &'a mut ContextLogin>,
     pin: &[u8],
 ) -> Result<()> {
-    let waiting: Vec<_> = operations.filter(|it| it.is_pending).collect();
+    let waiting: Vec<_> = operations.filter(|login| login.is_pending).collect();
     if waiting.is_empty() {
         let reason = "no operation is waiting for a PIN: use CKU_CONTEXT_SPECIFIC only after \
              initializing an operation with a key that has CKA_ALWAYS_AUTHENTICATE";
         return Err(Error::new(CKR_OPERATION_NOT_INITIALIZED, reason));
     }
+
     check_pin(call.token, call.function, pin)?;
-    waiting.into_iter().for_each(|it| it.is_pending = false);
+    for login in waiting {
+        login.is_pending = false;
+    }
     Ok(())
 }
 
 /// Verifies the logged-in user's PIN. A wrong password counts as a failed login.
 fn check_pin(token: &Token, function: &'static str, pin: &[u8]) -> Result<()> {
-    let is_user = |(name, _): &(&str, &str)| {
-        token.client.login().user().is_some_and(|(_, user)| user.eq_ignore_ascii_case(name))
+    let credentials = std::str::from_utf8(pin).ok().and_then(kmu_client::name_and_password);
+    let (name, password) = match credentials {
+        Some((name, password)) if token.is_logged_in_as(name) => (name, password),
+        _ => {
+            let reason = "the PIN must be user:password for the logged-in user";
+            return Err(Error::new(CKR_PIN_INCORRECT, reason));
+        }
     };
-    let parts =
-        std::str::from_utf8(pin).ok().and_then(kmu_client::name_and_password).filter(is_user);
-    let reason = "the PIN must be user:password for the logged-in user";
-    let (name, password) = parts.ok_or_else(|| Error::new(CKR_PIN_INCORRECT, reason))?;
+
     let mut session = token.client.check_password(function, name, password)?;
     Ok(session.begin_without_fault().log_out().into_result()?)
 }

@@ -63,6 +63,12 @@ const CLOUDHSM_KEYS: &[DefaultsRow] = &[
     (CKA_VERIFY,      b"--g--"),
 ];
 
+const UNSET: u8 = b'-';
+const TRUE: u8 = b'1';
+const IF_SUPPORTED: u8 = b'+';
+const IF_GENERATED: u8 = b'g';
+const IF_UNWRAPPED: u8 = b'u';
+
 impl Defaults {
     /// Returns the default boolean attributes for a new object of this class. An attribute whose
     /// default is `+` (see the module docs) is true if `can_have` returns true for it.
@@ -71,17 +77,24 @@ impl Defaults {
         class: CK_OBJECT_CLASS,
         access: Access,
         can_have: impl Fn(CK_ATTRIBUTE_TYPE) -> bool,
-    ) -> impl Iterator<Item = (CK_ATTRIBUTE_TYPE, bool)> {
-        let column = CLASSES.iter().position(|known| *known == class);
-        self.0.iter().copied().flatten().filter_map(move |(attribute, symbols)| {
-            let value = match symbols[column?] {
-                b'-' => return None,
-                b'+' => can_have(*attribute),
-                b'g' => access == Access::Generate,
-                b'u' => access == Access::Unwrap,
-                symbol => symbol == b'1',
-            };
-            Some((*attribute, value))
-        })
+    ) -> Vec<(CK_ATTRIBUTE_TYPE, bool)> {
+        let Some(column) = CLASSES.iter().position(|known| *known == class) else {
+            return Vec::new();
+        };
+
+        let mut defaults = Vec::new();
+        for table in self.0 {
+            for &(attribute, symbols) in *table {
+                let value = match symbols[column] {
+                    UNSET => continue,
+                    IF_SUPPORTED => can_have(attribute),
+                    IF_GENERATED => access == Access::Generate,
+                    IF_UNWRAPPED => access == Access::Unwrap,
+                    symbol => symbol == TRUE,
+                };
+                defaults.push((attribute, value));
+            }
+        }
+        defaults
     }
 }

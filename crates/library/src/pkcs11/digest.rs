@@ -46,11 +46,15 @@ impl DigestOperation {
         Ok(())
     }
 
-    /// Returns the digest length in bytes. `is_single_part` is true for the single-part `C_Digest`,
-    /// which fails here if data has already been added with `update`.
-    pub fn length(&self, is_single_part: bool) -> Result<usize> {
-        check_order(is_single_part && self.has_parts)?;
-        Ok(self.hash.length())
+    /// The digest length in bytes.
+    pub fn length(&self) -> usize {
+        self.hash.length()
+    }
+
+    /// Like `length`, for `C_Digest`. Fails if data has already been added with `update`.
+    pub fn single_part_length(&self) -> Result<usize> {
+        check_order(self.has_parts)?;
+        Ok(self.length())
     }
 
     /// Returns the digest. A single-part call passes its input as `all`; otherwise the digest

@@ -32,13 +32,14 @@ pub fn has_standard_form(key: &Key) -> bool {
 /// Marks a new key as an Ed25519 key of type `CKK_EC_EDWARDS`, by storing `CKA_EC_PARAMS` with it.
 /// Fails if `template` names another curve.
 pub fn set_standard_form(key: &mut KeyTemplate, template: &[TemplateAttribute<'_>]) -> Result<()> {
-    let identifier = curve_oid(&ED25519);
-    let name = match find(template, CKA_EC_PARAMS) {
-        Some(name) if name.value == NAME || name.value == identifier => name.value,
-        Some(name) => return Err(name.invalid("Ed25519, the only supported Edwards curve")),
-        None => &identifier,
+    let oid = curve_oid(&ED25519);
+    let curve = match find(template, CKA_EC_PARAMS) {
+        Some(entry) if entry.value == NAME || entry.value == oid => entry.value,
+        Some(entry) => return Err(entry.invalid("Ed25519, the only supported Edwards curve")),
+        None => &oid,
     };
-    extra_attributes::set(key, CKA_EC_PARAMS, name);
+
+    extra_attributes::set(key, CKA_EC_PARAMS, curve);
     key.curve = Some(&ED25519);
     Ok(())
 }
@@ -54,10 +55,16 @@ pub fn key_from(
     let entry = find(template, attribute).ok_or(Error::CKR_TEMPLATE_INCOMPLETE)?;
     let value = match entry.value {
         value if value.len() == LENGTH => value,
+        // The header of a 32-byte OCTET STRING.
         [0x04, 0x20, point @ ..] if point.len() == LENGTH && kind == KeyKind::EdPublic => point,
         _ => return Err(entry.invalid("32 bytes long")),
     };
-    let name = curve_oid(&ED25519);
-    let get = |number: u32| Some(if number == CKA_EC_PARAMS as u32 { &name[..] } else { value });
-    Ok(client.key_from(kind.class_and_type(), get)?)
+
+    // The client asks for only two components: the curve, and the point or the private value.
+    let oid = curve_oid(&ED25519);
+    let material = client.key_from(kind.class_and_type(), |number| match number.into() {
+        CKA_EC_PARAMS => Some(oid.as_slice()),
+        _ => Some(value),
+    })?;
+    Ok(material)
 }

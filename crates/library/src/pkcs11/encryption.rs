@@ -1,6 +1,7 @@
 //! Single-part and multi-part encryption and decryption.
 
 use cryptoki_sys::*;
+use kmu_hsm::Status;
 use kmu_hsm::attribute::Attribute;
 use kmu_hsm::crypto::cipher::{CipherScheme, Direction};
 use kmu_hsm::crypto::signature;
@@ -13,7 +14,7 @@ use super::call::{Call, check_order, running};
 use super::cipher_schemes::cipher_scheme;
 use super::context_login::ContextLogin;
 use super::error::{Error, Result};
-use super::key_check;
+use super::key_check::{self, KeyUsage};
 use super::mechanisms::{CipherMode, MAX_DATA, Mechanism};
 use super::parameter::RequestedMechanism;
 
@@ -35,6 +36,15 @@ impl<'a> Chunk<'a> {
             Self::End => &[],
         }
     }
+
+    /// Whether this call ends the operation.
+    fn is_last(self) -> bool {
+        !matches!(self, Self::Part(_))
+    }
+
+    fn hash(self) -> Vec<u8> {
+        signature::Hash::Sha256.of(self.bytes())
+    }
 }
 
 /// The result of a call that writes to the program's output buffer.
@@ -47,17 +57,22 @@ pub enum BufferOutput {
     RequiredLength(usize),
 }
 
+/// Output that didn't fit the caller's buffer. The plaintext's exact length is known only after
+/// decryption, so it is kept until the program retries with a larger buffer.
+struct PendingOutput {
+    output: Zeroizing<Vec<u8>>,
+    /// Identifies a retry of the same call.
+    input_hash: Vec<u8>,
+}
+
 /// An active encryption or decryption.
 pub struct CipherOperation {
     direction: Direction,
     /// The cipher's running state, or `None` once the last input has been processed.
     cipher: Option<kmu_hsm::Encryption>,
     key: Handle,
-    /// The mechanism, and the key attribute that must permit the operation.
-    usage: (&'static Mechanism, Attribute),
-    /// Output that didn't fit the caller's buffer, and a hash of the input that produced it. The
-    /// hash identifies a retry of the same call.
-    pending: Option<(Zeroizing<Vec<u8>>, Vec<u8>)>,
+    usage: KeyUsage,
+    pending: Option<PendingOutput>,
     /// Whether the operation has become multi-part.
     has_parts: bool,
     /// The maximum input per call, in bytes.
@@ -81,24 +96,27 @@ impl CipherOperation {
         };
         key_check::check_login(call.token)?;
         let handle = call.object(key)?;
+
         let row = call.token.rules.mechanism(mechanism, ability)?;
         let scheme = cipher_scheme(call.token, mechanism, row, direction)?;
-        let generated_iv = match (&scheme, direction) {
-            (CipherScheme::Gcm { vector: iv, .. }, Direction::Encrypt) => {
-                (!call.token.rules.accepts_ivs).then(|| iv.clone())
+        let generated_iv = match &scheme {
+            CipherScheme::Gcm { vector: iv, .. } if call.token.rules.generates_iv(direction) => {
+                Some(iv.clone())
             }
             _ => None,
         };
-        let begun = call.send(Operation::Read, |request| {
-            let usage = (row, ability);
+
+        let operation = call.send(Operation::Read, |request| {
+            let usage = KeyUsage { mechanism: row, ability };
             let key = key_check::check_key(call.token, request, handle, usage)?;
-            let begun = request.begin_encryption(handle, scheme.clone(), direction);
-            let invalid =
-                |status| Error::from(status).for_invalid_value(CKR_MECHANISM_PARAM_INVALID);
-            let mut cipher = begun.into_result().map_err(invalid)?;
+            let answer = request.begin_encryption(handle, scheme.clone(), direction);
+            let mut cipher = answer.into_result().map_err(|status| {
+                Error::from(status).for_invalid_value(CKR_MECHANISM_PARAM_INVALID)
+            })?;
             if call.token.rules.is_standard {
                 cipher.allow_gcm_in_parts();
             }
+
             Ok(Self {
                 direction,
                 cipher: Some(cipher),
@@ -111,17 +129,70 @@ impl CipherOperation {
                 context_login: ContextLogin::new(call.token.rules, &key, ability),
             })
         })?;
-        Ok((begun, generated_iv))
+        Ok((operation, generated_iv))
     }
 
     /// Returns an output buffer size that is large enough for `data`, in bytes.
     fn max_output(&self, data: Chunk<'_>) -> usize {
-        let is_last = !matches!(data, Chunk::Part(_));
-        let max_output =
-            self.cipher.as_ref().and_then(|cipher| cipher.most(data.bytes().len(), is_last));
-        self.pending
-            .as_ref()
-            .map_or(max_output.unwrap_or(self.modulus), |(pending, _)| pending.len())
+        if let Some(pending) = &self.pending {
+            return pending.output.len();
+        }
+        let Some(cipher) = &self.cipher else { return self.modulus };
+        cipher.most(data.bytes().len(), data.is_last()).unwrap_or(self.modulus)
+    }
+
+    /// Checks that a call repeats the one whose output is pending.
+    fn check_retry(&self, call: Call<'_>, pending: &PendingOutput, data: Chunk<'_>) -> Result<()> {
+        if !data.is_last() || pending.input_hash != data.hash() {
+            let reason = "repeat the call that needed a larger buffer, with the same data";
+            return Err(Error::new(CKR_OPERATION_ACTIVE, reason));
+        }
+
+        // The user may have lost access to the key since the first call.
+        call.token.with(|session| {
+            let request = session.begin_without_fault();
+            key_check::check_key(call.token, &request, self.key, self.usage)
+        })?;
+        Ok(())
+    }
+
+    fn check_length(&self, data: Chunk<'_>) -> Result<()> {
+        let limit = self.limit;
+        if data.bytes().len() <= limit {
+            return Ok(());
+        }
+
+        let advice = match &self.cipher {
+            Some(cipher) if !cipher.takes_parts() => {
+                "encrypt longer data in pieces, each with its own IV"
+            }
+            _ => "use C_EncryptUpdate or C_DecryptUpdate for longer data",
+        };
+        let reason = format!("this mechanism accepts at most {limit} bytes per call: {advice}");
+        Err(Error::new(self.wrong_length_code(), reason))
+    }
+
+    /// Converts the HSM's rejection of the input to a PKCS#11 error.
+    fn error_from(&self, status: Status) -> Error {
+        if status.code != ReturnCode::UNWRAP_FAILED {
+            return Error::from(status).for_invalid_value(self.wrong_length_code());
+        }
+
+        let code = match self.direction {
+            Direction::Encrypt => CKR_DATA_INVALID,
+            Direction::Decrypt => CKR_ENCRYPTED_DATA_INVALID,
+        };
+        match kmu_client::fips_mode_hint(&status) {
+            Some(reason) => Error::new(code, reason),
+            None => Error::new(code, decryption_hint(self.usage.mechanism)),
+        }
+    }
+
+    fn wrong_length_code(&self) -> CK_RV {
+        match self.direction {
+            Direction::Encrypt => CKR_DATA_LEN_RANGE,
+            Direction::Decrypt => CKR_ENCRYPTED_DATA_LEN_RANGE,
+        }
     }
 }
 
@@ -135,51 +206,50 @@ pub fn run(
     let running = running(operation)?;
     let direction = running.direction;
     check_order(running.has_parts && matches!(data, Chunk::All(_)))?;
+
     let max_output = running.max_output(data);
     let Some(capacity) = capacity else {
-        // In standard mode (`KMU_PKCS11=standard`), ask for a buffer of at least 1 byte if an
-        // `Update` call has input. If the required length is 0, some programs pass a NULL buffer in
-        // the real call. That would look like another length query, and the input would be lost.
-        let needs_buffer = call.token.rules.is_standard && matches!(data, Chunk::Part([_, ..]));
-        return Ok(BufferOutput::RequiredLength(max_output.max(needs_buffer.into())));
+        return Ok(BufferOutput::RequiredLength(max_output.max(min_buffer(call, data))));
     };
-    let is_known = direction == Direction::Encrypt || matches!(data, Chunk::Part(_));
-    if running.pending.is_none() && is_known && capacity < max_output {
+    // At the end of a decryption, `max_output` is only an upper bound, so a smaller buffer may do.
+    let is_length_known = direction == Direction::Encrypt || !data.is_last();
+    if is_length_known && capacity < max_output && running.pending.is_none() {
         return Ok(BufferOutput::RequiredLength(max_output));
     }
-    // The plaintext's exact length is known only after decryption. If the buffer turns out to be
-    // too small, the plaintext is kept in `pending` until the program retries with a larger one. A
-    // hash of the input confirms that the retry is for the same data.
-    let digest = || signature::Hash::Sha256.of(data.bytes());
-    let mut pending = match running.pending.take() {
-        Some((pending, of)) if !matches!(data, Chunk::Part(_)) && of == digest() => {
-            // Check the key again before returning the saved output, because the user may have lost
-            // access to it since the first call.
-            call.token.with(|session| {
-                let request = session.begin_without_fault();
-                key_check::check_key(call.token, &request, running.key, running.usage)
-            })?;
-            pending
-        }
-        Some(_) => {
-            let reason = "repeat the call that needed a larger buffer, with the same data";
-            return Err(Error::new(CKR_OPERATION_ACTIVE, reason));
+
+    let mut output = match running.pending.take() {
+        Some(pending) => {
+            running.check_retry(call, &pending, data)?;
+            pending.output
         }
         None => process_chunk(call, running, data)?,
     };
-    if pending.len() > capacity {
-        let needed = pending.len();
-        running.pending = Some((pending, digest()));
+    if output.len() > capacity {
+        let needed = output.len();
+        running.pending = Some(PendingOutput { output, input_hash: data.hash() });
         return Ok(BufferOutput::RequiredLength(needed));
     }
+
     match data {
         Chunk::Part(_) => running.has_parts = true,
         Chunk::All(_) | Chunk::End => *operation = None,
     }
     Ok(match direction {
-        Direction::Encrypt => BufferOutput::Data(std::mem::take(&mut pending)),
-        Direction::Decrypt => BufferOutput::Secret(pending),
+        Direction::Encrypt => BufferOutput::Data(std::mem::take(&mut output)),
+        Direction::Decrypt => BufferOutput::Secret(output),
     })
+}
+
+/// The smallest buffer size to ask for.
+///
+/// In standard mode (`KMU_PKCS11=standard`), an `Update` call with input needs at least 1 byte. If
+/// the required length is 0, some programs pass a NULL buffer in the real call. That would look
+/// like another length query, and the input would be lost.
+fn min_buffer(call: Call<'_>, data: Chunk<'_>) -> usize {
+    match data {
+        Chunk::Part(part) if call.token.rules.is_standard && !part.is_empty() => 1,
+        _ => 0,
+    }
 }
 
 /// Encrypts or decrypts one chunk of data in the HSM. First checks that the mechanism accepts the
@@ -190,20 +260,8 @@ fn process_chunk(
     data: Chunk<'_>,
 ) -> Result<Zeroizing<Vec<u8>>> {
     running.context_login.check()?;
-    let is_encrypting = running.direction == Direction::Encrypt;
-    let (invalid, too_long) = match is_encrypting {
-        true => (CKR_DATA_INVALID, CKR_DATA_LEN_RANGE),
-        false => (CKR_ENCRYPTED_DATA_INVALID, CKR_ENCRYPTED_DATA_LEN_RANGE),
-    };
-    if data.bytes().len() > running.limit {
-        let pieces = match running.cipher.as_ref().is_none_or(kmu_hsm::Encryption::takes_parts) {
-            true => "use C_EncryptUpdate or C_DecryptUpdate for longer data",
-            false => "encrypt longer data in pieces, each with its own IV",
-        };
-        let reason =
-            format!("this mechanism accepts at most {} bytes per call: {pieces}", running.limit);
-        return Err(Error::new(too_long, reason));
-    }
+    running.check_length(data)?;
+
     let mut cipher = running.cipher.take().ok_or(Error::CKR_OPERATION_NOT_INITIALIZED)?;
     if matches!(data, Chunk::Part(_)) && !cipher.takes_parts() {
         let reason = format!(
@@ -212,25 +270,17 @@ fn process_chunk(
         );
         return Err(Error::new(CKR_MECHANISM_INVALID, reason));
     }
+
     call.send(Operation::Use, |request| {
-        let converted = match data {
+        let answer = match data {
             Chunk::Part(part) => {
-                let converted = request.encrypt_part(&mut cipher, part);
+                let answer = request.encrypt_part(&mut cipher, part);
                 running.cipher = Some(cipher);
-                converted
+                answer
             }
             Chunk::All(_) | Chunk::End => request.end_encryption(cipher, data.bytes()),
         };
-        converted.into_result().map_err(|status| {
-            let is_damaged = status.code == ReturnCode::UNWRAP_FAILED;
-            let forbidden = kmu_client::fips_mode_hint(&status);
-            let error = Error::from(status).for_invalid_value(too_long);
-            match forbidden {
-                _ if !is_damaged => error,
-                Some(reason) => Error::new(invalid, reason),
-                None => Error::new(invalid, decryption_hint(running.usage.0)),
-            }
-        })
+        answer.into_result().map_err(|status| running.error_from(status))
     })
 }
 

@@ -82,20 +82,25 @@ advice! {
     CKR_MECHANISM_INVALID: "this library doesn't support the mechanism for this function: see \
          C_GetMechanismInfo and the list of mechanisms in docs/libraries/pkcs11.md",
     CKR_MECHANISM_PARAM_INVALID: "the parameter is for a different mechanism",
-    CKR_OPERATION_ACTIVE: "an operation of this type is already active: finish it or open another session",
-    CKR_OPERATION_NOT_INITIALIZED: "no operation is active; a failed call or a logout ends the active operation",
-    CKR_RANDOM_SEED_NOT_SUPPORTED: "the HSM's random number generator needs no seed; it is safe to continue",
+    CKR_OPERATION_ACTIVE: "an operation of this type is already active: finish it or open \
+         another session",
+    CKR_OPERATION_NOT_INITIALIZED: "no operation is active; a failed call or a logout ends the \
+         active operation",
+    CKR_RANDOM_SEED_NOT_SUPPORTED: "the HSM's random number generator needs no seed; it is safe \
+         to continue",
     CKR_SESSION_COUNT: "too many sessions are open: close some",
     CKR_SESSION_HANDLE_INVALID: "the session was closed or lost, or belongs to another process",
     CKR_SESSION_PARALLEL_NOT_SUPPORTED: "the flags must include CKF_SERIAL_SESSION",
     CKR_SESSION_READ_ONLY: "open the session with CKF_RW_SESSION",
     CKR_SESSION_READ_ONLY_EXISTS: "close all read-only sessions before an officer logs in",
-    CKR_SESSION_READ_WRITE_SO_EXISTS: "an officer is logged in: open the session with CKF_RW_SESSION",
+    CKR_SESSION_READ_WRITE_SO_EXISTS: "an officer is logged in: open the session with \
+         CKF_RW_SESSION",
     CKR_SIGNATURE_INVALID: "the signature doesn't match this data, key and mechanism",
     CKR_SIGNATURE_LEN_RANGE: "the signature has the wrong length for this key",
     CKR_SLOT_ID_INVALID: "use a slot ID from C_GetSlotList",
     CKR_TEMPLATE_INCOMPLETE: "the template doesn't specify the key size",
-    CKR_USER_ALREADY_LOGGED_IN: "a login applies to all sessions of the process; it is safe to continue",
+    CKR_USER_ALREADY_LOGGED_IN: "a login applies to all sessions of the process; it is safe to \
+         continue",
     CKR_USER_ANOTHER_ALREADY_LOGGED_IN: "call C_Logout first",
     CKR_USER_NOT_LOGGED_IN: "call C_Login with CKU_USER and the PIN user:password",
 }
@@ -126,6 +131,11 @@ const CODES: [(ReturnCode, CK_RV); 18] = [
     (ReturnCode::INVALID_PARAMETERS, CKR_ATTRIBUTE_VALUE_INVALID),
 ];
 
+fn pkcs11_code(hsm_code: ReturnCode) -> CK_RV {
+    let row = CODES.iter().find(|(known, _)| *known == hsm_code);
+    row.map_or(CKR_FUNCTION_FAILED, |(_, code)| *code)
+}
+
 impl From<kmu_client::Error> for Error {
     fn from(error: kmu_client::Error) -> Self {
         match error {
@@ -153,15 +163,14 @@ impl From<Status> for Error {
         if let Some(code) = injected {
             return Self::injected(code.into(), "injected fault");
         }
+
         let code = match status.reason() {
-            Some(Reason::OtherType(_)) => Some(CKR_KEY_TYPE_INCONSISTENT),
-            Some(Reason::OtherLength) => Some(CKR_WRAPPED_KEY_LEN_RANGE),
-            Some(Reason::OtherPublicKey) => Some(CKR_TEMPLATE_INCONSISTENT),
-            Some(Reason::NotDestroyable) => Some(CKR_ACTION_PROHIBITED),
-            _ => None,
+            Some(Reason::OtherType(_)) => CKR_KEY_TYPE_INCONSISTENT,
+            Some(Reason::OtherLength) => CKR_WRAPPED_KEY_LEN_RANGE,
+            Some(Reason::OtherPublicKey) => CKR_TEMPLATE_INCONSISTENT,
+            Some(Reason::NotDestroyable) => CKR_ACTION_PROHIBITED,
+            _ => pkcs11_code(status.code),
         };
-        let known = CODES.iter().find(|(code, _)| *code == status.code).map(|(_, code)| *code);
-        let code = code.or(known).unwrap_or(CKR_FUNCTION_FAILED);
         Self { hsm_code: Some(status.code), ..Self::new(code, kmu_client::explain(&status)) }
     }
 }

@@ -58,17 +58,21 @@ pub fn apply(key: &mut KeyTemplate, entry: &TemplateAttribute<'_>) -> Result<()>
 /// Checks that changing an extra attribute doesn't lift a restriction on `key`, e.g. by turning off
 /// `CKA_ALWAYS_AUTHENTICATE`. This applies both to modifying a key and to copying it.
 pub fn check_change(key: &Key, entry: &TemplateAttribute<'_>) -> Result<()> {
-    let loses = match entry.attribute {
+    let lifts_restriction = match entry.attribute {
         CKA_COPYABLE => !is_copyable(key) && entry.boolean()?,
         CKA_ALWAYS_AUTHENTICATE => needs_pin(key) && !entry.boolean()?,
+        // An empty list allows every mechanism.
         CKA_ALLOWED_MECHANISMS if entry.value.is_empty() => get(key, entry.attribute).is_some(),
         CKA_ALLOWED_MECHANISMS => !mechanisms(entry.value).all(|number| allows(key, number)),
         _ => false,
     };
-    let name = || attribute_names::name(entry.attribute);
-    let error =
-        || Error::new(CKR_ATTRIBUTE_READ_ONLY, name() + " can only be made more restrictive");
-    if loses { Err(error()) } else { Ok(()) }
+
+    if lifts_restriction {
+        let name = attribute_names::name(entry.attribute);
+        let reason = format!("{name} can only be made more restrictive");
+        return Err(Error::new(CKR_ATTRIBUTE_READ_ONLY, reason));
+    }
+    Ok(())
 }
 
 /// Whether `CKA_COPYABLE` is true.
@@ -93,5 +97,7 @@ fn mechanisms(list: &[u8]) -> impl Iterator<Item = CK_MECHANISM_TYPE> {
 
 /// Accepts eight digits, or all zeros, which some programs use for "no date".
 fn is_date(value: &[u8]) -> bool {
-    value.iter().all(|byte| *byte == 0) || value.len() == 8 && value.iter().all(u8::is_ascii_digit)
+    let is_unset = value.iter().all(|byte| *byte == 0);
+    let is_digits = value.len() == size_of::<CK_DATE>() && value.iter().all(u8::is_ascii_digit);
+    is_unset || is_digits
 }

@@ -29,7 +29,8 @@ pub const SDK_3: Hints = Hints {
 
 pub const AZURE: Hints = Hints {
     store_certificates: "to store certificates, set CERTSTORAGE_URL in the program's \
-                         azcloudhsm_application.cfg, or certificate_storage = true in a cluster file",
+                         azcloudhsm_application.cfg, or certificate_storage = true in a cluster \
+                         file",
     change_keys: "C_SetAttributeValue",
     change_passwords: "change passwords with changePswd in azcloudhsm_mgmt_util",
     ..SDK_3

@@ -13,25 +13,31 @@ use super::template_attribute::{TemplateAttribute, find};
 
 /// Returns the template's `CKA_VALUE_LEN`, if present, saturating at `u32::MAX`.
 pub fn value_length(template: &[TemplateAttribute<'_>]) -> Result<Option<u32>> {
-    let length = find(template, CKA_VALUE_LEN).map(TemplateAttribute::number).transpose()?;
-    Ok(length.map(|length| u32::try_from(length).unwrap_or(u32::MAX)))
+    let Some(entry) = find(template, CKA_VALUE_LEN) else { return Ok(None) };
+    Ok(Some(u32::try_from(entry.number()?).unwrap_or(u32::MAX)))
 }
 
 /// Decodes the template's `CKA_PUBLIC_KEY_INFO`. Returns `None` if it is missing or empty.
 pub fn public_key(template: &[TemplateAttribute<'_>]) -> Result<Option<PublicKey>> {
-    let entry = find(template, CKA_PUBLIC_KEY_INFO).filter(|entry| !entry.value.is_empty());
-    let decode = |entry: &TemplateAttribute<'_>| {
-        PublicKey::from_der(entry.value)
-            .map_err(|_| entry.invalid("empty, or the SubjectPublicKeyInfo of an RSA or EC key"))
-    };
-    entry.map(decode).transpose()
+    let Some(entry) = find(template, CKA_PUBLIC_KEY_INFO) else { return Ok(None) };
+    if entry.value.is_empty() {
+        return Ok(None);
+    }
+
+    match PublicKey::from_der(entry.value) {
+        Ok(key) => Ok(Some(key)),
+        Err(_) => Err(entry.invalid("empty, or the SubjectPublicKeyInfo of an RSA or EC key")),
+    }
 }
 
 /// Checks that an import template agrees with the key material.
 pub fn check_import(template: &[TemplateAttribute<'_>], material: &KeyMaterial) -> Result<()> {
-    if let (Some(length), KeyMaterial::Secret(_, value)) = (value_length(template)?, material) {
+    if let Some(length) = value_length(template)?
+        && let KeyMaterial::Secret(_, value) = material
+    {
         check(CKA_VALUE_LEN, value.len() == length as usize)?;
     }
+
     check_public_key(template, |public| match material {
         KeyMaterial::Public(key) => key.der == public.der,
         KeyMaterial::Private(der) => {
@@ -50,8 +56,9 @@ pub fn check_generation(template: &[TemplateAttribute<'_>]) -> Result<()> {
 pub fn check_change(template: &[TemplateAttribute<'_>], key: &Key) -> Result<()> {
     // For an EC key, `modulus` is the point, and `modulus_bits` identifies the curve.
     check_public_key(template, |public| {
-        (&public.modulus, public.modulus_bits, &public.public_exponent)
-            == (&key.modulus, key.modulus_bits, &key.public_exponent)
+        public.modulus == key.modulus
+            && public.modulus_bits == key.modulus_bits
+            && public.public_exponent == key.public_exponent
     })
 }
 
@@ -70,5 +77,6 @@ fn check_public_key(
     template: &[TemplateAttribute<'_>],
     matches: impl FnOnce(&PublicKey) -> bool,
 ) -> Result<()> {
-    check(CKA_PUBLIC_KEY_INFO, public_key(template)?.as_ref().is_none_or(matches))
+    let Some(public) = public_key(template)? else { return Ok(()) };
+    check(CKA_PUBLIC_KEY_INFO, matches(&public))
 }

@@ -13,6 +13,14 @@ use super::template::boolean_type;
 use super::token::Token;
 use super::{attribute_names, extra_attributes};
 
+/// What a call wants to do with a key.
+#[derive(Clone, Copy)]
+pub struct KeyUsage {
+    pub mechanism: &'static Mechanism,
+    /// The key attribute that must permit the operation, such as `Attribute::Sign`.
+    pub ability: Attribute,
+}
+
 /// Checks that a crypto user is logged in, as is required for using keys. Always succeeds in
 /// standard mode (`KMU_PKCS11=standard`), where some keys can be used without a login.
 pub fn check_login(token: &Token) -> Result<()> {
@@ -33,9 +41,9 @@ pub fn check_key(
     token: &Token,
     request: &Admitted<'_>,
     handle: Handle,
-    (row, ability): (&Mechanism, Attribute),
+    usage: KeyUsage,
 ) -> Result<Key> {
-    check_key_with(token, request, handle, (row, ability), |key| row.accepts(key, ability))
+    check_key_with(token, request, handle, usage, |key| usage.mechanism.accepts(key, usage.ability))
 }
 
 /// Like [`check_key`], for mechanisms whose valid key types depend on their parameter.
@@ -43,22 +51,23 @@ pub fn check_key_with(
     token: &Token,
     request: &Admitted<'_>,
     handle: Handle,
-    (row, ability): (&Mechanism, Attribute),
+    usage: KeyUsage,
     accepts: impl FnOnce(&Key) -> bool,
 ) -> Result<Key> {
     let answer = request.describe_key(handle);
     let status = answer.status.clone();
     let key = answer.into_result()?;
     token.client.check_availability(key.token, &status)?;
+
     if !accepts(&key) {
         return Err(Error::CKR_KEY_TYPE_INCONSISTENT);
     }
-    if !extra_attributes::allows(&key, row.number) {
+    if !extra_attributes::allows(&key, usage.mechanism.number) {
         let reason = "the key's CKA_ALLOWED_MECHANISMS doesn't include this mechanism";
         return Err(Error::new(CKR_MECHANISM_INVALID, reason));
     }
-    if !key.booleans.has(ability) {
-        let name = boolean_type(ability).map_or_else(String::new, attribute_names::name);
+    if !key.booleans.has(usage.ability) {
+        let name = boolean_type(usage.ability).map(attribute_names::name).unwrap_or_default();
         let reason =
             format!("the key's {name} is CK_FALSE: set it to CK_TRUE when you create the key");
         return Err(Error::new(CKR_KEY_FUNCTION_NOT_PERMITTED, reason));

@@ -77,11 +77,11 @@ impl KeyKind {
 
     /// Classifies a stored key as CloudHSM does, so Ed25519 keys count as EC.
     pub fn from_key(key: &Key) -> Option<Self> {
-        match (key.parameter_set(), key.class) {
-            (Some(_), Class::Private) => Some(Self::MlPrivate),
-            (Some(_), _) => Some(Self::MlPublic),
-            (None, class) => Self::from_class_and_type(class, key.key_type),
+        let is_ml_dsa = key.parameter_set().is_some();
+        if !is_ml_dsa {
+            return Self::from_class_and_type(key.class, key.key_type);
         }
+        Some(if key.class == Class::Private { Self::MlPrivate } else { Self::MlPublic })
     }
 
     /// The value of `CKA_KEY_TYPE`.
@@ -89,7 +89,10 @@ impl KeyKind {
         match self {
             Self::MlPrivate | Self::MlPublic => vendor::ML_DSA_KEY,
             Self::EdPrivate | Self::EdPublic => CKK_EC_EDWARDS,
-            _ => self.class_and_type().1.number().into(),
+            _ => {
+                let (_, key_type) = self.class_and_type();
+                key_type.number().into()
+            }
         }
     }
 

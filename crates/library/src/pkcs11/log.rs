@@ -29,15 +29,18 @@ pub fn write_result(function: &str, code: CK_RV, reason: &str) {
     if !FRONTEND.log.is_enabled(level) {
         return;
     }
+
     // Unless `KMU_PKCS11_LOG` selects a log file, include the real library's wording ("failed,
     // returning" and the numeric code), because users search for that text.
-    let failure = match FRONTEND.log.file() {
-        None if code != CKR_OK => format!(" failed, returning {code:#010x}"),
-        _ => String::new(),
+    let failure = if code != CKR_OK && FRONTEND.log.file().is_none() {
+        format!(" failed, returning {code:#010x}")
+    } else {
+        String::new()
     };
-    let name = u32::try_from(code).ok().and_then(cryptoki::code_name);
-    let number = format!("{code:#x}");
+    let name = match u32::try_from(code).ok().and_then(cryptoki::code_name) {
+        Some(name) => name.to_owned(),
+        None => format!("{code:#x}"),
+    };
     let separator = if reason.is_empty() { "" } else { ": " };
-    let name = name.unwrap_or(&number);
     FRONTEND.log.write(level, &format_args!("{function}{failure}: {name}{separator}{reason}"));
 }

@@ -25,8 +25,10 @@ pub struct MechanismKeys {
     pub private: KeyKind,
     /// The kind of the public key. A symmetric mechanism has none, so this repeats `private`.
     pub public: KeyKind,
-    /// The minimum and maximum key size, in bits for RSA and EC and in bytes otherwise.
-    pub sizes: (CK_ULONG, CK_ULONG),
+    /// The minimum key size, in bits for RSA and EC and in bytes otherwise.
+    pub smallest: CK_ULONG,
+    /// The maximum key size, in the same unit.
+    pub largest: CK_ULONG,
 }
 
 const fn pair(
@@ -35,7 +37,7 @@ const fn pair(
     smallest: CK_ULONG,
     largest: CK_ULONG,
 ) -> MechanismKeys {
-    MechanismKeys { private, public, sizes: (smallest, largest) }
+    MechanismKeys { private, public, smallest, largest }
 }
 
 const fn secret(kind: KeyKind, smallest: CK_ULONG, largest: CK_ULONG) -> MechanismKeys {
@@ -88,9 +90,11 @@ pub enum CipherMode {
 #[derive(Clone, Copy)]
 pub enum WrapMethod {
     With(Wrapping),
-    /// The wrap algorithm depends on the emulated library and its settings. Holds an index into
+    /// `CKM_AES_KEY_WRAP`, whose algorithm depends on the emulated library and its settings. See
     /// `Token::key_wraps`.
-    Mapped(usize),
+    AesKeyWrap,
+    /// `CKM_AES_KEY_WRAP_PAD`, whose algorithm varies in the same way.
+    AesKeyWrapPad,
     /// The key is encrypted like ordinary data, e.g. with AES-CBC. In FIPS mode, such a mechanism
     /// can unwrap keys but not wrap them.
     Cipher,
@@ -135,7 +139,7 @@ pub struct Mechanism {
 }
 
 const fn row(number: CK_MECHANISM_TYPE, keys: MechanismKeys) -> Mechanism {
-    let (smallest, largest) = keys.sizes;
+    let MechanismKeys { smallest, largest, .. } = keys;
     Mechanism {
         number,
         info: CK_MECHANISM_INFO { ulMinKeySize: smallest, ulMaxKeySize: largest, flags: 0 },
@@ -219,8 +223,13 @@ impl Mechanism {
     pub fn accepts(&self, key: &Key, ability: Attribute) -> bool {
         let is_public = matches!(ability, Attribute::Encrypt | Attribute::Verify | Attribute::Wrap);
         let kind = if is_public { self.keys.public } else { self.keys.private };
-        KeyKind::from_key(key) == Some(kind)
-            && key.is_edwards() == matches!(self.signs, Some(SignMethod::Edwards))
+        let needs_edwards = matches!(self.signs, Some(SignMethod::Edwards));
+        KeyKind::from_key(key) == Some(kind) && key.is_edwards() == needs_edwards
+    }
+
+    fn can_generate(&self, kind: KeyKind) -> bool {
+        let is_generator = self.info.flags & (CKF_GENERATE | CKF_GENERATE_KEY_PAIR) != 0;
+        is_generator && (kind == self.keys.private || kind == self.keys.public)
     }
 }
 
@@ -231,11 +240,7 @@ pub fn find(number: CK_MECHANISM_TYPE) -> Option<&'static Mechanism> {
 
 /// Returns the first mechanism that generates this kind of key.
 pub fn generator(kind: KeyKind) -> Option<CK_MECHANISM_TYPE> {
-    let generates = |row: &&Mechanism| {
-        row.info.flags & (CKF_GENERATE | CKF_GENERATE_KEY_PAIR) != 0
-            && [row.keys.private, row.keys.public].contains(&kind)
-    };
-    MECHANISMS.iter().find(generates).map(|row| row.number)
+    MECHANISMS.iter().find(|row| row.can_generate(kind)).map(|row| row.number)
 }
 
 use CipherMode::{
@@ -243,7 +248,7 @@ use CipherMode::{
 };
 use MacScheme::{Cmac, Hmac};
 use SignMethod::{Data, Edwards, Message, Pss};
-use WrapMethod::{Cipher, Mapped, With};
+use WrapMethod::{AesKeyWrap, AesKeyWrapPad, Cipher, With};
 
 /// Every mechanism that any of the emulated libraries supports.
 #[rustfmt::skip]
@@ -292,8 +297,8 @@ pub static MECHANISMS: &[Mechanism] = &[
     // CMAC is flagged for derivation because `SP800_108_COUNTER_KDF` can use it as its PRF. It
     // can't derive a key by itself.
     row(CKM_AES_CMAC, AES).signs(Data(Mac(Cmac))).derives(ParameterType::Bytes),
-    row(CKM_AES_KEY_WRAP, AES).wraps(Mapped(0)),
-    row(CKM_AES_KEY_WRAP_PAD, AES).wraps(Mapped(1)),
+    row(CKM_AES_KEY_WRAP, AES).wraps(AesKeyWrap),
+    row(CKM_AES_KEY_WRAP_PAD, AES).wraps(AesKeyWrapPad),
     row(vendor::AES_KEY_WRAP_NO_PAD, AES).wraps(With(Wrapping::NistAesWrapNoPad)),
     row(vendor::AES_KEY_WRAP_PKCS5_PAD, AES).wraps(With(Wrapping::AesKeyWrapPadPkcs5)),
     row(vendor::AES_KEY_WRAP_ZERO_PAD, AES).wraps(With(Wrapping::NistAesWrapPad)),
@@ -331,8 +336,8 @@ pub const SDK_3_SINGLE_PART: &[(Hash, usize)] =
 pub const AZURE_OVERRIDES: &[Mechanism] = &[
     row(CKM_AES_CBC, AES).encrypts(Cbc).wraps(Cipher).up_to(16_272),
     row(CKM_AES_CBC_PAD, AES).encrypts(CbcPadded).wraps(Cipher).up_to(16_272),
-    row(CKM_AES_KEY_WRAP, AES).encrypts(KeyWrap).wraps(Mapped(0)),
-    row(CKM_AES_KEY_WRAP_PAD, AES).encrypts(KeyWrap).wraps(Mapped(1)),
+    row(CKM_AES_KEY_WRAP, AES).encrypts(KeyWrap).wraps(AesKeyWrap),
+    row(CKM_AES_KEY_WRAP_PAD, AES).encrypts(KeyWrap).wraps(AesKeyWrapPad),
     row(vendor::AES_KEY_WRAP_NO_PAD, AES).encrypts(KeyWrap).wraps(With(Wrapping::NistAesWrapNoPad)),
     row(vendor::AES_KEY_WRAP_PKCS5_PAD, AES).encrypts(KeyWrap).wraps(With(Wrapping::AesKeyWrapPadPkcs5)),
 ];

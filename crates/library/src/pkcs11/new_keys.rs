@@ -7,7 +7,7 @@ use kmu_hsm::crypto::ml_dsa::PARAMETER_SETS;
 use kmu_hsm::fault::Operation;
 use kmu_hsm::key::{Class, KeyType};
 use kmu_hsm::names::Handle;
-use kmu_hsm::{PairKind, StoredCertificate};
+use kmu_hsm::{KeyMaterial, PairKind, StoredCertificate};
 
 use super::attribute_names;
 use super::attribute_tables::Access;
@@ -17,10 +17,19 @@ use super::key_kind::KeyKind;
 use super::mechanisms::MechanismKeys;
 use super::parameter::RequestedMechanism;
 use super::rules::Rules;
-use super::template::{self, TemplateAttribute};
+use super::template::{self, Edit, TemplateAttribute};
 use super::token::Token;
 use super::vendor;
 use super::{certificates, edwards, implied_attributes, stored_objects};
+
+/// The default public exponent for a new RSA key, 65537.
+const DEFAULT_EXPONENT: &[u8] = &[1, 0, 1];
+
+/// The object handles of a new key pair.
+pub struct PairHandles {
+    pub public: CK_OBJECT_HANDLE,
+    pub private: CK_OBJECT_HANDLE,
+}
 
 /// Checks the key type and then the mechanism. The order matches CloudHSM, because some programs
 /// fall back to another key type only if they get CloudHSM's exact return code.
@@ -29,16 +38,17 @@ fn check_generator(
     mechanism: &RequestedMechanism<'_>,
     template: &[TemplateAttribute<'_>],
 ) -> Result<()> {
-    let key_type = template::find(template, CKA_KEY_TYPE).filter(|_| !rules.is_standard);
-    if let Some(key_type) = key_type.map(TemplateAttribute::number).transpose()?
-        && !KeyKind::has_type(key_type)
+    if !rules.is_standard
+        && let Some(key_type) = template::find(template, CKA_KEY_TYPE)
+        && !KeyKind::has_type(key_type.number()?)
     {
         return Err(Error::new(CKR_ATTRIBUTE_VALUE_INVALID, UNSUPPORTED_KEY));
     }
-    if mechanism.row.is_none_or(|row| !rules.has(row)) {
-        return Err(cannot_generate("keys"));
+
+    match mechanism.row {
+        Some(row) if rules.has(row) => Ok(()),
+        _ => Err(cannot_generate("keys")),
     }
-    Ok(())
 }
 
 /// Implements `C_GenerateKey`.
@@ -49,39 +59,53 @@ pub fn generate(
     template: &[TemplateAttribute<'_>],
 ) -> Result<CK_OBJECT_HANDLE> {
     check_generator(call.token.rules, mechanism, template)?;
-    let row = call.token.rules.row(mechanism.row);
-    let generator = row.filter(|row| row.info.flags & CKF_GENERATE != 0);
-    let MechanismKeys { private: kind, sizes: (min, max), .. } =
-        generator.ok_or_else(|| cannot_generate("secret keys"))?.keys;
+    let supported = match call.token.rules.row(mechanism.row) {
+        Some(row) if row.info.flags & CKF_GENERATE != 0 => row.keys,
+        _ => return Err(cannot_generate("secret keys")),
+    };
+    let kind = supported.private;
     let (_, key_type) = kind.class_and_type();
+
     let key = template::read(call.token.rules, Access::Generate, kind, template)?;
     call.check_new(&key)?;
-    if let Some(length) = template::find(template, CKA_VALUE_LEN)
-        && kind == KeyKind::Generic
-        && !(min..=max).contains(&length.number()?)
-    {
-        return Err(length.invalid(&format!("{min} to {max} for a generic secret")));
+
+    if kind == KeyKind::Generic {
+        check_generic_length(supported, template)?;
     }
-    let length =
-        call.token.client.generated_length(key_type, length(call.token, template, key_type)?)?;
+    let requested_length = length(call.token, template, key_type)?;
+    let length = call.token.client.generated_length(key_type, requested_length)?;
+
     let handle = call.update(Operation::Create, |request| {
         Ok(request.generate_key(key_type, length, &key).into_result()?)
     })?;
     Ok(call.register_new_key(keys, handle, key.token))
 }
 
-/// Implements `C_GenerateKeyPair`. Returns the public key's handle, then the private key's.
+fn check_generic_length(keys: MechanismKeys, template: &[TemplateAttribute<'_>]) -> Result<()> {
+    let MechanismKeys { smallest, largest, .. } = keys;
+    if let Some(length) = template::find(template, CKA_VALUE_LEN)
+        && !(smallest..=largest).contains(&length.number()?)
+    {
+        return Err(length.invalid(&format!("{smallest} to {largest} for a generic secret")));
+    }
+    Ok(())
+}
+
+/// Implements `C_GenerateKeyPair`.
 pub fn generate_pair(
     call: Call<'_>,
     keys: &mut Vec<Handle>,
     mechanism: &RequestedMechanism<'_>,
     public: &[TemplateAttribute<'_>],
     private: &[TemplateAttribute<'_>],
-) -> Result<(CK_OBJECT_HANDLE, CK_OBJECT_HANDLE)> {
+) -> Result<PairHandles> {
     check_generator(call.token.rules, mechanism, public)?;
     check_generator(call.token.rules, mechanism, private)?;
-    let generator = mechanism.row.filter(|row| row.info.flags & CKF_GENERATE_KEY_PAIR != 0);
-    let kinds = generator.ok_or_else(|| cannot_generate("key pairs"))?.keys;
+    let kinds = match mechanism.row {
+        Some(row) if row.info.flags & CKF_GENERATE_KEY_PAIR != 0 => row.keys,
+        _ => return Err(cannot_generate("key pairs")),
+    };
+
     let public_key = template::read(call.token.rules, Access::Generate, kinds.public, public)?;
     let mut private_key =
         template::read(call.token.rules, Access::Generate, kinds.private, private)?;
@@ -89,18 +113,23 @@ pub fn generate_pair(
     implied_attributes::check_generation(private)?;
     call.check_new(&public_key)?;
     call.check_new(&private_key)?;
+
     let kind = if kinds.private.is_edwards() {
         call.token.client.check_curve(&ED25519)?;
+        // The curve is specified in the public key's template.
         edwards::set_standard_form(&mut private_key, public)?;
         PairKind::Ec(&ED25519)
     } else {
         pair_kind(call.token, public)?
     };
+
     let pair = call.update(Operation::Create, |request| {
         Ok(request.generate_key_pair(kind, &public_key, &private_key).into_result()?)
     })?;
-    let public = call.register_new_key(keys, pair.public, public_key.token);
-    Ok((public, call.register_new_key(keys, pair.private, private_key.token)))
+    Ok(PairHandles {
+        public: call.register_new_key(keys, pair.public, public_key.token),
+        private: call.register_new_key(keys, pair.private, private_key.token),
+    })
 }
 
 /// Implements `C_CreateObject`: imports a key, or stores a certificate or data object.
@@ -109,29 +138,43 @@ pub fn create(
     keys: &mut Vec<Handle>,
     template: &[TemplateAttribute<'_>],
 ) -> Result<CK_OBJECT_HANDLE> {
-    let is_class = |class| certificates::is_class(call.token.rules, class);
-    if template::find(template, CKA_CLASS).is_some_and(is_class) {
+    if let Some(class) = template::find(template, CKA_CLASS)
+        && certificates::is_class(call.token.rules, class)
+    {
         return stored_objects::create(call, template);
     }
+
     let kind = kind_of(call.token.rules, template)?;
     let key = template::read(call.token.rules, Access::Create, kind, template)?;
     call.check_new(&key)?;
-    let value =
-        |attribute: u32| template::find(template, attribute.into()).map(|entry| entry.value);
-    let is_ed25519 = |name: &[u8]| name == curve_oid(&ED25519);
-    if !call.token.rules.is_standard && value(CKA_EC_PARAMS as u32).is_some_and(is_ed25519) {
-        let reason = "CloudHSM can't import Ed25519 keys";
-        return Err(Error::new(CKR_ATTRIBUTE_VALUE_INVALID, reason));
-    }
-    let material = match kind.is_edwards() {
-        true => edwards::key_from(&call.token.client, kind, template)?,
-        false => call.token.client.key_from(kind.class_and_type(), value)?,
-    };
+    let material = key_material(call.token, kind, template)?;
     implied_attributes::check_import(template, &material)?;
+
     let handle = call.update(Operation::Create, |request| {
         Ok(request.create_object(material, &key).into_result()?)
     })?;
     Ok(call.register_new_key(keys, handle, key.token))
+}
+
+/// Builds a key from the components in a `C_CreateObject` template.
+fn key_material(
+    token: &Token,
+    kind: KeyKind,
+    template: &[TemplateAttribute<'_>],
+) -> Result<KeyMaterial> {
+    if !token.rules.is_standard
+        && let Some(curve) = template::find(template, CKA_EC_PARAMS)
+        && curve.value == curve_oid(&ED25519)
+    {
+        let reason = "CloudHSM can't import Ed25519 keys";
+        return Err(Error::new(CKR_ATTRIBUTE_VALUE_INVALID, reason));
+    }
+    if kind.is_edwards() {
+        return edwards::key_from(&token.client, kind, template);
+    }
+
+    let component = |number: u32| template::find(template, number.into()).map(|entry| entry.value);
+    Ok(token.client.key_from(kind.class_and_type(), component)?)
 }
 
 /// Implements `C_DestroyObject` for keys, certificates and data objects.
@@ -140,11 +183,13 @@ pub fn destroy(call: Call<'_>, keys: &mut Vec<Handle>, object: CK_OBJECT_HANDLE)
     if StoredCertificate::has(handle) {
         return stored_objects::destroy(call, handle);
     }
+
     call.update(Operation::Delete, |request| {
         let key = request.describe_key(handle).into_result()?;
         call.check_writable(key.token)?;
         Ok(request.delete_key(handle).into_result()?)
     })?;
+
     keys.retain(|key| *key != handle);
     lock(&call.token.objects).forget(handle);
     Ok(())
@@ -159,56 +204,72 @@ pub fn copy(
 ) -> Result<CK_OBJECT_HANDLE> {
     // Don't report an invalid handle yet: `CKR_FUNCTION_NOT_SUPPORTED` from `check_edits` takes
     // precedence.
-    if let Some(handle) = call.object(object).ok().filter(|it| StoredCertificate::has(*it)) {
+    if let Ok(handle) = call.object(object)
+        && StoredCertificate::has(handle)
+    {
         return stored_objects::copy(call, handle, template);
     }
-    check_edits(call)?;
-    let handle = call.object(object)?;
-    let (copy, token) = call.update(Operation::Create, |request| {
-        let key = request.describe_key(handle).into_result()?;
-        let copy = template::change(call.token.rules, &key, template, true)?;
-        call.check_new(&copy)?;
-        Ok((request.copy_key(handle, &copy).into_result()?, copy.token))
+
+    check_edits(call, Edit::Copy)?;
+    let original = call.object(object)?;
+    let (copy, is_token) = call.update(Operation::Create, |request| {
+        let key = request.describe_key(original).into_result()?;
+        let attributes = template::change(call.token.rules, &key, template, Edit::Copy)?;
+        call.check_new(&attributes)?;
+        let copy = request.copy_key(original, &attributes).into_result()?;
+        Ok((copy, attributes.token))
     })?;
-    Ok(call.register_new_key(keys, copy, token))
+    Ok(call.register_new_key(keys, copy, is_token))
 }
 
 /// Reads a new key pair's algorithm and size from its public key template.
 fn pair_kind(token: &Token, public: &[TemplateAttribute<'_>]) -> Result<PairKind> {
     if let Some(set) = template::find(public, vendor::PARAMETER_SET) {
-        let index = usize::try_from(set.number()?).ok().and_then(|number| number.checked_sub(1));
-        let set = index.and_then(|index| PARAMETER_SETS.get(index));
-        let wrong = "CKA_CLOUDHSM_PARAMETER_SET must be 1, 2 or 3";
-        let set = set.ok_or_else(|| Error::new(CKR_ATTRIBUTE_VALUE_INVALID, wrong))?;
-        return Ok(PairKind::MlDsa(*set));
+        return ml_dsa_pair(set.number()?);
     }
     if let Some(curve) = template::find(public, CKA_EC_PARAMS) {
         return Ok(PairKind::Ec(token.client.curve(curve.value)?));
     }
+
     let bits = template::find(public, CKA_MODULUS_BITS).ok_or(Error::CKR_TEMPLATE_INCOMPLETE)?;
     let modulus_bits = u32::try_from(bits.number()?).unwrap_or(u32::MAX);
     let exponent = template::find(public, CKA_PUBLIC_EXPONENT);
-    let exponent = exponent.map_or(&[1, 0, 1][..], |entry| entry.value);
+    let exponent = exponent.map_or(DEFAULT_EXPONENT, |entry| entry.value);
     Ok(token.client.rsa_pair(modulus_bits, exponent)?)
+}
+
+/// Looks up an ML-DSA parameter set. CloudHSM numbers them from 1.
+fn ml_dsa_pair(requested: CK_ULONG) -> Result<PairKind> {
+    for (number, set) in (1..).zip(PARAMETER_SETS.iter()) {
+        if requested == number {
+            return Ok(PairKind::MlDsa(*set));
+        }
+    }
+    Err(Error::new(CKR_ATTRIBUTE_VALUE_INVALID, "CKA_CLOUDHSM_PARAMETER_SET must be 1, 2 or 3"))
 }
 
 /// Checks that the emulated library supports the current function, `C_CopyObject` or
 /// `C_SetAttributeValue`, for keys.
-pub fn check_edits(call: Call<'_>) -> Result<()> {
-    let (function, rules) = (call.function, call.token.rules);
-    let is_copy = function == "C_CopyObject";
-    let is_available = if is_copy { rules.copies_keys } else { !rules.immutable.is_empty() };
+pub fn check_edits(call: Call<'_>, edit: Edit) -> Result<()> {
+    let rules = call.token.rules;
+    let is_available = match edit {
+        Edit::Copy => rules.copies_keys,
+        Edit::Modify => rules.modifies_keys(),
+    };
     if is_available {
         return Ok(());
     }
+
+    let function = call.function;
     let how = rules.hints.change_keys;
     let reason = format!(
         "CloudHSM doesn't support {function} for keys: set all attributes in the template when \
          you create the key, or change them with {how}"
     );
+
     // If certificate storage is enabled, `C_SetAttributeValue` is supported for certificates.
     // `CKR_FUNCTION_NOT_SUPPORTED` would then be wrong, so report the key as read-only.
-    let is_function_supported = call.token.stores_certificates && !is_copy;
+    let is_function_supported = call.token.stores_certificates && edit == Edit::Modify;
     let code =
         if is_function_supported { CKR_ATTRIBUTE_READ_ONLY } else { CKR_FUNCTION_NOT_SUPPORTED };
     Err(Error::new(code, reason))
@@ -225,25 +286,35 @@ fn cannot_generate(what: &str) -> Error {
 
 /// Determines the key kind from a template's `CKA_CLASS` and `CKA_KEY_TYPE`.
 pub fn kind_of(rules: &Rules, template: &[TemplateAttribute<'_>]) -> Result<KeyKind> {
-    let code = |attribute| {
+    let key_type = rules.key_type(required_number(rules, template, CKA_KEY_TYPE)?);
+    let class = required_number(rules, template, CKA_CLASS)?;
+
+    let kind = if rules.is_standard && key_type == CKK_EC_EDWARDS {
+        kind_from_numbers(class, CKK_EC).map(KeyKind::edwards)
+    } else {
+        kind_from_numbers(class, key_type)
+    };
+    kind.ok_or_else(|| Error::new(CKR_ATTRIBUTE_VALUE_INVALID, UNSUPPORTED_KEY))
+}
+
+fn kind_from_numbers(class: CK_OBJECT_CLASS, key_type: CK_KEY_TYPE) -> Option<KeyKind> {
+    let class = Class::from_number(u8::try_from(class).ok()?)?;
+    let key_type = KeyType::from_number(u8::try_from(key_type).ok()?)?;
+    KeyKind::from_class_and_type(class, key_type)
+}
+
+/// Reads `CKA_CLASS` or `CKA_KEY_TYPE`, which the template must have.
+fn required_number(
+    rules: &Rules,
+    template: &[TemplateAttribute<'_>],
+    attribute: CK_ATTRIBUTE_TYPE,
+) -> Result<CK_ULONG> {
+    let Some(entry) = template::find(template, attribute) else {
         let hint = if rules.is_standard { "" } else { ": CloudHSM supports only key objects" };
         let reason = format!("{} is missing{hint}", attribute_names::name(attribute));
-        let entry = template::find(template, attribute);
-        let entry = entry.ok_or_else(|| Error::new(CKR_TEMPLATE_INCOMPLETE, reason))?;
-        let number = entry.number()?;
-        let number = if attribute == CKA_KEY_TYPE { rules.key_type(number) } else { number };
-        Ok::<_, Error>(u8::try_from(number).ok())
+        return Err(Error::new(CKR_TEMPLATE_INCOMPLETE, reason));
     };
-    let number = code(CKA_KEY_TYPE)?;
-    let is_edwards = rules.is_standard && number.map(CK_KEY_TYPE::from) == Some(CKK_EC_EDWARDS);
-    let key_type =
-        if is_edwards { Some(KeyType::Ec) } else { number.and_then(KeyType::from_number) };
-    let class = code(CKA_CLASS)?.and_then(Class::from_number);
-    let kind = class
-        .zip(key_type)
-        .and_then(|(class, key_type)| KeyKind::from_class_and_type(class, key_type));
-    let kind = kind.map(|kind| if is_edwards { kind.edwards() } else { kind });
-    kind.ok_or_else(|| Error::new(CKR_ATTRIBUTE_VALUE_INVALID, UNSUPPORTED_KEY))
+    entry.number()
 }
 
 /// The length of a new secret key, in bytes.
@@ -252,6 +323,8 @@ pub fn length(token: &Token, template: &[TemplateAttribute<'_>], key_type: KeyTy
     let length = token.client.secret_length(key_type, requested.unwrap_or(0))?;
     // A Triple DES key gets a fixed length whatever the template requested, so check that
     // `CKA_VALUE_LEN` matches the actual length.
-    implied_attributes::check(CKA_VALUE_LEN, requested.is_none_or(|it| it == length))?;
+    if let Some(requested) = requested {
+        implied_attributes::check(CKA_VALUE_LEN, requested == length)?;
+    }
     Ok(length)
 }

@@ -11,7 +11,7 @@ use kmu_hsm::crypto::curve::ED25519;
 use kmu_hsm::key::Key;
 use kmu_hsm::names::Handle;
 
-use super::attribute_tables::Access;
+use super::attribute_tables::{Access, symbol};
 use super::extra_attributes;
 use super::key_kind::KeyKind;
 use super::mechanisms;
@@ -55,8 +55,10 @@ impl ObjectHandles {
     /// Returns the HSM handle for an object handle.
     pub fn find(&self, number: CK_OBJECT_HANDLE) -> Option<Handle> {
         // With `uses_hsm_handles`, pass any handle through, and let the HSM reject an unknown one.
-        let kept = self.uses_hsm_handles.then_some(Handle(number));
-        kept.or_else(|| self.handles.get(&number).copied())
+        if self.uses_hsm_handles {
+            return Some(Handle(number));
+        }
+        self.handles.get(&number).copied()
     }
 
     /// Invalidates the handle of a deleted object.
@@ -112,22 +114,33 @@ pub fn read(
     attribute: CK_ATTRIBUTE_TYPE,
 ) -> Result<AttributeData, CK_RV> {
     let kind = rules.kind_of(key).ok_or(CKR_ATTRIBUTE_TYPE_INVALID)?;
-    let stored = || extra_attributes::get(key, attribute).filter(|_| rules.is_standard);
+    let is_sensitive = key.booleans.has(Attribute::Sensitive);
     match rules.symbol(Access::Read, kind, attribute) {
+        symbol::READABLE => Ok(readable_value(rules, key, kind, attribute)),
+        symbol::READABLE_UNLESS_SENSITIVE if !is_sensitive => Ok(AttributeData::Secret),
+        symbol::READABLE_UNLESS_SENSITIVE | symbol::SENSITIVE => Err(CKR_ATTRIBUTE_SENSITIVE),
+        _ => Err(CKR_ATTRIBUTE_TYPE_INVALID),
+    }
+}
+
+/// The value of an attribute that is never sensitive.
+fn readable_value(
+    rules: &Rules,
+    key: &Key,
+    kind: KeyKind,
+    attribute: CK_ATTRIBUTE_TYPE,
+) -> AttributeData {
+    match attribute {
         // If the emulated library makes all keys private, report true regardless of the stored
         // value. That value can be false for a public key from a tool that doesn't support the
         // attribute.
-        b'v' if attribute == CKA_PRIVATE && rules.forces_private => {
-            Ok(AttributeData::Known(vec![CK_TRUE]))
-        }
-        b'v' if attribute == CKA_WRAP_TEMPLATE => Ok(template(key, Attribute::WrapTemplate)),
-        b'v' if attribute == CKA_UNWRAP_TEMPLATE => Ok(template(key, Attribute::UnwrapTemplate)),
-        b'v' => Ok(AttributeData::Known(
-            stored().map_or_else(|| bytes(key, kind, attribute), Vec::from),
-        )),
-        b'x' if !key.booleans.has(Attribute::Sensitive) => Ok(AttributeData::Secret),
-        b's' | b'x' => Err(CKR_ATTRIBUTE_SENSITIVE),
-        _ => Err(CKR_ATTRIBUTE_TYPE_INVALID),
+        CKA_PRIVATE if rules.forces_private => AttributeData::from_bool(true),
+        CKA_WRAP_TEMPLATE => template(key, Attribute::WrapTemplate),
+        CKA_UNWRAP_TEMPLATE => template(key, Attribute::UnwrapTemplate),
+        _ => match extra_attributes::get(key, attribute) {
+            Some(stored) if rules.is_standard => AttributeData::Known(stored.to_vec()),
+            _ => AttributeData::Known(bytes(key, kind, attribute)),
+        },
     }
 }
 
@@ -142,7 +155,7 @@ fn template(key: &Key, which: Attribute) -> AttributeData {
 fn bytes(key: &Key, kind: KeyKind, attribute: CK_ATTRIBUTE_TYPE) -> Vec<u8> {
     let number = |number: u32| CK_ULONG::from(number).to_ne_bytes().to_vec();
     let boolean = |value: bool| vec![CK_BBOOL::from(value)];
-    let flag = |attribute| boolean(key.booleans.has(attribute));
+
     match attribute {
         CKA_CLASS => number(key.class.number().into()),
         CKA_KEY_TYPE => kind.type_number().to_ne_bytes().to_vec(),
@@ -153,29 +166,34 @@ fn bytes(key: &Key, kind: KeyKind, attribute: CK_ATTRIBUTE_TYPE) -> Vec<u8> {
         CKA_COPYABLE => boolean(true),
         CKA_ALWAYS_AUTHENTICATE => boolean(false),
         CKA_KEY_GEN_MECHANISM => generator(key, kind).to_ne_bytes().to_vec(),
-        CKA_SIGN_RECOVER => flag(Attribute::Sign),
-        CKA_VERIFY_RECOVER => flag(Attribute::Verify),
+        CKA_SIGN_RECOVER => boolean(key.booleans.has(Attribute::Sign)),
+        CKA_VERIFY_RECOVER => boolean(key.booleans.has(Attribute::Verify)),
         // An ML-DSA public key's value is stored in `modulus`.
         CKA_MODULUS | CKA_VALUE => key.modulus.clone(),
         CKA_MODULUS_BITS => number(key.modulus_bits),
         CKA_PUBLIC_EXPONENT => key.public_exponent.clone(),
-        CKA_EC_PARAMS => curve_of(key).map_or_else(Vec::new, curve_oid),
+        CKA_EC_PARAMS => curve_of(key).map(curve_oid).unwrap_or_default(),
         // For an Ed25519 key that appears as `CKK_EC` rather than `CKK_EC_EDWARDS`, return the
         // whole SubjectPublicKeyInfo as the point, as CloudHSM does.
         CKA_EC_POINT if key.is_edwards() && !kind.is_edwards() => {
-            PublicKey::from_point(&ED25519, &key.modulus).map_or_else(|_| Vec::new(), |key| key.der)
+            PublicKey::from_point(&ED25519, &key.modulus).map(|key| key.der).unwrap_or_default()
         }
         CKA_EC_POINT => octet_string(&key.modulus),
         CKA_VALUE_LEN => number(key.value_length),
         CKA_CHECK_VALUE => key.check_value.to_vec(),
-        _ => boolean_attribute(attribute).map_or_else(Vec::new, flag),
+        _ => match boolean_attribute(attribute) {
+            Some(flag) => boolean(key.booleans.has(flag)),
+            None => Vec::new(),
+        },
     }
 }
 
 /// The value of `CKA_KEY_GEN_MECHANISM`, which is available only if the HSM generated the key.
 fn generator(key: &Key, kind: KeyKind) -> CK_MECHANISM_TYPE {
-    let kind = key.booleans.has(Attribute::Local).then_some(kind);
-    kind.and_then(mechanisms::generator).unwrap_or(CK_UNAVAILABLE_INFORMATION)
+    if !key.booleans.has(Attribute::Local) {
+        return CK_UNAVAILABLE_INFORMATION;
+    }
+    mechanisms::generator(kind).unwrap_or(CK_UNAVAILABLE_INFORMATION)
 }
 
 /// Wraps an EC point in a DER OCTET STRING. Points are never longer than 255 bytes.

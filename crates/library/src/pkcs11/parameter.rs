@@ -46,15 +46,22 @@ pub enum Parameter<'a> {
         point: &'a [u8],
     },
     /// `CK_SP800_108_KDF_PARAMS`: the PRF and its data parameters.
-    Counter(CK_MECHANISM_TYPE, Vec<(CK_ULONG, &'a [u8])>),
+    Counter(CK_MECHANISM_TYPE, Vec<DataParameter<'a>>),
+}
+
+/// `CK_PRF_DATA_PARAM`: one part of the counter KDF's input.
+#[derive(Clone, Copy, Debug, Hash)]
+pub struct DataParameter<'a> {
+    pub kind: CK_ULONG,
+    pub value: &'a [u8],
 }
 
 /// The parameters of RSA-OAEP.
 #[derive(Clone, Copy, Debug, Hash)]
 pub struct OaepParameters<'a> {
-    /// The hash function and the mask generation function: `hashAlg` and `mgf` in
-    /// `CK_RSA_PKCS_OAEP_PARAMS`.
-    pub functions: (CK_MECHANISM_TYPE, CK_RSA_PKCS_MGF_TYPE),
+    pub hash: CK_MECHANISM_TYPE,
+    /// The mask generation function.
+    pub mask: CK_RSA_PKCS_MGF_TYPE,
     /// The label; `None` for a NULL pointer.
     pub label: Option<&'a [u8]>,
 }
@@ -74,11 +81,13 @@ pub fn invalid(reason: &'static str) -> Error {
 }
 
 /// Returns the hash function that `hashAlg` and `mgf` specify. They must agree.
-pub fn common_hash(functions: (CK_MECHANISM_TYPE, CK_RSA_PKCS_MGF_TYPE)) -> Result<Hash> {
-    let row = HASHES.iter().find(|(number, mask, _)| (*number, *mask) == functions);
-    let (.., hash) =
-        row.ok_or_else(|| invalid("hashAlg and mgf must use the same hash function"))?;
-    Ok(*hash)
+pub fn common_hash(hash: CK_MECHANISM_TYPE, mask: CK_RSA_PKCS_MGF_TYPE) -> Result<Hash> {
+    for (known_hash, known_mask, function) in HASHES {
+        if hash == known_hash && mask == known_mask {
+            return Ok(function);
+        }
+    }
+    Err(invalid("hashAlg and mgf must use the same hash function"))
 }
 
 impl<'a> RequestedMechanism<'a> {
@@ -109,9 +118,18 @@ pub fn split_number(bytes: &[u8]) -> Option<(CK_ULONG, &[u8])> {
     bytes.split_first_chunk().map(|(number, rest)| (CK_ULONG::from_ne_bytes(*number), rest))
 }
 
+/// Returns a structure's `CK_BBOOL` field that was read as a whole `CK_ULONG`. Only the first byte
+/// counts, because the rest is padding.
+pub fn padded_flag(field: CK_ULONG) -> bool {
+    field.to_ne_bytes()[0] != CK_FALSE
+}
+
 /// Parses `bytes` as exactly `COUNT` `CK_ULONG`s.
 pub fn numbers<const COUNT: usize>(bytes: &[u8]) -> Option<[CK_ULONG; COUNT]> {
     let (numbers, rest) = bytes.as_chunks();
+    if !rest.is_empty() {
+        return None;
+    }
     let numbers: Vec<_> = numbers.iter().copied().map(CK_ULONG::from_ne_bytes).collect();
-    numbers.try_into().ok().filter(|_| rest.is_empty())
+    numbers.try_into().ok()
 }

@@ -4,6 +4,7 @@ use cryptoki_sys::*;
 use kmu_cluster_setup::Library;
 use kmu_hsm::SignatureScheme;
 use kmu_hsm::attribute::Attribute;
+use kmu_hsm::crypto::cipher::Direction;
 use kmu_hsm::crypto::mac::MacScheme;
 use kmu_hsm::crypto::signature::Hash;
 use kmu_hsm::crypto::wrap::Mechanism as Wrapping;
@@ -87,10 +88,10 @@ pub struct Rules {
     pub accepts_key_wrap_ivs: bool,
     /// Whether a program can choose the IV when it encrypts or wraps with `CKM_AES_GCM`. If not,
     /// the HSM generates it.
-    pub accepts_ivs: bool,
-    /// The wrap algorithms that implement `CKM_AES_KEY_WRAP` and `CKM_AES_KEY_WRAP_PAD`, in that
-    /// order. If `None`, those two mechanisms work only with the `key_wrap_mapping` setting.
-    pub key_wraps: Option<[Wrapping; 2]>,
+    accepts_ivs: bool,
+    /// If this is `None`, `CKM_AES_KEY_WRAP` and `CKM_AES_KEY_WRAP_PAD` work only with the
+    /// `key_wrap_mapping` setting.
+    pub key_wraps: Option<KeyWraps>,
     /// Whether these are the rules for standard mode (`KMU_PKCS11=standard`), which follows PKCS#11
     /// without CloudHSM's restrictions.
     pub is_standard: bool,
@@ -98,9 +99,15 @@ pub struct Rules {
     pub is_azure: bool,
 }
 
-/// The wrap algorithms that implement `CKM_AES_KEY_WRAP` and `CKM_AES_KEY_WRAP_PAD` in Client SDK
-/// 3.
-pub const SDK_3_KEY_WRAPS: [Wrapping; 2] = [Wrapping::AesKeyWrapPadPkcs5, Wrapping::NistAesWrapPad];
+/// The wrap algorithms that implement `CKM_AES_KEY_WRAP` and `CKM_AES_KEY_WRAP_PAD`.
+#[derive(Clone, Copy)]
+pub struct KeyWraps {
+    pub key_wrap: Wrapping,
+    pub key_wrap_pad: Wrapping,
+}
+
+pub const SDK_3_KEY_WRAPS: KeyWraps =
+    KeyWraps { key_wrap: Wrapping::AesKeyWrapPadPkcs5, key_wrap_pad: Wrapping::NistAesWrapPad };
 
 /// The mechanisms that Client SDK 5 introduced.
 const SDK_5_ONLY: [CK_MECHANISM_TYPE; 5] = [
@@ -232,7 +239,10 @@ const STANDARD: Rules = Rules {
     defaults: defaults::STANDARD,
     limits_data: false,
     accepts_ivs: true,
-    key_wraps: Some([Wrapping::NistAesWrapNoPad, Wrapping::NistAesWrapPad]),
+    key_wraps: Some(KeyWraps {
+        key_wrap: Wrapping::NistAesWrapNoPad,
+        key_wrap_pad: Wrapping::NistAesWrapPad,
+    }),
     is_standard: true,
     ..AWS_5
 };
@@ -258,10 +268,22 @@ impl Rules {
         !self.is_standard && !self.is_azure
     }
 
+    /// Whether `C_SetAttributeValue` works on keys.
+    pub fn modifies_keys(&self) -> bool {
+        !self.immutable.is_empty()
+    }
+
+    /// Whether the HSM generates the IV for `CKM_AES_GCM`, instead of using the program's.
+    pub fn generates_iv(&self, direction: Direction) -> bool {
+        direction == Direction::Encrypt && !self.accepts_ivs
+    }
+
     /// Replaces the return code of an HSM error if this library reports a different one.
     pub fn translate(&self, error: Error) -> Error {
-        let own = self.codes.iter().find(|(code, _)| Some(*code) == error.hsm_code);
-        Error { code: own.map_or(error.code, |(_, code)| *code), ..error }
+        match self.codes.iter().find(|(hsm_code, _)| Some(*hsm_code) == error.hsm_code) {
+            Some(&(_, code)) => Error { code, ..error },
+            None => error,
+        }
     }
 
     /// Checks the length of a message that is hashed in a single-part call.
@@ -269,8 +291,8 @@ impl Rules {
         match self.single_part_limits.iter().find(|(function, _)| *function == hash) {
             Some((_, limit)) if message.len() > *limit => {
                 let reason = format!(
-                    "this mechanism accepts at most {limit} bytes in a single-part call: pass longer \
-                     data to C_DigestUpdate, C_SignUpdate or C_VerifyUpdate"
+                    "this mechanism accepts at most {limit} bytes in a single-part call: pass \
+                     longer data to C_DigestUpdate, C_SignUpdate or C_VerifyUpdate"
                 );
                 Err(Error::new(CKR_DATA_LEN_RANGE, reason))
             }
@@ -282,15 +304,11 @@ impl Rules {
     /// (`KMU_PKCS11=standard`), HMAC types such as `CKK_SHA256_HMAC` become `CKK_GENERIC_SECRET`.
     /// Other types are unchanged.
     pub fn key_type(&self, number: CK_KEY_TYPE) -> CK_KEY_TYPE {
-        match number {
-            CKK_SHA_1_HMAC | CKK_SHA224_HMAC | CKK_SHA256_HMAC | CKK_SHA384_HMAC
-            | CKK_SHA512_HMAC
-                if self.is_standard =>
-            {
-                CKK_GENERIC_SECRET
-            }
-            number => number,
-        }
+        let is_hmac = matches!(
+            number,
+            CKK_SHA_1_HMAC | CKK_SHA224_HMAC | CKK_SHA256_HMAC | CKK_SHA384_HMAC | CKK_SHA512_HMAC
+        );
+        if self.is_standard && is_hmac { CKK_GENERIC_SECRET } else { number }
     }
 
     /// Returns a key's class and type as this library reports them. An Ed25519 key counts as EC,
@@ -320,16 +338,20 @@ impl Rules {
 
     /// The key sizes and flags that the library reports for a mechanism.
     pub fn info(&self, row: &Mechanism) -> CK_MECHANISM_INFO {
-        let CK_MECHANISM_INFO { ulMinKeySize: smallest, flags, .. } = row.info;
-        let (smallest, flags) = match (row.number, row.signs) {
-            _ if !self.reports_sdk_5_mechanism_info => (smallest, flags),
-            (CKM_EC_KEY_PAIR_GEN, _) => (256, flags),
-            (_, Some(SignMethod::Data(SignatureScheme::Mac(MacScheme::Hmac(_))))) => {
-                (smallest, flags & !CKF_VERIFY)
-            }
-            _ => (smallest, flags & !CKF_DIGEST),
-        };
-        CK_MECHANISM_INFO { ulMinKeySize: smallest, flags, ..row.info }
+        let mut info = row.info;
+        if !self.reports_sdk_5_mechanism_info {
+            return info;
+        }
+
+        // Match what the real Client SDK 5 reports, which is less than it supports.
+        if row.number == CKM_EC_KEY_PAIR_GEN {
+            info.ulMinKeySize = 256;
+        }
+        if let Some(SignMethod::Data(SignatureScheme::Mac(MacScheme::Hmac(_)))) = row.signs {
+            info.flags &= !CKF_VERIFY;
+        }
+        info.flags &= !CKF_DIGEST;
+        info
     }
 
     /// Looks up the requested mechanism, and checks that it supports the operation.
@@ -349,7 +371,7 @@ impl Rules {
     /// Looks up an attribute's rule symbol (see `attribute_tables`). Unlisted attributes get `-`.
     pub fn symbol(&self, access: Access, kind: KeyKind, attribute: CK_ATTRIBUTE_TYPE) -> u8 {
         let row = self.rows().find(|row| row.attribute == attribute);
-        row.map_or(b'-', |row| row.symbols[access as usize][kind.column()])
+        row.map_or(symbol::UNSUPPORTED, |row| row.symbols[access as usize][kind.column()])
     }
 
     /// The attributes that must be in a template.
@@ -359,6 +381,7 @@ impl Rules {
         kind: KeyKind,
     ) -> impl Iterator<Item = CK_ATTRIBUTE_TYPE> {
         let attributes = self.rows().map(|row| row.attribute);
-        attributes.filter(move |attribute| self.symbol(access, kind, *attribute) == b'!')
+        attributes
+            .filter(move |attribute| self.symbol(access, kind, *attribute) == symbol::REQUIRED)
     }
 }

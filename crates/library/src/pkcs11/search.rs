@@ -22,34 +22,42 @@ use super::{certificates, key_check, stored_objects, vendor};
 /// Key types that the SDK 3 tools can create but that are hidden from PKCS#11 programs.
 const HIDDEN_KEY_TYPES: [KeyType; 2] = [KeyType::Dsa, KeyType::Rc4];
 
+/// A class or key type number that no key has.
+const NO_MATCH: u32 = u32::MAX;
+
 /// Finds keys, certificates and data objects. The results are in reverse order, so that `next` can
 /// take them from the end.
 pub fn find(call: Call<'_>, template: &[TemplateAttribute<'_>]) -> Result<Vec<CK_OBJECT_HANDLE>> {
     let token = call.token;
-    let template: &Vec<_> = &template.iter().map(normalize).collect();
+    let template: Vec<_> = template.iter().map(normalize).collect();
+
     // A search without a login isn't an error, and still finds non-private certificates. It skips
     // keys, except in standard mode (`KMU_PKCS11=standard`).
-    let sees_keys = key_check::check_login(token).is_ok();
-    let is_class = |class| certificates::is_class(token.rules, class);
-    let wants_certificates =
-        token.stores_certificates && template::find(template, CKA_CLASS).is_none_or(is_class);
-    let mut found = Vec::new();
-    if sees_keys {
-        found = call.send(Operation::Find, |request| find_keys(token.rules, request, template))?;
+    let mut handles = Vec::new();
+    if key_check::check_login(token).is_ok() {
+        handles =
+            call.send(Operation::Find, |request| find_keys(token.rules, request, &template))?;
     }
-    if wants_certificates {
-        found.extend(call.on_cluster(Operation::Find, |request| {
-            stored_objects::find(token, request, template)
-        })?);
+
+    let wants_certificates = match template::find(&template, CKA_CLASS) {
+        Some(class) => certificates::is_class(token.rules, class),
+        None => true,
+    };
+    if token.stores_certificates && wants_certificates {
+        let certificates = call.on_cluster(Operation::Find, |request| {
+            stored_objects::find(token, request, &template)
+        })?;
+        handles.extend(certificates);
     }
+
     let mut objects = lock(&token.objects);
-    Ok(found.into_iter().rev().map(|handle| objects.number(handle)).collect())
+    Ok(handles.into_iter().rev().map(|handle| objects.number(handle)).collect())
 }
 
 /// Removes and returns up to `max_count` results.
-pub fn next(found: &mut Vec<CK_OBJECT_HANDLE>, max_count: usize) -> Vec<CK_OBJECT_HANDLE> {
-    let rest = found.len().saturating_sub(max_count);
-    found.split_off(rest).into_iter().rev().collect()
+pub fn next(results: &mut Vec<CK_OBJECT_HANDLE>, max_count: usize) -> Vec<CK_OBJECT_HANDLE> {
+    let rest = results.len().saturating_sub(max_count);
+    results.split_off(rest).into_iter().rev().collect()
 }
 
 /// Converts a `CKA_TOKEN` of any integer size to a `CK_BBOOL`, because some programs pass an `int`
@@ -58,7 +66,7 @@ fn normalize<'a>(entry: &TemplateAttribute<'a>) -> TemplateAttribute<'a> {
     if entry.attribute != CKA_TOKEN || entry.value.is_empty() {
         return entry.clone();
     }
-    TemplateAttribute::from_bool((CKA_TOKEN, entry.value.iter().any(|byte| *byte != 0)))
+    TemplateAttribute::from_bool(CKA_TOKEN, entry.value.iter().any(|byte| *byte != 0))
 }
 
 /// Returns the keys that match every attribute in `template`.
@@ -67,14 +75,16 @@ fn find_keys(
     request: &mut Admitted<'_>,
     template: &[TemplateAttribute<'_>],
 ) -> Result<Vec<Handle>> {
-    let Some((filter, others)) = split_template(rules, template)? else { return Ok(Vec::new()) };
+    let Some((filter, remaining)) = split_template(rules, template)? else { return Ok(Vec::new()) };
+
     // Exclude unsupported key types, because programs stop iterating when they reach an object
     // whose attributes they can't read.
     let candidates = request.find_other_keys(&filter, &HIDDEN_KEY_TYPES).into_result()?;
-    if others.is_empty() {
+    if remaining.is_empty() {
         return Ok(candidates);
     }
-    let mut found = Vec::new();
+
+    let mut matches = Vec::new();
     for handle in candidates {
         let key = match request.describe_key(handle).into_result() {
             // The key was deleted or unshared during the search.
@@ -86,13 +96,15 @@ fn find_keys(
             }
             key => key?,
         };
-        match has_all(rules, request, &key, &others) {
+        match has_all(rules, request, &key, &remaining) {
+            Ok(true) => matches.push(handle),
+            Ok(false) => {}
             // The key was deleted before its value could be compared.
             Err(error) if error.code == CKR_KEY_HANDLE_INVALID => {}
-            is_match => found.extend(is_match?.then_some(handle)),
+            Err(error) => return Err(error),
         }
     }
-    Ok(found)
+    Ok(matches)
 }
 
 /// Splits `template` into a filter for the cluster and the entries to compare with each key that it
@@ -102,34 +114,21 @@ fn split_template<'a, 'v>(
     template: &'a [TemplateAttribute<'v>],
 ) -> Result<Option<(FindKey, Vec<&'a TemplateAttribute<'v>>)>> {
     let mut filter = FindKey::default();
-    let mut others = Vec::new();
-    for (at, entry) in template.iter().enumerate() {
-        // Look for an earlier entry that gives this attribute a different value. No key can match
-        // both.
-        let other = |before: &TemplateAttribute<'_>| {
-            before.attribute == entry.attribute && before.value != entry.value
-        };
-        if template[..at].iter().any(other) {
+    let mut remaining = Vec::new();
+    for (index, entry) in template.iter().enumerate() {
+        if contradicts(entry, &template[..index]) {
             return Ok(None);
         }
-        let number = || entry.number().ok().and_then(|number| u32::try_from(number).ok());
+
         match entry.attribute {
-            CKA_CLASS => filter.class = Some(number().unwrap_or(u32::MAX)),
-            CKA_KEY_TYPE if number() == Some(vendor::ML_DSA_KEY as u32) => {
-                filter.key_type = Some(kmu_hsm::key::ML_DSA.into());
-            }
+            CKA_CLASS => filter.class = Some(filter_number(entry)),
             // The cluster stores `CKK_EC` and `CKK_EC_EDWARDS` keys as the same type, so `filter`
-            // finds both. Also add the attribute to `others`, which is compared with each key.
-            CKA_KEY_TYPE
-                if rules.is_standard && matches!(entry.number(), Ok(CKK_EC | CKK_EC_EDWARDS)) =>
-            {
+            // finds both. Compare each result too.
+            CKA_KEY_TYPE if rules.is_standard && is_ec_or_edwards(entry) => {
                 filter.key_type = Some(KeyType::Ec.number().into());
-                others.push(entry);
+                remaining.push(entry);
             }
-            CKA_KEY_TYPE => {
-                let is_known = entry.number().is_ok_and(KeyKind::has_type);
-                filter.key_type = Some(number().filter(|_| is_known).unwrap_or(u32::MAX));
-            }
+            CKA_KEY_TYPE => filter.key_type = Some(stored_key_type(entry)),
             // An empty value is neither true nor false, so it matches no key.
             CKA_TOKEN if entry.value.is_empty() => return Ok(None),
             CKA_TOKEN => filter.session = Some(!entry.boolean()?),
@@ -148,22 +147,47 @@ fn split_template<'a, 'v>(
             // that don't have the attribute in PKCS#11, so compare each result too.
             CKA_MODULUS => {
                 filter.modulus = Some(entry.value.to_vec());
-                others.push(entry);
+                remaining.push(entry);
             }
             CKA_CHECK_VALUE => {
                 filter.check_value = Some(entry.value.to_vec());
-                others.push(entry);
+                remaining.push(entry);
             }
             CKA_EC_POINT => {
+                // The cluster stores the point as the modulus, without the OCTET STRING header.
                 if let [0x04, 0x81, _, point @ ..] | [0x04, _, point @ ..] = entry.value {
                     filter.modulus = Some(point.to_vec());
                 }
-                others.push(entry);
+                remaining.push(entry);
             }
-            _ => others.push(entry),
+            _ => remaining.push(entry),
         }
     }
-    Ok(Some((filter, others)))
+    Ok(Some((filter, remaining)))
+}
+
+/// Whether an earlier entry gives the same attribute a different value.
+fn contradicts(entry: &TemplateAttribute<'_>, earlier: &[TemplateAttribute<'_>]) -> bool {
+    earlier.iter().any(|other| other.attribute == entry.attribute && other.value != entry.value)
+}
+
+fn is_ec_or_edwards(key_type: &TemplateAttribute<'_>) -> bool {
+    matches!(key_type.number(), Ok(CKK_EC | CKK_EC_EDWARDS))
+}
+
+/// Converts a `CKA_KEY_TYPE` to the number that the cluster stores.
+fn stored_key_type(entry: &TemplateAttribute<'_>) -> u32 {
+    match entry.number() {
+        Ok(vendor::ML_DSA_KEY) => kmu_hsm::key::ML_DSA.into(),
+        Ok(number) if KeyKind::has_type(number) => filter_number(entry),
+        _ => NO_MATCH,
+    }
+}
+
+/// The entry's value as a number for the filter. An invalid value matches no key.
+fn filter_number(entry: &TemplateAttribute<'_>) -> u32 {
+    let Ok(number) = entry.number() else { return NO_MATCH };
+    u32::try_from(number).unwrap_or(NO_MATCH)
 }
 
 /// Returns whether `key` matches all of `entries`. Values are compared as `C_GetAttributeValue`
@@ -184,6 +208,7 @@ fn has_all(
             _ => return Ok(false),
         }
     }
+
     // Compare secret values last, because reading them means exporting the key from the HSM.
     let mut secrets = SecretValues::new(key);
     for entry in secret_entries {
@@ -196,8 +221,11 @@ fn has_all(
 
 /// Whether two wrap or unwrap templates have the same entries, in any order.
 fn is_same_template(stored: &[(CK_ATTRIBUTE_TYPE, bool)], given: &[TemplateAttribute<'_>]) -> bool {
-    let is_given = |&(attribute, value): &_| {
-        template::find(given, attribute).is_some_and(|it| it.value == template::boolean(value))
-    };
-    stored.len() == given.len() && stored.iter().all(is_given)
+    if stored.len() != given.len() {
+        return false;
+    }
+    stored.iter().all(|&(attribute, value)| {
+        let entry = template::find(given, attribute);
+        entry.is_some_and(|entry| entry.value == template::boolean(value))
+    })
 }

@@ -9,11 +9,14 @@ use zeroize::Zeroizing;
 
 use super::error::Result;
 
+/// The type and value of each secret attribute of a key.
+type ExportedValues = Vec<(u32, Zeroizing<Vec<u8>>)>;
+
 /// Caches a key's secret values for one call. The key is exported from the HSM at most once, and
 /// not at all if the program asks only for lengths.
 pub struct SecretValues<'k> {
     key: &'k Key,
-    values: Option<Vec<(u32, Zeroizing<Vec<u8>>)>>,
+    values: Option<ExportedValues>,
 }
 
 impl<'k> SecretValues<'k> {
@@ -31,6 +34,7 @@ impl<'k> SecretValues<'k> {
     ) -> Result<Option<Vec<u8>>> {
         let Some(length) = self.length(request, attribute)? else { return Ok(None) };
         if self.key.can_leave_in_clear() && capacity < length as CK_ULONG {
+            // The caller reports only the length, so avoid the export.
             return Ok(Some(vec![0; length]));
         }
         Ok(self.export(request, attribute)?.map(Vec::from))
@@ -45,12 +49,16 @@ impl<'k> SecretValues<'k> {
         attribute: CK_ATTRIBUTE_TYPE,
         value: &[u8],
     ) -> Result<bool> {
-        let has_quorum = self.key.m_value.max(self.key.m_value_for(Service::ManageKey)) > 1;
-        // An export shows up in the audit log, so do the other checks first.
-        Ok(!has_quorum
-            && self.key.can_leave_in_clear()
-            && self.length(request, attribute)? == Some(value.len())
-            && self.export(request, attribute)? == Some(value))
+        let quorum = self.key.m_value.max(self.key.m_value_for(Service::ManageKey));
+        if quorum > 1 || !self.key.can_leave_in_clear() {
+            return Ok(false);
+        }
+
+        // An export shows up in the audit log, so compare the lengths first.
+        if self.length(request, attribute)? != Some(value.len()) {
+            return Ok(false);
+        }
+        Ok(self.export(request, attribute)? == Some(value))
     }
 
     /// Returns the length of an attribute's value in bytes, without exporting the key.
@@ -59,12 +67,14 @@ impl<'k> SecretValues<'k> {
         request: &Admitted<'_>,
         attribute: CK_ATTRIBUTE_TYPE,
     ) -> Result<Option<usize>> {
-        let is_match = |number: u32| CK_ATTRIBUTE_TYPE::from(number) == attribute;
-        Ok(match self.key.class {
-            Class::Secret => Some(self.key.value_length as usize),
-            _ => revealed(request.number_lengths(self.key.handle))?
-                .and_then(|lengths| Some(lengths.into_iter().find(|it| is_match(it.0))?.1)),
-        })
+        if self.key.class == Class::Secret {
+            return Ok(Some(self.key.value_length as usize));
+        }
+
+        let Some(lengths) = revealed(request.number_lengths(self.key.handle))? else {
+            return Ok(None);
+        };
+        Ok(find(&lengths, attribute).copied())
     }
 
     /// Returns a secret attribute's value. The first call exports the key from the HSM and caches
@@ -74,18 +84,26 @@ impl<'k> SecretValues<'k> {
         request: &mut Admitted<'_>,
         attribute: CK_ATTRIBUTE_TYPE,
     ) -> Result<Option<&[u8]>> {
-        let is_match = |number: u32| CK_ATTRIBUTE_TYPE::from(number) == attribute;
-        let Key { handle, class, .. } = *self.key;
         if self.values.is_none() {
-            self.values = match class {
-                Class::Secret => revealed(request.read_value(handle))?
-                    .map(|value| vec![(CKA_VALUE as u32, value)]),
-                _ => revealed(request.read_numbers(handle))?,
-            };
+            self.values = export_values(request, self.key)?;
         }
-        let found = self.values.iter().flatten().find(|it| is_match(it.0));
-        Ok(found.map(|(_, value)| value.as_slice()))
+
+        let Some(values) = &self.values else { return Ok(None) };
+        Ok(find(values, attribute).map(|value| value.as_slice()))
     }
+}
+
+fn export_values(request: &mut Admitted<'_>, key: &Key) -> Result<Option<ExportedValues>> {
+    if key.class != Class::Secret {
+        return revealed(request.read_numbers(key.handle));
+    }
+    let value = revealed(request.read_value(key.handle))?;
+    Ok(value.map(|value| vec![(CKA_VALUE as u32, value)]))
+}
+
+fn find<T>(entries: &[(u32, T)], attribute: CK_ATTRIBUTE_TYPE) -> Option<&T> {
+    let entry = entries.iter().find(|(number, _)| CK_ATTRIBUTE_TYPE::from(*number) == attribute);
+    entry.map(|(_, value)| value)
 }
 
 /// Returns the exported value, or `None` if the HSM denied the export. Other failures are errors.

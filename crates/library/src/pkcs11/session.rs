@@ -17,7 +17,7 @@ pub struct SessionState {
     /// The session keys, which are destroyed when the session closes.
     pub keys: Vec<Handle>,
     /// The remaining results of the active search, in reverse order.
-    pub found: Option<Vec<CK_OBJECT_HANDLE>>,
+    pub search_results: Option<Vec<CK_OBJECT_HANDLE>>,
     pub digest: Option<DigestOperation>,
     pub encrypting: Option<CipherOperation>,
     pub decrypting: Option<CipherOperation>,
@@ -26,4 +26,13 @@ pub struct SessionState {
     pub wrapped: Option<PendingWrap>,
     pub signing: Option<SignOperation>,
     pub verifying: Option<SignOperation>,
+}
+
+impl SessionState {
+    /// Discards everything but the list of session keys. Non-private keys outlive a logout, and
+    /// must still be destroyed when the session closes.
+    pub fn end_operations(&mut self) {
+        let keys = std::mem::take(&mut self.keys);
+        *self = Self { keys, ..Self::default() };
+    }
 }

@@ -12,12 +12,13 @@ use kmu_hsm::key::{Key, KeyType};
 use kmu_hsm::names::Handle;
 use kmu_hsm::{MessageScheme, SignatureScheme};
 
+use super::azure;
 use super::call::{Call, check_order};
 use super::context_login::ContextLogin;
 use super::error::{Error, Result};
+use super::key_check::{self, KeyUsage};
 use super::mechanisms::{MAX_DATA, SignMethod};
 use super::parameter::{self, RequestedMechanism, invalid};
-use super::{azure, key_check};
 
 /// An active sign or verify operation.
 pub struct SignOperation {
@@ -28,11 +29,11 @@ pub struct SignOperation {
     /// The input buffered so far, if the mechanism doesn't hash it first.
     data: Vec<u8>,
     /// The allowed input lengths, in bytes.
-    lengths: RangeInclusive<usize>,
+    input_lengths: RangeInclusive<usize>,
     /// Whether the operation has become multi-part.
     has_parts: bool,
     /// The length of the signature, in bytes.
-    length: usize,
+    signature_length: usize,
     pub context_login: ContextLogin,
 }
 
@@ -41,30 +42,37 @@ fn scheme(
     mechanism: &RequestedMechanism<'_>,
     how: SignMethod,
 ) -> Result<(SignatureScheme, Option<Hash>)> {
-    let scheme = match how {
-        SignMethod::Pss(fixed_hash) => return Ok((pss_scheme(mechanism, fixed_hash)?, fixed_hash)),
-        SignMethod::Edwards => return eddsa_scheme(mechanism),
-        SignMethod::Message(scheme, hash) => (SignatureScheme::Hash(scheme), Some(hash)),
-        SignMethod::Data(scheme) => (scheme, None),
-    };
-    mechanism.check_no_parameter()?;
-    Ok(scheme)
+    match how {
+        SignMethod::Pss(fixed_hash) => Ok((pss_scheme(mechanism, fixed_hash)?, fixed_hash)),
+        SignMethod::Edwards => eddsa_scheme(mechanism),
+        SignMethod::Message(scheme, hash) => {
+            mechanism.check_no_parameter()?;
+            Ok((SignatureScheme::Hash(scheme), Some(hash)))
+        }
+        SignMethod::Data(scheme) => {
+            mechanism.check_no_parameter()?;
+            Ok((scheme, None))
+        }
+    }
 }
 
 /// Selects Ed25519, or Ed25519ph if `phFlag` is set in `CK_EDDSA_PARAMS`. Contexts aren't
 /// supported.
 fn eddsa_scheme(mechanism: &RequestedMechanism<'_>) -> Result<(SignatureScheme, Option<Hash>)> {
-    let whole = (SignatureScheme::Message(MessageScheme::Ed25519), None);
-    let Some([flag, context, _]) = parameter::numbers(mechanism.bytes()?) else {
+    let pure = SignatureScheme::Message(MessageScheme::Ed25519);
+    let Some([prehash, context_length, _context]) = parameter::numbers(mechanism.bytes()?) else {
+        // The parameter is optional.
         mechanism.check_no_parameter()?;
-        return Ok(whole);
+        return Ok((pure, None));
     };
-    // `phFlag` is a one-byte `CK_BBOOL`, but was read above as a whole `CK_ULONG`. Use just the
-    // first byte, because the rest is struct padding.
-    match (flag.to_ne_bytes()[0], context) {
-        (CK_FALSE, 0) => Ok(whole),
-        (_, 0) => Ok((SignatureScheme::Hash(HashScheme::Ed25519ph), Some(Hash::Sha512))),
-        _ => Err(invalid("Ed25519 with a context isn't supported, as on CloudHSM")),
+    if context_length != 0 {
+        return Err(invalid("Ed25519 with a context isn't supported, as on CloudHSM"));
+    }
+
+    if parameter::padded_flag(prehash) {
+        Ok((SignatureScheme::Hash(HashScheme::Ed25519ph), Some(Hash::Sha512)))
+    } else {
+        Ok((pure, None))
     }
 }
 
@@ -74,10 +82,11 @@ fn pss_scheme(
     fixed_hash: Option<Hash>,
 ) -> Result<SignatureScheme> {
     let [function, mask, salt] = mechanism.numbers()?;
-    let hash = parameter::common_hash((function, mask))?;
+    let hash = parameter::common_hash(function, mask)?;
     if fixed_hash.is_some_and(|fixed_hash| fixed_hash != hash) {
         return Err(invalid("hashAlg must match the mechanism's hash function"));
     }
+
     let salt = usize::try_from(salt).map_err(|_| invalid("sLen is too large"))?;
     Ok(SignatureScheme::Hash(HashScheme::Pss(hash, salt)))
 }
@@ -92,14 +101,20 @@ impl SignOperation {
     ) -> Result<Self> {
         key_check::check_login(call.token)?;
         let handle = call.object(key)?;
+
         call.send(Operation::Read, |request| {
             let token = call.token;
             let row = token.rules.mechanism(mechanism, ability)?;
-            let (scheme, hash) = scheme(mechanism, row.signs.ok_or(Error::CKR_MECHANISM_INVALID)?)?;
-            let key = key_check::check_key(token, request, handle, (row, ability))?;
+            let method = row.signs.ok_or(Error::CKR_MECHANISM_INVALID)?;
+            let (scheme, hash) = scheme(mechanism, method)?;
+
+            let usage = KeyUsage { mechanism: row, ability };
+            let key = key_check::check_key(token, request, handle, usage)?;
             azure::check_signing_curve(token.rules, &key)?;
-            if let (SignatureScheme::Hash(HashScheme::Ecdsa), Some(hash)) = (scheme, hash)
+            let is_ecdsa = scheme == SignatureScheme::Hash(HashScheme::Ecdsa);
+            if is_ecdsa
                 && ability == Attribute::Sign
+                && let Some(hash) = hash
             {
                 token.client.check_hash(&key, hash.length())?;
             }
@@ -109,41 +124,53 @@ impl SignOperation {
                 let reason = "sLen is too large for this key size";
                 return Err(Error::new(CKR_MECHANISM_PARAM_INVALID, reason));
             }
-            let length = length(scheme, &key);
+
+            let signature_length = signature_length(scheme, &key);
             let limit = if token.rules.limits_data { row.limit } else { MAX_DATA };
             Ok(Self {
                 key: handle,
                 scheme,
                 hasher: hash.map(|hash| (hash, hash.begin())),
                 data: Vec::new(),
-                lengths: lengths(scheme, length, limit),
+                input_lengths: input_lengths(scheme, signature_length, limit),
                 has_parts: false,
-                length,
+                signature_length,
                 context_login: ContextLogin::new(token.rules, &key, ability),
             })
         })
     }
 
     /// The signature length in bytes.
-    pub fn length(&self, is_single_part: bool) -> Result<usize> {
-        check_order(is_single_part && self.has_parts)?;
-        Ok(self.length)
+    pub fn length(&self) -> usize {
+        self.signature_length
     }
 
-    /// Appends input.
-    pub fn update(&mut self, part: &[u8], is_single_part: bool) -> Result<()> {
+    /// Like `length`, for `C_Sign`. Fails if data has already been added with `update`.
+    pub fn single_part_length(&self) -> Result<usize> {
+        check_order(self.has_parts)?;
+        Ok(self.signature_length)
+    }
+
+    /// Appends one part of a multi-part message.
+    pub fn update(&mut self, part: &[u8]) -> Result<()> {
         let takes_parts = self.hasher.is_some() || matches!(self.scheme, SignatureScheme::Mac(_));
-        if !is_single_part && !takes_parts {
+        if !takes_parts {
             let reason = "this mechanism is single-part only: use C_Sign or C_Verify";
             return Err(Error::new(CKR_FUNCTION_NOT_SUPPORTED, reason));
         }
+        self.append(part)
+    }
+
+    /// Hashes the input, or buffers it if the mechanism doesn't hash.
+    fn append(&mut self, part: &[u8]) -> Result<()> {
         self.has_parts = true;
         if let Some((_, hasher)) = &mut self.hasher {
             hasher.update(part);
-        } else if self.lengths.contains(&self.data.len().saturating_add(part.len())) {
+        } else if self.input_lengths.contains(&self.data.len().saturating_add(part.len())) {
             self.data.extend_from_slice(part);
         } else {
-            let (min, max) = (self.lengths.start(), self.lengths.end());
+            let min = self.input_lengths.start();
+            let max = self.input_lengths.end();
             let reason = format!("this mechanism signs {min} to {max} bytes");
             return Err(Error::new(CKR_DATA_LEN_RANGE, reason));
         }
@@ -155,7 +182,7 @@ impl SignOperation {
         if let Some((hash, _)) = self.hasher {
             call.token.rules.check_single_part(hash, message)?;
         }
-        self.update(message, true)
+        self.append(message)
     }
 
     /// Finishes hashing, and returns the bytes for the HSM to sign or verify.
@@ -172,26 +199,28 @@ impl SignOperation {
     /// signature covers the parts added so far.
     pub fn sign(mut self, call: Call<'_>, all: Option<&[u8]>) -> Result<Vec<u8>> {
         self.context_login.check()?;
-        if let Some(data) = all {
-            self.set_message(call, data)?;
+        if let Some(message) = all {
+            self.set_message(call, message)?;
         }
         let data = self.finish();
+
         call.send(Operation::Use, |request| {
-            let invalid = |status| Error::from(status).for_invalid_value(CKR_DATA_INVALID);
-            request.sign_with(self.key, self.scheme, &data).into_result().map_err(invalid)
+            let result = request.sign_with(self.key, self.scheme, &data).into_result();
+            result.map_err(|status| Error::from(status).for_invalid_value(CKR_DATA_INVALID))
         })
     }
 
     /// Verifies a signature. A single-part call passes its input as `all`; otherwise the signature
     /// must cover the parts added so far.
     pub fn verify(mut self, call: Call<'_>, all: Option<&[u8]>, signature: &[u8]) -> Result<()> {
-        if let Some(data) = all {
+        if let Some(message) = all {
             check_order(self.has_parts)?;
-            self.set_message(call, data)?;
+            self.set_message(call, message)?;
         }
         let data = self.finish();
+
         call.send(Operation::Use, |request| {
-            if signature.len() != self.length {
+            if signature.len() != self.signature_length {
                 return Err(Error::CKR_SIGNATURE_LEN_RANGE);
             }
             let answer = request.verify_with(self.key, self.scheme, &data, signature);
@@ -206,7 +235,7 @@ impl SignOperation {
 
 /// The allowed input lengths for a scheme, in bytes. `signature` is the signature length, and
 /// `limit` is the maximum message length.
-fn lengths(scheme: SignatureScheme, signature: usize, limit: usize) -> RangeInclusive<usize> {
+fn input_lengths(scheme: SignatureScheme, signature: usize, limit: usize) -> RangeInclusive<usize> {
     match scheme {
         // PKCS #1 v1.5 pads with at least 11 bytes.
         SignatureScheme::Hash(HashScheme::Pkcs1) => 0..=signature - 11,
@@ -219,7 +248,7 @@ fn lengths(scheme: SignatureScheme, signature: usize, limit: usize) -> RangeIncl
 }
 
 /// The length of a key's signatures, in bytes.
-fn length(scheme: SignatureScheme, key: &Key) -> usize {
+fn signature_length(scheme: SignatureScheme, key: &Key) -> usize {
     if let Some(set) = key.parameter_set() {
         return set.signature_length();
     }
@@ -228,6 +257,7 @@ fn length(scheme: SignatureScheme, key: &Key) -> usize {
         _ if key.key_type == KeyType::Rsa => key.modulus.len(),
         _ => {
             let bits = curve_of(key).map_or(0, |curve| curve.key_bits);
+            // The signature is r followed by s.
             2 * usize::from(bits).div_ceil(8)
         }
     }

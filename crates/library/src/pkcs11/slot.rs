@@ -15,13 +15,22 @@ use super::call::Call;
 use super::context_login;
 use super::error::{Error, Result};
 use super::session::{self, SessionState};
-use super::token::Token;
+use super::token::{Logout, Token};
 
 /// A session's state, or `None` once the session is closed.
 pub type OpenSession = Mutex<Option<SessionState>>;
 
-/// Maps each open session's handle to its read/write flag and its state.
-type Sessions = HashMap<CK_SESSION_HANDLE, (bool, Arc<OpenSession>)>;
+/// An entry in a slot's table of open sessions.
+struct SessionEntry {
+    is_writable: bool,
+    state: Arc<OpenSession>,
+}
+
+/// The number of open sessions.
+pub struct SessionCounts {
+    pub total: usize,
+    pub writable: usize,
+}
 
 /// The functions that change objects or users.
 const MUTATING_FUNCTIONS: [&str; 10] = [
@@ -35,7 +44,7 @@ pub struct Slot {
     pub id: CK_SLOT_ID,
     /// The token in this slot, which is backed by one cluster.
     pub token: Token,
-    sessions: Mutex<Sessions>,
+    sessions: Mutex<HashMap<CK_SESSION_HANDLE, SessionEntry>>,
     last_session: AtomicU64,
     /// The number of times that an injected fault has closed all sessions.
     losses: AtomicU64,
@@ -69,9 +78,10 @@ impl Slot {
     }
 
     /// Returns the number of open sessions, and how many of them are read/write.
-    pub fn count_sessions(&self) -> (usize, usize) {
+    pub fn count_sessions(&self) -> SessionCounts {
         let sessions = lock(&self.sessions);
-        (sessions.len(), sessions.values().filter(|(is_writable, _)| *is_writable).count())
+        let writable = sessions.values().filter(|session| session.is_writable).count();
+        SessionCounts { total: sessions.len(), writable }
     }
 
     /// Looks up a session, and builds the context for a call in it.
@@ -81,10 +91,9 @@ impl Slot {
         session: CK_SESSION_HANDLE,
     ) -> Result<(Call<'_>, Arc<OpenSession>)> {
         let sessions = lock(&self.sessions);
-        let (is_writable, found) =
-            sessions.get(&session).ok_or(Error::CKR_SESSION_HANDLE_INVALID)?;
-        let call = Call { function, token: &self.token, session, is_writable: *is_writable };
-        Ok((call, Arc::clone(found)))
+        let entry = sessions.get(&session).ok_or(Error::CKR_SESSION_HANDLE_INVALID)?;
+        let call = Call { function, token: &self.token, session, is_writable: entry.is_writable };
+        Ok((call, Arc::clone(&entry.state)))
     }
 
     /// Blocks login and logout until the guard is dropped.
@@ -103,11 +112,14 @@ impl Slot {
             return Err(Error::CKR_SESSION_PARALLEL_NOT_SUPPORTED);
         }
         let is_writable = flags & CKF_RW_SESSION != 0;
-        let requested = self.token.request_session();
+
+        // The request may trigger a fault that ends all sessions, so clean up even if it fails.
+        let request_result = self.token.request_session();
         self.close_lost_sessions()?;
-        requested?;
+        request_result?;
+
         let _login = self.hold_login();
-        if !is_writable && self.token.role() == Some(LoginType::CryptoOfficer) {
+        if !is_writable && self.token.is_officer() {
             return Err(Error::CKR_SESSION_READ_WRITE_SO_EXISTS);
         }
         let mut sessions = lock(&self.sessions);
@@ -115,37 +127,48 @@ impl Slot {
             let hsm_code = Some(ReturnCode::SESSION_LIMIT);
             return Err(Error { hsm_code, ..Error::CKR_SESSION_COUNT });
         }
+
         let number = self.last_session.fetch_add(1, Ordering::Relaxed) + 1;
-        let session = Mutex::new(Some(SessionState::default()));
-        sessions.insert(number, (is_writable, Arc::new(session)));
+        let state = Arc::new(Mutex::new(Some(SessionState::default())));
+        sessions.insert(number, SessionEntry { is_writable, state });
         Ok(number)
     }
 
     pub fn close_session(&self, call: Call<'_>) -> Result<()> {
-        let (_, closed) =
+        let closed =
             lock(&self.sessions).remove(&call.session).ok_or(Error::CKR_SESSION_HANDLE_INVALID)?;
-        let ended = self.end_session(call.session, &closed);
+        let cleanup = self.end_session(call.session, &closed.state);
         self.end_unused_login(call.function)?;
-        ended
+        cleanup
     }
 
     pub fn close_all_sessions(&self) -> Result<()> {
         let closed = std::mem::take(&mut *lock(&self.sessions));
-        let mut ended = Ok(());
-        for (number, (_, session)) in closed {
-            ended = ended.and(self.end_session(number, &session));
+
+        // End every session and the login before reporting any error.
+        let mut cleanup = Ok(());
+        for (number, session) in closed {
+            let result = self.end_session(number, &session.state);
+            if cleanup.is_ok() {
+                cleanup = result;
+            }
         }
-        let logged_out = self.end_unused_login("C_CloseAllSessions");
+        let logout = self.end_unused_login("C_CloseAllSessions");
+
         self.close_lost_sessions()?;
-        logged_out.and(ended)
+        logout?;
+        cleanup
     }
 
     /// Destroys a closed session's state and objects, after waiting for any call that is using it.
     fn end_session(&self, number: CK_SESSION_HANDLE, session: &OpenSession) -> Result<()> {
         let _login = self.hold_login();
-        let ended = lock(session).take();
+        let state = lock(session).take();
         lock(&self.token.certificates).end(number);
-        ended.map_or(Ok(()), |session| self.destroy_session_keys(&session.keys))
+        match state {
+            Some(state) => self.destroy_session_keys(&state.keys),
+            None => Ok(()),
+        }
     }
 
     /// Logs out if the last session has been closed.
@@ -158,26 +181,32 @@ impl Slot {
         if !lock(&self.sessions).is_empty() {
             return Ok(());
         }
+
         lock(&self.token.objects).clear();
-        let ended =
-            if self.token.role().is_some() { self.end_login(Some(function)) } else { Ok(()) };
-        let guests_ended = self.token.destroy_guest_keys();
+        let logout = if self.token.role().is_some() {
+            self.end_login(Logout::Requested(function))
+        } else {
+            Ok(())
+        };
+        let guest_cleanup = self.token.destroy_guest_keys();
         if self.token.role().is_some() {
             // The logout failed and the program has no session left to retry with, so drop the
             // login.
             self.token.client.abandon_login()?;
         }
-        match ended {
-            // Logout fails with this code if the user was deleted, which counts as success here.
-            // `guests_ended` is the result of destroying the non-private session keys.
-            Err(error) if error.code == CKR_USER_NOT_LOGGED_IN => guests_ended,
-            ended => ended.and(guests_ended),
+
+        // Logout fails with this code if the user was deleted, which counts as success here.
+        if let Err(error) = logout
+            && error.code != CKR_USER_NOT_LOGGED_IN
+        {
+            return Err(error);
         }
+        guest_cleanup
     }
 
     pub fn log_out(&self, call: Call<'_>) -> Result<()> {
         let _login = write_lock(&self.login);
-        self.end_login(Some(call.function))
+        self.end_login(Logout::Requested(call.function))
     }
 
     /// Looks up a session and runs a PKCS#11 call in it.
@@ -192,19 +221,24 @@ impl Slot {
         session: CK_SESSION_HANDLE,
         run: impl FnOnce(Call<'_>, &OpenSession) -> Result<()>,
     ) -> Result<()> {
-        let losses = self.losses.load(Ordering::Relaxed);
+        let losses_before = self.losses.load(Ordering::Relaxed);
         let (call, session) = self.call(function, session)?;
         let result = run(call, &session);
-        if self.token.client.login().losses() > losses {
+
+        let were_sessions_lost = self.token.client.login().losses() > losses_before;
+        if were_sessions_lost {
             // A cleanup error must not hide why the call failed.
             let _ = self.close_lost_sessions();
-            if result.is_ok() && MUTATING_FUNCTIONS.contains(&function) {
-                return result;
-            }
-            let injected = result.err().filter(|error| error.is_injected);
-            return Err(injected.unwrap_or(Error::CKR_SESSION_HANDLE_INVALID));
+            return match result {
+                Ok(()) if MUTATING_FUNCTIONS.contains(&function) => Ok(()),
+                Err(error) if error.is_injected => Err(error),
+                _ => Err(Error::CKR_SESSION_HANDLE_INVALID),
+            };
         }
-        if result.as_ref().is_err_and(|error| error.code == CKR_USER_NOT_LOGGED_IN) {
+
+        if let Err(error) = &result
+            && error.code == CKR_USER_NOT_LOGGED_IN
+        {
             // Ignore a cleanup error so that it doesn't hide the call's error. The next `C_Login`
             // retries the cleanup.
             let _ = self.end_login_of_deleted_user();
@@ -220,18 +254,22 @@ impl Slot {
             return Ok(());
         }
         let _login = write_lock(&self.login);
-        if self.losses.fetch_max(losses, Ordering::Relaxed) >= losses {
+        // Another thread may have cleaned up while this one waited for the lock.
+        let handled_losses = self.losses.fetch_max(losses, Ordering::Relaxed);
+        if handled_losses >= losses {
             return Ok(());
         }
+
         let closed = std::mem::take(&mut *lock(&self.sessions));
-        for (number, (_, session)) in closed {
-            *lock(&session) = None;
+        for (number, session) in closed {
+            *lock(&session.state) = None;
             lock(&self.token.certificates).end(number);
         }
+
         lock(&self.token.objects).clear();
-        let guests_ended = self.token.destroy_guest_keys();
+        let guest_cleanup = self.token.destroy_guest_keys();
         self.token.client.abandon_login()?;
-        guests_ended
+        guest_cleanup
     }
 
     /// Logs out if the logged-in user has been deleted.
@@ -240,25 +278,23 @@ impl Slot {
             return Ok(());
         }
         let _login = write_lock(&self.login);
-        self.end_login(None)
+        self.end_login(Logout::IfUserDeleted)
     }
 
     /// Logs out, and clears whatever could leak to the next user: active operations, pending output
     /// and key handles.
-    ///
-    /// For an ordinary logout, `function` is the PKCS#11 function that caused it. `None` is for
-    /// cleaning up after a deleted user, and does nothing if the user still exists.
-    fn end_login(&self, function: Option<&'static str>) -> Result<()> {
-        let public = if function.is_some() { self.public_keys() } else { Vec::new() };
-        self.token.log_out(function, || {
-            lock(&self.token.objects).retain_keys(&public);
+    fn end_login(&self, logout: Logout) -> Result<()> {
+        let public_keys = match logout {
+            Logout::Requested(_) => self.public_keys(),
+            Logout::IfUserDeleted => Vec::new(),
+        };
+
+        self.token.log_out(logout, || {
+            lock(&self.token.objects).retain_keys(&public_keys);
             lock(&self.token.certificates).destroy_private();
-            for (_, session) in lock(&self.sessions).values() {
-                if let Some(session) = &mut *lock(session) {
-                    // Reset the session, but carry over its list of session keys. Non-private keys
-                    // outlive the login, and must still be destroyed when the session closes.
-                    let keys = std::mem::take(&mut session.keys);
-                    *session = SessionState { keys, ..SessionState::default() };
+            for session in lock(&self.sessions).values() {
+                if let Some(state) = &mut *lock(&session.state) {
+                    state.end_operations();
                 }
             }
         })
@@ -271,44 +307,59 @@ impl Slot {
         if !self.token.allows_keys_without_login() {
             return Vec::new();
         }
-        let mut keys = lock(&self.token.objects).handles();
-        let public = self.token.with(|session| {
+
+        let handles = lock(&self.token.objects).handles();
+        let lookup = self.token.with(|session| {
             let request = session.begin_without_fault();
-            let is_public = |key: kmu_hsm::key::Key| !key.booleans.has(Attribute::Private);
-            keys.retain(|key| request.describe_key(*key).value.is_some_and(is_public));
-            Ok(keys)
+            let mut public = Vec::new();
+            for handle in handles {
+                if let Some(key) = request.describe_key(handle).value
+                    && !key.booleans.has(Attribute::Private)
+                {
+                    public.push(handle);
+                }
+            }
+            Ok(public)
         });
+
         // A failed lookup must not prevent the logout. With an empty list, the logout just
         // invalidates the handles of non-private keys along with the others.
-        public.unwrap_or_default()
+        lookup.unwrap_or_default()
     }
 
     fn destroy_session_keys(&self, keys: &[Handle]) -> Result<()> {
         if keys.is_empty() {
             return Ok(());
         }
-        keys.iter().for_each(|key| lock(&self.token.objects).forget(*key));
+
+        for key in keys {
+            lock(&self.token.objects).forget(*key);
+        }
         self.token.with(|session| {
             session.end_session_keys(keys);
             Ok(())
         })
     }
 
-    /// Returns the `state` and `flags` that `C_GetSessionInfo` reports.
-    pub fn session_info(&self, call: Call<'_>) -> (CK_STATE, CK_FLAGS) {
-        let state = match (call.is_writable, self.token.role()) {
-            (_, Some(LoginType::CryptoOfficer)) => CKS_RW_SO_FUNCTIONS,
-            (false, None) => CKS_RO_PUBLIC_SESSION,
-            (false, Some(_)) => CKS_RO_USER_FUNCTIONS,
-            (true, None) => CKS_RW_PUBLIC_SESSION,
-            (true, Some(_)) => CKS_RW_USER_FUNCTIONS,
+    /// Implements `C_GetSessionInfo`.
+    pub fn session_info(&self, call: Call<'_>) -> CK_SESSION_INFO {
+        let state = match self.token.role() {
+            Some(LoginType::CryptoOfficer) => CKS_RW_SO_FUNCTIONS,
+            Some(_) if call.is_writable => CKS_RW_USER_FUNCTIONS,
+            Some(_) => CKS_RO_USER_FUNCTIONS,
+            None if call.is_writable => CKS_RW_PUBLIC_SESSION,
+            None => CKS_RO_PUBLIC_SESSION,
         };
-        let flags = if call.is_writable { CKF_RW_SESSION } else { 0 };
-        (state, CKF_SERIAL_SESSION | flags)
+
+        let mut flags = CKF_SERIAL_SESSION;
+        if call.is_writable {
+            flags |= CKF_RW_SESSION;
+        }
+        CK_SESSION_INFO { slotID: self.id, state, flags, ulDeviceError: 0 }
     }
 
     pub fn log_in(&self, call: Call<'_>, user_type: CK_USER_TYPE, pin: &[u8]) -> Result<()> {
-        let login = match user_type {
+        let role = match user_type {
             CKU_USER => LoginType::CryptoUser,
             CKU_SO if self.token.rules.has_officers => LoginType::CryptoOfficer,
             CKU_CONTEXT_SPECIFIC if self.token.rules.is_standard => {
@@ -320,19 +371,19 @@ impl Slot {
                 return Err(Error::new(CKR_USER_TYPE_INVALID, reason));
             }
         };
+
         self.end_login_of_deleted_user()?;
         // Every thread of a program may call `C_Login`. Check before taking the write lock, so that
         // a thread that finds the user already logged in doesn't block other calls.
-        self.check_login(login)?;
-        let code = self.token.rules.pin_without_name;
-        let parts = name_and_password(pin).map_err(|error| Error { code, ..error });
-        let (name, password) = parts?;
+        self.check_login(role)?;
+        let (name, password) = split_pin(pin, self.token.rules.pin_without_name)?;
+
         let _login = write_lock(&self.login);
         // The session may have been closed or lost while this thread waited.
         self.call(call.function, call.session)?;
-        self.check_login(login)?;
+        self.check_login(role)?;
         self.token
-            .log_in(call.function, login, name, password)
+            .log_in(call.function, role, name, password)
             .map_err(|error| error.map_code(CKR_PIN_INCORRECT, self.token.rules.wrong_pin))
     }
 
@@ -342,34 +393,36 @@ impl Slot {
         let _login = self.hold_login();
         let mut session = lock(&session);
         let session = session.as_mut().ok_or(Error::CKR_SESSION_HANDLE_INVALID)?;
-        let signing = session.signing.as_mut().map(|it| &mut it.context_login);
-        let decrypting = session.decrypting.as_mut().map(|it| &mut it.context_login);
+        let signing = session.signing.as_mut().map(|operation| &mut operation.context_login);
+        let decrypting = session.decrypting.as_mut().map(|operation| &mut operation.context_login);
         context_login::log_in(call, signing.into_iter().chain(decrypting), pin)
     }
 
     /// Checks that a user with this role can log in now.
-    fn check_login(&self, login: LoginType) -> Result<()> {
-        let (sessions, writable) = self.count_sessions();
-        Err(match self.token.role() {
-            None if login == LoginType::CryptoOfficer && writable < sessions => {
-                Error::CKR_SESSION_READ_ONLY_EXISTS
+    fn check_login(&self, role: LoginType) -> Result<()> {
+        let sessions = self.count_sessions();
+        let has_read_only_session = sessions.writable < sessions.total;
+
+        match self.token.role() {
+            Some(current) if current == role => Err(Error::CKR_USER_ALREADY_LOGGED_IN),
+            Some(_) => Err(Error::CKR_USER_ANOTHER_ALREADY_LOGGED_IN),
+            None if role == LoginType::CryptoOfficer && has_read_only_session => {
+                Err(Error::CKR_SESSION_READ_ONLY_EXISTS)
             }
-            None => return Ok(()),
-            Some(role) if role == login => Error::CKR_USER_ALREADY_LOGGED_IN,
-            Some(_) => Error::CKR_USER_ANOTHER_ALREADY_LOGGED_IN,
-        })
+            None => Ok(()),
+        }
     }
 
     /// Implements `C_InitPIN`, with which a crypto officer sets a crypto user's password.
     pub fn set_user_pin(&self, call: Call<'_>, pin: &[u8]) -> Result<()> {
         self.check_pin_changes_supported()?;
         let _login = self.hold_login();
-        if self.token.role() != Some(LoginType::CryptoOfficer) {
+        if !self.token.is_officer() {
             return Err(Error::CKR_USER_NOT_LOGGED_IN);
         }
-        let (name, password) = new_pin(pin)?;
-        let set = self.token.set_password(call.function, name, password);
-        set.map_err(|error| error.for_invalid_value(CKR_PIN_INVALID))
+        let (name, password) = split_pin(pin, CKR_PIN_INVALID)?;
+        let result = self.token.set_password(call.function, name, password);
+        result.map_err(|error| error.for_invalid_value(CKR_PIN_INVALID))
     }
 
     /// Implements `C_SetPIN`: changes a user's password, given the old one.
@@ -378,31 +431,28 @@ impl Slot {
         if !call.is_writable {
             return Err(Error::CKR_SESSION_READ_ONLY);
         }
-        let ((name, old), (new_name, new)) = (name_and_password(old)?, new_pin(new)?);
+
+        let (name, old_password) = split_pin(old, CKR_PIN_INCORRECT)?;
+        let (new_name, new_password) = split_pin(new, CKR_PIN_INVALID)?;
         if name != new_name {
             let reason = "the old and new PINs must be for the same user";
             return Err(Error::new(CKR_PIN_INVALID, reason));
         }
-        self.token.change_password(call.function, name, old, new)
+        self.token.change_password(call.function, name, old_password, new_password)
     }
 
     fn check_pin_changes_supported(&self) -> Result<()> {
-        let reason = self.token.rules.hints.change_passwords;
-        let error = || Error::new(CKR_FUNCTION_NOT_SUPPORTED, reason);
-        if self.token.rules.has_officers { Ok(()) } else { Err(error()) }
+        if self.token.rules.has_officers {
+            return Ok(());
+        }
+        Err(Error::new(CKR_FUNCTION_NOT_SUPPORTED, self.token.rules.hints.change_passwords))
     }
 }
 
-/// Splits the new `user:password` PIN when setting a password. A malformed PIN fails with
-/// `CKR_PIN_INVALID` instead of `CKR_PIN_INCORRECT`.
-fn new_pin(pin: &[u8]) -> Result<(&str, &str)> {
-    name_and_password(pin).map_err(|error| Error { code: CKR_PIN_INVALID, ..error })
-}
-
-/// Splits a `user:password` PIN.
-fn name_and_password(pin: &[u8]) -> Result<(&str, &str)> {
+/// Splits a `user:password` PIN. A malformed PIN fails with `code`.
+fn split_pin(pin: &[u8], code: CK_RV) -> Result<(&str, &str)> {
     let parts = std::str::from_utf8(pin).ok().and_then(kmu_client::name_and_password);
-    parts.ok_or_else(|| Error::new(CKR_PIN_INCORRECT, "the PIN must be user:password"))
+    parts.ok_or_else(|| Error::new(code, "the PIN must be user:password"))
 }
 
 #[cfg(test)]

@@ -19,8 +19,11 @@ pub struct Slots {
 impl Slots {
     /// Opens one slot per cluster, each with its own range of handles.
     pub fn open(clusters: Vec<ClusterConfig>) -> Result<Self> {
-        let open = |(index, config)| Slot::new(index, index * HANDLES_PER_SLOT, config);
-        Ok(Self { slots: (0..).zip(clusters).map(open).collect::<Result<_>>()? })
+        let mut slots = Vec::new();
+        for (index, config) in (0..).zip(clusters) {
+            slots.push(Slot::new(index, index * HANDLES_PER_SLOT, config)?);
+        }
+        Ok(Self { slots })
     }
 
     /// All slots, in configuration order.
@@ -36,14 +39,14 @@ impl Slots {
     }
 
     pub fn find_by_id(&self, id: CK_SLOT_ID) -> Result<&Slot> {
-        let found = self.slots.iter().find(|slot| slot.id == id);
-        found.ok_or(Error::CKR_SLOT_ID_INVALID)
+        let slot = self.slots.iter().find(|slot| slot.id == id);
+        slot.ok_or(Error::CKR_SLOT_ID_INVALID)
     }
 
     /// The slot that a session belongs to.
     pub fn find_by_session(&self, session: CK_SESSION_HANDLE) -> Result<&Slot> {
         let index = usize::try_from(session / HANDLES_PER_SLOT).ok();
-        let found = index.and_then(|index| self.slots.get(index));
-        found.ok_or(Error::CKR_SESSION_HANDLE_INVALID)
+        let slot = index.and_then(|index| self.slots.get(index));
+        slot.ok_or(Error::CKR_SESSION_HANDLE_INVALID)
     }
 }

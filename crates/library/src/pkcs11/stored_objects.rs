@@ -9,18 +9,19 @@ use kmu_client::lock;
 use kmu_hsm::fault::Operation;
 use kmu_hsm::names::Handle;
 use kmu_hsm::user::LoginType;
-use kmu_hsm::{Admitted, StoredCertificate};
+use kmu_hsm::{Admitted, Status, StoredCertificate};
 
 use super::attribute_names;
-use super::attribute_tables::Access;
+use super::attribute_tables::{Access, symbol};
 use super::call::Call;
 use super::certificates::{
-    self, ObjectAttributeRow, attributes_to_store, class, is_session_object, is_set, rows, stored,
+    self, attributes_to_store, class, is_session_object, is_set, rows, stored,
 };
 use super::error::{Error, Result};
 use super::key_check;
 use super::log::FRONTEND;
 use super::objects::AttributeData;
+use super::rules::Rules;
 use super::template::{self, TemplateAttribute};
 use super::token::Token;
 
@@ -51,32 +52,37 @@ pub fn find(
     request: &Admitted<'_>,
     template: &[TemplateAttribute<'_>],
 ) -> Result<Vec<Handle>> {
-    let has = |certificate: &StoredCertificate, entry: &TemplateAttribute<'_>| {
-        let value = certificates::read(certificate, entry.attribute);
-        matches!(value, Ok(AttributeData::Known(value)) if value == entry.value)
-    };
-    let mut found = all(token, request)?;
-    found.retain(|certificate| template.iter().all(|entry| has(certificate, entry)));
-    Ok(found.into_iter().map(|certificate| certificate.handle).collect())
+    let mut objects = all(token, request)?;
+    objects.retain(|object| template.iter().all(|entry| has_value(object, entry)));
+    Ok(objects.into_iter().map(|object| object.handle).collect())
+}
+
+fn has_value(object: &StoredCertificate, entry: &TemplateAttribute<'_>) -> bool {
+    let value = certificates::read(object, entry.attribute);
+    matches!(value, Ok(AttributeData::Known(value)) if value == entry.value)
 }
 
 /// Looks up a certificate or data object that the caller is allowed to see.
 fn find_object(token: &Token, request: &Admitted<'_>, handle: Handle) -> Result<StoredCertificate> {
-    let found = match is_session_object(handle) {
-        true => lock(&token.certificates).find(handle)?.clone(),
-        false => request.find_certificate(handle).into_result()?,
+    let object = if is_session_object(handle) {
+        lock(&token.certificates).find(handle)?.clone()
+    } else {
+        request.find_certificate(handle).into_result()?
     };
-    // The object must be visible. Objects that belong to a single user are available only with
-    // `KMU_PKCS11=standard`.
-    let is_available = is_visible(token, &found, is_logged_in(token))
-        && (found.is_shared() || token.rules.is_standard);
-    if is_available { Ok(found) } else { Err(Error::CKR_KEY_HANDLE_INVALID) }
+
+    // Objects that belong to a single user are available only with `KMU_PKCS11=standard`.
+    let is_supported = object.is_shared() || token.rules.is_standard;
+    if is_visible(token, &object, is_logged_in(token)) && is_supported {
+        Ok(object)
+    } else {
+        Err(Error::CKR_KEY_HANDLE_INVALID)
+    }
 }
 
 /// Fetches a certificate or data object by handle.
 pub fn read(call: Call<'_>, handle: Handle) -> Result<StoredCertificate> {
-    let read = |request: &mut Admitted<'_>| find_object(call.token, request, handle);
-    let certificate = call.on_cluster(Operation::Read, read)?;
+    let certificate =
+        call.on_cluster(Operation::Read, |request| find_object(call.token, request, handle))?;
     if certificate.is_shared() && is_set(&certificate, CKA_PRIVATE) {
         FRONTEND.log.warn(
             &"this private object was stored by an earlier version of kmu, so every crypto user \
@@ -89,49 +95,74 @@ pub fn read(call: Call<'_>, handle: Handle) -> Result<StoredCertificate> {
 /// Creates a certificate or a data object.
 pub fn create(call: Call<'_>, template: &[TemplateAttribute<'_>]) -> Result<CK_OBJECT_HANDLE> {
     let rules = call.token.rules;
-    let class = template::find(template, CKA_CLASS)
-        .map_or(Ok(CKO_CERTIFICATE), TemplateAttribute::number)?;
-    let defaults = rules.defaults.for_class(class, Access::Create, |_| false);
-    let defaults = defaults.filter(|(attribute, _)| template::find(template, *attribute).is_none());
-    let template: &Vec<_> =
-        &defaults.map(TemplateAttribute::from_bool).chain(template.to_vec()).collect();
-    let token = template::find(template, CKA_TOKEN).map_or(Ok(true), TemplateAttribute::boolean)?;
-    call.check_writable(token)?;
+    let class = match template::find(template, CKA_CLASS) {
+        Some(entry) => entry.number()?,
+        None => CKO_CERTIFICATE,
+    };
+    let template = &with_defaults(rules, class, template);
+
+    let is_token = match template::find(template, CKA_TOKEN) {
+        Some(entry) => entry.boolean()?,
+        None => true,
+    };
+    call.check_writable(is_token)?;
     if !call.token.stores_certificates {
         return Err(Error::new(CKR_FUNCTION_FAILED, rules.hints.store_certificates));
     }
-    let is_missing = |(attribute, symbol, _): &&ObjectAttributeRow| {
-        *symbol == b'!' && template::find(template, *attribute).is_none()
-    };
-    if let Some((attribute, ..)) = rows(class).iter().find(is_missing) {
-        let reason = format!("{} is missing", attribute_names::name(*attribute));
-        return Err(Error::new(CKR_TEMPLATE_INCOMPLETE, reason));
+
+    for row in rows(class) {
+        if row.symbol == symbol::REQUIRED {
+            template::check_present(template, row.attribute)?;
+        }
     }
-    store(call, token, &attributes_to_store(class, template, rules)?)
+    store(call, is_token, &attributes_to_store(class, template, rules)?)
 }
 
-fn store(call: Call<'_>, token: bool, attributes: &[(u32, &[u8])]) -> Result<CK_OBJECT_HANDLE> {
+/// Adds the library's defaults for the attributes that `template` omits.
+fn with_defaults<'a>(
+    rules: &Rules,
+    class: CK_OBJECT_CLASS,
+    template: &[TemplateAttribute<'a>],
+) -> Vec<TemplateAttribute<'a>> {
+    // Only keys have defaults that depend on which attributes they can have.
+    let defaults = rules.defaults.for_class(class, Access::Create, |_| false);
+
+    let mut entries = Vec::new();
+    for (attribute, value) in defaults {
+        if template::find(template, attribute).is_none() {
+            entries.push(TemplateAttribute::from_bool(attribute, value));
+        }
+    }
+    entries.extend_from_slice(template);
+    entries
+}
+
+fn store(call: Call<'_>, is_token: bool, attributes: &[(u32, &[u8])]) -> Result<CK_OBJECT_HANDLE> {
     check_trust(call.token, is_true(attributes, CKA_TRUSTED))?;
     let is_private = is_true(attributes, CKA_PRIVATE);
     if is_private {
         key_check::check_user(call.token)?;
     }
-    let handle = if token {
+
+    let handle = if is_token {
         call.on_cluster(Operation::Create, |request| {
-            let added = match is_private {
-                true => request.add_private_object(attributes),
-                false => request.add_certificate(attributes),
+            let answer = if is_private {
+                request.add_private_object(attributes)
+            } else {
+                request.add_certificate(attributes)
             };
-            added.into_result().map_err(|status| match Error::from(status) {
-                error if error.is_injected => error,
-                // The real library returns `CKR_FUNCTION_FAILED` when its storage is full.
-                error => Error { code: CKR_FUNCTION_FAILED, ..error },
-            })
+            answer.into_result().map_err(storage_error)
         })?
     } else {
         lock(&call.token.certificates).add(call.session, attributes)
     };
     Ok(lock(&call.token.objects).number(handle))
+}
+
+/// The real library returns `CKR_FUNCTION_FAILED` when its storage is full.
+fn storage_error(status: Status) -> Error {
+    let error = Error::from(status);
+    if error.is_injected { error } else { Error { code: CKR_FUNCTION_FAILED, ..error } }
 }
 
 fn is_true(attributes: &[(u32, &[u8])], attribute: CK_ATTRIBUTE_TYPE) -> bool {
@@ -159,6 +190,7 @@ pub fn copy(
             "CloudHSM doesn't support C_CopyObject: read the certificate and create a new one";
         return Err(Error::new(CKR_FUNCTION_NOT_SUPPORTED, reason));
     }
+
     let mut copy = call.token.client.with(|session| {
         find_object(call.token, &session.begin_before_change(call.function), handle)
     })?;
@@ -167,37 +199,38 @@ pub fn copy(
             "Azure's library can't modify a certificate while copying it: pass an empty template";
         return Err(Error::new(CKR_ATTRIBUTE_READ_ONLY, reason));
     }
-    let is_default = rules.is_azure && stored(&copy, CKA_COPYABLE).is_none();
-    if !is_default && !is_set(&copy, CKA_COPYABLE) {
+    let is_copyable_by_default = rules.is_azure && stored(&copy, CKA_COPYABLE).is_none();
+    if !is_copyable_by_default && !is_set(&copy, CKA_COPYABLE) {
         return Err(Error::new(CKR_ACTION_PROHIBITED, "CKA_COPYABLE is CK_FALSE"));
     }
+
     copy.edit(&attributes_to_store(class(&copy), template, rules)?);
-    let token = is_set(&copy, CKA_TOKEN);
-    call.check_writable(token)?;
+    let is_token = is_set(&copy, CKA_TOKEN);
+    call.check_writable(is_token)?;
     let attributes: Vec<_> =
         copy.attributes.iter().map(|(number, value)| (*number, value.as_slice())).collect();
-    store(call, token, &attributes)
+    store(call, is_token, &attributes)
 }
 
 /// Changes attributes of a certificate or a data object.
 pub fn change(call: Call<'_>, handle: Handle, template: &[TemplateAttribute<'_>]) -> Result<()> {
     let is_temporary = is_session_object(handle);
     call.check_writable(!is_temporary)?;
+
     call.on_cluster(Operation::Set, |request| {
         let object = find_if_permitted(call.token, request, handle, CKA_MODIFIABLE)?;
         let class = class(&object);
-        let immutable: &[_] = match class {
-            CKO_DATA => &[CKA_CLASS, CKA_TOKEN, CKA_PRIVATE],
-            _ if call.token.rules.is_azure => &[CKA_CLASS, CKA_CERTIFICATE_TYPE],
-            _ => &[CKA_CLASS, CKA_CERTIFICATE_TYPE, CKA_VALUE, CKA_SUBJECT],
-        };
+
+        let immutable = immutable_attributes(call.token.rules, class);
         if let Some(entry) = template.iter().find(|entry| immutable.contains(&entry.attribute)) {
             let reason = format!("{} is read-only", attribute_names::name(entry.attribute));
             return Err(Error::new(CKR_ATTRIBUTE_READ_ONLY, reason));
         }
+
         let attributes = attributes_to_store(class, template, call.token.rules)?;
         check_trust(call.token, is_set(&object, CKA_TRUSTED) || is_true(&attributes, CKA_TRUSTED))?;
         check_change(call.token, &object, &attributes)?;
+
         if is_temporary {
             return lock(&call.token.certificates).edit(handle, &attributes);
         }
@@ -205,11 +238,22 @@ pub fn change(call: Call<'_>, handle: Handle, template: &[TemplateAttribute<'_>]
     })
 }
 
+fn immutable_attributes(rules: &Rules, class: CK_OBJECT_CLASS) -> &'static [CK_ATTRIBUTE_TYPE] {
+    if class == CKO_DATA {
+        &[CKA_CLASS, CKA_TOKEN, CKA_PRIVATE]
+    } else if rules.is_azure {
+        &[CKA_CLASS, CKA_CERTIFICATE_TYPE]
+    } else {
+        &[CKA_CLASS, CKA_CERTIFICATE_TYPE, CKA_VALUE, CKA_SUBJECT]
+    }
+}
+
 /// Rejects a change to `CKA_TOKEN` or `CKA_PRIVATE`, or one that re-enables `CKA_COPYABLE`.
 fn check_change(token: &Token, object: &StoredCertificate, new: &[(u32, &[u8])]) -> Result<()> {
     for (attribute, value) in new {
-        let (attribute, is_true) = (CK_ATTRIBUTE_TYPE::from(*attribute), *value == [CK_TRUE]);
-        let reason = match attribute {
+        let attribute = CK_ATTRIBUTE_TYPE::from(*attribute);
+        let is_true = *value == [CK_TRUE];
+        let rule = match attribute {
             // Allow this for Azure: Microsoft's sample code sets `CKA_TOKEN` to false on a stored
             // certificate, which remains a token object.
             CKA_TOKEN if token.rules.is_azure && !is_session_object(object.handle) => continue,
@@ -221,7 +265,7 @@ fn check_change(token: &Token, object: &StoredCertificate, new: &[(u32, &[u8])])
             }
             _ => continue,
         };
-        let reason = format!("{} {reason}", attribute_names::name(attribute));
+        let reason = format!("{} {rule}", attribute_names::name(attribute));
         return Err(Error::new(CKR_ATTRIBUTE_READ_ONLY, reason));
     }
     Ok(())
@@ -231,8 +275,10 @@ fn check_change(token: &Token, object: &StoredCertificate, new: &[(u32, &[u8])])
 pub fn destroy(call: Call<'_>, handle: Handle) -> Result<()> {
     let is_temporary = is_session_object(handle);
     call.check_writable(!is_temporary)?;
+
     call.on_cluster(Operation::Delete, |request| {
         find_if_permitted(call.token, request, handle, CKA_DESTROYABLE)?;
+
         if is_temporary {
             return lock(&call.token.certificates).delete(handle);
         }
@@ -249,8 +295,10 @@ fn find_if_permitted(
     handle: Handle,
     attribute: CK_ATTRIBUTE_TYPE,
 ) -> Result<StoredCertificate> {
-    let found = find_object(token, request, handle)?;
-    let reason = || format!("{} is CK_FALSE", attribute_names::name(attribute));
-    let allowed = is_set(&found, attribute);
-    if allowed { Ok(found) } else { Err(Error::new(CKR_ACTION_PROHIBITED, reason())) }
+    let object = find_object(token, request, handle)?;
+    if !is_set(&object, attribute) {
+        let reason = format!("{} is CK_FALSE", attribute_names::name(attribute));
+        return Err(Error::new(CKR_ACTION_PROHIBITED, reason));
+    }
+    Ok(object)
 }

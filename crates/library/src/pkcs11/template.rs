@@ -8,7 +8,7 @@ use kmu_hsm::names::{KeyId, Label};
 use kmu_hsm::{AttributeTemplate, KeyTemplate};
 
 use super::attribute_names;
-use super::attribute_tables::Access;
+use super::attribute_tables::{Access, symbol};
 use super::error::{Error, Result};
 use super::key_kind::KeyKind;
 use super::log::FRONTEND;
@@ -39,6 +39,15 @@ const BOOLEANS: [(CK_ATTRIBUTE_TYPE, Attribute); 16] = [
 /// The position of the first attribute in [`BOOLEANS`] that only the HSM sets.
 const FIRST_READ_ONLY: usize = 13;
 
+/// The two ways to apply a template to an existing key.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Edit {
+    /// `C_SetAttributeValue`.
+    Modify,
+    /// `C_CopyObject`.
+    Copy,
+}
+
 /// Converts one of the HSM's boolean attributes to its `CKA_*` type.
 pub fn boolean_type(attribute: Attribute) -> Option<CK_ATTRIBUTE_TYPE> {
     BOOLEANS.iter().find(|(_, known)| *known == attribute).map(|(number, _)| *number)
@@ -56,9 +65,10 @@ impl TemplateAttribute<'_> {
     /// public key. For `CKA_EXTRACTABLE`, the harmless value is `CK_TRUE`, because public keys are
     /// always extractable.
     fn is_implied(&self) -> bool {
-        let is_use = BOOLEANS[..FIRST_READ_ONLY].iter().any(|(known, _)| *known == self.attribute)
+        let is_flag = is_settable_flag(self.attribute)
             || matches!(self.attribute, CKA_SIGN_RECOVER | CKA_VERIFY_RECOVER);
-        is_use && self.boolean().ok() == Some(self.attribute == CKA_EXTRACTABLE)
+        let harmless_value = self.attribute == CKA_EXTRACTABLE;
+        is_flag && self.boolean().is_ok_and(|value| value == harmless_value)
     }
 }
 
@@ -70,37 +80,77 @@ pub fn read(
     template: &[TemplateAttribute<'_>],
 ) -> Result<KeyTemplate> {
     check(rules, access, kind, template)?;
-    let missing = |required: &CK_ATTRIBUTE_TYPE| find(template, *required).is_none();
-    if let Some(attribute) = rules.required(access, kind).find(missing) {
-        let reason = format!("{} is missing", attribute_names::name(attribute));
-        return Err(Error::new(CKR_TEMPLATE_INCOMPLETE, reason));
+    for attribute in rules.required(access, kind) {
+        check_present(template, attribute)?;
     }
-    let (class, _) = kind.class_and_type();
-    let mut key = KeyTemplate::new(Booleans::of(&[]));
-    key.inherits_history = rules.is_standard;
-    let can_have = |attribute| rules.symbol(access, kind, attribute) == b'+';
-    for default in rules.defaults.for_class(class.number().into(), access, can_have) {
-        apply(rules, &mut key, &TemplateAttribute::from_bool(default))?;
+
+    let mut key = default_key(rules, access, kind)?;
+    for entry in template {
+        if rules.symbol(access, kind, entry.attribute) != symbol::IGNORED {
+            apply(rules, &mut key, entry)?;
+        }
     }
-    let counts =
-        |entry: &&TemplateAttribute<'_>| rules.symbol(access, kind, entry.attribute) != b'i';
-    template.iter().filter(counts).try_for_each(|entry| apply(rules, &mut key, entry))?;
     if kind.is_edwards() {
         edwards::set_standard_form(&mut key, template)?;
     }
+
     for (recover, usage) in [(CKA_SIGN_RECOVER, CKA_SIGN), (CKA_VERIFY_RECOVER, CKA_VERIFY)] {
-        let value = boolean_attribute(usage).is_some_and(|usage| key.booleans.has(usage));
         if let Some(entry) = find(template, recover)
-            && rules.symbol(access, kind, recover) == b'='
-            && entry.boolean()? != value
+            && rules.symbol(access, kind, recover) == symbol::SAME_AS_USAGE
         {
-            let [recover, usage] = [recover, usage].map(attribute_names::name);
-            let reason = format!("{recover} must have the same value as {usage}");
-            return Err(Error::new(CKR_TEMPLATE_INCONSISTENT, reason));
+            check_same_value(&key, entry, usage)?;
         }
     }
-    check_always_authenticate(&key, false, template)?;
+    if let Some(entry) = find(template, CKA_ALWAYS_AUTHENTICATE)
+        && entry.boolean()?
+    {
+        check_can_require_pin(&key)?;
+    }
     Ok(key)
+}
+
+/// Checks that a template has a required attribute.
+pub fn check_present(
+    template: &[TemplateAttribute<'_>],
+    attribute: CK_ATTRIBUTE_TYPE,
+) -> Result<()> {
+    if find(template, attribute).is_none() {
+        let reason = format!("{} is missing", attribute_names::name(attribute));
+        return Err(Error::new(CKR_TEMPLATE_INCOMPLETE, reason));
+    }
+    Ok(())
+}
+
+/// The attributes that a new key has before its template is applied.
+fn default_key(rules: &Rules, access: Access, kind: KeyKind) -> Result<KeyTemplate> {
+    let mut key = KeyTemplate::new(Booleans::of(&[]));
+    key.inherits_history = rules.is_standard;
+
+    let (class, _) = kind.class_and_type();
+    let can_have = |attribute| rules.symbol(access, kind, attribute) == symbol::ACCEPTED;
+    for (attribute, value) in rules.defaults.for_class(class.number().into(), access, can_have) {
+        apply(rules, &mut key, &TemplateAttribute::from_bool(attribute, value))?;
+    }
+    Ok(key)
+}
+
+/// Checks that `entry` has the same value as the key's boolean attribute `other`.
+fn check_same_value(
+    key: &KeyTemplate,
+    entry: &TemplateAttribute<'_>,
+    other: CK_ATTRIBUTE_TYPE,
+) -> Result<()> {
+    let expected = boolean_attribute(other).is_some_and(|flag| key.booleans.has(flag));
+    if entry.boolean()? == expected {
+        return Ok(());
+    }
+
+    let reason = format!(
+        "{} must have the same value as {}",
+        attribute_names::name(entry.attribute),
+        attribute_names::name(other)
+    );
+    Err(Error::new(CKR_TEMPLATE_INCONSISTENT, reason))
 }
 
 /// Validates a template for `C_SetAttributeValue` or `C_CopyObject`, and returns the key's
@@ -109,65 +159,94 @@ pub fn change(
     rules: &Rules,
     key: &Key,
     template: &[TemplateAttribute<'_>],
-    is_copy: bool,
+    edit: Edit,
 ) -> Result<KeyTemplate> {
-    // A copy may differ from the original in `CKA_TOKEN` and `CKA_PRIVATE`.
-    let immutable = if is_copy { &[CKA_CLASS, CKA_KEY_TYPE] } else { rules.immutable };
     let kind = rules.kind_of(key).ok_or(Error::CKR_ATTRIBUTE_READ_ONLY)?;
-    let is_immutable = |attribute| {
-        let has_it = rules.symbol(Access::Read, kind, attribute) != b'-';
-        immutable.contains(&attribute) || rules.is_standard && has_it && !can_change(attribute)
-    };
-    if let Some(entry) = template.iter().find(|entry| is_immutable(entry.attribute)) {
-        let reason = format!("{} is read-only for keys", attribute_names::name(entry.attribute));
-        return Err(Error::new(CKR_ATTRIBUTE_READ_ONLY, reason));
+    for entry in template {
+        if is_read_only(rules, kind, entry.attribute, edit) {
+            let name = attribute_names::name(entry.attribute);
+            let reason = format!("{name} is read-only for keys");
+            return Err(Error::new(CKR_ATTRIBUTE_READ_ONLY, reason));
+        }
     }
     check(rules, Access::Generate, kind, template)?;
-    let (permission, is_permitted) = match is_copy {
-        true => ("CKA_COPYABLE", extra_attributes::is_copyable(key)),
-        false => ("CKA_MODIFIABLE", key.is_modifiable() || !rules.is_standard),
-    };
-    if !is_permitted {
-        return Err(Error::new(CKR_ACTION_PROHIBITED, format!("{permission} is CK_FALSE")));
-    }
+    check_permission(rules, key, edit)?;
     implied_attributes::check_change(template, key)?;
-    if !is_copy && key.booleans.has(Attribute::Trusted) && find(template, CKA_TRUSTED).is_some() {
+
+    let modifies_trust = edit == Edit::Modify && find(template, CKA_TRUSTED).is_some();
+    if modifies_trust && key.booleans.has(Attribute::Trusted) {
         return Err(Error::new(CKR_ATTRIBUTE_READ_ONLY, "only an officer can change CKA_TRUSTED"));
     }
+
     let mut changed = KeyTemplate::new(key.booleans);
-    (changed.token, changed.modifiable) = (key.token, key.is_modifiable());
-    (changed.label, changed.id) = (key.label.clone(), key.id.clone());
+    changed.token = key.token;
+    changed.modifiable = key.is_modifiable();
+    changed.label = key.label.clone();
+    changed.id = key.id.clone();
     for entry in template {
         extra_attributes::check_change(key, entry)?;
         apply(rules, &mut changed, entry)?;
     }
+
     if rules.is_standard && changed.modifiable && !key.is_modifiable() {
         return Err(Error::new(
             CKR_ATTRIBUTE_READ_ONLY,
             "CKA_MODIFIABLE can't be changed back to CK_TRUE",
         ));
     }
-    check_always_authenticate(&changed, extra_attributes::needs_pin(key), template)?;
+    let needs_pin = match find(template, CKA_ALWAYS_AUTHENTICATE) {
+        Some(entry) => entry.boolean()?,
+        None => extra_attributes::needs_pin(key),
+    };
+    if needs_pin {
+        check_can_require_pin(&changed)?;
+    }
     Ok(changed)
+}
+
+/// Whether an edit that includes this attribute fails with `CKR_ATTRIBUTE_READ_ONLY`.
+fn is_read_only(rules: &Rules, kind: KeyKind, attribute: CK_ATTRIBUTE_TYPE, edit: Edit) -> bool {
+    let immutable = match edit {
+        Edit::Modify => rules.immutable,
+        // A copy may differ from the original in `CKA_TOKEN` and `CKA_PRIVATE`.
+        Edit::Copy => &[CKA_CLASS, CKA_KEY_TYPE],
+    };
+    if immutable.contains(&attribute) {
+        return true;
+    }
+
+    let key_has_attribute = rules.symbol(Access::Read, kind, attribute) != symbol::UNSUPPORTED;
+    rules.is_standard && key_has_attribute && !can_change(attribute)
+}
+
+/// Checks that the key's own attributes allow it to be copied or modified.
+fn check_permission(rules: &Rules, key: &Key, edit: Edit) -> Result<()> {
+    match edit {
+        Edit::Copy if !extra_attributes::is_copyable(key) => {
+            Err(Error::new(CKR_ACTION_PROHIBITED, "CKA_COPYABLE is CK_FALSE"))
+        }
+        Edit::Modify if rules.is_standard && !key.is_modifiable() => {
+            Err(Error::new(CKR_ACTION_PROHIBITED, "CKA_MODIFIABLE is CK_FALSE"))
+        }
+        _ => Ok(()),
+    }
 }
 
 /// Whether an attribute can be modified. Nested templates can't, nor can most attributes that
 /// describe the key material or its history.
 fn can_change(attribute: CK_ATTRIBUTE_TYPE) -> bool {
-    BOOLEANS[..FIRST_READ_ONLY].iter().any(|(known, _)| *known == attribute)
+    is_settable_flag(attribute)
         || extra_attributes::ALL.contains(&attribute)
         || matches!(attribute, CKA_TOKEN | CKA_MODIFIABLE | CKA_LABEL | CKA_ID)
 }
 
+fn is_settable_flag(attribute: CK_ATTRIBUTE_TYPE) -> bool {
+    BOOLEANS[..FIRST_READ_ONLY].iter().any(|(known, _)| *known == attribute)
+}
+
 /// Checks that a key with `CKA_ALWAYS_AUTHENTICATE` also has `CKA_PRIVATE`.
-fn check_always_authenticate(
-    key: &KeyTemplate,
-    was_required: bool,
-    template: &[TemplateAttribute<'_>],
-) -> Result<()> {
-    let is_required =
-        find(template, CKA_ALWAYS_AUTHENTICATE).map(TemplateAttribute::boolean).transpose()?;
-    if is_required.unwrap_or(was_required) && !key.booleans.has(Attribute::Private) {
+fn check_can_require_pin(key: &KeyTemplate) -> Result<()> {
+    if !key.booleans.has(Attribute::Private) {
         let reason = "CKA_ALWAYS_AUTHENTICATE needs CKA_PRIVATE = CK_TRUE";
         return Err(Error::new(CKR_TEMPLATE_INCONSISTENT, reason));
     }
@@ -176,19 +255,23 @@ fn check_always_authenticate(
 
 /// Applies one template attribute to `key`.
 fn apply(rules: &Rules, key: &mut KeyTemplate, entry: &TemplateAttribute<'_>) -> Result<()> {
+    if entry.attribute == CKA_TRUSTED && entry.boolean()? {
+        return Err(entry.invalid("CK_FALSE: only an officer can mark a token key as trusted"));
+    }
+    if let Some(flag) = boolean_attribute(entry.attribute) {
+        key.booleans = key.booleans.with(flag, entry.boolean()?);
+        return Ok(());
+    }
+
     let too_long = |_| entry.invalid("no longer than 127 bytes");
-    match (entry.attribute, boolean_attribute(entry.attribute)) {
-        (CKA_TRUSTED, _) if entry.boolean()? => {
-            return Err(entry.invalid("CK_FALSE: only an officer can mark a token key as trusted"));
-        }
-        (_, Some(attribute)) => key.booleans = key.booleans.with(attribute, entry.boolean()?),
-        (CKA_TOKEN, _) => key.token = entry.boolean()?,
-        (CKA_MODIFIABLE, _) => key.modifiable = entry.boolean()?,
-        (CKA_LABEL, _) => key.label = Label::new(entry.text()?).map_err(too_long)?,
-        (CKA_WRAP_TEMPLATE, _) => key.wrap_template = inner(entry)?,
-        (CKA_UNWRAP_TEMPLATE, _) => key.unwrap_template = inner(entry)?,
-        (CKA_ID, _) => key.id = KeyId::new(entry.value).map_err(too_long)?,
-        (attribute, _) if rules.is_standard && extra_attributes::ALL.contains(&attribute) => {
+    match entry.attribute {
+        CKA_TOKEN => key.token = entry.boolean()?,
+        CKA_MODIFIABLE => key.modifiable = entry.boolean()?,
+        CKA_LABEL => key.label = Label::new(entry.text()?).map_err(too_long)?,
+        CKA_WRAP_TEMPLATE => key.wrap_template = nested_template(entry)?,
+        CKA_UNWRAP_TEMPLATE => key.unwrap_template = nested_template(entry)?,
+        CKA_ID => key.id = KeyId::new(entry.value).map_err(too_long)?,
+        attribute if rules.is_standard && extra_attributes::ALL.contains(&attribute) => {
             extra_attributes::apply(key, entry)?;
         }
         _ => {}
@@ -197,12 +280,15 @@ fn apply(rules: &Rules, key: &mut KeyTemplate, entry: &TemplateAttribute<'_>) ->
 }
 
 /// Parses a nested wrap or unwrap template, which can contain only boolean attributes.
-fn inner(entry: &TemplateAttribute<'_>) -> Result<AttributeTemplate> {
-    entry.inner.iter().try_fold(AttributeTemplate::default(), |template, inner| {
-        let attribute = boolean_attribute(inner.attribute)
-            .ok_or_else(|| entry.invalid("a template of CK_BBOOL attributes"))?;
-        Ok(template.with(attribute, inner.boolean()?))
-    })
+fn nested_template(entry: &TemplateAttribute<'_>) -> Result<AttributeTemplate> {
+    let mut template = AttributeTemplate::default();
+    for nested in &entry.inner {
+        let Some(flag) = boolean_attribute(nested.attribute) else {
+            return Err(entry.invalid("a template of CK_BBOOL attributes"));
+        };
+        template = template.with(flag, nested.boolean()?);
+    }
+    Ok(template)
 }
 
 /// Checks that the unwrapping key's `CKA_UNWRAP_TEMPLATE` is valid for this kind of key, and that
@@ -215,7 +301,7 @@ pub fn check_against(
 ) -> Result<()> {
     for (attribute, value) in unwrap_template.attributes() {
         let Some(number) = boolean_type(attribute) else { continue };
-        if !value && rules.symbol(Access::Unwrap, kind, number) == b'1' {
+        if !value && rules.symbol(Access::Unwrap, kind, number) == symbol::ONLY_TRUE {
             let reason = format!(
                 "the unwrapping key's CKA_UNWRAP_TEMPLATE sets {} = CK_FALSE, which isn't allowed \
                  for this type of key",
@@ -223,7 +309,10 @@ pub fn check_against(
             );
             return Err(Error::new(CKR_ATTRIBUTE_VALUE_INVALID, reason));
         }
-        if find(template, number).is_some_and(|entry| entry.boolean().ok() != Some(value)) {
+
+        if let Some(entry) = find(template, number)
+            && entry.boolean().ok() != Some(value)
+        {
             let reason = format!(
                 "{} conflicts with the unwrapping key's CKA_UNWRAP_TEMPLATE",
                 attribute_names::name(number)
@@ -241,10 +330,11 @@ pub fn check_repetition(
     before: &[TemplateAttribute<'_>],
     entry: &TemplateAttribute<'_>,
 ) -> Result<()> {
-    let is_allowed = |first: &TemplateAttribute<'_>| rules.is_standard && first.agrees_with(entry);
-    if find(before, entry.attribute).is_none_or(is_allowed) {
+    let Some(first) = find(before, entry.attribute) else { return Ok(()) };
+    if rules.is_standard && first.agrees_with(entry) {
         return Ok(());
     }
+
     let reason =
         format!("{} appears twice in the template", attribute_names::name(entry.attribute));
     Err(Error::new(CKR_TEMPLATE_INCONSISTENT, reason))
@@ -258,57 +348,60 @@ fn check(
     template: &[TemplateAttribute<'_>],
 ) -> Result<()> {
     let (class, _) = kind.class_and_type();
-    for (at, entry) in template.iter().enumerate() {
-        let name = || attribute_names::name(entry.attribute);
-        check_repetition(rules, &template[..at], entry)?;
-        match rules.symbol(access, kind, entry.attribute) {
-            b'-' if entry.is_implied() => FRONTEND.log.write(
-                Level::Info,
-                &format_args!(
-                    "{} is accepted, although AWS doesn't list it for this type of key",
-                    name()
-                ),
-            ),
-            b'a' => {
-                let reason = format!("Client SDK 3 doesn't accept {} for generic secrets", name());
-                return Err(Error::new(CKR_ARGUMENTS_BAD, reason));
-            }
-            b'-' => {
-                let who = if rules.is_standard { "the token" } else { "CloudHSM" };
-                let reason =
-                    format!("{who} doesn't accept {} for this type of key: remove it", name());
-                return Err(Error::new(rules.unknown_attribute, reason));
-            }
-            b'r' => {
-                let reason = format!("{} is set by the HSM: remove it from the template", name());
-                return Err(Error::new(CKR_ATTRIBUTE_READ_ONLY, reason));
-            }
-            b'1' if !entry.boolean()? => {
-                let expected = match entry.attribute {
-                    CKA_PRIVATE => "CK_TRUE: CloudHSM requires it even for public keys",
-                    CKA_SENSITIVE => {
-                        "CK_TRUE because CloudHSM keys can be wrapped but not read: pass \
-                         --sensitive to pkcs11-tool. To read key values in a test, set \
-                         KMU_PKCS11=standard"
-                    }
-                    _ => "CK_TRUE",
-                };
-                return Err(entry.invalid(expected));
-            }
-            b'0' if entry.value.iter().any(|byte| *byte != 0) => {
-                return Err(entry.invalid("CK_FALSE or empty for this type of key"));
-            }
-            _ => {}
-        }
-        let fits = match entry.attribute {
+    for (index, entry) in template.iter().enumerate() {
+        check_repetition(rules, &template[..index], entry)?;
+        check_rule(rules, rules.symbol(access, kind, entry.attribute), entry)?;
+
+        let is_consistent = match entry.attribute {
             CKA_CLASS => entry.number()? == CK_ULONG::from(class.number()),
             CKA_KEY_TYPE => rules.key_type(entry.number()?) == kind.type_number(),
             CKA_VALUE_LEN | CKA_MODULUS_BITS => entry.number().is_ok(),
             _ => true,
         };
-        if !fits {
+        if !is_consistent {
             return Err(entry.invalid("consistent with the mechanism"));
         }
     }
     Ok(())
+}
+
+/// Checks one entry against its symbol in the attribute tables.
+fn check_rule(rules: &Rules, rule: u8, entry: &TemplateAttribute<'_>) -> Result<()> {
+    let name = || attribute_names::name(entry.attribute);
+    match rule {
+        symbol::UNSUPPORTED if entry.is_implied() => {
+            let note = "is accepted, although AWS doesn't list it for this type of key";
+            FRONTEND.log.write(Level::Info, &format_args!("{} {note}", name()));
+            Ok(())
+        }
+        symbol::UNSUPPORTED => {
+            let who = if rules.is_standard { "the token" } else { "CloudHSM" };
+            let reason = format!("{who} doesn't accept {} for this type of key: remove it", name());
+            Err(Error::new(rules.unknown_attribute, reason))
+        }
+        symbol::BAD_ARGUMENT => {
+            let reason = format!("Client SDK 3 doesn't accept {} for generic secrets", name());
+            Err(Error::new(CKR_ARGUMENTS_BAD, reason))
+        }
+        symbol::READ_ONLY => {
+            let reason = format!("{} is set by the HSM: remove it from the template", name());
+            Err(Error::new(CKR_ATTRIBUTE_READ_ONLY, reason))
+        }
+        symbol::ONLY_TRUE if !entry.boolean()? => Err(must_be_true(entry)),
+        symbol::ONLY_FALSE if entry.value.iter().any(|byte| *byte != 0) => {
+            Err(entry.invalid("CK_FALSE or empty for this type of key"))
+        }
+        _ => Ok(()),
+    }
+}
+
+fn must_be_true(entry: &TemplateAttribute<'_>) -> Error {
+    entry.invalid(match entry.attribute {
+        CKA_PRIVATE => "CK_TRUE: CloudHSM requires it even for public keys",
+        CKA_SENSITIVE => {
+            "CK_TRUE because CloudHSM keys can be wrapped but not read: pass --sensitive to \
+             pkcs11-tool. To read key values in a test, set KMU_PKCS11=standard"
+        }
+        _ => "CK_TRUE",
+    })
 }

@@ -18,7 +18,7 @@ pub struct TemplateAttribute<'a> {
 
 impl TemplateAttribute<'_> {
     /// Creates an entry for a boolean attribute.
-    pub fn from_bool((attribute, value): (CK_ATTRIBUTE_TYPE, bool)) -> Self {
+    pub fn from_bool(attribute: CK_ATTRIBUTE_TYPE, value: bool) -> Self {
         Self { attribute, value: boolean(value), inner: Vec::new() }
     }
 

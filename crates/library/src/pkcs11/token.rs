@@ -5,7 +5,6 @@ use std::sync::{Mutex, MutexGuard};
 use cryptoki_sys::*;
 use kmu_client::{Client, ClusterConfig, lock, request};
 use kmu_cluster_setup::Clients;
-use kmu_hsm::crypto::wrap::Mechanism;
 use kmu_hsm::fault::Operation;
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::user::{LoginType, UserType};
@@ -14,10 +13,20 @@ use kmu_hsm::{FindKey, Session};
 use super::azure;
 use super::certificates::SessionObjects;
 use super::error::{Error, Result};
+use super::key_kind::KeyKind;
 use super::log::FRONTEND;
 use super::mechanisms::{self, WrapMethod};
 use super::objects::ObjectHandles;
-use super::rules::{Rules, SDK_3_KEY_WRAPS};
+use super::rules::{KeyWraps, Rules, SDK_3_KEY_WRAPS};
+
+/// Why the user is being logged out.
+#[derive(Clone, Copy)]
+pub enum Logout {
+    /// The program called the PKCS#11 function with this name, which injected faults match against.
+    Requested(&'static str),
+    /// A cleanup, which does nothing unless the user's account has been deleted.
+    IfUserDeleted,
+}
 
 /// One cluster, presented as a PKCS#11 token.
 pub struct Token {
@@ -31,7 +40,7 @@ pub struct Token {
     pub stores_certificates: bool,
     /// The wrap algorithms that implement `CKM_AES_KEY_WRAP` and `CKM_AES_KEY_WRAP_PAD`, if
     /// supported.
-    pub key_wraps: Option<[Mechanism; 2]>,
+    pub key_wraps: Option<KeyWraps>,
     /// Maps PKCS#11 object handles to the cluster's keys and certificates.
     pub objects: Mutex<ObjectHandles>,
     /// The certificates and data objects whose `CKA_TOKEN` is false. They exist only in memory.
@@ -50,29 +59,34 @@ impl Token {
     /// Opens the token for a configured cluster. Object handles are numbered from `last + 1`,
     /// unless the emulated library uses the HSM's key handles as object handles.
     pub fn open(config: ClusterConfig, last: CK_ULONG) -> Result<Self> {
-        let failed = |reason: String| Error::new(CKR_GENERAL_ERROR, reason);
-        let library =
-            |cluster: Clients| config.options.library.or(cluster.library).unwrap_or_default();
-        let client = Client::open_as(&config, &FRONTEND.configure(), library);
-        let client = client.map_err(|error| failed(error.to_string()))?;
-        let (settings, rules) = (client.rules, Rules::for_library(client.emulated));
+        let client = Client::open_as(&config, &FRONTEND.configure(), |cluster_file| {
+            // The environment takes precedence over the cluster file.
+            config.options.library.or(cluster_file.library).unwrap_or_default()
+        });
+        let client = client.map_err(|error| Error::new(CKR_GENERAL_ERROR, error.to_string()))?;
+        let settings = client.rules;
+        let rules = Rules::for_library(client.emulated);
+
+        let guest_session =
+            if rules.is_standard { Some(Mutex::new(open_guest_session(&client)?)) } else { None };
+        let mut key_wraps = rules.key_wraps;
+        if key_wraps.is_none() && settings.key_wrap_mapping == Some(true) {
+            key_wraps = Some(SDK_3_KEY_WRAPS);
+        }
+
         let id = client.cluster_id.as_deref().unwrap_or("kmu");
-        let guest_session = rules.is_standard.then(|| open_guest_session(&client)).transpose()?;
-        let mapped = (settings.key_wrap_mapping == Some(true)).then_some(SDK_3_KEY_WRAPS);
-        let has_azure_storage = || rules.is_azure && azure::has_certificate_storage();
         Ok(Self {
             serial: id.strip_prefix("cluster-").unwrap_or(id).to_owned(),
             rules,
-            stores_certificates: rules.is_standard
-                || settings.certificate_storage.unwrap_or_else(has_azure_storage),
+            stores_certificates: stores_certificates(rules, settings),
             // ECDH without a KDF exposes the raw shared secret. AWS's libraries allow that only if
             // `ecdh_without_kdf` is set.
             reveals_shared_secrets: !rules.is_aws() || settings.ecdh_without_kdf == Some(true),
-            key_wraps: rules.key_wraps.or(mapped),
+            key_wraps,
             objects: Mutex::new(ObjectHandles::new(last, rules.uses_hsm_handles)),
             certificates: Mutex::default(),
             client,
-            guest_session: guest_session.map(Mutex::new),
+            guest_session,
         })
     }
 
@@ -83,9 +97,11 @@ impl Token {
         if matches!(row.wraps, Some(WrapMethod::Cipher)) && self.client.fips_mode {
             info.flags &= !CKF_WRAP;
         }
-        // The RSA mechanisms are those with a minimum key size of 2048 bits. If short RSA keys are
-        // enabled, that minimum drops to 512, or to 1024 for encryption, wrapping and Azure.
-        if info.ulMinKeySize == 2048 && self.client.has_short_rsa && !self.client.fips_mode {
+
+        // If short RSA keys are enabled, the minimum size drops to 512 bits, or to 1024 for
+        // encryption, wrapping and Azure.
+        let is_rsa = row.keys.private == KeyKind::RsaPrivate;
+        if is_rsa && self.client.has_short_rsa && !self.client.fips_mode {
             let encrypts = info.flags & (CKF_ENCRYPT | CKF_WRAP) != 0;
             info.ulMinKeySize = if encrypts || self.rules.is_azure { 1024 } else { 512 };
         }
@@ -102,9 +118,10 @@ impl Token {
             // List the users as a connectivity check, which also fails if the database is down.
             self.client.login().begin_without_fault().list_users().into_result()?;
         }
-        if !self.client.cluster.has_fault_for(FUNCTION)
-            || self.client.login().unreachable().is_some()
-        {
+
+        let can_trigger_fault = self.client.cluster.has_fault_for(FUNCTION)
+            && self.client.login().unreachable().is_none();
+        if !can_trigger_fault {
             return Ok(());
         }
         // Use a pooled connection. If the fault is a delay, waiting while the login session is
@@ -145,6 +162,10 @@ impl Token {
         self.role() == Some(LoginType::CryptoOfficer)
     }
 
+    pub fn is_logged_in_as(&self, name: &str) -> bool {
+        self.client.login().user().is_some_and(|(_, user)| user.eq_ignore_ascii_case(name))
+    }
+
     /// Whether the logged-in user has since been deleted.
     pub fn has_deleted_user(&self) -> bool {
         is_deleted(&mut self.client.login())
@@ -161,6 +182,7 @@ impl Token {
         let mut guest_session = self.guest_session();
         let mut login = self.client.login();
         let answer = login.log_in(function, role, name, password);
+
         if let Some(guest_session) = &mut guest_session {
             move_non_private_session_keys(&mut login, guest_session)?;
             if answer.is_ok()
@@ -171,6 +193,7 @@ impl Token {
                     .warn(&format_args!("some public keys may still need a login: {status}"));
             }
         }
+
         answer.map_err(|status| match status.code {
             ReturnCode::USER_LOCKED => {
                 let reason = format!("{status}; run kmu cluster unlock {name}");
@@ -183,38 +206,40 @@ impl Token {
     /// Logs the user out and destroys the session keys, except those that are usable without a
     /// login.
     ///
-    /// For an ordinary logout, `function` is the PKCS#11 function name that injected faults match
-    /// against. If it is `None`, this is a cleanup that does nothing unless the user's account has
-    /// been deleted.
-    ///
     /// `forget` lets the caller discard state that belonged to the login. It runs after a logout,
     /// before another thread can log in.
-    pub fn log_out(&self, function: Option<&'static str>, forget: impl FnOnce()) -> Result<()> {
+    pub fn log_out(&self, logout: Logout, forget: impl FnOnce()) -> Result<()> {
         let mut guest_session = self.guest_session();
         let mut login = self.client.login();
         let was_logged_in = login.user().is_some();
-        let answer = match function {
-            Some(function) => {
+
+        let result = match logout {
+            Logout::Requested(function) => {
+                // Move the keys that outlive the login to safety.
                 if let Some(guest_session) = &mut guest_session {
                     move_non_private_session_keys(guest_session, &mut login)?;
                 }
-                login.begin(request(function, Operation::Logout)).log_out()
+                login.begin(request(function, Operation::Logout)).log_out().into_result()
             }
-            None => {
+            Logout::IfUserDeleted => {
                 if !is_deleted(&mut login) {
                     return Ok(());
                 }
-                login.begin_without_fault().log_out()
+                // For a deleted user, the logout reports an error but still ends the login.
+                let _ = login.begin_without_fault().log_out();
+                Ok(())
             }
         };
-        // If the user was deleted, the logout reports an error but still ends the login.
-        if was_logged_in && login.user().is_none() {
+
+        let has_logged_out = was_logged_in && login.user().is_none();
+        if has_logged_out {
             login.invalidate_connections();
             forget();
         } else if let Some(guest_session) = &mut guest_session {
+            // The logout failed, so move the keys back.
             move_non_private_session_keys(&mut login, guest_session)?;
         }
-        if function.is_some() { Ok(answer.into_result()?) } else { Ok(()) }
+        Ok(result?)
     }
 
     /// Runs `work` with exclusive use of an HSM session.
@@ -222,25 +247,18 @@ impl Token {
     /// With `KMU_PKCS11=standard`, `work` runs even if no crypto user is logged in. It is then
     /// limited to session keys and public keys whose `CKA_PRIVATE` is false.
     pub fn with<T>(&self, work: impl FnOnce(&mut Session) -> Result<T>) -> Result<T> {
-        match &self.guest_session {
-            Some(guest_session) if self.role() != Some(LoginType::CryptoUser) => {
-                work(&mut lock(guest_session)).map_err(|error| match error.code {
-                    CKR_KEY_HANDLE_INVALID => {
-                        let reason = "without a login, only public keys with CKA_PRIVATE = \
-                             CK_FALSE are available";
-                        Error::new(CKR_USER_NOT_LOGGED_IN, reason)
-                    }
-                    _ => error,
-                })
-            }
-            _ => self.client.with(work),
+        if let Some(guest_session) = &self.guest_session
+            && self.role() != Some(LoginType::CryptoUser)
+        {
+            return work(&mut lock(guest_session)).map_err(guest_error);
         }
+        self.client.with(work)
     }
 
     /// Sets a crypto user's password as the logged-in officer, creating the user if necessary.
     pub fn set_password(&self, function: &'static str, name: &str, password: &str) -> Result<()> {
-        let user = (LoginType::CryptoUser, name);
-        self.client.with(|session| self.set_password_with(session, function, user, password))
+        let role = LoginType::CryptoUser;
+        self.client.with(|session| self.set_password_with(session, function, role, name, password))
     }
 
     /// Changes the password of a crypto user, or of the officer who is logged in. The old password
@@ -253,38 +271,62 @@ impl Token {
         new: &str,
     ) -> Result<()> {
         let mut session = self.client.new_session()?;
-        let is_own =
-            self.client.login().user().is_some_and(|(_, it)| it.eq_ignore_ascii_case(name));
-        let role = self.role().filter(|_| is_own).unwrap_or(LoginType::CryptoUser);
+        let role = if self.is_logged_in_as(name) && self.is_officer() {
+            LoginType::CryptoOfficer
+        } else {
+            LoginType::CryptoUser
+        };
+
         session.begin_without_fault().log_in(role, name, old).into_result()?;
-        self.set_password_with(&mut session, function, (role, name), new)
+        self.set_password_with(&mut session, function, role, name, new)
     }
 
+    /// Sets a user's password on every node, creating a crypto user where the user is missing.
     fn set_password_with(
         &self,
         session: &mut Session,
         function: &'static str,
-        (role, name): (LoginType, &str),
+        role: LoginType,
+        name: &str,
         password: &str,
     ) -> Result<()> {
         let credentials = session.new_credentials(password, None).into_result()?;
-        let nodes = self.client.cluster.nodes().into_iter().map(|node| session.companion(node));
-        let mut nodes = nodes.collect::<Result<Vec<_>, _>>().map_err(kmu_client::Error::from)?;
-        let requests = Session::begin_on_each(&mut nodes, request(function, Operation::Set));
+        let mut node_sessions = Vec::new();
+        for node in self.client.cluster.nodes() {
+            node_sessions.push(session.companion(node).map_err(kmu_client::Error::from)?);
+        }
+        let requests =
+            Session::begin_on_each(&mut node_sessions, request(function, Operation::Set));
+
         // Every node gets the request, even if another node's response is lost.
-        let mut result = Ok(());
+        let mut first_lost_response = None;
         for mut request in requests {
             let mut answer = request.change_password(role, name, &credentials);
             if answer.status.code == ReturnCode::UNKNOWN_USER {
                 answer = request.create_user(UserType::CryptoUser, name, &credentials);
             }
-            match answer.into_result() {
-                Err(status) if request.loses_response() => result = result.and(Err(status)),
-                other => other?,
+            if let Err(status) = answer.into_result() {
+                if !request.loses_response() {
+                    return Err(status.into());
+                }
+                first_lost_response.get_or_insert(status);
             }
         }
-        result?;
+        if let Some(status) = first_lost_response {
+            return Err(status.into());
+        }
+
         Ok(session.sync().map_err(kmu_client::Error::from)?)
+    }
+}
+
+fn stores_certificates(rules: &Rules, settings: Clients) -> bool {
+    if rules.is_standard {
+        return true;
+    }
+    match settings.certificate_storage {
+        Some(is_enabled) => is_enabled,
+        None => rules.is_azure && azure::has_certificate_storage(),
     }
 }
 
@@ -299,9 +341,25 @@ fn open_guest_session(client: &Client) -> Result<Session> {
     Ok(guest_session)
 }
 
+/// Reports a key that the guest session can't see as a missing login.
+fn guest_error(error: Error) -> Error {
+    if error.code != CKR_KEY_HANDLE_INVALID {
+        return error;
+    }
+    let reason = "without a login, only public keys with CKA_PRIVATE = CK_FALSE are available";
+    Error::new(CKR_USER_NOT_LOGGED_IN, reason)
+}
+
 /// Whether the session's logged-in user has been deleted.
 fn is_deleted(session: &mut Session) -> bool {
-    session.user().is_some() && session.begin_without_fault().login_status().value == Some(None)
+    if session.user().is_none() {
+        return false;
+    }
+    // If the request fails, nothing is known about the user.
+    let Some(user_on_hsm) = session.begin_without_fault().login_status().value else {
+        return false;
+    };
+    user_on_hsm.is_none()
 }
 
 /// Moves the session keys whose `CKA_PRIVATE` is false to the session `to`.

@@ -44,17 +44,20 @@ impl Limit {
     }
 
     fn check(self, length: CK_ULONG) -> Result<usize> {
+        let max = self.max;
+        if let Ok(length) = usize::try_from(length)
+            && length <= max
+        {
+            return Ok(length);
+        }
+
         // Some programs pass `CK_UNAVAILABLE_INFORMATION` as a length, because a failed
         // `C_GetAttributeValue` left it in their template. Report that as a bad argument.
         let code = if length == CK_UNAVAILABLE_INFORMATION { CKR_ARGUMENTS_BAD } else { self.code };
-        let known = usize::try_from(length).ok().filter(|length| *length <= self.max);
-        known.ok_or_else(|| {
-            let reason = format!(
-                "the length {length} exceeds the maximum of {}: check that it was initialized",
-                self.max
-            );
-            Error::new(code, reason)
-        })
+        let reason = format!(
+            "the length {length} exceeds the maximum of {max}: check that it was initialized"
+        );
+        Err(Error::new(code, reason))
     }
 }
 
@@ -114,28 +117,41 @@ impl Argument for TemplateArgument {
         raw: *mut CK_ATTRIBUTE,
         length: CK_ULONG,
     ) -> Result<Vec<TemplateAttribute<'a>>> {
-        let flat = |it: &CK_ATTRIBUTE| {
-            // SAFETY: `Argument::read` requires `ulValueLen` readable bytes at `pValue`.
-            let value = unsafe { slice(it.pValue.cast::<u8>(), it.ulValueLen, VALUE) }?;
-            Ok(TemplateAttribute { attribute: it.type_, value, inner: Vec::new() })
-        };
-        let attribute = |it: &CK_ATTRIBUTE| {
-            if !matches!(it.type_, CKA_WRAP_TEMPLATE | CKA_UNWRAP_TEMPLATE) {
-                return flat(it);
-            }
-            // Only one level of nesting is meaningful, so deeper templates aren't parsed.
-            let count = it.ulValueLen / size_of::<CK_ATTRIBUTE>() as CK_ULONG;
-            // SAFETY: for a wrap or unwrap template, `pValue` is a `CK_ATTRIBUTE` array that is
-            // `ulValueLen` bytes long.
-            let inner = unsafe { slice(it.pValue.cast::<CK_ATTRIBUTE>(), count, INNER_TEMPLATE) }?;
-            let inner = inner.iter().map(flat).collect::<Result<_>>()?;
-            Ok(TemplateAttribute { attribute: it.type_, value: &[], inner })
-        };
         let limit = Limit::new(MAX_ATTRIBUTES, CKR_ARGUMENTS_BAD);
         // SAFETY: the caller of `Argument::read` guarantees that `raw` points to `length`
-        // attributes.
-        unsafe { slice(raw, length, limit) }?.iter().map(attribute).collect()
+        // attributes, and that the pointers in them are valid.
+        unsafe { slice(raw, length, limit)?.iter().map(|entry| read_attribute(entry)).collect() }
     }
+}
+
+/// Reads one entry of a template, including a nested wrap or unwrap template.
+///
+/// # Safety
+/// As for [`Argument::read`].
+unsafe fn read_attribute<'a>(raw: &CK_ATTRIBUTE) -> Result<TemplateAttribute<'a>> {
+    // SAFETY: guaranteed by the caller. For a wrap or unwrap template, `pValue` is a `CK_ATTRIBUTE`
+    // array that is `ulValueLen` bytes long.
+    unsafe {
+        if !matches!(raw.type_, CKA_WRAP_TEMPLATE | CKA_UNWRAP_TEMPLATE) {
+            return read_flat_attribute(raw);
+        }
+
+        // Only one level of nesting is meaningful, so deeper templates aren't parsed.
+        let count = raw.ulValueLen / size_of::<CK_ATTRIBUTE>() as CK_ULONG;
+        let mut inner = Vec::new();
+        for entry in slice(raw.pValue.cast::<CK_ATTRIBUTE>(), count, INNER_TEMPLATE)? {
+            inner.push(read_flat_attribute(entry)?);
+        }
+        Ok(TemplateAttribute { attribute: raw.type_, value: &[], inner })
+    }
+}
+
+/// # Safety
+/// `pValue` must be NULL or valid for reads of `ulValueLen` bytes, which don't change during `'a`.
+unsafe fn read_flat_attribute<'a>(raw: &CK_ATTRIBUTE) -> Result<TemplateAttribute<'a>> {
+    // SAFETY: guaranteed by the caller.
+    let value = unsafe { slice(raw.pValue.cast::<u8>(), raw.ulValueLen, VALUE) }?;
+    Ok(TemplateAttribute { attribute: raw.type_, value, inner: Vec::new() })
 }
 
 /// A non-NULL pointer that receives a result.
@@ -156,7 +172,8 @@ impl<T: 'static> Argument for OutPointer<T> {
     type Value<'a> = Self;
 
     unsafe fn read<'a>(raw: *mut T, (): ()) -> Result<Self::Value<'a>> {
-        required(raw).map(|()| Self(raw))
+        required(raw)?;
+        Ok(Self(raw))
     }
 }
 
@@ -172,7 +189,8 @@ impl<T: 'static> Argument for Buffer<T> {
     type Value<'a> = Self;
 
     unsafe fn read<'a>(buffer: *mut T, length: *mut CK_ULONG) -> Result<Self::Value<'a>> {
-        required(length).map(|()| Self { buffer, length })
+        required(length)?;
+        Ok(Self { buffer, length })
     }
 }
 
@@ -188,10 +206,14 @@ impl<T: Copy> Buffer<T> {
 
     /// The number of elements that fit in the buffer, or `None` if it is NULL.
     pub fn capacity(&self) -> Option<usize> {
+        if self.buffer.is_null() {
+            return None;
+        }
+
         // SAFETY: `Argument::read` requires that `length` is valid for reads, and has checked that
         // it isn't NULL.
-        let capacity = || unsafe { self.length.read() };
-        (!self.buffer.is_null()).then(|| usize::try_from(capacity()).unwrap_or(usize::MAX))
+        let capacity = unsafe { self.length.read() };
+        Some(usize::try_from(capacity).unwrap_or(usize::MAX))
     }
 
     fn require_length(&self, needed: usize) -> Result<()> {
@@ -260,7 +282,8 @@ impl<T: Copy> PartialBuffer<T> {
     }
 
     pub fn fill(&self, elements: &[T]) -> Result<()> {
-        check_fit(elements, (!self.is_missing()).then_some(self.max_count))?;
+        let capacity = if self.is_missing() { None } else { Some(self.max_count) };
+        check_fit(elements, capacity)?;
         // SAFETY: `check_fit` ensured that the buffer isn't NULL and that there are at most
         // `max_count` elements. `Argument::read` requires that the buffer has room for them.
         unsafe { self.buffer.copy_from(elements.as_ptr(), elements.len()) };

@@ -7,6 +7,12 @@ use crate::pkcs11::attribute_names;
 use crate::pkcs11::error::{Error, Result};
 use crate::pkcs11::objects::AttributeData;
 
+/// The attribute that an entry asks for, and the size of its buffer in bytes.
+pub fn type_and_capacity(entry: &CK_ATTRIBUTE) -> (CK_ATTRIBUTE_TYPE, CK_ULONG) {
+    let capacity = if entry.pValue.is_null() { 0 } else { entry.ulValueLen };
+    (entry.type_, capacity)
+}
+
 /// Writes each value, or marks it as unavailable. Returns the first error.
 ///
 /// # Safety
@@ -18,11 +24,15 @@ pub unsafe fn fill_all(
     let mut result = Ok(());
     for (entry, value) in entries.iter_mut().zip(values) {
         // SAFETY: guaranteed by the caller.
-        let filled = value.and_then(|value| unsafe { fill(entry, &value) });
-        entry.ulValueLen = filled.unwrap_or(CK_UNAVAILABLE_INFORMATION);
-        result = result.and(
-            filled.map(drop).map_err(|code| Error::new(code, attribute_names::name(entry.type_))),
-        );
+        match value.and_then(|value| unsafe { fill(entry, &value) }) {
+            Ok(length) => entry.ulValueLen = length,
+            Err(code) => {
+                entry.ulValueLen = CK_UNAVAILABLE_INFORMATION;
+                if result.is_ok() {
+                    result = Err(Error::new(code, attribute_names::name(entry.type_)));
+                }
+            }
+        }
     }
     result
 }
@@ -39,6 +49,7 @@ unsafe fn fill(entry: &mut CK_ATTRIBUTE, value: &AttributeData) -> Result<CK_ULO
         AttributeData::Template(attributes) => size_of::<CK_ATTRIBUTE>() * attributes.len(),
         AttributeData::Secret => return Err(CKR_ATTRIBUTE_SENSITIVE),
     };
+
     // Return early for an empty value too: there is nothing to write, and the pointer may be
     // misaligned.
     if entry.pValue.is_null() || length == 0 {
@@ -47,15 +58,16 @@ unsafe fn fill(entry: &mut CK_ATTRIBUTE, value: &AttributeData) -> Result<CK_ULO
     if number(length) > entry.ulValueLen {
         return Err(CKR_BUFFER_TOO_SMALL);
     }
+
     // SAFETY: the buffer isn't NULL, and `length` is at most its capacity.
     unsafe {
         match value {
             AttributeData::Template(attributes) => {
-                let inner = entry.pValue.cast::<CK_ATTRIBUTE>();
-                let inner = std::slice::from_raw_parts_mut(inner, attributes.len());
-                for (inner, (attribute, value)) in inner.iter_mut().zip(attributes) {
-                    inner.type_ = *attribute;
-                    inner.ulValueLen = fill(inner, &AttributeData::from_bool(*value))?;
+                let first = entry.pValue.cast::<CK_ATTRIBUTE>();
+                let nested_entries = std::slice::from_raw_parts_mut(first, attributes.len());
+                for (nested, &(attribute, flag)) in nested_entries.iter_mut().zip(attributes) {
+                    nested.type_ = attribute;
+                    nested.ulValueLen = fill(nested, &AttributeData::from_bool(flag))?;
                 }
             }
             AttributeData::Known(bytes) => {

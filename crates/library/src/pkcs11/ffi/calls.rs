@@ -15,10 +15,14 @@ use crate::pkcs11::slots::Slots;
 /// logged along with the reason for an error, which the return code can't carry.
 pub fn call(name: &str, run: impl FnOnce(()) -> Result<()>) -> CK_RV {
     let result = kmu_client::call(|| run(()));
-    let error = result.err().unwrap_or_else(|| Error::new(CKR_OK, ""));
-    log::write_result(name, error.code, &error.reason);
-    log::end_call("PKCS#11", error.code);
-    error.code
+    let (code, reason) = match &result {
+        Ok(()) => (CKR_OK, ""),
+        Err(error) => (error.code, &*error.reason),
+    };
+
+    log::write_result(name, code, reason);
+    log::end_call("PKCS#11", code);
+    code
 }
 
 /// Runs a function that needs the slot list, and so requires `C_Initialize`.
@@ -83,10 +87,12 @@ pub fn with_operation(
     run: impl FnOnce((Call<'_>, &mut SessionState)) -> Result<()>,
 ) -> CK_RV {
     with_session(name, number, |(call, session)| {
-        run((call, session)).inspect_err(|error| {
-            if error.code != CKR_BUFFER_TOO_SMALL {
-                end(session);
-            }
-        })
+        let result = run((call, session));
+        if let Err(error) = &result
+            && error.code != CKR_BUFFER_TOO_SMALL
+        {
+            end(session);
+        }
+        result
     })
 }

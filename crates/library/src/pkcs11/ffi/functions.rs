@@ -7,7 +7,7 @@ use kmu_hsm::attribute::Attribute;
 use kmu_hsm::crypto::cipher::Direction;
 
 use super::arguments::*;
-use super::attributes::fill_all;
+use super::attributes::{fill_all, type_and_capacity};
 use super::calls::{call, with_all_sessions, with_operation, with_session, with_slot, with_slots};
 use super::initialization::{check_arguments, finalize, initialize, slots_if_open};
 use super::parameters::MechanismArgument;
@@ -169,17 +169,18 @@ function! {
 functions! {
     of the library {
         C_GetInfo(slots; info: OutPointer<CK_INFO>) {
+            let first_slot = slots.all().first();
             info.put(CK_INFO {
                 cryptokiVersion: CK_VERSION { major: 2, minor: 40 },
                 manufacturerID: padded("CloudHSM"),
                 flags: 0,
                 libraryDescription: padded("CloudHSM PKCS#11 (kmu)"),
-                libraryVersion: slots.all().first().map_or(NO_VERSION, |slot| slot.token.rules.version),
+                libraryVersion: first_slot.map_or(NO_VERSION, |slot| slot.token.rules.version),
             })
         }
-        C_GetSlotList(all; _token_present: CK_BBOOL, slots[count]: Buffer<CK_SLOT_ID>) {
-            let all = all.all();
-            slots.put(all.len(), || Ok(all.iter().map(|slot| slot.id).collect()))
+        C_GetSlotList(slots; _token_present: CK_BBOOL, list[count]: Buffer<CK_SLOT_ID>) {
+            let slots = slots.all();
+            list.put(slots.len(), || Ok(slots.iter().map(|slot| slot.id).collect()))
         }
     }
     of a slot {
@@ -193,7 +194,7 @@ functions! {
             })
         }
         C_GetTokenInfo(slot; info: OutPointer<CK_TOKEN_INFO>) {
-            let (sessions, writable) = slot.count_sessions();
+            let sessions = slot.count_sessions();
             let unknown = CK_UNAVAILABLE_INFORMATION;
             info.put(CK_TOKEN_INFO {
                 label: padded(slot.token.rules.label),
@@ -202,9 +203,9 @@ functions! {
                 serialNumber: padded(&slot.token.serial),
                 flags: slot.token.rules.flags,
                 ulMaxSessionCount: number(MAX_SESSIONS),
-                ulSessionCount: number(sessions),
+                ulSessionCount: number(sessions.total),
                 ulMaxRwSessionCount: number(MAX_SESSIONS),
-                ulRwSessionCount: number(writable),
+                ulRwSessionCount: number(sessions.writable),
                 ulMaxPinLen: 32,
                 ulMinPinLen: 8,
                 ulTotalPublicMemory: unknown,
@@ -233,7 +234,8 @@ functions! {
         ) {
             let wants_callbacks = !application.is_null() || notify.is_some();
             if wants_callbacks && !slot.token.rules.is_standard {
-                let reason = "CloudHSM doesn't support callbacks: pass NULL for pApplication and Notify";
+                let reason =
+                    "CloudHSM doesn't support callbacks: pass NULL for pApplication and Notify";
                 return Err(Error::new(CKR_ARGUMENTS_BAD, reason));
             }
             session.put(slot.open_session(flags)?)
@@ -247,8 +249,7 @@ functions! {
             slot.close_session(call)
         }
         C_GetSessionInfo(slot, call; info: OutPointer<CK_SESSION_INFO>) {
-            let (state, flags) = slot.session_info(call);
-            info.put(CK_SESSION_INFO { slotID: slot.id, state, flags, ulDeviceError: 0 })
+            info.put(slot.session_info(call))
         }
         C_Login(slot, call; user: CK_USER_TYPE, pin: *mut u8, length: CK_ULONG) {
             if slot.token.rules.is_standard {
@@ -270,7 +271,11 @@ functions! {
         }
     }
     of a session {
-        C_CreateObject(call, keys; template[count]: TemplateArgument, object: OutPointer<CK_OBJECT_HANDLE>) {
+        C_CreateObject(
+            call, keys;
+            template[count]: TemplateArgument,
+            object: OutPointer<CK_OBJECT_HANDLE>
+        ) {
             object.put(new_keys::create(call, keys, &template)?)
         }
         C_CopyObject(
@@ -292,30 +297,32 @@ functions! {
             object: CK_OBJECT_HANDLE,
             entries[count]: InOut<CK_ATTRIBUTE, MAX_ATTRIBUTES>
         ) {
-            let capacity =
-                |entry: &CK_ATTRIBUTE| if entry.pValue.is_null() { 0 } else { entry.ulValueLen };
-            let wanted: Vec<_> = entries.iter().map(|entry| (entry.type_, capacity(entry))).collect();
+            let wanted: Vec<_> = entries.iter().map(type_and_capacity).collect();
             let values = attributes::read(call, object, &wanted).map_err(Error::for_object)?;
             // SAFETY: PKCS#11 requires that each `pValue` is NULL or has `ulValueLen` writable
             // bytes.
             unsafe { fill_all(entries, values) }
         }
-        C_FindObjectsInit(call, found; template[count]: TemplateArgument) {
-            begin(found, || search::find(call, &template))
+        C_FindObjectsInit(call, search_results; template[count]: TemplateArgument) {
+            begin(search_results, || search::find(call, &template))
         }
-        C_FindObjects(_, found; objects[max_count]: PartialBuffer<CK_OBJECT_HANDLE>, count: OutPointer<CK_ULONG>) {
-            let found = running(found)?;
+        C_FindObjects(
+            _, search_results;
+            objects[max_count]: PartialBuffer<CK_OBJECT_HANDLE>,
+            count: OutPointer<CK_ULONG>
+        ) {
+            let results = running(search_results)?;
             if objects.is_missing() {
                 // AWS's samples pass a NULL buffer to count the results. Return the count without
                 // consuming any results, so that the next call can fetch them.
-                return count.put(number(found.len().min(objects.max_count())));
+                return count.put(number(results.len().min(objects.max_count())));
             }
-            let next = search::next(found, objects.max_count());
+            let next = search::next(results, objects.max_count());
             objects.fill(&next)?;
             count.put(number(next.len()))
         }
-        C_FindObjectsFinal(_, found;) {
-            end(found).map(drop)
+        C_FindObjectsFinal(_, search_results;) {
+            end(search_results).map(drop)
         }
         C_DigestInit(call, digest; mechanism: MechanismArgument) {
             begin(digest, || DigestOperation::begin(call, &mechanism))
@@ -328,13 +335,17 @@ functions! {
         }
         C_EncryptInit(call, encrypting; mechanism: MechanismArgument, key: CK_OBJECT_HANDLE) {
             begin(encrypting, || {
-                let (begun, generated_iv) = CipherOperation::begin(call, &mechanism, key, Direction::Encrypt)?;
-                mechanism.put_iv(generated_iv).map(|()| begun)
+                let (operation, generated_iv) =
+                    CipherOperation::begin(call, &mechanism, key, Direction::Encrypt)?;
+                mechanism.put_iv(generated_iv)?;
+                Ok(operation)
             })
         }
         C_DecryptInit(call, decrypting; mechanism: MechanismArgument, key: CK_OBJECT_HANDLE) {
             begin(decrypting, || {
-                Ok(CipherOperation::begin(call, &mechanism, key, Direction::Decrypt)?.0)
+                let (operation, _) =
+                    CipherOperation::begin(call, &mechanism, key, Direction::Decrypt)?;
+                Ok(operation)
             })
         }
         C_GenerateKey(
@@ -354,8 +365,8 @@ functions! {
             private_key: OutPointer<CK_OBJECT_HANDLE>
         ) {
             let pair = new_keys::generate_pair(call, keys, &mechanism, &public, &private)?;
-            public_key.put(pair.0)?;
-            private_key.put(pair.1)
+            public_key.put(pair.public)?;
+            private_key.put(pair.private)
         }
         C_WrapKey(
             call, wrapped;
@@ -364,9 +375,9 @@ functions! {
             key: CK_OBJECT_HANDLE,
             result[capacity]: Buffer<u8>
         ) {
-            let keys = (wrapping_key, key);
+            let handles = wrapping::WrapHandles { wrapping_key, key };
             let (output, generated_iv) =
-                wrapping::wrap_key(call, wrapped, &mechanism, keys, result.capacity())?;
+                wrapping::wrap_key(call, wrapped, &mechanism, handles, result.capacity())?;
             result.put_output(output)?;
             mechanism.put_iv(generated_iv)
         }
@@ -378,8 +389,9 @@ functions! {
             template[count]: TemplateArgument,
             key: OutPointer<CK_OBJECT_HANDLE>
         ) {
-            let unwrap = wrapping::unwrap_key;
-            key.put(unwrap(call, keys, &mechanism, unwrapping_key, wrapped, &template)?)
+            let handle =
+                wrapping::unwrap_key(call, keys, &mechanism, unwrapping_key, wrapped, &template)?;
+            key.put(handle)
         }
         C_DeriveKey(
             call, keys;
@@ -397,12 +409,15 @@ functions! {
             if is_accepted { required(seed) } else { Err(Error::CKR_RANDOM_SEED_NOT_SUPPORTED) }
         }
         C_GenerateRandom(call; buffer[length]: InOut<u8, { u32::MAX as usize }>) {
-            call.token.with(|session| Ok(session.generate_random(call.function, buffer).into_result()?))
+            call.token.with(|session| {
+                Ok(session.generate_random(call.function, buffer).into_result()?)
+            })
         }
     }
     of an operation {
         C_Digest(call, digest; data[length]: InputData, result[capacity]: Buffer<u8>) {
-            result.put(running(digest)?.length(true)?, || end(digest)?.finish(call, Some(data)))
+            let length = running(digest)?.single_part_length()?;
+            result.put(length, || end(digest)?.finish(call, Some(data)))
         }
         C_DigestUpdate(_, digest; part[length]: InputData) {
             running(digest)?.update(part);
@@ -415,44 +430,50 @@ functions! {
             running(digest)?.add_key(call, key)
         }
         C_DigestFinal(call, digest; result[capacity]: Buffer<u8>) {
-            result.put(running(digest)?.length(false)?, || end(digest)?.finish(call, None))
+            result.put(running(digest)?.length(), || end(digest)?.finish(call, None))
         }
         C_Sign(call, signing; data[length]: InputData, signature[capacity]: Buffer<u8>) {
-            let length = running(signing)?.length(true)?;
+            let length = running(signing)?.single_part_length()?;
             signature.put(length, || end(signing)?.sign(call, Some(data)))
         }
         C_SignUpdate(_, signing; part[length]: InputData) {
-            running(signing)?.update(part, false)
+            running(signing)?.update(part)
         }
         C_SignFinal(call, signing; signature[capacity]: Buffer<u8>) {
-            signature.put(running(signing)?.length(false)?, || end(signing)?.sign(call, None))
+            signature.put(running(signing)?.length(), || end(signing)?.sign(call, None))
         }
         C_Verify(call, verifying; data[length]: InputData, signature[its_length]: InputSignature) {
             end(verifying)?.verify(call, Some(data), signature)
         }
         C_VerifyUpdate(_, verifying; part[length]: InputData) {
-            running(verifying)?.update(part, false)
+            running(verifying)?.update(part)
         }
         C_VerifyFinal(call, verifying; signature[length]: InputSignature) {
             end(verifying)?.verify(call, None, signature)
         }
         C_Encrypt(call, encrypting; data[length]: InputData, result[capacity]: Buffer<u8>) {
-            result.put_output(encryption::run(call, encrypting, Chunk::All(data), result.capacity())?)
+            let output = encryption::run(call, encrypting, Chunk::All(data), result.capacity())?;
+            result.put_output(output)
         }
         C_EncryptUpdate(call, encrypting; part[length]: InputData, result[capacity]: Buffer<u8>) {
-            result.put_output(encryption::run(call, encrypting, Chunk::Part(part), result.capacity())?)
+            let output = encryption::run(call, encrypting, Chunk::Part(part), result.capacity())?;
+            result.put_output(output)
         }
         C_EncryptFinal(call, encrypting; result[capacity]: Buffer<u8>) {
-            result.put_output(encryption::run(call, encrypting, Chunk::End, result.capacity())?)
+            let output = encryption::run(call, encrypting, Chunk::End, result.capacity())?;
+            result.put_output(output)
         }
         C_Decrypt(call, decrypting; data[length]: InputData, result[capacity]: Buffer<u8>) {
-            result.put_output(encryption::run(call, decrypting, Chunk::All(data), result.capacity())?)
+            let output = encryption::run(call, decrypting, Chunk::All(data), result.capacity())?;
+            result.put_output(output)
         }
         C_DecryptUpdate(call, decrypting; part[length]: InputData, result[capacity]: Buffer<u8>) {
-            result.put_output(encryption::run(call, decrypting, Chunk::Part(part), result.capacity())?)
+            let output = encryption::run(call, decrypting, Chunk::Part(part), result.capacity())?;
+            result.put_output(output)
         }
         C_DecryptFinal(call, decrypting; result[capacity]: Buffer<u8>) {
-            result.put_output(encryption::run(call, decrypting, Chunk::End, result.capacity())?)
+            let output = encryption::run(call, decrypting, Chunk::End, result.capacity())?;
+            result.put_output(output)
         }
     }
     missing {

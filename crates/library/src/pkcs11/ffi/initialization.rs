@@ -65,9 +65,12 @@ pub unsafe fn check_arguments(arguments: *const c_void) -> Result<()> {
     if arguments.is_null() {
         return Ok(());
     }
+
     // SAFETY: `arguments` isn't NULL, so the caller guarantees that it is valid for reads.
     let arguments = unsafe { arguments.cast::<CK_C_INITIALIZE_ARGS>().read() };
     let CK_C_INITIALIZE_ARGS { CreateMutex, DestroyMutex, LockMutex, UnlockMutex, .. } = arguments;
+
+    // PKCS#11 requires all four callbacks or none.
     let callbacks =
         [CreateMutex.is_some(), DestroyMutex.is_some(), LockMutex.is_some(), UnlockMutex.is_some()];
     let is_partial = callbacks.contains(&true) && callbacks.contains(&false);
@@ -91,20 +94,27 @@ pub fn initialize() -> Result<()> {
 /// Opens a slot for each configured cluster, and marks the library as initialized. `sessions` is
 /// the number of session handles to skip, so that handles from before a `kmu_reset` stay invalid.
 fn open(state: &mut LibraryState, sessions: CK_ULONG) -> Result<Arc<Slots>> {
-    let clusters = FRONTEND.clusters(library_path().as_deref(), |options| Options {
-        warn: |text| FRONTEND.log.warn(text),
-        find_command: |name| {
-            FRONTEND.ignore_command(name, "PKCS#11 faults can target functions such as C_Sign")
-        },
-        ..options
-    });
-    let clusters = clusters.map_err(|error| {
-        Error::new(CKR_GENERAL_ERROR, error.message_for(configured_library().unwrap_or_default()))
+    let clusters = FRONTEND.clusters(library_path().as_deref(), for_pkcs11).map_err(|error| {
+        let library = configured_library().unwrap_or_default();
+        Error::new(CKR_GENERAL_ERROR, error.message_for(library))
     })?;
+
     let slots = Arc::new(Slots::open(clusters)?);
-    slots.all().iter().for_each(|slot| slot.skip_sessions(sessions));
+    for slot in slots.all() {
+        slot.skip_sessions(sessions);
+    }
     *state = LibraryState::Open(Arc::clone(&slots));
     Ok(slots)
+}
+
+/// Sends warnings to the log, and ignores faults that target the command-line tools.
+fn for_pkcs11(options: Options) -> Options {
+    const TARGETS: &str = "PKCS#11 faults can target functions such as C_Sign";
+    Options {
+        warn: |text| FRONTEND.log.warn(text),
+        find_command: |name| FRONTEND.ignore_command(name, TARGETS),
+        ..options
+    }
 }
 
 /// Returns the vendor library to emulate, according to the environment, the cluster file or this
@@ -112,8 +122,15 @@ fn open(state: &mut LibraryState, sessions: CK_ULONG) -> Result<Arc<Slots>> {
 /// `open`.
 fn configured_library() -> Option<Library> {
     let options = options_of(library_path().as_deref()).ok()?;
-    let in_cluster_file = || read_description(&options).ok()?.clients.library;
-    options.library.or_else(in_cluster_file).or(options.clients.library)
+    if let Some(library) = options.library {
+        return Some(library);
+    }
+    if let Ok(cluster_file) = read_description(&options)
+        && let Some(library) = cluster_file.clients.library
+    {
+        return Some(library);
+    }
+    options.clients.library
 }
 
 pub fn finalize() -> Result<()> {
@@ -121,9 +138,13 @@ pub fn finalize() -> Result<()> {
         // Skip slots whose login lock is held by a call in progress. `C_Finalize` may be running
         // from a signal handler that interrupted that call, in which case waiting would deadlock.
         // Errors from closing the sessions don't matter, because the slots are about to be dropped.
-        let idle = slots.all().iter().filter(|slot| slot.is_idle());
-        idle.for_each(|slot| drop(slot.close_all_sessions()));
+        for slot in slots.all() {
+            if slot.is_idle() {
+                let _ = slot.close_all_sessions();
+            }
+        }
     }
+
     *lock(STATE.get()) = LibraryState::Uninitialized;
     Ok(())
 }
@@ -143,11 +164,11 @@ pub fn library_path() -> Option<PathBuf> {
     // SAFETY: all zeros is a valid `Dl_info`, and `dli_fname` lives as long as the library, which
     // is never unloaded.
     let name = unsafe {
-        let mut found: libc::Dl_info = std::mem::zeroed();
-        if libc::dladdr(symbol, &mut found) == 0 || found.dli_fname.is_null() {
+        let mut info: libc::Dl_info = std::mem::zeroed();
+        if libc::dladdr(symbol, &mut info) == 0 || info.dli_fname.is_null() {
             return None;
         }
-        CStr::from_ptr(found.dli_fname)
+        CStr::from_ptr(info.dli_fname)
     };
     Some(PathBuf::from(OsStr::from_bytes(name.to_bytes())))
 }

@@ -9,7 +9,9 @@ use cryptoki_sys::*;
 use super::arguments::{Argument, Limit, slice};
 use crate::pkcs11::error::{Error, Result};
 use crate::pkcs11::mechanisms::{self, ParameterType};
-use crate::pkcs11::parameter::{OaepParameters, Parameter, RequestedMechanism, invalid};
+use crate::pkcs11::parameter::{
+    DataParameter, OaepParameters, Parameter, RequestedMechanism, invalid,
+};
 
 /// The maximum length of a mechanism parameter that is read as bytes, or of a buffer that a
 /// parameter structure points to. It is this large to allow for AES-GCM's additional data.
@@ -61,9 +63,14 @@ impl MechanismArgument<'_> {
     pub fn put_iv(&self, generated_iv: Option<Vec<u8>>) -> Result<()> {
         let Some(generated_iv) = generated_iv else { return Ok(()) };
         let length = generated_iv.len();
-        if !matches!(&self.parameter, Parameter::Gcm { iv: Some(iv), .. } if iv.len() == length) {
+        let has_room = match &self.parameter {
+            Parameter::Gcm { iv: Some(iv), .. } => iv.len() == length,
+            _ => false,
+        };
+        if !has_room {
             return Err(invalid("pIv has no room for the IV that the HSM generated"));
         }
+
         // SAFETY: the buffer holds an IV of this length, which CloudHSM requires to be writable.
         // Nothing borrows it, because `Parameter::Gcm` holds copies.
         unsafe { self.iv_buffer.copy_from_nonoverlapping(generated_iv.as_ptr(), length) };
@@ -82,41 +89,43 @@ unsafe fn read_mechanism(raw: &CK_MECHANISM) -> Result<MechanismArgument<'_>> {
     // SAFETY: the caller guarantees that the parameter and its pointers are valid. Each structure
     // is the one that the standard or CloudHSM's header specifies for the mechanism.
     unsafe {
-        let (pointer, length) = (raw.pParameter, raw.ulParameterLen);
+        let pointer = raw.pParameter;
+        let length = raw.ulParameterLen;
         let row = mechanisms::find(raw.mechanism);
+
         let mut iv_buffer = null_mut();
         let parameter = match row.map_or(ParameterType::Bytes, |row| row.parameter) {
             ParameterType::Gcm => {
-                let raw: CK_GCM_PARAMS = structure(pointer, length)?;
-                iv_buffer = raw.pIv;
-                gcm(raw)?
+                let fields: CK_GCM_PARAMS = structure(pointer, length)?;
+                iv_buffer = fields.pIv;
+                gcm(fields)?
             }
             ParameterType::Oaep => Parameter::Oaep(oaep(structure(pointer, length)?)?),
             ParameterType::RsaAes => {
-                let CK_RSA_AES_KEY_WRAP_PARAMS { ulAESKeyBits, pOAEPParams } =
-                    structure(pointer, length)?;
-                let inner =
-                    slice(pOAEPParams, 1, FIELD)?.first().ok_or(Error::CKR_ARGUMENTS_BAD)?;
-                Parameter::RsaAes(ulAESKeyBits, oaep(*inner)?)
+                let fields: CK_RSA_AES_KEY_WRAP_PARAMS = structure(pointer, length)?;
+                let oaep_fields = fields.pOAEPParams.as_ref().ok_or(Error::CKR_ARGUMENTS_BAD)?;
+                Parameter::RsaAes(fields.ulAESKeyBits, oaep(*oaep_fields)?)
             }
             ParameterType::Ecdh => {
-                let raw: CK_ECDH1_DERIVE_PARAMS = structure(pointer, length)?;
+                let fields: CK_ECDH1_DERIVE_PARAMS = structure(pointer, length)?;
                 Parameter::Ecdh {
-                    function: raw.kdf,
-                    shared_info: slice(raw.pSharedData, raw.ulSharedDataLen, FIELD)?,
-                    point: slice(raw.pPublicData, raw.ulPublicDataLen, FIELD)?,
+                    function: fields.kdf,
+                    shared_info: slice(fields.pSharedData, fields.ulSharedDataLen, FIELD)?,
+                    point: slice(fields.pPublicData, fields.ulPublicDataLen, FIELD)?,
                 }
             }
             ParameterType::Counter => {
-                let raw: CounterParameters = structure(pointer, length)?;
-                let value = |it: &CK_PRF_DATA_PARAM| {
-                    Ok((it.type_, slice(it.pValue.cast::<u8>(), it.ulValueLen, FIELD)?))
-                };
-                let input = slice(raw.data, raw.count, PARTS)?.iter().map(value);
-                Parameter::Counter(raw.function, input.collect::<Result<_>>()?)
+                let fields: CounterParameters = structure(pointer, length)?;
+                let mut parts = Vec::new();
+                for part in slice(fields.data, fields.count, PARTS)? {
+                    let value = slice(part.pValue.cast::<u8>(), part.ulValueLen, FIELD)?;
+                    parts.push(DataParameter { kind: part.type_, value });
+                }
+                Parameter::Counter(fields.function, parts)
             }
             ParameterType::Bytes => Parameter::Bytes(slice(pointer.cast::<u8>(), length, FIELD)?),
         };
+
         let requested = RequestedMechanism { number: raw.mechanism, row, parameter };
         Ok(MechanismArgument { requested, iv_buffer })
     }
@@ -144,7 +153,7 @@ unsafe fn gcm(raw: CK_GCM_PARAMS) -> Result<Parameter<'static>> {
     unsafe {
         let iv = slice(raw.pIv, raw.ulIvLen, FIELD)?;
         Ok(Parameter::Gcm {
-            iv: (!raw.pIv.is_null()).then(|| iv.to_vec()),
+            iv: if raw.pIv.is_null() { None } else { Some(iv.to_vec()) },
             additional_data: slice(raw.pAAD, raw.ulAADLen, FIELD)?.to_vec(),
             tag_bits: raw.ulTagBits,
         })
@@ -158,8 +167,8 @@ unsafe fn gcm(raw: CK_GCM_PARAMS) -> Result<Parameter<'static>> {
 unsafe fn oaep<'a>(raw: CK_RSA_PKCS_OAEP_PARAMS) -> Result<OaepParameters<'a>> {
     // SAFETY: guaranteed by the caller.
     let label = unsafe { slice(raw.pSourceData.cast::<u8>(), raw.ulSourceDataLen, FIELD) }?;
-    let label = (!raw.pSourceData.is_null()).then_some(label);
-    Ok(OaepParameters { functions: (raw.hashAlg, raw.mgf), label })
+    let label = if raw.pSourceData.is_null() { None } else { Some(label) };
+    Ok(OaepParameters { hash: raw.hashAlg, mask: raw.mgf, label })
 }
 
 #[cfg(test)]
