@@ -40,10 +40,14 @@ pub(crate) fn is_stream(path: &Path) -> bool {
 /// An output file that is being written. Dropping it before [`NewFile::commit`] leaves a regular
 /// file's content unchanged.
 pub enum NewFile {
-    /// A regular file that is created or replaced on commit. Holds the temporary file, the target
-    /// path, who may read it, and a copy of the content. The copy is used to overwrite the target
-    /// if it can't be replaced.
-    Replacement(TempFile, PathBuf, Readers, Zeroizing<Vec<u8>>),
+    /// A regular file that is created or replaced on commit.
+    Replacement {
+        temporary: TempFile,
+        target: PathBuf,
+        readers: Readers,
+        /// A copy of the content, used to overwrite the target if it can't be replaced.
+        buffer: Zeroizing<Vec<u8>>,
+    },
     /// A regular file that must be overwritten in place, such as a mount point.
     InPlace {
         file: File,
@@ -117,7 +121,7 @@ impl NewFile {
         {
             temporary.file().set_permissions(inherited_permissions(existing.permissions()))?;
         }
-        Ok(Self::Replacement(temporary, target, readers, buffer))
+        Ok(Self::Replacement { temporary, target, readers, buffer })
     }
 
     pub(crate) fn write_and_commit(mut self, content: &[u8]) -> io::Result<()> {
@@ -131,7 +135,7 @@ impl NewFile {
 
     fn write_to_target(&mut self, content: &[u8]) -> io::Result<()> {
         match self {
-            Self::Replacement(temporary, .., buffer) => {
+            Self::Replacement { temporary, buffer, .. } => {
                 buffer.extend_from_slice(content);
                 temporary.file().write_all(content)?;
                 // Sync before reporting success, so that the file survives a crash.
@@ -149,7 +153,7 @@ impl NewFile {
     /// fails partway, the error message ends with "the file may be incomplete".
     pub fn commit(self) -> io::Result<()> {
         match self {
-            Self::Replacement(temporary, target, readers, buffer) => {
+            Self::Replacement { temporary, target, readers, buffer } => {
                 replace(temporary, &target, readers, &buffer)
             }
             Self::InPlace { file, target, readers, buffer } => {

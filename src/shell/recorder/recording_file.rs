@@ -160,7 +160,7 @@ impl Target {
 
     fn replacing(path: &Path) -> io::Result<Self> {
         let mut file = NewFile::open(path, Readers::Owner)?;
-        if let NewFile::Replacement(_, _, readers, _) = &mut file {
+        if let NewFile::Replacement { readers, .. } = &mut file {
             // Make `commit` replace the old recording with an atomic rename. For `Readers::Owner`,
             // it may delete the old file first, to avoid leaving a secret under a temporary name.
             // This doesn't affect the new file's permissions, which stay owner-only.
