@@ -296,51 +296,37 @@ impl Reply {
     /// shown or what caused an internal failure.
     pub fn details(&self) -> Vec<Hint> {
         match self {
-            Self::Usage(_, usage) | Self::PartitionQueryFailed(usage, _) => {
-                let mut hints: Vec<_> = usage.reasons.iter().map(Hint::from).collect();
-                if usage.messages.iter().any(|message| matches!(message, Message::FipsRemark(_))) {
-                    hints.push(error_hints::fips_mode("FIPS mode forbids this size"));
-                }
-                hints
-            }
+            Self::Usage(_, usage) | Self::PartitionQueryFailed(usage, _) => usage_hints(usage),
             Self::Hints(hints) => hints.iter().map(Hint::from).collect(),
-            Self::UnreadablePublicKey(key) | Self::UnreadablePrivateKey(key) => vec![key.hint()],
-            Self::Advice(hint) | Self::UnknownCommand(hint) => vec![hint.clone()],
-            // Later firmware returns `UNKNOWN_USER` for an unknown user name. Give the same advice
-            // as for `UNKNOWN_USER_NAME`.
-            Self::LoginReturned(_, status) if status.code == ReturnCode::UNKNOWN_USER => {
-                advice(ReturnCode::UNKNOWN_USER_NAME).into_iter().collect()
-            }
-            _ => Vec::from_iter(self.explanation()),
+            _ => self.detail().into_iter().collect(),
         }
     }
 
-    /// This reply's own detail, or else the explanation of its status.
-    fn explanation(&self) -> Option<Hint> {
-        if let Some(detail) = self.detail() {
-            return Some(detail.into());
-        }
-
-        let status = self.status()?;
-        error_hints::explanation(status).or_else(|| advice(status.code))
-    }
-
-    fn detail(&self) -> Option<String> {
+    /// The diagnostic of a reply that has at most one.
+    fn detail(&self) -> Option<Hint> {
         match self {
-            Self::TokenFileNotWritten(_, reason)
-            | Self::FakePemWritten(FakePem::NotOpened(reason)) => Some(reason.clone()),
-            Self::UnreadableFile(file) => Some(file.detail()),
+            Self::Advice(hint) | Self::UnknownCommand(hint) => Some(hint.clone()),
+            Self::TokenFileNotWritten(_, text) | Self::FakePemWritten(FakePem::NotOpened(text)) => {
+                Some(text.into())
+            }
+            Self::UnreadablePublicKey(key) | Self::UnreadablePrivateKey(key) => Some(key.hint()),
+            Self::UnreadableFile(file) => Some(file.detail().into()),
             Self::Cancelled => Some("canceled; nothing was changed".into()),
             Self::WaitEnded => {
                 Some("the wait was interrupted before enough servers had the key".into())
             }
-            Self::ErrorText(code) => {
-                RETURN_CODES
-                    .iter()
-                    .find(|(known, _, origin)| known == code && *origin == Origin::Kmu)?;
+            Self::ErrorText(code) if is_specific_to_kmu(*code) => {
                 Some("this code is specific to kmu, because the real one isn't published".into())
             }
-            _ => None,
+            // Later firmware returns `UNKNOWN_USER` for an unknown user name. Give the same advice
+            // as for `UNKNOWN_USER_NAME`.
+            Self::LoginReturned(_, status) if status.code == ReturnCode::UNKNOWN_USER => {
+                advice(ReturnCode::UNKNOWN_USER_NAME)
+            }
+            _ => {
+                let status = self.status()?;
+                error_hints::explanation(status).or_else(|| advice(status.code))
+            }
         }
     }
 
@@ -380,40 +366,45 @@ impl Reply {
     }
 }
 
+fn usage_hints(usage: &Usage) -> Vec<Hint> {
+    let mut hints: Vec<_> = usage.reasons.iter().map(Hint::from).collect();
+    if usage.messages.iter().any(|message| matches!(message, Message::FipsRemark(_))) {
+        hints.push(error_hints::fips_mode("FIPS mode forbids this size"));
+    }
+    hints
+}
+
+fn is_specific_to_kmu(code: ReturnCode) -> bool {
+    RETURN_CODES.iter().any(|(listed, _, origin)| *listed == code && *origin == Origin::Kmu)
+}
+
 /// Returns a hint on how to fix the error `code`, such as "log in first", if there is one.
 fn advice(code: ReturnCode) -> Option<Hint> {
-    let with_command = |text, command| Some(Hint::with_command(text, command));
-    let text = match code {
+    let hint = match code {
         ReturnCode::NOT_LOGGED_IN => {
-            return with_command("log in first", "loginHSM -u CU -s NAME -p PASSWORD");
+            Hint::with_command("log in first", "loginHSM -u CU -s NAME -p PASSWORD")
         }
         ReturnCode::LOGIN_FAILURE => {
-            "incorrect password; five failed logins in a row lock the account"
+            "incorrect password; five failed logins in a row lock the account".into()
         }
-        ReturnCode::POLICY_VIOLATION => {
-            return Some(error_hints::fips_mode("FIPS mode forbids this"));
-        }
-        ReturnCode::DUPLICATE_KEY_ID => {
-            return with_command(
-                "the ID is taken, and a pair keeps its ID until both keys are deleted; choose \
-                 another ID, or look for the key that has it",
-                "findKey -id ID",
-            );
-        }
-        ReturnCode::INVALID_HANDLE => "there is no such key; findKey lists the handles",
+        ReturnCode::POLICY_VIOLATION => error_hints::fips_mode("FIPS mode forbids this"),
+        ReturnCode::DUPLICATE_KEY_ID => Hint::with_command(
+            "the ID is taken, and a pair keeps its ID until both keys are deleted; choose \
+             another ID, or look for the key that has it",
+            "findKey -id ID",
+        ),
+        ReturnCode::INVALID_HANDLE => "there is no such key; findKey lists the handles".into(),
         ReturnCode::UNKNOWN_USER_NAME => {
-            "no user of this type has this name; listUsers shows each user's name and type"
+            "no user of this type has this name; listUsers shows each user's name and type".into()
         }
-        ReturnCode::ALREADY_LOGGED_IN => "to switch users, run logoutHSM first",
-        ReturnCode::INVALID_USER_TYPE => "only crypto users (CU) can own, share or use keys",
-        ReturnCode::USE_NOT_PERMITTED => {
-            return with_command(
-                "the key lacks an attribute that this command requires, such as WRAP or SIGN; to \
-                 list its attributes, run",
-                "getAttribute -o HANDLE -a 512 -out FILE",
-            );
-        }
+        ReturnCode::ALREADY_LOGGED_IN => "to switch users, run logoutHSM first".into(),
+        ReturnCode::INVALID_USER_TYPE => "only crypto users (CU) can own, share or use keys".into(),
+        ReturnCode::USE_NOT_PERMITTED => Hint::with_command(
+            "the key lacks an attribute that this command requires, such as WRAP or SIGN; to \
+             list its attributes, run",
+            "getAttribute -o HANDLE -a 512 -out FILE",
+        ),
         _ => return None,
     };
-    Some(text.into())
+    Some(hint)
 }

@@ -235,6 +235,7 @@ fn reject(command: &Command, mut usage: Usage, context: &mut Context<'_>) -> Out
 /// that don't exist, and an `-m_value` that is too large. Omits what `code` already makes clear.
 fn failure_hints(session: &mut Session, arguments: &Arguments, code: ReturnCode) -> Vec<String> {
     let mut hints = Vec::new();
+    // With only one handle on the line, it's obvious which one is invalid.
     let is_clear = code == ReturnCode::INVALID_HANDLE && arguments.all::<Handle>().count() == 1;
     if is_clear || code.is_success() {
         return hints;
@@ -257,10 +258,11 @@ fn failure_hints(session: &mut Session, arguments: &Arguments, code: ReturnCode)
     }
 
     let Some(m_value) = arguments.get(&new_key_flags::M_VALUE) else { return hints };
-    let users = arguments.get(&new_key_flags::USERS).map_or(0, |users| users.len()) + 1;
-    if usize::from(m_value) > users && code != ReturnCode::M_VALUE_TOO_LARGE {
+    let shared_with = arguments.get(&new_key_flags::USERS).unwrap_or_default();
+    let max_approvers = shared_with.len() + 1;
+    if usize::from(m_value) > max_approvers && code != ReturnCode::M_VALUE_TOO_LARGE {
         hints.push(format!(
-            "-m_value {m_value}: must be at most {users} (the owner plus the users in -u)"
+            "-m_value {m_value}: must be at most {max_approvers} (the owner plus the users in -u)"
         ));
     }
     hints
