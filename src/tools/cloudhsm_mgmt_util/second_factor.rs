@@ -60,7 +60,7 @@ fn unsigned_form(servers: &Servers, digest: &[u8]) -> String {
         .list
         .iter()
         .filter(|server| server.is_listed)
-        .map(|server| json!({"HsmId": format!("hsm-{:011}", server.node), "Digest": digest, "Signature": ""}))
+        .map(|server| json!({"HsmId": server.hsm_id(), "Digest": digest, "Signature": ""}))
         .collect();
 
     let form = json!({"Version": "1.0", "PublicKey": "", "Data": data});

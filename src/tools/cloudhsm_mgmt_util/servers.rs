@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use super::config_file::{self, ServerEntry};
-use super::owner_certificate::missing;
+use super::owner_certificate;
 use super::wording::{ConnectionState, Wording};
 use crate::shell::Presentation;
 use kmu_cluster_setup::run::journal;
@@ -24,6 +24,11 @@ pub struct Server {
 }
 
 impl Server {
+    /// The ID of the server's HSM, such as `hsm-00000000001`.
+    pub(super) fn hsm_id(&self) -> String {
+        format!("hsm-{:011}", self.node)
+    }
+
     /// Begins `request` on this server, and passes it to `send`.
     pub fn send<T>(
         &mut self,
@@ -56,18 +61,18 @@ fn entries(file: Option<&Path>, presentation: Presentation) -> Vec<ServerEntry> 
     })
 }
 
-/// The state of each connection that the tool reports at startup. `is_new` is true for an Azure
-/// cluster that hasn't been set up.
+/// The state of each connection that the tool reports at startup. `is_new_cluster` is true for an
+/// Azure cluster that hasn't been set up.
 fn connections<'s>(
     servers: &'s [Server],
     entries: &'s [ServerEntry],
-    is_new: bool,
+    is_new_cluster: bool,
 ) -> Vec<(&'s ServerEntry, ConnectionState)> {
     let mut connections = Vec::new();
-    for server in servers.iter().filter(|server| server.is_listed || is_new) {
+    for server in servers.iter().filter(|server| server.is_listed || is_new_cluster) {
         let state = if server.session.unreachable().is_some() || !server.is_listed {
             ConnectionState::Failed
-        } else if is_new {
+        } else if is_new_cluster {
             ConnectionState::Unencrypted
         } else {
             ConnectionState::Encrypted
@@ -111,8 +116,11 @@ impl Servers {
         file: Option<&Path>,
         presentation: Presentation,
     ) -> Result<Self, StartError> {
-        let missing_certificate =
-            if wording == Wording::Azure { None } else { file.and_then(missing) };
+        let missing_certificate = if wording == Wording::Azure {
+            None
+        } else {
+            file.and_then(owner_certificate::missing)
+        };
         Self::connect_to(cluster, wording, entries(file, presentation), missing_certificate)
     }
 
@@ -125,19 +133,20 @@ impl Servers {
     ) -> Result<Self, StartError> {
         // Azure's tool discovers the other servers automatically.
         let lists_all = entries.is_empty() || wording == Wording::Azure;
-        let mut list = Vec::new();
-        let mut is_new = false;
+        let mut list: Vec<Server> = Vec::new();
+        let mut is_new_cluster = false;
         for (number, node) in cluster.nodes().into_iter().enumerate() {
             let entry = entries.get(number).cloned();
             let mut session = cluster.session_on(node)?;
-            match list.first() {
-                None => is_new = is_unencrypted(&mut session),
-                Some(Server { session: first, .. }) => session.join(first),
+            if number == 0 {
+                is_new_cluster = is_unencrypted(&mut session);
+            } else {
+                session.join(&list[0].session);
             }
 
             let is_configured = lists_all || entry.is_some();
             // Until a new Azure cluster has been set up, only its first server is listed.
-            let awaits_setup = is_new && number > 0;
+            let awaits_setup = is_new_cluster && number > 0;
             list.push(Server {
                 is_listed: is_configured && !awaits_setup,
                 entry: entry.unwrap_or_else(|| ServerEntry::default_for(number)),
@@ -146,7 +155,7 @@ impl Servers {
             });
         }
 
-        let connections = connections(&list, &entries, is_new);
+        let connections = connections(&list, &entries, is_new_cluster);
         let failures =
             connections.iter().filter(|(_, state)| *state == ConnectionState::Failed).count();
         let is_connected = match wording {
@@ -188,6 +197,16 @@ impl Servers {
             Some(selected) => vec![selected],
             None => (0..self.list.len()).collect(),
         }
+    }
+
+    /// The session of the selected server, or of the first server in global mode.
+    pub(super) fn selected_session(&mut self) -> &mut Session {
+        &mut self.list[self.selected.unwrap_or(0)].session
+    }
+
+    /// Parses the number of a listed server.
+    pub(super) fn parse_number(&self, word: &str) -> Option<usize> {
+        word.parse().ok().filter(|number| *number < self.count())
     }
 
     /// Formats the message that `command` succeeded on server `number`.

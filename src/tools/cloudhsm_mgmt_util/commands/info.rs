@@ -10,8 +10,7 @@ pub static COMMAND: Command = Command {
     mode: CommandMode::Global,
     needs_no_certificate: true,
     ..Command::new("info", &[SERVER_ID.written(Form::AfterKeyword("server"))], |context, words| {
-        let Some(number) = words[0].parse().ok().filter(|number| *number < context.servers.count())
-        else {
+        let Some(number) = context.servers.parse_number(&words[0]) else {
             return context.show_usage();
         };
         let row = describe(context, number);
@@ -61,7 +60,7 @@ fn describe(context: &Context<'_>, number: usize) -> String {
     };
 
     let entry = &server.entry;
-    let partition = format!("hsm-{:011}", server.node);
+    let partition = server.hsm_id();
     let gap = if context.servers.wording == Wording::Azure { "  " } else { "\t" };
     format!(
         "{number:<7}\t{:<23}\t{:<15}{gap}{:<6}\t{state:<15}\t{partition:<15}\t {login}\n",

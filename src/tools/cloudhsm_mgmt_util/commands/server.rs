@@ -7,15 +7,12 @@ pub static SERVER: Command = Command {
     mode: CommandMode::Global,
     needs_no_certificate: true,
     ..Command::new("server", &[SERVER_ID], |context, words| {
-        let Some(number) = words[0].parse().ok().filter(|number| *number < context.servers.count())
-        else {
+        let Some(number) = context.servers.parse_number(&words[0]) else {
             return context.show_usage();
         };
         context.servers.selected = Some(number);
 
-        let is_unencrypted = is_unencrypted(
-            &mut context.servers.list[context.servers.selected.unwrap_or(0)].session,
-        );
+        let is_unencrypted = is_unencrypted(context.servers.selected_session());
         let mode = if is_unencrypted { "Unencrypted" } else { "E2E" };
         context.print(&format!("Server is in '{mode}' mode...\n"));
         Outcome::Ran(ReturnCode::SUCCESS)

@@ -57,7 +57,7 @@ fn get(context: &mut Context<'_>, words: &[Word]) -> Outcome {
     if let Err(error) = output.write_and_commit(&records) {
         // Nobody can sign the new tokens. Try to delete them from the HSM, and report the write
         // error whether or not that works.
-        let session = &mut context.servers.list[context.servers.selected.unwrap_or(0)].session;
+        let session = context.servers.selected_session();
         session.begin_without_fault().delete_tokens(DeleteTokens::These(&records));
         return not_written(context, file, &error);
     }

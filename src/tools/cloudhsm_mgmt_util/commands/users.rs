@@ -141,9 +141,7 @@ fn new_credentials(
         None => None,
     };
 
-    let answer = context.servers.list[context.servers.selected.unwrap_or(0)]
-        .session
-        .new_credentials(password, key);
+    let answer = context.servers.selected_session().new_credentials(password, key);
     if let Some(credentials) = answer.value {
         return Ok(credentials);
     }
