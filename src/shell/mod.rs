@@ -249,7 +249,8 @@ impl Shell {
             let line = self.read_line()?;
             let Some(outcome) = self.run_line(line)? else {
                 journal::forgive(self.tool.name(), Difference::NoExit);
-                self.console.finish_recording(&*self.tool, true)?;
+                // The input has ended. Finish the recording now, so that it omits the farewell.
+                self.console.finish_recording(&*self.tool)?;
                 self.console.print(&self.tool.farewell());
                 break;
             };
@@ -257,7 +258,7 @@ impl Shell {
             failed |= self.console.line.has_failed(outcome);
             if self.options.strict && failed && !self.console.is_terminal() {
                 self.warn_of_stop(outcome);
-                self.console.finish_recording(&*self.tool, false)?;
+                self.console.abandon_recording(&*self.tool)?;
                 break;
             }
             self.warn_of_unmet(outcome);
@@ -266,7 +267,7 @@ impl Shell {
             }
         }
 
-        self.console.finish_recording(&*self.tool, true)?;
+        self.console.finish_recording(&*self.tool)?;
         self.finish(failed)
     }
 
@@ -400,9 +401,9 @@ impl Shell {
     /// `-min_srv`. The warning explains why kmu will exit with status 1.
     fn warn_of_unmet(&self, outcome: Outcome) {
         let line = &self.console.line;
+        let missed_requirement = outcome.is_success() && line.unmet.is_some();
         if self.options.strict
-            && outcome.is_success()
-            && line.has_failed(outcome)
+            && missed_requirement
             && let Some(failure) = line.failure(outcome)
         {
             self.console.warn(&format!("{failure} (--strict)"));

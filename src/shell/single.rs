@@ -69,7 +69,8 @@ impl Shell {
     /// Records and runs a command that is already split into arguments.
     fn run_words(&mut self, words: &[Word]) -> io::Result<Outcome> {
         self.console.record_command(&words::join(words), &*self.tool)?;
-        self.run_split(words, false)
+        let has_quotes = false;
+        self.run_split(words, has_quotes)
     }
 }
 

@@ -7,11 +7,12 @@ use super::choice::normalized;
 /// that starts with `word`, if `word` has at least three characters.
 pub fn nearest<'c>(word: &str, candidates: impl Iterator<Item = &'c str>) -> Option<&'c str> {
     let lower = word.to_lowercase();
-    let distance =
-        |candidate: &&str| strsim::damerau_levenshtein(&lower, &candidate.to_lowercase());
     let mut candidates: Vec<_> = candidates.collect();
-    let nearest = candidates.iter().copied().min_by_key(distance)?;
-    if distance(&nearest) <= word.chars().count() / 3 {
+    let distances = candidates
+        .iter()
+        .map(|name| (*name, strsim::damerau_levenshtein(&lower, &name.to_lowercase())));
+    let (nearest, distance) = distances.min_by_key(|(_, distance)| *distance)?;
+    if distance <= word.chars().count() / 3 {
         return Some(nearest);
     }
 

@@ -305,22 +305,23 @@ impl ShellConsole {
 
     /// Converts the result of reading a line to the answer to a question.
     fn answer_of(&self, line: io::Result<Line>) -> Result<Word, NoAnswer> {
-        match line {
+        let reason = match line {
             Ok(Line::Text(text)) => return Ok(text),
-            Ok(Line::Interrupted) => {}
-            Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
-            Err(error) if error.kind() == io::ErrorKind::NotFound => {
-                return Err(NoAnswer::NoTerminal);
-            }
-            _ => return Err(NoAnswer::Unusable),
-        }
+            Ok(Line::Interrupted) => NoAnswer::Cancelled,
+            Ok(Line::Unreadable(_) | Line::End) => NoAnswer::Unusable,
+            Err(error) => match error.kind() {
+                io::ErrorKind::Interrupted => NoAnswer::Cancelled,
+                io::ErrorKind::NotFound => NoAnswer::NoTerminal,
+                _ => NoAnswer::Unusable,
+            },
+        };
 
         // The line editor reads Ctrl-C as a keystroke rather than a signal, so `record_end` won't
         // warn about the interruption. Warn here instead.
-        if self.recorder.is_some() && !self.interrupts.pressed() {
+        if reason == NoAnswer::Cancelled && self.recorder.is_some() && !self.interrupts.pressed() {
             warn_of_replay(&INTERRUPTED);
         }
-        Err(NoAnswer::Cancelled)
+        Err(reason)
     }
 }
 
@@ -390,9 +391,11 @@ impl Console for ShellConsole {
         let answer = if let LineSource::Terminal(terminal) = &mut self.source {
             terminal.ask_password(prompt, shows_length, &self.interrupts)
         } else if let Some(memory) = self.memory.clone() {
+            // A replay supplies the password.
             self.print(question);
             memory.password().ok_or_else(|| io::ErrorKind::NotFound.into())
         } else {
+            // The session isn't interactive, so ask at the controlling terminal.
             self.record_output(question);
             password::ask(question, self.presentation, &self.interrupts).map(Line::Text)
         };
@@ -455,7 +458,8 @@ fn masked_command(line: &str, tool: &dyn Tool) -> String {
 
 /// If the line is a comment, returns it with its passwords masked.
 fn masked_comment(line: &str, tool: &dyn Tool) -> Option<String> {
-    Some(format!("#{}", tool.masked_comment(line.trim_start().strip_prefix('#')?)))
+    let text = line.trim_start().strip_prefix('#')?;
+    Some(format!("#{}", tool.masked_comment(text)))
 }
 
 /// Adds a command to the history with its passwords removed. Mistyped commands are kept in memory
@@ -463,17 +467,17 @@ fn masked_comment(line: &str, tool: &dyn Tool) -> Option<String> {
 fn remember(terminal: &mut Terminal, command: &str, tool: &dyn Tool, presentation: Presentation) {
     let keys_command = KeysCommand::parse(command, tool, presentation);
     if matches!(keys_command, Some(KeysCommand::List | KeysCommand::Show(_))) {
-        terminal.remember(command, true);
+        terminal.remember(command);
         return;
     }
 
     let secrecy = |words: &[Word]| tool.secrecy(words);
     if let Some(kept) = secrets::for_history(command, secrecy) {
-        terminal.remember(&kept, true);
+        terminal.remember(&kept);
     } else if let Some(kept) =
         secrets::mistyped_for_history(command, |name| tool.nearest_command(name), secrecy)
     {
-        terminal.remember(&kept, false);
+        terminal.remember_without_saving(&kept);
     }
 }
 

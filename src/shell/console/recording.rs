@@ -58,12 +58,18 @@ impl ShellConsole {
         if has_typeahead { Ok(()) } else { recorder.note_idle() }
     }
 
-    /// Finishes the recording. An existing recording file is replaced only if `is_complete` is
-    /// true.
-    pub fn finish_recording(&mut self, tool: &dyn Tool, is_complete: bool) -> io::Result<()> {
+    /// Ends the recording of a session that stopped early. An existing recording isn't replaced.
+    pub fn abandon_recording(&mut self, tool: &dyn Tool) -> io::Result<()> {
         let Some(recorder) = self.recorder.take() else { return Ok(()) };
-        recorder.finish(&tool.prompt(), is_complete)?;
-        if is_complete && self.has_unread_command() {
+        recorder.abandon(&tool.prompt())
+    }
+
+    /// Finishes the recording, unless it has ended already.
+    pub fn finish_recording(&mut self, tool: &dyn Tool) -> io::Result<()> {
+        let Some(recorder) = self.recorder.take() else { return Ok(()) };
+        recorder.finish(&tool.prompt())?;
+
+        if self.has_unread_command() {
             warn(
                 &"the input continues after the session's end, and the rest wasn't run or recorded",
             );

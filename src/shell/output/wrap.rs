@@ -25,7 +25,7 @@ impl Window {
 /// Returns the terminal's width in columns, or `None` if `stream` isn't a terminal or has no size.
 pub fn window_width(stream: impl AsFd) -> Option<usize> {
     let size = rustix::termios::tcgetwinsize(stream).ok()?;
-    Some(size.ws_col.into()).filter(|columns| *columns > 0)
+    if size.ws_col > 0 { Some(size.ws_col.into()) } else { None }
 }
 
 /// Fills each line with as many words as fit, and indents the lines after the first. A word that is

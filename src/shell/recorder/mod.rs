@@ -262,9 +262,20 @@ impl Recorder {
         if self.is_typed { self.file.mark_complete() } else { Ok(()) }
     }
 
-    /// Finishes the recording. If it contains no prompt, appends a bare one, because a replay needs
+    /// Finishes the recording of a session that ran to its end.
+    pub fn finish(self, prompt: &str) -> io::Result<()> {
+        let ending = if self.has_commands { Ending::Complete } else { Ending::Empty };
+        self.close(prompt, ending)
+    }
+
+    /// Ends the recording of a session that stopped early, so that it can't be replayed.
+    pub fn abandon(self, prompt: &str) -> io::Result<()> {
+        self.close(prompt, Ending::StoppedEarly)
+    }
+
+    /// Closes the recording. If it contains no prompt, appends a bare one, because a replay needs
     /// at least one.
-    pub fn finish(mut self, prompt: &str, is_complete: bool) -> io::Result<()> {
+    fn close(mut self, prompt: &str, ending: Ending) -> io::Result<()> {
         if !self.has_prompt {
             self.flush_output()?;
             self.write_command(prompt, "")?;
@@ -276,13 +287,6 @@ impl Recorder {
             warn_of_replay(&format_args!("it is larger than {mebibytes} MiB or {MAX_LINES} lines"));
         }
 
-        let ending = if !is_complete {
-            Ending::StoppedEarly
-        } else if self.has_commands {
-            Ending::Complete
-        } else {
-            Ending::Empty
-        };
         self.file.close(ending).map_err(not_written)
     }
 
@@ -426,7 +430,7 @@ mod tests {
         recorder.print("# no comment\nplain\n");
         recorder.leave_out("why").unwrap();
         recorder.print("not kept\n");
-        recorder.finish("\n> ", true).unwrap();
+        recorder.finish("\n> ").unwrap();
         let expected = "\n> loginHSM -p ********\n\\# no comment\nplain\n\n\
                         # A line is left out here: why\n";
         assert_eq!(std::fs::read_to_string(&path).unwrap(), expected);

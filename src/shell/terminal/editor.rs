@@ -121,11 +121,15 @@ impl LineEditor {
         self.had_editing_keys
     }
 
-    /// Adds a line to the session's history, and also to the history file if `saved` is true.
-    pub fn remember(&mut self, line: &str, saved: bool) {
+    /// Adds a line to the session's history.
+    pub fn remember(&mut self, line: &str) {
         // Ignore errors: at worst, the line can't be recalled.
         let _ = self.editor.add_history_entry(line);
-        if saved && let Some(file) = &self.history_file {
+    }
+
+    /// Adds a line to the history file, if there is one.
+    pub fn save(&self, line: &str) {
+        if let Some(file) = &self.history_file {
             // Failing to save the history shouldn't end the session.
             let _ = history::append(file, line);
         }

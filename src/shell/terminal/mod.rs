@@ -58,11 +58,18 @@ impl Terminal {
         Ok(Self { reader: LineReader::new(io::stdin(), mode)?, editor: None })
     }
 
-    /// Adds a line to the editor's history, if any, and also to the history file if `saved` is
-    /// true.
-    pub fn remember(&mut self, line: &str, saved: bool) {
+    /// Adds a line to the editor's history, if any, and to the history file.
+    pub fn remember(&mut self, line: &str) {
         if let Some(editor) = &mut self.editor {
-            editor.remember(line, saved);
+            editor.remember(line);
+            editor.save(line);
+        }
+    }
+
+    /// Like [`Terminal::remember`], but leaves the line out of the history file.
+    pub fn remember_without_saving(&mut self, line: &str) {
+        if let Some(editor) = &mut self.editor {
+            editor.remember(line);
         }
     }
 
