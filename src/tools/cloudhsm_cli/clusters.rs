@@ -5,7 +5,7 @@ use std::io;
 use kmu_client::{Client, ClusterConfig};
 use kmu_cluster_setup::Options;
 
-use super::commands::Command;
+use super::commands::{Command, log_in_from_environment};
 use super::configuration::{self, related_cluster};
 use super::connection::Connection;
 use super::context::Context;
@@ -20,6 +20,15 @@ pub struct ClusterConnections {
     all: Vec<Connection>,
     /// The index in `all` of the connection that the next command uses.
     pub current: usize,
+}
+
+/// Where a command gets its login from.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum LoginSource {
+    /// An earlier login, as at the prompt.
+    Session,
+    /// Environment variables, as for a single command.
+    Environment,
 }
 
 impl ClusterConnections {
@@ -57,15 +66,14 @@ impl ClusterConnections {
         }
     }
 
-    /// Calls `log_in`, then runs the command and prints its response. Returns true if both
-    /// succeeded. The flag passed to `log_in` is true if the command needs no login
-    /// (`Command::needs_no_login`).
+    /// Logs in if necessary, then runs the command and prints its response. Returns true if both
+    /// succeeded. Injected faults are matched against `name`.
     pub fn execute(
         &mut self,
         console: &mut dyn Console,
         command: Command,
         name: &'static str,
-        log_in: impl FnOnce(&mut Context<'_>, bool) -> Result<(), Failure>,
+        login: LoginSource,
     ) -> bool {
         let (connection, destination) = match self.connections_for(&command) {
             Ok(connections) => connections,
@@ -76,7 +84,9 @@ impl ClusterConnections {
         };
 
         Context { connection, destination, console }.execute(name, |context| {
-            log_in(context, command.needs_no_login())?;
+            if login == LoginSource::Environment && !command.needs_no_login() {
+                log_in_from_environment(context)?;
+            }
             command.run(context)
         })
     }

@@ -92,31 +92,39 @@ impl Context<'_> {
         self.connection.client.role() == Some(LoginType::CryptoOfficer)
     }
 
-    /// Returns the password from `option`, or prompts for it. A new password is prompted for twice,
-    /// and can't contain a colon, which is the separator in `CLOUDHSM_PIN` and PKCS#11 PINs.
-    pub fn password(&mut self, option: Option<String>, is_new: bool) -> Result<Word, Failure> {
-        let password = match option {
-            Some(password) => Word::new(password),
-            None => self.ask_password(is_new)?,
-        };
-        if is_new && password.contains(':') {
+    /// Returns the password from `option`, or prompts for it.
+    pub fn password(&mut self, option: Option<String>) -> Result<Word, Failure> {
+        match option {
+            Some(password) => Ok(Word::new(password)),
+            None => self.ask_password("Enter password: "),
+        }
+    }
+
+    /// Like [`Context::password`], but prompts twice. A new password can't contain a colon, which
+    /// is the separator in `CLOUDHSM_PIN` and PKCS#11 PINs.
+    pub fn new_password(&mut self, option: Option<String>) -> Result<Word, Failure> {
+        let is_typed = option.is_none();
+        let password = self.password(option)?;
+        if is_typed {
+            let confirmation = self.ask_password("Confirm password: ")?;
+            if confirmation != password {
+                return Err(Failure::new("The passwords are different."));
+            }
+        }
+
+        if password.contains(':') {
             return Err(Failure::new("A password can't have a colon."));
         }
         Ok(password)
     }
 
-    fn ask_password(&mut self, is_new: bool) -> Result<Word, Failure> {
-        let failure = |reason| match reason {
+    fn ask_password(&mut self, question: &str) -> Result<Word, Failure> {
+        self.console.ask_hidden(question).map_err(|reason| match reason {
             NoAnswer::NoTerminal => {
                 Failure::new("There is no terminal to type a password. Use --password.")
             }
             NoAnswer::Cancelled | NoAnswer::Unusable => Failure::new("No password was entered."),
-        };
-        let password = self.console.ask_hidden("Enter password: ").map_err(failure)?;
-        if is_new && self.console.ask_hidden("Confirm password: ").map_err(failure)? != password {
-            return Err(Failure::new("The passwords are different."));
-        }
-        Ok(password)
+        })
     }
 
     /// Lists the users on a single node: the one that `Connection::session` is connected to.

@@ -35,6 +35,15 @@ pub struct Matches {
     pub has_more: bool,
 }
 
+/// Whether injected faults can affect a search.
+#[derive(Clone, Copy)]
+pub enum Faults {
+    /// Searching is the command's purpose, as in `key list`.
+    Apply,
+    /// The search only looks up a key for another operation.
+    Skip,
+}
+
 struct Search {
     request: FindKey,
     /// False if the request can also return keys that don't match, because some attributes aren't
@@ -75,7 +84,10 @@ impl Filter {
             if takes_bytes && hexadecimal_bytes(value).is_none() {
                 return Search { request: no_key(), is_exact: true };
             }
-            search.is_exact &= add_condition(&mut search.request, name, value);
+            let is_indexed = add_condition(&mut search.request, name, value);
+            if !is_indexed {
+                search.is_exact = false;
+            }
         }
 
         if search.request.key_type.is_none() {
@@ -110,7 +122,7 @@ fn not_a_filter(word: &str) -> Failure {
 
 fn check_condition(name: &str, value: &str) -> Result<(), Failure> {
     attributes::check_name(name)?;
-    if attributes::BOOLEANS.iter().any(|(boolean, _)| *boolean == name) {
+    if attributes::is_boolean(name) {
         attributes::boolean(name, value)?;
     }
     attributes::check_value(name, value)
@@ -182,28 +194,26 @@ fn handle(text: &str) -> Result<Handle, Failure> {
 impl Context<'_> {
     /// Finds the keys that match `filter` and are visible to the user, oldest first, and returns
     /// those at the positions in `page`. Admins see all token keys.
-    ///
-    /// If `applies_faults` is true, injected faults can affect the search. Pass true when searching
-    /// is the command's purpose, as in `key list`, and false when looking up a key for another
-    /// operation.
     pub fn find(
         &mut self,
         filter: &Filter,
         page: Range<usize>,
-        applies_faults: bool,
+        faults: Faults,
     ) -> Result<Matches, Failure> {
         // An inexact search can be split into pages only after its results have been checked.
         let search = filter.search();
         let range = if search.is_exact { page.clone() } else { 0..usize::MAX };
-        let request = if applies_faults {
-            self.begin(Operation::Find)
-        } else {
-            self.connection.session().begin_without_fault()
+        let request = match faults {
+            Faults::Apply => self.begin(Operation::Find),
+            Faults::Skip => self.connection.session().begin_without_fault(),
         };
         let answer = request.find_key_page(&search.request, range);
         let Some(candidates) = answer.value else { return Err(answer.status.into()) };
-        self.check_status(true, &answer.status, unavailable)?;
+        // A search needs as many HSMs as a token key does.
+        let is_token_key = true;
+        self.check_status(is_token_key, &answer.status, unavailable)?;
 
+        // A key reference is the only candidate. The search then just checked the cluster's state.
         let (handles, total) = match filter.reference {
             Some(handle) => (vec![handle], 1),
             None => (candidates.handles, candidates.total),
@@ -257,7 +267,7 @@ impl Context<'_> {
 
     /// Finds the only key that matches a filter.
     pub fn select(&mut self, words: &[String]) -> Result<Key, Failure> {
-        let matches = self.find(&Filter::parse(words)?, 0..SELECTION_LIMIT, false)?;
+        let matches = self.find(&Filter::parse(words)?, 0..SELECTION_LIMIT, Faults::Skip)?;
         let handle = match matches.handles[..] {
             [only] if matches.total == 1 => only,
             _ => return Err(self.not_one_key(&matches)),

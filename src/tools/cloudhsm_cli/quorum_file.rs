@@ -63,7 +63,11 @@ struct RegistrationToken {
     signed: String,
 }
 
-pub type SignedMessage = (Vec<u8>, Vec<u8>);
+/// A challenge from a [`RegistrationFile`], and the user's signature of it.
+pub struct SignedMessage {
+    pub message: Vec<u8>,
+    pub signature: Vec<u8>,
+}
 
 /// The decoded contents of a [`QuorumFile`].
 struct ApprovedToken {
@@ -116,7 +120,7 @@ impl RegistrationFile {
         for token in &self.tokens {
             let message = decoded(&token.approval_data)?;
             let signature = decoded(&token.signed)?;
-            signed.push((message, signature));
+            signed.push(SignedMessage { message, signature });
         }
         Ok(signed)
     }

@@ -7,8 +7,8 @@ use std::io;
 use clap::{ArgMatches, CommandFactory};
 use kmu_client::{Client, ClusterConfig};
 
-use super::clusters::ClusterConnections;
-use super::commands::{Command, CommandLine, command_of, log_in_from_environment};
+use super::clusters::{ClusterConnections, LoginSource};
+use super::commands::{Command, CommandLine, command_of};
 use super::connection::Connection;
 use super::response::Failure;
 use super::secrecy::secrecy;
@@ -180,9 +180,7 @@ fn run_command(
 
     let mut succeeded = false;
     run_standalone(presentation, |console| {
-        succeeded = clusters.execute(console, command, fault_name, |context, needs_no_login| {
-            if needs_no_login { Ok(()) } else { log_in_from_environment(context) }
-        });
+        succeeded = clusters.execute(console, command, fault_name, LoginSource::Environment);
     })?;
 
     clusters.sync()?;

@@ -24,8 +24,8 @@ impl Context<'_> {
 
         // The signed file must hold the challenges that were just generated, so that signatures
         // from an earlier login can't be reused.
-        let is_new = signed.iter().map(|(message, _)| message).eq(&messages);
-        if !is_new || signed.iter().any(|(_, signature)| signature.is_empty()) {
+        let is_new = signed.iter().map(|token| &token.message).eq(&messages);
+        if !is_new || signed.iter().any(|token| token.signature.is_empty()) {
             return Err(Failure::new(
                 "Each token of the file must be signed: put the signature of the decoded \
                  \"unsigned\" into \"signed\".",

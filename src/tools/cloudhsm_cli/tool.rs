@@ -3,7 +3,7 @@
 use std::ffi::OsString;
 use std::io::{self, Write};
 
-use super::clusters::ClusterConnections;
+use super::clusters::{ClusterConnections, LoginSource};
 use super::commands::{Command, command_of, prompt_commands};
 use super::response::Failure;
 use super::{completion, invalid_values, journal, secrecy, usage_errors};
@@ -82,7 +82,7 @@ impl CloudhsmCli {
         }
 
         let is_login = matches!(command, Command::Login(_));
-        let succeeded = self.clusters.execute(console, command, fault_name, |_, _| Ok(()));
+        let succeeded = self.clusters.execute(console, command, fault_name, LoginSource::Session);
         if is_login && succeeded {
             self.shows_cluster = id.is_some();
         } else {
@@ -232,13 +232,16 @@ impl Tool for CloudhsmCli {
     }
 
     fn whole_command(&self, line: &str) -> Option<Word> {
-        match words::split(line) {
-            Ok(words) if words.last().is_none_or(is_continuation) => None,
-            Ok(words) if !self.pending.is_empty() => {
-                Some(words::join(&[&self.pending, &words[..]].concat()))
-            }
-            _ => Some(Word::new(line.to_owned())),
+        let Ok(words) = words::split(line) else { return Some(Word::new(line.to_owned())) };
+        let last_word = words.last()?;
+        if is_continuation(last_word) {
+            return None;
         }
+
+        if self.pending.is_empty() {
+            return Some(Word::new(line.to_owned()));
+        }
+        Some(words::join(&[self.pending.as_slice(), &words].concat()))
     }
 
     fn is_continuing(&self) -> bool {

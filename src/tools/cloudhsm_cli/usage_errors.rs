@@ -22,11 +22,11 @@ pub fn parse(
     let mut errors: Vec<Error> = Vec::new();
     loop {
         let mut error = match command.clone().try_get_matches_from(&words) {
-            Ok(matches) if errors.is_empty() => return Ok(matches),
-            Ok(_) => break,
-            Err(error) if error.use_stderr() => error,
-            Err(help) if errors.is_empty() => return Err(help),
-            Err(_) => break,
+            Err(usage_error) if usage_error.use_stderr() => usage_error,
+            // The original line is valid, or asks for the help or the version.
+            result if errors.is_empty() => return result,
+            // The corrected line has no more errors.
+            _ => break,
         };
         if is_redundant(&error, &errors) {
             break;

@@ -47,7 +47,7 @@ pub struct TokenSignArgs {
 impl TokenSignArgs {
     pub fn run(self, context: &mut Context<'_>) -> CommandResult {
         let role = self.role.login_type();
-        let password = context.password(self.change_password.clone(), true)?;
+        let password = context.new_password(self.change_password.clone())?;
         let key = match &self.token {
             Some(token) => {
                 self.check_quorum_key(context)?;
@@ -96,7 +96,7 @@ fn ask_for_proven_key(context: &mut Context<'_>, token_file: &Path) -> Result<Qu
     let key = QuorumKey::new(&context.read_public_key(&path)?)
         .map_err(|_| Failure::new("A second factor needs an RSA public key of 2048 bits."))?;
 
-    if !signed.iter().all(|(message, signature)| key.verifies(message, signature)) {
+    if !signed.iter().all(|token| key.verifies(&token.message, &token.signature)) {
         return Err(Failure::new("The tokens are not signed with the private key of the pair."));
     }
     Ok(key)

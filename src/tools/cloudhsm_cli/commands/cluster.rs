@@ -40,7 +40,7 @@ impl ClusterCommand {
 fn activate(context: &mut Context<'_>, password: Option<String>) -> CommandResult {
     // Read the password before checking the cluster's state. Otherwise, a failed check would leave
     // an already typed password in the input, where it would run as the next command.
-    let password = context.password(password, true)?;
+    let password = context.new_password(password)?;
 
     let users = context.users()?;
     let Some(officer) = users.iter().find(|user| user.user_type == UserType::PrecryptoOfficer)

@@ -37,13 +37,13 @@ enum MfaMethod {
 
 impl LoginArgs {
     pub fn run(self, context: &mut Context<'_>) -> CommandResult {
-        let password = context.password(self.password, false)?;
+        let password = context.password(self.password)?;
         let signed = match self.factor {
             Some(MfaMethod::MfaTokenSign { token }) => context.signed_tokens(&token)?,
             None => Vec::new(),
         };
         let factors: Vec<_> =
-            signed.iter().map(|(message, signed)| (&message[..], &signed[..])).collect();
+            signed.iter().map(|token| (&token.message[..], &token.signature[..])).collect();
 
         let role = self.role.login_type();
         context.connection.log_in_with(role, &self.username, &password, &factors)?;

@@ -2,7 +2,7 @@
 
 use super::prelude::*;
 use super::{NamedUser, Role};
-use crate::tools::cloudhsm_cli::quorum_file::{RegistrationFile, SignedMessage};
+use crate::tools::cloudhsm_cli::quorum_file::RegistrationFile;
 use kmu_hsm::quorum_key::QuorumKey;
 
 #[derive(Subcommand)]
@@ -34,8 +34,8 @@ impl Registration {
         })?;
 
         let signed = context.read_token::<RegistrationFile>(&signed_token)?.signed()?;
-        let is_signed = |(message, signature): &SignedMessage| key.verifies(message, signature);
-        if signed.is_empty() || !signed.iter().all(is_signed) {
+        let all_verify = signed.iter().all(|token| key.verifies(&token.message, &token.signature));
+        if signed.is_empty() || !all_verify {
             return Err(Failure::new("The token is not signed with the private key of the pair."));
         }
 

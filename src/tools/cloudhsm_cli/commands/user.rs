@@ -98,7 +98,7 @@ impl CredentialArgs {
         let users_by_node = context.connection.on_nodes(None, |request| request.list_users());
         // Read the password before validating anything. Otherwise, an early error would leave an
         // already typed password in the input, where it would run as the next command.
-        let password = context.password(password, true)?;
+        let password = context.new_password(password)?;
 
         let name = username.to_lowercase();
         let roles = existing_roles(users_by_node, &name, role);
@@ -182,7 +182,7 @@ fn find_user<'a>(users: &'a [User], name: &str) -> Option<&'a User> {
 impl ChangePasswordArgs {
     fn change(self, context: &mut Context<'_>) -> CommandResult {
         let CredentialArgs { account: Account { username, role, approval }, password } = self.new;
-        let password = context.password(password, true)?;
+        let password = context.new_password(password)?;
         context.approve_admins(approval.as_deref())?;
 
         let answer = context.connection.session().new_credentials(&password, None);

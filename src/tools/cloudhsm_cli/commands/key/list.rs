@@ -4,7 +4,7 @@ use std::num::NonZeroUsize;
 
 use crate::tools::cloudhsm_cli::commands::prelude::*;
 use crate::tools::cloudhsm_cli::described_key::{DescribedKey, unless_deleted};
-use crate::tools::cloudhsm_cli::filter::Filter;
+use crate::tools::cloudhsm_cli::filter::{Faults, Filter};
 use kmu_hsm::names::Handle;
 
 #[derive(Args)]
@@ -60,7 +60,7 @@ impl ListKeys {
             None => 0,
         };
         let end = self.max_items.get().saturating_add(start);
-        let page = context.find(&Filter::parse(&self.filter)?, start..end, true)?;
+        let page = context.find(&Filter::parse(&self.filter)?, start..end, Faults::Apply)?;
 
         // An admin gets just each key's handle (`key-reference`) and label, even with `--verbose`.
         let matched_keys = if self.verbose && !context.is_admin() {
