@@ -3,6 +3,7 @@
 
 use std::path::Path;
 
+use super::error::{EscapingPath, InputError};
 use super::roles::RoleMap;
 use super::step::ReplayStep;
 use crate::shell::input::secrets::{MASK, SHORT_MASK};
@@ -64,7 +65,7 @@ impl CommandInput {
         words: &[Word],
         unmasked: Option<(usize, Word)>,
         passwords: Vec<Word>,
-    ) -> Result<Self, String> {
+    ) -> Result<Self, InputError> {
         let joined =
             |words: &[Word]| if words == recorded { word(line) } else { words::join(words) };
         let shown = joined(words).to_string();
@@ -76,13 +77,11 @@ impl CommandInput {
         // A line break would end the command early, and the shell would read the rest as another
         // command or as the response to a prompt.
         if line.contains(['\r', '\n']) {
-            return Err(String::from("can't replay a password that contains a line break"));
+            return Err(InputError::LineBreak);
         }
         // Make sure that the quoting round-trips.
         if words::split(&line).as_ref() != Ok(&words) {
-            return Err(String::from(
-                "can't replay an argument that contains both kinds of quotes",
-            ));
+            return Err(InputError::MixedQuotes);
         }
         Ok(Self { line, shown, passwords })
     }
@@ -100,7 +99,7 @@ pub fn command_input(
     step: Option<&ReplayStep>,
     users: &[InitialUser],
     roles: &mut RoleMap,
-) -> Result<CommandInput, String> {
+) -> Result<CommandInput, InputError> {
     // Leave it to the shell to report a line that isn't a command.
     let Some(parsed) = Parsed::parse(line) else { return Ok(CommandInput::unchanged(line)) };
     let mut words = parsed.words.clone();
@@ -254,7 +253,7 @@ pub fn handle(recorded: &str, roles: &mut RoleMap) -> String {
 
 /// Checks that the file arguments of a command, or of an inspection such as `$ cat FILE`, stay
 /// inside the scratch directory.
-pub fn check_paths(words: &[Word]) -> Result<(), String> {
+pub fn check_paths(words: &[Word]) -> Result<(), EscapingPath> {
     if let Some(Inspection::Files(inspection)) = Inspection::parse(words) {
         return inspection.files().into_iter().try_for_each(check_path);
     }
@@ -263,14 +262,11 @@ pub fn check_paths(words: &[Word]) -> Result<(), String> {
 }
 
 /// Rejects a path that may lead outside the scratch directory.
-pub fn check_path(name: &str) -> Result<(), String> {
+pub fn check_path(name: &str) -> Result<(), EscapingPath> {
     if is_plain(Path::new(name)) {
         return Ok(());
     }
-    Err(format!(
-        "{name:?} is outside the replay's directory; a recording can't read or write files \
-         elsewhere"
-    ))
+    Err(EscapingPath(name.to_owned()))
 }
 
 #[cfg(test)]
@@ -280,7 +276,7 @@ mod tests {
     use crate::replay::step::StepAction;
     use kmu_hsm::settings::Settings;
 
-    fn line(line: &str, expected: &str, roles: &mut RoleMap) -> Result<String, String> {
+    fn line(line: &str, expected: &str, roles: &mut RoleMap) -> Result<String, InputError> {
         let mut step = ReplayStep::new(1, StepAction::Begin, MatchModes::default());
         step.expected.push((1, expected.to_owned()));
         command_input(line, Some(&step), &Settings::default().users, roles)

@@ -1,5 +1,6 @@
 //! How values that vary between runs are compared. A recording can override the defaults.
 
+use super::error::SettingError;
 use crate::recording::settings::MODE_SETTINGS;
 use crate::tools::key_mgmt_util::output::Item;
 
@@ -84,23 +85,31 @@ impl MatchModes {
 
     /// Sets the comparison mode for each name in `list`, such as `handles, layout`. The name `all`
     /// stands for every item, and is valid only if `mode` is [`Exact`].
-    pub fn set(&mut self, list: &str, mode: MatchMode) -> Result<(), String> {
+    pub fn set(&mut self, list: &str, mode: MatchMode) -> Result<(), SettingError> {
         for name in list.split([',', ' ']).filter(|name| !name.is_empty()) {
-            let mut found = false;
-            for ((item, known, _), entry) in ITEMS.iter().zip(&mut self.0) {
-                let structure = matches!(item, Item::NodeOrder | Item::NodeCount | Item::Layout);
-                if name == *known || name == "all" && mode == Exact {
-                    if structure && mode == ByRole {
-                        return Err(format!("{name} must be either exact or free"));
-                    }
-                    (*entry, found) = (mode, true);
-                }
-            }
-            if !found {
-                let names = ITEMS.map(|(_, name, _)| name).join(", ");
-                return Err(format!("unknown item {name:?}; expected one of {names}"));
+            if name == "all" && mode == Exact {
+                *self = Self::exact();
+            } else {
+                self.set_one(name, mode)?;
             }
         }
+        Ok(())
+    }
+
+    fn set_one(&mut self, name: &str, mode: MatchMode) -> Result<(), SettingError> {
+        let names = ITEMS.map(|(_, name, _)| name);
+        let Some(index) = names.iter().position(|known| *known == name) else {
+            return Err(SettingError::UnknownItem {
+                name: name.to_owned(),
+                choices: names.join(", "),
+            });
+        };
+
+        let (item, ..) = ITEMS[index];
+        if mode == ByRole && matches!(item, Item::NodeOrder | Item::NodeCount | Item::Layout) {
+            return Err(SettingError::ItemWithoutRole(name.to_owned()));
+        }
+        self.0[index] = mode;
         Ok(())
     }
 }

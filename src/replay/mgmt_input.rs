@@ -3,6 +3,7 @@
 
 use std::path::Path;
 
+use super::error::{EscapingPath, InputError};
 use super::input::{CommandInput, RecordedLogin, WRONG_PASSWORD, check_path, handle, word};
 use super::roles::RoleMap;
 use super::step::ReplayStep;
@@ -42,7 +43,7 @@ impl Passwords {
         line: &str,
         step: &ReplayStep,
         roles: &mut RoleMap,
-    ) -> Result<CommandInput, String> {
+    ) -> Result<CommandInput, InputError> {
         let Ok(recorded) = words::split(line) else { return Ok(CommandInput::unchanged(line)) };
         let Some((command, arguments)) = parse(&recorded) else {
             return Ok(CommandInput::unchanged(line));
@@ -98,7 +99,7 @@ fn prompted(step: &ReplayStep, password: &Word) -> Vec<Word> {
 }
 
 /// Checks that the files a command may use are inside the scratch directory.
-pub fn check_paths(words: &[Word], answers: &str) -> Result<(), String> {
+pub fn check_paths(words: &[Word], answers: &str) -> Result<(), EscapingPath> {
     let Some((command, arguments)) = parse(words) else { return Ok(()) };
     for (at, parameter) in command.values(arguments).filter(|(_, it)| it.kind.is_file()) {
         check_path(&arguments[at])?;

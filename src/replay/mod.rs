@@ -9,6 +9,7 @@ mod context;
 mod corrections;
 mod diff;
 mod discovery;
+mod error;
 mod faults;
 mod header;
 mod hints;
@@ -106,16 +107,16 @@ pub struct Diagnostic {
 }
 
 impl Diagnostic {
-    fn at(line: usize, reason: impl Into<String>) -> Self {
-        Self { line: Some(line), reason: reason.into() }
+    fn at(line: usize, reason: impl fmt::Display) -> Self {
+        Self { line: Some(line), reason: reason.to_string() }
     }
 
     fn system(error: io::Error) -> Self {
-        Self::without_line(error.to_string())
+        Self::without_line(error)
     }
 
-    fn without_line(reason: impl Into<String>) -> Self {
-        Self { line: None, reason: reason.into() }
+    fn without_line(reason: impl fmt::Display) -> Self {
+        Self { line: None, reason: reason.to_string() }
     }
 }
 
@@ -149,9 +150,16 @@ pub enum ReplayResult {
 pub enum ReplayError {
     /// The results can't be printed.
     Output(io::Error),
-    /// A file system error: the current directory is inaccessible, or the JUnit report can't be
-    /// written.
-    System(String),
+    System(SystemError),
+}
+
+/// A file system error that isn't about any one recording.
+#[derive(Debug, thiserror::Error)]
+pub enum SystemError {
+    #[error("can't access the current directory: {0}")]
+    CurrentDirectory(io::Error),
+    #[error("--junit {}: {cause}", file.display())]
+    JunitReport { file: PathBuf, cause: io::Error },
 }
 
 /// Replays each recording in `paths` in turn, searching any directories, and reports to `sink`.
@@ -164,9 +172,8 @@ pub fn replay(
     session: &SessionOptions,
     sink: &mut dyn Write,
 ) -> Result<ReplayResult, ReplayError> {
-    let start_dir = std::env::current_dir().map_err(|error| {
-        ReplayError::System(format!("can't access the current directory: {error}"))
-    })?;
+    let start_dir = std::env::current_dir()
+        .map_err(|error| ReplayError::System(SystemError::CurrentDirectory(error)))?;
     let mut reporter = Reporter::new(options, session, sink);
     for (file, action) in paths.iter().flat_map(|path| discovery::recordings(path, options)) {
         let start = Instant::now();

@@ -1,5 +1,6 @@
 //! Parses a recording into a plan: the cluster's settings, followed by the steps to run.
 
+use super::error::SettingError;
 use super::match_mode::{MatchMode, MatchModes};
 use super::step::{ReplayStep, StepAction, Terminator};
 use super::{Diagnostic, settings};
@@ -40,10 +41,10 @@ impl Plan {
         step: &mut ReplayStep,
         (line, name, value): Setting,
         text: &str,
-    ) -> Result<(), String> {
+    ) -> Result<(), SettingError> {
         if SETUP_SETTINGS.contains(&name.as_str()) {
             if step.line > 0 && name != "copy" {
-                return Err(format!("the {name} setting must come before the first prompt"));
+                return Err(SettingError::AfterFirstPrompt(name));
             }
             self.settings.push((line, name, value));
             return Ok(());

@@ -5,6 +5,7 @@ use std::path::Path;
 use super::Diagnostic;
 use super::compare::{Hunk, compare_step, has_differences};
 use super::context::ReplayContext;
+use super::error::EscapingPath;
 use super::faults::UntriggeredFaults;
 use super::input::{self, CommandInput};
 use super::match_mode::{MatchMode, MatchModes};
@@ -179,7 +180,7 @@ impl StepResult {
 struct ConfinedShell {
     shell: Shell,
     /// Validates the paths in a command's arguments and in the answers to its prompts.
-    check_paths: fn(&[Word], &str) -> Result<(), String>,
+    check_paths: fn(&[Word], &str) -> Result<(), EscapingPath>,
 }
 
 impl ConfinedShell {

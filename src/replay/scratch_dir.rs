@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 
 use super::cleanup;
 use super::context::ReplayContext;
+use super::error::{FileError, InspectError};
 use super::input::check_path;
 use crate::files::private_dir::{PrivateDir, temp_dir};
 use crate::hexadecimal;
@@ -40,57 +41,62 @@ impl ScratchDir {
     /// a directory.
     pub fn create_files(
         &self,
-        kind: &str,
+        setting: &str,
         value: &str,
         context: &ReplayContext<'_>,
-    ) -> Result<(), String> {
-        if kind == "copy" {
-            return copied_names(value).iter().try_for_each(|name| {
-                check_path(name)?;
-                if name.ends_with('/') {
-                    let made = std::fs::create_dir_all(self.directory.join(name));
-                    return made.map_err(|error| named(name, &error));
-                }
-                let found = |path: &Path| path.canonicalize().map_err(|error| named(name, &error));
-                let file = found(&context.files.join(name)).map_err(|reason| {
-                    format!("{reason}; put the file next to the recording, or pass --files DIR")
-                })?;
-                // In a tree of links, as Bazel makes, the targets are next to each other.
-                if !file.starts_with(found(context.files)?)
-                    && !file.starts_with(own::directory(&found(context.recording)?))
-                {
-                    return Err(format!(
-                        "{name}: links to a file outside the recording's directory"
-                    ));
-                }
-                if !file.is_file() {
-                    return Err(format!("{name}: not a regular file"));
-                }
-                self.write(name, File::open(file).map_err(|error| named(name, &error))?)
-            });
+    ) -> Result<(), FileError> {
+        if setting == "copy" {
+            for name in copied_names(value) {
+                self.copy(&name, context)?;
+            }
+            return Ok(());
         }
+
         let (name, text) = value.split_once(' ').unwrap_or((value, ""));
         if name.is_empty() {
-            return Err(format!("expected a file name after \"# {kind}:\""));
+            return Err(FileError::MissingName { setting: setting.to_owned() });
         }
-        match kind {
-            "hex" => {
-                let bytes = hexadecimal::decode(text);
-                let bytes = bytes.or_else(|| text.is_empty().then(Vec::new));
-                self.write(name, bytes.ok_or("expected pairs of hexadecimal digits")?.as_slice())
-            }
-            _ => self.write(name, text.as_bytes()),
+        if setting == "hex" && !text.is_empty() {
+            let bytes = hexadecimal::decode(text).ok_or(FileError::InvalidHex)?;
+            self.write(name, bytes.as_slice())
+        } else {
+            self.write(name, text.as_bytes())
         }
     }
 
-    fn write(&self, name: &str, mut content: impl Read) -> Result<(), String> {
+    /// Copies one file of a `# copy:` line, or creates a directory if `name` ends with `/`.
+    fn copy(&self, name: &str, context: &ReplayContext<'_>) -> Result<(), FileError> {
+        check_path(name)?;
+        let io_error = |cause| FileError::Io { name: name.to_owned(), cause };
+        if name.ends_with('/') {
+            return std::fs::create_dir_all(self.directory.join(name)).map_err(io_error);
+        }
+
+        let source = context
+            .files
+            .join(name)
+            .canonicalize()
+            .map_err(|cause| FileError::MissingSource { name: name.to_owned(), cause })?;
+        if !is_allowed_source(&source, context).map_err(io_error)? {
+            return Err(FileError::EscapingLink(name.to_owned()));
+        }
+        if !source.is_file() {
+            return Err(FileError::NotRegular(name.to_owned()));
+        }
+        self.write(name, File::open(source).map_err(io_error)?)
+    }
+
+    fn write(&self, name: &str, mut content: impl Read) -> Result<(), FileError> {
         check_path(name)?;
         let path = self.directory.join(name);
-        let made = path.parent().map_or(Ok(()), std::fs::create_dir_all);
-        let copied = made.and_then(|()| io::copy(&mut content, &mut File::create(&path)?));
-        copied.map(drop).map_err(|error| {
-            format!("{name}: can't create the file in the temporary directory (TMPDIR): {error}")
-        })
+        let write_error = |cause| FileError::Write { name: name.to_owned(), cause };
+
+        if let Some(parent) = path.parent() {
+            std::fs::create_dir_all(parent).map_err(write_error)?;
+        }
+        let mut file = File::create(&path).map_err(write_error)?;
+        io::copy(&mut content, &mut file).map_err(write_error)?;
+        Ok(())
     }
 
     /// Runs a `$` line that inspects files or calls `openssl`, and returns its output and outcome.
@@ -98,34 +104,34 @@ impl ScratchDir {
         &self,
         inspect: &str,
         allow_programs: bool,
-    ) -> Result<(String, Outcome), String> {
+    ) -> Result<(String, Outcome), InspectError> {
         let words = split(inspect);
         let words: Vec<&str> = words.iter().map(String::as_str).collect();
-        match (words.as_slice(), Inspection::after_prefix(&words)) {
-            (_, Some(Inspection::Files(inspection))) => {
-                inspection.files().into_iter().try_for_each(check_path)?;
+        match Inspection::after_prefix(&words) {
+            Some(Inspection::Files(inspection)) => {
+                for file in inspection.files() {
+                    check_path(file)?;
+                }
                 let result = inspection.run();
                 Ok((inspect::output(&result).to_string(), outcome(result.is_ok())))
             }
-            (_, Some(Inspection::Keys(_))) => Err(String::from(
-                "$ keys works only in a recording of key_mgmt_util without `# kmu: --program`",
-            )),
-            (["openssl", words @ ..], _) if allow_programs => self.openssl(words),
-            (["openssl", ..], _) => Err(String::from("running programs requires --allow-shell")),
-            _ => Err(format!(
-                "can't replay {inspect:?}: a $ line must be $ openssl ARGS, {}",
-                inspect::usage()
-            )),
+            Some(Inspection::Keys(_)) => Err(InspectError::KeysUnavailable),
+            None => match words.as_slice() {
+                ["openssl", arguments @ ..] if allow_programs => self.openssl(arguments),
+                ["openssl", ..] => Err(InspectError::ProgramsNotAllowed),
+                _ => Err(InspectError::Unsupported { line: inspect.to_owned() }),
+            },
         }
     }
 
-    fn openssl(&self, words: &[&str]) -> Result<(String, Outcome), String> {
+    fn openssl(&self, words: &[&str]) -> Result<(String, Outcome), InspectError> {
         let output = std::process::Command::new("openssl")
             .args(words)
             .current_dir(&self.directory)
             .stdin(std::process::Stdio::null())
             .output()
-            .map_err(|error| named("openssl", &error))?;
+            .map_err(InspectError::Openssl)?;
+
         let mut text = String::from_utf8_lossy(&output.stdout).into_owned();
         text.push_str(&String::from_utf8_lossy(&output.stderr));
         if !output.status.success() {
@@ -164,6 +170,11 @@ fn outcome(has_succeeded: bool) -> Outcome {
     if has_succeeded { Outcome::Nothing } else { Outcome::Failed }
 }
 
-fn named(name: &str, error: &io::Error) -> String {
-    format!("{name}: {error}")
+/// Whether a `# copy:` line may read the file at the canonical path `source`.
+fn is_allowed_source(source: &Path, context: &ReplayContext<'_>) -> io::Result<bool> {
+    if source.starts_with(context.files.canonicalize()?) {
+        return Ok(true);
+    }
+    // In a tree of links, as Bazel makes, the targets are next to each other.
+    Ok(source.starts_with(own::directory(&context.recording.canonicalize()?)))
 }

@@ -1,5 +1,6 @@
 //! Detects comments that look like misspelled settings.
 
+use super::error::SettingError;
 use super::match_mode::{MatchMode, MatchModes};
 use crate::recording::settings::{MODE_SETTINGS, SETUP_SETTINGS};
 use crate::session_options::is_fault;
@@ -12,17 +13,15 @@ const OPTIONS: [&str; 5] = ["seed", "clock", "profile", "dialect", "indent"];
 /// too close to ordinary words, as `file` is to `fine`.
 const MIN_TYPO_NAME_LENGTH: usize = 5;
 
-/// Returns an error message for an unknown `# name:` line that was probably meant as a setting.
+/// Returns an error for an unknown `# name:` line that was probably meant as a setting.
 /// That is the case if `name` is one typo away from a setting, or is an option such as `seed` that
 /// belongs in a `# kmu:` line. Returns `None` for other names, such as the `https` of a URL.
-pub fn unknown(name: &str) -> Option<String> {
+pub fn unknown(name: &str) -> Option<SettingError> {
     if OPTIONS.contains(&name) {
-        return Some(format!("unknown setting {name:?}; write \"# kmu: --{name} …\""));
+        return Some(SettingError::OptionAsSetting(name.to_owned()));
     }
-    let meant = names().find(|known| is_typo(name, known))?;
-    Some(format!(
-        "unknown setting {name:?}; did you mean {meant}? If this is a comment, start it with ##"
-    ))
+    let suggestion = names().find(|known| is_typo(name, known))?;
+    Some(SettingError::Misspelled { name: name.to_owned(), suggestion })
 }
 
 /// Returns a warning if a setting has no value. `# cluster:` is exempt, because it stands for a

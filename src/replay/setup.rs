@@ -9,6 +9,7 @@ use tempfile::NamedTempFile;
 
 use super::Diagnostic;
 use super::context::ReplayContext;
+use super::error::{EscapingPath, SettingError};
 use super::faults::InjectedFaults;
 use super::header::{faults_in, option_words};
 use super::input::check_path;
@@ -63,14 +64,14 @@ pub fn start(
     let mut options = RecordedOptions { session, ..RecordedOptions::default() };
     let (mut cluster, mut servers) = (String::new(), Vec::new());
     for (line, name, value) in &plan.settings {
-        let at = |reason: String| Diagnostic::at(*line, reason);
+        let at = |reason: SettingError| Diagnostic::at(*line, reason);
         match name.as_str() {
             "kmu" => options.add(value).map_err(at)?,
             "cluster" => cluster = cluster + value + "\n",
             "fault" => options.session.fault.push(value.clone()),
             "server" => servers.push(server(value).map_err(at)?),
             "before" => {}
-            _ => directory.create_files(name, value, context).map_err(at)?,
+            _ => directory.create_files(name, value, context).map_err(|error| at(error.into()))?,
         }
         lines.resize(options.session.fault.len(), Some(*line));
     }
@@ -121,7 +122,7 @@ fn embedded_file(text: &str, line: usize, options: &Options) -> Result<NamedTemp
 }
 
 /// Rejects `# cluster:` lines whose quorum key paths may lead outside the scratch directory.
-fn check_files(cluster: &str) -> Result<(), String> {
+fn check_files(cluster: &str) -> Result<(), EscapingPath> {
     // Invalid TOML is accepted here, because `cluster_file::read` reports it afterward.
     let Ok(table) = cluster.parse::<toml::Table>() else { return Ok(()) };
     let users = table.get("user").and_then(toml::Value::as_array);
@@ -130,7 +131,7 @@ fn check_files(cluster: &str) -> Result<(), String> {
 }
 
 /// Parses the value of a `# server:` line.
-fn server(value: &str) -> Result<ServerEntry, String> {
+fn server(value: &str) -> Result<ServerEntry, SettingError> {
     let words = words::split(value).unwrap_or_default();
     let port = words.get(2).map_or(Ok(PORT), |port| port.parse());
     match (words.first(), port) {
@@ -138,26 +139,22 @@ fn server(value: &str) -> Result<ServerEntry, String> {
             let hostname = words.get(1).unwrap_or(name).to_string();
             Ok(ServerEntry { name: name.to_string(), hostname, port })
         }
-        _ => Err(String::from("expected \"# server: NAME [HOST [PORT]]\"")),
+        _ => Err(SettingError::InvalidServer),
     }
 }
 
 impl RecordedOptions {
     /// Applies the options of a `# kmu:` line.
-    fn add(&mut self, words: &str) -> Result<(), String> {
+    fn add(&mut self, words: &str) -> Result<(), SettingError> {
         // Turn off clap's environment variable fallbacks, so that only the options written in the
         // `# kmu:` line are parsed.
         let command = Self::command().mut_args(|option| option.env(Resettable::Reset));
-        let matches = command.try_get_matches_from(words.split_ascii_whitespace());
-        let Self { session: added, brief_help, program } = matches
-            .and_then(|matches| Self::from_arg_matches(&matches))
-            .map_err(|error| error.to_string().lines().next().unwrap_or_default().to_owned())?;
+        let matches = command.try_get_matches_from(words.split_ascii_whitespace())?;
+        let Self { session: added, brief_help, program } = Self::from_arg_matches(&matches)?;
         if added.cluster.is_some() || added.faults.is_some() {
-            return Err(String::from(
-                "a recording can't refer to local files with --cluster or --faults; use \
-                 # cluster: and # fault: lines",
-            ));
+            return Err(SettingError::LocalFile);
         }
+
         self.brief_help |= brief_help;
         self.program = program.or(self.program.take());
         let session = &mut self.session;

@@ -9,7 +9,7 @@ use std::path::Path;
 
 use super::junit;
 use crate::files::write_file::{Readers, is_stream, write_file};
-use crate::replay::ReplayError;
+use crate::replay::{ReplayError, SystemError};
 use kmu_cluster_setup::own::{self, directory};
 
 /// How many bytes of an existing file to read when looking for the JUnit root element.
@@ -17,12 +17,12 @@ const HEAD_LENGTH: u64 = 1024;
 
 /// Writes a placeholder report that marks the run as unfinished, creating its directory if needed.
 pub fn reserve(file: &Path) -> Result<(), ReplayError> {
-    write_placeholder(file).map_err(|error| failed(file, &error))
+    write_placeholder(file).map_err(|error| failed(file, error))
 }
 
 pub fn write(file: &Path, document: &str) -> Result<(), ReplayError> {
     write_file(file, document.as_bytes(), Readers::Unrestricted)
-        .map_err(|error| failed(file, &error))
+        .map_err(|error| failed(file, error))
 }
 
 fn write_placeholder(file: &Path) -> io::Result<()> {
@@ -63,6 +63,6 @@ fn is_report(file: &Path) -> io::Result<bool> {
     Ok(matches!(name, Some("<testsuites" | "<testsuite")))
 }
 
-fn failed(file: &Path, error: &io::Error) -> ReplayError {
-    ReplayError::System(format!("--junit {}: {error}", file.display()))
+fn failed(file: &Path, cause: io::Error) -> ReplayError {
+    ReplayError::System(SystemError::JunitReport { file: file.to_owned(), cause })
 }

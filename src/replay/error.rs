@@ -1,0 +1,89 @@
+//! Why a line of a recording can't be replayed. A `Diagnostic` adds the line number.
+
+use std::io;
+
+use crate::shell::inspect;
+
+/// A path that may lead outside the scratch directory.
+#[derive(Debug, thiserror::Error)]
+#[error("{0:?} is outside the replay's directory; a recording can't read or write files elsewhere")]
+pub struct EscapingPath(pub String);
+
+/// Why a command can't be sent to the shell.
+#[derive(Debug, thiserror::Error)]
+pub enum InputError {
+    #[error("can't replay a password that contains a line break")]
+    LineBreak,
+    #[error("can't replay an argument that contains both kinds of quotes")]
+    MixedQuotes,
+}
+
+/// An invalid `# NAME: VALUE` line.
+#[derive(Debug, thiserror::Error)]
+pub enum SettingError {
+    #[error("unknown setting {0:?}; write \"# kmu: --{0} …\"")]
+    OptionAsSetting(String),
+    #[error(
+        "unknown setting {name:?}; did you mean {suggestion}? If this is a comment, start it with \
+         ##"
+    )]
+    Misspelled { name: String, suggestion: &'static str },
+    #[error("the {0} setting must come before the first prompt")]
+    AfterFirstPrompt(String),
+    #[error("unknown item {name:?}; expected one of {choices}")]
+    UnknownItem { name: String, choices: String },
+    #[error("{0} must be either exact or free")]
+    ItemWithoutRole(String),
+    #[error("expected \"# server: NAME [HOST [PORT]]\"")]
+    InvalidServer,
+    #[error("{}", first_line(.0))]
+    InvalidOptions(#[from] clap::Error),
+    #[error(
+        "a recording can't refer to local files with --cluster or --faults; use # cluster: and \
+         # fault: lines"
+    )]
+    LocalFile,
+    #[error(transparent)]
+    File(#[from] FileError),
+}
+
+/// Why the file of a `# copy:`, `# file:` or `# hex:` line can't be created.
+#[derive(Debug, thiserror::Error)]
+pub enum FileError {
+    #[error("expected a file name after \"# {setting}:\"")]
+    MissingName { setting: String },
+    #[error("expected pairs of hexadecimal digits")]
+    InvalidHex,
+    #[error(transparent)]
+    EscapingPath(#[from] EscapingPath),
+    #[error("{0}: links to a file outside the recording's directory")]
+    EscapingLink(String),
+    #[error("{0}: not a regular file")]
+    NotRegular(String),
+    #[error("{name}: {cause}; put the file next to the recording, or pass --files DIR")]
+    MissingSource { name: String, cause: io::Error },
+    #[error("{name}: can't create the file in the temporary directory (TMPDIR): {cause}")]
+    Write { name: String, cause: io::Error },
+    #[error("{name}: {cause}")]
+    Io { name: String, cause: io::Error },
+}
+
+/// Why a `$` line can't be run.
+#[derive(Debug, thiserror::Error)]
+pub enum InspectError {
+    #[error(transparent)]
+    EscapingPath(#[from] EscapingPath),
+    #[error("$ keys works only in a recording of key_mgmt_util without `# kmu: --program`")]
+    KeysUnavailable,
+    #[error("running programs requires --allow-shell")]
+    ProgramsNotAllowed,
+    #[error("can't replay {line:?}: a $ line must be $ openssl ARGS, {}", inspect::usage())]
+    Unsupported { line: String },
+    #[error("openssl: {0}")]
+    Openssl(io::Error),
+}
+
+/// Returns clap's message without the usage text that follows it.
+fn first_line(error: &clap::Error) -> String {
+    error.to_string().lines().next().unwrap_or_default().to_owned()
+}
