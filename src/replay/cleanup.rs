@@ -28,9 +28,10 @@ pub fn lock() -> MutexGuard<'static, Cleanup> {
 impl Cleanup {
     /// Installs the signal handlers on the first call.
     pub fn watch_signals(&mut self) -> io::Result<()> {
-        if std::mem::replace(&mut self.is_watching, true) {
+        if self.is_watching {
             return Ok(());
         }
+        self.is_watching = true;
         signals::before_exit(signals::fatal_signals_with(&[SIGINT]), clean_up)
     }
 }

@@ -6,7 +6,7 @@ use similar::{Algorithm, DiffOp, DiffTag, capture_diff_slices_deadline};
 
 use super::match_mode::{MatchMode, MatchModes};
 use super::roles::RoleMap;
-use super::step::{ReplayStep, abridged};
+use super::step::{Abridged, ReplayStep, abridged};
 use super::tokenize::{Segment, tokenize};
 use super::{corrections, shape};
 use crate::tools::key_mgmt_util::output::Item;
@@ -35,6 +35,16 @@ impl Hunk {
     pub fn added(&self) -> &[String] {
         if let Self::Added(lines) = self { lines } else { &[] }
     }
+
+    /// Replaces each line index `i` with `indexes[i]`.
+    fn renumbered(mut self, indexes: &[usize]) -> Self {
+        if let Self::Same(lines) | Self::Missing(lines) = &mut self {
+            for line in lines {
+                *line = indexes[*line];
+            }
+        }
+        self
+    }
 }
 
 pub fn has_differences(hunks: &[Hunk]) -> bool {
@@ -54,29 +64,40 @@ pub fn compare_step(
     roles: &mut RoleMap,
 ) -> Vec<Hunk> {
     let is_trimmed = modes.mode_for(Item::Layout) == MatchMode::Trimmed;
-    let empty = printed.iter().rev().take_while(|line| line.trim().is_empty()).count();
-    let (expected, mut surplus) = abridged(step.trimmed(empty), printed.len(), modes);
-    let (lines, texts): (Vec<usize>, Vec<String>) = expected.into_iter().unzip();
+    let printed_empty = trailing_empty_lines(printed);
+    let Abridged { lines: expected, indexes, mut surplus } =
+        abridged(step.trimmed(printed_empty), printed.len(), modes);
     if is_trimmed && step.is_last() {
         // Tolerate missing empty lines at the end of the file, because editors strip them.
-        let kept = texts.iter().rev().take_while(|line| line.trim().is_empty()).count();
-        printed = &printed[..printed.len() - empty.saturating_sub(kept)];
+        let stripped = printed_empty.saturating_sub(trailing_empty_lines(&expected));
+        printed = &printed[..printed.len() - stripped];
     }
-    let is_optional = |at: &usize| is_trimmed && step.around_comments.contains(at);
-    let numbered = |at: Vec<usize>| -> Vec<usize> { at.into_iter().map(|at| lines[at]).collect() };
-    surplus.retain(|at| !is_optional(at));
-    let hunks = compare(&texts, printed, modes, roles).into_iter();
+
+    let is_optional = |index: &usize| is_trimmed && step.around_comments.contains(index);
+    let mut hunks = Vec::new();
+    for hunk in compare(&expected, printed, modes, roles) {
+        match hunk.renumbered(&indexes) {
+            Hunk::Missing(lines) if lines.iter().all(is_optional) => hunks.push(Hunk::Same(lines)),
+            hunk => hunks.push(hunk),
+        }
+    }
+
+    surplus.retain(|index| !is_optional(index));
+    if !surplus.is_empty() {
+        hunks.push(Hunk::Missing(surplus));
+    }
     hunks
-        .map(|hunk| match hunk {
-            Hunk::Same(at) => Hunk::Same(numbered(at)),
-            Hunk::Missing(at) => match numbered(at) {
-                at if at.iter().all(is_optional) => Hunk::Same(at),
-                at => Hunk::Missing(at),
-            },
-            added => added,
-        })
-        .chain((!surplus.is_empty()).then_some(Hunk::Missing(surplus)))
-        .collect()
+}
+
+fn trailing_empty_lines(lines: &[String]) -> usize {
+    lines.iter().rev().take_while(|line| line.trim().is_empty()).count()
+}
+
+/// A step in the alignment of the expected segments with the printed ones.
+enum Alignment<'a> {
+    Same(&'a Segment),
+    Missing(&'a Segment),
+    Added(&'a Segment),
 }
 
 /// Diffs the `expected` lines against the `printed` ones. Along the way, `roles` is updated with
@@ -88,62 +109,85 @@ fn compare(
     roles: &mut RoleMap,
 ) -> Vec<Hunk> {
     let printed = &corrections::undo(printed, expected);
-    let wanted = tokenize(expected, modes);
-    let got = if printed == expected { wanted.clone() } else { tokenize(printed, modes) };
-    let mut parts = Vec::new();
-    for operation in operations(&skeletons(&wanted), &skeletons(&got)) {
-        let (old, new) = (operation.old_range(), operation.new_range());
-        if operation.tag() == DiffTag::Equal {
-            for (wanted, got) in wanted[old].iter().zip(&got[new]) {
-                let is_alike = shape::are_alike(wanted.key_length, got.key_length);
-                parts.push((Some(wanted), Some(got), is_alike && bind(wanted, got, roles)));
-            }
-            continue;
-        }
-        // The text differs here, but probably still describes the same keys. Map the recorded
-        // handles to the actual ones anyway, so that later commands use the right keys.
-        bind_loosely(&wanted[old.clone()], &got[new.clone()], roles);
-        parts.extend(wanted[old].iter().map(|segment| (Some(segment), None, false)));
-        parts.extend(got[new].iter().map(|segment| (None, Some(segment), false)));
-    }
+    let expected_segments = tokenize(expected, modes);
+    let printed_segments =
+        if printed == expected { expected_segments.clone() } else { tokenize(printed, modes) };
+
     let mut hunks = Vec::new();
-    for (wanted, got, same) in parts {
-        if same {
-            hunks.extend(wanted.map(|segment| Hunk::Same(segment.lines.clone())));
-            continue;
-        }
-        hunks.extend(wanted.map(|segment| Hunk::Missing(segment.lines.clone())));
-        hunks.extend(
-            got.map(|segment| Hunk::Added(with_recorded_values(segment, printed, modes, roles))),
-        );
+    for alignment in align(&expected_segments, &printed_segments, roles) {
+        hunks.push(match alignment {
+            Alignment::Same(segment) => Hunk::Same(segment.lines.clone()),
+            Alignment::Missing(segment) => Hunk::Missing(segment.lines.clone()),
+            Alignment::Added(segment) => {
+                Hunk::Added(with_recorded_values(segment, printed, modes, roles))
+            }
+        });
     }
     hunks
+}
+
+/// Pairs up the segments whose fixed text is equal, and binds their values in `roles`.
+fn align<'a>(
+    expected: &'a [Segment],
+    printed: &'a [Segment],
+    roles: &mut RoleMap,
+) -> Vec<Alignment<'a>> {
+    let mut alignments = Vec::new();
+    for operation in operations(&skeletons(expected), &skeletons(printed)) {
+        let old_segments = &expected[operation.old_range()];
+        let new_segments = &printed[operation.new_range()];
+        if operation.tag() != DiffTag::Equal {
+            // The text differs here, but probably still describes the same keys. Map the recorded
+            // handles to the actual ones anyway, so that later commands use the right keys.
+            bind_loosely(old_segments, new_segments, roles);
+            alignments.extend(old_segments.iter().map(Alignment::Missing));
+            alignments.extend(new_segments.iter().map(Alignment::Added));
+            continue;
+        }
+
+        for (old, new) in old_segments.iter().zip(new_segments) {
+            if shape::are_alike(old.key_length, new.key_length) && bind(old, new, roles) {
+                alignments.push(Alignment::Same(old));
+            } else {
+                alignments.push(Alignment::Missing(old));
+                alignments.push(Alignment::Added(new));
+            }
+        }
+    }
+    alignments
 }
 
 fn skeletons(segments: &[Segment]) -> Vec<&str> {
     segments.iter().map(|segment| segment.skeleton.as_str()).collect()
 }
 
-/// Maps each value in `wanted`, such as a key handle, to the value at the same position in `got`,
-/// and stores the pairs in `roles`. Returns false if a value that must map one-to-one is already
-/// paired with a different one.
-fn bind(wanted: &Segment, got: &Segment, roles: &mut RoleMap) -> bool {
-    let pairs = || wanted.values.iter().zip(&got.values);
-    for (wanted, got) in pairs().filter(|(wanted, _)| !wanted.strict) {
-        roles.bind(wanted.item, &wanted.text, &got.text);
+/// Maps each value in `expected`, such as a key handle, to the value at the same position in
+/// `printed`, and stores the pairs in `roles`. Returns false if a value that must map one-to-one is
+/// already paired with a different one.
+fn bind(expected: &Segment, printed: &Segment, roles: &mut RoleMap) -> bool {
+    let mut strict_pairs = Vec::new();
+    for (recorded, actual) in expected.values.iter().zip(&printed.values) {
+        if recorded.strict {
+            strict_pairs.push((recorded.item, recorded.text.as_str(), actual.text.as_str()));
+        } else {
+            roles.bind(recorded.item, &recorded.text, &actual.text);
+        }
     }
-    let strict = pairs().filter(|(wanted, _)| wanted.strict);
-    roles.bind_all(strict.map(|(wanted, got)| (wanted.item, &*wanted.text, &*got.text)))
+    roles.bind_all(strict_pairs.into_iter())
 }
 
 /// Maps recorded values to actual ones by position, for lines whose text doesn't match. Does
 /// nothing unless both sides have the same kinds of values in the same order. A value that is
 /// already mapped keeps its mapping.
-fn bind_loosely(wanted: &[Segment], got: &[Segment], roles: &mut RoleMap) {
-    let [wanted, got] = [wanted, got].map(|segments| segments.iter().flat_map(|it| &it.values));
-    if wanted.clone().map(|it| it.item).eq(got.clone().map(|it| it.item)) {
-        for (wanted, got) in wanted.zip(got) {
-            roles.bind(wanted.item, &wanted.text, &got.text);
+fn bind_loosely(expected: &[Segment], printed: &[Segment], roles: &mut RoleMap) {
+    let recorded_values = expected.iter().flat_map(|segment| &segment.values);
+    let actual_values = printed.iter().flat_map(|segment| &segment.values);
+
+    let recorded_kinds = recorded_values.clone().map(|value| value.item);
+    let actual_kinds = actual_values.clone().map(|value| value.item);
+    if recorded_kinds.eq(actual_kinds) {
+        for (recorded, actual) in recorded_values.zip(actual_values) {
+            roles.bind(recorded.item, &recorded.text, &actual.text);
         }
     }
 }
@@ -159,9 +203,12 @@ fn with_recorded_values(
 ) -> Vec<String> {
     let mut lines: Vec<String> =
         segment.lines.iter().filter_map(|at| printed.get(*at)).cloned().collect();
-    let ([line], true) = (lines.as_mut_slice(), modes != &MatchModes::exact()) else {
+    if *modes == MatchModes::exact() {
         return lines;
-    };
+    }
+    let [line] = lines.as_mut_slice() else { return lines };
+
+    // Go from right to left, so that a replacement doesn't shift the remaining spans.
     for value in segment.values.iter().rev() {
         if let Some(span) = value.span.clone()
             && modes.mode_for(value.item) != MatchMode::Exact

@@ -13,19 +13,23 @@ const ADDED_FLAG: &str = "-wrap_with_trusted";
 /// Rewrites `printed` to the output of earlier kmu versions wherever `expected` contains one of
 /// their known errors, so that old recordings still match.
 pub fn undo(printed: &[String], expected: &[String]) -> Vec<String> {
-    // Ignore whitespace, because a recording can opt out of comparing it (`# free: layout`).
-    let squeezed = |text: &str| text.split_whitespace().collect::<String>();
-    let is_expected = |text: &str| {
-        let text = squeezed(text);
-        expected.iter().any(|line| squeezed(line).contains(&text))
-    };
-    let as_recorded = |line: &String| {
-        let outdated = REPLACED.iter().find(|(new, old)| line.contains(new) && is_expected(old));
-        outdated.map_or_else(|| line.clone(), |(new, old)| line.replace(new, old))
-    };
-    let is_added = |line: &&String| {
-        line.trim_start().trim_start_matches('[').starts_with(ADDED_FLAG)
-            && !is_expected(ADDED_FLAG)
-    };
-    printed.iter().filter(|line| !is_added(line)).map(as_recorded).collect()
+    let mut lines = Vec::new();
+    for line in printed {
+        let shows_added_flag = line.trim_start().trim_start_matches('[').starts_with(ADDED_FLAG);
+        if shows_added_flag && !contains(expected, ADDED_FLAG) {
+            continue;
+        }
+        match REPLACED.iter().find(|(new, old)| line.contains(new) && contains(expected, old)) {
+            Some((new, old)) => lines.push(line.replace(new, old)),
+            None => lines.push(line.clone()),
+        }
+    }
+    lines
+}
+
+/// Whether a line contains `text`. Whitespace is ignored, because a recording can opt out of
+/// comparing it (`# free: layout`).
+fn contains(lines: &[String], text: &str) -> bool {
+    let text = text.replace(char::is_whitespace, "");
+    lines.iter().any(|line| line.replace(char::is_whitespace, "").contains(&text))
 }

@@ -36,9 +36,12 @@ pub enum Row<'a> {
 
 impl Difference {
     fn at(step: &ReplayStep, recording: &Recording) -> Self {
-        let title = step.line.checked_sub(1).map_or("", |at| recording.lines()[at].trim());
+        let action_line = match step.action_index() {
+            Some(index) => recording.lines()[index].trim(),
+            None => "",
+        };
         let mut mask = TranscriptMask::default();
-        let title = mask.apply(title);
+        let title = mask.apply(action_line);
         Self {
             line: step.line.max(1),
             title,
@@ -54,22 +57,25 @@ impl Difference {
 
     /// The lines that were expected but not printed.
     pub fn missing(&self) -> impl Iterator<Item = &str> {
-        self.rows().filter_map(|(change, line)| (change == ChangeTag::Delete).then_some(line))
+        self.rows().filter(|(change, _)| *change == ChangeTag::Delete).map(|(_, line)| line)
     }
 
     /// The lines that were printed but not expected.
     pub fn added(&self) -> impl Iterator<Item = &str> {
-        self.rows().filter_map(|(change, line)| (change == ChangeTag::Insert).then_some(line))
+        self.rows().filter(|(change, _)| *change == ChangeTag::Insert).map(|(_, line)| line)
     }
 
     fn push(&mut self, change: ChangeTag, line: &str) {
         self.changes.push(change);
-        let line = self.mask.as_mut().map_or_else(|| line.to_owned(), |mask| mask.apply(line));
-        self.text.extend([&line, "\n"]);
+        match &mut self.mask {
+            Some(mask) => self.text += &mask.apply(line),
+            None => self.text += line,
+        }
+        self.text.push('\n');
     }
 
     pub fn with_changes(mut self, old: &[&str], new: &[&str]) -> Self {
-        for change in operations(old, new).iter().flat_map(|it| it.iter_changes(old, new)) {
+        for change in operations(old, new).iter().flat_map(|edit| edit.iter_changes(old, new)) {
             self.push(change.tag(), change.value());
         }
         self
@@ -78,9 +84,11 @@ impl Difference {
 
 /// Returns the diff of each step whose output doesn't match the recording.
 pub fn differences(recording: &Recording, plan: &Plan, results: &[StepResult]) -> Vec<Difference> {
-    let differing =
-        plan.steps.iter().zip(results).filter(|(_, result)| has_differences(&result.hunks));
-    let difference = |(step, result): (&ReplayStep, &StepResult)| {
+    let mut differences = Vec::new();
+    for (step, result) in plan.steps.iter().zip(results) {
+        if !has_differences(&result.hunks) {
+            continue;
+        }
         let mut difference = Difference::at(step, recording);
         for row in rows(step, &result.hunks) {
             match row {
@@ -89,31 +97,46 @@ pub fn differences(recording: &Recording, plan: &Plan, results: &[StepResult]) -
                 Row::Added(line) => difference.push(ChangeTag::Insert, line),
             }
         }
-        difference
-    };
-    differing.map(difference).collect()
+        differences.push(difference);
+    }
+    differences
 }
 
 /// Returns the diff of each step that differs between two versions of a recording with the same
 /// steps.
-pub fn edits(old: (&Recording, &Plan), new: (&Recording, &Plan)) -> Vec<Difference> {
-    let difference = |(step, new_step): (&ReplayStep, &ReplayStep)| {
-        let [before, after] = [(old.0, step), (new.0, new_step)].map(|(recording, step)| {
-            Vec::from_iter(recording.lines()[step.region.clone()].iter().map(String::as_str))
-        });
-        (before != after).then(|| Difference::at(step, old.0).with_changes(&before, &after))
-    };
-    old.1.steps.iter().zip(&new.1.steps).filter_map(difference).collect()
+pub fn edits(
+    old: &Recording,
+    old_plan: &Plan,
+    new: &Recording,
+    new_plan: &Plan,
+) -> Vec<Difference> {
+    let mut differences = Vec::new();
+    for (old_step, new_step) in old_plan.steps.iter().zip(&new_plan.steps) {
+        let before = lines_of(old_step, old);
+        let after = lines_of(new_step, new);
+        if before != after {
+            differences.push(Difference::at(old_step, old).with_changes(&before, &after));
+        }
+    }
+    differences
+}
+
+fn lines_of<'a>(step: &ReplayStep, recording: &'a Recording) -> Vec<&'a str> {
+    recording.lines()[step.region.clone()].iter().map(String::as_str).collect()
 }
 
 /// Returns the number of the last line if the recording appears to be truncated mid-line.
 pub fn truncated_line(recording: &Recording, plan: &Plan, results: &[StepResult]) -> Option<usize> {
-    let (step, result) = (plan.steps.last()?, &results.last()?.hunks);
-    let last = recording.lines().last()?;
+    let hunks = &results.last()?.hunks;
+    if !recording.lacks_end() || !has_differences(hunks) {
+        return None;
+    }
+
+    let last_line = recording.lines().last()?;
     let number = recording.lines().len();
-    let begun = |hunk: &Hunk| hunk.added().iter().any(|line| line.starts_with(last));
-    let within = step.line == number || result.iter().any(begun);
-    (recording.lacks_end() && has_differences(result) && within).then_some(number)
+    let ends_in_command = plan.steps.last()?.line == number;
+    let ends_in_output = hunks.iter().flat_map(Hunk::added).any(|line| line.starts_with(last_line));
+    if ends_in_command || ends_in_output { Some(number) } else { None }
 }
 
 /// Returns the rows of a step's diff: its recorded lines in order, with each unexpected line of
@@ -121,19 +144,8 @@ pub fn truncated_line(recording: &Recording, plan: &Plan, results: &[StepResult]
 pub fn rows<'a>(step: &ReplayStep, hunks: &'a [Hunk]) -> Vec<Row<'a>> {
     let mut missing: Vec<usize> = hunks.iter().flat_map(Hunk::missing).copied().collect();
     missing.sort_unstable();
-    // Work out where each added line goes: before the recorded line at index `next`. Hunks can be
-    // out of order with `# free: node-order`, so `next` is only allowed to grow.
-    let mut added: Vec<(usize, &str)> = Vec::new();
-    let mut next = step.region.start;
-    for hunk in hunks {
-        match hunk {
-            Hunk::Added(lines) => added.extend(lines.iter().map(|line| (next, line.as_str()))),
-            Hunk::Same(lines) | Hunk::Missing(lines) => {
-                next = lines.iter().map(|at| at + 1).fold(next, usize::max);
-            }
-        }
-    }
-    let mut added = added.into_iter().peekable();
+    let mut added = place_added_lines(step, hunks).into_iter().peekable();
+
     let mut rows = Vec::new();
     for at in step.region.clone() {
         while let Some((_, line)) = added.next_if(|(before, _)| *before <= at) {
@@ -147,4 +159,22 @@ pub fn rows<'a>(step: &ReplayStep, hunks: &'a [Hunk]) -> Vec<Row<'a>> {
     }
     rows.extend(added.map(|(_, line)| Row::Added(line)));
     rows
+}
+
+/// Returns each added line with the index of the recorded line that it goes before.
+fn place_added_lines<'a>(step: &ReplayStep, hunks: &'a [Hunk]) -> Vec<(usize, &'a str)> {
+    let mut added = Vec::new();
+    let mut next = step.region.start;
+    for hunk in hunks {
+        match hunk {
+            Hunk::Added(lines) => added.extend(lines.iter().map(|line| (next, line.as_str()))),
+            // Hunks can be out of order with `# free: node-order`, so `next` may only grow.
+            Hunk::Same(indexes) | Hunk::Missing(indexes) => {
+                for index in indexes {
+                    next = next.max(index + 1);
+                }
+            }
+        }
+    }
+    added
 }

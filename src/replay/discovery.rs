@@ -27,69 +27,101 @@ pub fn recordings(path: &Path, options: &ReplayOptions) -> Vec<(PathBuf, Action)
     if !path.is_dir() {
         return vec![(path.to_owned(), Action::Replay)];
     }
-    let mut found = Vec::new();
-    search(path, &mut HashSet::new(), &mut found);
-    let recordings = found.iter().map(|(file, _)| file).filter(|file| may_be_recording(file));
-    let recordings: HashSet<PathBuf> = recordings.cloned().collect();
+    let mut candidates = Vec::new();
+    search(path, &mut HashSet::new(), &mut candidates);
 
-    // Maps each input file to the first recording that reads it.
-    let mut readers = HashMap::new();
-    for (file, _) in found.iter().filter(|(file, _)| recordings.contains(file)) {
-        for input in inputs_of(file, options) {
-            readers.entry(input).or_insert_with(|| file.clone());
-        }
-    }
-    // Resolve the JUnit report's path to recognize it among the files found. If that fails, no file
-    // is treated as the report.
-    let junit = options.junit.as_ref().and_then(|file| file.canonicalize().ok());
-
-    found.retain_mut(|(file, action)| {
+    let survey = Survey::of(&candidates, options);
+    let mut actions = Vec::new();
+    for (file, action) in candidates {
         if matches!(action, Action::Fail(_)) {
-            return true;
+            actions.push((file, action));
+        } else if let Some(action) = survey.action_for(&file) {
+            actions.push((file, action));
         }
-        let resolved = file.canonicalize().ok();
-        let reader = resolved.as_ref().and_then(|file| readers.get(file));
-        if !recordings.contains(file) {
-            // This file doesn't look like a recording inside. If its name does, replay it anyway to
-            // report what is wrong, unless it is an input file or the JUnit report.
-            let is_report = junit.is_some() && junit == resolved;
-            return reader.is_none() && !is_report && is_named_like_recording(file);
-        }
-        if let Some(reader) = reader {
-            *action = Action::Skip(Diagnostic::without_line(format!(
-                "skipped, because {} reads it as an input file; to replay it, name it on the \
-                 command line",
-                without_passwords(&reader.to_string_lossy())
-            )));
-        }
-        true
-    });
-    if found.iter().all(|(_, action)| matches!(action, Action::Skip(_))) {
-        let error = Diagnostic::without_line("no recordings (*.txt) to replay in this directory");
-        found.push((path.to_owned(), Action::Fail(error)));
     }
-    found
+
+    if actions.iter().all(|(_, action)| matches!(action, Action::Skip(_))) {
+        let error = Diagnostic::without_line("no recordings (*.txt) to replay in this directory");
+        actions.push((path.to_owned(), Action::Fail(error)));
+    }
+    actions
+}
+
+/// What the `*.txt` files in a directory are used for.
+struct Survey {
+    /// The files whose contents look like a recording.
+    recordings: HashSet<PathBuf>,
+    /// Maps each input file's canonical path to the first recording that reads it.
+    readers: HashMap<PathBuf, PathBuf>,
+    /// The canonical path of the JUnit report, if there is one and it can be resolved.
+    junit: Option<PathBuf>,
+}
+
+impl Survey {
+    fn of(candidates: &[(PathBuf, Action)], options: &ReplayOptions) -> Self {
+        let mut recordings = HashSet::new();
+        let mut readers = HashMap::new();
+        for (file, _) in candidates {
+            if may_be_recording(file) {
+                recordings.insert(file.clone());
+                for input in inputs_of(file, options) {
+                    readers.entry(input).or_insert_with(|| file.clone());
+                }
+            }
+        }
+
+        let junit = options.junit.as_ref().and_then(|file| file.canonicalize().ok());
+        Self { recordings, readers, junit }
+    }
+
+    /// Returns `None` for a file that isn't meant to be a recording.
+    fn action_for(&self, file: &Path) -> Option<Action> {
+        let resolved = file.canonicalize().ok();
+        let reader = resolved.as_ref().and_then(|file| self.readers.get(file));
+
+        if !self.recordings.contains(file) {
+            let is_report = self.junit.is_some() && self.junit == resolved;
+            if reader.is_some() || is_report || !is_named_like_recording(file) {
+                return None;
+            }
+            // Only its name suggests a recording. Replay it anyway, to report what is wrong.
+            return Some(Action::Replay);
+        }
+
+        let Some(reader) = reader else { return Some(Action::Replay) };
+        Some(Action::Skip(Diagnostic::without_line(format!(
+            "skipped, because {} reads it as an input file; to replay it, name it on the command \
+             line",
+            without_passwords(&reader.to_string_lossy())
+        ))))
+    }
 }
 
 /// Recursively collects `*.txt` files, ignoring case. Symbolic links are followed, so `visited`
 /// guards against cycles.
-fn search(directory: &Path, visited: &mut HashSet<PathBuf>, found: &mut Vec<(PathBuf, Action)>) {
-    if directory.canonicalize().is_ok_and(|directory| !visited.insert(directory)) {
+fn search(directory: &Path, visited: &mut HashSet<PathBuf>, files: &mut Vec<(PathBuf, Action)>) {
+    if let Ok(resolved) = directory.canonicalize()
+        && !visited.insert(resolved)
+    {
         return;
     }
-    let entries = sorted_entries(directory).unwrap_or_else(|error| {
-        let error = Diagnostic::without_line(format!("can't read the directory: {error}"));
-        found.push((directory.to_owned(), Action::Fail(error)));
-        Vec::new()
-    });
+    let entries = match sorted_entries(directory) {
+        Ok(entries) => entries,
+        Err(error) => {
+            let error = Diagnostic::without_line(format!("can't read the directory: {error}"));
+            files.push((directory.to_owned(), Action::Fail(error)));
+            return;
+        }
+    };
+
     for entry in entries {
         let path = entry.path();
         // `is_dir` returns false if `directory` lacks execute permission. Check the entry's own
         // file type too, so that a subdirectory isn't silently skipped.
         if path.is_dir() || entry.file_type().is_ok_and(|kind| kind.is_dir()) {
-            search(&path, visited, found);
+            search(&path, visited, files);
         } else if has_suffix(&path) {
-            found.push((path, Action::Replay));
+            files.push((path, Action::Replay));
         }
     }
 }
@@ -114,10 +146,12 @@ fn may_be_recording(file: &Path) -> bool {
     if !file.is_file() {
         return false;
     }
+
     let mut bytes = Vec::new();
     if File::open(file).and_then(|file| file.take(MAX_LENGTH).read_to_end(&mut bytes)).is_err() {
         return true;
     }
+
     let is_evidence = |line: &str| prompt::strip_any_prompt(line).is_some() || line == UNFINISHED;
     String::from_utf8_lossy(&utf8(&bytes)).lines().any(is_evidence)
 }
@@ -127,10 +161,19 @@ fn may_be_recording(file: &Path) -> bool {
 fn inputs_of(file: &Path, options: &ReplayOptions) -> Vec<PathBuf> {
     // An unreadable recording or a missing input file is reported when the recording is replayed.
     let recording = Recording::read(file).unwrap_or_default();
-    let names = recording.kinds().flat_map(|kind| match kind {
-        LineKind::Comment(name, value) if name == "copy" => copied_names(&value),
-        _ => Vec::new(),
-    });
-    let inputs = names.filter_map(|name| options.files_of(file).join(name).canonicalize().ok());
-    inputs.filter(|input| file.canonicalize().is_ok_and(|file| file != *input)).collect()
+    let Ok(itself) = file.canonicalize() else { return Vec::new() };
+
+    let mut names = Vec::new();
+    for kind in recording.kinds() {
+        if let LineKind::Comment(setting, value) = kind
+            && setting == "copy"
+        {
+            names.extend(copied_names(&value));
+        }
+    }
+    names
+        .iter()
+        .filter_map(|name| options.files_of(file).join(name).canonicalize().ok())
+        .filter(|input| *input != itself)
+        .collect()
 }

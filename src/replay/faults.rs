@@ -29,25 +29,30 @@ pub struct UntriggeredFaults {
 
 impl InjectedFaults {
     pub fn untriggered_in(&self, opened: &Opened, elapsed: Milliseconds) -> UntriggeredFaults {
-        let lines = [&self.faults[..], &self.shared].concat();
-        let (indexes, others) =
-            untriggered(&lines, opened.cluster.unused_faults(), &opened.settings.nodes, elapsed);
+        let all_faults = [&self.faults[..], &self.shared].concat();
+        let (indexes, cluster_file_faults) = untriggered(
+            &all_faults,
+            opened.cluster.unused_faults(),
+            &opened.settings.nodes,
+            elapsed,
+        );
+
         let advice = "was never triggered; correct it or remove it";
         let mut result = UntriggeredFaults::default();
-        for index in indexes.into_iter().filter(|index| *index < self.faults.len()) {
-            let fault = &self.faults[index];
-            result.warnings.push(match self.lines[index] {
-                Some(line) => Diagnostic::at(line, format!("the fault {fault:?} {advice}")),
-                None => {
-                    result.unused_options.push(index);
-                    Diagnostic::without_line(unused_fault_warning(fault))
-                }
-            });
+        for index in indexes {
+            // The shared faults come last, and aren't reported.
+            let Some(fault) = self.faults.get(index) else { continue };
+            if let Some(line) = self.lines[index] {
+                result.warnings.push(Diagnostic::at(line, format!("the fault {fault:?} {advice}")));
+            } else {
+                result.unused_options.push(index);
+                result.warnings.push(Diagnostic::without_line(unused_fault_warning(fault)));
+            }
         }
-        result.warnings.extend(others.into_iter().map(|fault| Diagnostic {
-            line: self.cluster_line,
-            reason: format!("the cluster file's {fault} {advice}"),
-        }));
+        for fault in cluster_file_faults {
+            let reason = format!("the cluster file's {fault} {advice}");
+            result.warnings.push(Diagnostic { line: self.cluster_line, reason });
+        }
         result
     }
 }

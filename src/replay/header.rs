@@ -29,28 +29,19 @@ use kmu_hsm::crypto::pem;
 /// chosen.
 pub fn header(session: &SessionOptions, cluster: &mut Options, is_new: bool) -> Header {
     let mut session = session.clone();
-    if !has_virtual_clock(&session) && depends_on_time(cluster) {
-        if cluster.ephemeral && session.clock.is_none() {
-            (session.clock, cluster.virtual_clock) = (Some(ClockChoice::Virtual), Some(true));
-        } else {
-            warn_of_replay(&"the nodes change with time, so record with --clock virtual");
-        }
-    }
-    let cluster_file = session.cluster.clone();
-    // Parse the cluster file so that it can be embedded in the recording. Ignore errors here,
-    // because they are reported when the cluster is opened.
-    let description = cluster_file
-        .as_deref()
-        .and_then(|file| Some((file, read_regular(file)?.parse::<Table>().ok()?)));
-    if let Some((_, table)) = &description {
+    choose_clock(&mut session, cluster);
+
+    let cluster_table = session.cluster.as_deref().and_then(read_table);
+    if let Some(table) = &cluster_table {
         inherit_profile(&mut session, table);
     }
     // Write `--profile` even if it is the default, because the program name or environment may
     // select another one at replay time. The exception is a cluster file that couldn't be parsed,
     // since it may set the profile itself.
-    if description.is_some() || cluster_file.is_none() {
+    if cluster_table.is_some() || session.cluster.is_none() {
         session.profile = Some(session.profile.or(session.program_profile).unwrap_or_default());
     }
+
     let mut text = String::new();
     let options = option_words(&session);
     if !options.is_empty() {
@@ -59,24 +50,56 @@ pub fn header(session: &SessionOptions, cluster: &mut Options, is_new: bool) -> 
     if is_new {
         text += &setting("exact", &repeatable_items(&session));
     }
-    match (&cluster_file, description) {
-        (_, Some((file, table))) => text += &cluster_lines(table, own::directory(file)),
-        (Some(file), None) => text += &unembedded_file_comment(file, "--cluster"),
-        (None, None) => {}
-    }
-    let mut faults: Vec<_> = session.fault.iter().filter_map(|line| fault(line)).collect();
-    if let Some(file) = session.faults.as_deref().filter(|file| file.exists()) {
-        match faults_in(file) {
-            Some(more) => faults.extend(more),
-            None => text += &unembedded_file_comment(file, "--faults"),
+    if let Some(file) = &session.cluster {
+        match cluster_table {
+            Some(table) => text += &cluster_lines(table, own::directory(file)),
+            None => text += &unembedded_file_comment(file, "--cluster"),
         }
     }
-    text.extend(faults.iter().map(|fault| setting("fault", fault)));
-    let sources = cluster_file.into_iter().chain(session.faults);
-    let sources = sources.filter(|file| file.is_file() || !file.exists()).collect();
+    text += &fault_lines(&session);
+
+    let sources = [session.cluster, session.faults].into_iter().flatten();
+    let sources = sources.filter(|file| !is_special_file(file)).collect();
     let is_seeded = session.seed.is_some();
     let replay = Replay { is_new, is_seeded, created_handles, has_varying_values };
     Header { text, sources, replay }
+}
+
+/// If the nodes have timers, switches to the virtual clock, or warns if that isn't possible.
+fn choose_clock(session: &mut SessionOptions, cluster: &mut Options) {
+    if has_virtual_clock(session) || !depends_on_time(cluster) {
+        return;
+    }
+    if cluster.ephemeral && session.clock.is_none() {
+        session.clock = Some(ClockChoice::Virtual);
+        cluster.virtual_clock = Some(true);
+    } else {
+        warn_of_replay(&"the nodes change with time, so record with --clock virtual");
+    }
+}
+
+/// Parses a cluster file. Errors are ignored, because they are reported when the cluster is opened.
+fn read_table(file: &Path) -> Option<Table> {
+    read_regular(file)?.parse().ok()
+}
+
+/// Converts the `--fault` options and the `--faults` file to `# fault:` lines.
+fn fault_lines(session: &SessionOptions) -> String {
+    let mut text = String::new();
+    let mut faults: Vec<_> = session.fault.iter().filter_map(|line| fault(line)).collect();
+    if let Some(file) = &session.faults
+        && file.exists()
+    {
+        match faults_in(file) {
+            Some(file_faults) => faults.extend(file_faults),
+            None => text += &unembedded_file_comment(file, "--faults"),
+        }
+    }
+
+    for fault in faults {
+        text += &setting("fault", &fault);
+    }
+    text
 }
 
 /// Returns the command-line arguments to write in the `# kmu:` line.
@@ -88,8 +111,14 @@ pub fn option_words(session: &SessionOptions) -> Vec<String> {
         ("--indent", name_of(session.indent)),
         ("--clock", name_of(session.clock)),
     ];
-    let words = options.into_iter().filter_map(|(name, value)| Some([name.to_owned(), value?]));
-    words.flatten().collect()
+
+    let mut words = Vec::new();
+    for (name, value) in options {
+        if let Some(value) = value {
+            words.extend([name.to_owned(), value]);
+        }
+    }
+    words
 }
 
 /// Reads the faults in a `--faults` file, dropping comments, empty lines and extra whitespace.
@@ -101,21 +130,28 @@ pub fn faults_in(file: &Path) -> Option<Vec<String>> {
 /// Collapses the whitespace in a fault line. Returns `None` for an empty line or a comment.
 fn fault(line: &str) -> Option<String> {
     let fault = line.split_whitespace().collect::<Vec<_>>().join(" ");
-    Some(fault).filter(|fault| !fault.is_empty() && !fault.starts_with('#'))
+    if fault.is_empty() || fault.starts_with('#') { None } else { Some(fault) }
 }
 
 fn has_virtual_clock(session: &SessionOptions) -> bool {
-    session.clock.map_or(session.seed.is_some(), |clock| clock == ClockChoice::Virtual)
+    match session.clock {
+        Some(clock) => clock == ClockChoice::Virtual,
+        None => session.seed.is_some(),
+    }
 }
 
 fn depends_on_time(cluster: &Options) -> bool {
     // Skip pipes. Reading one here would consume its contents before the cluster is opened.
     let regular = |file: &Option<PathBuf>| file.clone().filter(|file| file.is_file());
-    let (cluster_file, faults_file) =
-        (regular(&cluster.cluster_file), regular(&cluster.faults_file));
-    let settings = read_settings(&Options { cluster_file, faults_file, ..cluster.clone() });
+    let options = Options {
+        cluster_file: regular(&cluster.cluster_file),
+        faults_file: regular(&cluster.faults_file),
+        ..cluster.clone()
+    };
+
     // Ignore invalid settings here, because they are reported when the cluster is opened.
-    settings.iter().flat_map(|settings| &settings.nodes).any(|node| {
+    let Ok(settings) = read_settings(&options) else { return false };
+    settings.nodes.iter().any(|node| {
         node.down_after.is_some() || node.up_after.is_some() || node.synchronization_delay > 0
     })
 }
@@ -145,7 +181,7 @@ fn inherit_profile(session: &mut SessionOptions, table: &Table) {
 /// Converts a cluster file to `# cluster:` lines, dropping comments and masking passwords. Users'
 /// quorum public keys are embedded as `# hex:` lines. Their paths are relative to `directory`.
 fn cluster_lines(mut table: Table, directory: &Path) -> String {
-    let mut keys = String::new();
+    let mut key_lines = String::new();
     let users = table.get_mut("user").and_then(Value::as_array_mut).into_iter().flatten();
     for (user, id) in users.filter_map(Value::as_table_mut).zip(1..) {
         user.insert(String::from("password"), MASK.into());
@@ -153,7 +189,8 @@ fn cluster_lines(mut table: Table, directory: &Path) -> String {
             let path = directory.join(&*file);
             *file = format!("quorum-key-{id}.pem");
             if let Some(key) = public_key(&path) {
-                keys += &setting("hex", &format!("{file} {}", hexadecimal::encode(key.as_bytes())));
+                key_lines +=
+                    &setting("hex", &format!("{file} {}", hexadecimal::encode(key.as_bytes())));
             } else if is_special_file(&path) {
                 warn_of_replay(&format_args!(
                     "the quorum_public_key {} isn't a regular file; save the key to one and record \
@@ -163,9 +200,10 @@ fn cluster_lines(mut table: Table, directory: &Path) -> String {
             }
         }
     }
+
     let text = table.to_string();
     let lines = text.lines().filter(|line| !line.is_empty());
-    lines.map(|line| setting("cluster", line)).chain([keys]).collect()
+    lines.map(|line| setting("cluster", line)).collect::<String>() + &key_lines
 }
 
 /// Reads a public key file and re-encodes the key as PEM, so that the file's other contents stay
@@ -179,7 +217,7 @@ fn public_key(file: &Path) -> Option<String> {
 /// Reads a text file, or returns `None` if it is unreadable or not a regular file. Reading a pipe
 /// here would consume its contents before the cluster is opened.
 fn read_regular(file: &Path) -> Option<Zeroizing<String>> {
-    file.is_file().then(|| read_text(file).ok())?
+    if file.is_file() { read_text(file).ok() } else { None }
 }
 
 /// Returns whether `file` exists but isn't a regular file, such as a pipe or a device.

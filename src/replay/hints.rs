@@ -40,35 +40,47 @@ const CONFLICT: &str = "this is a conflict marker; resolve the merge conflict fi
 type Failure<'a> = (&'a ReplayStep, &'a StepResult);
 
 /// Returns hints for a failed replay. A hint may span several lines.
-pub fn hints(recording: &Recording, plan: &Plan, ran: &Playback) -> Vec<String> {
-    let failures = plan.steps.iter().zip(&ran.steps).filter(|(_, it)| has_differences(&it.hunks));
-    let failures: Vec<Failure<'_>> = failures.take(MAX_EXAMINED_FAILURES).collect();
-    let first =
-        |hint: &dyn Fn(Failure<'_>) -> Option<String>| failures.iter().copied().find_map(hint);
-    let login = first(&|failure| failed_login(failure, plan, &ran.users))
-        .or_else(|| first(&|failure| missing_login(failure, plan, &ran.users)));
-    let others = [
-        misplaced_line(recording, ran).map(|problem| problem.to_string()),
-        first(&|failure| pasted_character(failure, recording)),
-        first(&missing_file),
-        first(&program),
-        first(&other_servers).or_else(|| first(&suggest_free_setting)),
+pub fn hints(recording: &Recording, plan: &Plan, playback: &Playback) -> Vec<String> {
+    let failures: Vec<Failure<'_>> = playback
+        .results(plan)
+        .filter(|(_, result)| has_differences(&result.hunks))
+        .take(MAX_EXAMINED_FAILURES)
+        .collect();
+    let failures = || failures.iter().copied();
+
+    let login_hint = failures()
+        .find_map(|failure| failed_login(failure, plan, &playback.users))
+        .or_else(|| failures().find_map(|failure| missing_login(failure, plan, &playback.users)));
+    let other_cluster_hint =
+        failures().find_map(other_servers).or_else(|| failures().find_map(suggest_free_setting));
+    let hints = [
+        login_hint,
+        misplaced_line(recording, playback).map(|problem| problem.to_string()),
+        failures().find_map(|failure| pasted_character(failure, recording)),
+        failures().find_map(missing_file),
+        failures().find_map(program),
+        other_cluster_hint,
     ];
-    login.into_iter().chain(others.into_iter().flatten()).collect()
+    hints.into_iter().flatten().collect()
 }
 
 /// Finds a line that was parsed as expected output but is probably a mistyped command, a mistyped
 /// setting or a conflict marker. Only lines that the replay didn't print are considered.
-pub fn misplaced_line(recording: &Recording, ran: &Playback) -> Option<Diagnostic> {
+pub fn misplaced_line(recording: &Recording, playback: &Playback) -> Option<Diagnostic> {
     let markers = conflict_markers(recording.lines());
-    let hunks = ran.steps.iter().flat_map(|result| &result.hunks);
-    hunks.flat_map(Hunk::missing).find_map(|&index| {
+    let hunks = playback.steps.iter().flat_map(|result| &result.hunks);
+    for &index in hunks.flat_map(Hunk::missing) {
         if markers.contains(&index) {
             return Some(Diagnostic::at(index + 1, CONFLICT));
         }
+
         let line = &recording.lines()[index];
-        let bare_command = || is_command_without_prompt(line).then_some(Lookalike::Command);
-        let (kind, start) = match Lookalike::detect(line).or_else(bare_command)? {
+        let lookalike = match Lookalike::detect(line) {
+            Some(lookalike) => lookalike,
+            None if is_command_without_prompt(line) => Lookalike::Command,
+            None => continue,
+        };
+        let (kind, start) = match lookalike {
             Lookalike::SettingOrComment => ("a setting or comment", "\"# \""),
             Lookalike::Inspection => ("a $ line", "\"$ \""),
             Lookalike::Command => ("a command", "the tool's exact prompt"),
@@ -77,44 +89,52 @@ pub fn misplaced_line(recording: &Recording, ran: &Playback) -> Option<Diagnosti
             "this looks like {kind}, but counts as expected output; start the line with {start}, \
              or delete it"
         );
-        Some(Diagnostic::at(index + 1, reason))
-    })
+        return Some(Diagnostic::at(index + 1, reason));
+    }
+    None
 }
 
 /// Returns true for a command that lacks its prompt, such as `deleteKey -k 7` or
 /// `Command listUsers`. Indented lines and prose such as `createUser failed` don't count, because
 /// they are probably real output.
 fn is_command_without_prompt(line: &str) -> bool {
+    if line.starts_with(char::is_whitespace) {
+        return false;
+    }
     let mut words = line.split_whitespace().peekable();
     words.next_if(|word| word.eq_ignore_ascii_case("command"));
-    let is_name = |word: &str| command_names::is_known(word) || BUILT_IN_COMMANDS.contains(&word);
-    let is_argument = |word: &str| word.starts_with('-') || !word.contains(char::is_lowercase);
-    !line.starts_with(char::is_whitespace)
-        && words.next().is_some_and(is_name)
-        && words.next().is_none_or(is_argument)
+    let Some(name) = words.next() else { return false };
+
+    let is_command = command_names::is_known(name) || BUILT_IN_COMMANDS.contains(&name);
+    let is_prose = words
+        .next()
+        .is_some_and(|word| !word.starts_with('-') && word.contains(char::is_lowercase));
+    is_command && !is_prose
 }
 
 /// Appends likely causes to an error: a merge conflict, or a typographic character, such as a
 /// no-break space, that was pasted into the recording.
 pub fn with_cause(mut diagnostic: Diagnostic, recording: &Recording) -> Diagnostic {
-    let is_suspect = |line: &str, number: usize| match line.strip_prefix('#') {
-        // Check the line that the error points to. Also check every `# cluster:` and `# fault:`
-        // line, because errors in those settings have no exact line number.
-        Some(comment) => {
-            let setting = comment.trim_start();
-            diagnostic.line == Some(number)
-                || ["cluster:", "fault:"].iter().any(|it| setting.starts_with(it))
+    for (line, number) in recording.lines().iter().zip(1..) {
+        if may_have_caused(&diagnostic, line, number)
+            && let Some(cause) = describe_line(line, number)
+        {
+            diagnostic.reason += &format!("\n{cause}");
+            break;
         }
-        None => has_damaged_prompt(line),
-    };
-    let mut suspects = recording.lines().iter().zip(1..).filter(|(line, at)| is_suspect(line, *at));
-    if let Some(cause) = suspects.find_map(|(line, number)| describe_line(line, number)) {
-        diagnostic.reason += &format!("\n{cause}");
     }
+
     if let Some(index) = conflict_markers(recording.lines()).first() {
         diagnostic.reason += &format!("\n{}", Diagnostic::at(index + 1, CONFLICT));
     }
     diagnostic
+}
+
+fn may_have_caused(error: &Diagnostic, line: &str, number: usize) -> bool {
+    let Some(comment) = line.strip_prefix('#') else { return has_damaged_prompt(line) };
+    // Errors in `# cluster:` and `# fault:` lines have no exact line number.
+    let setting = comment.trim_start();
+    error.line == Some(number) || setting.starts_with("cluster:") || setting.starts_with("fault:")
 }
 
 /// Returns true if the line's prompt goes unrecognized because of a typographic character, such as
@@ -125,25 +145,25 @@ fn has_damaged_prompt(line: &str) -> bool {
 }
 
 fn describe_line(line: &str, number: usize) -> Option<String> {
-    typography::in_line(line).map(|found| format!("line {number} {found}"))
+    typography::in_line(line).map(|description| format!("line {number} {description}"))
 }
 
 fn pasted_character((step, result): Failure<'_>, recording: &Recording) -> Option<String> {
     let missing = result.hunks.iter().flat_map(Hunk::missing);
-    let mut lines = step.line.checked_sub(1).into_iter().chain(missing.copied());
+    let mut lines = step.action_index().into_iter().chain(missing.copied());
     lines.find_map(|at| describe_line(recording.lines().get(at)?, at + 1))
 }
 
 fn missing_file((step, result): Failure<'_>) -> Option<String> {
     let mut added = result.hunks.iter().flat_map(Hunk::added);
-    added.any(|line| OutputFormat::is_unreadable_file_error(line)).then(|| {
-        format!(
-            "line {} reads a file that doesn't exist. If an earlier command creates the file, fix \
-             that command. Otherwise, put the file next to the recording and list it in a \
-             `# copy:` line",
-            step.line
-        )
-    })
+    if !added.any(|line| OutputFormat::is_unreadable_file_error(line)) {
+        return None;
+    }
+    Some(format!(
+        "line {} reads a file that doesn't exist. If an earlier command creates the file, fix that \
+         command. Otherwise, put the file next to the recording and list it in a `# copy:` line",
+        step.line
+    ))
 }
 
 fn program((step, _): Failure<'_>) -> Option<String> {
@@ -160,6 +180,7 @@ fn missing_login(
     if result.outcome != Some(Outcome::Ran(code)) || step.expects(&code.text()) {
         return None;
     }
+
     let line = if plan.mgmt_util.is_some() {
         officer_login(users.iter().find(|user| is_officer(user))?)
     } else {
@@ -167,7 +188,7 @@ fn missing_login(
         let password = user.published_password().unwrap_or(MASK);
         format!("before: loginHSM -u CU -s {} -p {password}", quoted(&user.name))
     };
-    Some(add("no user is logged in", &[line]))
+    Some(suggest_settings("no user is logged in", &[line]))
 }
 
 /// Suggests a fix for a login that succeeded in the recording but failed in the replay.
@@ -179,32 +200,47 @@ fn failed_login((step, result): Failure<'_>, plan: &Plan, users: &[InitialUser])
     }?;
     let Some(Outcome::Ran(code)) = result.outcome else { return None };
     let is_masked = password.is_none_or(|password| *password == MASK);
-    let is_known = users.iter().any(|user| user.name.eq_ignore_ascii_case(&name));
-    let is_unknown = [ReturnCode::UNKNOWN_USER, ReturnCode::UNKNOWN_USER_NAME].contains(&code);
-    let is_rejected = [ReturnCode::LOGIN_FAILURE, ReturnCode::INVALID_PASSWORD].contains(&code);
-    if is_known || !is_unknown || is_joined(&name) || is_joined(&user_type) {
-        return (is_rejected && !is_masked).then(|| {
-            format!("the password on line {} was rejected; replace it with {MASK}", step.line)
-        });
-    }
-    let officer = users.iter().find(|it| is_officer(it) && it.published_password().is_some());
-    let user_type = if user_type == "PCO" { "CO" } else { &user_type };
-    let lines = match officer {
-        Some(officer) => vec![
-            officer_login(officer),
-            format!("before: {MGMT_UTIL}createUser {user_type} {} {MASK}", quoted(&name)),
-            format!("before: {MGMT_UTIL}logoutHSM"),
-        ],
-        None => {
-            let fields = [("name", name.as_str()), ("type", user_type), ("password", MASK)];
-            let fields =
-                fields.map(|(key, value)| format!("cluster: {key} = {}", toml::Value::from(value)));
-            [String::from("cluster: [[user]]")].into_iter().chain(fields).collect()
+
+    let is_initial_user = users.iter().any(|user| user.name.eq_ignore_ascii_case(&name));
+    let reports_unknown_user =
+        [ReturnCode::UNKNOWN_USER, ReturnCode::UNKNOWN_USER_NAME].contains(&code);
+    let may_reveal_password = is_joined(&name) || is_joined(&user_type);
+    if reports_unknown_user && !is_initial_user && !may_reveal_password {
+        let mut reason = format!("the cluster has no user {name}");
+        if !is_masked {
+            reason += &format!(". Replace the password on line {} with {MASK}", step.line);
         }
-    };
-    let advice = format!(". Replace the password on line {} with {MASK}", step.line);
-    let advice = if is_masked { "" } else { &advice };
-    Some(add(&format!("the cluster has no user {name}{advice}"), &lines))
+        return Some(suggest_settings(&reason, &settings_for_new_user(&user_type, &name, users)));
+    }
+
+    let is_rejected = [ReturnCode::LOGIN_FAILURE, ReturnCode::INVALID_PASSWORD].contains(&code);
+    if is_rejected && !is_masked {
+        return Some(format!(
+            "the password on line {} was rejected; replace it with {MASK}",
+            step.line
+        ));
+    }
+    None
+}
+
+/// Returns the settings that create a user: commands if an officer's password is public, or else a
+/// cluster file entry.
+fn settings_for_new_user(user_type: &str, name: &str, users: &[InitialUser]) -> Vec<String> {
+    let user_type = if user_type == "PCO" { "CO" } else { user_type };
+    let officer = users.iter().find(|user| is_officer(user) && user.published_password().is_some());
+    if let Some(officer) = officer {
+        return vec![
+            officer_login(officer),
+            format!("before: {MGMT_UTIL}createUser {user_type} {} {MASK}", quoted(name)),
+            format!("before: {MGMT_UTIL}logoutHSM"),
+        ];
+    }
+
+    let mut settings = vec![String::from("cluster: [[user]]")];
+    for (key, value) in [("name", name), ("type", user_type), ("password", MASK)] {
+        settings.push(format!("cluster: {key} = {}", toml::Value::from(value)));
+    }
+    settings
 }
 
 fn is_officer(user: &InitialUser) -> bool {
@@ -219,24 +255,29 @@ fn officer_login(user: &InitialUser) -> String {
 /// Suggests settings to add if the server names in a `cloudhsm_mgmt_util` recording differ from
 /// those in the replay.
 fn other_servers((step, result): Failure<'_>) -> Option<String> {
-    let (expected, printed) = (servers_in(&step.texts()), servers_in(&result.printed));
+    let expected = servers_in(&step.texts());
+    let printed = servers_in(&result.printed);
     let has_failed = !result.outcome?.is_success();
     if has_failed || expected.is_empty() || printed.is_empty() || expected == printed {
         return None;
     }
+
     let nodes: Vec<_> = (0..expected.len()).map(|id| format!("{{ id = {id} }}")).collect();
     let mut lines = vec![format!("cluster: node = [{}]", nodes.join(", "))];
     lines.extend(expected.iter().map(|name| format!("server: {}", quoted(name))));
-    Some(add("the recording was made with different servers", &lines))
+    Some(suggest_settings("the recording was made with different servers", &lines))
 }
 
 /// Returns the distinct server names from output lines that contain `on server N(NAME)`.
 fn servers_in(lines: &[String]) -> Vec<String> {
     let mut names = Vec::new();
     for line in lines {
-        let name =
-            line.split_once("on server ").and_then(|(_, server)| server.split(['(', ')']).nth(1));
-        names.extend(name.map(str::to_owned).filter(|name| !names.contains(name)));
+        if let Some((_, server)) = line.split_once("on server ")
+            && let Some(name) = server.split(['(', ')']).nth(1)
+            && !names.iter().any(|known| known == name)
+        {
+            names.push(name.to_owned());
+        }
     }
     names
 }
@@ -244,25 +285,27 @@ fn servers_in(lines: &[String]) -> Vec<String> {
 /// Suggests ignoring node order, node count or whitespace if the output differs only in those, as
 /// it may on another cluster. The hint gives the line to add, such as `# free: node-order`.
 fn suggest_free_setting((step, result): Failure<'_>) -> Option<String> {
-    let passes = |items: &&str| {
-        let mut modes = step.modes.clone();
-        modes.set(items, MatchMode::Free).is_ok()
-            && !has_differences(&compare_step(
-                step,
-                &result.printed,
-                &modes,
-                &mut RoleMap::default(),
-            ))
-    };
-    // `passes` starts with an empty handle mapping, which by itself can make the step match. Give
-    // no hint in that case, i.e. if the step passes without ignoring anything (`""`).
-    let items = FOREIGN_ITEMS.into_iter().find(passes).filter(|_| !passes(&""))?;
+    let items = FOREIGN_ITEMS.into_iter().find(|items| passes_ignoring(items, step, result))?;
+    // The fresh handle mapping by itself can make the step match, and then no setting would help.
+    if passes_ignoring("", step, result) {
+        return None;
+    }
+
     let reason = "only nodes or whitespace differ, as in a transcript from another cluster";
-    Some(add(reason, &[format!("free: {items}")]))
+    Some(suggest_settings(reason, &[format!("free: {items}")]))
+}
+
+/// Whether the step would match with `# free: ITEMS` and a fresh handle mapping.
+fn passes_ignoring(items: &str, step: &ReplayStep, result: &StepResult) -> bool {
+    let mut modes = step.modes.clone();
+    if modes.set(items, MatchMode::Free).is_err() {
+        return false;
+    }
+    !has_differences(&compare_step(step, &result.printed, &modes, &mut RoleMap::default()))
 }
 
 /// Formats a hint that suggests adding `settings` to the recording.
-fn add(reason: &str, settings: &[String]) -> String {
+fn suggest_settings(reason: &str, settings: &[String]) -> String {
     let lines: String = settings.iter().map(|setting| format!("\n# {setting}")).collect();
     format!("{reason}. Add this at the top of the recording:{lines}")
 }

@@ -32,6 +32,9 @@ const NO_PASSWORD: &str = "no password was entered";
 /// The password sent to reproduce a failed login.
 pub const WRONG_PASSWORD: &str = "a wrong password";
 
+/// Handles from this number up stand in for recorded handles that have no key in this run.
+const FIRST_UNUSED_HANDLE: u32 = 1 << 30;
+
 pub struct CommandInput {
     pub line: Word,
     /// A copy of `line` for display. It keeps the recording's `********` instead of the real
@@ -66,14 +69,14 @@ impl CommandInput {
         unmasked: Option<(usize, Word)>,
         passwords: Vec<Word>,
     ) -> Result<Self, InputError> {
-        let joined =
-            |words: &[Word]| if words == recorded { word(line) } else { words::join(words) };
-        let shown = joined(words).to_string();
+        let shown = rewritten_line(line, recorded, words).to_string();
+
         let mut words = words.to_vec();
-        if let Some((at, password)) = unmasked {
-            words[at] = password;
+        if let Some((index, password)) = unmasked {
+            words[index] = password;
         }
-        let line = joined(&words);
+        let line = rewritten_line(line, recorded, &words);
+
         // A line break would end the command early, and the shell would read the rest as another
         // command or as the response to a prompt.
         if line.contains(['\r', '\n']) {
@@ -91,6 +94,11 @@ pub fn word(text: &str) -> Word {
     Word::new(text.to_owned())
 }
 
+/// Joins `words` into a line, or returns the original `line` if they are its `recorded` words.
+fn rewritten_line(line: &str, recorded: &[Word], words: &[Word]) -> Word {
+    if words == recorded { word(line) } else { words::join(words) }
+}
+
 /// Converts a recorded command line to input for this run, translating its handles and replacing
 /// `********` with a password. If `step` shows that the recorded login failed, a wrong password is
 /// used to reproduce the failure.
@@ -102,32 +110,47 @@ pub fn command_input(
 ) -> Result<CommandInput, InputError> {
     // Leave it to the shell to report a line that isn't a command.
     let Some(parsed) = Parsed::parse(line) else { return Ok(CommandInput::unchanged(line)) };
+
     let mut words = parsed.words.clone();
-    let mut masked = None;
+    let mut mask_index = None;
     for (at, flag) in parsed.values() {
-        let (value, declaration) = (&parsed.words[at], flag.declaration());
+        let value = &parsed.words[at];
+        let declaration = flag.declaration();
         if let Some(recorded) = handle_in(flag, value) {
-            let run = handle(&recorded, roles);
-            if run != recorded {
-                words[at] = Word::new(run);
+            let actual = handle(&recorded, roles);
+            if actual != recorded {
+                words[at] = Word::new(actual);
             }
         } else if declaration.secret && value.as_str() == MASK {
-            masked = Some(at);
-        } else if declaration.name == "-kcv" {
-            let recorded = format!("0x{:0>6}", value.to_lowercase().trim_start_matches("0x"));
-            let run = roles.actual(Item::CheckValues, &recorded).filter(|run| *run != recorded);
-            words[at] = run.map_or_else(|| value.clone(), |run| word(run.trim_start_matches("0x")));
+            mask_index = Some(at);
+        } else if declaration.name == "-kcv"
+            && let Some(actual) = changed_check_value(value, roles)
+        {
+            words[at] = word(actual);
         }
     }
+
     let password = parsed.password(step, users);
-    let prompted = match step {
-        Some(step) if step.expects(NO_TERMINAL) => None,
-        Some(step) if step.expects(NO_PASSWORD) => Some(word(CTRL_D)),
-        Some(step) if step.expects(&ReturnCode::INVALID_PASSWORD.text()) => Some(word(SHORT_MASK)),
-        _ => Some(password.clone()),
-    };
-    let unmasked = masked.map(|at| (at, password));
-    CommandInput::new(line, &parsed.words, &words, unmasked, prompted.into_iter().collect())
+    let prompted = prompted_passwords(step, &password);
+    let unmasked = mask_index.map(|at| (at, password));
+    CommandInput::new(line, &parsed.words, &words, unmasked, prompted)
+}
+
+/// Translates the argument of `-kcv` to this run's check value, if that is a different one.
+fn changed_check_value<'a>(argument: &str, roles: &'a RoleMap) -> Option<&'a str> {
+    let recorded = format!("0x{:0>6}", argument.to_lowercase().trim_start_matches("0x"));
+    let actual = roles.actual(Item::CheckValues, &recorded)?;
+    if actual == recorded { None } else { Some(actual.trim_start_matches("0x")) }
+}
+
+/// Chooses the response to a password prompt so as to reproduce the recorded outcome.
+fn prompted_passwords(step: Option<&ReplayStep>, password: &Word) -> Vec<Word> {
+    match step {
+        Some(step) if step.expects(NO_TERMINAL) => Vec::new(),
+        Some(step) if step.expects(NO_PASSWORD) => vec![word(CTRL_D)],
+        Some(step) if step.expects(&ReturnCode::INVALID_PASSWORD.text()) => vec![word(SHORT_MASK)],
+        _ => vec![password.clone()],
+    }
 }
 
 /// Returns the key handles in a command's arguments.
@@ -138,7 +161,10 @@ pub fn handles(line: &str) -> Vec<String> {
 
 /// Parses a login command. Returns `None` unless the login succeeded in the recording.
 pub fn login(line: &str, step: &ReplayStep) -> Option<RecordedLogin> {
-    let parsed = Parsed::parse(line).filter(|it| it.is_login() && step.expects(SUCCEEDED))?;
+    let parsed = Parsed::parse(line)?;
+    if !parsed.is_login() || !step.expects(SUCCEEDED) {
+        return None;
+    }
     Some(RecordedLogin {
         user_type: parsed.value(|flag| flag.name == "-u")?.to_string(),
         name: parsed.user_name()?.to_string(),
@@ -149,9 +175,11 @@ pub fn login(line: &str, step: &ReplayStep) -> Option<RecordedLogin> {
 /// Returns true if the command derives a key from a masked password (`********`). The real password
 /// isn't in the recording, so a replay derives a different key.
 pub fn derives_key_from_mask(line: &str) -> bool {
-    let is_derivation =
-        |parsed: Parsed| !parsed.is_login() && parsed.value(|it| it.secret).is_some();
-    line.contains(SHORT_MASK) && Parsed::parse(line).is_some_and(is_derivation)
+    if !line.contains(SHORT_MASK) {
+        return false;
+    }
+    let Some(parsed) = Parsed::parse(line) else { return false };
+    !parsed.is_login() && parsed.value(|flag| flag.secret).is_some()
 }
 
 /// Extracts the user's answers to "Enter the boolean attribute value (0 or 1)" from a step's
@@ -159,20 +187,20 @@ pub fn derives_key_from_mask(line: &str) -> bool {
 /// nonblank line.
 pub fn answers(step: &ReplayStep, output: OutputFormat) -> String {
     let mut answers = String::new();
-    let mut asked = false;
+    let mut awaits_answer = false;
     for (_, line) in &step.expected {
         let answer = match line.split_once(Question::Boolean.prompt()) {
             Some((_, answer)) => answer,
-            None if asked && line.trim() == output.render(&Reply::UnreadableInput).trim() => {
+            None if !awaits_answer => continue,
+            None if line.trim() == output.render(&Reply::UnreadableInput).trim() => {
                 // The empty line before this error is part of the error message, but the previous
                 // iteration took it for an answer. Remove it.
                 answers.pop();
                 break;
             }
-            None if asked => line,
-            None => continue,
+            None => line,
         };
-        asked = !Question::Boolean.is_answered_by(answer);
+        awaits_answer = !Question::Boolean.is_answered_by(answer);
         answers.push_str(answer);
         answers.push('\n');
     }
@@ -214,21 +242,25 @@ impl Parsed {
         // If the password was rejected in the recording, send a wrong one so that the login fails
         // again. Errors from some nodes don't count if the login as a whole succeeded.
         if self.is_login()
-            && step.is_some_and(|it| it.shows_refused_login() && !it.expects(SUCCEEDED))
+            && step.is_some_and(|step| step.shows_refused_login() && !step.expects(SUCCEEDED))
         {
             return word(WRONG_PASSWORD);
         }
-        let name = self.user_name();
-        let user =
-            users.iter().find(|user| name.is_some_and(|it| it.eq_ignore_ascii_case(&user.name)));
-        user.map_or_else(|| word(MASK), |user| user.password.clone())
+
+        let Some(name) = self.user_name() else { return word(MASK) };
+        match users.iter().find(|user| name.eq_ignore_ascii_case(&user.name)) {
+            Some(user) => user.password.clone(),
+            None => word(MASK),
+        }
     }
 }
 
 /// Parses the value of a flag that takes a handle, and formats it in decimal. The accepted number
 /// formats depend on the command.
 fn handle_in(flag: &dyn AnyFlag, value: &str) -> Option<String> {
-    let flag = Some(flag).filter(|flag| flag.declaration().hint == ValueHint::Handle)?;
+    if flag.declaration().hint != ValueHint::Handle {
+        return None;
+    }
     flag.read(value).ok()?.downcast_ref().map(Handle::to_string)
 }
 
@@ -238,17 +270,21 @@ fn handle_in(flag: &dyn AnyFlag, value: &str) -> Option<String> {
 /// run. Suppose that recorded handle 262177 maps to 6. Passing a recorded 6 through would select
 /// that key by accident, so an unused number is returned instead.
 pub fn handle(recorded: &str, roles: &mut RoleMap) -> String {
-    if let Some(run) = roles.actual(Item::Handles, recorded) {
-        return run.to_owned();
+    if let Some(actual) = roles.actual(Item::Handles, recorded) {
+        return actual.to_owned();
     }
-    let free = |run: &String| roles.recorded(Item::Handles, run).is_none();
-    let beyond = (1_u32 << 30..).map(|number| number.to_string());
-    let run = std::iter::once(recorded.to_owned()).chain(beyond).find(free);
-    let run = run.unwrap_or_else(|| recorded.to_owned());
-    if run != recorded {
-        roles.bind(Item::Handles, recorded, &run);
+    let is_taken = |handle: &str| roles.recorded(Item::Handles, handle).is_some();
+    if !is_taken(recorded) {
+        return recorded.to_owned();
     }
-    run
+
+    let mut number = FIRST_UNUSED_HANDLE;
+    while is_taken(&number.to_string()) {
+        number += 1;
+    }
+    let unused = number.to_string();
+    roles.bind(Item::Handles, recorded, &unused);
+    unused
 }
 
 /// Checks that the file arguments of a command, or of an inspection such as `$ cat FILE`, stay
@@ -257,8 +293,14 @@ pub fn check_paths(words: &[Word]) -> Result<(), EscapingPath> {
     if let Some(Inspection::Files(inspection)) = Inspection::parse(words) {
         return inspection.files().into_iter().try_for_each(check_path);
     }
-    file_flags(words).try_for_each(|(at, _)| check_path(&words[at]))?;
-    approval_files(words).iter().try_for_each(|file| check_path(&file.to_string_lossy()))
+
+    for (at, _) in file_flags(words) {
+        check_path(&words[at])?;
+    }
+    for file in approval_files(words) {
+        check_path(&file.to_string_lossy())?;
+    }
+    Ok(())
 }
 
 /// Rejects a path that may lead outside the scratch directory.

@@ -66,7 +66,10 @@ impl MatchModes {
     }
 
     pub fn mode_for(&self, item: Item) -> MatchMode {
-        ITEMS.iter().zip(self.0).find(|((known, ..), _)| *known == item).map_or(Exact, |(_, it)| it)
+        match ITEMS.iter().position(|(known, ..)| *known == item) {
+            Some(index) => self.0[index],
+            None => Exact,
+        }
     }
 
     /// Changes the mode of `item` to `new` if it is `old`.

@@ -48,15 +48,16 @@ impl Passwords {
         let Some((command, arguments)) = parse(&recorded) else {
             return Ok(CommandInput::unchanged(line));
         };
+
         let mut words = recorded.clone();
         if let Some(at) = handle_position(&recorded) {
             words[at] = Word::new(handle(&recorded[at], roles));
         }
-        let name = command.position(ValueKind::UserName, arguments);
-        let Some(name) = name.filter(|_| command.takes_password()) else {
-            return CommandInput::new(line, &recorded, &words, None, Vec::new());
+
+        let name = match command.position(ValueKind::UserName, arguments) {
+            Some(at) if command.takes_password() => arguments[at].to_lowercase(),
+            _ => return CommandInput::new(line, &recorded, &words, None, Vec::new()),
         };
-        let name = arguments[name].to_lowercase();
         let password = if command.operation != Operation::Login {
             self.changing = Some(name);
             word(MASK)
@@ -65,20 +66,31 @@ impl Passwords {
         } else {
             self.password_for(&name)
         };
-        let masked = command.password_in(arguments).filter(|at| *arguments[*at] == MASK);
+
         let prompted = prompted(step, &password);
-        CommandInput::new(line, &recorded, &words, masked.map(|at| (at + 1, password)), prompted)
+        let unmasked = match command.password_in(arguments) {
+            // Unlike `arguments`, `words` starts with the command's name.
+            Some(at) if *arguments[at] == MASK => Some((at + 1, password)),
+            _ => None,
+        };
+        CommandInput::new(line, &recorded, &words, unmasked, prompted)
     }
 
     /// Updates the known passwords if the output shows that the current command set one.
     pub fn note_output(&mut self, printed: &str) {
-        self.changed.extend(self.changing.take().filter(|_| printed.contains(SUCCEEDED)));
+        if let Some(name) = self.changing.take()
+            && printed.contains(SUCCEEDED)
+        {
+            self.changed.push(name);
+        }
     }
 
     fn password_for(&self, name: &str) -> Word {
-        let first = self.users.iter().find(|user| user.name.to_lowercase() == name);
-        let first = first.filter(|_| !self.changed.iter().any(|changed| changed == name));
-        first.map_or_else(|| word(MASK), |user| user.password.clone())
+        let has_changed = self.changed.iter().any(|changed| changed == name);
+        match self.users.iter().find(|user| user.name.to_lowercase() == name) {
+            Some(user) if !has_changed => user.password.clone(),
+            _ => word(MASK),
+        }
     }
 }
 
@@ -101,13 +113,18 @@ fn prompted(step: &ReplayStep, password: &Word) -> Vec<Word> {
 /// Checks that the files a command may use are inside the scratch directory.
 pub fn check_paths(words: &[Word], answers: &str) -> Result<(), EscapingPath> {
     let Some((command, arguments)) = parse(words) else { return Ok(()) };
-    for (at, parameter) in command.values(arguments).filter(|(_, it)| it.kind.is_file()) {
+    for (at, parameter) in command.values(arguments) {
+        if !parameter.kind.is_file() {
+            continue;
+        }
         check_path(&arguments[at])?;
         if parameter.kind == ValueKind::ApprovalFile {
-            let files = approvals::files_in(Path::new(arguments[at].as_str()));
-            files.iter().try_for_each(|file| check_path(&file.to_string_lossy()))?;
+            for file in approvals::files_in(Path::new(arguments[at].as_str())) {
+                check_path(&file.to_string_lossy())?;
+            }
         }
     }
+
     if command.questions_for(arguments).contains(&Question::SignedFile) {
         answers.lines().try_for_each(check_path)?;
     }
@@ -124,7 +141,7 @@ pub fn handles(line: &str) -> Vec<String> {
 fn handle_position(words: &[Word]) -> Option<usize> {
     let (command, arguments) = parse(words)?;
     let at = command.position(ValueKind::Handle, arguments)?;
-    arguments[at].parse::<u64>().is_ok().then_some(at + 1)
+    if arguments[at].parse::<u64>().is_ok() { Some(at + 1) } else { None }
 }
 
 /// Splits a line's words into a command and its arguments.
@@ -136,8 +153,11 @@ fn parse(words: &[Word]) -> Option<(&'static Command, &[Word])> {
 /// Parses a login command. Returns `None` unless the login succeeded in the recording.
 pub fn login(line: &str, step: &ReplayStep) -> Option<RecordedLogin> {
     let words = words::split(line).ok()?;
-    let (command, arguments) = parse(&words)
-        .filter(|(it, _)| it.operation == Operation::Login && step.expects(SUCCEEDED))?;
+    let (command, arguments) = parse(&words)?;
+    if command.operation != Operation::Login || !step.expects(SUCCEEDED) {
+        return None;
+    }
+
     let value = |kind| command.position(kind, arguments).map(|at| arguments[at].to_string());
     Some(RecordedLogin {
         user_type: value(ValueKind::UserType)?,

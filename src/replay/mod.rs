@@ -36,12 +36,12 @@ use std::time::Instant;
 
 use crate::recording::{self, Recording};
 use crate::session_options::SessionOptions;
+use context::ReplayContext;
 use discovery::Action;
 pub use header::header;
 pub use report::ReportStyle;
 pub use report::text::diff_texts;
 use report::{ReplayReport, ReplayStatus, Reporter};
-use step::{ReplayStep, StepAction};
 
 /// The options of a replay.
 #[derive(Clone, Debug, Default, PartialEq, Eq, clap::Args)]
@@ -88,7 +88,10 @@ impl ReplayOptions {
     /// Overwrites any previous JUnit report with a placeholder that marks this run as unfinished.
     /// Call this before anything that can fail.
     pub fn reserve_report(&self) -> Result<(), ReplayError> {
-        self.junit.as_deref().map_or(Ok(()), report::junit_file::reserve)
+        match &self.junit {
+            Some(file) => report::junit_file::reserve(file),
+            None => Ok(()),
+        }
     }
 
     /// Returns the directory to read `# copy:` files from: `--files` if given, or else the
@@ -174,6 +177,7 @@ pub fn replay(
 ) -> Result<ReplayResult, ReplayError> {
     let start_dir = std::env::current_dir()
         .map_err(|error| ReplayError::System(SystemError::CurrentDirectory(error)))?;
+
     let mut reporter = Reporter::new(options, session, sink);
     for (file, action) in paths.iter().flat_map(|path| discovery::recordings(path, options)) {
         let start = Instant::now();
@@ -205,41 +209,40 @@ fn replay_one(
     let explained = |diagnostic| hints::with_cause(diagnostic, &recording);
     let plan = plan::read(&recording).map_err(explained)?;
     report.warnings.clone_from(&plan.warnings);
-    let is_command =
-        |step: &ReplayStep| matches!(&step.action, StepAction::Command(it) if !it.is_empty());
-    if !plan.steps.iter().any(is_command) {
+    if !plan.has_commands() {
         report
             .warnings
             .push(Diagnostic::without_line("the recording has no commands, so it tests nothing"));
     }
-    // The replay runs in a scratch directory, so give it a copy of the options in which the
-    // `--cluster` and `--faults` paths are absolute.
-    let mut session = session.clone();
-    for named in [&mut session.cluster, &mut session.faults].into_iter().flatten() {
-        *named = start_dir.join(&*named);
-    }
-    let files = start_dir.join(options.files_of(&report.file));
-    let (path, allow_shell) = (start_dir.join(&report.file), options.allow_shell);
-    let context =
-        context::ReplayContext { start_dir, recording: &path, files: &files, session, allow_shell };
-    let ran = run::run(&plan, &context).map_err(explained)?;
-    report.warnings.extend(ran.warnings.iter().map(Diagnostic::without_line));
-    report.add_faults(&ran.faults);
-    if let Some(file) = context.session.faults.as_ref().filter(|file| !file.exists()) {
+
+    let context = ReplayContext {
+        start_dir,
+        recording: &start_dir.join(&report.file),
+        files: &start_dir.join(options.files_of(&report.file)),
+        session: with_absolute_paths(session, start_dir),
+        allow_shell: options.allow_shell,
+    };
+    let playback = run::run(&plan, &context).map_err(explained)?;
+    report.warnings.extend(playback.warnings.iter().map(Diagnostic::without_line));
+    report.add_faults(&playback.faults);
+    if let Some(file) = &context.session.faults
+        && !file.exists()
+    {
         report.warnings.push(Diagnostic::without_line(format!(
             "the faults file {} does not exist",
             file.display()
         )));
     }
     if options.verbose {
-        report.session = ran.transcript(&plan);
+        report.session = playback.transcript(&plan);
     }
-    let differences = diff::differences(&recording, &plan, &ran.steps);
+
+    let differences = diff::differences(&recording, &plan, &playback.steps);
     if differences.is_empty() {
         return Ok(ReplayStatus::Same);
     }
     if options.bless {
-        let blessed = bless::bless(&recording, &plan, &ran, &context)?;
+        let blessed = bless::bless(&recording, &plan, &playback, &context)?;
         report.warnings.extend_from_slice(&blessed.warnings);
         if report.is_denied() {
             return Ok(ReplayStatus::Different(differences));
@@ -247,9 +250,18 @@ fn replay_one(
         blessed.write(&report.file, &recording)?;
         return Ok(ReplayStatus::Rewritten(blessed.differences));
     }
-    if let Some(line) = diff::truncated_line(&recording, &plan, &ran.steps) {
+
+    if let Some(line) = diff::truncated_line(&recording, &plan, &playback.steps) {
         return Err(Diagnostic::at(line, "the recording is cut off here"));
     }
-    report.hints = hints::hints(&recording, &plan, &ran);
+    report.hints = hints::hints(&recording, &plan, &playback);
     Ok(ReplayStatus::Different(differences))
+}
+
+/// Makes the `--cluster` and `--faults` paths absolute, because a replay runs in another directory.
+fn with_absolute_paths(session: &SessionOptions, start_dir: &Path) -> SessionOptions {
+    let mut session = session.clone();
+    session.cluster = session.cluster.map(|file| start_dir.join(file));
+    session.faults = session.faults.map(|file| start_dir.join(file));
+    session
 }

@@ -12,10 +12,16 @@ use crate::tools::cloudhsm_mgmt_util::wording::{self, Wording};
 const MODE_WITHIN_OUTPUT: &str = "the comparison mode changes within a command's output, so it \
     applies to all of that output; move the setting above the command";
 
-/// A setting's 1-based line number, name and value.
-pub type Setting = (usize, String, String);
+/// A `# NAME: VALUE` line.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Setting {
+    /// The 1-based line number.
+    pub line: usize,
+    pub name: String,
+    pub value: String,
+}
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct Plan {
     /// The settings that prepare the cluster and its files, such as `# cluster:` and `# copy:`, in
     /// the order they appear in the recording.
@@ -31,98 +37,152 @@ pub struct Plan {
 impl Plan {
     /// Yields the line number and value of every setting called `name`.
     pub fn values_of(&self, name: &str) -> impl Iterator<Item = (usize, &str)> {
-        let named = self.settings.iter().filter(move |(_, known, _)| known == name);
-        named.map(|(line, _, value)| (*line, value.as_str()))
+        self.settings
+            .iter()
+            .filter(move |setting| setting.name == name)
+            .map(|setting| (setting.line, setting.value.as_str()))
+    }
+
+    /// Whether anything was typed at any prompt.
+    pub fn has_commands(&self) -> bool {
+        self.commands().any(|(_, typed)| !typed.is_empty())
+    }
+
+    /// Yields each step that starts at a prompt, with the text after the prompt.
+    fn commands(&self) -> impl Iterator<Item = (&ReplayStep, &str)> {
+        self.steps.iter().filter_map(|step| match &step.action {
+            StepAction::Command(typed) => Some((step, typed.as_str())),
+            StepAction::Begin | StepAction::Inspect(_) => None,
+        })
+    }
+}
+
+pub fn read(recording: &Recording) -> Result<Plan, Diagnostic> {
+    let mut builder = PlanBuilder::new(recording.lines());
+    for (index, kind) in recording.kinds().enumerate() {
+        match kind {
+            LineKind::Output(text) => builder.add_output(index, text),
+            LineKind::Comment(name, value) => builder
+                .add_comment(index, name, value)
+                .map_err(|error| Diagnostic::at(index + 1, error))?,
+            LineKind::Prompt(typed) => {
+                builder.start_step(index, StepAction::Command(typed), Terminator::Prompt);
+            }
+            LineKind::Inspect(words) => {
+                builder.start_step(index, StepAction::Inspect(words), Terminator::Inspect);
+            }
+        }
+    }
+
+    let plan = builder.finish();
+    check_commands(&plan, recording)?;
+    Ok(plan)
+}
+
+/// Builds a plan line by line. Each method takes the line's 0-based index.
+struct PlanBuilder<'a> {
+    lines: &'a [String],
+    plan: Plan,
+    /// The step being read, which isn't in `plan` yet.
+    step: ReplayStep,
+    step_has_output: bool,
+    modes: MatchModes,
+}
+
+impl<'a> PlanBuilder<'a> {
+    fn new(lines: &'a [String]) -> Self {
+        let mgmt_util = lines.iter().find_map(|line| wording::from_prompt(line));
+        Self {
+            lines,
+            plan: Plan { mgmt_util, ..Plan::default() },
+            step: ReplayStep::new(0, StepAction::Begin, MatchModes::default()),
+            step_has_output: false,
+            modes: MatchModes::default(),
+        }
+    }
+
+    fn add_output(&mut self, index: usize, text: String) {
+        // A mode applies to a step only if some of the step's output follows it.
+        if !text.trim().is_empty() {
+            if self.step.modes != self.modes && self.step_has_output {
+                self.warn(index, MODE_WITHIN_OUTPUT);
+            }
+            self.step.modes = self.modes.clone();
+            self.step_has_output = true;
+        }
+        self.step.expected.push((index, text));
     }
 
     /// Processes a `#` line. `name` is empty unless the line has the form `# NAME: VALUE`.
     fn add_comment(
         &mut self,
-        step: &mut ReplayStep,
-        (line, name, value): Setting,
-        text: &str,
+        index: usize,
+        name: String,
+        value: String,
     ) -> Result<(), SettingError> {
+        if let Some(warning) = settings::missing_value(&name, &value) {
+            self.warn(index, &warning);
+        }
+        if let Some(mode) = MatchMode::from_name(&name) {
+            return self.modes.set(&value, mode);
+        }
         if SETUP_SETTINGS.contains(&name.as_str()) {
-            if step.line > 0 && name != "copy" {
+            if self.step.action != StepAction::Begin && name != "copy" {
                 return Err(SettingError::AfterFirstPrompt(name));
             }
-            self.settings.push((line, name, value));
+            self.plan.settings.push(Setting { line: index + 1, name, value });
             return Ok(());
         }
+        if let Some(error) = settings::unknown(&name) {
+            return Err(error);
+        }
+
+        let text = &self.lines[index];
         if let Some(reason) = text.strip_prefix(LEFT_OUT) {
             let warning = format!(
                 "kmu record left out a line here: {}. Add the line, or delete this comment if the \
                  test doesn't need it",
                 reason.trim_end_matches('.')
             );
-            self.warnings.push(Diagnostic::at(line, warning));
-        } else if name.is_empty() {
-            self.warnings.extend(settings::near_miss(&value).map(|it| Diagnostic::at(line, it)));
+            self.warn(index, &warning);
+        } else if name.is_empty()
+            && let Some(warning) = settings::near_miss(&value)
+        {
+            self.warn(index, &warning);
         }
-        step.comments.push(text.to_owned());
-        settings::unknown(&name).map_or(Ok(()), Err)
+        self.step.comments.push(text.clone());
+        Ok(())
     }
-}
 
-pub fn read(recording: &Recording) -> Result<Plan, Diagnostic> {
-    let lines = recording.lines();
-    let mgmt_util = lines.iter().find_map(|line| wording::from_prompt(line));
-    let (settings, steps, warnings) = Default::default();
-    let mut plan = Plan { settings, steps, mgmt_util, warnings };
-    let mut step = ReplayStep::new(0, StepAction::Begin, MatchModes::default());
-    let (mut modes, mut has_output) = (MatchModes::default(), false);
-    for (at, kind) in recording.kinds().enumerate() {
-        let (action, next) = match kind {
-            LineKind::Output(line) => {
-                // A mode applies to a step only if some of the step's output follows it.
-                if !line.trim().is_empty() {
-                    if step.modes != modes && has_output {
-                        plan.warnings.push(Diagnostic::at(at + 1, MODE_WITHIN_OUTPUT));
-                    }
-                    (step.modes, has_output) = (modes.clone(), true);
-                }
-                step.expected.push((at, line));
-                continue;
-            }
-            LineKind::Comment(name, value) => {
-                let warning = settings::missing_value(&name, &value);
-                plan.warnings.extend(warning.map(|it| Diagnostic::at(at + 1, it)));
-                match MatchMode::from_name(&name) {
-                    Some(mode) => modes.set(&value, mode),
-                    None => plan.add_comment(&mut step, (at + 1, name, value), &lines[at]),
-                }
-                .map_err(|reason| Diagnostic::at(at + 1, reason))?;
-                continue;
-            }
-            LineKind::Prompt(typed) => (StepAction::Command(typed), Terminator::Prompt),
-            LineKind::Inspect(words) => (StepAction::Inspect(words), Terminator::Inspect),
-        };
-        step.close(at, next, lines);
-        plan.steps.push(step);
-        (step, has_output) = (ReplayStep::new(at + 1, action, modes.clone()), false);
+    fn start_step(&mut self, index: usize, action: StepAction, terminator: Terminator) {
+        self.step.close(index, terminator, self.lines);
+        let next_step = ReplayStep::new(index + 1, action, self.modes.clone());
+        self.plan.steps.push(std::mem::replace(&mut self.step, next_step));
+        self.step_has_output = false;
     }
-    step.close(lines.len(), Terminator::End, lines);
-    plan.steps.push(step);
-    check_commands(&plan, recording)?;
-    Ok(plan)
+
+    fn warn(&mut self, index: usize, warning: &str) {
+        self.plan.warnings.push(Diagnostic::at(index + 1, warning));
+    }
+
+    fn finish(mut self) -> Plan {
+        self.step.close(self.lines.len(), Terminator::End, self.lines);
+        self.plan.steps.push(self.step);
+        self.plan
+    }
 }
 
 /// Checks that the file contains commands. Fails if it has no prompts, or if it holds just a
 /// session's output, as when piped input was captured without `--echo`.
 fn check_commands(plan: &Plan, recording: &Recording) -> Result<(), Diagnostic> {
-    let mut commands = plan.steps.iter().filter_map(|step| match &step.action {
-        StepAction::Command(typed) => Some((step, typed)),
-        StepAction::Begin | StepAction::Inspect(_) => None,
-    });
-    let Some((first, _)) = commands.clone().next() else {
+    let Some((first, _)) = plan.commands().next() else {
         let line = recording.lines().iter().position(|line| !line.trim().is_empty());
         let reason = "this isn't a recording: no line starts with a prompt such as \"Command:\"";
         return Err(Diagnostic::at(line.unwrap_or(0) + 1, format!("{reason}. {ADVICE}")));
     };
-    let has_output = commands.clone().any(|(step, typed)| {
-        !typed.is_empty() || step.expected.iter().any(|(_, line)| !line.trim().is_empty())
-    });
-    if has_output && commands.all(|(_, typed)| is_output(typed)) {
+
+    let has_text = plan.commands().any(|(step, typed)| !typed.is_empty() || step.expects_output());
+    if has_text && plan.commands().all(|(_, typed)| is_output(typed)) {
         let reason = "this is the output of a session without its commands";
         return Err(Diagnostic::at(first.line, format!("{reason}. {ADVICE}")));
     }
@@ -151,7 +211,10 @@ mod tests {
     fn recording_is_parsed_into_settings_and_steps() {
         let text = "# kmu: --seed 1\n\nCommand: a\n x\n# A note\n\n\nCommand:  b\n$ cat f\ny\n\n";
         let plan = plan(text).unwrap();
-        assert_eq!(plan.settings, [(1, "kmu".into(), "--seed 1".into())]);
+        assert_eq!(
+            plan.settings,
+            [Setting { line: 1, name: "kmu".into(), value: "--seed 1".into() }]
+        );
         let lines = |step: &ReplayStep| step.trimmed(0).iter().map(|it| it.0).collect::<Vec<_>>();
         let steps: Vec<_> = plan.steps.iter().map(|step| (step.line, lines(step))).collect();
         assert_eq!(steps, [(0, vec![]), (3, vec![3, 5]), (8, vec![]), (9, vec![9])]);

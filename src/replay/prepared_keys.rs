@@ -59,32 +59,34 @@ impl PreparedKeys {
     /// running the command on `line` that takes the handle as an argument.
     pub fn choose_key_for(&mut self, recorded: &str, line: usize, roles: &mut RoleMap) {
         let current = roles.actual(Handles, recorded).map(str::to_owned);
-        let listed_at = match &current {
-            // Handles below `FIRST_SERIAL` are reserved by the HSM and are the same on every
-            // cluster.
-            None if recorded.parse().is_ok_and(|handle: u64| handle < FIRST_SERIAL) => return,
-            None => None,
-            Some(current) => match self.keys.iter().find(|key| key.handle == *current) {
-                Some(key) => key.listed_at,
-                None => return,
-            },
+        let Some(alternatives) = self.alternatives(recorded, current.as_deref()) else { return };
+
+        // The first guess keeps the current mapping, or leaves an unmapped handle unmapped.
+        let guess = self.guesses.next(line, 1 + alternatives.len());
+        let chosen = if guess == 0 { current.as_ref() } else { alternatives.get(guess - 1) };
+        if let Some(chosen) = chosen {
+            remap(recorded, chosen, roles);
+            self.keys.retain(|key| key.handle != *chosen);
+        }
+    }
+
+    /// Returns the keys that the handle `recorded` could mean, other than the `current` one that it
+    /// is mapped to. Returns `None` if its meaning is certain.
+    fn alternatives(&self, recorded: &str, current: Option<&str>) -> Option<Vec<String>> {
+        let Some(current) = current else {
+            // Handles below `FIRST_SERIAL` are reserved, and are the same on every cluster.
+            if recorded.parse().is_ok_and(|handle: u64| handle < FIRST_SERIAL) {
+                return None;
+            }
+            let unlisted = self.keys.iter().filter(|key| key.listed_at.is_none());
+            return Some(unlisted.map(|key| key.handle.clone()).collect());
         };
-        let others = self.keys.iter().filter(|key| key.listed_at == listed_at);
-        let others = others.map(|key| Some(key.handle.clone())).filter(|it| *it != current);
-        // Try the current mapping first. For an unmapped handle, that candidate is `None`, and
-        // choosing it leaves the handle unmapped.
-        let mut candidates: Vec<_> = [current.clone()].into_iter().chain(others).collect();
-        let chosen = candidates.swap_remove(self.guesses.next(line, candidates.len()));
-        let Some(chosen) = chosen else { return };
-        let displaced = roles.recorded(Handles, &chosen).map(str::to_owned);
-        for recorded in displaced.iter().map(String::as_str).chain([recorded]) {
-            roles.unbind(Handles, recorded);
-        }
-        roles.bind(Handles, recorded, &chosen);
-        if let Some((displaced, current)) = displaced.zip(current) {
-            roles.bind(Handles, &displaced, &current);
-        }
-        self.keys.retain(|key| key.handle != chosen);
+
+        // Only keys from the same listing can have been mixed up.
+        let listed_at = self.keys.iter().find(|key| key.handle == current)?.listed_at;
+        let others =
+            self.keys.iter().filter(|key| key.listed_at == listed_at && key.handle != current);
+        Some(others.map(|key| key.handle.clone()).collect())
     }
 
     /// Notes which keys the step on `line` printed, given the `recorded` handles in its expected
@@ -94,11 +96,32 @@ impl PreparedKeys {
     /// the list.
     pub fn note_output(&mut self, recorded: &[String], line: usize, roles: &RoleMap) {
         self.keys.retain_mut(|key| {
-            let name = roles.recorded(Handles, &key.handle);
-            let is_printed = name.is_some_and(|name| recorded.iter().any(|it| it == name));
-            !is_printed || key.listed_at.replace(line).is_none()
+            let is_printed = roles
+                .recorded(Handles, &key.handle)
+                .is_some_and(|handle| recorded.iter().any(|printed| printed == handle));
+            if !is_printed {
+                return true;
+            }
+            let is_first_listing = key.listed_at.is_none();
+            key.listed_at = Some(line);
+            is_first_listing
         });
     }
+}
+
+/// Maps the handle `recorded` to `actual`. If another recorded handle had that key, the two trade
+/// keys.
+fn remap(recorded: &str, actual: &str, roles: &mut RoleMap) {
+    let previous = roles.actual(Handles, recorded).map(str::to_owned);
+    roles.unbind(Handles, recorded);
+
+    if let Some(displaced) = roles.recorded(Handles, actual).map(str::to_owned) {
+        roles.unbind(Handles, &displaced);
+        if let Some(previous) = previous {
+            roles.bind(Handles, &displaced, &previous);
+        }
+    }
+    roles.bind(Handles, recorded, actual);
 }
 
 impl Guesses {

@@ -26,32 +26,31 @@ impl RoleMap {
     /// Pairs a value in the recording (`recorded`) with its counterpart in the replay (`actual`).
     /// Returns false, and changes nothing, if either is already paired with a different value.
     pub fn bind(&mut self, item: Item, recorded: &str, actual: &str) -> bool {
-        let keys = ((item, recorded.to_owned()), (item, actual.to_owned()));
-        match (self.actual.get(&keys.0), self.recorded.get(&keys.1)) {
-            (Some(known), _) => known == actual,
-            (None, Some(_)) => false,
-            (None, None) => {
-                self.actual.insert(keys.0, actual.to_owned());
-                self.recorded.insert(keys.1, recorded.to_owned());
-                true
-            }
+        if let Some(counterpart) = self.actual(item, recorded) {
+            return counterpart == actual;
         }
+        if self.recorded(item, actual).is_some() {
+            return false;
+        }
+
+        self.actual.insert((item, recorded.to_owned()), actual.to_owned());
+        self.recorded.insert((item, actual.to_owned()), recorded.to_owned());
+        true
     }
 
     /// Like [`RoleMap::bind`] for several pairs, but binds none of them if any conflicts.
     pub fn bind_all<'a>(&mut self, pairs: impl Iterator<Item = (Item, &'a str, &'a str)>) -> bool {
-        let mut bound = Vec::new();
+        let mut newly_bound = Vec::new();
         for (item, recorded, actual) in pairs {
-            let new = self.actual(item, recorded).is_none();
+            let is_new = self.actual(item, recorded).is_none();
             if !self.bind(item, recorded, actual) {
-                for (item, recorded, actual) in bound {
-                    self.actual.remove(&(item, recorded));
-                    self.recorded.remove(&(item, actual));
+                for (item, recorded) in newly_bound {
+                    self.unbind(item, recorded);
                 }
                 return false;
             }
-            if new {
-                bound.push((item, recorded.to_owned(), actual.to_owned()));
+            if is_new {
+                newly_bound.push((item, recorded));
             }
         }
         true
@@ -83,17 +82,26 @@ impl RoleMap {
         if let Some(recorded) = self.recorded(item, actual) {
             return recorded.to_owned();
         }
-        let mut name = actual.to_owned();
-        if self.actual(item, actual).is_some() || self.reserved.contains(&(item, name.clone())) {
-            let numbers = self.actual.keys().chain(&self.reserved);
-            let numbers = numbers.filter(|(known, _)| *known == item);
-            let highest = numbers.filter_map(|(_, name)| name.parse::<u64>().ok()).max();
-            if let Some(highest) = highest {
-                name = highest.saturating_add(1).to_string();
-            }
-        }
-        self.bind(item, &name, actual);
-        name
+
+        let is_taken = self.actual(item, actual).is_some()
+            || self.reserved.contains(&(item, actual.to_owned()));
+        let assigned = if is_taken && let Some(highest) = self.highest_recorded(item) {
+            highest.saturating_add(1).to_string()
+        } else {
+            actual.to_owned()
+        };
+        self.bind(item, &assigned, actual);
+        assigned
+    }
+
+    /// The highest number that the recording uses for this kind of value.
+    fn highest_recorded(&self, item: Item) -> Option<u64> {
+        self.actual
+            .keys()
+            .chain(&self.reserved)
+            .filter(|(kind, _)| *kind == item)
+            .filter_map(|(_, value)| value.parse().ok())
+            .max()
     }
 }
 

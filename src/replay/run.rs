@@ -62,15 +62,20 @@ pub struct StepResult {
     pub printed: Vec<String>,
     /// The command's outcome; `None` for the step that covers the output before the first prompt.
     pub outcome: Option<Outcome>,
-    /// The key handles in the command's arguments, as (handle in the recording, handle in this run)
-    /// pairs.
-    pub handles: Vec<(String, String)>,
+    pub handles: Vec<HandleArgument>,
     /// The diff, with 0-based indexes into the recording's lines.
     pub hunks: Vec<Hunk>,
     /// The answers that the recording has for the command's questions, one per line.
     pub answers: String,
     /// Why a recording may not contain this output; `None` also if the output matched.
     pub unrecordable: Option<&'static str>,
+}
+
+/// A key handle in a command's arguments.
+pub struct HandleArgument {
+    pub recorded: String,
+    /// The handle that was sent in this run.
+    pub actual: String,
 }
 
 /// Runs every step and compares its output with the recording.
@@ -83,10 +88,10 @@ pub fn run(plan: &Plan, context: &ReplayContext<'_>) -> Result<Playback, Diagnos
     let mut guesses = best.next_guesses(plan);
     for _ in 0..MAX_RETRIES {
         let Some(next) = guesses else { break };
-        let ran = run_once(plan, context, next)?;
-        guesses = ran.next_guesses(plan);
-        if ran.first_difference() > best.first_difference() {
-            best = ran;
+        let attempt = run_once(plan, context, next)?;
+        guesses = attempt.next_guesses(plan);
+        if attempt.first_difference() > best.first_difference() {
+            best = attempt;
         }
     }
     Ok(best)
@@ -105,57 +110,57 @@ fn run_once(
     let setup = setup::start(plan, context, &directory)?;
     let clock = setup.opened.cluster.clock();
     let start = clock.now();
+
     let mut player = Player::new(plan, &setup)?;
     player.prepared.guesses = guesses;
-    player.prepare(plan).or_else(|error| {
-        system_error::check(player.system_error.take(), error.line).and(Err(error))
-    })?;
+    if let Err(error) = player.prepare(plan) {
+        system_error::check(player.system_error.take(), error.line)?;
+        return Err(error);
+    }
+
     let mut steps = Vec::with_capacity(plan.steps.len());
     for step in &plan.steps {
         let mut result = match &step.action {
             StepAction::Begin => player.begin(step)?,
             StepAction::Command(line) => player.command(line, step)?,
-            StepAction::Inspect(inspect) => {
-                let (printed, outcome) = match player.list_keys(step.line, inspect)? {
-                    Some(listed) => listed,
-                    None => directory
-                        .inspect(inspect, context.allow_shell)
-                        .map_err(|reason| Diagnostic::at(step.line, reason))?,
-                };
-                StepResult::new(format!("\n$ {inspect}\n"), &printed, Some(outcome))
-            }
+            StepAction::Inspect(line) => player.inspect(line, step, &directory, context)?,
         };
-        let modes = player.modes_for(step, &result.printed);
-        result.hunks = compare_step(step, &result.printed, &modes, &mut player.roles);
-        if has_differences(&result.hunks) {
-            system_error::check(player.system_error.take(), Some(step.line.max(1)))?;
-            result.unrecordable = player.why_unrecordable(step, &result);
-        }
-        if !player.prepared.is_empty() {
-            player.prepared.note_output(&handles_in(&step.texts()), step.line, &player.roles);
-        }
+        player.compare(step, &mut result)?;
         steps.push(result);
     }
+
     let faults = setup.faults.untriggered_in(&setup.opened, clock.now().saturating_sub(start));
     let warnings = setup.warnings;
     Ok(Playback { steps, users: player.users, warnings, faults, guesses: player.prepared.guesses })
 }
 
 impl Playback {
+    /// Pairs each step of `plan` with its result in this run.
+    pub fn results<'a>(
+        &'a self,
+        plan: &'a Plan,
+    ) -> impl Iterator<Item = (&'a ReplayStep, &'a StepResult)> {
+        plan.steps.iter().zip(&self.steps)
+    }
+
     /// Formats a transcript of this run, including the recording's comments, with passwords masked.
     pub fn transcript(&self, plan: &Plan) -> String {
-        let (mut text, mut comments) = (String::new(), String::new());
-        for (step, result) in plan.steps.iter().zip(&self.steps) {
-            let heading = result.heading.trim_start_matches('\n');
-            if heading.len() < result.heading.len() && !text.is_empty() {
+        let mut text = String::new();
+        // A step's comments usually introduce the next command, so they go below the blank line.
+        let mut pending_comments = String::new();
+        for (step, result) in self.results(plan) {
+            if result.heading.starts_with('\n') && !text.is_empty() {
                 text.push('\n');
             }
-            text += &(std::mem::take(&mut comments) + heading);
+            text += &pending_comments;
+            text += result.heading.trim_start_matches('\n');
             text.extend(result.printed.iter().map(|line| format!("{line}\n")));
-            comments.extend(step.comments.iter().map(|line| format!("{line}\n")));
+            pending_comments = step.comments.iter().map(|line| format!("{line}\n")).collect();
         }
+        text += &pending_comments;
+
         let mut mask = TranscriptMask::default();
-        (text + &comments).split_terminator('\n').map(|line| mask.apply(line) + "\n").collect()
+        text.split_terminator('\n').map(|line| mask.apply(line) + "\n").collect()
     }
 
     /// The index of the first mismatched step, or the number of steps if all of them match.
@@ -184,6 +189,34 @@ struct ConfinedShell {
 }
 
 impl ConfinedShell {
+    fn key_mgmt_util(setup: &Setup, memory: &MemoryIo) -> Result<Self, Diagnostic> {
+        let session =
+            setup.opened.cluster.session().map_err(|error| cluster_start_error(&error))?;
+        let tool = KeyMgmtUtil::new(session, setup.output);
+        Ok(Self {
+            shell: Shell::in_memory(tool, Self::options(), memory),
+            // `key_mgmt_util` never prompts for a file name.
+            check_paths: |words, _answers| input::check_paths(words),
+        })
+    }
+
+    fn mgmt_util(wording: Wording, setup: &Setup, memory: &MemoryIo) -> Result<Self, Diagnostic> {
+        let settings = &setup.opened.settings;
+        let wording = wording.for_cluster(settings.firmware, settings.vendor);
+        let servers =
+            Servers::connect_to(&setup.opened.cluster, wording, setup.servers.clone(), None)
+                .map_err(|error| cluster_start_error(&error))?;
+        Ok(Self {
+            shell: Shell::in_memory(CloudhsmMgmtUtil::new(servers), Self::options(), memory),
+            check_paths: mgmt_input::check_paths,
+        })
+    }
+
+    fn options() -> shell::ShellOptions {
+        let presentation = shell::Presentation::for_replay();
+        shell::ShellOptions { presentation, ..shell::ShellOptions::default() }
+    }
+
     /// Reads the next command line, which is line `number` of the recording. Fails if a path in it,
     /// or in the `answers` to its prompts, is outside the scratch directory.
     fn read_checked_line(&mut self, number: usize, answers: &str) -> Result<Line, Diagnostic> {
@@ -225,52 +258,28 @@ struct Player {
 
 impl Player {
     fn new(plan: &Plan, setup: &Setup) -> Result<Self, Diagnostic> {
-        let (cluster, settings, output) =
-            (&setup.opened.cluster, &setup.opened.settings, setup.output);
-        let session = cluster.session().map_err(|error| cluster_start_error(&error))?;
         let memory = MemoryIo::default();
-        let presentation = shell::Presentation::for_replay();
-        let options = shell::ShellOptions { presentation, ..shell::ShellOptions::default() };
-        let active = ConfinedShell {
-            shell: Shell::in_memory(KeyMgmtUtil::new(session, output), options, &memory),
-            // Ignore the second argument, the answers to prompts, because `key_mgmt_util` never
-            // prompts for a file name.
-            check_paths: |words, _| input::check_paths(words),
+        let active = ConfinedShell::key_mgmt_util(setup, &memory)?;
+        let uses_mgmt_util = plan.mgmt_util.is_some()
+            || plan.values_of("before").any(|(_, command)| command.starts_with(MGMT_UTIL));
+        let inactive = if uses_mgmt_util {
+            Some(ConfinedShell::mgmt_util(plan.mgmt_util.unwrap_or(Wording::Aws), setup, &memory)?)
+        } else {
+            None
         };
-        let mut inactive = None;
-        if plan.mgmt_util.is_some()
-            || plan.values_of("before").any(|it| it.1.starts_with(MGMT_UTIL))
-        {
-            let wording = plan.mgmt_util.unwrap_or(Wording::Aws);
-            let wording = wording.for_cluster(settings.firmware, settings.vendor);
-            let servers = Servers::connect_to(cluster, wording, setup.servers.clone(), None);
-            let tool = CloudhsmMgmtUtil::new(servers.map_err(|error| cluster_start_error(&error))?);
-            let shell = Shell::in_memory(tool, options, &memory);
-            inactive = Some(ConfinedShell { shell, check_paths: mgmt_input::check_paths });
-        }
-        // These files are no secret, because the recording already has their contents.
-        let mut public = PublicFiles::default();
-        for (_, value) in plan.values_of("file").chain(plan.values_of("hex")) {
-            let name = value.split_once(' ').map_or(value, |(name, _)| name);
-            public.note(Path::new(name), Readers::Unrestricted);
-        }
-        let mut roles = RoleMap::default();
-        for step in &plan.steps {
-            for value in tokenize(&step.texts(), &step.modes).into_iter().flat_map(|it| it.values) {
-                roles.reserve(value.item, value.text);
-            }
-        }
+
+        let settings = &setup.opened.settings;
         Ok(Self {
             active,
             inactive,
             memory,
-            output,
-            roles,
+            output: setup.output,
+            roles: reserve_recorded_values(plan),
             prepared: PreparedKeys::default(),
             unrepeatable: Vec::new(),
             mgmt_passwords: plan.mgmt_util.map(|_| Passwords::new(settings.users.clone())),
             users: settings.users.clone(),
-            public,
+            public: embedded_files(plan),
             system_error: None,
             ended: false,
         })
@@ -293,15 +302,10 @@ impl Player {
         if created.is_empty() {
             return Ok(());
         }
-        let mut mentioned = Vec::new();
-        for step in &plan.steps {
-            mentioned.extend(handles_in(&step.texts()));
-            if let StepAction::Command(line) = &step.action {
-                mentioned.extend(self.handles_used_by(line));
-            }
-        }
-        let is_exact = |step: &ReplayStep| step.modes.mode_for(Item::Handles) == MatchMode::Exact;
-        let is_exact = plan.steps.iter().any(is_exact);
+
+        let mentioned = self.recorded_handles(plan);
+        let is_exact =
+            plan.steps.iter().any(|step| step.modes.mode_for(Item::Handles) == MatchMode::Exact);
         // Sort the handles and remove duplicates, since several commands can print the same one.
         created.sort_by_key(|handle| handle.parse::<u64>().ok());
         created.dedup();
@@ -315,18 +319,31 @@ impl Player {
         Ok(())
     }
 
+    /// Returns every handle in the recording's commands and expected output.
+    fn recorded_handles(&self, plan: &Plan) -> Vec<String> {
+        let mut handles = Vec::new();
+        for step in &plan.steps {
+            handles.extend(handles_in(&step.texts()));
+            if let StepAction::Command(line) = &step.action {
+                handles.extend(self.handles_used_by(line));
+            }
+        }
+        handles
+    }
+
     /// Runs a `# before:` command, which must succeed, and returns its output.
     fn run_before_command(&mut self, line: usize, command: &str) -> Result<String, Diagnostic> {
         let (printed, outcome) = if let Some(command) = command.strip_prefix(MGMT_UTIL) {
             self.swap_shells();
-            let ran = self.run(line, &CommandInput::unchanged(command), "y\n");
+            let result = self.run(line, &CommandInput::unchanged(command), "y\n");
             self.swap_shells();
-            ran?
+            result?
         } else {
             let typed = input::command_input(command, None, &self.users, &mut self.roles)
                 .map_err(|reason| Diagnostic::at(line, reason))?;
             self.run(line, &typed, "")?
         };
+
         if !outcome.is_success() {
             let printed = without_key_material(&printed);
             let reason = format!("this `# before:` command failed:\n{printed}");
@@ -335,25 +352,46 @@ impl Player {
         Ok(printed)
     }
 
-    /// Adapts a step's comparison modes to the key whose attributes it printed.
-    fn modes_for(&mut self, step: &ReplayStep, printed: &[String]) -> MatchModes {
-        if matches!(&step.action, StepAction::Command(it) if input::derives_key_from_mask(it)) {
-            let created = created_handles(printed);
-            let keys =
-                self.keys().into_iter().filter(|it| created.contains(&it.handle.to_string()));
-            self.unrepeatable
-                .extend(keys.map(|key| format!("0x{}", hexadecimal::encode(&key.check_value))));
+    /// Compares a step's output with the recording, and stores the diff in `result`.
+    fn compare(&mut self, step: &ReplayStep, result: &mut StepResult) -> Result<(), Diagnostic> {
+        if let StepAction::Command(line) = &step.action
+            && input::derives_key_from_mask(line)
+        {
+            self.note_unrepeatable_keys(&created_handles(&result.printed));
         }
+
+        let modes = self.modes_for(step, &result.printed);
+        result.hunks = compare_step(step, &result.printed, &modes, &mut self.roles);
+        if has_differences(&result.hunks) {
+            system_error::check(self.system_error.take(), Some(step.line.max(1)))?;
+            result.unrecordable = self.why_unrecordable(step, result);
+        }
+
+        if !self.prepared.is_empty() {
+            self.prepared.note_output(&handles_in(&step.texts()), step.line, &self.roles);
+        }
+        Ok(())
+    }
+
+    fn note_unrepeatable_keys(&mut self, handles: &[String]) {
+        for key in self.keys() {
+            if handles.contains(&key.handle.to_string()) {
+                self.unrepeatable.push(format!("0x{}", hexadecimal::encode(&key.check_value)));
+            }
+        }
+    }
+
+    /// Adapts a step's comparison modes to the key whose attributes it printed.
+    fn modes_for(&self, step: &ReplayStep, printed: &[String]) -> MatchModes {
         let mut modes = step.modes.clone();
-        if printed.iter().any(|line| self.unrepeatable.iter().any(|it| it == line.trim())) {
+        let is_unrepeatable = |text: &str| self.unrepeatable.iter().any(|value| value == text);
+        if printed.iter().any(|line| is_unrepeatable(line.trim())) {
             modes.replace(Item::CheckValues, MatchMode::Exact, MatchMode::ByRole);
         }
+
         if let Some(length) = long_value_lengths(printed).next()
-            && let Some(key) = self.keys().iter().rfind(|it| it.value_length as usize == length)
-            && !matches!(
-                (key.key_type, key.class),
-                (KeyType::Rsa, Class::Private) | (KeyType::Dsa, _)
-            )
+            && let Some(key) = self.keys().iter().rfind(|key| key.value_length as usize == length)
+            && !has_random_length(key)
         {
             modes.replace(Item::Data, MatchMode::Alike, MatchMode::Exact);
         }
@@ -366,22 +404,27 @@ impl Player {
             StepAction::Command(line) => split(line),
             StepAction::Inspect(line) => split(&format!("{} {line}", inspect::PREFIX)),
         };
-        let words = words.iter().map(String::as_str).skip_while(|it| *it != inspect::PREFIX);
-        let words: Vec<_> = words.skip(1).collect();
-        match Inspection::after_prefix(&words) {
-            Some(Inspection::Files(files)) if result.outcome?.is_success() => {
-                self.public.why_unrecordable(files)
-            }
-            _ => {
-                let has_key = result.printed.iter().any(|line| line.ends_with("PRIVATE KEY-----"));
-                has_key.then_some("it contains a private key")
-            }
+        let after_prefix: Vec<_> = words
+            .iter()
+            .map(String::as_str)
+            .skip_while(|word| *word != inspect::PREFIX)
+            .skip(1)
+            .collect();
+        if let Some(Inspection::Files(files)) = Inspection::after_prefix(&after_prefix)
+            && result.outcome?.is_success()
+        {
+            return self.public.why_unrecordable(files);
         }
+
+        if result.printed.iter().any(|line| line.ends_with("PRIVATE KEY-----")) {
+            return Some("it contains a private key");
+        }
+        None
     }
 
     fn keys(&self) -> Vec<Key> {
         let shells = [&self.active].into_iter().chain(&self.inactive);
-        shells.flat_map(|it| it.shell.own_keys()).collect()
+        shells.flat_map(|confined| confined.shell.own_keys()).collect()
     }
 
     fn swap_shells(&mut self) {
@@ -399,7 +442,7 @@ impl Player {
 
     /// Captures the tool's startup banner. Does nothing if the recording doesn't include a banner.
     fn begin(&mut self, step: &ReplayStep) -> Result<StepResult, Diagnostic> {
-        if step.expected.iter().all(|(_, line)| line.trim().is_empty()) {
+        if !step.expects_output() {
             return Ok(StepResult::default());
         }
         self.active.shell.begin().map_err(Diagnostic::system)?;
@@ -410,19 +453,27 @@ impl Player {
         ))
     }
 
-    /// Runs a `$ keys` line; `None` for other `$` lines, or if the tool doesn't support `$ keys`.
-    fn list_keys(
+    /// Runs a `$` line. The tool runs `$ keys` if it supports that, and `directory` runs the rest.
+    fn inspect(
         &mut self,
-        line: usize,
-        inspect: &str,
-    ) -> Result<Option<(String, Outcome)>, Diagnostic> {
-        let typed = format!("$ {inspect}");
+        line: &str,
+        step: &ReplayStep,
+        directory: &ScratchDir,
+        context: &ReplayContext<'_>,
+    ) -> Result<StepResult, Diagnostic> {
+        let typed = format!("$ {line}");
         let words = words::split(&typed).unwrap_or_default();
-        let is_available = self.mgmt_passwords.is_none() && self.output.is_extended();
-        if !is_available || !matches!(Inspection::parse(&words), Some(Inspection::Keys(_))) {
-            return Ok(None);
-        }
-        self.run(line, &CommandInput::unchanged(&typed), "").map(Some)
+        let lists_keys = matches!(Inspection::parse(&words), Some(Inspection::Keys(_)));
+        let can_list_keys = self.mgmt_passwords.is_none() && self.output.is_extended();
+
+        let (printed, outcome) = if lists_keys && can_list_keys {
+            self.run(step.line, &CommandInput::unchanged(&typed), "")?
+        } else {
+            directory
+                .inspect(line, context.allow_shell)
+                .map_err(|error| Diagnostic::at(step.line, error))?
+        };
+        Ok(StepResult::new(format!("\n{typed}\n"), &printed, Some(outcome)))
     }
 
     /// Runs one recorded command and captures its output.
@@ -436,6 +487,7 @@ impl Player {
                 self.prepared.choose_key_for(handle, step.line, &mut self.roles);
             }
         }
+
         let roles = &mut self.roles;
         let (typed, answers) = match &mut self.mgmt_passwords {
             Some(passwords) => {
@@ -447,6 +499,7 @@ impl Player {
             ),
         };
         let typed = typed.map_err(|reason| Diagnostic::at(step.line, reason))?;
+
         let heading = format!("{}{}\n", self.active.shell.prompt(), typed.shown);
         let (mut printed, outcome) = self.run(step.line, &typed, &answers)?;
         self.ended = outcome == Outcome::Exit;
@@ -456,9 +509,14 @@ impl Player {
         if !step.shows_key_material() {
             printed = without_key_material(&printed);
         }
-        let handles = recorded_handles.into_iter().zip(self.handles_used_by(&typed.shown));
+
+        let handles = recorded_handles
+            .into_iter()
+            .zip(self.handles_used_by(&typed.shown))
+            .map(|(recorded, actual)| HandleArgument { recorded, actual })
+            .collect();
         let result = StepResult::new(heading, &printed, Some(outcome));
-        Ok(StepResult { handles: handles.collect(), answers, ..result })
+        Ok(StepResult { handles, answers, ..result })
     }
 
     fn run(
@@ -471,19 +529,53 @@ impl Player {
         self.memory.feed(&lines, typed.passwords.clone());
         let prompt = self.active.shell.prompt();
         let checked = self.active.read_checked_line(line, answers)?;
+
         write_tracker::start();
-        let ran = self.active.shell.run_line(checked);
+        let result = self.active.shell.run_line(checked);
         let writes = write_tracker::finish();
-        writes.written.iter().for_each(|(path, readers)| self.public.note(path, *readers));
-        self.system_error = self.system_error.take().or(writes.system_error);
+        for (path, readers) in &writes.written {
+            self.public.note(path, *readers);
+        }
+        if self.system_error.is_none() {
+            self.system_error = writes.system_error;
+        }
+
         let printed = String::from_utf8_lossy(&self.memory.take_output()).into_owned();
         if self.memory.overflowed() {
             let reason = format!("the command prints more than {MAX_OUTPUT_LENGTH} bytes");
             return Err(Diagnostic::at(line, reason));
         }
-        let outcome = ran.map_err(Diagnostic::system)?.unwrap_or(Outcome::Exit);
+        let outcome = result.map_err(Diagnostic::system)?.unwrap_or(Outcome::Exit);
         let echo = format!("{prompt}{}\n", *typed.line);
         let printed = printed.strip_prefix(&echo).map(str::to_owned).unwrap_or(printed);
         Ok((printed, outcome))
     }
+}
+
+/// Returns the files that are no secret, because the recording already has their contents.
+fn embedded_files(plan: &Plan) -> PublicFiles {
+    let mut files = PublicFiles::default();
+    for (_, value) in plan.values_of("file").chain(plan.values_of("hex")) {
+        let (name, _content) = value.split_once(' ').unwrap_or((value, ""));
+        files.note(Path::new(name), Readers::Unrestricted);
+    }
+    files
+}
+
+/// Returns an empty mapping in which every value of the expected output is reserved.
+fn reserve_recorded_values(plan: &Plan) -> RoleMap {
+    let mut roles = RoleMap::default();
+    for step in &plan.steps {
+        for segment in tokenize(&step.texts(), &step.modes) {
+            for value in segment.values {
+                roles.reserve(value.item, value.text);
+            }
+        }
+    }
+    roles
+}
+
+/// Whether the length of the encoded key varies among keys of the same size.
+fn has_random_length(key: &Key) -> bool {
+    matches!((key.key_type, key.class), (KeyType::Rsa, Class::Private) | (KeyType::Dsa, _))
 }

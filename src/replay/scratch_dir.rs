@@ -30,11 +30,16 @@ impl ScratchDir {
     pub fn enter(start_dir: &Path) -> io::Result<Self> {
         let mut cleanup = cleanup::lock();
         cleanup.watch_signals()?;
+
         let create = |parent: &Path| PrivateDir::new(parent, ".kmu-replay-", warn);
-        let directory = create(&temp_dir()).or_else(|error| create(start_dir).or(Err(error)))?;
-        std::env::set_current_dir(directory.path())?;
-        let directory = cleanup.directory.insert(directory).path().to_owned();
-        Ok(Self { directory, start_dir: start_dir.to_owned() })
+        let directory = match create(&temp_dir()) {
+            Ok(directory) => directory,
+            Err(temp_dir_error) => create(start_dir).map_err(|_| temp_dir_error)?,
+        };
+        let path = directory.path().to_owned();
+        std::env::set_current_dir(&path)?;
+        cleanup.directory = Some(directory);
+        Ok(Self { directory: path, start_dir: start_dir.to_owned() })
     }
 
     /// Creates the files for a `copy`, `file` or `hex` setting. A name that ends with `/` creates
@@ -161,9 +166,10 @@ pub fn copied_names(value: &str) -> Vec<String> {
 /// Splits `text` into words at spaces, keeping a quoted file name such as `'my key.pem'` together.
 /// If the text can't be parsed, as with an unclosed quote, quotes are ordinary characters.
 pub fn split(text: &str) -> Vec<String> {
-    let words = words::split(text).map(|words| words.iter().map(|it| it.to_string()).collect());
-    let at_spaces = || text.split(' ').filter(|word| !word.is_empty()).map(str::to_owned).collect();
-    words.unwrap_or_else(|_| at_spaces())
+    match words::split(text) {
+        Ok(words) => words.iter().map(|word| word.to_string()).collect(),
+        Err(_) => text.split(' ').filter(|word| !word.is_empty()).map(str::to_owned).collect(),
+    }
 }
 
 fn outcome(has_succeeded: bool) -> Outcome {

@@ -27,22 +27,26 @@ pub fn unknown(name: &str) -> Option<SettingError> {
 /// Returns a warning if a setting has no value. `# cluster:` is exempt, because it stands for a
 /// blank line of the cluster file.
 pub fn missing_value(name: &str, value: &str) -> Option<String> {
-    let is_missing = value.trim().is_empty() && name != "cluster" && names().any(|it| it == name);
-    is_missing.then(|| format!("\"# {name}:\" has no effect; add a value, or delete the line"))
+    let needs_value = name != "cluster" && names().any(|known| known == name);
+    if needs_value && value.trim().is_empty() {
+        return Some(format!("\"# {name}:\" has no effect; add a value, or delete the line"));
+    }
+    None
 }
 
 /// Returns a warning if the text after a `#` looks like a malformed setting.
 pub fn near_miss(comment: &str) -> Option<String> {
     let comment = comment.trim_start();
-    let (word, rest) = comment.split_at(comment.find(|it: char| !it.is_alphabetic())?);
-    let (word, rest) = (word.to_lowercase(), rest.trim_start());
+    let word_end = comment.find(|character: char| !character.is_alphabetic())?;
+    let word = comment[..word_end].to_lowercase();
+    let rest = comment[word_end..].trim_start();
+
     let meant = if rest.starts_with(':') {
-        names().find(|name| {
-            word == *name || name.len() >= MIN_TYPO_NAME_LENGTH && is_typo(&word, name)
-        })
+        names().find(|name| resembles(&word, name))?
     } else {
-        names().find(|name| word == *name && is_value(name, rest.trim_start_matches(['=', ' '])))
-    }?;
+        let value = rest.trim_start_matches(['=', ' ']);
+        names().find(|name| word == *name && is_value(name, value))?
+    };
     Some(format!(
         "this line is a comment and has no effect; write \"# {meant}: …\" to make it a setting, \
          or start it with ## to keep it as a comment"
@@ -51,6 +55,10 @@ pub fn near_miss(comment: &str) -> Option<String> {
 
 fn names() -> impl Iterator<Item = &'static str> {
     SETUP_SETTINGS.into_iter().chain(MODE_SETTINGS)
+}
+
+fn resembles(word: &str, name: &str) -> bool {
+    word == name || (name.len() >= MIN_TYPO_NAME_LENGTH && is_typo(word, name))
 }
 
 fn is_typo(word: &str, name: &str) -> bool {
@@ -65,9 +73,8 @@ fn is_value(name: &str, text: &str) -> bool {
         "before" => find_command(first).is_some() && text.contains(" -"),
         "kmu" => first.strip_prefix("--").is_some_and(|option| OPTIONS.contains(&option)),
         "cluster" => text.parse::<toml::Table>().is_ok_and(|table| !table.is_empty()),
-        _ => {
-            MatchMode::from_name(name).is_some_and(|it| MatchModes::default().set(text, it).is_ok())
-        }
+        _ => MatchMode::from_name(name)
+            .is_some_and(|mode| MatchModes::default().set(text, mode).is_ok()),
     }
 }
 

@@ -13,7 +13,7 @@ use super::error::{EscapingPath, SettingError};
 use super::faults::InjectedFaults;
 use super::header::{faults_in, option_words};
 use super::input::check_path;
-use super::plan::Plan;
+use super::plan::{Plan, Setting};
 use super::scratch_dir::ScratchDir;
 use crate::session_options::{ClockChoice, SessionOptions};
 use crate::shell::input::words;
@@ -58,50 +58,103 @@ pub fn start(
     context: &ReplayContext<'_>,
     directory: &ScratchDir,
 ) -> Result<Setup, Diagnostic> {
-    let session = context.session.clone();
-    let requested = option_words(&session);
-    let mut lines = vec![None; session.fault.len()];
-    let mut options = RecordedOptions { session, ..RecordedOptions::default() };
-    let (mut cluster, mut servers) = (String::new(), Vec::new());
-    for (line, name, value) in &plan.settings {
-        let at = |reason: SettingError| Diagnostic::at(*line, reason);
-        match name.as_str() {
-            "kmu" => options.add(value).map_err(at)?,
-            "cluster" => cluster = cluster + value + "\n",
-            "fault" => options.session.fault.push(value.clone()),
-            "server" => servers.push(server(value).map_err(at)?),
-            "before" => {}
-            _ => directory.create_files(name, value, context).map_err(|error| at(error.into()))?,
-        }
-        lines.resize(options.session.fault.len(), Some(*line));
+    let mut settings = CombinedSettings::new(context.session.clone());
+    for setting in &plan.settings {
+        settings
+            .apply(setting, context, directory)
+            .map_err(|error| Diagnostic::at(setting.line, error))?;
     }
-    let RecordedOptions { mut session, brief_help, program } = options;
-    let effective = option_words(&session);
-    let overridden =
-        requested.chunks(2).filter(|option| !effective.chunks(2).any(|it| it == *option));
-    let reason = "is ignored, because the recording's `# kmu:` line overrides it";
-    let warnings = overridden.map(|option| format!("{} {reason}", option.join(" "))).collect();
+    let RecordedOptions { mut session, brief_help, program } = settings.options;
+    let warnings = override_warnings(&context.session, &session);
+
     // The recording's `# fault:` lines may be a copy of the `--faults` file. If so, ignore the
     // file, so that its faults aren't injected twice.
-    session.faults.take_if(|file| faults_in(file).is_some_and(|it| session.fault.ends_with(&it)));
+    if let Some(file_faults) = session.faults.as_deref().and_then(faults_in)
+        && session.fault.ends_with(&file_faults)
+    {
+        session.faults = None;
+    }
+    let cluster_line = plan.values_of("cluster").next().map(|(line, _)| line);
+    let faults = InjectedFaults {
+        faults: session.fault.clone(),
+        lines: settings.fault_lines,
+        shared: session.faults.as_deref().and_then(faults_in).unwrap_or_default(),
+        cluster_line,
+    };
+
     session.clock.get_or_insert(ClockChoice::Virtual);
     let mut options = Options { ephemeral: true, warn: |_| {}, ..session.cluster() };
-    let cluster_line = plan.values_of("cluster").next().map(|(line, _)| line);
-    let shared = session.faults.as_deref().and_then(faults_in).unwrap_or_default();
-    let faults = InjectedFaults { faults: session.fault.clone(), lines, shared, cluster_line };
-    let file = cluster_line.map(|line| embedded_file(&cluster, line, &options)).transpose()?;
-    if let Some(file) = &file {
-        options.cluster_file = Some(file.path().to_owned());
+    // Dropping this deletes the file, so it must outlive `open`.
+    let cluster_file;
+    if let Some(line) = cluster_line {
+        cluster_file = embedded_file(&settings.cluster, line, &options)?;
+        options.cluster_file = Some(cluster_file.path().to_owned());
     }
     let opened = open(options).map_err(|error| match error {
         Error::Invalid(reason) => Diagnostic::without_line(reason),
         error => cluster_start_error(&error),
     })?;
+
     let output =
         OutputFormat::new(opened.settings.firmware, opened.settings.vendor, session.indent)
             .with_brief_help(brief_help)
             .with_program(program.as_deref());
-    Ok(Setup { opened, output, warnings, faults, servers })
+    Ok(Setup { opened, output, warnings, faults, servers: settings.servers })
+}
+
+/// The options from the command line, with the recording's settings applied to them.
+struct CombinedSettings {
+    options: RecordedOptions,
+    /// The line number of each fault in `options`; `None` for one from the command line.
+    fault_lines: Vec<Option<usize>>,
+    /// The cluster file that the `# cluster:` lines form.
+    cluster: String,
+    servers: Vec<ServerEntry>,
+}
+
+impl CombinedSettings {
+    fn new(session: SessionOptions) -> Self {
+        Self {
+            fault_lines: vec![None; session.fault.len()],
+            options: RecordedOptions { session, ..RecordedOptions::default() },
+            cluster: String::new(),
+            servers: Vec::new(),
+        }
+    }
+
+    fn apply(
+        &mut self,
+        setting: &Setting,
+        context: &ReplayContext<'_>,
+        directory: &ScratchDir,
+    ) -> Result<(), SettingError> {
+        let Setting { line, name, value } = setting;
+        match name.as_str() {
+            "kmu" => self.options.add(value)?,
+            "cluster" => self.cluster += &format!("{value}\n"),
+            "fault" => self.options.session.fault.push(value.clone()),
+            "server" => self.servers.push(server(value)?),
+            "before" => {}
+            _ => directory.create_files(name, value, context)?,
+        }
+
+        // Attribute any new faults to this line. A `# kmu:` line can add several.
+        self.fault_lines.resize(self.options.session.fault.len(), Some(*line));
+        Ok(())
+    }
+}
+
+/// Returns a warning for each `requested` option that isn't in effect.
+fn override_warnings(requested: &SessionOptions, effective: &SessionOptions) -> Vec<String> {
+    let reason = "is ignored, because the recording's `# kmu:` line overrides it";
+    let effective = option_words(effective);
+    let mut warnings = Vec::new();
+    for name_and_value in option_words(requested).chunks(2) {
+        if !effective.chunks(2).any(|option| option == name_and_value) {
+            warnings.push(format!("{} {reason}", name_and_value.join(" ")));
+        }
+    }
+    warnings
 }
 
 pub fn cluster_start_error(error: &dyn std::error::Error) -> Diagnostic {
@@ -112,6 +165,7 @@ pub fn cluster_start_error(error: &dyn std::error::Error) -> Diagnostic {
 /// checks that the file is valid. Validation errors are reported at line number `line`.
 fn embedded_file(text: &str, line: usize, options: &Options) -> Result<NamedTempFile, Diagnostic> {
     check_files(text).map_err(|reason| Diagnostic::at(line, reason))?;
+
     // Paths in a cluster file are relative to that file, so create it in the scratch directory,
     // next to the session's files.
     let mut file = NamedTempFile::new_in(".").map_err(Diagnostic::system)?;
@@ -133,14 +187,13 @@ fn check_files(cluster: &str) -> Result<(), EscapingPath> {
 /// Parses the value of a `# server:` line.
 fn server(value: &str) -> Result<ServerEntry, SettingError> {
     let words = words::split(value).unwrap_or_default();
-    let port = words.get(2).map_or(Ok(PORT), |port| port.parse());
-    match (words.first(), port) {
-        (Some(name), Ok(port)) if words.len() <= 3 => {
-            let hostname = words.get(1).unwrap_or(name).to_string();
-            Ok(ServerEntry { name: name.to_string(), hostname, port })
-        }
-        _ => Err(SettingError::InvalidServer),
-    }
+    let (name, host, port) = match words.as_slice() {
+        [name] => (name, name, PORT),
+        [name, host] => (name, host, PORT),
+        [name, host, port] => (name, host, port.parse().map_err(|_| SettingError::InvalidServer)?),
+        _ => return Err(SettingError::InvalidServer),
+    };
+    Ok(ServerEntry { name: name.to_string(), hostname: host.to_string(), port })
 }
 
 impl RecordedOptions {
@@ -162,7 +215,8 @@ impl RecordedOptions {
         session.clock = added.clock.or(session.clock);
         session.indent = added.indent.or(session.indent);
         if added.profile.is_some() || added.dialect.is_some() {
-            (session.profile, session.dialect) = (added.profile, added.dialect);
+            session.profile = added.profile;
+            session.dialect = added.dialect;
         }
         session.fault.extend(added.fault);
         Ok(())

@@ -15,9 +15,15 @@ const LENGTH_TOLERANCE: usize = 16;
 /// The DER tags of an object identifier, a `UTF8String` and a `PrintableString`.
 const NAME_TAGS: [u8; 3] = [0x06, 0x0c, 0x13];
 
+/// The bit of a DER tag that marks an element as containing other elements.
+const CONSTRUCTED: u8 = 0x20;
+
+/// A DER length byte of `LONG_FORM + n` is followed by `n` more length bytes.
+const LONG_FORM: u8 = 0x80;
+
 /// Whether only chance can account for the difference between two lengths of encoded keys.
 pub fn are_alike(one: usize, other: usize) -> bool {
-    one.abs_diff(other) <= if one < MIN_RANDOM_LENGTH { 0 } else { LENGTH_TOLERANCE }
+    if one < MIN_RANDOM_LENGTH { one == other } else { one.abs_diff(other) <= LENGTH_TOLERANCE }
 }
 
 /// Returns the shape and the length in bytes of a PEM body without line breaks. The shape of a
@@ -27,21 +33,30 @@ pub fn of_pem(body: &str) -> (String, usize) {
     let der = Base64::decode_vec(body).unwrap_or_default();
     let shape = match PublicKey::from_der(&der) {
         Ok(key) => format!("{:?}", (key.algorithm, key.modulus_bits, key.public_exponent)),
-        Err(_) => names_in(&der).map(hexadecimal::encode).collect(),
+        Err(_) => names_in(&der).into_iter().map(hexadecimal::encode).collect(),
     };
     // Even a short body may contain a signature, whose length is random.
     (shape, der.len() + MIN_RANDOM_LENGTH)
 }
 
-fn names_in(mut der: &[u8]) -> impl Iterator<Item = &[u8]> {
-    let next = move || {
-        let [tag, length, ..] = *der else { return None };
-        let header = 2 + usize::from(length.saturating_sub(0x80));
-        let is_constructed = tag & 0x20 != 0;
-        let element;
-        (element, der) =
-            der.split_at_checked(if is_constructed { header } else { der_length(der)? })?;
-        Some(element)
-    };
-    std::iter::from_fn(next).filter(|element| NAME_TAGS.contains(&element[0]))
+/// Returns the elements with one of the [`NAME_TAGS`] at any depth, up to the first invalid one.
+fn names_in(mut der: &[u8]) -> Vec<&[u8]> {
+    let mut names = Vec::new();
+    while let Some((element, rest)) = split_element(der) {
+        if NAME_TAGS.contains(&element[0]) {
+            names.push(element);
+        }
+        der = rest;
+    }
+    names
+}
+
+/// Splits off a primitive element, or just the header of a constructed one.
+fn split_element(der: &[u8]) -> Option<(&[u8], &[u8])> {
+    let [tag, length, ..] = *der else { return None };
+    if tag & CONSTRUCTED == 0 {
+        return der.split_at_checked(der_length(der)?);
+    }
+    let header_length = 2 + usize::from(length.saturating_sub(LONG_FORM));
+    der.split_at_checked(header_length)
 }

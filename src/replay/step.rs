@@ -51,15 +51,31 @@ pub enum Terminator {
 impl ReplayStep {
     /// Creates a step with no expected output yet.
     pub fn new(line: usize, action: StepAction, modes: MatchModes) -> Self {
-        let (expected, comments, around_comments) = Default::default();
-        let (region, next) = (line..line, Terminator::End);
-        Self { line, action, region, expected, modes, comments, around_comments, next }
+        Self {
+            line,
+            action,
+            region: line..line,
+            expected: Vec::new(),
+            modes,
+            comments: Vec::new(),
+            around_comments: BTreeSet::new(),
+            next: Terminator::End,
+        }
+    }
+
+    /// The 0-based index of the action's line; `None` for [`StepAction::Begin`], which has none.
+    pub fn action_index(&self) -> Option<usize> {
+        self.line.checked_sub(1)
+    }
+
+    /// Whether the expected output is more than empty lines.
+    pub fn expects_output(&self) -> bool {
+        self.expected.iter().any(|(_, line)| !line.trim().is_empty())
     }
 
     /// Returns the expected output, [`abridged`], with each run of empty lines collapsed to one.
     pub fn texts(&self) -> Vec<String> {
-        let (lines, _) = abridged(&self.expected, 0, &self.modes);
-        lines.into_iter().map(|(_, line)| line).collect()
+        abridged(&self.expected, 0, &self.modes).lines
     }
 
     /// Whether a line of the expected output contains this text.
@@ -77,9 +93,10 @@ impl ReplayStep {
     /// This is the case if the expected output contains raw bytes or the step uses `# exact: all`.
     /// It is never the case if the expected output contains "(key material is not recorded)".
     pub fn shows_key_material(&self) -> bool {
-        !self.expects(KEY_MATERIAL)
-            && (self.modes == MatchModes::exact()
-                || self.expected.iter().any(|(_, line)| is_bytes(line)))
+        if self.expects(KEY_MATERIAL) {
+            return false;
+        }
+        self.modes == MatchModes::exact() || self.expected.iter().any(|(_, line)| is_bytes(line))
     }
 
     pub fn is_last(&self) -> bool {
@@ -100,7 +117,9 @@ impl ReplayStep {
     /// Finishes parsing this step. `end` is the index of the first line after it, and `next` is the
     /// kind of that line. Also fills in `around_comments` from the recording's `lines`.
     pub fn close(&mut self, end: usize, next: Terminator, lines: &[String]) {
-        (self.region.end, self.next) = (end, next);
+        self.region.end = end;
+        self.next = next;
+
         let is_empty = |at: &usize| lines[*at].trim().is_empty();
         for comment in self.region.clone().filter(|at| lines[*at].starts_with('#')) {
             self.around_comments.extend((self.region.start..comment).rev().take_while(is_empty));
@@ -109,22 +128,35 @@ impl ReplayStep {
     }
 }
 
-/// Splits expected output into the lines to compare with `printed` lines of actual output, and the
-/// indexes of those that can't match because there are too many. That keeps the cost of a diff in
-/// proportion to the actual output.
-pub fn abridged(
-    lines: &[(usize, String)],
-    printed: usize,
-    modes: &MatchModes,
-) -> (Vec<(usize, String)>, Vec<usize>) {
-    let (mut kept, mut surplus, mut run) = (Vec::new(), Vec::new(), 0);
-    for (number, line) in lines {
-        run = if line.trim_matches([' ', '\t']).is_empty() { run + 1 } else { 0 };
-        if run <= printed + 1 && kept.len() < 2 * printed + MAX_EXTRA_LINES {
-            kept.push((*number, line.clone()));
-        } else if run == 0 || !modes.is_free(Item::Layout) {
-            surplus.push(*number);
+/// Expected output, reduced to what the actual output could match.
+#[derive(Default)]
+pub struct Abridged {
+    pub lines: Vec<String>,
+    /// The index in the recording of each of `lines`.
+    pub indexes: Vec<usize>,
+    /// The indexes of the lines that can't match, because there are too many.
+    pub surplus: Vec<usize>,
+}
+
+/// Selects the expected lines to compare with `printed_count` lines of actual output. That keeps
+/// the cost of a diff in proportion to the actual output.
+pub fn abridged(lines: &[(usize, String)], printed_count: usize, modes: &MatchModes) -> Abridged {
+    let max_lines = 2 * printed_count + MAX_EXTRA_LINES;
+    let max_consecutive_empty = printed_count + 1;
+
+    let mut result = Abridged::default();
+    let mut consecutive_empty = 0;
+    for (index, line) in lines {
+        let is_empty = line.trim_matches([' ', '\t']).is_empty();
+        consecutive_empty = if is_empty { consecutive_empty + 1 } else { 0 };
+        let is_optional = is_empty && modes.is_free(Item::Layout);
+
+        if consecutive_empty <= max_consecutive_empty && result.lines.len() < max_lines {
+            result.lines.push(line.clone());
+            result.indexes.push(*index);
+        } else if !is_optional {
+            result.surplus.push(*index);
         }
     }
-    (kept, surplus)
+    result
 }

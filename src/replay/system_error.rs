@@ -1,7 +1,7 @@
 //! Detects when a replay fails because of a system problem, such as a full disk, rather than
 //! because the output no longer matches the recording.
 
-use std::io::Write;
+use std::io::{self, Write};
 
 use super::Diagnostic;
 
@@ -11,13 +11,21 @@ use super::Diagnostic;
 pub fn check(noted: Option<String>, line: Option<usize>) -> Result<(), Diagnostic> {
     // `noted` covers only kmu's own failed writes, not failed reads or other programs' writes. If
     // it is `None`, write a test file to see whether the directory is still usable.
-    let probe = || tempfile::tempfile_in(".").and_then(|mut file| file.write_all(b"\n"));
-    let Some(cause) = noted.or_else(|| probe().err().map(|error| error.to_string())) else {
-        return Ok(());
+    let cause = match noted {
+        Some(cause) => cause,
+        None => match write_test_file() {
+            Ok(()) => return Ok(()),
+            Err(error) => error.to_string(),
+        },
     };
+
     let reason = format!(
         "can't write to the temporary directory: {cause}; free up space, or set TMPDIR to another \
          directory"
     );
     Err(Diagnostic { line, reason })
+}
+
+fn write_test_file() -> io::Result<()> {
+    tempfile::tempfile_in(".")?.write_all(b"\n")
 }

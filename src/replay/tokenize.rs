@@ -24,6 +24,8 @@ pub struct Segment {
     pub lines: Vec<usize>,
     /// The length of the encoded key that this segment states or contains, or else 0.
     pub key_length: usize,
+    /// The node's ID, if this is a `Node id N …` status line.
+    node: Option<u64>,
 }
 
 /// A value in the output that may differ between a recording and its replay, such as a key handle.
@@ -43,15 +45,17 @@ const PLACEHOLDER_MARK: char = '\u{1}';
 
 const VALUE_LENGTH: &str = "OBJ_ATTR_VALUE_LEN";
 
+/// Splits a command's output into the segments to compare.
 pub fn tokenize(lines: &[String], modes: &MatchModes) -> Vec<Segment> {
-    if lines.iter().find(|line| !line.trim().is_empty()).is_some_and(|it| key_table::is_header(it))
-    {
+    let first_line = lines.iter().find(|line| !line.trim().is_empty());
+    if first_line.is_some_and(|line| key_table::is_header(line)) {
         return key_rows(lines, modes);
     }
-    let mut segments: Vec<Segment> = Vec::new();
-    let mut nodes: Vec<Option<u64>> = Vec::new();
-    let mut before = "";
-    let mut in_list = false;
+
+    let mut segments = Vec::new();
+    // The previous nonempty line, which may announce what this one contains.
+    let mut heading = "";
+    let mut in_handle_list = false;
     let mut at = 0;
     while let Some(line) = lines.get(at) {
         let trimmed = line.trim();
@@ -59,27 +63,30 @@ pub fn tokenize(lines: &[String], modes: &MatchModes) -> Vec<Segment> {
             at += 1;
             continue;
         }
-        if let Some((item, length)) = rows_after(before, &lines[at..], modes) {
+        if let Some((item, length)) = rows_after(heading, &lines[at..], modes) {
             let range = at..at + length;
-            segments.push(multiline_segment(before, &lines[range.clone()], range, item, modes));
-            nodes.push(None);
+            segments.push(multiline_segment(heading, &lines[range.clone()], range, item, modes));
             at += length;
-            before = "";
+            heading = "";
             continue;
         }
-        in_list =
-            is_list(trimmed) && (in_list || LISTS.iter().any(|list| before.starts_with(list)));
-        // A label or ID is the user's text, whatever it looks like.
-        let is_text = ["OBJ_ATTR_LABEL", "OBJ_ATTR_ID"].contains(&before);
-        let spans = if is_text { Vec::new() } else { spans(line, in_list) };
+
+        let expects_list = in_handle_list || LISTS.iter().any(|list| heading.starts_with(list));
+        in_handle_list = expects_list && is_list(trimmed);
+        let spans = match heading {
+            // A label or ID is the user's text, whatever it looks like.
+            "OBJ_ATTR_LABEL" | "OBJ_ATTR_ID" => Vec::new(),
+            _ if in_handle_list => numbers(line).map(|span| (Item::Handles, span)).collect(),
+            _ => spans(line),
+        };
         segments.push(line_segment(line, at, spans, modes));
-        nodes.push(node_of(trimmed));
+
         if !trimmed.is_empty() {
-            before = trimmed;
+            heading = trimmed;
         }
         at += 1;
     }
-    normalize_node_lines(segments, &nodes, modes)
+    normalize_node_lines(segments, modes)
 }
 
 /// Extracts the key handles that `tokenize` recognizes in a command's output.
@@ -91,10 +98,13 @@ pub fn handles_in(lines: &[String]) -> Vec<String> {
 
 /// Extracts the handles of newly created keys from a command's output.
 pub fn created_handles(lines: &[String]) -> Vec<String> {
-    let handles = |line: &String| -> Vec<String> {
-        created_handle_spans(line).into_iter().map(|span| line[span].to_owned()).collect()
-    };
-    lines.iter().flat_map(handles).collect()
+    let mut handles = Vec::new();
+    for line in lines {
+        for span in created_handle_spans(line) {
+            handles.push(line[span].to_owned());
+        }
+    }
+    handles
 }
 
 /// Yields the values of `OBJ_ATTR_VALUE_LEN` that are large enough to be random.
@@ -105,47 +115,58 @@ pub fn long_value_lengths(lines: &[String]) -> impl Iterator<Item = usize> {
 
 /// Whether the output contains any value that may differ between runs.
 pub fn has_varying_values(lines: &[String]) -> bool {
-    tokenize(lines, &MatchModes::default()).iter().any(|it| it.skeleton.contains(PLACEHOLDER_MARK))
+    tokenize(lines, &MatchModes::default())
+        .iter()
+        .any(|segment| segment.skeleton.contains(PLACEHOLDER_MARK))
 }
 
 /// Tokenizes the table of keys that the built-in `$ keys` command prints. The column widths and row
 /// order depend on the key handles, which vary between runs, so both are normalized. The row order
 /// is kept if handles must match exactly.
 fn key_rows(lines: &[String], modes: &MatchModes) -> Vec<Segment> {
-    let row = |(at, line): (usize, &String)| {
-        let handle = Some((Item::Handles, 0..digits(line))).filter(|(_, span)| !span.is_empty());
-        let mut segment = line_segment(line, at, handle.into_iter().collect(), modes);
+    let mut segments = Vec::new();
+    for (at, line) in lines.iter().enumerate() {
+        if line.trim().is_empty() && modes.is_free(Item::Layout) {
+            continue;
+        }
+        let mut segment = line_segment(line, at, handle_at(line, 0), modes);
         segment.skeleton = key_table::cells(&segment.skeleton).collect::<Vec<_>>().join("  ");
-        segment
-    };
-    let rows = lines.iter().enumerate();
-    let rows = rows.filter(|(_, line)| !(line.trim().is_empty() && modes.is_free(Item::Layout)));
-    let mut segments: Vec<_> = rows.map(row).collect();
+        segments.push(segment);
+    }
+
+    // Lines without a varying handle, such as the header, stay in place.
     for rows in segments.split_mut(|segment| segment.values.is_empty()) {
         rows.sort_by(|one, other| one.skeleton.cmp(&other.skeleton));
     }
     segments
 }
 
-/// Checks whether `before` is a heading such as `OBJ_ATTR_MODULUS`, with its value at the start of
+/// Checks whether `heading` is a heading such as `OBJ_ATTR_MODULUS`, with its value at the start of
 /// `next`. If so, returns the kind of value and the number of lines it takes up.
 ///
 /// Returns `None` if `modes` requires that kind of value to match exactly, so that it is compared
 /// as ordinary text.
-fn rows_after(before: &str, next: &[String], modes: &MatchModes) -> Option<(Item, usize)> {
-    let rows = |is_row: fn(&str) -> bool| next.iter().take_while(|row| is_row(row.trim())).count();
-    let (item, length) = match before {
-        RESULT_DATA => (Item::Data, rows(|row| row == KEY_MATERIAL || is_bytes(row))),
-        VALUE_LENGTH => (Item::Data, rows(|row| hex_number(row) >= MIN_RANDOM_LENGTH).min(1)),
-        "OBJ_ATTR_KCV" | "Key Hash:" => (Item::CheckValues, rows(is_hexadecimal).min(1)),
+fn rows_after(heading: &str, next: &[String], modes: &MatchModes) -> Option<(Item, usize)> {
+    let count_rows =
+        |is_row: fn(&str) -> bool| next.iter().take_while(|row| is_row(row.trim())).count();
+    let (item, length) = match heading {
+        RESULT_DATA => (Item::Data, count_rows(|row| row == KEY_MATERIAL || is_bytes(row))),
+        VALUE_LENGTH => (Item::Data, count_rows(|row| hex_number(row) >= MIN_RANDOM_LENGTH).min(1)),
+        "OBJ_ATTR_KCV" | "Key Hash:" => (Item::CheckValues, count_rows(is_hexadecimal).min(1)),
         // The client prints a modulus on one line, but the examples in the user guide wrap it. When
         // layout is ignored, accept several lines so that both forms match.
-        "OBJ_ATTR_MODULUS" if modes.is_free(Item::Layout) => (Item::Moduli, rows(is_hexadecimal)),
-        "OBJ_ATTR_MODULUS" => (Item::Moduli, rows(is_hexadecimal).min(1)),
-        _ if before.starts_with("-----BEGIN ") => (Item::Data, rows(is_base64)),
+        "OBJ_ATTR_MODULUS" if modes.is_free(Item::Layout) => {
+            (Item::Moduli, count_rows(is_hexadecimal))
+        }
+        "OBJ_ATTR_MODULUS" => (Item::Moduli, count_rows(is_hexadecimal).min(1)),
+        _ if heading.starts_with("-----BEGIN ") => (Item::Data, count_rows(is_base64)),
         _ => return None,
     };
-    (length > 0 && modes.mode_for(item) != MatchMode::Exact).then_some((item, length))
+
+    if length == 0 || modes.mode_for(item) == MatchMode::Exact {
+        return None;
+    }
+    Some((item, length))
 }
 
 /// Parses a number such as `0x000004c2`. Returns 0 for any other text.
@@ -181,28 +202,39 @@ fn multiline_segment(
     let separator = if modes.is_free(Item::Layout) { "" } else { "\n" };
     let text = rows.iter().map(|row| row.trim()).collect::<Vec<_>>().join(separator);
     // Indentation must match, except with `# free: layout`.
-    let indent = rows.first().map_or(0, |row| row.len() - row.trim_start().len());
-    let indent = if modes.is_free(Item::Layout) { "" } else { &" ".repeat(indent) };
-    let joined = || text.replace('\n', "");
-    let (shape, key_length) = match item {
-        // The number of bytes that a command prints is random if they encode an RSA or DSA key.
-        _ if modes.is_free(item) || heading == RESULT_DATA => Default::default(),
-        Item::Data if heading == VALUE_LENGTH => (String::new(), hex_number(&text)),
-        Item::Data => shape::of_pem(&joined()),
-        Item::Moduli => (joined().trim_start_matches("0x").len().to_string(), 0),
-        _ => Default::default(),
+    let indent = match rows.first() {
+        Some(row) if !modes.is_free(Item::Layout) => " ".repeat(indentation(row)),
+        _ => String::new(),
     };
+    let (shape, key_length) =
+        if modes.is_free(item) { (String::new(), 0) } else { shape_of(item, heading, &text) };
     let skeleton = format!("{indent}{}{shape}", placeholder(item));
-    let lines = range.clone().collect();
-    let mut segment = Segment { skeleton, values: Vec::new(), lines, key_length };
+
+    let mut values = Vec::new();
     if modes.mode_for(item) == MatchMode::ByRole {
-        let row = rows.first().filter(|_| range.len() == 1);
-        let span = row.map(|row| row.len() - row.trim_start().len()..row.trim_end().len());
-        segment.values.push(VaryingValue { item, text, span, strict: true });
+        let span = match rows {
+            [row] => Some(indentation(row)..row.trim_end().len()),
+            _ => None,
+        };
+        values.push(VaryingValue { item, text, span, strict: true });
     }
-    segment
+    Segment { skeleton, values, lines: range.collect(), key_length, node: None }
 }
 
+/// Returns what is the same about a value in every run, and its [`Segment::key_length`].
+fn shape_of(item: Item, heading: &str, text: &str) -> (String, usize) {
+    let joined = text.replace('\n', "");
+    match item {
+        // The number of bytes that a command prints is random if they encode an RSA or DSA key.
+        Item::Data if heading == RESULT_DATA => (String::new(), 0),
+        Item::Data if heading == VALUE_LENGTH => (String::new(), hex_number(text)),
+        Item::Data => shape::of_pem(&joined),
+        Item::Moduli => (joined.trim_start_matches("0x").len().to_string(), 0),
+        _ => (String::new(), 0),
+    }
+}
+
+/// Builds the segment for the line at index `at`, whose varying values are at `spans`.
 fn line_segment(
     line: &str,
     at: usize,
@@ -211,15 +243,17 @@ fn line_segment(
 ) -> Segment {
     let mut skeleton = String::with_capacity(line.len());
     let mut values = Vec::new();
-    let (mut end, mut key_length) = (0, 0);
+    let mut key_length = 0;
+    let mut copied_up_to = 0;
     for (item, span) in spans {
         let mode = modes.mode_for(item);
         if mode == MatchMode::Exact {
             continue;
         }
-        skeleton.push_str(&line[end..span.start]);
+        skeleton.push_str(&line[copied_up_to..span.start]);
         skeleton.push_str(&placeholder(item));
-        end = span.end;
+        copied_up_to = span.end;
+
         if item == Item::Data && mode != MatchMode::Free {
             key_length = line[span.clone()].parse().unwrap_or(usize::MAX);
         }
@@ -231,13 +265,14 @@ fn line_segment(
             values.push(VaryingValue { item, text, span: Some(span), strict });
         }
     }
-    skeleton.push_str(&line[end..]);
+    skeleton.push_str(&line[copied_up_to..]);
+
     match modes.mode_for(Item::Layout) {
         MatchMode::Free => skeleton = skeleton.split_whitespace().collect::<Vec<_>>().join(" "),
         MatchMode::Trimmed => skeleton.truncate(skeleton.trim_end_matches([' ', '\t']).len()),
         MatchMode::Exact | MatchMode::ByRole | MatchMode::Alike => {}
     }
-    Segment { skeleton, values, lines: vec![at], key_length }
+    Segment { skeleton, values, lines: vec![at], key_length, node: node_of(line.trim()) }
 }
 
 fn placeholder(item: Item) -> String {
@@ -246,28 +281,24 @@ fn placeholder(item: Item) -> String {
 
 /// Returns the kind and byte range of each value in `line` that may differ between runs, such as a
 /// key handle, from left to right.
-fn spans(line: &str, in_list: bool) -> Vec<(Item, Range<usize>)> {
-    if in_list {
-        return numbers(line).map(|span| (Item::Handles, span)).collect();
-    }
-    let start = line.len() - line.trim_start().len();
+fn spans(line: &str) -> Vec<(Item, Range<usize>)> {
     if AFTER_HANDLES.iter().any(|after| line.contains(after)) {
-        let length = digits(&line[start..]);
-        return if length > 0 { vec![(Item::Handles, start..start + length)] } else { Vec::new() };
+        return handle_at(line, indentation(line));
     }
+
     if let Some((name, value)) = line.split_once(':')
         && let Some((_, item)) = ROWS.iter().find(|(known, _)| *known == name.trim())
     {
-        // The value starts at the first non-whitespace character after the colon. An empty value
-        // starts right after the colon, regardless of trailing whitespace.
-        let from = (line.len() - value.trim_start().len()).min(line.trim_end().len());
         if *item == Item::Handles && digits(value.trim()) != value.trim().len() {
             // A handle field can show arbitrary text that was read from a file. This value isn't a
             // number, so compare it as ordinary text.
             return Vec::new();
         }
-        return vec![(*item, from..from.max(line.trim_end().len()))];
+        // An empty value starts right after the colon, regardless of trailing whitespace.
+        let end = line.trim_end().len();
+        return vec![(*item, end - value.trim().len()..end)];
     }
+
     if let Some(at) = line.find(SESSION_HANDLE) {
         let from = at + SESSION_HANDLE.len();
         return vec![(Item::Sessions, from..from.max(line.trim_end().len()))];
@@ -278,21 +309,38 @@ fn spans(line: &str, in_list: bool) -> Vec<(Item, Range<usize>)> {
     created_handle_spans(line).into_iter().map(|span| (Item::Handles, span)).collect()
 }
 
+/// Returns the span of the handle that starts at byte `start`, or no span if there is no number.
+fn handle_at(line: &str, start: usize) -> Vec<(Item, Range<usize>)> {
+    match digits(&line[start..]) {
+        0 => Vec::new(),
+        length => vec![(Item::Handles, start..start + length)],
+    }
+}
+
 /// Finds the handles of newly created keys in a line, from left to right.
 fn created_handle_spans(line: &str) -> Vec<Range<usize>> {
-    let mut spans: Vec<_> = BEFORE_HANDLES
-        .iter()
-        .flat_map(|before| line.match_indices(before).map(|(at, before)| at + before.len()))
-        .map(|at| line.len() - line[at..].trim_start().len())
-        .map(|from| from..from + digits(&line[from..]))
-        .filter(|span| !span.is_empty())
-        .collect();
+    let mut spans = Vec::new();
+    for label in BEFORE_HANDLES {
+        for (at, _) in line.match_indices(label) {
+            let label_end = at + label.len();
+            let start = label_end + indentation(&line[label_end..]);
+            let length = digits(&line[start..]);
+            if length > 0 {
+                spans.push(start..start + length);
+            }
+        }
+    }
     spans.sort_by_key(|span| span.start);
     spans
 }
 
 fn digits(text: &str) -> usize {
     text.bytes().take_while(u8::is_ascii_digit).count()
+}
+
+/// The length in bytes of the whitespace at the start of `text`.
+fn indentation(text: &str) -> usize {
+    text.len() - text.trim_start().len()
 }
 
 /// Yields the byte range of each run of digits in `text`.
@@ -308,50 +356,42 @@ pub fn numbers(text: &str) -> impl Iterator<Item = Range<usize>> + '_ {
 /// Parses the node ID from a `Node id N …` status line.
 fn node_of(trimmed: &str) -> Option<u64> {
     let (id, rest) = trimmed.strip_prefix("Node id ")?.split_once(' ')?;
-    let known = ["and err state ", "status: "].iter().any(|known| rest.starts_with(known));
-    id.parse().ok().filter(|_| known)
+    let is_status = rest.starts_with("and err state ") || rest.starts_with("status: ");
+    if is_status { id.parse().ok() } else { None }
 }
 
 /// Normalizes each block of `Node id N …` status lines. Sorts the lines if `modes` ignores node
 /// order, and merges lines that differ only in node ID if it ignores the number of nodes.
-fn normalize_node_lines(
-    segments: Vec<Segment>,
-    nodes: &[Option<u64>],
-    modes: &MatchModes,
-) -> Vec<Segment> {
-    let (any_order, any_count) = (modes.is_free(Item::NodeOrder), modes.is_free(Item::NodeCount));
-    if !any_order && !any_count {
-        return segments;
+fn normalize_node_lines(mut segments: Vec<Segment>, modes: &MatchModes) -> Vec<Segment> {
+    if modes.is_free(Item::NodeCount) {
+        segments = merge_node_lines(segments);
     }
-    let mut result: Vec<Segment> = Vec::new();
-    let mut block: Vec<(u64, Segment)> = Vec::new();
-    for (mut segment, node) in segments.into_iter().zip(nodes) {
-        let Some(node) = node else {
-            result.extend(ordered(std::mem::take(&mut block), any_order));
-            result.push(segment);
-            continue;
-        };
-        if any_count {
-            segment.skeleton =
-                segment.skeleton.replacen(&format!("Node id {node} "), "Node id * ", 1);
-            if let Some((_, same)) =
-                block.iter_mut().find(|(_, same)| same.skeleton == segment.skeleton)
-            {
-                same.lines.append(&mut segment.lines);
-                continue;
-            }
+    if modes.is_free(Item::NodeOrder) {
+        for block in segments.split_mut(|segment| segment.node.is_none()) {
+            block.sort_by_key(|segment| segment.node);
         }
-        block.push((*node, segment));
     }
-    result.extend(ordered(block, any_order));
-    result
+    segments
 }
 
-fn ordered(mut block: Vec<(u64, Segment)>, any_order: bool) -> impl Iterator<Item = Segment> {
-    if any_order {
-        block.sort_by_key(|(node, _)| *node);
+/// Within each block of status lines, merges the lines that differ only in node ID.
+fn merge_node_lines(segments: Vec<Segment>) -> Vec<Segment> {
+    let mut merged: Vec<Segment> = Vec::new();
+    let mut block_start = 0;
+    for mut segment in segments {
+        let Some(node) = segment.node else {
+            merged.push(segment);
+            block_start = merged.len();
+            continue;
+        };
+
+        segment.skeleton = segment.skeleton.replacen(&format!("Node id {node} "), "Node id * ", 1);
+        match merged[block_start..].iter_mut().find(|other| other.skeleton == segment.skeleton) {
+            Some(earlier) => earlier.lines.append(&mut segment.lines),
+            None => merged.push(segment),
+        }
     }
-    block.into_iter().map(|(_, segment)| segment)
+    merged
 }
 
 #[cfg(test)]

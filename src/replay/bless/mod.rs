@@ -32,36 +32,40 @@ pub struct Blessed {
     pub warnings: Vec<Diagnostic>,
 }
 
-/// Returns a copy of `original` whose expected output is replaced with the actual output in `ran`.
-/// The copy is replayed to check that it passes.
+/// Returns a copy of `original` whose expected output is replaced with the actual output in
+/// `playback`. The copy is replayed to check that it passes.
 pub fn bless(
     original: &Recording,
     plan: &Plan,
-    ran: &Playback,
+    playback: &Playback,
     context: &ReplayContext<'_>,
 ) -> Result<Blessed, Diagnostic> {
-    if let Some(Diagnostic { line, reason }) = hints::misplaced_line(original, ran) {
+    if let Some(Diagnostic { line, reason }) = hints::misplaced_line(original, playback) {
         return Err(refusal(line.unwrap_or(1), &reason));
     }
-    if original.lacks_end() && ran.steps.last().is_some_and(|it| has_differences(&it.hunks)) {
+    let last_step_differs = playback.steps.last().is_some_and(|step| has_differences(&step.hunks));
+    if original.lacks_end() && last_step_differs {
         let reason = "the recording may be cut off here; record it again, or end this line with a \
                       line break if nothing is missing";
         return Err(refusal(original.lines().len(), reason));
     }
-    let mut recording = with_actual_output(original, plan, ran)?;
+
+    let mut recording = with_actual_output(original, plan, playback)?;
     let mut unstable_line = 0;
     for _ in 0..MAX_PASSES {
         let new_plan = plan::read(&recording)?;
         let rerun = run::run(&new_plan, context)?;
-        check_input(plan, ran, &new_plan, &rerun)?;
-        let Some(step) = plan.steps.get(rerun.first_difference()) else {
-            let warnings = warnings::collect(plan, ran, &new_plan, &rerun, &context.session);
-            let differences = diff::edits((original, plan), (&recording, &new_plan));
+        check_input(plan, playback, &new_plan, &rerun)?;
+        let Some(differing_step) = plan.steps.get(rerun.first_difference()) else {
+            // Every step matches, so the update is complete.
+            let warnings = warnings::collect(plan, playback, &new_plan, &rerun, &context.session);
+            let differences = diff::edits(original, plan, &recording, &new_plan);
             return Ok(Blessed { recording, differences, warnings });
         };
-        unstable_line = step.line;
+        unstable_line = differing_step.line;
         recording = with_actual_output(&recording, &new_plan, &rerun)?;
     }
+
     let reason = "this output is different in every run; add `# kmu: --seed 1` at the top, or \
                   compare less with a `# free:` line";
     Err(refusal(unstable_line, reason))
@@ -87,50 +91,61 @@ fn refusal(line: usize, reason: &str) -> Diagnostic {
 
 /// Checks that the update keeps the input that a recording stores within its output: the answers to
 /// questions, and the fact that a hidden password was wrong.
-fn check_input(old: &Plan, ran: &Playback, new: &Plan, rerun: &Playback) -> Result<(), Diagnostic> {
-    let results = ran.steps.iter().zip(&rerun.steps);
-    for ((old, new), (first, last)) in old.steps.iter().zip(&new.steps).zip(results) {
-        let lost = if !last.answers.starts_with(first.answers.trim_end()) {
+fn check_input(
+    old: &Plan,
+    old_run: &Playback,
+    new: &Plan,
+    new_run: &Playback,
+) -> Result<(), Diagnostic> {
+    for ((old_step, old_result), (new_step, new_result)) in
+        old_run.results(old).zip(new_run.results(new))
+    {
+        let lost = if !new_result.answers.starts_with(old_result.answers.trim_end()) {
             "an answer to a question that this command no longer asks"
-        } else if hides_wrong_password(old) && !new.shows_refused_login() {
+        } else if hides_wrong_password(old_step) && !new_step.shows_refused_login() {
             "the only sign that this command's password is wrong"
         } else {
             continue;
         };
         let reason =
             format!("the old output has {lost}; correct the command, or delete that output");
-        return Err(refusal(old.line, &reason));
+        return Err(refusal(old_step.line, &reason));
     }
     Ok(())
 }
 
 fn hides_wrong_password(step: &ReplayStep) -> bool {
-    let is_hidden = |line: &str| line.contains(MASK) || line.contains("-hpswd");
-    matches!(&step.action, StepAction::Command(line) if is_hidden(line))
-        && step.shows_refused_login()
-        && !step.expects(SUCCEEDED)
-        && !step.expects("success on server")
+    let StepAction::Command(line) = &step.action else { return false };
+    let is_hidden = line.contains(MASK) || line.contains("-hpswd");
+    let has_succeeded = step.expects(SUCCEEDED) || step.expects("success on server");
+    is_hidden && step.shows_refused_login() && !has_succeeded
 }
 
 fn with_actual_output(
     recording: &Recording,
     plan: &Plan,
-    ran: &Playback,
+    playback: &Playback,
 ) -> Result<Recording, Diagnostic> {
     let mut lines = Vec::new();
-    for (step, result) in plan.steps.iter().zip(&ran.steps) {
+    for (step, result) in playback.results(plan) {
         if let Some(reason) = result.unrecordable
             && result.hunks.iter().any(|hunk| !hunk.added().is_empty())
         {
             return Err(refusal(step.line, &format!("this output can't be recorded: {reason}")));
         }
-        lines.extend(step.line.checked_sub(1).map(EditedLine::Kept));
-        lines.extend(diff::rows(step, &result.hunks).into_iter().filter_map(|row| match row {
-            Row::Kept(index) => Some(EditedLine::Kept(index)),
-            Row::Missing(_) => None,
-            Row::Added(output) => Some(EditedLine::Output(output)),
-        }));
+
+        if let Some(index) = step.action_index() {
+            lines.push(EditedLine::Kept(index));
+        }
+        for row in diff::rows(step, &result.hunks) {
+            match row {
+                Row::Kept(index) => lines.push(EditedLine::Kept(index)),
+                Row::Added(output) => lines.push(EditedLine::Output(output)),
+                Row::Missing(_) => {}
+            }
+        }
     }
+
     let edited = recording.edited(lines.into_iter());
     edited.map_err(|error| Diagnostic::without_line(format!("can't store the new output: {error}")))
 }

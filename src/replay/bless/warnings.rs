@@ -6,16 +6,21 @@ use std::collections::HashMap;
 use crate::replay::Diagnostic;
 use crate::replay::compare::has_differences;
 use crate::replay::plan::Plan;
-use crate::replay::run::{Playback, StepResult};
+use crate::replay::run::{HandleArgument, Playback, StepResult};
 use crate::replay::step::{ReplayStep, StepAction};
 use crate::replay::tokenize::created_handles;
 use crate::session_options::SessionOptions;
 use crate::shell::tool::Outcome;
 use crate::tools::key_mgmt_util::output::varying::reports;
 
-/// Identifies a key across runs: the index of the step that creates it, and its position among
-/// that step's keys.
-type Origin = (usize, usize);
+/// Identifies a key across runs.
+#[derive(Clone, Copy, PartialEq, Eq)]
+struct Origin {
+    /// The index of the step that creates the key.
+    step: usize,
+    /// The key's position among that step's keys.
+    position: usize,
+}
 
 /// Returns warnings about an update by `--bless` that may be a mistake. They cover steps that now
 /// fail, handles that now refer to a different key, and the use of `--fault`, `--faults` or
@@ -30,9 +35,10 @@ pub fn collect(
     session: &SessionOptions,
 ) -> Vec<Diagnostic> {
     let mut warnings = retargeted_handles(old, new, new_run);
-    for ((step, first), result) in old.steps.iter().zip(&old_run.steps).zip(&new_run.steps) {
-        let has_changed = has_differences(&first.hunks) || first.outcome != result.outcome;
-        if has_changed && is_new_failure(step, result, old.mgmt_util.is_some()) {
+    for ((step, old_result), new_result) in old_run.results(old).zip(&new_run.steps) {
+        let has_changed =
+            has_differences(&old_result.hunks) || old_result.outcome != new_result.outcome;
+        if has_changed && is_new_failure(step, new_result, old.mgmt_util.is_some()) {
             let subject =
                 if matches!(step.action, StepAction::Inspect(_)) { "check" } else { "command" };
             let reason =
@@ -41,6 +47,7 @@ pub fn collect(
         }
     }
     warnings.sort_by_key(|warning| warning.line);
+
     if !session.fault.is_empty() || session.faults.is_some() || session.cluster.is_some() {
         warnings.push(Diagnostic::without_line(
             "the new output depends on faults or a cluster file that the recording doesn't \
@@ -60,10 +67,10 @@ fn is_new_failure(step: &ReplayStep, result: &StepResult, is_mgmt_util: bool) ->
         }
         // `key_mgmt_util` prints the error on the first line, followed by the command's help.
         Some(Outcome::Refused) if !is_mgmt_util => {
-            !printed.next().is_some_and(|it| step.expects(it))
+            printed.next().is_none_or(|error| !step.expects(error))
         }
-        Some(outcome) => !outcome.is_success() && !printed.all(|line| step.expects(line)),
-        None => false,
+        Some(outcome) if !outcome.is_success() => printed.any(|line| !step.expects(line)),
+        _ => false,
     }
 }
 
@@ -71,43 +78,61 @@ fn is_new_failure(step: &ReplayStep, result: &StepResult, is_mgmt_util: bool) ->
 /// may have meant the first key created, and now mean the second.
 fn retargeted_handles(old: &Plan, new: &Plan, new_run: &Playback) -> Vec<Diagnostic> {
     let mut warnings = Vec::new();
-    let mut recorded_origins: HashMap<String, Origin> = HashMap::new();
-    let mut actual_origins: HashMap<String, Origin> = HashMap::new();
-    for (index, (step, result)) in old.steps.iter().zip(&new_run.steps).enumerate() {
-        for (written, sent) in &result.handles {
-            let change = match (recorded_origins.get(written), actual_origins.get(sent)) {
-                (Some(recorded), actual) if actual != Some(recorded) => {
-                    let (creator, position) = *recorded;
-                    let moved = created_handles(&new.steps[creator].texts());
-                    let moved = moved.get(position).filter(|handle| *handle != written);
-                    format!(
-                        "no longer means the key from line {}{}",
-                        old.steps[creator].line,
-                        moved.map(|it| format!(", whose new handle is {it}")).unwrap_or_default()
-                    )
-                }
-                // No step created this handle in the old recording, but step `creator` does in the
-                // new run. Warn only if that step used to show other handles. Otherwise, it may
-                // have created this key all along.
-                (None, Some(&(creator, _)))
-                    if !created_handles(&old.steps[creator].texts()).is_empty() =>
-                {
-                    format!("now means the key from line {}", old.steps[creator].line)
-                }
-                _ => continue,
-            };
-            let reason = format!("handle {written} {change}; name the key as @LABEL instead");
-            warnings.push(Diagnostic::at(step.line, reason));
+    let mut recorded_origins = HashMap::new();
+    let mut actual_origins = HashMap::new();
+    for (index, (step, result)) in new_run.results(old).enumerate() {
+        for HandleArgument { recorded, actual } in &result.handles {
+            let old_origin = recorded_origins.get(recorded).copied();
+            let new_origin = actual_origins.get(actual).copied();
+            if let Some(change) = describe_change(recorded, old_origin, new_origin, old, new) {
+                let reason = format!("handle {recorded} {change}; name the key as @LABEL instead");
+                warnings.push(Diagnostic::at(step.line, reason));
+            }
         }
+
         if matches!(step.action, StepAction::Command(_)) {
-            let origins = |output: &[String]| {
-                let handles = created_handles(output).into_iter().enumerate();
-                handles.map(|(position, handle)| (handle, (index, position))).collect::<Vec<_>>()
-            };
-            recorded_origins.extend(origins(&step.texts()));
-            actual_origins.extend(origins(&result.printed));
+            add_origins(&mut recorded_origins, index, &step.texts());
+            add_origins(&mut actual_origins, index, &result.printed);
         }
     }
     warnings.dedup();
     warnings
+}
+
+/// Records the origin of each key that `output` reports as created, by handle.
+fn add_origins(origins: &mut HashMap<String, Origin>, step: usize, output: &[String]) {
+    for (position, handle) in created_handles(output).into_iter().enumerate() {
+        origins.insert(handle, Origin { step, position });
+    }
+}
+
+/// Says how the meaning of `handle` has changed, if it has. An origin is `None` if no step created
+/// the key.
+fn describe_change(
+    handle: &str,
+    old_origin: Option<Origin>,
+    new_origin: Option<Origin>,
+    old: &Plan,
+    new: &Plan,
+) -> Option<String> {
+    if old_origin == new_origin {
+        return None;
+    }
+
+    if let Some(Origin { step, position }) = old_origin {
+        let mut change = format!("no longer means the key from line {}", old.steps[step].line);
+        if let Some(new_handle) = created_handles(&new.steps[step].texts()).get(position)
+            && new_handle != handle
+        {
+            change += &format!(", whose new handle is {new_handle}");
+        }
+        return Some(change);
+    }
+
+    // If the old recording shows no handles for this step, it may have created the key all along.
+    let creator = &old.steps[new_origin?.step];
+    if created_handles(&creator.texts()).is_empty() {
+        return None;
+    }
+    Some(format!("now means the key from line {}", creator.line))
 }

@@ -15,22 +15,28 @@ pub fn annotations(report: &ReplayReport) -> Vec<String> {
     let file = escaped(&escape_controls(file.trim_start_matches("./")))
         .replace(':', "%3A")
         .replace(',', "%2C");
-    let annotation = |level: &str, line: usize, message: &str| {
-        format!("::{level} file={file},line={line}::{}\n", escaped(&escape_commands(message)))
-    };
-    let of_diagnostic = |level: &str, diagnostic: &Diagnostic| {
-        annotation(level, diagnostic.line.unwrap_or(1), &without_passwords(&diagnostic.reason))
-    };
-    let mut lines = Vec::from_iter(report.error().map(|error| of_diagnostic("error", error)));
+
+    let mut lines = Vec::new();
+    if let Some(error) = report.error() {
+        lines.push(annotate_diagnostic("error", &file, error));
+    }
     if let ReplayStatus::Different(differences) = &report.status {
         for difference in differences {
-            let message = format!("The output differs:\n{}", text::diff(difference, false));
-            lines.push(annotation("error", difference.line, message.trim_end()));
+            let message = format!("The output differs:\n{}", text::diff(difference, text::PLAIN));
+            lines.push(annotation("error", &file, difference.line, message.trim_end()));
         }
     }
     let level = if report.is_denied() { "error" } else { "warning" };
-    lines.extend(report.warnings.iter().map(|warning| of_diagnostic(level, warning)));
+    lines.extend(report.warnings.iter().map(|warning| annotate_diagnostic(level, &file, warning)));
     lines
+}
+
+fn annotate_diagnostic(level: &str, file: &str, diagnostic: &Diagnostic) -> String {
+    annotation(level, file, diagnostic.line.unwrap_or(1), &without_passwords(&diagnostic.reason))
+}
+
+fn annotation(level: &str, file: &str, line: usize, message: &str) -> String {
+    format!("::{level} file={file},line={line}::{}\n", escaped(&escape_commands(message)))
 }
 
 /// Formats a GitHub Actions error annotation for the run as a whole, with no file or line.

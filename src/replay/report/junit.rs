@@ -10,13 +10,16 @@ use crate::shell::output::workflow_commands::{LEGACY_PREFIX, starts_with_command
 
 /// Builds the XML document. Each entry in `run_failures` becomes a failed test case with no file.
 pub fn document(reports: &[ReplayReport], run_failures: &[String]) -> String {
-    let failures = run_failures.iter().map(|reason| TestCase::for_run(Verdict::Failure, reason));
+    let failures = run_failures.iter().map(|reason| TestCase::for_run(TestStatus::Failure, reason));
     test_suite(&reports.iter().map(TestCase::for_recording).chain(failures).collect::<Vec<_>>())
 }
 
 /// A placeholder report, which CI sees if the run ends before writing its results.
 pub fn unfinished() -> String {
-    test_suite(&[TestCase::for_run(Verdict::Error, "kmu replay didn't finish; see the job's log")])
+    test_suite(&[TestCase::for_run(
+        TestStatus::Error,
+        "kmu replay didn't finish; see the job's log",
+    )])
 }
 
 #[derive(Default)]
@@ -26,70 +29,80 @@ struct TestCase {
     line: Option<usize>,
     duration: Duration,
     /// Whether the test failed, had an error or was skipped; `None` if it passed.
-    verdict: Option<Verdict>,
+    status: Option<TestStatus>,
     message: String,
     details: String,
     warnings: String,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Verdict {
+enum TestStatus {
     Failure,
     Error,
     Skipped,
 }
 
 impl TestCase {
-    fn for_run(verdict: Verdict, reason: &str) -> Self {
+    fn for_run(status: TestStatus, reason: &str) -> Self {
         let details = without_passwords(reason);
-        let (name, message) = (String::from("kmu replay"), details.clone());
-        Self { name, verdict: Some(verdict), message, details, ..Self::default() }
+        let name = String::from("kmu replay");
+        let message = details.clone();
+        Self { name, status: Some(status), message, details, ..Self::default() }
     }
 
     fn for_recording(report: &ReplayReport) -> Self {
         let shown = |diagnostic: &Diagnostic| without_passwords(&diagnostic.to_string());
-        let warnings: String =
-            report.warnings.iter().map(|it| format!("warning: {}\n", shown(it))).collect();
+        let warnings: String = report
+            .warnings
+            .iter()
+            .map(|warning| format!("warning: {}\n", shown(warning)))
+            .collect();
         let warning_line = report.warnings.iter().find_map(|warning| warning.line);
-        let (verdict, line, details) = match &report.status {
-            ReplayStatus::Error(error) => (Some(Verdict::Error), error.line, shown(error)),
+
+        let (status, line, details) = match &report.status {
+            ReplayStatus::Error(error) => (Some(TestStatus::Error), error.line, shown(error)),
             ReplayStatus::Different(differences) => (
-                Some(Verdict::Failure),
+                Some(TestStatus::Failure),
                 differences.first().map(|difference| difference.line),
-                text::details(report, differences, false),
+                text::details(report, differences, text::PLAIN),
             ),
-            _ if report.is_denied() => (Some(Verdict::Failure), warning_line, warnings.clone()),
-            ReplayStatus::Skipped => (Some(Verdict::Skipped), None, warnings.clone()),
+            _ if report.is_denied() => (Some(TestStatus::Failure), warning_line, warnings.clone()),
+            ReplayStatus::Skipped => (Some(TestStatus::Skipped), None, warnings.clone()),
             ReplayStatus::Same | ReplayStatus::Rewritten(_) => (None, warning_line, String::new()),
         };
         let message = match &report.status {
             ReplayStatus::Different(differences) => text::count(differences),
             _ => details.lines().next().unwrap_or_default().to_owned(),
         };
-        let (name, line) = (escape_controls(&report.name()), Some(line.unwrap_or(1)));
-        Self { name, line, duration: report.duration, verdict, message, details, warnings }
+
+        let name = escape_controls(&report.name());
+        let line = Some(line.unwrap_or(1));
+        Self { name, line, duration: report.duration, status, message, details, warnings }
     }
 
     fn to_xml(&self) -> String {
-        let (name, time) = (escaped(&self.name), self.duration.as_secs_f64());
-        let place = self.line.map(|line| format!(r#" file="{name}" line="{line}""#));
-        let start = format!(
-            r#"    <testcase classname="kmu replay" name="{name}"{} time="{time:.3}""#,
-            place.unwrap_or_default()
-        );
+        let name = escaped(&self.name);
+        let mut start = format!(r#"    <testcase classname="kmu replay" name="{name}""#);
+        if let Some(line) = self.line {
+            start += &format!(r#" file="{name}" line="{line}""#);
+        }
+        start += &format!(r#" time="{:.3}""#, self.duration.as_secs_f64());
+
         let mut children = String::new();
-        if let Some(verdict) = self.verdict {
-            let element = match verdict {
-                Verdict::Failure => "failure",
-                Verdict::Error => "error",
-                Verdict::Skipped => "skipped",
+        if let Some(status) = self.status {
+            let element = match status {
+                TestStatus::Failure => "failure",
+                TestStatus::Error => "error",
+                TestStatus::Skipped => "skipped",
             };
-            let (message, details) = (escaped(&self.message), escaped(&self.details));
+            let message = escaped(&self.message);
+            let details = escaped(&self.details);
             children += &format!("      <{element} message=\"{message}\">{details}</{element}>\n");
         }
         if !self.warnings.is_empty() {
             children += &format!("      <system-err>{}</system-err>\n", escaped(&self.warnings));
         }
+
         if children.is_empty() {
             start + "/>\n"
         } else {
@@ -99,15 +112,16 @@ impl TestCase {
 }
 
 fn test_suite(cases: &[TestCase]) -> String {
-    let count = |verdict| cases.iter().filter(|case| case.verdict == Some(verdict)).count();
+    let count = |status| cases.iter().filter(|case| case.status == Some(status)).count();
     let attributes = format!(
         r#"name="kmu replay" tests="{}" failures="{}" errors="{}" time="{:.3}""#,
         cases.len(),
-        count(Verdict::Failure),
-        count(Verdict::Error),
+        count(TestStatus::Failure),
+        count(TestStatus::Error),
         cases.iter().map(|case| case.duration).sum::<Duration>().as_secs_f64()
     );
-    let skipped = count(Verdict::Skipped);
+
+    let skipped = count(TestStatus::Skipped);
     let cases: String = cases.iter().map(TestCase::to_xml).collect();
     format!(
         "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites {attributes}>\n  \
@@ -119,11 +133,12 @@ fn test_suite(cases: &[TestCase]) -> String {
 /// escapes GitHub Actions workflow commands such as `::error::`, in case a CI job prints the
 /// report.
 fn escaped(text: &str) -> String {
-    let escape = |line: &str| {
-        let line = text::printable(line).replace(['\u{fffe}', '\u{ffff}'], "\u{fffd}");
-        let line = line.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
-        let line = line.replace('"', "&quot;").replace(LEGACY_PREFIX, "#&#35;[");
-        if starts_with_command(&line) { line.replacen(':', "&#58;", 1) } else { line }
-    };
-    text.split('\n').map(escape).collect::<Vec<_>>().join("\n")
+    text.split('\n').map(escaped_line).collect::<Vec<_>>().join("\n")
+}
+
+fn escaped_line(line: &str) -> String {
+    let line = text::printable(line).replace(['\u{fffe}', '\u{ffff}'], "\u{fffd}");
+    let line = line.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
+    let line = line.replace('"', "&quot;").replace(LEGACY_PREFIX, "#&#35;[");
+    if starts_with_command(&line) { line.replacen(':', "&#58;", 1) } else { line }
 }

@@ -29,12 +29,14 @@ fn write_placeholder(file: &Path) -> io::Result<()> {
     if is_stream(file) {
         return Ok(());
     }
-    let has_content = file.metadata().is_ok_and(|found| found.is_file() && found.len() > 0);
+    let has_content =
+        file.metadata().is_ok_and(|metadata| metadata.is_file() && metadata.len() > 0);
     if has_content && !is_report(file)? {
         return Err(io::Error::other(
             "refusing to overwrite a file that isn't a JUnit report; choose another name",
         ));
     }
+
     own::check_outside_dev(file)?;
     fs::create_dir_all(directory(file))?;
     let written = write_file(file, junit::unfinished().as_bytes(), Readers::Unrestricted);
@@ -57,8 +59,12 @@ fn is_report(file: &Path) -> io::Result<bool> {
     File::open(file)?.take(HEAD_LENGTH).read_to_end(&mut head)?;
     let head = String::from_utf8_lossy(&head);
     let head = head.trim_start_matches('\u{feff}');
+
     let declaration = head.strip_prefix("<?xml").and_then(|rest| rest.split_once("?>"));
-    let root = declaration.map_or(head, |(_, rest)| rest).trim_start();
+    let root = match declaration {
+        Some((_, after_declaration)) => after_declaration.trim_start(),
+        None => head.trim_start(),
+    };
     let name = root.split([' ', '\t', '\r', '\n', '/', '>']).next();
     Ok(matches!(name, Some("<testsuites" | "<testsuite")))
 }

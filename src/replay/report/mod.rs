@@ -132,20 +132,26 @@ impl<'a> Reporter<'a> {
             let separator = if diagnostic.line.is_some() { "," } else { ":" };
             report_error(&format_args!("{name}{separator} {diagnostic}"));
         }
+
         let ReplayOptions { style, quiet, .. } = *self.options;
-        let printed = match &report.status {
-            ReplayStatus::Same | ReplayStatus::Skipped if quiet && !report.is_denied() => {
-                String::new()
-            }
-            _ if style.is_json => json::object(&report),
-            _ => text::report(&report, style.is_colored),
+        let has_passed = matches!(report.status, ReplayStatus::Same | ReplayStatus::Skipped)
+            && !report.is_denied();
+        let printed = if quiet && has_passed {
+            String::new()
+        } else if style.is_json {
+            json::object(&report)
+        } else {
+            text::report(&report, style.is_colored)
         };
         self.print(&printed)?;
+
         if style.is_annotated {
             let mut annotations = github::annotations(&report).into_iter();
             self.annotate(&annotations.next().unwrap_or_default())?;
             self.deferred_annotations.extend(annotations);
         }
+
+        // The summary doesn't need the transcript, which can be large.
         report.session = String::new();
         self.reports.push(report);
         Ok(())
@@ -157,8 +163,11 @@ impl<'a> Reporter<'a> {
     pub fn finish(mut self) -> Result<ReplayResult, ReplayError> {
         let failures = self.run_failures();
         let results = self.reports.iter().map(ReplayReport::result);
-        let results = results.chain(failures.iter().map(|_| ReplayResult::Different));
-        let result = results.max().unwrap_or(ReplayResult::Same);
+        let mut result = results.max().unwrap_or(ReplayResult::Same);
+        if !failures.is_empty() {
+            result = result.max(ReplayResult::Different);
+        }
+
         // Write the JUnit report last, so that it doesn't show a pass if printing fails.
         self.print_end(result, &failures).map_err(ReplayError::Output)?;
         if let Some(file) = &self.options.junit {
@@ -169,35 +178,42 @@ impl<'a> Reporter<'a> {
 
     /// With `--strict`, one message for each `--fault` that no session triggered.
     fn run_failures(&self) -> Vec<String> {
-        let sessions: Vec<_> = self.reports.iter().flat_map(|it| &it.unused_faults).collect();
-        if !self.options.strict || sessions.is_empty() {
+        let unused_per_session: Vec<_> =
+            self.reports.iter().filter_map(|report| report.unused_faults.as_ref()).collect();
+        if !self.options.strict || unused_per_session.is_empty() {
             return Vec::new();
         }
+
         let faults = self.session.fault.iter().enumerate();
         faults
-            .filter(|(index, _)| sessions.iter().all(|unused| unused.contains(index)))
+            .filter(|(index, _)| unused_per_session.iter().all(|unused| unused.contains(index)))
             .map(|(_, fault)| format!("no recording triggered --fault {fault:?} (--strict)"))
             .collect()
     }
 
     fn print_end(&mut self, result: ReplayResult, failures: &[String]) -> io::Result<()> {
         if self.options.style.is_annotated {
-            let mut annotations: String = failures.iter().map(|it| github::run_error(it)).collect();
+            let mut annotations: String =
+                failures.iter().map(|failure| github::run_error(failure)).collect();
             annotations += &self.deferred_annotations;
             self.annotate(&annotations)?;
         }
+
         let is_silent = self.options.quiet && result == ReplayResult::Same;
         if !self.options.style.is_json && !is_silent {
             self.print(&text::summary(&self.reports, self.options, self.session))?;
         }
-        failures.iter().for_each(|failure| report_error(failure));
+        for failure in failures {
+            report_error(failure);
+        }
         self.sink.flush()
     }
 
     fn print(&mut self, text: &str) -> io::Result<()> {
-        let text = match self.options.style.is_json {
-            true => workflow_commands::escape_commands_in_json(text),
-            false => workflow_commands::fence_commands(text),
+        let text = if self.options.style.is_json {
+            workflow_commands::escape_commands_in_json(text)
+        } else {
+            workflow_commands::fence_commands(text)
         };
         self.sink.write_all(text.as_bytes())
     }

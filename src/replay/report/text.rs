@@ -17,9 +17,13 @@ use crate::shell::quoting::quoted;
 /// The number of lines shown around a difference.
 const CONTEXT: usize = 3;
 
+/// The `is_colored` argument for text that never goes to a terminal.
+pub const PLAIN: bool = false;
+
 /// Formats the lines in which two texts differ, with context and the line numbers of `expected`.
 pub fn diff_texts(expected: &str, actual: &str, is_colored: bool) -> String {
-    let [expected, actual] = [expected, actual].map(|it| Vec::from_iter(it.split_terminator('\n')));
+    let expected: Vec<_> = expected.split_terminator('\n').collect();
+    let actual: Vec<_> = actual.split_terminator('\n').collect();
     diff(&Difference::default().with_changes(&expected, &actual), is_colored)
 }
 
@@ -30,7 +34,8 @@ pub fn report(report: &ReplayReport, is_colored: bool) -> String {
     if !text.is_empty() {
         text.push('\n');
     }
-    let denied = match report.warnings.len() {
+
+    let warnings = match report.warnings.len() {
         1 => String::from("1 warning"),
         count => format!("{count} warnings"),
     };
@@ -38,10 +43,10 @@ pub fn report(report: &ReplayReport, is_colored: bool) -> String {
         ReplayStatus::Error(_) => (RED, format!("ERROR {name}")),
         ReplayStatus::Different(differences) => {
             text += &details(report, differences, is_colored);
-            let denied = if report.is_denied() { format!(", {denied}") } else { String::new() };
+            let denied = if report.is_denied() { format!(", {warnings}") } else { String::new() };
             (RED, format!("FAIL  {name}: {}{denied}", count(differences)))
         }
-        _ if report.is_denied() => (RED, format!("FAIL  {name}: {denied} (--deny-warnings)")),
+        _ if report.is_denied() => (RED, format!("FAIL  {name}: {warnings} (--deny-warnings)")),
         ReplayStatus::Same => (GREEN, format!("ok    {name}")),
         ReplayStatus::Skipped => (YELLOW, format!("skip  {name}")),
         ReplayStatus::Rewritten(differences) => {
@@ -61,6 +66,7 @@ pub fn details(report: &ReplayReport, differences: &[Difference], is_colored: bo
             format!("--- {}, line {number}: {}", escape_controls(&report.name()), printable(title));
         text += &(line(&heading, BOLD, is_colored) + &diff(difference, is_colored));
     }
+
     for hint in &report.hints {
         let lines: Vec<_> = hint.lines().map(printable).collect();
         text += &format!("hint  {}\n", lines.join("\n      "));
@@ -78,29 +84,51 @@ pub fn count(differences: &[Difference]) -> String {
 
 /// Formats the changed rows with their context and line numbers.
 pub fn diff(difference: &Difference, is_colored: bool) -> String {
-    let without_whitespace = |text: &str| text.replace(char::is_whitespace, "");
-    let added: HashSet<_> = difference.added().map(without_whitespace).collect();
-    let missing = difference.missing().map(without_whitespace);
-    let respaced: HashSet<_> = missing.filter(|line| added.contains(line)).collect();
-    let changed = |text: &str| {
-        let is_invisible = respaced.contains(&without_whitespace(text));
-        printable(&if is_invisible { with_visible_whitespace(text) } else { text.to_owned() })
-    };
-    let (changes, mut number) = (&difference.changes, difference.offset);
-    let (mut text, mut is_skipping) = (String::new(), false);
+    let respaced = respaced_rows(difference);
+    let mut text = String::new();
+    let mut number = difference.offset;
+    let mut is_skipping = false;
     for (index, (change, row)) in difference.rows().enumerate() {
-        number += usize::from(change != ChangeTag::Insert);
-        let around = index.saturating_sub(CONTEXT)..(index + CONTEXT + 1).min(changes.len());
-        let is_skipped = changes[around].iter().all(|change| *change == ChangeTag::Equal);
-        text += &match change {
-            _ if is_skipped => String::from(if is_skipping { "" } else { "   ...\n" }),
-            ChangeTag::Equal => format!("{number:>6}   {}\n", printable(row)),
-            ChangeTag::Delete => line(&format!("{number:>6} - {}", changed(row)), RED, is_colored),
-            ChangeTag::Insert => line(&format!("       + {}", changed(row)), GREEN, is_colored),
+        if change != ChangeTag::Insert {
+            number += 1;
+        }
+        if !is_near_change(&difference.changes, index) {
+            if !is_skipping {
+                text += "   ...\n";
+            }
+            is_skipping = true;
+            continue;
+        }
+        is_skipping = false;
+
+        let row = if change != ChangeTag::Equal && respaced.contains(&without_whitespace(row)) {
+            printable(&with_visible_whitespace(row))
+        } else {
+            printable(row)
         };
-        is_skipping = is_skipped;
+        text += &match change {
+            ChangeTag::Equal => format!("{number:>6}   {row}\n"),
+            ChangeTag::Delete => line(&format!("{number:>6} - {row}"), RED, is_colored),
+            ChangeTag::Insert => line(&format!("       + {row}"), GREEN, is_colored),
+        };
     }
     text
+}
+
+fn is_near_change(changes: &[ChangeTag], index: usize) -> bool {
+    let start = index.saturating_sub(CONTEXT);
+    let end = (index + CONTEXT + 1).min(changes.len());
+    changes[start..end].iter().any(|change| *change != ChangeTag::Equal)
+}
+
+/// Returns the rows in which only whitespace changed, with the whitespace removed.
+fn respaced_rows(difference: &Difference) -> HashSet<String> {
+    let added: HashSet<_> = difference.added().map(without_whitespace).collect();
+    difference.missing().map(without_whitespace).filter(|row| added.contains(row)).collect()
+}
+
+fn without_whitespace(text: &str) -> String {
+    text.replace(char::is_whitespace, "")
 }
 
 /// Formats the final summary: totals, failed recordings, and the `--bless` command to update them.
@@ -114,13 +142,15 @@ pub fn summary(
         text += &counts(reports);
         let failed = reports.iter().filter(|report| report.result() != ReplayResult::Same);
         let names: String =
-            failed.map(|it| format!("  {}\n", escape_controls(&it.name()))).collect();
+            failed.map(|report| format!("  {}\n", escape_controls(&report.name()))).collect();
         if !names.is_empty() {
             text += &format!("Failed:\n{names}");
         }
     }
-    let different = reports.iter().filter(|it| matches!(it.status, ReplayStatus::Different(_)));
-    let files: Vec<_> = different.map(|it| argument(&it.file)).collect();
+
+    let different =
+        reports.iter().filter(|report| matches!(report.status, ReplayStatus::Different(_)));
+    let files: Vec<_> = different.map(|report| argument(&report.file)).collect();
     if !files.is_empty() {
         let mut words = repeated_options(options, session);
         // A recording can still differ after `--bless` only if `--deny-warnings` blocked the
@@ -129,12 +159,12 @@ pub fn summary(
         if options.deny_warnings && !options.bless {
             words.push(String::from("--deny-warnings"));
         }
-        let words: String = words
+        let arguments: String = words
             .iter()
             .chain(&files)
             .map(|word| format!(" {}", quoted(&escape_controls(word))))
             .collect();
-        text += &format!("To accept the new output{despite}: kmu replay --bless{words}\n");
+        text += &format!("To accept the new output{despite}: kmu replay --bless{arguments}\n");
     }
     text
 }
@@ -143,19 +173,24 @@ pub fn summary(
 fn counts(reports: &[ReplayReport]) -> String {
     let [mut same, mut different, mut errors, mut rewritten, mut skipped, mut denied] = [0; 6];
     for report in reports {
-        *match report.status {
-            ReplayStatus::Error(_) => &mut errors,
-            ReplayStatus::Different(_) => &mut different,
-            _ if report.is_denied() => &mut denied,
-            ReplayStatus::Same => &mut same,
-            ReplayStatus::Rewritten(_) => &mut rewritten,
-            ReplayStatus::Skipped => &mut skipped,
-        } += 1;
+        match report.status {
+            ReplayStatus::Error(_) => errors += 1,
+            ReplayStatus::Different(_) => different += 1,
+            _ if report.is_denied() => denied += 1,
+            ReplayStatus::Same => same += 1,
+            ReplayStatus::Rewritten(_) => rewritten += 1,
+            ReplayStatus::Skipped => skipped += 1,
+        }
     }
+
+    let mut text = format!("{same} same, {different} different, {errors} not replayed");
     let rare = [(rewritten, "rewritten"), (skipped, "skipped"), (denied, "failed with warnings")];
-    let rare = rare.iter().filter(|(count, _)| *count > 0);
-    let rare: String = rare.map(|(count, outcome)| format!(", {count} {outcome}")).collect();
-    format!("{same} same, {different} different, {errors} not replayed{rare}\n")
+    for (count, label) in rare {
+        if count > 0 {
+            text += &format!(", {count} {label}");
+        }
+    }
+    text + "\n"
 }
 
 /// Returns the options that affect session output, which the suggested `--bless` command must
@@ -168,10 +203,16 @@ fn repeated_options(options: &ReplayOptions, session: &SessionOptions) -> Vec<St
         ("--faults", &session.faults),
     ];
     for (option, file) in files {
-        words.extend(file.iter().flat_map(|file| [option.to_owned(), argument(file)]));
+        if let Some(file) = file {
+            words.extend([option.to_owned(), argument(file)]);
+        }
     }
-    words.extend(session.fault.iter().flat_map(|fault| [String::from("--fault"), fault.clone()]));
-    words.extend(options.allow_shell.then(|| String::from("--allow-shell")));
+    for fault in &session.fault {
+        words.extend([String::from("--fault"), fault.clone()]);
+    }
+    if options.allow_shell {
+        words.push(String::from("--allow-shell"));
+    }
     words
 }
 
@@ -192,11 +233,12 @@ pub fn printable(line: &str) -> String {
 }
 
 fn with_visible_whitespace(line: &str) -> String {
-    let shown = |character: char| match character {
-        ' ' => String::from("·"),
-        '\t' => String::from("→"),
-        other if other.is_whitespace() => format!("<U+{:04X}>", u32::from(other)),
-        other => other.to_string(),
-    };
-    line.chars().map(shown).collect()
+    line.chars()
+        .map(|character| match character {
+            ' ' => String::from("·"),
+            '\t' => String::from("→"),
+            other if other.is_whitespace() => format!("<U+{:04X}>", u32::from(other)),
+            other => other.to_string(),
+        })
+        .collect()
 }
