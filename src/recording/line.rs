@@ -37,21 +37,26 @@ impl LineKind {
             return Self::Output(output.to_owned());
         }
         if let Some(comment) = line.strip_prefix('#') {
-            let setting = comment.strip_prefix(' ').and_then(|comment| comment.split_once(':'));
-            let is_name =
-                |name: &str| !name.is_empty() && name.bytes().all(|it| it.is_ascii_lowercase());
-            let (name, value) = match setting.filter(|(word, _)| is_name(word)) {
-                Some((word, value)) => (word, value.strip_prefix(' ').unwrap_or(value)),
-                None => ("", comment),
-            };
+            let (name, value) = parse_setting(comment).unwrap_or(("", comment));
             return Self::Comment(name.to_owned(), value.to_owned());
         }
         if let Some(words) = line.strip_prefix("$ ") {
             return Self::Inspect(words.trim_matches(' ').to_owned());
         }
-        prompt::strip_any_prompt(line)
-            .map_or_else(|| Self::Output(line.to_owned()), |typed| Self::Prompt(typed.to_owned()))
+        match prompt::strip_any_prompt(line) {
+            Some(typed) => Self::Prompt(typed.to_owned()),
+            None => Self::Output(line.to_owned()),
+        }
     }
+}
+
+/// Splits the text after the `#` of `# NAME: VALUE` into the name and the value.
+fn parse_setting(comment: &str) -> Option<(&str, &str)> {
+    let (name, value) = comment.strip_prefix(' ')?.split_once(':')?;
+    if name.is_empty() || !name.bytes().all(|byte| byte.is_ascii_lowercase()) {
+        return None;
+    }
+    Some((name, value.strip_prefix(' ').unwrap_or(value)))
 }
 
 /// Escapes a line of output with a leading backslash if it looks like a command, setting, comment,

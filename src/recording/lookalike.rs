@@ -28,15 +28,17 @@ impl Lookalike {
         if line.starts_with('\\') {
             return None;
         }
+
         let typed = as_typed(line);
-        let typed = typed.trim_start_matches(|it: char| it.is_whitespace() || it == '\u{feff}');
+        let typed = typed.trim_start_matches(|c: char| c.is_whitespace() || c == '\u{feff}');
         if typed.starts_with('#') || is_setting_without_hash(typed) {
             Some(Self::SettingOrComment)
         } else if typed.starts_with('$') {
             Some(Self::Inspection)
+        } else if prompt::strip_any_prompt(line).is_some() || is_misspelled_prompt(typed) {
+            Some(Self::Command)
         } else {
-            (prompt::strip_any_prompt(line).is_some() || is_misspelled_prompt(typed))
-                .then_some(Self::Command)
+            None
         }
     }
 }
@@ -44,7 +46,9 @@ impl Lookalike {
 /// The indexes of the lines that belong to a complete set of conflict markers. A single marker
 /// doesn't count, because `=======` is a valid label.
 pub fn conflict_markers(lines: &[String]) -> BTreeSet<usize> {
-    let (mut complete, mut open) = (BTreeSet::new(), Vec::new());
+    let mut complete = BTreeSet::new();
+    // The markers of the current conflict: its opening marker, followed by any separators.
+    let mut open = Vec::new();
     for (index, line) in lines.iter().enumerate() {
         // Git and Jujutsu (jj) separate the sections of a conflict with these characters.
         let is_separator = || "=|%+-".chars().any(|symbol| is_marker(line, symbol));
@@ -53,7 +57,8 @@ pub fn conflict_markers(lines: &[String]) -> BTreeSet<usize> {
         } else if !open.is_empty() && is_separator() {
             open.push(index);
         } else if open.len() > 1 && is_marker(line, '>') {
-            complete.extend(open.drain(..).chain([index]));
+            complete.extend(open.drain(..));
+            complete.insert(index);
         }
     }
     complete
@@ -72,7 +77,7 @@ fn is_marker(line: &str, symbol: char) -> bool {
 /// `// fault: node 1 down`.
 fn is_setting_without_hash(line: &str) -> bool {
     line.split_once(':').is_some_and(|(name, _)| {
-        let name = name.trim_matches(|it: char| !it.is_alphanumeric());
+        let name = name.trim_matches(|c: char| !c.is_alphanumeric());
         SETUP_SETTINGS.contains(&name) || MODE_SETTINGS.contains(&name)
     })
 }
@@ -81,9 +86,12 @@ fn is_setting_without_hash(line: &str) -> bool {
 fn is_misspelled_prompt(line: &str) -> bool {
     let Some(end) = line.find([':', '>']) else { return false };
     let name = line[..end].trim_end().to_lowercase();
+    if line[end..].starts_with('>') && prompt::after_mgmt_util(&format!("{name}>")).is_some() {
+        return true;
+    }
+
     let is_short = name.len() <= "command".len() + 1;
     is_short && strsim::damerau_levenshtein(&name, "command") <= 1
-        || prompt::after_mgmt_util(&format!("{name}>")).is_some() && line[end..].starts_with('>')
 }
 
 #[cfg(test)]

@@ -50,7 +50,8 @@ pub enum Error {
     )]
     ControlCharacter { line: usize, code: u32 },
     #[error(
-        "kmu record was interrupted, stopped by --strict, or is still running; record the session again"
+        "kmu record was interrupted, stopped by --strict, or is still running; record the \
+         session again"
     )]
     Unfinished { line: usize },
 }
@@ -85,6 +86,26 @@ enum LineEnd {
     Cr,
 }
 
+impl LineEnd {
+    /// Splits a line into its content and its ending, if it has one.
+    fn split_off(line: &str) -> (&str, Option<Self>) {
+        for end in [Self::CrLf, Self::Lf, Self::Cr] {
+            if let Some(content) = line.strip_suffix(end.as_str()) {
+                return (content, Some(end));
+            }
+        }
+        (line, None)
+    }
+
+    fn as_str(self) -> &'static str {
+        match self {
+            Self::Lf => "\n",
+            Self::CrLf => "\r\n",
+            Self::Cr => "\r",
+        }
+    }
+}
+
 /// A line of an edited recording.
 #[derive(Clone, Copy, Debug)]
 pub enum EditedLine<'a> {
@@ -101,6 +122,7 @@ impl Recording {
         if !path.metadata()?.is_file() {
             return Err(Error::NotAFile);
         }
+
         let bytes = read_whole(std::fs::File::open(path)?, MAX_LENGTH)?;
         let recording = Self::parse(&bytes).map_err(|error| match error {
             // Trailing NUL bytes indicate an unfinished write: `kmu record` extends the file before
@@ -110,7 +132,8 @@ impl Recording {
             }
             error => error,
         })?;
-        recording.check_finished().map(|()| recording)
+        recording.check_finished()?;
+        Ok(recording)
     }
 
     /// Parses a recording in UTF-8 or UTF-16, with LF, CRLF or CR line endings.
@@ -119,30 +142,28 @@ impl Recording {
             return Err(Error::TooLong);
         }
         let text = utf8(bytes);
-        let lines = || text.split_inclusive(|byte| *byte == b'\n');
-        let trailing = lines().rev().take_while(|line| matches!(*line, b"\n" | b"\r\n")).count();
-        let count = lines().count() - trailing.saturating_sub(MAX_TRAILING_LINES);
+        let count = count_lines_to_parse(&text);
         if count > MAX_LINES {
             return Err(Error::TooManyLines);
         }
+
         let (encoding, byte_order_mark) = Encoding::detect(bytes);
         let mut recording = Self { encoding, byte_order_mark, ..Self::default() };
         recording.lines.reserve_exact(count);
+
+        // Decoding changes nothing but a lone CR, which it turns into LF. To detect that, encode
+        // each line again and compare it with the original bytes.
         let mut encoded = byte_order_mark.to_vec();
-        for (decoded, line) in lines().zip(1..=count) {
+        for (decoded, line) in split_lines(&text).zip(1..=count) {
             let decoded = std::str::from_utf8(decoded).map_err(|_| Error::NotUtf8 { line })?;
             let start = encoded.len();
             encoding.encode(decoded, &mut encoded);
-            // Decoding changes nothing but a lone CR, which it turns into LF.
-            let is_cr = decoded.ends_with('\r') || !bytes[start..].starts_with(&encoded[start..]);
-            let (content, end) =
-                match (decoded.strip_suffix("\r\n"), decoded.strip_suffix(['\n', '\r'])) {
-                    (Some(content), _) => (content, Some(LineEnd::CrLf)),
-                    (_, Some(content)) => {
-                        (content, Some(if is_cr { LineEnd::Cr } else { LineEnd::Lf }))
-                    }
-                    _ => (decoded, None),
-                };
+            let was_converted = !bytes[start..].starts_with(&encoded[start..]);
+
+            let (content, mut end) = LineEnd::split_off(decoded);
+            if was_converted && end == Some(LineEnd::Lf) {
+                end = Some(LineEnd::Cr);
+            }
             if let Some(control) = line::control_character(content) {
                 return Err(Error::ControlCharacter { line, code: control.into() });
             }
@@ -179,15 +200,24 @@ impl Recording {
 
     fn check_finished(&self) -> Result<(), Error> {
         let find = |marker: &str| self.lines.iter().position(|line| line == marker);
-        let unfinished = find(line::UNFINISHED)
-            .or_else(|| find(line::STREAM_START).filter(|_| find(line::STREAM_END).is_none()));
-        unfinished.map_or(Ok(()), |index| Err(Error::Unfinished { line: index + 1 }))
+        if let Some(index) = find(line::UNFINISHED) {
+            return Err(Error::Unfinished { line: index + 1 });
+        }
+        if let Some(index) = find(line::STREAM_START)
+            && find(line::STREAM_END).is_none()
+        {
+            return Err(Error::Unfinished { line: index + 1 });
+        }
+        Ok(())
     }
 
     fn encode<'a>(&self, lines: impl Iterator<Item = EditedLine<'a>>) -> Vec<u8> {
         let mut bytes = self.byte_order_mark.to_vec();
         let last_end = self.ends.iter().rev().find_map(|end| *end).unwrap_or(LineEnd::Lf);
-        let (mut lines, mut position) = (lines.peekable(), 0);
+
+        // The original line whose place, and therefore whose ending, a new line takes.
+        let mut position = 0;
+        let mut lines = lines.peekable();
         while let Some(edited) = lines.next() {
             let (text, end) = match edited {
                 EditedLine::Kept(index) => {
@@ -199,22 +229,30 @@ impl Recording {
                 }
             };
             self.encoding.encode(&text, &mut bytes);
+
             // If the original file had no final line ending, don't add one here. An empty last line
             // is the exception, because nothing would be left of it. A line that already has an
             // ending keeps it.
             let omits_line_end = self.lacks_end() && lines.peek().is_none() && !text.is_empty();
-            if end.is_some() || !omits_line_end {
-                let end = match end.unwrap_or(last_end) {
-                    LineEnd::Lf => "\n",
-                    LineEnd::CrLf => "\r\n",
-                    LineEnd::Cr => "\r",
-                };
-                self.encoding.encode(end, &mut bytes);
+            if let Some(end) = end {
+                self.encoding.encode(end.as_str(), &mut bytes);
+            } else if !omits_line_end {
+                self.encoding.encode(last_end.as_str(), &mut bytes);
             }
         }
         bytes.extend(&self.tail);
         bytes
     }
+}
+
+fn split_lines(text: &[u8]) -> impl DoubleEndedIterator<Item = &[u8]> {
+    text.split_inclusive(|byte| *byte == b'\n')
+}
+
+/// Counts the lines, including at most [`MAX_TRAILING_LINES`] of the empty ones at the end.
+fn count_lines_to_parse(text: &[u8]) -> usize {
+    let trailing = split_lines(text).rev().take_while(|line| matches!(*line, b"\n" | b"\r\n"));
+    split_lines(text).count() - trailing.count().saturating_sub(MAX_TRAILING_LINES)
 }
 
 #[cfg(test)]

@@ -17,17 +17,23 @@ pub fn strip_any_prompt(line: &str) -> Option<&str> {
 /// Strips the `Command:` prompt. AWS's guide indents it and varies the spacing after it.
 pub fn after_key_mgmt_util(line: &str) -> Option<&str> {
     let typed = line.trim_start_matches(WHITESPACE).strip_prefix("Command:")?;
-    (typed.is_empty() || typed.starts_with(WHITESPACE)).then(|| typed.trim_matches(WHITESPACE))
+    if typed.is_empty() || typed.starts_with(WHITESPACE) {
+        Some(typed.trim_matches(WHITESPACE))
+    } else {
+        None
+    }
 }
 
 /// Strips a `cloudhsm_mgmt_util` prompt, including a per-server prompt such as `server0>`.
 pub fn after_mgmt_util(line: &str) -> Option<&str> {
-    let global = [AWS_MGMT_UTIL, AZURE_MGMT_UTIL];
-    let typed = global.iter().find_map(|prompt| line.strip_prefix(prompt)).or_else(|| {
-        let (number, typed) = line.strip_prefix("server")?.split_once('>')?;
-        Some(typed).filter(|_| number.trim().parse::<u8>().is_ok())
-    });
-    typed.map(|typed| typed.trim_matches(WHITESPACE))
+    for prompt in [AWS_MGMT_UTIL, AZURE_MGMT_UTIL] {
+        if let Some(typed) = line.strip_prefix(prompt) {
+            return Some(typed.trim_matches(WHITESPACE));
+        }
+    }
+
+    let (number, typed) = line.strip_prefix("server")?.split_once('>')?;
+    if number.trim().parse::<u8>().is_ok() { Some(typed.trim_matches(WHITESPACE)) } else { None }
 }
 
 #[cfg(test)]
