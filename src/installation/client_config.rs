@@ -5,6 +5,7 @@ use clap::ArgMatches;
 use serde_json::{Map, Value, json};
 
 use super::client_options::{BEHAVIOR, CLUSTER, CLUSTER_ID, LOGGING, OPTIONS};
+use super::tool_error::FileError;
 use kmu_cluster_setup::client_file::NO_ADDRESS;
 
 /// Returns the default configuration that the package installs for `client`.
@@ -40,7 +41,7 @@ fn server(address: &str) -> Value {
 }
 
 /// Applies the command-line options to the configuration.
-pub fn change(content: &mut Value, arguments: &ArgMatches) -> Result<(), String> {
+pub fn change(content: &mut Value, arguments: &ArgMatches) -> Result<(), FileError> {
     set(content, LOGGING, arguments)?;
     let addresses = arguments.get_many::<String>("addresses");
     let of_clusters = OPTIONS.iter().filter(|option| option.object != LOGGING);
@@ -49,12 +50,8 @@ pub fn change(content: &mut Value, arguments: &ArgMatches) -> Result<(), String>
     }
     let cluster = match clusters(content)?.as_mut_slice() {
         [cluster] => cluster,
-        [] => return Err(String::from("no cluster is configured; add one with add-cluster")),
-        _ => {
-            let reason = "several clusters are configured; to change one, use remove-cluster and \
-                then add-cluster";
-            return Err(String::from(reason));
-        }
+        [] => return Err(FileError::NoCluster),
+        _ => return Err(FileError::SeveralClusters),
     };
     configure(cluster, arguments)?;
     if let Some(addresses) = addresses {
@@ -77,10 +74,10 @@ pub fn fill_address(content: &mut Value, address: &str) {
 }
 
 /// Adds a cluster, replacing an entry that still has the placeholder address.
-pub fn add(content: &mut Value, arguments: &ArgMatches) -> Result<(), String> {
+pub fn add(content: &mut Value, arguments: &ArgMatches) -> Result<(), FileError> {
     let clusters = clusters(content)?;
     if clusters.iter().any(|cluster| has_id(cluster, arguments)) {
-        return Err(String::from("this cluster is already configured"));
+        return Err(FileError::DuplicateCluster);
     }
     let unused = clusters.iter().position(|cluster| cluster.to_string().contains(NO_ADDRESS));
     let mut cluster = unused.map_or_else(new_cluster, |at| clusters.remove(at));
@@ -90,15 +87,11 @@ pub fn add(content: &mut Value, arguments: &ArgMatches) -> Result<(), String> {
 }
 
 /// Removes the cluster that `--cluster-id` specifies.
-pub fn remove(content: &mut Value, arguments: &ArgMatches) -> Result<(), String> {
+pub fn remove(content: &mut Value, arguments: &ArgMatches) -> Result<(), FileError> {
     let clusters = clusters(content)?;
     let count = clusters.len();
     clusters.retain(|cluster| !has_id(cluster, arguments));
-    if clusters.len() < count {
-        Ok(())
-    } else {
-        Err(String::from("no cluster with this ID is configured"))
-    }
+    if clusters.len() < count { Ok(()) } else { Err(FileError::UnknownCluster) }
 }
 
 fn has_id(cluster: &Value, arguments: &ArgMatches) -> bool {
@@ -107,7 +100,7 @@ fn has_id(cluster: &Value, arguments: &ArgMatches) -> bool {
 }
 
 /// Applies the command-line options to a cluster entry.
-fn configure(cluster: &mut Value, arguments: &ArgMatches) -> Result<(), String> {
+fn configure(cluster: &mut Value, arguments: &ArgMatches) -> Result<(), FileError> {
     if arguments.contains_id(CLUSTER_ID) {
         // The real tool looks up the cluster's HSM addresses in AWS; kmu uses a fixed address.
         let servers = json!([server("10.0.0.1")]);
@@ -119,7 +112,7 @@ fn configure(cluster: &mut Value, arguments: &ArgMatches) -> Result<(), String> 
 
 /// Copies command-line option values into the JSON object at `path`, such as `logging`. Options
 /// that set a field in another object are skipped.
-fn set(parent: &mut Value, path: &[&str], arguments: &ArgMatches) -> Result<(), String> {
+fn set(parent: &mut Value, path: &[&str], arguments: &ArgMatches) -> Result<(), FileError> {
     for option in OPTIONS.iter().filter(|option| option.object == path) {
         if let Some(value) = option.value(arguments) {
             object(parent, path)?.insert(option.field.to_owned(), value);
@@ -128,20 +121,20 @@ fn set(parent: &mut Value, path: &[&str], arguments: &ArgMatches) -> Result<(), 
     Ok(())
 }
 
-fn clusters(content: &mut Value) -> Result<&mut Vec<Value>, String> {
+fn clusters(content: &mut Value) -> Result<&mut Vec<Value>, FileError> {
     let clusters = content.get_mut("clusters").and_then(Value::as_array_mut);
-    clusters.ok_or_else(|| String::from("the \"clusters\" array is missing"))
+    clusters.ok_or(FileError::MissingClusterArray)
 }
 
 /// Returns the object at `path`, creating it if it is missing.
 fn object<'v>(
     mut value: &'v mut Value,
     path: &[&str],
-) -> Result<&'v mut Map<String, Value>, String> {
-    let expected = || format!("{} must be an object", path.join("."));
+) -> Result<&'v mut Map<String, Value>, FileError> {
+    let not_an_object = || FileError::NotAnObject(path.join("."));
     for name in path {
-        let object = value.as_object_mut().ok_or_else(expected)?;
+        let object = value.as_object_mut().ok_or_else(not_an_object)?;
         value = object.entry(*name).or_insert_with(|| json!({}));
     }
-    value.as_object_mut().ok_or_else(expected)
+    value.as_object_mut().ok_or_else(not_an_object)
 }

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use serde_json::{Map, Value, json};
 
 use super::file::pretty;
+use super::tool_error::{FileError, ToolError};
 use super::{configure_client, manifest};
 use crate::shell::{print, warn};
 use crate::tools::cloudhsm_mgmt_util::config_file;
@@ -36,12 +37,11 @@ struct ConfigureArgs {
 }
 
 impl ConfigureArgs {
-    fn parse(words: &[OsString]) -> Result<Self, String> {
+    fn parse(words: &[OsString]) -> Result<Self, ToolError> {
         let mut arguments = Self::default();
         let mut words = words.iter();
         while let Some(word) = words.next() {
-            let mut value =
-                || words.next().ok_or_else(|| format!("{} needs a value", word.display()));
+            let mut value = || words.next().ok_or_else(|| ToolError::MissingValue(word.clone()));
             match word.to_str() {
                 Some("-a") => {
                     arguments.address = Some(value()?.to_string_lossy().into_owned());
@@ -56,12 +56,8 @@ impl ConfigureArgs {
                 Some("--pkey") => arguments.private_key = Some(value()?.into()),
                 Some("--cert") => arguments.certificate = Some(value()?.into()),
                 Some("-i") if value()? == "1" => {}
-                Some("-i") => {
-                    return Err(String::from(
-                        "-i must be 1, because there is only one client daemon",
-                    ));
-                }
-                _ => return Err(USAGE.to_owned()),
+                Some("-i") => return Err(ToolError::UnknownDaemon),
+                _ => return Err(ToolError::Usage(USAGE)),
             }
         }
         let has_files = arguments.private_key.is_some() && arguments.certificate.is_some();
@@ -69,21 +65,21 @@ impl ConfigureArgs {
         let tasks = [arguments.client, arguments.servers, arguments.ssl];
         let is_clear = tasks.into_iter().filter(|task| *task).count() == 1;
         if !is_clear || arguments.ssl != has_files || has_file != has_files {
-            return Err(USAGE.to_owned());
+            return Err(ToolError::Usage(USAGE));
         }
         Ok(arguments)
     }
 }
 
 /// Runs the `configure` tool. `words` doesn't include the program name.
-pub fn run(words: &[OsString]) -> Result<(), String> {
+pub fn run(words: &[OsString]) -> Result<(), ToolError> {
     if let [word] = words
         && (word == "-h" || word == "--help")
     {
-        return print(&format!("{USAGE}\n")).map_err(|error| error.to_string());
+        return print(&format!("{USAGE}\n")).map_err(ToolError::Output);
     }
     let arguments = ConfigureArgs::parse(words)?;
-    let directory = configuration_directory().ok_or("can't locate the etc directory")?;
+    let directory = configuration_directory().ok_or(ToolError::NoConfigurationDirectory)?;
     let _lock = manifest::lock(&directory)?;
     let client = directory.join(DAEMON_FILE);
     let management = directory.join(config_file::NAME);
@@ -110,7 +106,7 @@ pub fn run(words: &[OsString]) -> Result<(), String> {
             format!("Updating '{}' from cluster state\n", management.display())
         }
     };
-    print(&report).map_err(|error| error.to_string())
+    print(&report).map_err(ToolError::Output)
 }
 
 /// Writes the paths of the TLS client certificate and its private key to both configuration files.
@@ -119,14 +115,14 @@ fn set_client_certificate(
     management: &Path,
     private_key: &Path,
     certificate: &Path,
-) -> Result<(), String> {
+) -> Result<(), ToolError> {
     let content = |file: &Path| {
         own::open(file)
             .and_then(|opened| read_whole(opened, pem::MAX_LENGTH as u64))
-            .map_err(|error| format!("{}: {error}", file.display()))
+            .map_err(|error| ToolError::file(file, error))
     };
     ClientCertificate::new(&content(certificate)?, &content(private_key)?)
-        .map_err(|error| format!("{}: {error}", certificate.display()))?;
+        .map_err(|error| ToolError::file(certificate, error))?;
     let path = |file: &Path| {
         // If the working directory is gone, `absolute` fails. Fall back to the path as given.
         let path = std::path::absolute(file).unwrap_or_else(|_| file.to_owned());
@@ -134,7 +130,7 @@ fn set_client_certificate(
     };
     let files = [("certificate", certificate), ("pkey", private_key)];
     let files = Map::from_iter(files.map(|(field, file)| (field.to_owned(), path(file))));
-    let malformed = || format!("{}: \"servers\" must be an array of objects", management.display());
+    let malformed = || ToolError::file(management, FileError::InvalidServers);
     let mut servers = read(management)?.get("servers").cloned().ok_or_else(malformed)?;
     for server in servers.as_array_mut().ok_or_else(malformed)? {
         server.as_object_mut().ok_or_else(malformed)?.extend(files.clone());
@@ -164,10 +160,11 @@ pub fn server(address: &str) -> Value {
 }
 
 /// Returns a server entry for each node of the cluster. `first` overrides the first one's address.
-fn servers(first: Option<&str>) -> Result<Value, String> {
+fn servers(first: Option<&str>) -> Result<Value, ToolError> {
     let cluster_file = variable(environment::CLUSTER).map(PathBuf::from);
     let settings =
-        read_settings(&Options { cluster_file, find_command, warn, ..Options::default() })?;
+        read_settings(&Options { cluster_file, find_command, warn, ..Options::default() })
+            .map_err(ToolError::ClusterSettings)?;
     let address = |number: usize| match (number, first) {
         (0, Some(first)) => first.to_owned(),
         _ => format!("10.0.0.{}", number + 1),
@@ -175,17 +172,17 @@ fn servers(first: Option<&str>) -> Result<Value, String> {
     Ok((0..settings.nodes.len()).map(|number| server(&address(number))).collect())
 }
 
-fn read(file: &Path) -> Result<Value, String> {
-    config_file::read_value(file).map_err(|error| format!("{}: {error}", file.display()))
+fn read(file: &Path) -> Result<Value, ToolError> {
+    config_file::read_value(file).map_err(|reason| ToolError::file(file, FileError::Json(reason)))
 }
 
 /// Sets the field `name` of the object at the JSON Pointer (RFC 6901) `pointer` in a file.
-fn change(file: &Path, pointer: &str, name: &str, value: Value) -> Result<(), String> {
+fn change(file: &Path, pointer: &str, name: &str, value: Value) -> Result<(), ToolError> {
     let mut content = read(file)?;
-    let object = content.pointer_mut(pointer).and_then(Value::as_object_mut);
-    let missing =
-        || format!("{}: the object that should contain {name:?} is missing", file.display());
-    object.ok_or_else(missing)?.insert(name.to_owned(), value);
+    let Some(Value::Object(object)) = content.pointer_mut(pointer) else {
+        return Err(ToolError::file(file, FileError::MissingParent(name.to_owned())));
+    };
+    object.insert(name.to_owned(), value);
     manifest::configure(file, pretty(&content).as_bytes())
-        .map_err(|error| format!("{}: {error}", file.display()))
+        .map_err(|error| ToolError::file(file, error))
 }

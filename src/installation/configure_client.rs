@@ -13,6 +13,7 @@ use super::client_options::{
 };
 use super::file::pretty;
 use super::manifest;
+use super::tool_error::{FileError, ToolError};
 use crate::tools::configuration_directory;
 use kmu_cluster_setup::client_file::NO_ADDRESS;
 use kmu_cluster_setup::read_whole::read_text;
@@ -113,9 +114,9 @@ impl ConfigureTool {
     }
 
     /// Parses `arguments`, which start with the program name, and edits the configuration file.
-    pub fn run(&self, arguments: &[OsString]) -> Result<(), String> {
+    pub fn run(&self, arguments: &[OsString]) -> Result<(), ToolError> {
         let arguments = self.command().get_matches_from(arguments);
-        let directory = configuration_directory().ok_or("can't locate the etc directory")?;
+        let directory = configuration_directory().ok_or(ToolError::NoConfigurationDirectory)?;
         let _lock = manifest::lock(&directory)?;
         self.change(&directory, |content| match arguments.subcommand() {
             Some(("add-cluster", arguments)) => client_config::add(content, arguments),
@@ -128,23 +129,28 @@ impl ConfigureTool {
     fn change(
         &self,
         directory: &Path,
-        change: impl FnOnce(&mut Value) -> Result<(), String>,
-    ) -> Result<(), String> {
+        change: impl FnOnce(&mut Value) -> Result<(), FileError>,
+    ) -> Result<(), ToolError> {
         let file = directory.join(self.file_name());
-        let changed = read_text(&file).map_err(|error| error.to_string()).and_then(|text| {
-            let mut content =
-                serde_json::from_str(&text).map_err(|error| typography::explain(&error, &text))?;
-            change(&mut content)?;
-            let text = pretty(&content);
-            manifest::configure(&file, text.as_bytes()).map_err(|error| error.to_string())
-        });
-        changed.map_err(|reason| format!("{}: {reason}", file.display()))
+        edit_json(&file, change).map_err(|error| ToolError::file(&file, error))
     }
+}
+
+fn edit_json(
+    file: &Path,
+    edit: impl FnOnce(&mut Value) -> Result<(), FileError>,
+) -> Result<(), FileError> {
+    let text = read_text(file)?;
+    let mut content = serde_json::from_str(&text)
+        .map_err(|error| FileError::Json(typography::explain(&error, &text)))?;
+    edit(&mut content)?;
+    manifest::configure(file, pretty(&content).as_bytes())?;
+    Ok(())
 }
 
 /// Writes `address` to the PKCS#11, OpenSSL engine and JCE configuration files that have none yet,
 /// because in Client SDK 3 a single `configure` call sets up all three.
-pub fn share_address(directory: &Path, address: &str) -> Result<(), String> {
+pub fn share_address(directory: &Path, address: &str) -> Result<(), ToolError> {
     let lacks_address = |tool: &ConfigureTool| {
         let text = read_text(&directory.join(tool.file_name()));
         // Skip a file that is missing or unreadable. Its own tool, such as `configure-pkcs11`,

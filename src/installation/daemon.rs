@@ -6,13 +6,16 @@ use std::io::{self, Write};
 use std::path::Path;
 use std::thread;
 
+use super::tool_error::ToolError;
+
 /// Runs the daemon. Its only argument is the path of its configuration file.
-pub fn run(words: &[OsString]) -> Result<(), String> {
+pub fn run(words: &[OsString]) -> Result<(), ToolError> {
     let [file] = words else {
-        return Err(String::from("expected one argument: the client's configuration file"));
+        return Err(ToolError::Usage("expected one argument: the client's configuration file"));
     };
     let file = Path::new(file);
-    file.metadata().map_err(|error| format!("{}: {error}", file.display()))?;
+    file.metadata().map_err(|error| ToolError::file(file, error))?;
+
     let mut output = io::stdout();
     // A daemon must keep running even if nothing reads its output.
     writeln!(output, "libevmulti_init: Ready !").and_then(|()| output.flush()).ok();

@@ -1,6 +1,7 @@
 //! Locates the PKCS#11 library that was built or installed with this binary.
 
 use std::cmp::Reverse;
+use std::io;
 use std::path::{Path, PathBuf};
 
 /// The file name of the PKCS#11 library in the build directory and in kmu's packages.
@@ -18,9 +19,22 @@ const INSTALLED: [&str; 2] = ["../lib/libcloudhsm_pkcs11.so", "../lib64/libazclo
 /// to.
 const PYTHON: [&str; 2] = ["../lib", "../lib64"];
 
+/// Why the PKCS#11 library can't be located.
+#[derive(Debug, thiserror::Error)]
+pub enum LibraryError {
+    /// The running binary, where the search starts, can't be located.
+    #[error(transparent)]
+    Executable(io::Error),
+    #[error(
+        "can't find {NAME}, the library that applications load. `cargo install` doesn't install \
+         it; run `packaging/install` in a checkout of kmu"
+    )]
+    Missing,
+}
+
 /// Finds the newest PKCS#11 library that was built or installed with the binary at `program`. If
 /// there is none, the error says how to install it.
-pub fn find(program: &Path) -> Result<PathBuf, String> {
+pub fn find(program: &Path) -> Result<PathBuf, LibraryError> {
     let directory = program.parent().unwrap_or(Path::new("/"));
     let paths = SEARCH_DIRECTORIES.iter().map(|path| directory.join(path).join(NAME));
     let newest = paths
@@ -29,12 +43,7 @@ pub fn find(program: &Path) -> Result<PathBuf, String> {
         .filter(|file| file.is_file())
         // A file without a modification time counts as the oldest.
         .min_by_key(|file| Reverse(file.metadata().and_then(|it| it.modified()).ok()));
-    newest.and_then(|library| library.canonicalize().ok()).ok_or_else(|| {
-        format!(
-            "can't find {NAME}, the library that applications load. `cargo install` doesn't \
-             install it; run `packaging/install` in a checkout of kmu"
-        )
-    })
+    newest.and_then(|library| library.canonicalize().ok()).ok_or(LibraryError::Missing)
 }
 
 /// Returns the paths where a Python wheel may have put the library under `libraries`.

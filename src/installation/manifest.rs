@@ -7,6 +7,7 @@ use std::io;
 use std::path::{Component, Path};
 
 use super::file::{File, fingerprint};
+use super::tool_error::ToolError;
 use crate::files::write_file::{Readers, write_file};
 
 /// The manifest is stored under this name in the package directory.
@@ -24,10 +25,10 @@ const CONFIGURED: &str = "configured:";
 ///
 /// # Errors
 /// If the directory can't be opened or locked.
-pub fn lock(directory: &Path) -> Result<std::fs::File, String> {
-    std::fs::File::open(directory)
-        .and_then(|opened| opened.lock().map(|()| opened))
-        .map_err(|error| format!("{}: {error}", directory.display()))
+pub fn lock(directory: &Path) -> Result<std::fs::File, ToolError> {
+    let file = std::fs::File::open(directory).map_err(|error| ToolError::file(directory, error))?;
+    file.lock().map_err(|error| ToolError::file(directory, error))?;
+    Ok(file)
 }
 
 /// Writes a configuration file in a package's `etc` directory. If kmu installed the file and the

@@ -12,6 +12,7 @@ mod layout;
 mod library;
 mod manifest;
 mod openssl;
+mod tool_error;
 
 use std::ffi::OsString;
 use std::fmt::Write;
@@ -28,6 +29,7 @@ use configure_client::TOOLS;
 pub use conflicts::{Conflict, check_conflicts, is_installed};
 pub use file::PROGRAM;
 use layout::{LOGS, Layout, SDK_3_FILES};
+pub use library::LibraryError;
 use manifest::{FileState, Manifest};
 
 /// The names of the vendors' command-line tools.
@@ -194,8 +196,8 @@ fn link_for_openssl(root: &Path, layout: &Layout, report: &mut String) {
 /// # Errors
 /// If this binary can't be located, or the library is missing. In the latter case, the message says
 /// how to install it.
-pub fn library_path() -> Result<PathBuf, String> {
-    let program = files::executable().map_err(|error| error.to_string())?;
+pub fn library_path() -> Result<PathBuf, LibraryError> {
+    let program = files::executable().map_err(LibraryError::Executable)?;
     library::find(&program)
 }
 
