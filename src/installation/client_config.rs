@@ -43,11 +43,14 @@ fn server(address: &str) -> Value {
 /// Applies the command-line options to the configuration.
 pub fn change(content: &mut Value, arguments: &ArgMatches) -> Result<(), FileError> {
     set(content, LOGGING, arguments)?;
+
     let addresses = arguments.get_many::<String>("addresses");
-    let of_clusters = OPTIONS.iter().filter(|option| option.object != LOGGING);
-    if addresses.is_none() && of_clusters.filter_map(|it| it.value(arguments)).next().is_none() {
+    let has_cluster_option =
+        OPTIONS.iter().any(|option| option.object != LOGGING && option.value(arguments).is_some());
+    if addresses.is_none() && !has_cluster_option {
         return Ok(());
     }
+
     let cluster = match clusters(content)?.as_mut_slice() {
         [cluster] => cluster,
         [] => return Err(FileError::NoCluster),
@@ -56,7 +59,7 @@ pub fn change(content: &mut Value, arguments: &ArgMatches) -> Result<(), FileErr
     configure(cluster, arguments)?;
     if let Some(addresses) = addresses {
         let cluster = object(cluster, CLUSTER)?;
-        cluster.insert(String::from("servers"), addresses.map(|it| server(it)).collect());
+        cluster.insert(String::from("servers"), addresses.map(|address| server(address)).collect());
         // Remove the cluster ID, because the new addresses might belong to a different cluster.
         cluster.remove("cluster_id");
     }
@@ -66,10 +69,13 @@ pub fn change(content: &mut Value, arguments: &ArgMatches) -> Result<(), FileErr
 /// Replaces each placeholder server address with `address`.
 pub fn fill_address(content: &mut Value, address: &str) {
     let clusters = content.get_mut("clusters").and_then(Value::as_array_mut);
-    let servers = |cluster| Value::pointer_mut(cluster, "/cluster/servers")?.as_array_mut();
-    let servers = clusters.into_iter().flatten().filter_map(servers).flatten();
-    for server in servers.filter(|server| server["hostname"] == NO_ADDRESS) {
-        server["hostname"] = address.into();
+    for cluster in clusters.into_iter().flatten() {
+        let Some(Value::Array(servers)) = cluster.pointer_mut("/cluster/servers") else { continue };
+        for server in servers {
+            if server["hostname"] == NO_ADDRESS {
+                server["hostname"] = address.into();
+            }
+        }
     }
 }
 
@@ -79,8 +85,12 @@ pub fn add(content: &mut Value, arguments: &ArgMatches) -> Result<(), FileError>
     if clusters.iter().any(|cluster| has_id(cluster, arguments)) {
         return Err(FileError::DuplicateCluster);
     }
+
     let unused = clusters.iter().position(|cluster| cluster.to_string().contains(NO_ADDRESS));
-    let mut cluster = unused.map_or_else(new_cluster, |at| clusters.remove(at));
+    let mut cluster = match unused {
+        Some(index) => clusters.remove(index),
+        None => new_cluster(),
+    };
     configure(&mut cluster, arguments)?;
     clusters.push(cluster);
     Ok(())

@@ -104,7 +104,7 @@ impl ClientOption {
     /// Returns true if a `configure-*` tool accepts this option by default. Pass `is_library` as
     /// true to include the library-only options.
     ///
-    /// `ConfigureTool::command` makes a few exceptions. For example, only `configure-pkcs11`
+    /// `ConfigureTool::accepts` makes a few exceptions. For example, only `configure-pkcs11`
     /// accepts `--enable-certificate-storage`.
     pub fn is_known(&self, is_library: bool) -> bool {
         is_library || !self.is_for_libraries
@@ -121,9 +121,12 @@ impl ClientOption {
                 argument.value_name(name).value_parser(words.to_vec()).ignore_case(true)
             }
             Flag(_) => {
-                let is_same = |it: &&Self| it.field == self.field && it.name != self.name;
-                let others = OPTIONS.iter().filter(is_same).map(|other| other.name);
-                argument.action(ArgAction::SetTrue).conflicts_with_all(others)
+                // `--enable-…` and `--disable-…` set the same field.
+                let opposites = OPTIONS
+                    .iter()
+                    .filter(|other| other.field == self.field && other.name != self.name)
+                    .map(|other| other.name);
+                argument.action(ArgAction::SetTrue).conflicts_with_all(opposites)
             }
         }
     }
@@ -142,10 +145,10 @@ impl ClientOption {
             }),
             Any(_) | Id => text().map(Value::from),
             OneOf(..) => text().map(|word| word.to_lowercase().into()),
-            Flag(value) => {
-                let is_given = arguments.try_get_one::<bool>(self.name).ok()? == Some(&true);
-                is_given.then(|| value.into())
-            }
+            Flag(value) => match arguments.try_get_one::<bool>(self.name) {
+                Ok(Some(true)) => Some(value.into()),
+                _ => None,
+            },
         }
     }
 }

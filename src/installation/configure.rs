@@ -5,6 +5,7 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
 use serde_json::{Map, Value, json};
+use zeroize::Zeroizing;
 
 use super::file::pretty;
 use super::tool_error::{FileError, ToolError};
@@ -21,6 +22,16 @@ use kmu_hsm::crypto::pem;
 
 const USAGE: &str =
     "usage: configure [-i 1] (-a IP | -m | --cmu IP | --ssl --pkey FILE --cert FILE)";
+
+/// What `configure` was asked to do.
+enum Task {
+    /// `-a IP`
+    SetAddress(String),
+    /// `--cmu IP`, or `-m`, which takes the address from the client's configuration.
+    ListServers { first_address: Option<String> },
+    /// `--ssl --pkey FILE --cert FILE`
+    SetCertificate { private_key: PathBuf, certificate: PathBuf },
+}
 
 #[derive(Default)]
 struct ConfigureArgs {
@@ -60,14 +71,28 @@ impl ConfigureArgs {
                 _ => return Err(ToolError::Usage(USAGE)),
             }
         }
-        let has_files = arguments.private_key.is_some() && arguments.certificate.is_some();
-        let has_file = arguments.private_key.is_some() || arguments.certificate.is_some();
-        let tasks = [arguments.client, arguments.servers, arguments.ssl];
-        let is_clear = tasks.into_iter().filter(|task| *task).count() == 1;
-        if !is_clear || arguments.ssl != has_files || has_file != has_files {
-            return Err(ToolError::Usage(USAGE));
-        }
         Ok(arguments)
+    }
+
+    /// Returns `None` unless the arguments describe exactly one task.
+    fn into_task(self) -> Option<Task> {
+        let selected = [self.client, self.servers, self.ssl];
+        if selected.into_iter().filter(|is_selected| *is_selected).count() != 1 {
+            return None;
+        }
+
+        if self.ssl {
+            Some(Task::SetCertificate {
+                private_key: self.private_key?,
+                certificate: self.certificate?,
+            })
+        } else if self.private_key.is_some() || self.certificate.is_some() {
+            None
+        } else if self.client {
+            self.address.map(Task::SetAddress)
+        } else {
+            Some(Task::ListServers { first_address: self.address })
+        }
     }
 }
 
@@ -78,30 +103,32 @@ pub fn run(words: &[OsString]) -> Result<(), ToolError> {
     {
         return print(&format!("{USAGE}\n")).map_err(ToolError::Output);
     }
-    let arguments = ConfigureArgs::parse(words)?;
+    let task = ConfigureArgs::parse(words)?.into_task().ok_or(ToolError::Usage(USAGE))?;
+
     let directory = configuration_directory().ok_or(ToolError::NoConfigurationDirectory)?;
     let _lock = manifest::lock(&directory)?;
     let client = directory.join(DAEMON_FILE);
     let management = directory.join(config_file::NAME);
+
     let updated = |file: &Path| format!("Updating server config in {}\n", file.display());
-    let report = match (&arguments.private_key, &arguments.certificate, &arguments.address) {
-        (Some(private_key), Some(certificate), _) => {
+    let report = match &task {
+        Task::SetCertificate { private_key, certificate } => {
             set_client_certificate(&client, &management, private_key, certificate)?;
             updated(&client) + &updated(&management)
         }
-        (_, _, Some(address)) if arguments.client => {
+        Task::SetAddress(address) => {
             change(&client, "/server", "hostname", address.as_str().into())?;
             change(&management, "", "servers", json!([server(address)]))?;
             configure_client::share_address(&directory, address)?;
             updated(&client) + &updated(&management)
         }
-        (_, _, Some(address)) => {
+        Task::ListServers { first_address: Some(address) } => {
             change(&management, "", "servers", servers(Some(address))?)?;
             updated(&management)
         }
-        _ => {
-            let known = read(&client)?["server"]["hostname"].as_str().map(str::to_owned);
-            let servers = servers(known.as_deref())?;
+        Task::ListServers { first_address: None } => {
+            let address = read(&client)?["server"]["hostname"].as_str().map(str::to_owned);
+            let servers = servers(address.as_deref())?;
             change(&management, "", "servers", servers)?;
             format!("Updating '{}' from cluster state\n", management.display())
         }
@@ -116,27 +143,33 @@ fn set_client_certificate(
     private_key: &Path,
     certificate: &Path,
 ) -> Result<(), ToolError> {
-    let content = |file: &Path| {
-        own::open(file)
-            .and_then(|opened| read_whole(opened, pem::MAX_LENGTH as u64))
-            .map_err(|error| ToolError::file(file, error))
-    };
-    ClientCertificate::new(&content(certificate)?, &content(private_key)?)
+    ClientCertificate::new(&read_pem(certificate)?, &read_pem(private_key)?)
         .map_err(|error| ToolError::file(certificate, error))?;
-    let path = |file: &Path| {
-        // If the working directory is gone, `absolute` fails. Fall back to the path as given.
-        let path = std::path::absolute(file).unwrap_or_else(|_| file.to_owned());
-        Value::from(path.to_string_lossy())
-    };
-    let files = [("certificate", certificate), ("pkey", private_key)];
-    let files = Map::from_iter(files.map(|(field, file)| (field.to_owned(), path(file))));
+    let files = Map::from_iter([
+        (String::from("certificate"), absolute_path(certificate)),
+        (String::from("pkey"), absolute_path(private_key)),
+    ]);
+
     let malformed = || ToolError::file(management, FileError::InvalidServers);
     let mut servers = read(management)?.get("servers").cloned().ok_or_else(malformed)?;
     for server in servers.as_array_mut().ok_or_else(malformed)? {
         server.as_object_mut().ok_or_else(malformed)?.extend(files.clone());
     }
+
     change(client, "", "ssl", files.into())?;
     change(management, "", "servers", servers)
+}
+
+fn read_pem(file: &Path) -> Result<Zeroizing<Vec<u8>>, ToolError> {
+    own::open(file)
+        .and_then(|opened| read_whole(opened, pem::MAX_LENGTH as u64))
+        .map_err(|error| ToolError::file(file, error))
+}
+
+fn absolute_path(file: &Path) -> Value {
+    // If the working directory is gone, `absolute` fails. Fall back to the path as given.
+    let path = std::path::absolute(file).unwrap_or_else(|_| file.to_owned());
+    Value::from(path.to_string_lossy())
 }
 
 /// Returns a server entry for `cloudhsm_mgmt_util.cfg`.
@@ -165,11 +198,12 @@ fn servers(first: Option<&str>) -> Result<Value, ToolError> {
     let settings =
         read_settings(&Options { cluster_file, find_command, warn, ..Options::default() })
             .map_err(ToolError::ClusterSettings)?;
-    let address = |number: usize| match (number, first) {
-        (0, Some(first)) => first.to_owned(),
-        _ => format!("10.0.0.{}", number + 1),
-    };
-    Ok((0..settings.nodes.len()).map(|number| server(&address(number))).collect())
+
+    let servers = (1..=settings.nodes.len()).map(|number| match first {
+        Some(address) if number == 1 => server(address),
+        _ => server(&format!("10.0.0.{number}")),
+    });
+    Ok(servers.collect())
 }
 
 fn read(file: &Path) -> Result<Value, ToolError> {

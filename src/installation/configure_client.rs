@@ -76,24 +76,30 @@ impl ConfigureTool {
     /// Builds the tool's clap definition.
     #[must_use]
     pub fn command(&self) -> Command {
-        let is_known = |option: &&ClientOption| {
-            let is_common = ![CERTIFICATE_STORAGE, CLEAR_EXTRACTION].contains(&option.field);
-            is_common && option.is_known(self.is_for_libraries)
-                || self.extra_fields.contains(&option.field)
-        };
-        let known = || OPTIONS.iter().filter(is_known);
-        let of_clusters = known().filter(|option| option.object == CLUSTER);
-        let addresses = Arg::new("addresses").short('a').num_args(1..).action(ArgAction::Set);
-        let addresses = addresses.value_name("HSM ENI IP").conflicts_with(CLUSTER_ID);
-        let id = |command: Command| command.mut_arg(CLUSTER_ID, |id| id.required(true));
+        let addresses = Arg::new("addresses")
+            .short('a')
+            .num_args(1..)
+            .action(ArgAction::Set)
+            .value_name("HSM ENI IP")
+            .conflicts_with(CLUSTER_ID)
+            .help("IP addresses of the HSMs");
         let add = Command::new("add-cluster")
             .about("Add a cluster")
-            .args(of_clusters.clone().map(ClientOption::argument));
+            .args(
+                self.options()
+                    .filter(|option| option.object == CLUSTER)
+                    .map(ClientOption::argument),
+            )
+            .mut_arg(CLUSTER_ID, |id| id.required(true));
         let remove = Command::new("remove-cluster")
             .about("Remove a cluster from the configuration; its keys are kept")
             .args(
-                of_clusters.filter(|option| option.name == CLUSTER_ID).map(ClientOption::argument),
-            );
+                self.options()
+                    .filter(|option| option.name == CLUSTER_ID)
+                    .map(ClientOption::argument),
+            )
+            .mut_arg(CLUSTER_ID, |id| id.required(true));
+
         let tool = Command::new(self.name)
             .about(self.about)
             .after_help("kmu never connects to these addresses, so any value works.")
@@ -101,16 +107,29 @@ impl ConfigureTool {
             .arg_required_else_help(true)
             .args_conflicts_with_subcommands(true)
             .disable_help_subcommand(true)
-            .arg(addresses.help("IP addresses of the HSMs"))
-            .args(known().map(ClientOption::argument))
-            .subcommands([add, remove].map(id));
+            .arg(addresses)
+            .args(self.options().map(ClientOption::argument))
+            .subcommands([add, remove]);
         if !self.is_for_libraries {
             return tool;
         }
+
         // Accept `-v` as an alias for `-V`, because older versions of the real tools used it.
         let version = Arg::new("version").short('V').short_alias('v').long("version");
         let version = version.action(ArgAction::Version).help("Print version");
         tool.version(env!("CARGO_PKG_VERSION")).disable_version_flag(true).arg(version)
+    }
+
+    fn options(&self) -> impl Iterator<Item = &'static ClientOption> {
+        OPTIONS.iter().filter(|option| self.accepts(option))
+    }
+
+    fn accepts(&self, option: &ClientOption) -> bool {
+        if self.extra_fields.contains(&option.field) {
+            return true;
+        }
+        let is_common = ![CERTIFICATE_STORAGE, CLEAR_EXTRACTION].contains(&option.field);
+        is_common && option.is_known(self.is_for_libraries)
     }
 
     /// Parses `arguments`, which start with the program name, and edits the configuration file.
@@ -151,16 +170,16 @@ fn edit_json(
 /// Writes `address` to the PKCS#11, OpenSSL engine and JCE configuration files that have none yet,
 /// because in Client SDK 3 a single `configure` call sets up all three.
 pub fn share_address(directory: &Path, address: &str) -> Result<(), ToolError> {
-    let lacks_address = |tool: &ConfigureTool| {
-        let text = read_text(&directory.join(tool.file_name()));
+    for tool in [PKCS11, DYN, JCE] {
         // Skip a file that is missing or unreadable. Its own tool, such as `configure-pkcs11`,
         // reports the error when it is run.
-        text.is_ok_and(|text| text.contains(NO_ADDRESS))
-    };
-    [PKCS11, DYN, JCE].into_iter().filter(lacks_address).try_for_each(|tool| {
-        tool.change(directory, |content| {
-            client_config::fill_address(content, address);
-            Ok(())
-        })
-    })
+        let Ok(text) = read_text(&directory.join(tool.file_name())) else { continue };
+        if text.contains(NO_ADDRESS) {
+            tool.change(directory, |content| {
+                client_config::fill_address(content, address);
+                Ok(())
+            })?;
+        }
+    }
+    Ok(())
 }

@@ -22,7 +22,10 @@ pub enum Conflict {
          machine or container without that client", .0.display()
     )]
     Vendor(PathBuf),
-    #[error("{} is another version of kmu; update it with sudo \"$(command -v kmu)\" install{}", .0.display(), .1)]
+    #[error(
+        "{} is another version of kmu; update it with sudo \"$(command -v kmu)\" install{}",
+        .0.display(), .1
+    )]
     OtherVersion(PathBuf, &'static str),
 }
 
@@ -31,26 +34,38 @@ pub fn check_conflicts(root: &Path) -> Result<(), Conflict> {
     for (package, option) in [(Package::Aws, ""), (Package::Azure, " --vendor azure")] {
         let layout = Layout::for_package(package);
         let prefix = root.join(layout.prefix);
-        // Without a readable manifest, no file counts as installed by kmu.
-        let manifest = Manifest::read(&prefix).ok().flatten().unwrap_or_default();
-        for name in layout.library().all().chain([JCE_LIBRARY]) {
-            let Ok(file) = prefix.join(name).canonicalize() else { continue };
-            if !manifest.names().any(|it| it == name) && !file.ends_with(library::NAME) {
-                return Err(Conflict::Vendor(prefix.join(name)));
-            }
+        check_libraries(&prefix, &layout)?;
+        check_tools(&prefix, option)?;
+    }
+    Ok(())
+}
+
+fn check_libraries(prefix: &Path, layout: &Layout) -> Result<(), Conflict> {
+    // Without a readable manifest, no file counts as installed by kmu.
+    let manifest = Manifest::read(prefix).ok().flatten().unwrap_or_default();
+    for name in layout.library().all().chain([JCE_LIBRARY]) {
+        let Ok(file) = prefix.join(name).canonicalize() else { continue };
+        if !manifest.names().any(|installed| installed == name) && !file.ends_with(library::NAME) {
+            return Err(Conflict::Vendor(prefix.join(name)));
         }
-        let mut checked = files::executable().ok();
-        for tool in TOOL_NAMES.map(|name| prefix.join("bin").join(name)) {
-            let Ok(program) = tool.canonicalize() else { continue };
-            // Never run the vendor's program, not even to ask for its version.
-            if !program.ends_with(PROGRAM) {
-                return Err(Conflict::Vendor(tool));
-            }
-            if checked.as_ref() != Some(&program) && !has_this_version(&program) {
-                return Err(Conflict::OtherVersion(program, option));
-            }
-            checked = Some(program);
+    }
+    Ok(())
+}
+
+/// `option` is what `kmu install` needs to update the package in `prefix`.
+fn check_tools(prefix: &Path, option: &'static str) -> Result<(), Conflict> {
+    // The tools usually link to one program, which only needs to be run once.
+    let mut checked = files::executable().ok();
+    for tool in TOOL_NAMES.map(|name| prefix.join("bin").join(name)) {
+        let Ok(program) = tool.canonicalize() else { continue };
+        // Never run the vendor's program, not even to ask for its version.
+        if !program.ends_with(PROGRAM) {
+            return Err(Conflict::Vendor(tool));
         }
+        if checked.as_ref() != Some(&program) && !has_this_version(&program) {
+            return Err(Conflict::OtherVersion(program, option));
+        }
+        checked = Some(program);
     }
     Ok(())
 }

@@ -65,12 +65,15 @@ impl File {
 /// Returns the fingerprint of the symbolic link or regular file at `path`. Returns `None` for any
 /// other kind of file or an unreadable one, which kmu then treats as modified and doesn't remove.
 pub fn fingerprint(path: &Path) -> Option<String> {
-    let found = path.symlink_metadata().ok()?;
-    if found.is_symlink() {
+    let metadata = path.symlink_metadata().ok()?;
+    if metadata.is_symlink() {
         return Some(fingerprint_of_link(&path.read_link().ok()?));
     }
     // Only read regular files, because reading a FIFO could block.
-    found.is_file().then(|| fs::read(path).ok())?.map(|content| fingerprint_of_content(&content))
+    if !metadata.is_file() {
+        return None;
+    }
+    Some(fingerprint_of_content(&fs::read(path).ok()?))
 }
 
 fn fingerprint_of_link(target: &Path) -> String {

@@ -162,67 +162,77 @@ impl Layout {
     /// `content` is the compiled library.
     pub fn library_files(&self, content: &[u8]) -> Vec<(String, File)> {
         let library = self.library();
-        let link = |name: &&str| ((*name).to_owned(), File::Link(target(name, library.name)));
-        let library_file = (library.name.to_owned(), File::program(content));
-        [library_file].into_iter().chain(library.links.iter().map(link)).collect()
+        let mut files = vec![(library.name.to_owned(), File::program(content))];
+        for &link in library.links {
+            files.push((link.to_owned(), File::Link(target(link, library.name))));
+        }
+        files
     }
 
     /// Returns the package's files, each with its path, except for those from `library_files`.
     /// `kmu` is the content of the kmu binary.
     pub fn files(&self, kmu: &[u8]) -> io::Result<Vec<(String, File)>> {
-        let (programs, texts) = match self.package {
-            Package::Aws => (
-                &[
-                    "key_mgmt_util", "cloudhsm_mgmt_util", "configure", "cloudhsm_client",
-                    "cloudhsm-cli",
-                ][..],
-                vec![
-                    ("etc/cloudhsm_client.cfg", pretty(&client("10.0.0.1"))),
-                    ("etc/cloudhsm_mgmt_util.cfg", pretty(&management())),
-                    ("etc/customerCA.crt", customer_root()?),
-                    ("include/pkcs11/cloudhsm_pkcs11_vendor_defs.h", VENDOR_HEADER.to_owned()),
-                ],
-            ),
-            Package::Azure => {
-                let resource = json!({ "servers": [{ "hostname": "10.0.0.1" }] });
-                (
-                    &["azcloudhsm_util", "azcloudhsm_mgmt_util", "azcloudhsm_client"][..],
-                    [
-                        ("bin/azcloudhsm_client.cfg", pretty(&client("10.0.0.1"))),
-                        ("bin/azcloudhsm_mgmt_util.cfg", pretty(&management())),
-                        ("bin/azcloudhsm_resource.cfg", pretty(&resource)),
-                        ("cert/PO.crt", customer_root()?),
-                    ]
-                    .into_iter()
-                    .chain(AZURE_TEXTS.map(|(name, text)| (name, text.to_owned())))
-                    .collect(),
-                )
-            }
-        };
-        let program = [(format!("bin/{PROGRAM}"), File::program(kmu))].into_iter();
-        let (tools, infos, classes) = match self.package {
-            Package::Aws => (&TOOLS[..], &INFO_TOOLS[..], AWS_JARS),
-            Package::Azure => (&[][..], &[][..], AZURE_JARS),
-        };
-        let names = programs.iter().copied().chain(tools.iter().map(|tool| tool.name));
-        let links = names.map(|name| (format!("bin/{name}"), File::Link(PROGRAM.to_owned())));
-        let info = |name| (format!("bin/{name}"), File::program(INFO.as_bytes()));
-        let texts = texts.into_iter().map(|(name, text)| (name.to_owned(), File::text(text)));
-        let configurations =
-            tools.iter().map(|tool| (tool.file(), File::text(pretty(&tool.template()))));
-        let classes = classes.iter().map(|(name, jar)| ((*name).to_owned(), File::data(jar)));
-        let programs = program.chain(links).chain(infos.iter().map(info));
-        Ok(programs.chain(texts).chain(configurations).chain(classes).collect())
+        let mut files = vec![(format!("bin/{PROGRAM}"), File::program(kmu))];
+        files.extend(match self.package {
+            Package::Aws => aws_files()?,
+            Package::Azure => azure_files()?,
+        });
+        Ok(files)
     }
+}
+
+fn aws_files() -> io::Result<Vec<(String, File)>> {
+    let programs =
+        ["key_mgmt_util", "cloudhsm_mgmt_util", "configure", "cloudhsm_client", "cloudhsm-cli"];
+    let mut files = Vec::from(programs.map(link_to_kmu));
+    files.extend(TOOLS.map(|tool| link_to_kmu(tool.name)));
+    files.extend(INFO_TOOLS.map(|name| (format!("bin/{name}"), File::program(INFO.as_bytes()))));
+
+    files.extend([
+        data_file("etc/cloudhsm_client.cfg", pretty(&client("10.0.0.1"))),
+        data_file("etc/cloudhsm_mgmt_util.cfg", pretty(&management())),
+        data_file("etc/customerCA.crt", customer_root()?),
+        data_file("include/pkcs11/cloudhsm_pkcs11_vendor_defs.h", VENDOR_HEADER),
+    ]);
+    files.extend(TOOLS.map(|tool| data_file(&tool.file(), pretty(&tool.template()))));
+    files.extend(AWS_JARS.iter().map(|(name, jar)| data_file(name, jar)));
+    Ok(files)
+}
+
+fn azure_files() -> io::Result<Vec<(String, File)>> {
+    let resource = json!({ "servers": [{ "hostname": "10.0.0.1" }] });
+    let mut files = vec![
+        link_to_kmu("azcloudhsm_util"),
+        link_to_kmu("azcloudhsm_mgmt_util"),
+        link_to_kmu("azcloudhsm_client"),
+        data_file("bin/azcloudhsm_client.cfg", pretty(&client("10.0.0.1"))),
+        data_file("bin/azcloudhsm_mgmt_util.cfg", pretty(&management())),
+        data_file("bin/azcloudhsm_resource.cfg", pretty(&resource)),
+        data_file("cert/PO.crt", customer_root()?),
+    ];
+    files.extend(AZURE_TEXTS.map(|(name, text)| data_file(name, text)));
+    files.extend(AZURE_JARS.iter().map(|(name, jar)| data_file(name, jar)));
+    Ok(files)
+}
+
+fn link_to_kmu(program: &str) -> (String, File) {
+    (format!("bin/{program}"), File::Link(PROGRAM.to_owned()))
+}
+
+fn data_file(path: &str, content: impl AsRef<[u8]>) -> (String, File) {
+    (path.to_owned(), File::data(content.as_ref()))
 }
 
 /// Returns the relative target for a link to `file`. Both paths are relative to the package
 /// directory.
 fn target(link: &str, file: &str) -> String {
-    match (link.rsplit_once('/'), file.rsplit_once('/')) {
-        (Some((directory, _)), Some((same, name))) if directory == same => name.to_owned(),
-        _ => "../".repeat(link.matches('/').count()) + file,
+    if let Some((link_directory, _)) = link.rsplit_once('/')
+        && let Some((file_directory, name)) = file.rsplit_once('/')
+        && link_directory == file_directory
+    {
+        return name.to_owned();
     }
+    "../".repeat(link.matches('/').count()) + file
 }
 
 /// The default contents of `cloudhsm_client.cfg`.
@@ -242,13 +252,17 @@ fn management() -> Value {
 
 /// Returns the customer root certificate in PEM format, as `getCert` would.
 fn customer_root() -> io::Result<String> {
-    let certificate = || -> Result<String, Box<dyn Error>> {
-        let cluster = Cluster::open(Settings::default(), Store::in_memory()?, Clock::System, None)?;
-        let answer = cluster.session_on(0)?.begin_without_fault().get_certificate(4);
-        let certificate = answer.into_result().map_err(|status| error_hints::text(&status))?;
-        Ok(pem::write("CERTIFICATE", &certificate)?)
-    };
-    certificate().map_err(|error| {
+    export_customer_root().map_err(|error| {
         io::Error::other(format!("can't create the customer root certificate: {error}"))
     })
+}
+
+fn export_customer_root() -> Result<String, Box<dyn Error>> {
+    const CUSTOMER_ROOT_SUBJECT: u32 = 4;
+
+    let cluster = Cluster::open(Settings::default(), Store::in_memory()?, Clock::System, None)?;
+    let answer =
+        cluster.session_on(0)?.begin_without_fault().get_certificate(CUSTOMER_ROOT_SUBJECT);
+    let certificate = answer.into_result().map_err(|status| error_hints::text(&status))?;
+    Ok(pem::write("CERTIFICATE", &certificate)?)
 }

@@ -42,19 +42,22 @@ pub fn find(program: &Path) -> Result<PathBuf, LibraryError> {
         .chain(PYTHON.iter().flat_map(|path| in_wheel(&directory.join(path))))
         .filter(|file| file.is_file())
         // A file without a modification time counts as the oldest.
-        .min_by_key(|file| Reverse(file.metadata().and_then(|it| it.modified()).ok()));
+        .min_by_key(|file| Reverse(file.metadata().and_then(|metadata| metadata.modified()).ok()));
     newest.and_then(|library| library.canonicalize().ok()).ok_or(LibraryError::Missing)
 }
 
 /// Returns the paths where a Python wheel may have put the library under `libraries`.
 fn in_wheel(libraries: &Path) -> Vec<PathBuf> {
     // This is one of several places to search, so it may be missing or unreadable.
-    let entries = std::fs::read_dir(libraries).into_iter().flatten().flatten();
-    let versions =
-        entries.filter(|entry| entry.file_name().to_string_lossy().starts_with("python"));
-    let paths = |version: PathBuf| {
-        ["site-packages", "dist-packages"]
-            .map(|packages| version.join(packages).join("kmu").join(NAME))
-    };
-    versions.flat_map(|version| paths(version.path())).collect()
+    let Ok(entries) = std::fs::read_dir(libraries) else { return Vec::new() };
+
+    let mut paths = Vec::new();
+    for entry in entries.flatten() {
+        if entry.file_name().to_string_lossy().starts_with("python") {
+            for packages in ["site-packages", "dist-packages"] {
+                paths.push(entry.path().join(packages).join("kmu").join(NAME));
+            }
+        }
+    }
+    paths
 }

@@ -34,23 +34,42 @@ pub fn lock(directory: &Path) -> Result<std::fs::File, ToolError> {
 /// Writes a configuration file in a package's `etc` directory. If kmu installed the file and the
 /// user hasn't modified it, the manifest is updated so that kmu can still remove it.
 pub fn configure(file: &Path, content: &[u8]) -> io::Result<()> {
-    let installed = file.ancestors().nth(2).and_then(|prefix| {
-        let name = file.strip_prefix(prefix).ok()?.to_str()?;
-        // If the manifest is unreadable, write the configuration file anyway. The file will then
-        // count as modified by the user, so kmu won't remove it.
-        let manifest = Manifest::read(prefix).ok()??;
-        let state = manifest.state(prefix, name);
-        let is_own = matches!(state, Ok(FileState::Unchanged | FileState::Configured));
-        is_own.then_some((prefix, name, manifest))
-    });
+    let installed = InstalledFile::find(file);
     write_file(file, content, Readers::Unrestricted)?;
-    if let Some((prefix, name, mut manifest)) = installed {
+
+    if let Some(InstalledFile { prefix, name, mut manifest }) = installed {
         manifest.add(name, format!("{CONFIGURED}{}", fingerprint(file).unwrap_or_default()));
         // Ignore a failure to save the manifest. The configuration file then counts as modified by
         // the user, so kmu won't remove it.
         let _ = manifest.to_file().create(&prefix.join(NAME));
     }
     Ok(())
+}
+
+/// A configuration file that kmu installed and the user hasn't modified.
+struct InstalledFile<'a> {
+    /// The package directory.
+    prefix: &'a Path,
+    /// The file's path, relative to `prefix`.
+    name: &'a str,
+    manifest: Manifest,
+}
+
+impl<'a> InstalledFile<'a> {
+    fn find(file: &'a Path) -> Option<Self> {
+        let etc = file.parent()?;
+        let prefix = etc.parent()?;
+        let name = file.strip_prefix(prefix).ok()?.to_str()?;
+
+        // Without a readable manifest, the file counts as modified, so kmu won't remove it.
+        let Ok(Some(manifest)) = Manifest::read(prefix) else { return None };
+        match manifest.state(prefix, name) {
+            Ok(FileState::Unchanged | FileState::Configured) => {
+                Some(Self { prefix, name, manifest })
+            }
+            _ => None,
+        }
+    }
 }
 
 /// The state of a file on disk compared with the manifest. It determines whether kmu may replace or
@@ -74,15 +93,16 @@ impl Manifest {
     pub fn read(prefix: &Path) -> io::Result<Option<Self>> {
         let file = prefix.join(NAME);
         // Only read a regular file, because reading a FIFO could block.
-        if !metadata(&file)?.is_some_and(|found| found.is_file()) {
+        if !metadata(&file)?.is_some_and(|metadata| metadata.is_file()) {
             return Ok(None);
         }
         let Ok(text) = String::from_utf8(std::fs::read(file)?) else { return Ok(None) };
+
         let mut manifest = Self::default();
         for (name, fingerprint) in text.lines().filter_map(parse) {
             manifest.add(name, fingerprint.to_owned());
         }
-        Ok((!manifest.0.is_empty()).then_some(manifest))
+        if manifest.0.is_empty() { Ok(None) } else { Ok(Some(manifest)) }
     }
 
     /// Adds `fingerprint` to the manifest as a known version of the file `name`.
@@ -102,8 +122,10 @@ impl Manifest {
         }
         let Some(known) = self.0.get(name) else { return Ok(FileState::Foreign) };
         Ok(match fingerprint(&path) {
-            Some(found) if known.contains(&found) => FileState::Unchanged,
-            Some(found) if known.contains(&format!("{CONFIGURED}{found}")) => FileState::Configured,
+            Some(current) if known.contains(&current) => FileState::Unchanged,
+            Some(current) if known.contains(&format!("{CONFIGURED}{current}")) => {
+                FileState::Configured
+            }
             _ => FileState::Changed,
         })
     }
@@ -122,7 +144,7 @@ fn metadata(path: &Path) -> io::Result<Option<std::fs::Metadata>> {
     use io::ErrorKind::{NotADirectory, NotFound};
     match path.symlink_metadata() {
         Err(error) if matches!(error.kind(), NotFound | NotADirectory) => Ok(None),
-        found => found.map(Some),
+        result => result.map(Some),
     }
 }
 
@@ -130,5 +152,5 @@ fn metadata(path: &Path) -> io::Result<Option<std::fs::Metadata>> {
 fn parse(line: &str) -> Option<(&str, &str)> {
     let (fingerprint, name) = line.split_once(' ')?;
     let is_below = Path::new(name).components().all(|part| matches!(part, Component::Normal(_)));
-    (is_below && !name.is_empty()).then_some((name, fingerprint))
+    if is_below && !name.is_empty() { Some((name, fingerprint)) } else { None }
 }

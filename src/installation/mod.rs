@@ -63,7 +63,10 @@ pub enum Error {
     #[error("{} already exists and wasn't created by kmu; nothing was installed", .0.display())]
     Exists(PathBuf),
     /// A parent directory is a symbolic link, which could point outside the installation root.
-    #[error("{} is a symbolic link, and kmu doesn't install or remove files through links", .0.display())]
+    #[error(
+        "{} is a symbolic link, and kmu doesn't install or remove files through links",
+        .0.display()
+    )]
     Link(PathBuf),
     /// `--client` was used with a vendor other than AWS.
     #[error(
@@ -93,18 +96,17 @@ fn advice(cause: &io::Error) -> &'static str {
 /// invoked under. Returns `None` for any other name.
 pub fn run_as_named(arguments: &[OsString]) -> Option<ExitCode> {
     let (name, words) = arguments.split_first()?;
-    let done = match Path::new(name).file_name()?.to_str()? {
+    let result = match Path::new(name).file_name()?.to_str()? {
         "configure" => configure::run(words),
         "cloudhsm_client" | "azcloudhsm_client" => daemon::run(words),
         name => TOOLS.iter().find(|tool| tool.name == name)?.run(arguments),
     };
-    Some(done.map_or_else(
-        |reason| {
-            crate::shell::output::messages::report_error(&reason);
-            ExitCode::FAILURE
-        },
-        |()| ExitCode::SUCCESS,
-    ))
+
+    if let Err(error) = result {
+        crate::shell::output::messages::report_error(&error);
+        return Some(ExitCode::FAILURE);
+    }
+    Some(ExitCode::SUCCESS)
 }
 
 /// Installs a package under `root`, and returns a report. Files that were modified since an earlier
@@ -115,13 +117,16 @@ pub fn run_as_named(arguments: &[OsString]) -> Option<ExitCode> {
 /// [`Error::File`] if a file can't be read or written. All other errors occur before anything is
 /// changed.
 pub fn install(package: Package, only: Option<Sdk>, root: &Path) -> Result<String, Error> {
-    let unwanted: &[&str] = match (only, package) {
-        (None, _) => &[],
-        (Some(Sdk::Five), Package::Aws) => &SDK_3_FILES,
-        (Some(_), _) => return Err(Error::OtherVendor),
+    if only.is_some() && package != Package::Aws {
+        return Err(Error::OtherVendor);
+    }
+    let unwanted: &[&str] = match only {
+        Some(Sdk::Five) => &SDK_3_FILES,
+        None => &[],
     };
     let layout = Layout::for_package(package);
     let prefix = root.join(layout.prefix);
+
     let program = files::executable().map_err(failed(Path::new("kmu")))?;
     let content = fs::read(&program).map_err(failed(&program))?;
     let mut files = layout.files(&content).map_err(failed(&prefix))?;
@@ -130,16 +135,20 @@ pub fn install(package: Package, only: Option<Sdk>, root: &Path) -> Result<Strin
         files.extend(layout.library_files(&fs::read(library).map_err(failed(library))?));
     }
     files.retain(|(name, _)| !unwanted.contains(&name.as_str()));
+
     let names = files.iter().map(|(name, _)| name.as_str());
     refuse_links(root, &layout, names.chain(unwanted.iter().copied()))?;
-    let list = prefix.join(manifest::NAME);
-    let mut manifest = match Manifest::read(&prefix).map_err(failed(&list))? {
+    let manifest_path = prefix.join(manifest::NAME);
+    let mut manifest = match Manifest::read(&prefix).map_err(failed(&manifest_path))? {
         Some(manifest) => manifest,
-        None if list.symlink_metadata().is_ok() => return Err(Error::Exists(list)),
+        None if manifest_path.symlink_metadata().is_ok() => {
+            return Err(Error::Exists(manifest_path));
+        }
         None => Manifest::default(),
     };
+
     let mut report = String::new();
-    let mut created = Vec::new();
+    let mut to_create = Vec::new();
     for (name, file) in files {
         let path = prefix.join(&name);
         match manifest.state(&prefix, &name).map_err(failed(&path))? {
@@ -147,12 +156,33 @@ pub fn install(package: Package, only: Option<Sdk>, root: &Path) -> Result<Strin
             FileState::Changed | FileState::Configured => report += &kept_file_line(&path),
             FileState::Missing | FileState::Unchanged => {
                 manifest.add(&name, file.fingerprint());
-                created.push((path, file));
+                to_create.push((path, file));
             }
         }
     }
+
+    create_directories(root, &layout)?;
+    // Write the manifest first, so that a failed installation can still be removed.
+    manifest.to_file().create(&manifest_path).map_err(failed(&manifest_path))?;
+    for (path, file) in to_create {
+        file.create(&path).map_err(failed(&path))?;
+        // Writing to a `String` can't fail.
+        let _ = writeln!(report, "created {}", path.display());
+    }
+    remove_files(&prefix, &manifest, unwanted.iter().copied(), &mut report)?;
+
+    match library {
+        Ok(_) => link_for_openssl(root, &layout, &mut report),
+        Err(reason) => warn(&format_args!("{reason}\nThen run kmu install again.")),
+    }
+    Ok(report)
+}
+
+fn create_directories(root: &Path, layout: &Layout) -> Result<(), Error> {
+    let prefix = root.join(layout.prefix);
     kmu_cluster_setup::own::check_outside_dev(&prefix).map_err(failed(root))?;
     fs::create_dir_all(root).map_err(failed(root))?;
+
     for directory in layout.directories {
         let path = prefix.join(directory);
         let is_new = !path.exists();
@@ -161,32 +191,20 @@ pub fn install(package: Package, only: Option<Sdk>, root: &Path) -> Result<Strin
             file::make_world_writable(&path).map_err(failed(&path))?;
         }
     }
-    // Write the manifest first, so that a failed installation can still be removed.
-    manifest.to_file().create(&list).map_err(failed(&list))?;
-    for (path, file) in created {
-        file.create(&path).map_err(failed(&path))?;
-        // Writing to a `String` can't fail.
-        let _ = writeln!(report, "created {}", path.display());
-    }
-    remove_files(&prefix, &manifest, unwanted.iter().copied(), &mut report)?;
-    match library {
-        Ok(_) => link_for_openssl(root, &layout, &mut report),
-        Err(reason) => warn(&format_args!("{reason}\nThen run kmu install again.")),
-    }
-    Ok(report)
+    Ok(())
 }
 
 /// Creates the links through which OpenSSL finds the library, and adds them to the report.
 fn link_for_openssl(root: &Path, layout: &Layout, report: &mut String) {
     for link in openssl::links(root, layout.prefix, layout.library()) {
         let path = link.path.display();
-        match link.create() {
-            _ if link.exists() => {
-                // Writing to a `String` can't fail.
-                let _ = writeln!(report, "created {path}");
-            }
-            Err(error) => warn(&format_args!("{path}: {error}; OpenSSL won't find kmu there")),
-            Ok(()) => {}
+        let result = link.create();
+        // Creating the link also fails if an earlier installation left it, which is no problem.
+        if link.exists() {
+            // Writing to a `String` can't fail.
+            let _ = writeln!(report, "created {path}");
+        } else if let Err(error) = result {
+            warn(&format_args!("{path}: {error}; OpenSSL won't find kmu there"));
         }
     }
 }
@@ -211,12 +229,13 @@ pub fn remove(package: Package, root: &Path) -> Result<String, Error> {
     let layout = Layout::for_package(package);
     let prefix = root.join(layout.prefix);
     refuse_links(root, &layout, [manifest::NAME].into_iter())?;
-    let list = prefix.join(manifest::NAME);
-    let manifest = Manifest::read(&prefix).map_err(failed(&list))?;
+    let manifest_path = prefix.join(manifest::NAME);
+    let manifest = Manifest::read(&prefix).map_err(failed(&manifest_path))?;
     let manifest = manifest.ok_or_else(|| Error::NotInstalled(prefix.clone()))?;
     refuse_links(root, &layout, manifest.names())?;
+
     let mut report = String::new();
-    let is_empty = remove_files(&prefix, &manifest, manifest.names(), &mut report)?;
+    let all_removed = remove_files(&prefix, &manifest, manifest.names(), &mut report)?;
     for link in openssl::links(root, layout.prefix, layout.library()) {
         if link.exists() {
             link.remove(root).map_err(failed(&link.path))?;
@@ -224,12 +243,16 @@ pub fn remove(package: Package, root: &Path) -> Result<String, Error> {
             let _ = writeln!(report, "removed {}", link.path.display());
         }
     }
-    if is_empty {
-        fs::remove_file(&list).map_err(failed(&list))?;
+
+    if all_removed {
+        fs::remove_file(&manifest_path).map_err(failed(&manifest_path))?;
     } else {
         // Writing to a `String` can't fail.
-        let _ =
-            writeln!(report, "Delete what was kept, and {}, if you don't need it.", list.display());
+        let _ = writeln!(
+            report,
+            "Delete what was kept, and {}, if you don't need it.",
+            manifest_path.display()
+        );
     }
     for directory in layout.directories.iter().rev() {
         // Keep the directory if it contains other files.
@@ -272,14 +295,19 @@ fn remove_files<'a>(
 fn refuse_links<'a>(
     root: &Path,
     layout: &Layout,
-    mut names: impl Iterator<Item = &'a str>,
+    names: impl Iterator<Item = &'a str>,
 ) -> Result<(), Error> {
-    let link = names.find_map(|name| {
+    for name in names {
         let file = Path::new(layout.prefix).join(name);
-        let directories = file.ancestors().skip(1).filter(|it| !it.as_os_str().is_empty());
-        directories.map(|directory| root.join(directory)).find(|path| path.is_symlink())
-    });
-    link.map_or(Ok(()), |link| Err(Error::Link(link)))
+        for directory in file.ancestors().skip(1) {
+            let is_root = directory.as_os_str().is_empty();
+            let path = root.join(directory);
+            if !is_root && path.is_symlink() {
+                return Err(Error::Link(path));
+            }
+        }
+    }
+    Ok(())
 }
 
 /// Returns the report line for a modified file that is kept.

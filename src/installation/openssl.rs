@@ -37,43 +37,57 @@ pub fn links(root: &Path, prefix: &str, library: &LibraryNames) -> Vec<ModuleLin
     if directories.is_empty() {
         directories = self::directories(Path::new("/"));
     }
-    let link = |directory: PathBuf| {
-        let path = root.join(&directory).join(library.module);
+
+    let mut links = Vec::new();
+    for directory in directories {
+        let Some(depth) = depth_below(root, &directory) else { continue };
         // Use a relative target, so that the link still works if the root is copied into an image.
-        let relative = match (resolve(&root.join(&directory)), root.canonicalize()) {
-            // Skip a directory that resolves to a place outside the root.
-            (Some(real), Ok(root)) => real.strip_prefix(root).ok()?.to_owned(),
-            _ => directory,
-        };
-        let up: PathBuf = relative.components().map(|_| "..").collect();
-        Some(ModuleLink { path, target: up.join(prefix).join(library.name) })
-    };
-    directories.into_iter().filter_map(link).collect()
+        let to_root: PathBuf = std::iter::repeat_n("..", depth).collect();
+        links.push(ModuleLink {
+            path: root.join(directory).join(library.module),
+            target: to_root.join(prefix).join(library.name),
+        });
+    }
+    links
+}
+
+/// Returns how many levels `directory` is below `root`, following symbolic links where possible.
+/// Returns `None` if they lead outside the root.
+fn depth_below(root: &Path, directory: &Path) -> Option<usize> {
+    if let Some(resolved) = resolve(&root.join(directory))
+        && let Ok(root) = root.canonicalize()
+    {
+        return Some(resolved.strip_prefix(root).ok()?.components().count());
+    }
+    Some(directory.components().count())
 }
 
 /// Resolves the symbolic links in the path of a directory that may not exist yet.
 fn resolve(directory: &Path) -> Option<PathBuf> {
-    let in_parent = || Some(directory.parent()?.canonicalize().ok()?.join(directory.file_name()?));
-    directory.canonicalize().ok().or_else(in_parent)
+    if let Ok(resolved) = directory.canonicalize() {
+        return Some(resolved);
+    }
+    let parent = directory.parent()?.canonicalize().ok()?;
+    Some(parent.join(directory.file_name()?))
 }
 
 /// Returns OpenSSL's module directories, relative to `root`.
 fn directories(root: &Path) -> Vec<PathBuf> {
-    let mut found = Vec::new();
+    let mut directories = Vec::new();
     for libraries in LIBRARIES.map(PathBuf::from) {
         // Most of these directories exist only on some systems.
         let entries = std::fs::read_dir(root.join(&libraries)).into_iter().flatten().flatten();
-        let further = entries.map(|entry| libraries.join(entry.file_name()));
-        for relative in further.chain([libraries.clone()]) {
+        let subdirectories = entries.map(|entry| libraries.join(entry.file_name()));
+        for parent in subdirectories.chain([libraries.clone()]) {
             for modules in MODULES {
-                if modules.iter().any(|module| root.join(&relative).join(module).is_dir()) {
-                    found.extend(modules.iter().map(|module| relative.join(module)));
+                if modules.iter().any(|module| root.join(&parent).join(module).is_dir()) {
+                    directories.extend(modules.iter().map(|module| parent.join(module)));
                 }
             }
         }
     }
-    found.sort();
-    found
+    directories.sort();
+    directories
 }
 
 impl ModuleLink {
