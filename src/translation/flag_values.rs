@@ -2,45 +2,33 @@
 //! shell expands the others at run time, and files may not exist yet.
 
 use super::word::ShellWord;
-use crate::tools::key_mgmt_util::language::{Argument, Command, ValueHint};
+use crate::tools::key_mgmt_util::language::{AnyFlag, Argument, Command, ValueHint};
 
 pub struct Flags(Vec<(&'static str, ShellWord)>);
 
 impl Flags {
     /// Reads the arguments that follow the name of `command`.
     pub fn read(command: &'static Command, words: &[ShellWord]) -> Result<Self, String> {
-        let rejected = |what: &str| {
-            format!("The old tool rejects {what}. Correct the line and translate it again.")
-        };
         let mut flags = Vec::new();
         for Argument { flag, value, .. } in command.walk(words) {
             let flag = flag.ok_or_else(|| rejected("one of its arguments"))?;
-            let (declaration, name) = (flag.declaration(), flag.declaration().name);
-            let literal = value.and_then(|word| word.value.as_deref());
-            if let Some(word) = literal.filter(|word| declaration.key_name(word).is_some()) {
-                return Err(format!(
-                    "{name} {word} names a key by its label, which only kmu supports. In \
-                     cloudhsm-cli, select the key with --filter attr.label=LABEL attr.class=CLASS."
-                ));
-            }
-            let is_invalid = |word| declaration.hint != ValueHint::File && flag.read(word).is_err();
-            if literal.is_some_and(is_invalid) || value.is_none() && !declaration.is_switch() {
-                return Err(rejected(&format!("the value of {name}")));
-            }
+            check_value(flag, value)?;
+            let declaration = flag.declaration();
+            let name = declaration.name;
             if !declaration.repeats && flags.iter().any(|(given, _)| *given == name) {
                 return Err(rejected(&format!("a second {name}")));
             }
             flags.push((name, value.cloned().unwrap_or_else(|| ShellWord::literal(""))));
         }
+
+        let flags = Self(flags);
         for flag in command.required {
-            let name = flag.declaration().name;
-            if !flags.iter().any(|(given, _)| *given == name)
-                && flag.declaration().requirement.is_none()
-            {
-                return Err(format!("{name} is missing."));
+            let declaration = flag.declaration();
+            if !flags.has(declaration.name) && declaration.requirement.is_none() {
+                return Err(format!("{} is missing.", declaration.name));
             }
         }
-        Ok(Self(flags))
+        Ok(flags)
     }
 
     /// The value of an optional flag. If the flag is repeated, the last value wins.
@@ -98,4 +86,30 @@ impl Flags {
             )
         })
     }
+}
+
+/// Fails if a flag lacks its value, or has a literal value that the old tool rejects.
+fn check_value(flag: &dyn AnyFlag, value: Option<&ShellWord>) -> Result<(), String> {
+    let declaration = flag.declaration();
+    let name = declaration.name;
+    let invalid = || rejected(&format!("the value of {name}"));
+    if value.is_none() && !declaration.is_switch() {
+        return Err(invalid());
+    }
+
+    let Some(literal) = value.and_then(|word| word.value.as_deref()) else { return Ok(()) };
+    if declaration.key_name(literal).is_some() {
+        return Err(format!(
+            "{name} {literal} names a key by its label, which only kmu supports. In cloudhsm-cli, \
+                     select the key with --filter attr.label=LABEL attr.class=CLASS."
+        ));
+    }
+    if declaration.hint != ValueHint::File && flag.read(literal).is_err() {
+        return Err(invalid());
+    }
+    Ok(())
+}
+
+fn rejected(what: &str) -> String {
+    format!("The old tool rejects {what}. Correct the line and translate it again.")
 }

@@ -22,56 +22,100 @@ pub struct Heredoc {
 pub struct Flattened {
     pub text: String,
     pub heredocs: Vec<Heredoc>,
-    /// Maps `text` back to the script. Each entry has a segment's offset in `text`, its offset in
-    /// the script, and the index of the here-document it came from, if any.
-    parts: Vec<(usize, usize, Option<usize>)>,
+    /// Maps `text` back to the script, in order of offset.
+    parts: Vec<Part>,
+}
+
+/// A stretch of the flattened text that corresponds byte for byte to a stretch of the script.
+struct Part {
+    flat_start: usize,
+    source_start: usize,
+    /// The index of the here-document whose body this is, if any.
+    heredoc: Option<usize>,
+}
+
+impl Part {
+    fn source_offset(&self, flat_offset: usize) -> usize {
+        self.source_start + flat_offset - self.flat_start
+    }
+}
+
+/// What to do with a range of the script. At the same offset, an operator comes before a body.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Cut {
+    /// Replace `<<END` with the body of the here-document at this index.
+    Operator(usize),
+    /// Remove a body and its closing delimiter.
+    Body,
 }
 
 impl Flattened {
     pub fn new(source: &str) -> Self {
-        let (heredocs, _) = scan(source, ScanContext::Commands { cases: 0, end: 0 });
-        let starts = heredocs.iter().enumerate().map(|(at, it)| (it.start.clone(), Some(at)));
-        let bodies = heredocs.iter().map(|it| (it.text.start..it.end, None));
-        let mut cuts: Vec<_> = starts.chain(bodies).collect();
-        cuts.sort_by_key(|(range, heredoc)| (range.start, heredoc.is_none()));
-        let (mut text, mut parts, mut at) = (String::new(), Vec::new(), 0);
-        for (range, heredoc) in cuts {
-            parts.push((text.len(), at, None));
-            text += source.get(at..range.start).unwrap_or_default();
-            at = at.max(range.end);
-            let Some(heredoc) = heredoc else { continue };
-            parts.push((text.len(), range.start, None));
-            text.push('<');
-            // The here-document's body becomes a quoted string. Map its opening quote to the
-            // newline before the body, so that the text inside lines up with the original script.
-            parts.push((text.len(), heredocs[heredoc].text.start - 1, Some(heredoc)));
-            text += &heredocs[heredoc].as_string(source);
+        let heredocs = Scanner::scan(source, ScanContext::commands_until(0)).heredocs;
+        let mut cuts = Vec::new();
+        for (index, heredoc) in heredocs.iter().enumerate() {
+            cuts.push((heredoc.start.clone(), Cut::Operator(index)));
+            cuts.push((heredoc.text.start..heredoc.end, Cut::Body));
         }
-        parts.push((text.len(), at, None));
-        text += source.get(at..).unwrap_or_default();
-        Self { text, heredocs, parts }
+        cuts.sort_by_key(|(range, cut)| (range.start, *cut));
+
+        let mut flat = Self { text: String::new(), heredocs, parts: Vec::new() };
+        let mut copied = 0;
+        for (range, cut) in cuts {
+            flat.push(source.get(copied..range.start).unwrap_or_default(), copied);
+            copied = copied.max(range.end);
+            if let Cut::Operator(index) = cut {
+                flat.push("<", range.start);
+                flat.push_body(index, source);
+            }
+        }
+        flat.push(source.get(copied..).unwrap_or_default(), copied);
+        flat
+    }
+
+    fn push(&mut self, text: &str, source_start: usize) {
+        self.parts.push(Part { flat_start: self.text.len(), source_start, heredoc: None });
+        self.text += text;
+    }
+
+    /// Appends the body of the here-document at `index` as a quoted string.
+    fn push_body(&mut self, index: usize, source: &str) {
+        let heredoc = &self.heredocs[index];
+        // Map the opening quote to the newline before the body, so that the text inside lines up
+        // with the original script.
+        let source_start = heredoc.text.start - 1;
+        self.parts.push(Part { flat_start: self.text.len(), source_start, heredoc: Some(index) });
+        self.text += &heredoc.as_string(source);
     }
 
     /// Converts a range in `self.text`, where here-documents have been replaced with strings, to
     /// the corresponding range in the original script.
     pub fn position(&self, range: Range<usize>) -> Range<usize> {
-        let part = |at: usize| {
-            let after = self.parts.partition_point(|(begin, ..)| *begin <= at);
-            let (begin, source, heredoc) = self.parts[after.saturating_sub(1)];
-            (source + at - begin, heredoc)
-        };
-        let (start, within) = part(range.start);
-        let (last, heredoc) = part(range.end.saturating_sub(1).max(range.start));
-        match heredoc.filter(|_| within != heredoc) {
-            Some(heredoc) => start..self.heredocs[heredoc].start.end,
-            None => start..last + usize::from(!range.is_empty()),
+        let first_part = self.part_at(range.start);
+        let start = first_part.source_offset(range.start);
+        if range.is_empty() {
+            return start..start;
         }
+
+        let last_part = self.part_at(range.end - 1);
+        if let Some(index) = last_part.heredoc
+            && first_part.heredoc != Some(index)
+        {
+            // The range ends with a whole here-document, so in the script it ends with `<<END`.
+            return start..self.heredocs[index].start.end;
+        }
+        start..last_part.source_offset(range.end)
+    }
+
+    fn part_at(&self, flat_offset: usize) -> &Part {
+        let after = self.parts.partition_point(|part| part.flat_start <= flat_offset);
+        &self.parts[after.saturating_sub(1)]
     }
 
     /// The offset of the first unterminated here-document.
     pub fn unfinished(&self) -> Option<usize> {
-        let heredoc = self.heredocs.iter().find(|it| it.pending_delimiter.is_some());
-        heredoc.map(|it| it.start.start)
+        let heredoc = self.heredocs.iter().find(|heredoc| heredoc.pending_delimiter.is_some());
+        heredoc.map(|heredoc| heredoc.start.start)
     }
 }
 
@@ -84,14 +128,16 @@ impl Heredoc {
         if !self.is_expanded {
             return format!("'{}'", text.replace('\'', "."));
         }
-        let mut string = format!("\"{text}\"");
-        for at in scan(text, ScanContext::Heredoc).1 {
-            string.replace_range(at + 1..at + 2, ".");
+
+        let mut body = text.to_owned();
+        for at in Scanner::scan(text, ScanContext::HeredocBody).quotes {
+            body.replace_range(at..=at, ".");
         }
-        if text.ends_with('\\') {
-            string.replace_range(text.len()..=text.len(), ".");
+        if body.ends_with('\\') {
+            body.pop();
+            body.push('.');
         }
-        string
+        format!("\"{body}\"")
     }
 }
 
@@ -111,83 +157,145 @@ enum ScanContext {
     Braces {
         in_string: bool,
     },
-    String,
-    Heredoc,
+    DoubleQuotes,
+    HeredocBody,
 }
 
-/// Finds the here-documents in `source`.
-///
-/// If `source` is itself a here-document's body, also returns the offsets of its literal `"`
-/// characters, meaning those outside expansions such as `$(…)`. `as_string` must replace them.
-fn scan(source: &str, whole: ScanContext) -> (Vec<Heredoc>, Vec<usize>) {
-    use ScanContext::{Arithmetic, Braces, Commands, Group, Heredoc as Text, String as Quoted};
-    let bytes = source.as_bytes();
-    let (mut stack, mut heredocs, mut quotes) = (vec![whole], Vec::new(), Vec::new());
-    let (mut at, mut complete) = (0, 0);
-    while let Some(rest) = bytes.get(at..).filter(|rest| !rest.is_empty()) {
-        let around = stack.last().copied().unwrap_or(whole);
-        let is_quoted = matches!(around, Quoted | Text | Braces { in_string: true });
-        let commands = |end| Some(Commands { cases: 0, end });
-        let (length, inner) = match (around, rest) {
-            (_, [b'\\', ..]) => (2, None),
-            (_, [b'$', b'(', b'(', ..]) => (3, Some(Arithmetic)),
-            (_, [b'$', b'(', ..]) => (2, commands(b')')),
-            (_, [b'$', b'{', ..]) => (2, Some(Braces { in_string: is_quoted })),
-            (Commands { end: b'`', .. }, [b'`', ..])
-            | (Quoted, [b'"', ..])
-            | (Braces { .. }, [b'}', ..])
-            | (Group, [b')', ..])
-            | (Commands { cases: 0, end: b')' }, [b')', ..]) => {
-                stack.pop();
-                (1, None)
-            }
-            (Arithmetic, [b')', b')', ..]) => {
-                stack.pop();
-                (2, None)
-            }
-            (_, [b'`', ..]) => (1, commands(b'`')),
-            (Text, [b'"', ..]) => {
-                quotes.push(at);
-                (1, None)
-            }
-            (Quoted | Text, _) => (1, None),
-            (_, [b'"', ..]) => (1, Some(Quoted)),
-            (_, [b'$', b'\'', ..]) if !is_quoted => (ansi_c_string_length(rest), None),
-            (_, [b'\'', ..]) if !is_quoted => (length_until(&rest[1..], b'\'') + 2, None),
-            (Arithmetic | Group, [b'(', ..]) => (1, Some(Group)),
-            (Commands { .. }, [b'(', b'(', ..]) => (2, Some(Arithmetic)),
-            (Commands { .. }, [b'(', ..]) => (1, commands(b')')),
-            (Commands { .. }, [b'#', ..]) if at == 0 || b" \t\n;&|()".contains(&bytes[at - 1]) => {
-                (length_until(rest, b'\n'), None)
-            }
-            (Commands { .. }, [b'<', b'<', b'<', ..]) => (3, None),
-            (Commands { .. }, [b'<', b'<', ..]) => {
-                heredocs.push(start(source, at));
-                (heredocs[heredocs.len() - 1].start.len(), None)
-            }
-            (Commands { .. }, [b'\n', ..]) => {
-                at += 1;
-                for heredoc in &mut heredocs[complete..] {
-                    heredoc.finish(source, at);
-                    at = heredoc.end;
-                }
-                complete = heredocs.len();
-                (0, None)
-            }
-            (Commands { cases, end }, [b'c' | b'e', ..]) => {
-                let word = rest.split(|it| !it.is_ascii_alphanumeric()).next().unwrap_or_default();
-                let cases = open_cases(cases, source.get(..at).unwrap_or_default(), word);
-                stack.pop();
-                (word.len(), Some(Commands { cases, end }))
-            }
-            _ => (1, None),
-        };
-        stack.extend(inner);
-        at += length;
+impl ScanContext {
+    fn commands_until(end: u8) -> Self {
+        Self::Commands { cases: 0, end }
     }
-    // Here-documents that start on the last line have no body.
-    heredocs[complete..].iter_mut().for_each(|heredoc| heredoc.finish(source, source.len()));
-    (heredocs, quotes)
+}
+
+/// Finds here-documents by tracking just enough of the shell's syntax.
+struct Scanner<'a> {
+    source: &'a str,
+    /// The offset of the next byte to read.
+    at: usize,
+    context: ScanContext,
+    /// The constructs around `context`, outermost first.
+    enclosing: Vec<ScanContext>,
+    heredocs: Vec<Heredoc>,
+    /// The here-documents that start on the current line. Their bodies follow that line.
+    pending: Vec<Heredoc>,
+    /// If `source` is itself a here-document's body, the offsets of its `"` characters outside
+    /// expansions such as `$(…)`. `as_string` must replace them.
+    quotes: Vec<usize>,
+}
+
+impl<'a> Scanner<'a> {
+    fn scan(source: &'a str, context: ScanContext) -> Self {
+        let mut scanner = Self {
+            source,
+            at: 0,
+            context,
+            enclosing: Vec::new(),
+            heredocs: Vec::new(),
+            pending: Vec::new(),
+            quotes: Vec::new(),
+        };
+        while scanner.at < source.len() {
+            scanner.step();
+        }
+
+        // Here-documents that start on the last line get an empty body.
+        scanner.at = source.len();
+        scanner.read_bodies();
+        scanner
+    }
+
+    /// Consumes the next token.
+    fn step(&mut self) {
+        use ScanContext::{Arithmetic, Braces, Commands, DoubleQuotes, Group, HeredocBody};
+        let rest = &self.source.as_bytes()[self.at..];
+        let in_string =
+            matches!(self.context, DoubleQuotes | HeredocBody | Braces { in_string: true });
+
+        match (self.context, rest) {
+            // The end of the current construct.
+            (Commands { end: b'`', .. }, [b'`', ..]) => self.leave("`"),
+            (Commands { cases: 0, end: b')' } | Group, [b')', ..]) => self.leave(")"),
+            (Arithmetic, [b')', b')', ..]) => self.leave("))"),
+            (Braces { .. }, [b'}', ..]) => self.leave("}"),
+            (DoubleQuotes, [b'"', ..]) => self.leave("\""),
+
+            // Escapes and expansions work everywhere.
+            (_, [b'\\', ..]) => self.at += 2,
+            (_, [b'$', b'(', b'(', ..]) => self.enter("$((", Arithmetic),
+            (_, [b'$', b'(', ..]) => self.enter("$(", ScanContext::commands_until(b')')),
+            (_, [b'$', b'{', ..]) => self.enter("${", Braces { in_string }),
+            (_, [b'`', ..]) => self.enter("`", ScanContext::commands_until(b'`')),
+
+            // Quotes.
+            (HeredocBody, [b'"', ..]) => {
+                self.quotes.push(self.at);
+                self.at += 1;
+            }
+            (_, [b'"', ..]) => self.enter("\"", DoubleQuotes),
+            (_, [b'$', b'\'', ..]) if !in_string => self.at += ansi_c_string_length(rest),
+            (_, [b'\'', text @ ..]) if !in_string => self.at += length_until(text, b'\'') + 2,
+
+            (Arithmetic | Group, [b'(', ..]) => self.enter("(", Group),
+            (Commands { .. }, _) => self.step_in_commands(rest),
+            _ => self.at += 1,
+        }
+    }
+
+    /// Consumes a token that is special only in a list of commands. `rest` is the unread text.
+    fn step_in_commands(&mut self, rest: &[u8]) {
+        match rest {
+            [b'(', b'(', ..] => self.enter("((", ScanContext::Arithmetic),
+            [b'(', ..] => self.enter("(", ScanContext::commands_until(b')')),
+            [b'#', ..] if self.is_at_word_start() => self.at += length_until(rest, b'\n'),
+            [b'<', b'<', b'<', ..] => self.at += "<<<".len(),
+            [b'<', b'<', ..] => {
+                let heredoc = start(self.source, self.at);
+                self.at = heredoc.start.end;
+                self.pending.push(heredoc);
+            }
+            [b'\n', ..] => {
+                self.at += 1;
+                self.read_bodies();
+            }
+            [b'c' | b'e', ..] => self.track_case_keywords(rest),
+            _ => self.at += 1,
+        }
+    }
+
+    /// Consumes a word that may be `case` or `esac`. Between them, `)` only ends a pattern.
+    fn track_case_keywords(&mut self, rest: &[u8]) {
+        let length = rest.iter().take_while(|byte| byte.is_ascii_alphanumeric()).count();
+        if let ScanContext::Commands { cases, .. } = &mut self.context {
+            let before = self.source.get(..self.at).unwrap_or_default();
+            *cases = open_cases(*cases, before, &rest[..length]);
+        }
+        self.at += length;
+    }
+
+    fn read_bodies(&mut self) {
+        for mut heredoc in self.pending.drain(..) {
+            heredoc.finish(self.source, self.at);
+            self.at = heredoc.end;
+            self.heredocs.push(heredoc);
+        }
+    }
+
+    fn is_at_word_start(&self) -> bool {
+        self.at == 0 || b" \t\n;&|()".contains(&self.source.as_bytes()[self.at - 1])
+    }
+
+    fn enter(&mut self, opening: &str, context: ScanContext) {
+        self.at += opening.len();
+        self.enclosing.push(self.context);
+        self.context = context;
+    }
+
+    fn leave(&mut self, closing: &str) {
+        self.at += closing.len();
+        if let Some(context) = self.enclosing.pop() {
+            self.context = context;
+        }
+    }
 }
 
 /// The offset of the first `end` byte, or the length of `bytes` if there is none.
@@ -198,7 +306,7 @@ fn length_until(bytes: &[u8], end: u8) -> usize {
 /// The length of the `$'…'` string at the start of `bytes`.
 fn ansi_c_string_length(bytes: &[u8]) -> usize {
     let mut end = 2;
-    while bytes.get(end).is_some_and(|it| *it != b'\'') {
+    while bytes.get(end).is_some_and(|byte| *byte != b'\'') {
         end += if bytes[end] == b'\\' { 2 } else { 1 };
     }
     end + 1
@@ -210,7 +318,7 @@ fn open_cases(cases: usize, before: &str, word: &[u8]) -> usize {
     let before = before.trim_end_matches([' ', '\t']);
     let is_keyword = before.is_empty()
         || before.ends_with(['\n', ';', '&', '|', '(', '{', '`'])
-        || ["do", "then", "else"].iter().any(|it| before.ends_with(it));
+        || ["do", "then", "else"].iter().any(|keyword| before.ends_with(keyword));
     match word {
         b"case" if is_keyword => cases + 1,
         b"esac" if is_keyword => cases.saturating_sub(1),
@@ -221,29 +329,41 @@ fn open_cases(cases: usize, before: &str, word: &[u8]) -> usize {
 /// Parses the operator and the delimiter of the here-document at `begin`.
 fn start(source: &str, begin: usize) -> Heredoc {
     let strips_tabs = source[begin..].starts_with("<<-");
-    let operator = begin + if strips_tabs { 3 } else { 2 };
-    let rest = &source[operator..];
-    let spaces = rest.len() - rest.trim_start_matches([' ', '\t']).len();
-    let (mut word, mut quote, mut length) = (String::new(), None, rest.len());
-    let mut is_expanded = true;
-    let mut characters = rest[spaces..].char_indices().peekable();
+    let operator = if strips_tabs { "<<-" } else { "<<" };
+    let rest = source[begin + operator.len()..].trim_start_matches([' ', '\t']);
+    let delimiter_start = source.len() - rest.len();
+    let (delimiter, length) = read_delimiter(rest);
+
+    Heredoc {
+        start: begin..delimiter_start + length,
+        text: 0..0,
+        end: 0,
+        is_expanded: !rest[..length].contains(['\'', '"', '\\']),
+        strips_tabs,
+        pending_delimiter: Some(delimiter),
+    }
+}
+
+/// Returns the word at the start of `text` without its quotes, and its length as written.
+fn read_delimiter(text: &str) -> (String, usize) {
+    let mut word = String::new();
+    let mut open_quote = None;
+    let mut characters = text.char_indices();
     while let Some((at, character)) = characters.next() {
-        match (quote, character) {
-            (None, '\'' | '"') => (quote, is_expanded) = (Some(character), false),
-            (Some(open), _) if character == open => quote = None,
-            (None, '\\') => {
-                is_expanded = false;
-                word.extend(characters.next().map(|(_, next)| next));
+        match character {
+            _ if open_quote == Some(character) => open_quote = None,
+            _ if open_quote.is_some() => word.push(character),
+            '\'' | '"' => open_quote = Some(character),
+            '\\' => {
+                if let Some((_, escaped)) = characters.next() {
+                    word.push(escaped);
+                }
             }
-            (None, ' ' | '\t' | '\n' | ';' | '&' | '|' | '<' | '>' | '(' | ')' | '`') => {
-                length = spaces + at;
-                break;
-            }
+            ' ' | '\t' | '\n' | ';' | '&' | '|' | '<' | '>' | '(' | ')' | '`' => return (word, at),
             _ => word.push(character),
         }
     }
-    let (start, text, end) = (begin..operator + length, 0..0, 0);
-    Heredoc { start, text, end, is_expanded, strips_tabs, pending_delimiter: Some(word) }
+    (word, text.len())
 }
 
 impl Heredoc {
@@ -256,11 +376,13 @@ impl Heredoc {
             let text = if self.strips_tabs { text.trim_start_matches('\t') } else { text };
             if self.pending_delimiter.as_deref() == Some(text) {
                 self.pending_delimiter = None;
-                (self.text, self.end) = (begin..end, end + line.len());
+                self.text = begin..end;
+                self.end = end + line.len();
                 return;
             }
             end += line.len();
         }
-        (self.text, self.end) = (begin..end, end);
+        self.text = begin..end;
+        self.end = end;
     }
 }

@@ -38,6 +38,22 @@ fn filter(script: &mut ScriptWriter<'_>, flags: &Flags, flag: &str) -> String {
 
 /// Translates `findKey`.
 pub fn find(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<NewCommand, String> {
+    let filter = search_filter(flags)?;
+    if flags.has("-u") {
+        script.add_todo(
+            "key list can't filter by user. Use --verbose and filter on shared-users with jq.",
+        );
+    }
+
+    let mut command = format!("key list {EVERY_KEY}");
+    if !filter.is_empty() {
+        command += &format!(" --filter{filter}");
+    }
+    Ok(NewCommand::cli(&command))
+}
+
+/// Converts the flags of `findKey` to filter terms, each with a leading space.
+fn search_filter(flags: &Flags) -> Result<String, String> {
     let mut filter = String::new();
     for (flag, attribute, names) in [("-c", "class", &CLASSES[..]), ("-t", "key-type", &TYPES)] {
         if flags.has(flag) {
@@ -51,6 +67,7 @@ pub fn find(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<NewCommand, 
         }
         filter += &format!(" attr.label={}", label.written);
     }
+
     if flags.has("-id") {
         let id = attributes::hexadecimal(flags.literal_value("-id")?.as_bytes());
         filter += &format!(" attr.id={id}");
@@ -65,19 +82,14 @@ pub fn find(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<NewCommand, 
     if flags.has("-id") && flags.has("-idx") {
         return Err(String::from("The old tool rejected -id together with -idx."));
     }
+
     if let Some(session) = flags.get("-sess") {
         filter += if boolean(session)? { " attr.token=false" } else { " attr.token=true" };
     }
     if let Some(file) = flags.get("-m") {
         filter += &format!(" attr.modulus=0x$(tr -d ' \\n' < {} | sed 's/^0x//')", file.written);
     }
-    if flags.has("-u") {
-        script.add_todo(
-            "key list can't filter by user. Use --verbose and filter on shared-users with jq.",
-        );
-    }
-    let filter = if filter.is_empty() { filter } else { format!(" --filter{filter}") };
-    Ok(NewCommand::cli(&format!("key list {EVERY_KEY}{filter}")))
+    Ok(filter)
 }
 
 /// Translates `findSingleKey` or `getKeyInfo` into a `key list --verbose` command that describes
@@ -107,11 +119,15 @@ pub fn attribute_query(number: &str) -> Result<String, String> {
 }
 
 pub fn attribute_name(number: &str) -> Result<&'static str, String> {
-    let attribute = number.parse().ok().and_then(Attribute::from_number);
-    let boolean = BOOLEANS.iter().find(|(_, known)| known.is_some() && *known == attribute);
-    let other = OTHER_ATTRIBUTES.iter().find(|(known, _)| Some(*known) == attribute);
-    let name = boolean.map(|(name, _)| *name).or_else(|| other.map(|(_, name)| *name));
-    name.ok_or_else(|| format!("cloudhsm-cli doesn't show attribute {number}."))
+    if let Some(attribute) = number.parse().ok().and_then(Attribute::from_number) {
+        if let Some((name, _)) = BOOLEANS.iter().find(|(_, known)| *known == Some(attribute)) {
+            return Ok(name);
+        }
+        if let Some((_, name)) = OTHER_ATTRIBUTES.iter().find(|(known, _)| *known == attribute) {
+            return Ok(name);
+        }
+    }
+    Err(format!("cloudhsm-cli doesn't show attribute {number}."))
 }
 
 /// Translates `setAttribute`. Making a session key persistent needs no command, because the new

@@ -17,11 +17,22 @@ impl LegacyTool {
     /// command, only `key_mgmt_util`'s arguments start with a flag.
     pub fn of(line: &str) -> Option<Self> {
         let mut words = line.split_whitespace();
-        let name = words.next().filter(|name| !["exit", "quit"].contains(name))?;
-        match (commands::find(name), find(name)) {
-            (Some(_), Lookup::Command(_)) if words.next()?.starts_with('-') => Some(Self::Keys),
-            (_, Lookup::Command(_)) => Some(Self::Users),
-            (command, _) => command.map(|_| Self::Keys),
+        let name = words.next()?;
+        if ["exit", "quit"].contains(&name) {
+            return None;
+        }
+
+        let is_key_command = commands::find(name).is_some();
+        let is_user_command = matches!(find(name), Lookup::Command(_));
+        if is_key_command && is_user_command {
+            let first_argument = words.next()?;
+            Some(if first_argument.starts_with('-') { Self::Keys } else { Self::Users })
+        } else if is_key_command {
+            Some(Self::Keys)
+        } else if is_user_command {
+            Some(Self::Users)
+        } else {
+            None
         }
     }
 }

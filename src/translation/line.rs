@@ -5,35 +5,51 @@ use super::values::unescaped;
 use super::word::ShellWord;
 use crate::shell::input::words;
 
-/// Splits a line into words. `in_shell` means that the shell expands the line first, as in a
-/// here-document.
-pub fn split(line: &str, in_shell: bool) -> Result<Vec<ShellWord>, String> {
+/// How a line gets to an SDK 3 tool.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum LineSyntax {
+    /// The tool reads the line as it is.
+    Literal,
+    /// The shell expands the line first, as in a here-document.
+    Expanded,
+}
+
+/// Splits a line into words.
+pub fn split(line: &str, syntax: LineSyntax) -> Result<Vec<ShellWord>, String> {
+    if syntax == LineSyntax::Literal {
+        let words = words::split(line).map_err(|error| error.to_string())?;
+        return Ok(words.iter().map(|word| ShellWord::literal(word)).collect());
+    }
+
     // Temporarily replace `$(…)` substitutions with markers so that their spaces don't split words.
-    let inner = if in_shell { substitutions(line) } else { Vec::new() };
-    let mark = |at| format!("${{kmu_{at}}}");
-    let marked = inner
-        .iter()
-        .enumerate()
-        .fold(line.to_owned(), |line, (at, command)| line.replacen(command, &mark(at), 1));
+    let substitutions = substitutions(line);
+    let mut marked = line.to_owned();
+    for (index, substitution) in substitutions.iter().enumerate() {
+        marked = marked.replacen(substitution, &marker(index), 1);
+    }
+
     let words = words::split(&marked).map_err(|error| error.to_string())?;
-    let is_plain = |it: char| it.is_ascii_alphanumeric() || " ${}_-.,:/=+@%".contains(it);
-    let word = |word: &words::Word| {
-        if !in_shell || !word.contains(['$', '`', '\\']) {
-            return Ok(ShellWord::literal(word));
-        }
-        if is_literal(word) {
-            return Ok(ShellWord::literal(&unescaped(word, |it| "$`\\".contains(it))));
-        }
-        if !word.chars().all(is_plain) {
-            return Err(String::from("one of its arguments uses an unsupported shell expansion."));
-        }
-        let written = inner
-            .iter()
-            .enumerate()
-            .fold(word.as_str().to_owned(), |word, (at, command)| word.replace(&mark(at), command));
-        Ok(ShellWord { value: None, written: format!("\"{written}\"") })
-    };
-    words.iter().map(word).collect()
+    words.iter().map(|word| heredoc_word(word, &substitutions)).collect()
+}
+
+fn marker(index: usize) -> String {
+    format!("${{kmu_{index}}}")
+}
+
+/// Converts a word of a here-document, in which markers stand for the line's `substitutions`.
+fn heredoc_word(word: &str, substitutions: &[String]) -> Result<ShellWord, String> {
+    if is_literal(word) {
+        return Ok(ShellWord::literal(&unescaped(word, |c| "$`\\".contains(c))));
+    }
+    if !word.chars().all(|c| c.is_ascii_alphanumeric() || " ${}_-.,:/=+@%".contains(c)) {
+        return Err(String::from("one of its arguments uses an unsupported shell expansion."));
+    }
+
+    let mut written = word.to_owned();
+    for (index, substitution) in substitutions.iter().enumerate() {
+        written = written.replace(&marker(index), substitution);
+    }
+    Ok(ShellWord { value: None, written: format!("\"{written}\"") })
 }
 
 /// Whether every `$` and backtick in `word` is escaped, so that the shell expands nothing.
@@ -41,7 +57,9 @@ pub fn is_literal(word: &str) -> bool {
     let mut characters = word.chars();
     while let Some(character) = characters.next() {
         match character {
-            '\\' => drop(characters.next()),
+            '\\' => {
+                characters.next();
+            }
             '$' | '`' => return false,
             _ => {}
         }
@@ -56,9 +74,18 @@ fn substitutions(line: &str) -> Vec<String> {
     }
     let script = format!("cat <<END\n{line}\nEND\n");
     let tree = Tree::read(&script);
+    if tree.parsed_until < script.len() {
+        return Vec::new();
+    }
+
     let kinds = ["command_substitution", "arithmetic_expansion"];
-    let is_outer = |at: &usize| tree.nearest_ancestor(*at, &kinds).is_none();
-    let found = kinds.iter().flat_map(|kind| tree.all(kind)).filter(is_outer);
-    let texts = found.map(|at| tree.text(at).trim()).filter(|text| text.starts_with("$("));
-    if tree.parsed_until < script.len() { Vec::new() } else { texts.map(str::to_owned).collect() }
+    let mut substitutions = Vec::new();
+    for node in kinds.iter().flat_map(|kind| tree.all(kind)) {
+        let text = tree.text(node).trim();
+        let is_outermost = tree.nearest_ancestor(node, &kinds).is_none();
+        if is_outermost && text.starts_with("$(") {
+            substitutions.push(text.to_owned());
+        }
+    }
+    substitutions
 }

@@ -6,7 +6,7 @@ use regex::{Captures, Regex};
 
 use super::flag_values::Flags;
 use super::new_command::{CommandKind, NewCommand};
-use super::script::ScriptWriter;
+use super::script::{Credential, ScriptWriter};
 use super::word::ShellWord;
 use crate::tools::key_mgmt_util::commands;
 
@@ -33,32 +33,41 @@ pub fn before_command(
     script: &mut ScriptWriter<'_>,
     words: &[ShellWord],
 ) -> Result<(String, usize), String> {
-    let Some(login) =
-        commands::find("loginHSM").filter(|_| words.first().is_some_and(|it| it.is("loginHSM")))
-    else {
-        return Ok((String::new(), 0));
+    let starts_with_login = words.first().is_some_and(|word| word.is("loginHSM"));
+    let login = match commands::find("loginHSM") {
+        Some(login) if starts_with_login => login,
+        _ => return Ok((String::new(), 0)),
     };
-    let unknown = login.walk(&words[1..]).into_iter().find(|argument| argument.flag.is_none());
-    let end = unknown.map_or(words.len(), |argument| argument.at + 1);
-    if let Some(variable) = words.get(1).filter(|_| end == 1).and_then(ShellWord::variable) {
-        let reason = format!("Move loginHSM into ${variable} and translate the script again.");
-        return Err(reason);
+
+    // The login's arguments end at the first word that isn't one of its flags.
+    let rest = &words[1..];
+    let arguments = match login.walk(rest).into_iter().find(|argument| argument.flag.is_none()) {
+        Some(unknown) => &rest[..unknown.at],
+        None => rest,
+    };
+    if arguments.is_empty()
+        && let Some(variable) = rest.first().and_then(ShellWord::variable)
+    {
+        return Err(format!("Move loginHSM into ${variable} and translate the script again."));
     }
-    Ok((translate_login_flags(script, &Flags::read(login, &words[1..end])?)? + " ", end))
+
+    let variables = translate_login_flags(script, &Flags::read(login, arguments)?)?;
+    Ok((variables + " ", 1 + arguments.len()))
 }
 
 fn translate_login_flags(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
-    let missing = || String::from("The user name is missing.");
-    let name = flags.get("-s").ok_or_else(missing)?;
-    let user_type = flags.get("-u");
-    if let Some(unknown) = user_type.filter(|word| word.value.is_none()) {
-        script.add_todo(&format!(
-            "Check that {} is always CU. This logs in as a crypto user, and the old tool rejected \
-             other types.",
-            unknown.written
-        ));
-    }
-    let user_type = user_type.and_then(|word| word.value.as_deref()).unwrap_or("CU");
+    let name = flags.get("-s").ok_or("The user name is missing.")?;
+    let user_type = match flags.get("-u") {
+        Some(ShellWord { value: Some(user_type), .. }) => user_type.as_str(),
+        Some(ShellWord { value: None, written }) => {
+            script.add_todo(&format!(
+                "Check that {written} is always CU. This logs in as a crypto user, and the old \
+                 tool rejected other types."
+            ));
+            "CU"
+        }
+        None => "CU",
+    };
     variables(script, role(user_type)?, name, flags.get("-p"))
 }
 
@@ -69,11 +78,13 @@ pub fn variables(
     name: &ShellWord,
     password: Option<&ShellWord>,
 ) -> Result<String, String> {
-    if password.and_then(|it| it.value.as_ref()).is_some_and(|password| password.contains(':')) {
+    if password.and_then(|word| word.value.as_ref()).is_some_and(|password| password.contains(':'))
+    {
         script.add_todo(
             "CLOUDHSM_PIN doesn't support passwords that contain a colon. Change the password.",
         );
     }
+
     script.has_credentials = true;
     let password = self::password(script, name, password, "PASSWORD");
     Ok(format!("CLOUDHSM_ROLE={role} CLOUDHSM_PIN={}:{password}", name.written))
@@ -88,29 +99,37 @@ pub fn role(user_type: &str) -> Result<&'static str, String> {
 }
 
 /// Returns the shell word that stands for a password in the translated script. Documented default
-/// passwords and shell expansions are kept as written. A literal password, or the literal default in
-/// `${PIN:-secret}`, is replaced with a variable.
+/// passwords and shell expansions are kept as written. A literal password, or the literal default
+/// in `${PIN:-secret}`, is replaced with a variable.
 pub fn password(
     script: &mut ScriptWriter<'_>,
     name: &ShellWord,
     password: Option<&ShellWord>,
     purpose: &str,
 ) -> String {
-    let users = script.users;
-    let is_published =
-        |text: &str| users.iter().any(|user| user.published_password() == Some(text));
-    let mut variable = |secret: Option<&str>| password_variable(script, name, secret, purpose);
-    let Some(word) = password else { return variable(None) };
-    let literal = word.value.as_deref().filter(|_| word.variable().is_none());
-    if let Some(secret) = literal.filter(|value| !is_published(value)) {
-        return variable(Some(secret));
-    }
-    let Some(pattern) = &*LITERAL_DEFAULT else { return variable(None) };
-    let replace = |found: &Captures<'_>| match &found["default"] {
-        default if is_published(default) => found[0].to_owned(),
-        default => format!("{}{}}}", &found["start"], variable(Some(default))),
+    let (Some(word), Some(literal_default)) = (password, &*LITERAL_DEFAULT) else {
+        return password_variable(script, name, None, purpose);
     };
-    pattern.replace_all(&word.written, replace).into_owned()
+    if word.variable().is_none()
+        && let Some(secret) = &word.value
+        && !is_published(script, secret)
+    {
+        return password_variable(script, name, Some(secret), purpose);
+    }
+
+    let replaced = literal_default.replace_all(&word.written, |expansion: &Captures<'_>| {
+        let default = &expansion["default"];
+        if is_published(script, default) {
+            return expansion[0].to_owned();
+        }
+        let variable = password_variable(script, name, Some(default), purpose);
+        format!("{}{variable}}}", &expansion["start"])
+    });
+    replaced.into_owned()
+}
+
+fn is_published(script: &ScriptWriter<'_>, password: &str) -> bool {
+    script.users.iter().any(|user| user.published_password() == Some(password))
 }
 
 /// Returns a shell expansion to use in place of a password, such as `"${BOB_PASSWORD:?}"`. The
@@ -122,23 +141,33 @@ fn password_variable(
     secret: Option<&str>,
     purpose: &str,
 ) -> String {
-    let letters = name.value.as_deref().unwrap_or("USER").chars();
-    let letters =
-        letters.map(|it| if it.is_ascii_alphanumeric() { it.to_ascii_uppercase() } else { '_' });
-    let mut first = format!("{}_{purpose}", letters.collect::<String>());
-    if first.starts_with(|it: char| it.is_ascii_digit()) {
-        first.insert_str(0, "HSM_");
-    }
-    let owner = (name.written.clone(), secret.map(str::to_owned));
+    let credential = Credential { user: name.written.clone(), password: secret.map(str::to_owned) };
     // Reuse a variable only if both the user and the password match.
-    let known = script.passwords.iter().find(|(_, known)| **known == owner);
-    let is_free =
-        |name: &String| !script.passwords.contains_key(name) && !script.placeholders.contains(name);
-    let others = (2..).map(|number| format!("{first}_{number}"));
-    let new = || std::iter::once(first.clone()).chain(others).find(is_free);
-    let variable = known.map(|(variable, _)| variable.clone()).or_else(new).unwrap_or_default();
+    let variable = match script.passwords.iter().find(|(_, known)| **known == credential) {
+        Some((variable, _)) => variable.clone(),
+        None => unused_variable(script, name, purpose),
+    };
+
     script.note(&format!("Set {variable} before running this script. Passwords are not copied."));
     let password = format!("\"${{{variable}:?}}\"");
-    script.passwords.insert(variable, owner);
+    script.passwords.insert(variable, credential);
     password
+}
+
+/// Returns a name such as `BOB_PASSWORD`, or `BOB_PASSWORD_2` if that is taken.
+fn unused_variable(script: &ScriptWriter<'_>, name: &ShellWord, purpose: &str) -> String {
+    let user = name.value.as_deref().unwrap_or("USER");
+    let user = user.replace(|c: char| !c.is_ascii_alphanumeric(), "_").to_ascii_uppercase();
+    let mut base = format!("{user}_{purpose}");
+    if base.starts_with(|c: char| c.is_ascii_digit()) {
+        base.insert_str(0, "HSM_");
+    }
+
+    let mut variable = base.clone();
+    let mut number = 1;
+    while script.passwords.contains_key(&variable) || script.placeholders.contains(&variable) {
+        number += 1;
+        variable = format!("{base}_{number}");
+    }
+    variable
 }

@@ -44,14 +44,20 @@ impl LoginState {
     /// The prefix is empty if that user is certainly logged in. Returns `None` if nobody is logged
     /// in, or certainly someone else.
     pub fn condition(&self, role: &str, name: &ShellWord) -> Option<String> {
-        let (_, own) = self.user.as_ref().filter(|(own, _)| *own == role)?;
-        match (&own.value, &name.value) {
-            (Some(own), Some(name)) => (own == name).then(String::new),
-            _ if own.text() == name.text() => Some(String::new()),
-            // Whether the two names are equal depends on a shell expansion, so compare them when
-            // the script runs.
-            _ => Some(format!("[ {} != {} ] || ", own.written, name.written)),
+        let (current_role, current_name) = self.user.as_ref()?;
+        if *current_role != role {
+            return None;
         }
+        if current_name.value.is_some() && name.value.is_some() {
+            return if current_name.value == name.value { Some(String::new()) } else { None };
+        }
+        if current_name.text() == name.text() {
+            return Some(String::new());
+        }
+
+        // Whether the two names are equal depends on a shell expansion, so compare them when the
+        // script runs.
+        Some(format!("[ {} != {} ] || ", current_name.written, name.written))
     }
 
     /// Schedules `login`, an `export` command with the new password, to follow the password change
@@ -65,7 +71,8 @@ impl LoginState {
     /// logged-in user's own password. If `command` sets or clears the credentials itself, the
     /// `export` is dropped.
     pub fn login_before(&mut self, command: CommandKind) -> Option<String> {
-        let login = std::mem::replace(&mut self.next_login, self.new_login.take());
-        login.filter(|_| !matches!(command, CommandKind::Login | CommandKind::Logout))
+        let login = self.next_login.take();
+        self.next_login = self.new_login.take();
+        if matches!(command, CommandKind::Login | CommandKind::Logout) { None } else { login }
     }
 }

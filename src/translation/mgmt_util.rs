@@ -11,31 +11,29 @@ use crate::tools::cloudhsm_mgmt_util::commands::{Lookup, find};
 use crate::tools::question::Question;
 use kmu_hsm::user::PASSWORD_LENGTH;
 
-/// Translates a `cloudhsm_mgmt_util` command. Returns `None` if the rules for `key_mgmt_util`
+/// Translates a `cloudhsm_mgmt_util` command. Returns `Ok(None)` if the rules for `key_mgmt_util`
 /// should handle it instead.
-pub fn translate(
-    script: &mut ScriptWriter<'_>,
-    name: &str,
-    words: &[ShellWord],
-) -> Option<Result<NewCommand, String>> {
+pub fn translate(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord]) -> Equivalent {
     let Lookup::Command(command) = find(name) else {
-        return Some(Err(script.with_location("doesn't start with a known command. Check it.")));
+        return Err(script.with_location("doesn't start with a known command. Check it."));
     };
     if !command.accepts(words) {
-        return Some(Err(format!("The old tool expects {}.", command.usage())));
+        return Err(format!("The old tool expects {}.", command.usage()));
     }
     if command.questions_for(words).contains(&Question::SignedFile) {
-        return Some(Err(String::from("Use user change-mfa and login mfa-token-sign for -2fa.")));
+        return Err(String::from("Use user change-mfa and login mfa-token-sign for -2fa."));
     }
-    let password = command.password_in(words).and_then(|at| words[at].value.as_ref());
     if name != "loginHSM"
-        && password
-            .is_some_and(|it| !PASSWORD_LENGTH.contains(&it.len()) && !contains_placeholder(it))
+        && let Some(at) = command.password_in(words)
+        && let Some(password) = &words[at].value
+        && !PASSWORD_LENGTH.contains(&password.len())
+        && !contains_placeholder(password)
     {
-        return Some(Err(String::from("The old tool rejected a password of this length.")));
+        return Err(String::from("The old tool rejected a password of this length."));
     }
+
     let words: Vec<_> = command.values(words).map(|(at, _)| words[at].clone()).collect();
-    equivalent(script, command.name, &words).transpose()
+    equivalent(script, command.name, &words)
 }
 
 /// The result of translating a command. `Ok(None)` means that there is no rule for it, and an error
@@ -43,17 +41,19 @@ pub fn translate(
 type Equivalent = Result<Option<NewCommand>, String>;
 
 fn equivalent(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord]) -> Equivalent {
+    // The index of the argument that selects the translation, such as a user type or an attribute.
     let decisive = match name {
         "getUserInfo" | "loginHSM" | "createUser" | "changePswd" | "deleteUser" | "setMValue" => 0,
         _ => 1,
     };
-    if let Some(word) = words.get(decisive).filter(|word| word.value.is_none()) {
+    if let Some(word) = words.get(decisive)
+        && word.value.is_none()
+    {
         let word = &word.written;
         return Err(format!("The translation depends on {word}. Replace it with a literal value."));
     }
-    let mut translations = [user_command, key_command, cluster_command].into_iter();
-    let found = translations.find_map(|translate| translate(script, name, words).transpose());
-    let Some(command) = found.transpose()? else { return Ok(None) };
+
+    let Some(command) = apply_rules(script, name, words)? else { return Ok(None) };
     if script.login_state.needs_activation(command.kind) {
         return Err(String::from(
             "cloudhsm-cli can't do this until the cluster is activated. Run changePswd PRECO \
@@ -66,7 +66,17 @@ fn equivalent(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord]) ->
     Ok(Some(command))
 }
 
-/// Translates the commands that log in and manage users.
+fn apply_rules(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord]) -> Equivalent {
+    for translate in [user_command, key_command, cluster_command] {
+        if let Some(command) = translate(script, name, words)? {
+            return Ok(Some(command));
+        }
+    }
+    Ok(None)
+}
+
+/// Translates the commands that log in and manage users. Their arguments are
+/// `TYPE NAME [PASSWORD]`, except in `getUserInfo NAME [FILE]`.
 fn user_command(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord]) -> Equivalent {
     Ok(Some(match name {
         // A PRECO login translates to nothing, because `cluster activate` needs no login.
@@ -111,7 +121,8 @@ fn user_command(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord]) 
     }))
 }
 
-/// Translates the commands that manage keys.
+/// Translates the commands that manage keys. Except in `findAllKeys`, the first argument is the
+/// key's handle.
 fn key_command(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord]) -> Equivalent {
     Ok(Some(match name {
         "findAllKeys" => {
@@ -136,15 +147,17 @@ fn key_command(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord]) -
             to_file(NewCommand::cli(&list), words.get(2))
         }
         "setAttribute" => {
-            let (key, name) = (script.key(&words[0]), attribute_name(value(words, 1))?);
+            let key = script.key(&words[0]);
+            let attribute = attribute_name(value(words, 1))?;
             let value = boolean(&words[2])?;
             NewCommand::cli(&format!(
-                "key set-attribute --filter {key} --name {name} --value {value}"
+                "key set-attribute --filter {key} --name {attribute} --value {value}"
             ))
         }
         "shareKey" => {
             let verb = if boolean(&words[2])? { "share" } else { "unshare" };
-            let (key, user) = (script.key(&words[0]), script.user(value(words, 1))?);
+            let key = script.key(&words[0]);
+            let user = script.user(value(words, 1))?;
             NewCommand::cli(&format!(
                 "key {verb} --filter {key} --username {user} --role crypto-user"
             ))
@@ -179,8 +192,8 @@ fn cluster_command(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord
         }
         "server" => {
             return Err(String::from(
-                "cloudhsm-cli always changes all HSMs. If that is acceptable, delete the server and \
-                 exit lines and translate the script again.",
+                "cloudhsm-cli always changes all HSMs. If that is acceptable, delete the server \
+                 and exit lines and translate the script again.",
             ));
         }
         "enable_e2e" | "info" | "getClusterInfo" => {
@@ -217,22 +230,26 @@ fn change_password(
         // The old tool prompted for the new password. A variable may already stand for this user's
         // prompted password, but it holds the old one. Change its entry so that `password` creates
         // a new variable instead of reusing it.
-        let asked = (name.written.clone(), None);
-        let old = script.passwords.values_mut().filter(|owner| **owner == asked);
-        old.for_each(|owner| owner.1 = Some(String::new()));
+        for credential in script.passwords.values_mut() {
+            if credential.user == name.written && credential.password.is_none() {
+                credential.password = Some(String::new());
+            }
+        }
     }
+
     let password = password(script, name, new, "NEW_PASSWORD");
     if let Some(condition) = script.login_state.condition(role, name) {
         let login = variables(script, role, name, new)?;
         script.login_state.log_in_again(format!("{condition}export {login}"));
     }
+
     let name = &name.written;
-    Ok(match is_preco {
-        true => NewCommand::anonymous(&format!("cluster activate --password {password}")),
-        false => NewCommand::cli(&format!(
-            "user change-password --username {name} --role {role} --password {password}"
-        )),
-    })
+    if is_preco {
+        return Ok(NewCommand::anonymous(&format!("cluster activate --password {password}")));
+    }
+    Ok(NewCommand::cli(&format!(
+        "user change-password --username {name} --role {role} --password {password}"
+    )))
 }
 
 fn user(user_type: &str, name: &str) -> Result<String, String> {

@@ -66,10 +66,12 @@ pub fn translate(
     let SourceFile { script: bytes, data } =
         SourceFile::read(file).map_err(|error| error.to_string())?;
     let typography = typography::in_text(&String::from_utf8_lossy(&utf8(&bytes)));
+
     if shell_scripts::is_shell_script(&bytes) {
         let (text, needs_attention) = shell_scripts::translate(&mut script, &bytes);
         return Ok(Translation { text, data: Some(data), needs_attention, typography });
     }
+
     let source = Recording::read(file).map_err(|error| match error.line() {
         Some(line) => format!("line {line}: {error}"),
         None => error.to_string(),

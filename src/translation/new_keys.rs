@@ -35,7 +35,9 @@ pub fn symmetric_key(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<New
         KeyType::Aes => flags.check("-s", "16, 24 or 32", |size| matches!(size, 16 | 24 | 32))?,
         _ => flags.check("-s", "14 to 800 in FIPS mode", |size| (14..=800).contains(&size))?,
     }
-    let (size, label) = (flags.written("-s")?, flags.written("-l")?);
+
+    let size = flags.written("-s")?;
+    let label = flags.written("-l")?;
     Ok(NewCommand::cli(&format!(
         "key generate-symmetric {name} --label {label} --key-length-bytes {size} --attributes {}{}",
         attributes(flags, Class::Secret, key_type)?,
@@ -82,6 +84,7 @@ pub fn public_key(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<NewCom
     let file = flags.get("-f").and_then(|file| file.value.as_deref()).unwrap_or_default();
     // Treat an unreadable file as empty. It then fails to parse below, which produces a TODO.
     let content = read::key_text(Path::new(file)).unwrap_or_default();
+
     let is_supported = |curve: &Curve| CURVES.iter().any(|(_, name)| *name == curve.openssl_name);
     let key_type = match pem::read_public_key(&content) {
         Ok(key) if key.curve().is_some_and(is_supported) => KeyType::Ec,
@@ -98,6 +101,7 @@ pub fn public_key(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<NewCom
             KeyType::Rsa
         }
     };
+
     let class = if key_type == KeyType::Ec { "ec-public" } else { "rsa-public" };
     Ok(NewCommand::cli(&format!(
         "key import pem --path {} --label {} --key-type-class {class} --attributes {}{}",
@@ -112,30 +116,37 @@ pub fn public_key(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<NewCom
 /// the same operations as on a key created by `key_mgmt_util`.
 pub fn attributes(flags: &Flags, class: Class, key_type: KeyType) -> Result<String, String> {
     let uses = initial_uses(class, key_type);
-    let can = |attribute| match (class, key_type, attribute) {
-        // `key_mgmt_util` can wrap with any RSA key that can encrypt.
-        (Class::Public, KeyType::Rsa, Attribute::Wrap) => true,
-        _ => uses.contains(&attribute),
-    };
-    let mut all = Vec::new();
+    let mut assignments = Vec::new();
     for (name, attribute) in BOOLEANS {
         let Some(attribute) = attribute else { continue };
-        let is_default =
+        // `key_mgmt_util` can wrap with any RSA key that can encrypt.
+        let is_rsa_wrap =
+            matches!((class, key_type, attribute), (Class::Public, KeyType::Rsa, Attribute::Wrap));
+        let value = is_rsa_wrap || uses.contains(&attribute);
+        let cli_default =
             class == Class::Secret && matches!(attribute, Attribute::Sign | Attribute::Verify);
-        if can(attribute) != is_default {
-            all.push(format!("{name}={}", !is_default));
+        if value != cli_default {
+            assignments.push(format!("{name}={value}"));
         }
     }
+
     if class != Class::Public {
-        all.extend(flags.has("-nex").then(|| String::from("extractable=false")));
-        let needs_trusted = flags.get("-wrap_with_trusted").map_or(Ok(false), boolean)?;
-        all.extend(needs_trusted.then(|| String::from("wrap-with-trusted=true")));
+        if flags.has("-nex") {
+            assignments.push(String::from("extractable=false"));
+        }
+        if let Some(value) = flags.get("-wrap_with_trusted")
+            && boolean(value)?
+        {
+            assignments.push(String::from("wrap-with-trusted=true"));
+        }
     }
-    all.extend(flags.get("-id").map(|id| match &id.value {
-        Some(text) => format!("id={}", attributes::hexadecimal(text.as_bytes())),
-        None => format!("id=0x$(printf %s {} | od -An -tx1 | tr -d ' \\n')", id.written),
-    }));
-    Ok(all.join(" "))
+    if let Some(id) = flags.get("-id") {
+        assignments.push(match &id.value {
+            Some(text) => format!("id={}", attributes::hexadecimal(text.as_bytes())),
+            None => format!("id=0x$(printf %s {} | od -An -tx1 | tr -d ' \\n')", id.written),
+        });
+    }
+    Ok(assignments.join(" "))
 }
 
 /// Builds the options shared by all commands that create keys. `half` is the prefix in quorum
@@ -157,12 +168,17 @@ pub fn options(script: &mut ScriptWriter<'_>, flags: &Flags, half: &str) -> Resu
     if flags.has("-timeout") && !flags.has("-min_srv") {
         return Err(String::from("The old tool rejected -timeout without -min_srv."));
     }
+
     if flags.has("-u") {
-        let names: Result<Vec<_>, _> =
-            flags.literal_value("-u")?.split(',').map(|id| script.user(id)).collect();
-        options += &format!(" --share-crypto-users {}", names?.join(" "));
+        options += " --share-crypto-users";
+        for id in flags.literal_value("-u")?.split(',') {
+            options += &format!(" {}", script.user(id)?);
+        }
     }
-    if let Some(number) = flags.get("-m_value").filter(|it| !it.is("0") && !it.is("1")) {
+    if let Some(number) = flags.get("-m_value")
+        && !number.is("0")
+        && !number.is("1")
+    {
         let number = &number.written;
         options += &format!(
             " --manage-{half}key-quorum-value {number} --use-{half}key-quorum-value {number}"

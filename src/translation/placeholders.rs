@@ -11,10 +11,10 @@ use super::prose::is_variable_name;
 pub const UNRESOLVED: &str = "Replace the placeholder with a value or a variable.";
 
 /// Variables that shells, login programs or the tools already set or read.
-const RESERVED: &str = "BASH CDPATH CLOUDHSM_PIN CLOUDHSM_ROLE COLUMNS DISPLAY EDITOR ENV EUID GID GROUP \
-    GROUPS HISTFILE HOME HOST HOSTNAME HOSTTYPE IFS LANG LANGUAGE LINENO LINES LOGNAME MAIL NAME OLDPWD \
-    OPTARG OPTIND OSTYPE PAGER PATH PPID PS1 PS2 PS4 PWD RANDOM REPLY SECONDS SHELL SHELLOPTS SHLVL TEMP \
-    TERM TMOUT TMP TMPDIR TZ UID USER USERNAME VISUAL";
+const RESERVED: &str = "BASH CDPATH CLOUDHSM_PIN CLOUDHSM_ROLE COLUMNS DISPLAY EDITOR ENV EUID GID \
+    GROUP GROUPS HISTFILE HOME HOST HOSTNAME HOSTTYPE IFS LANG LANGUAGE LINENO LINES LOGNAME MAIL \
+    NAME OLDPWD OPTARG OPTIND OSTYPE PAGER PATH PPID PS1 PS2 PS4 PWD RANDOM REPLY SECONDS SHELL \
+    SHELLOPTS SHLVL TEMP TERM TMOUT TMP TMPDIR TZ UID USER USERNAME VISUAL";
 
 const RESERVED_PREFIXES: [&str; 8] =
     ["BASH_", "DYLD_", "KMU_", "LC_", "LD_", "SSH_", "SUDO_", "XDG_"];
@@ -41,11 +41,13 @@ pub fn contains_placeholder(command: &str) -> bool {
 /// Returns whether a placeholder is left in a translated command. This includes an uppercase
 /// variable in single quotes, such as `'$USER_NAME'`, which the shell wouldn't expand.
 pub fn has_leftover_placeholder(command: &str) -> bool {
-    let is_variable = |text: &str| {
-        let name = text.strip_prefix('$').unwrap_or_default().trim_matches(['{', '}']);
-        is_variable_name(name) && !name.contains(char::is_lowercase)
-    };
-    contains_placeholder(command) || command.split('\'').skip(1).step_by(2).any(is_variable)
+    let mut single_quoted = command.split('\'').skip(1).step_by(2);
+    contains_placeholder(command) || single_quoted.any(is_uppercase_variable)
+}
+
+fn is_uppercase_variable(text: &str) -> bool {
+    let name = text.strip_prefix('$').unwrap_or_default().trim_matches(['{', '}']);
+    is_variable_name(name) && !name.contains(char::is_lowercase)
 }
 
 /// Tracks the shell variables in a runbook, including those that replace placeholders.
@@ -59,7 +61,7 @@ pub struct Variables {
 
 impl Variables {
     pub fn add_shell_command(&mut self, command: &str) {
-        let words = command.split(|it: char| !it.is_alphanumeric() && !"_${".contains(it));
+        let words = command.split(|c: char| !c.is_alphanumeric() && !"_${".contains(c));
         self.assigned.extend(words.filter(|word| is_variable_name(word)).map(str::to_owned));
     }
 
@@ -68,37 +70,38 @@ impl Variables {
     /// escaped, but the `$` in `pa$word` is.
     pub fn heredoc_line(&mut self, line: &str) -> String {
         let Some(pattern) = NAMED.as_ref() else { return escaped(line) };
-        let marked = pattern.replace_all(line, |found: &Captures<'_>| {
-            format!("{MARK}{}{MARK}", self.for_placeholder(&found[1]))
+        let marked = pattern.replace_all(line, |placeholder: &Captures<'_>| {
+            format!("{MARK}{}{MARK}", self.for_placeholder(&placeholder[1]))
         });
+
         let quote = if line.contains(['"', '\'']) { "" } else { "\"" };
-        let word = |word: &str| match word.split(MARK).collect::<Vec<_>>()[..] {
-            [_] => self.plain_word(word),
-            ["", name, ""] => format!("{quote}${name}{quote}"),
-            ref parts => {
-                let part = |(at, part): (usize, &&str)| match at % 2 {
-                    0 => escaped(part),
-                    _ => format!("${{{part}}}"),
-                };
-                format!("{quote}{}{quote}", parts.iter().enumerate().map(part).collect::<String>())
+        let mut words = Vec::new();
+        for word in marked.split(' ') {
+            if word.contains(MARK) {
+                words.push(format!("{quote}{}{quote}", with_expansions(word)));
+            } else {
+                words.push(self.plain_word(word));
             }
-        };
-        marked.split(' ').map(word).collect::<Vec<_>>().join(" ")
+        }
+        words.join(" ")
     }
 
     fn for_placeholder(&mut self, text: &str) -> String {
         let mut name = text.to_ascii_uppercase().replace([' ', '-'], "_");
-        while is_reserved(&name) || self.assigned.contains(&name) && !self.required.contains(&name)
-        {
+        while is_reserved(&name) || self.is_set_by_runbook(&name) {
             name.insert_str(0, "HSM_");
         }
         self.required.insert(name.clone());
         name
     }
 
+    fn is_set_by_runbook(&self, name: &str) -> bool {
+        self.assigned.contains(name) && !self.required.contains(name)
+    }
+
     fn plain_word(&mut self, word: &str) -> String {
         let name = word.strip_prefix('$').unwrap_or_default().trim_matches(['{', '}']);
-        if name.is_empty() || !name.chars().all(|it| it.is_ascii_alphanumeric() || it == '_') {
+        if name.is_empty() || !name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_') {
             return escaped(word);
         }
         if is_variable_name(name) && !self.assigned.contains(name) {
@@ -111,6 +114,25 @@ impl Variables {
 /// Escapes text so that a here-document leaves it unchanged.
 pub fn escaped(text: &str) -> String {
     text.replace('\\', r"\\").replace('$', r"\$").replace('`', r"\`")
+}
+
+/// Turns each name between two [`MARK`]s into an expansion, and escapes the rest of `word`.
+fn with_expansions(word: &str) -> String {
+    let parts: Vec<_> = word.split(MARK).collect();
+    if let ["", name, ""] = parts[..] {
+        return format!("${name}");
+    }
+
+    let mut text = String::new();
+    for (index, part) in parts.iter().enumerate() {
+        let is_name = index % 2 == 1;
+        if is_name {
+            text += &format!("${{{part}}}");
+        } else {
+            text += &escaped(part);
+        }
+    }
+    text
 }
 
 fn is_reserved(name: &str) -> bool {

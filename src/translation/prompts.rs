@@ -34,36 +34,41 @@ pub fn contains_prompt(source: &Recording) -> bool {
 /// The answer that a handwritten line gives to a question: a lone `y` or `n`, or whatever follows
 /// the question.
 pub fn answer(line: &str) -> Option<&str> {
-    let alone = Some(line.trim()).filter(|text| ["y", "n"].contains(text));
-    Question::find_in(line).map(|(_, answer)| answer.trim()).or(alone)
+    if let Some((_, answer)) = Question::find_in(line) {
+        return Some(answer.trim());
+    }
+    let text = line.trim();
+    if ["y", "n"].contains(&text) { Some(text) } else { None }
 }
 
 /// The text of a list item, without its bullet or number.
 pub fn after_bullet(line: &str) -> Option<&str> {
-    let number = line.trim_start_matches(|it: char| it.is_ascii_digit());
-    let number = Some(number).filter(|rest| rest.len() < line.len());
-    let after = |text: &str, bullets: [&str; 2]| {
-        let found = bullets.iter().find(|bullet| text.starts_with(**bullet))?;
-        Some(text.len() - found.len())
-    };
-    let length = number.map_or_else(|| after(line, ["* ", "- "]), |it| after(it, [". ", ") "]))?;
-    Some(line[line.len() - length..].trim_start())
+    let after_number = line.trim_start_matches(|c: char| c.is_ascii_digit());
+    let is_numbered = after_number.len() < line.len();
+    let markers = if is_numbered { [". ", ") "] } else { ["* ", "- "] };
+    markers.iter().find_map(|marker| after_number.strip_prefix(marker)).map(str::trim_start)
 }
 
 fn after_other_prompt(line: &str) -> Option<&str> {
     let line = line.trim_matches([' ', '\t']);
-    let item = after_bullet(line);
-    let line = item.unwrap_or(line);
-    let is_letter = |it: char| it.is_ascii_alphanumeric() || "-_@.".contains(it);
-    let is_prompt = |prompt: &str| match prompt.strip_suffix('>') {
-        Some(name) => name.chars().all(is_letter),
+    let typed = match after_bullet(line) {
+        Some(item) => strip_informal_prompt(item).unwrap_or(item),
+        None => strip_informal_prompt(line)?,
+    };
+
+    // Output can look like a prompt too, so require a known command, `y` or `n`.
+    let first = typed.split(' ').next().unwrap_or_default();
+    if command_names::is_known(first) || ["y", "n"].contains(&first) { Some(typed) } else { None }
+}
+
+/// Strips a prompt such as `>`, `cloudhsm>` or `command:`.
+fn strip_informal_prompt(line: &str) -> Option<&str> {
+    let (prompt, typed) = line.split_at(line.find(['>', ':'])? + 1);
+    let is_prompt = match prompt.strip_suffix('>') {
+        Some(name) => name.chars().all(|c| c.is_ascii_alphanumeric() || "-_@.".contains(c)),
         None => prompt.eq_ignore_ascii_case("command:"),
     };
-    let (prompt, typed) = line.split_at(line.find(['>', ':']).map_or(0, |end| end + 1));
-    let typed = if is_prompt(prompt) { typed.trim_start() } else { item? };
-    let first = typed.split(' ').next().unwrap_or_default();
-    // Output can look like a prompt too, so require a known command, `y` or `n`.
-    (command_names::is_known(first) || ["y", "n"].contains(&first)).then_some(typed)
+    if is_prompt { Some(typed.trim_start()) } else { None }
 }
 
 #[cfg(test)]

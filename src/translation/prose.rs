@@ -15,14 +15,14 @@ pub const UNCLEAR: &str = "kmu can't tell whether the following lines are comman
 
 /// Shell keywords and programs that can take ordinary words as arguments. A line that starts with
 /// one, such as `echo all is done.`, can look like a sentence.
-const SHELL_WORDS: &str = "aws case cat cd cp do docker echo else for git grep if kubectl logger ls mkdir \
-                           mv printf read rm set ssh sudo touch unset until while";
+const SHELL_WORDS: &str = "aws case cat cd cp do docker echo else for git grep if kubectl logger \
+    ls mkdir mv printf read rm set ssh sudo touch unset until while";
 
 /// More programs whose name at the start of a line suggests a shell command. `SHELL_WORDS` has the
 /// rest.
-const PROGRAMS: &str = "apt apt-get base64 bash chmod chown cloudhsm-cli cmp curl date diff dnf du env \
-                        export gpg head hostname jq ln make openssl pwd scp sed service sh sha256sum \
-                        shred sleep source sync systemctl tail tar true umask wc whoami xxd yum";
+const PROGRAMS: &str = "apt apt-get base64 bash chmod chown cloudhsm-cli cmp curl date diff dnf du \
+    env export gpg head hostname jq ln make openssl pwd scp sed service sh sha256sum shred sleep \
+    source sync systemctl tail tar true umask wc whoami xxd yum";
 
 /// Entries in `SHELL_WORDS` and `PROGRAMS` that can also begin an English sentence.
 const ENGLISH: &str =
@@ -31,8 +31,8 @@ const ENGLISH: &str =
 const PRINTERS: &str = "echo logger printf";
 
 /// Words that usually begin a sentence rather than a command.
-const FIRST_WORDS: &str = "add after afterwards before change check create delete finally first generate \
-                           list log next note now open please run start step then use";
+const FIRST_WORDS: &str = "add after afterwards before change check create delete finally first \
+    generate list log next note now open please run start step then use";
 
 const FUNCTION_WORDS: &str = "and are for from into is of on our that the this to with your";
 
@@ -43,48 +43,74 @@ const SHORT_WORDS: &str = "a an as in";
 /// Whether a line is a title, its underline, or a sentence that doesn't give a command to run.
 pub fn is_prose(line: &str) -> bool {
     let sentence = prompts::after_bullet(line).unwrap_or(line);
-    let is_plain = |letter: char| letter.is_alphabetic() || "'’,:-".contains(letter);
-    let first = sentence.split_once(' ').map(|(first, _)| first);
-    let is_capitalized = sentence.starts_with(char::is_uppercase)
-        && first.is_some_and(|first| first.chars().all(is_plain));
-    let is_rule = line.len() > 2 && line.chars().all(|it| "=-*_".contains(it));
-    (is_capitalized || is_rule || is_remark(sentence))
-        && !has_tool_prompt(line)
-        && !quotes_command(line)
+    let is_underline = line.len() > 2 && line.chars().all(|c| "=-*_".contains(c));
+    let is_text = is_underline || starts_like_sentence(sentence) || is_remark(sentence);
+    is_text && !has_tool_prompt(line) && !quotes_command(line)
+}
+
+fn starts_like_sentence(text: &str) -> bool {
+    let Some((first_word, _)) = text.split_once(' ') else { return false };
+    first_word.starts_with(char::is_uppercase)
+        && first_word.chars().all(|c| c.is_alphabetic() || "'’,:-".contains(c))
 }
 
 /// Whether a line has inline code of several words, or names an SDK 3 command with its arguments.
 pub fn quotes_command(line: &str) -> bool {
-    let is_separator = |it: char| it.is_whitespace() || "`*|\"'()[]>".contains(it);
-    let words = line.split(is_separator).map(|it| it.trim_start_matches('_'));
-    let words: Vec<_> = words.filter(|word| !word.is_empty()).collect();
-    let is_call = |pair: &[&str]| {
-        let is_known = command_names::is_known(pair[0]);
-        let is_value = pair[1].starts_with(|it: char| it.is_ascii_digit() || "<$".contains(it));
-        is_known && is_option(pair[1])
-            || is_camel_case(pair[0]) && (is_user_type(pair[1]) || is_known && is_value)
-    };
-    let mut spans = line.split('`').skip(1).step_by(2);
-    line.contains("``")
-        || spans.any(|code| code.trim().contains(' '))
-        || words.windows(2).any(is_call)
+    let mut code_spans = line.split('`').skip(1).step_by(2);
+    if line.contains("``") || code_spans.any(|code| code.trim().contains(' ')) {
+        return true;
+    }
+
+    let is_separator = |c: char| c.is_whitespace() || "`*|\"'()[]>".contains(c);
+    let words: Vec<_> = line
+        .split(is_separator)
+        .map(|word| word.trim_start_matches('_'))
+        .filter(|word| !word.is_empty())
+        .collect();
+    words.windows(2).any(|pair| is_call(pair[0], pair[1]))
+}
+
+/// Whether two words of a sentence look like an SDK 3 command and its first argument.
+fn is_call(name: &str, argument: &str) -> bool {
+    if is_option(argument) {
+        return command_names::is_known(name);
+    }
+    if is_user_type(argument) {
+        return is_camel_case(name);
+    }
+    let is_value = argument.starts_with(|c: char| c.is_ascii_digit() || "<$".contains(c));
+    is_value && is_camel_case(name) && command_names::is_known(name)
 }
 
 /// Whether `text` reads as a sentence: it has no shell syntax, doesn't start like a command, and
 /// has closing punctuation or typical English words.
 fn is_remark(text: &str) -> bool {
-    let is_plain = |letter: char| letter.is_alphanumeric() || " '’,:".contains(letter);
-    let words: Vec<_> = text.split([' ', ',', ':', '.']).filter(|it| !it.is_empty()).collect();
+    let is_plain = |c: char| c.is_alphanumeric() || " '’,:".contains(c);
+    if !text.trim_end_matches(['.', '!']).chars().all(is_plain) {
+        return false;
+    }
+    let words: Vec<_> = text.split([' ', ',', ':', '.']).filter(|word| !word.is_empty()).collect();
     let Some(first) = words.first() else { return false };
-    let is_command = is_among(SHELL_WORDS, first)
-        || command_names::is_known(first)
-            && !words.get(1).is_some_and(|next| is_among(FUNCTION_WORDS, next))
-        || *first == "then" && words.get(1).is_some_and(|next| is_among(SHELL_WORDS, next));
-    let is_function_word = |word| is_among(FUNCTION_WORDS, word) || is_among(SHORT_WORDS, word);
-    let is_sentence = ends_like_sentence(text)
-        || is_among(FIRST_WORDS, first) && words.len() > 1
-        || words.windows(2).any(|pair| is_function_word(pair[0]) && pair[1].len() > 1);
-    text.trim_end_matches(['.', '!']).chars().all(is_plain) && !is_command && is_sentence
+    if starts_like_command(first, words.get(1).copied()) {
+        return false;
+    }
+
+    let is_instruction = is_among(FIRST_WORDS, first) && words.len() > 1;
+    let has_phrase = words.windows(2).any(|pair| is_english_phrase(pair[0], pair[1]));
+    ends_like_sentence(text) || is_instruction || has_phrase
+}
+
+fn starts_like_command(first: &str, second: Option<&str>) -> bool {
+    let continues_with = |list| second.is_some_and(|word| is_among(list, word));
+    // "sign the file" is a sentence, although `sign` is a command.
+    let is_for_tool = command_names::is_known(first) && !continues_with(FUNCTION_WORDS);
+    let is_shell_branch = first == "then" && continues_with(SHELL_WORDS);
+    is_among(SHELL_WORDS, first) || is_for_tool || is_shell_branch
+}
+
+/// Matches two words such as "the key" or "as admin".
+fn is_english_phrase(first: &str, second: &str) -> bool {
+    (is_among(FUNCTION_WORDS, first) || is_among(SHORT_WORDS, first)) && second.len() > 1
 }
 
 /// Whether a line without a prompt starts a shell command: it names a common program or a path, or
@@ -92,38 +118,58 @@ fn is_remark(text: &str) -> bool {
 pub fn is_shell_command(line: &str) -> bool {
     let words: Vec<_> = line.split_whitespace().take_while(|word| *word != "#").collect();
     let Some((first, arguments)) = words.split_first() else { return false };
-    let is_listed = |list: &str| list.split(' ').any(|word| word == *first);
-    let variable = first.split_once('=').map(|(name, _)| name);
-    if is_listed(PRINTERS) || variable.is_some_and(is_variable_name) {
+
+    let is_assignment = first.split_once('=').is_some_and(|(name, _)| is_variable_name(name));
+    if is_listed(PRINTERS, first) || is_assignment {
         return true;
     }
-    let mut unquoted = arguments.iter().take_while(|word| !word.contains(['"', '\'']));
-    let reads_like_prose = unquoted.any(|word| is_among(FUNCTION_WORDS, word))
-        || !line.contains('#') && ends_like_sentence(line)
-        || is_listed(ENGLISH)
-            && arguments.len() > 1
-            && arguments.iter().all(|word| word.chars().all(char::is_lowercase));
-    let is_path = |word: &str| ["/", "./", "../", "~/"].iter().any(|it| word.starts_with(it));
-    let is_expansion = |word: &str| {
-        let name = word.trim_start_matches('"').strip_prefix('$');
-        name.is_some_and(|name| {
-            name.starts_with(|it: char| it.is_alphabetic() || "{(".contains(it))
-        })
-    };
+    if reads_like_prose(line, first, arguments) {
+        return false;
+    }
+
+    let is_common_program = is_listed(SHELL_WORDS, first) || is_listed(PROGRAMS, first);
     let is_syntax = ["[", "[[", "."].contains(first) || first.ends_with("()");
-    let is_program_name = first.starts_with(|it: char| it.is_ascii_lowercase())
-        && first.chars().all(|it| it.is_ascii_alphanumeric() || "-_".contains(it))
-        && !command_names::is_known(first);
-    let has_shell_arguments =
-        arguments.iter().any(|it| is_option(it) || is_path(it) || is_expansion(it))
-            || arguments.len() > 1 && arguments.iter().all(|word| word.len() == 1);
-    !reads_like_prose
-        && (is_listed(SHELL_WORDS)
-            || is_listed(PROGRAMS)
-            || is_path(first)
-            || is_expansion(first)
-            || is_syntax
-            || is_program_name && has_shell_arguments && !is_camel_case(first))
+    if is_common_program || is_syntax || is_path(first) || is_expansion(first) {
+        return true;
+    }
+    may_be_program(first) && are_shell_arguments(arguments)
+}
+
+/// Whether a line, whose words are `first` and `rest`, is English even if `first` names a program.
+fn reads_like_prose(line: &str, first: &str, rest: &[&str]) -> bool {
+    let mut unquoted = rest.iter().take_while(|word| !word.contains(['"', '\'']));
+    if unquoted.any(|word| is_among(FUNCTION_WORDS, word)) {
+        return true;
+    }
+    if !line.contains('#') && ends_like_sentence(line) {
+        return true;
+    }
+
+    // For example, "make two backups".
+    let has_only_plain_words = rest.iter().all(|word| word.chars().all(char::is_lowercase));
+    is_listed(ENGLISH, first) && rest.len() > 1 && has_only_plain_words
+}
+
+fn may_be_program(word: &str) -> bool {
+    word.starts_with(|c: char| c.is_ascii_lowercase())
+        && word.chars().all(|c| c.is_ascii_alphanumeric() || "-_".contains(c))
+        && !command_names::is_known(word)
+        && !is_camel_case(word)
+}
+
+fn are_shell_arguments(words: &[&str]) -> bool {
+    let are_single_characters = words.len() > 1 && words.iter().all(|word| word.len() == 1);
+    are_single_characters
+        || words.iter().any(|word| is_option(word) || is_path(word) || is_expansion(word))
+}
+
+fn is_path(word: &str) -> bool {
+    ["/", "./", "../", "~/"].iter().any(|prefix| word.starts_with(prefix))
+}
+
+fn is_expansion(word: &str) -> bool {
+    let Some(name) = word.trim_start_matches('"').strip_prefix('$') else { return false };
+    name.starts_with(|c: char| c.is_alphabetic() || "{(".contains(c))
 }
 
 /// Whether a line that appears where output is expected could be a command instead.
@@ -133,16 +179,19 @@ pub fn may_be_command(line: &str) -> bool {
 
 /// Whether a line is clearly meant for an SDK 3 tool, even if its command is misspelled.
 pub fn is_tool_command(line: &str) -> bool {
+    if has_tool_prompt(line) {
+        return true;
+    }
+
     let mut words = prompts::after_prompt(line).unwrap_or(line).split_whitespace();
-    let (name, argument) = (words.next().unwrap_or_default(), words.next());
-    has_tool_prompt(line)
-        || match argument {
-            Some(argument) if is_option(argument) => {
-                is_camel_case(name) || command_names::is_known(name)
-            }
-            Some(argument) => is_camel_case(name) && is_user_type(argument),
-            None => is_camel_case(name) && command_names::is_known(name),
+    let name = words.next().unwrap_or_default();
+    match words.next() {
+        Some(argument) if is_option(argument) => {
+            is_camel_case(name) || command_names::is_known(name)
         }
+        Some(argument) => is_camel_case(name) && is_user_type(argument),
+        None => is_camel_case(name) && command_names::is_known(name),
+    }
 }
 
 /// Returns true if `line` contains a command-line option, such as `-k` or `--label`.
@@ -157,13 +206,15 @@ pub fn comment(line: &str) -> String {
 }
 
 /// Masks the passwords of `loginHSM`, `genPBEKey`, `createUser` and `changePswd` in `line`, such as
-/// `secret` in "Run createUser CU bob secret". Abbreviations that `cloudhsm_mgmt_util` accepts count
-/// too. A word that starts with `<`, `$` or `-` is left as is.
+/// `secret` in "Run createUser CU bob secret". Abbreviations that `cloudhsm_mgmt_util` accepts
+/// count too. A word that starts with `<`, `$` or `-` is left as is.
 pub fn masked(line: &str) -> String {
     let ends = line.match_indices(char::is_whitespace);
     let mut passwords: Vec<_> = ends.filter_map(|(end, _)| password_after(line, end)).collect();
     passwords.sort_by_key(|password| password.start);
-    let (mut text, mut copied) = (String::new(), 0);
+
+    let mut text = String::new();
+    let mut copied = 0;
     for password in passwords {
         if password.start >= copied && !line[password.clone()].starts_with(['<', '$', '-']) {
             text = text + &line[copied..password.start] + MASK;
@@ -174,48 +225,79 @@ pub fn masked(line: &str) -> String {
 }
 
 pub fn is_variable_name(text: &str) -> bool {
-    text.starts_with(|it: char| it.is_ascii_alphabetic() || it == '_')
-        && text.chars().all(|it| it.is_ascii_alphanumeric() || it == '_')
+    text.starts_with(|c: char| c.is_ascii_alphabetic() || c == '_')
+        && text.chars().all(|c| c.is_ascii_alphanumeric() || c == '_')
 }
 
 /// Returns the range of the password in `line`, if the word that ends at offset `end` is a command
 /// that takes one.
 fn password_after(line: &str, end: usize) -> Option<Range<usize>> {
-    let name = line[..end].rsplit(|it: char| !it.is_ascii_alphabetic()).next()?;
+    if !ends_with_password_command(&line[..end]) {
+        return None;
+    }
+    let first = next_argument(line, end)?;
+    let first_text = &line[first.clone()];
+
+    // `key_mgmt_util` takes `-p PASSWORD`.
+    if is_option(first_text) {
+        let mut argument = first;
+        while &line[argument.clone()] != "-p" {
+            argument = next_argument(line, argument.end)?;
+        }
+        return next_argument(line, argument.end);
+    }
+
+    // `cloudhsm_mgmt_util` takes `TYPE NAME PASSWORD`.
+    let may_be_type = is_user_type(&first_text.trim_matches(['"', '\'']).to_uppercase())
+        || first_text.starts_with(['<', '$']);
+    if !may_be_type {
+        return None;
+    }
+    let user_name = next_argument(line, first.end)?;
+    next_argument(line, user_name.end)
+}
+
+/// Whether the last word of `text` is a command that takes a password.
+fn ends_with_password_command(text: &str) -> bool {
+    let full_names = ["loginHSM", "genPBEKey", "createUser", "changePswd"];
+    if full_names.iter().any(|name| text.ends_with(name)) {
+        return true;
+    }
+
     // Abbreviations such as `change` and `login` are English words too. They count as commands only
     // at the start of a line or after a prompt.
-    let before =
-        line[..end - name.len()].trim_end_matches(|it: char| it.is_whitespace() || it == '#');
+    let before = text.trim_end_matches(|c: char| c.is_ascii_alphabetic());
+    let name = &text[before.len()..];
+    let prefix = before.trim_end_matches(|c: char| c.is_whitespace() || c == '#');
     let is_command =
-        name.contains(char::is_uppercase) || before.is_empty() || before.ends_with('>');
-    let is_abbreviation =
-        is_command && matches!(find(name), Lookup::Command(it) if it.takes_password());
-    let full_names = ["loginHSM", "genPBEKey", "createUser", "changePswd"];
-    let takes_password = is_abbreviation || full_names.iter().any(|it| name.ends_with(it));
-    let first = next_argument(line, end).filter(|_| takes_password)?;
-    let kind = &line[first.clone()];
-    let mut arguments = std::iter::successors(Some(first), |it| next_argument(line, it.end));
-    if is_option(kind) {
-        return arguments.skip_while(|it| &line[it.clone()] != "-p").nth(1);
-    }
-    let is_type = is_user_type(&kind.trim_matches(['"', '\'']).to_uppercase())
-        || kind.starts_with(['<', '$']);
-    arguments.nth(2).filter(|_| is_type)
+        name.contains(char::is_uppercase) || prefix.is_empty() || prefix.ends_with('>');
+    is_command && matches!(find(name), Lookup::Command(command) if command.takes_password())
 }
 
 /// Returns the range of the first argument after offset `from`. A quoted argument or a placeholder
 /// can contain spaces. Unlike the tools' parser, this accepts the stray quotes found in prose.
 fn next_argument(line: &str, from: usize) -> Option<Range<usize>> {
-    let start = from + line[from..].find(|it: char| !it.is_whitespace())?;
+    let start = from + line[from..].find(|c: char| !c.is_whitespace())?;
     let text = &line[start..];
-    let is_unescaped = |at: &usize| !text[..*at].ends_with('\\');
+    let quoted_until = closing_quote(text).unwrap_or(0);
+
+    for (at, _) in text.match_indices(char::is_whitespace) {
+        if at > quoted_until && !is_escaped(text, at) {
+            return Some(start..start + at);
+        }
+    }
+    Some(start..line.len())
+}
+
+/// If `text` starts with a quote or `<`, returns the offset of its closing counterpart.
+fn closing_quote(text: &str) -> Option<usize> {
     let pairs = [("\"", "\""), ("'", "'"), ("\\\"", "\\\""), ("“", "”"), ("‘", "’"), ("<", ">")];
-    let closed = pairs.iter().find(|(open, _)| text.starts_with(open)).and_then(|(_, close)| {
-        text.match_indices(close).map(|(at, _)| at).find(|at| *at > 0 && is_unescaped(at))
-    });
-    let mut spaces = text.match_indices(char::is_whitespace).map(|(at, _)| at);
-    let length = spaces.find(|at| *at > closed.unwrap_or(0) && is_unescaped(at));
-    Some(start..start + length.unwrap_or(text.len()))
+    let (_, close) = pairs.into_iter().find(|(open, _)| text.starts_with(open))?;
+    text.match_indices(close).map(|(at, _)| at).find(|at| *at > 0 && !is_escaped(text, *at))
+}
+
+fn is_escaped(text: &str, at: usize) -> bool {
+    text[..at].ends_with('\\')
 }
 
 /// Returns whether a line is an SDK 3 tool's prompt, such as `Command:`, followed by input. Unlike
@@ -229,8 +311,9 @@ fn has_tool_prompt(line: &str) -> bool {
 /// Whether a line starts with a prompt such as `[ec2-user@host ~]$ `, `root@host:~# ` or `% `.
 fn has_other_shell_prompt(line: &str) -> bool {
     let end = if line.starts_with('[') { line.find(']').unwrap_or(0) } else { 0 };
-    let prompt = line[end..].split_once(' ').map(|(prompt, _)| prompt);
-    prompt.is_some_and(|it| it == "%" || it.ends_with(['$', '#']) && it.contains(|it| it != '#'))
+    let Some((prompt, _)) = line[end..].split_once(' ') else { return false };
+    let is_comment = prompt.chars().all(|c| c == '#');
+    prompt == "%" || (prompt.ends_with(['$', '#']) && !is_comment)
 }
 
 fn ends_like_sentence(text: &str) -> bool {
@@ -239,19 +322,25 @@ fn ends_like_sentence(text: &str) -> bool {
 
 fn is_option(word: &str) -> bool {
     let name = word.strip_prefix("--").or_else(|| word.strip_prefix('-'));
-    name.is_some_and(|name| name.starts_with(|it: char| it.is_ascii_alphabetic()))
+    name.is_some_and(|name| name.starts_with(|c: char| c.is_ascii_alphabetic()))
 }
 
 fn is_camel_case(word: &str) -> bool {
-    word.starts_with(|it: char| it.is_ascii_lowercase()) && word.contains(char::is_uppercase)
+    word.starts_with(|c: char| c.is_ascii_lowercase()) && word.contains(char::is_uppercase)
 }
 
 fn is_user_type(word: &str) -> bool {
     ["AU", "CO", "CU", "PCO", "PRECO"].contains(&word)
 }
 
+/// Whether a space-separated list contains exactly this word.
+fn is_listed(list: &str, word: &str) -> bool {
+    list.split(' ').any(|entry| entry == word)
+}
+
+/// Like [`is_listed`], but ignores case.
 fn is_among(list: &str, word: &str) -> bool {
-    list.split(' ').any(|it| it.eq_ignore_ascii_case(word))
+    list.split(' ').any(|entry| entry.eq_ignore_ascii_case(word))
 }
 
 #[cfg(test)]

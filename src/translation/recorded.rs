@@ -2,10 +2,10 @@
 //! transcript shows which command created each key handle.
 
 use std::collections::HashMap;
-use std::iter::repeat;
 use std::path::Path;
 
 use super::legacy_tool::LegacyTool;
+use super::line::LineSyntax;
 use super::new_command::{CommandKind, NewCommand};
 use super::script::ScriptWriter;
 use super::session::{Session, asks_to_confirm};
@@ -48,9 +48,51 @@ struct Command {
     /// The tool, if the prompt or the command shows which one it is.
     tool: Option<LegacyTool>,
     answers: Vec<String>,
-    /// The keys that the command created. Each is a pair of its handle in the transcript and its
-    /// JSON path in `cloudhsm-cli` output, such as `.data.key`.
-    handles: Vec<(String, &'static str)>,
+    new_keys: Vec<NewKey>,
+}
+
+/// A key that a command created.
+struct NewKey {
+    /// The key's handle in the transcript.
+    handle: String,
+    /// The key's JSON path in `cloudhsm-cli` output, such as `.data.key`.
+    path: &'static str,
+}
+
+impl Command {
+    /// `line` is what was typed, and `prompted_line` is the same with its prompt.
+    fn new(line: String, prompted_line: &str) -> Self {
+        let tool = if prompt::after_key_mgmt_util(prompted_line).is_some() {
+            Some(LegacyTool::Keys)
+        } else if prompt::after_mgmt_util(prompted_line).is_some() {
+            Some(LegacyTool::Users)
+        } else {
+            LegacyTool::of(&line)
+        };
+        Self { line, tool, answers: Vec::new(), new_keys: Vec::new() }
+    }
+
+    /// Translates the command. Starts a new `session` if that has ended or is the other tool's.
+    fn translate<'a>(
+        &'a self,
+        script: &mut ScriptWriter<'_>,
+        session: &mut Session<'a>,
+    ) -> NewCommand {
+        let tool = self.tool.unwrap_or(session.tool);
+        if session.has_exited || tool != session.tool {
+            *session = Session::new(tool, [], LineSyntax::Literal);
+        }
+
+        session.input = self.answers.iter().map(String::as_str).collect();
+        // People often leave the confirmation out when they write a session down.
+        let lacks_answer = self.answers.iter().all(String::is_empty);
+        if script.is_handwritten && lacks_answer && asks_to_confirm(&self.line) {
+            session.input.push_back("y");
+        }
+
+        let translation = session.translate(script, &self.line);
+        script.or_todo(translation, &self.line)
+    }
 }
 
 /// Translates the commands of a recorded session into `script`. If a later command uses a newly
@@ -60,37 +102,33 @@ pub fn translate(script: &mut ScriptWriter<'_>, file: &Path, source: &Recording)
         source.kinds().any(|line| matches!(line, LineKind::Comment(name, _) if name == "kmu"));
     script.is_handwritten = !is_recording;
     let text = source.lines().join("\n");
-    let (lines, has_todo) = match is_recording {
-        true => (markdown::script_lines(&text), false),
-        false => markdown::lines(&text),
+    let lines = if is_recording {
+        markdown::script_lines(&text)
+    } else {
+        let (lines, has_todo) = markdown::lines(&text);
+        script.needs_attention |= has_todo;
+        lines
     };
-    script.needs_attention |= has_todo;
+
     let steps = steps(&lines, is_recording);
     let has_shell_commands = steps.iter().any(|step| matches!(step, Step::Shell(_)));
     script.begin(if has_shell_commands { SHEBANG } else { "#!/bin/sh" }, file);
-    let mut last_uses = HashMap::new();
-    for (at, step) in steps.iter().enumerate() {
-        if let Step::Command(Command { line, .. }) | Step::Shell(line) = step {
-            last_uses.extend(line.split(' ').zip(repeat(at)));
-        }
-    }
-    let mut session = Session::new(LegacyTool::Keys, [], false);
-    for (at, step) in steps.iter().enumerate() {
+    write_steps(script, &steps);
+}
+
+fn write_steps(script: &mut ScriptWriter<'_>, steps: &[Step]) {
+    let last_uses = last_uses(steps);
+    let mut session = Session::new(LegacyTool::Keys, [], LineSyntax::Literal);
+    for (index, step) in steps.iter().enumerate() {
         match step {
-            Step::Command(Command { line, tool, answers, handles }) => {
-                if session.has_exited || tool.is_some_and(|tool| tool != session.tool) {
-                    session = Session::new(tool.unwrap_or(session.tool), [], false);
-                }
-                session.input = answers.iter().map(String::as_str).collect();
-                // People often leave the confirmation out when they write a session down.
-                if !is_recording && answers.iter().all(String::is_empty) && asks_to_confirm(line) {
-                    session.input.push_back("y");
-                }
-                let command = session.translate(script, line);
-                let command = script.or_todo(command, line);
-                let is_used = |handle: &str| last_uses.get(handle).is_some_and(|last| *last > at);
-                let used: Vec<_> = handles.iter().filter(|(handle, _)| is_used(handle)).collect();
-                write_command(script, command, &used);
+            Step::Command(command) => {
+                let translation = command.translate(script, &mut session);
+                let keys_used_later: Vec<_> = command
+                    .new_keys
+                    .iter()
+                    .filter(|key| last_uses.get(&*key.handle).is_some_and(|last| *last > index))
+                    .collect();
+                write_command(script, translation, &keys_used_later);
             }
             Step::Shell(command) => translate_for_shell(script, command),
             Step::Comment(comment) => script.write(comment),
@@ -100,6 +138,19 @@ pub fn translate(script: &mut ScriptWriter<'_>, file: &Path, source: &Recording)
             }
         }
     }
+}
+
+/// Maps each word of a command, such as a handle, to the index of the last step that has it.
+fn last_uses(steps: &[Step]) -> HashMap<&str, usize> {
+    let mut last_uses = HashMap::new();
+    for (index, step) in steps.iter().enumerate() {
+        if let Step::Command(Command { line, .. }) | Step::Shell(line) = step {
+            for word in line.split(' ') {
+                last_uses.insert(word, index);
+            }
+        }
+    }
+    last_uses
 }
 
 /// Splits a transcript into steps. If it came from `kmu record` (`is_recording`), the output lines
@@ -112,9 +163,13 @@ fn steps(lines: &[Line], is_recording: bool) -> Vec<Step> {
     let shows_shell = lines.iter().any(starts_tool);
     // Whether a `$` line goes to the system's shell, not to kmu's prompt.
     let mut is_in_shell = shows_shell;
+
     for Line { text, place } in lines.iter().filter(|line| !line.trimmed().is_empty()) {
+        if *place == Place::Outside {
+            steps.push(Step::Comment(text.clone()));
+            continue;
+        }
         match prompts::classify(text) {
-            _ if *place == Place::Outside => steps.push(Step::Comment(text.clone())),
             LineKind::Prompt(line) if line.starts_with('#') => {
                 steps.push(Step::Comment(prose::comment(&line)));
             }
@@ -124,42 +179,42 @@ fn steps(lines: &[Line], is_recording: bool) -> Vec<Step> {
             LineKind::Prompt(line) => {
                 is_in_shell = shows_shell && ["exit", "quit"].contains(&line.trim());
                 latest = Some(steps.len());
-                let tool = prompt::after_key_mgmt_util(text).map(|_| LegacyTool::Keys);
-                let tool = tool.or(prompt::after_mgmt_util(text).map(|_| LegacyTool::Users));
-                let tool = tool.or_else(|| LegacyTool::of(&line));
-                steps.push(Step::Command(Command {
-                    line,
-                    tool,
-                    answers: Vec::new(),
-                    handles: Vec::new(),
-                }));
+                steps.push(Step::Command(Command::new(line, text)));
             }
             LineKind::Inspect(line) => steps.push(dollar_step(&line, is_in_shell)),
-            LineKind::Comment(name, value) if name.is_empty() => {
-                steps.push(Step::Comment(prose::comment(&format!("#{value}"))));
-            }
-            LineKind::Comment(name, _) if REPLAY_SETTINGS.contains(&&*name) => {}
-            LineKind::Comment(name, value) => {
-                let comment = prose::comment(&format!("{name}: {value}"));
-                steps.push(match PREPARATIONS.contains(&&*name) {
-                    true => Step::Todo(PREPARATION.to_owned(), comment),
-                    false => Step::Comment(comment),
-                });
-            }
+            LineKind::Comment(name, _) if REPLAY_SETTINGS.contains(&name.as_str()) => {}
+            LineKind::Comment(name, value) => steps.push(comment_step(&name, &value)),
             LineKind::Output(line) => {
                 add_output(&mut steps, latest, &line);
-                steps.extend((!is_recording).then(|| text_step(&line, is_in_shell)));
+                if !is_recording {
+                    steps.push(text_step(&line, is_in_shell));
+                }
             }
         }
     }
     steps
 }
 
+/// Converts a `# NAME: VALUE` line, or an ordinary comment if `name` is empty.
+fn comment_step(name: &str, value: &str) -> Step {
+    if name.is_empty() {
+        return Step::Comment(prose::comment(&format!("#{value}")));
+    }
+    let comment = prose::comment(&format!("{name}: {value}"));
+    if PREPARATIONS.contains(&name) {
+        Step::Todo(PREPARATION.to_owned(), comment)
+    } else {
+        Step::Comment(comment)
+    }
+}
+
 /// Adds the handles or the answer in `line` to the most recent command, `steps[latest]`.
 fn add_output(steps: &mut [Step], latest: Option<usize>, line: &str) {
     if let Some(Step::Command(command)) = latest.and_then(|at| steps.get_mut(at)) {
-        command.handles.extend(reported_handles(line));
-        command.answers.extend(prompts::answer(line).map(str::to_owned));
+        command.new_keys.extend(reported_keys(line));
+        if let Some(answer) = prompts::answer(line) {
+            command.answers.push(answer.to_owned());
+        }
     }
 }
 
@@ -167,16 +222,16 @@ fn add_output(steps: &mut [Step], latest: Option<usize>, line: &str) {
 /// because it has a placeholder, it is commented out under a TODO.
 fn dollar_step(command: &str, is_in_shell: bool) -> Step {
     let program = command.split(' ').next().unwrap_or_default();
-    let todo =
-        if KMU_ONLY.contains(&program) || !is_in_shell && ["cat", "cmp", "ls"].contains(&program) {
-            format!("This line {}", table::DOLLAR_LINE_TODO)
-        } else if placeholders::contains_placeholder(command) {
-            placeholders::UNRESOLVED.to_owned()
-        } else if command_names::is_known(program) || !is_complete(command) {
-            prose::UNCLEAR.to_owned()
-        } else {
-            return Step::Shell(command.to_owned());
-        };
+    let is_built_in = !is_in_shell && ["cat", "cmp", "ls"].contains(&program);
+    let todo = if KMU_ONLY.contains(&program) || is_built_in {
+        format!("This line {}", table::DOLLAR_LINE_TODO)
+    } else if placeholders::contains_placeholder(command) {
+        placeholders::UNRESOLVED.to_owned()
+    } else if command_names::is_known(program) || !is_complete(command) {
+        prose::UNCLEAR.to_owned()
+    } else {
+        return Step::Shell(command.to_owned());
+    };
     Step::Todo(todo, prose::comment(&format!("$ {command}")))
 }
 
@@ -187,28 +242,34 @@ fn text_step(line: &str, is_in_shell: bool) -> Step {
     if let Some(command) = item.strip_prefix("$ ") {
         return dollar_step(command.trim(), is_in_shell);
     }
+
     // The SDK 3 tools' usage messages contain example commands. They are indented, except for the
     // syntax line.
-    let is_output = !is_in_shell && line.starts_with([' ', '\t']) || text.starts_with("Syntax:");
-    let is_command = prose::is_tool_command(text) && text.contains(' ')
-        || !is_output && (prose::may_be_command(text) || prose::quotes_command(text));
+    let is_indented_output = !is_in_shell && line.starts_with([' ', '\t']);
+    let is_output = is_indented_output || text.starts_with("Syntax:");
+    let is_clearly_command = prose::is_tool_command(text) && text.contains(' ');
+    let may_be_command = !is_output && (prose::may_be_command(text) || prose::quotes_command(text));
+    let starts_tool = session_tool(text).is_some();
+
     let comment = prose::comment(line.trim_end());
-    match is_command && session_tool(text).is_none() {
-        true => Step::Todo(prose::UNCLEAR.to_owned(), comment),
-        false => Step::Comment(comment),
+    if (is_clearly_command || may_be_command) && !starts_tool {
+        Step::Todo(prose::UNCLEAR.to_owned(), comment)
+    } else {
+        Step::Comment(comment)
     }
 }
 
 /// Writes a translated command, and saves the references of the `used` keys that it creates.
-fn write_command(script: &mut ScriptWriter<'_>, command: NewCommand, used: &[&(String, &str)]) {
+fn write_command(script: &mut ScriptWriter<'_>, command: NewCommand, used: &[&NewKey]) {
     if used.is_empty() || command.kind == CommandKind::Nothing {
         return script.write_command(&command);
     }
+
     script.write_command(&NewCommand { text: format!("answer=$({})", command.text), ..command });
-    for (handle, position) in used {
+    for NewKey { handle, path } in used {
         let variable = format!("key_{handle}");
         script.write(&format!(
-            "{variable}=$(printf '%s\\n' \"$answer\" | jq -r '{position}[\"key-reference\"]')"
+            "{variable}=$(printf '%s\\n' \"$answer\" | jq -r '{path}[\"key-reference\"]')"
         ));
         script.references.insert(handle.clone(), variable);
     }
@@ -216,23 +277,29 @@ fn write_command(script: &mut ScriptWriter<'_>, command: NewCommand, used: &[&(S
 
 /// Translates a shell command. Skips one that only starts an SDK 3 tool's interactive prompt.
 fn translate_for_shell(script: &mut ScriptWriter<'_>, command: &str) {
-    if session_tool(command).is_none() {
-        let mut own = ScriptWriter::new(script.users);
-        let (text, has_todo) = shell_scripts::translate(&mut own, command.as_bytes());
-        let text = String::from_utf8_lossy(&text);
-        text.lines()
-            .filter(|line| line.trim() != TODO_GUARD.trim())
-            .for_each(|line| script.write(line));
-        script.needs_attention |= has_todo;
+    if session_tool(command).is_some() {
+        return;
     }
+
+    let mut separate_script = ScriptWriter::new(script.users);
+    let (text, has_todo) = shell_scripts::translate(&mut separate_script, command.as_bytes());
+    for line in String::from_utf8_lossy(&text).lines() {
+        if line.trim() != TODO_GUARD.trim() {
+            script.write(line);
+        }
+    }
+    script.needs_attention |= has_todo;
 }
 
-/// Finds the handles of new keys in a line of `key_mgmt_util` output. Each is paired with the key's
-/// JSON path in `cloudhsm-cli` output, such as `.data.key`.
-fn reported_handles(line: &str) -> impl Iterator<Item = (String, &'static str)> {
-    HANDLE_PREFIXES.iter().filter_map(|(text, position)| {
-        let (_, after) = line.split_once(text)?;
-        let digits: String = after.chars().take_while(char::is_ascii_digit).collect();
-        (!digits.is_empty()).then_some((digits, *position))
-    })
+/// Finds the new keys in a line of `key_mgmt_util` output.
+fn reported_keys(line: &str) -> Vec<NewKey> {
+    let mut keys = Vec::new();
+    for (prefix, path) in HANDLE_PREFIXES {
+        let Some((_, after)) = line.split_once(prefix) else { continue };
+        let handle: String = after.chars().take_while(char::is_ascii_digit).collect();
+        if !handle.is_empty() {
+            keys.push(NewKey { handle, path });
+        }
+    }
+    keys
 }

@@ -24,6 +24,15 @@ const REQUIRE_LOGIN: &str =
 /// The column at which comments and commands are wrapped.
 const WIDTH: usize = 100;
 
+/// A user's password in the original script.
+#[derive(PartialEq, Eq)]
+pub struct Credential {
+    /// The user's name in shell syntax.
+    pub user: String,
+    /// The literal password, or `None` if the script doesn't give it.
+    pub password: Option<String>,
+}
+
 #[derive(Default)]
 pub struct ScriptWriter<'a> {
     /// The cluster's users, in order of ID starting at 1.
@@ -43,9 +52,8 @@ pub struct ScriptWriter<'a> {
     pub placeholders: BTreeSet<String>,
     /// Whether the users come from a cluster file rather than kmu's default cluster.
     pub has_cluster_file: bool,
-    /// Maps each password variable, such as `BOB_PASSWORD`, to the user name and the literal
-    /// password that it replaces. The password is `None` if the original script doesn't give it.
-    pub passwords: BTreeMap<String, (String, Option<String>)>,
+    /// Maps each password variable, such as `BOB_PASSWORD`, to the password that it replaces.
+    pub passwords: BTreeMap<String, Credential>,
     pub login_state: LoginState,
     /// Whether the translated script already sets or checks `CLOUDHSM_ROLE` and `CLOUDHSM_PIN`.
     pub has_credentials: bool,
@@ -98,16 +106,19 @@ impl<'a> ScriptWriter<'a> {
         self.needs_attention = true;
     }
 
-    /// Returns the translation of `line`. If there is none, adds a TODO that says why and returns an
-    /// empty command.
+    /// Returns the translation of `line`. If there is none, adds a TODO that says why and returns
+    /// an empty command.
     pub fn or_todo(&mut self, translation: Result<NewCommand, String>, line: &str) -> NewCommand {
-        translation.unwrap_or_else(|reason| {
-            self.add_todo(&reason);
-            if let Some(cause) = typography::in_line(line) {
-                self.add_todo(&self.with_location(&format!("{cause}.")));
-            }
-            NewCommand::default()
-        })
+        let reason = match translation {
+            Ok(command) => return command,
+            Err(reason) => reason,
+        };
+
+        self.add_todo(&reason);
+        if let Some(cause) = typography::in_line(line) {
+            self.add_todo(&self.with_location(&format!("{cause}.")));
+        }
+        NewCommand::default()
     }
 
     /// Removes and returns the pending comments.
@@ -143,6 +154,7 @@ impl<'a> ScriptWriter<'a> {
         if command.kind == CommandKind::Nothing {
             return self.write_comments("");
         }
+
         if !self.is_for_shell && !self.has_credentials && command.kind == CommandKind::Authenticated
         {
             self.has_credentials = true;
@@ -167,14 +179,15 @@ impl<'a> ScriptWriter<'a> {
         if let Some(variable) = self.references.get(value) {
             return format!("key-reference=\"${variable}\"");
         }
+
         let filter = format!("key-reference={}", quoted(value));
-        let question = format!(
+        let todo = format!(
             "Check that key {value} is the right key, here and below: cloudhsm-cli key list \
              --verbose --filter key-reference={value} shows it. You can also select a key with \
              attr.label=LABEL attr.class=CLASS."
         );
-        if self.emitted.insert(question.clone()) {
-            self.add_todo(&question);
+        if self.emitted.insert(todo.clone()) {
+            self.add_todo(&todo);
         }
         filter
     }
@@ -190,6 +203,7 @@ impl<'a> ScriptWriter<'a> {
                  {id}. {advice}"
             ));
         };
+
         if !self.has_cluster_file {
             self.add_todo(&format!(
                 "In kmu's default cluster, user {id} is {name}, but yours may differ. {advice}"

@@ -4,18 +4,21 @@
 use std::collections::VecDeque;
 
 use super::legacy_tool::LegacyTool;
+use super::line::{self, LineSyntax};
 use super::new_command::NewCommand;
 use super::script::ScriptWriter;
+use super::table;
 use super::word::ShellWord;
-use super::{line, table};
 use crate::tools::cloudhsm_mgmt_util::commands::{Lookup, find};
 use crate::tools::key_mgmt_util::commands;
 use crate::tools::question::Question;
 
 /// Whether `line` is a `cloudhsm_mgmt_util` command that asks for confirmation.
 pub fn asks_to_confirm(line: &str) -> bool {
-    let command = find(line.split_whitespace().next().unwrap_or_default());
-    matches!(command, Lookup::Command(it) if it.questions.contains(&Question::Confirmation))
+    match find(line.split_whitespace().next().unwrap_or_default()) {
+        Lookup::Command(command) => command.questions.contains(&Question::Confirmation),
+        _ => false,
+    }
 }
 
 pub struct Session<'a> {
@@ -23,70 +26,85 @@ pub struct Session<'a> {
     /// The lines that the tool hasn't read yet.
     pub input: VecDeque<&'a str>,
     pub has_exited: bool,
-    /// Whether the shell expands the lines first, as in a here-document.
-    in_shell: bool,
+    syntax: LineSyntax,
     is_logged_in: bool,
 }
 
 impl<'a> Session<'a> {
-    pub fn new(tool: LegacyTool, input: impl IntoIterator<Item = &'a str>, in_shell: bool) -> Self {
+    pub fn new(
+        tool: LegacyTool,
+        input: impl IntoIterator<Item = &'a str>,
+        syntax: LineSyntax,
+    ) -> Self {
         let input = input.into_iter().collect();
-        Self { tool, input, has_exited: false, in_shell, is_logged_in: false }
+        Self { tool, input, has_exited: false, syntax, is_logged_in: false }
     }
 
     pub fn next_line(&mut self) -> Option<&'a str> {
         if self.has_exited { None } else { self.input.pop_front() }
     }
 
-    /// Translates the command in `line`, and consumes its answers from the input. The result is empty
-    /// if the command needs no translation or was declined.
+    /// Translates the command in `line`, and consumes its answers from the input. The result is
+    /// empty if the command needs no translation or was declined.
     pub fn translate(
         &mut self,
         script: &mut ScriptWriter<'_>,
         line: &str,
     ) -> Result<NewCommand, String> {
         let mut words = self.split(line).map_err(|reason| script.with_location(&reason))?;
-        let Some(first) = words.first() else { return Ok(NewCommand::default()) };
-        let mut name = first.value.clone().unwrap_or_default();
-        let mut questions = Vec::new();
-        match (self.tool, commands::find(&name), find(&name)) {
-            (LegacyTool::Keys, Some(command), _) if !words.iter().any(|word| word.is("-h")) => {
-                questions.extend(command.questions);
-            }
-            (LegacyTool::Users, _, Lookup::Command(command)) => {
-                questions = command.questions_for(&words[1..]);
-                command.name.clone_into(&mut name);
-                words[0] = ShellWord::literal(&name);
-            }
-            _ => {}
+        if words.is_empty() {
+            return Ok(NewCommand::default());
         }
-        match (self.tool, name.as_str()) {
-            (LegacyTool::Keys, "exit" | "quit") => self.has_exited = true,
-            (LegacyTool::Users, "quit") => self.has_exited = words.len() == 1,
-            (_, "loginHSM") if std::mem::replace(&mut self.is_logged_in, true) => {
-                return Err(
-                    "loginHSM: The old tool rejected a second login without logoutHSM.".into()
-                );
-            }
-            (_, "logoutHSM") => self.is_logged_in = false,
-            _ => {}
+        if self.tool == LegacyTool::Users {
+            expand_abbreviation(&mut words[0]);
         }
-        if !self.read_answers(&questions).map_err(|reason| format!("{name}: {reason}"))? {
+        let name = words[0].value.clone().unwrap_or_default();
+        self.update_state(&name, &words[1..])?;
+
+        let questions = self.questions(&name, &words[1..]);
+        let is_confirmed =
+            self.read_answers(&questions).map_err(|reason| format!("{name}: {reason}"))?;
+        if !is_confirmed {
             script.keep_comment(&format!(
                 "# {name}: Skipped, because the confirmation was answered with n."
             ));
             return Ok(NewCommand::default());
         }
+
         if self.tool == LegacyTool::Keys && name != "loginHSM" {
-            // Keep an unquoted variable unquoted. A value with spaces then splits into several
-            // words and is rejected, as it is by `key_mgmt_util`.
-            for word in words.iter_mut().filter(|word| word.value.is_none()) {
-                let is_quoted =
-                    [r#"""#, "'"].iter().any(|it| line.contains(&word.written.replace('"', it)));
-                word.written = word.written.trim_matches(|it| !is_quoted && it == '"').to_owned();
-            }
+            restore_unquoted_expansions(&mut words, line);
         }
         table::translate_words(script, self.tool, &words)
+    }
+
+    /// Tracks logins and the tool's exit. Fails on a second login.
+    fn update_state(&mut self, name: &str, arguments: &[ShellWord]) -> Result<(), &'static str> {
+        match name {
+            "exit" | "quit" if self.tool == LegacyTool::Keys => self.has_exited = true,
+            "quit" => self.has_exited = arguments.is_empty(),
+            "loginHSM" if self.is_logged_in => {
+                return Err("loginHSM: The old tool rejected a second login without logoutHSM.");
+            }
+            "loginHSM" => self.is_logged_in = true,
+            "logoutHSM" => self.is_logged_in = false,
+            _ => {}
+        }
+        Ok(())
+    }
+
+    /// The questions that the tool asks when it runs this command.
+    fn questions(&self, name: &str, arguments: &[ShellWord]) -> Vec<Question> {
+        let asks_for_help = arguments.iter().any(|word| word.is("-h"));
+        match self.tool {
+            LegacyTool::Keys => match commands::find(name) {
+                Some(command) if !asks_for_help => command.questions.to_vec(),
+                _ => Vec::new(),
+            },
+            LegacyTool::Users => match find(name) {
+                Lookup::Command(command) => command.questions_for(arguments),
+                _ => Vec::new(),
+            },
+        }
     }
 
     /// Splits a line into words. An error has no subject, so that the line's location can go first.
@@ -97,27 +115,65 @@ impl<'a> Session<'a> {
         if line.starts_with("shell ") {
             return Err(String::from("runs another program. Translate it by hand."));
         }
-        line::split(line, self.in_shell).map_err(|reason| format!("can't be parsed: {reason}"))
+        line::split(line, self.syntax).map_err(|reason| format!("can't be parsed: {reason}"))
     }
 
     /// Consumes the answer to a command's yes-or-no question, and returns whether the command runs.
     fn read_answers(&mut self, questions: &[Question]) -> Result<bool, &'static str> {
-        let is_yes_or_no =
-            |it: &&Question| matches!(it, Question::Confirmation | Question::Boolean);
-        let Some(&question) = questions.iter().find(is_yes_or_no) else { return Ok(true) };
+        let yes_or_no = questions
+            .iter()
+            .find(|question| matches!(question, Question::Confirmation | Question::Boolean));
+        let Some(&question) = yes_or_no else { return Ok(true) };
+
         // Passwords are part of the input only if the tool has no terminal to read them from.
-        let passwords = questions.iter().filter(|it| matches!(it, Question::Password(_))).count();
-        let end = self.input.iter().position(|line| question.is_answered_by(line));
-        let is_text = |line: &&&str| !line.trim().is_empty() && !line.trim().starts_with('#');
-        let end = end.filter(|end| self.input.range(..*end).filter(is_text).count() <= passwords);
-        let answer = end.and_then(|end| self.input.drain(..=end).next_back());
-        match (question, answer.and_then(|answer| question.is_yes(answer))) {
-            (Question::Confirmation, Some(is_confirmed)) => Ok(is_confirmed),
-            (Question::Confirmation, None) => {
-                Err("The old tool asked for confirmation, and ran nothing until it read y or n.")
-            }
-            (_, Some(true)) => Ok(true),
-            _ => Err("The old tool prompted for the value, which must be 1."),
+        let max_passwords =
+            questions.iter().filter(|question| matches!(question, Question::Password(_))).count();
+        let answer = self.take_answer(question, max_passwords);
+        let is_yes = answer.and_then(|answer| question.is_yes(answer));
+
+        if question == Question::Confirmation {
+            is_yes
+                .ok_or("The old tool asked for confirmation, and ran nothing until it read y or n.")
+        } else if is_yes == Some(true) {
+            Ok(true)
+        } else {
+            Err("The old tool prompted for the value, which must be 1.")
+        }
+    }
+
+    /// Consumes the input through the answer to `question`. Consumes nothing if more than
+    /// `max_passwords` lines come first, not counting comments and empty lines.
+    fn take_answer(&mut self, question: Question, max_passwords: usize) -> Option<&'a str> {
+        let position = self.input.iter().position(|line| question.is_answered_by(line))?;
+        let skipped = self
+            .input
+            .range(..position)
+            .map(|line| line.trim())
+            .filter(|line| !line.is_empty() && !line.starts_with('#'))
+            .count();
+        if skipped > max_passwords {
+            return None;
+        }
+
+        self.input.drain(..position);
+        self.input.pop_front()
+    }
+}
+
+/// Replaces an abbreviated `cloudhsm_mgmt_util` command with its full name.
+fn expand_abbreviation(name: &mut ShellWord) {
+    if let Lookup::Command(command) = find(name.value.as_deref().unwrap_or_default()) {
+        *name = ShellWord::literal(command.name);
+    }
+}
+
+/// Removes the quotes from the expansions that have none in `line`. A value with spaces then splits
+/// into several words and is rejected, as it is by `key_mgmt_util`.
+fn restore_unquoted_expansions(words: &mut [ShellWord], line: &str) {
+    for word in words.iter_mut().filter(|word| word.value.is_none()) {
+        let single_quoted = word.written.replace('"', "'");
+        if !line.contains(&word.written) && !line.contains(&single_quoted) {
+            word.written = word.text().to_owned();
         }
     }
 }

@@ -18,11 +18,13 @@ pub fn sign(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<NewCommand, 
              use it with openssl, convert it as described in docs/guides/cloudhsm-cli.md.",
         );
     }
+
     let file = flags.written("-out")?;
     // `read` fails if `cloudhsm-cli` produced no signature, so a failure doesn't create or truncate
     // the `-out` file.
     let command = NewCommand::cli(&format!(
-        "{command} | jq -r '.data.signature?' | {{ read -r line && printf %s \"$line\" | base64 -d > {file}; }}"
+        "{command} | jq -r '.data.signature?' | \
+         {{ read -r line && printf %s \"$line\" | base64 -d > {file}; }}"
     ));
     Ok(NewCommand { redirects: true, ..command })
 }
@@ -51,6 +53,7 @@ fn with_key(
         15..20 => ("ecdsa", ECDSA_HASHES[index - 15]),
         _ => return Err(unknown()),
     };
+
     let key = flags.get("-k").map(|key| script.key(key)).unwrap_or_default();
     let mut command = format!(
         "crypto {verb} {mechanism} --key-filter {key} --hash-function {hash} --data-path {}",

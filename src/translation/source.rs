@@ -34,18 +34,22 @@ impl SourceFile {
         if !metadata.is_file() {
             return Err(io::Error::other("not a regular file"));
         }
+
         let mut script = Vec::new();
         (&file).take(MAX_LENGTH).read_to_end(&mut script)?;
         // UTF-16 is full of NUL bytes, which would pass for appended data.
         if [b"\xff\xfe", b"\xfe\xff"].iter().any(|mark| script.starts_with(*mark)) {
             script = utf8(&script).to_vec();
         }
+
         let begin = split_data(&mut script);
-        let rest = Some(file).filter(|_| metadata.len() > MAX_LENGTH);
-        if rest.is_some() && (begin.is_empty() || script.is_empty()) {
+        // Only appended data may go past the limit.
+        let exceeds_limit = metadata.len() > MAX_LENGTH;
+        if exceeds_limit && (begin.is_empty() || script.is_empty()) {
             let reason = format!("it is longer than {MAX_LENGTH} bytes");
             return Err(io::Error::new(io::ErrorKind::FileTooLarge, reason));
         }
+        let rest = if exceeds_limit { Some(file) } else { None };
         Ok(Self { script, data: TrailingData { begin, rest } })
     }
 }
@@ -53,6 +57,9 @@ impl SourceFile {
 impl TrailingData {
     pub fn write_to(mut self, output: &mut impl Write) -> io::Result<()> {
         output.write_all(&self.begin)?;
-        self.rest.as_mut().map_or(Ok(0), |rest| io::copy(rest, output)).map(|_| ())
+        if let Some(rest) = &mut self.rest {
+            io::copy(rest, output)?;
+        }
+        Ok(())
     }
 }

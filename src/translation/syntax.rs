@@ -8,6 +8,9 @@ use tree_sitter::{Parser, TreeCursor};
 
 use super::heredocs::{Flattened, Heredoc};
 
+/// The index of the node for the whole script.
+pub const ROOT: usize = 0;
+
 /// The maximum depth of the syntax tree. Deeper nesting is treated as a parse error; the limit is
 /// far above what real scripts need.
 const MAX_DEPTH: usize = 200;
@@ -65,32 +68,66 @@ pub fn is_complete(command: &str) -> bool {
     !command.ends_with('\\') && Tree::read(&text).parsed_until >= text.len()
 }
 
+/// Finds a newline that ends a command in the text between two nodes. A newline after `|`, `&&` or
+/// a backslash continues the command.
+fn terminating_newline(between: &str) -> Option<usize> {
+    let before_operator = between.split(['|', '&']).next().unwrap_or_default();
+    let mut newlines = before_operator.match_indices('\n').map(|(offset, _)| offset);
+    newlines.find(|offset| !between[..*offset].ends_with('\\'))
+}
+
+/// Converts a range in `flat.text` to one in `source`. With an unterminated here-document, an
+/// offset can land inside a multibyte character, so both ends are rounded up.
+fn source_range(source: &str, flat: &Flattened, range: Range<usize>) -> Range<usize> {
+    let Range { start, end } = flat.position(range);
+    source.ceil_char_boundary(start)..source.ceil_char_boundary(end.max(start))
+}
+
 impl<'a> Tree<'a> {
     pub fn read(source: &'a str) -> Self {
         let mut flat = Flattened::new(source);
         let mut tree = Self::parse(source, &flat.text);
         for _ in 0..MAX_TRIES {
-            let Some((_, rest)) = tree.overlooked_line_end(&flat.text) else { break };
+            let Some((_, line_end)) = tree.overlooked_line_end(&flat.text) else { break };
             // tree-sitter read past the newline that ends a command. Replace that newline with a
             // semicolon, padded to preserve offsets, and parse again.
-            flat.text.replace_range(rest.clone(), &format!("{:>1$}", ";", rest.len()));
+            let semicolon = format!("{:>width$}", ";", width = line_end.len());
+            flat.text.replace_range(line_end, &semicolon);
             tree = Self::parse(source, &flat.text);
         }
-        let overlooked = tree.overlooked_line_end(&flat.text).map(|(at, _)| at);
-        let wrong = (1..tree.nodes.len()).find(|at| tree.is_misparsed(*at));
-        let statements = (1..tree.nodes.len()).filter(|it| tree.parent(*it) == 0);
-        let errors = overlooked.into_iter().chain(wrong);
-        let errors = errors.filter_map(|at| statements.clone().rfind(|it| *it <= at));
-        let first_error = errors.map(|statement| tree.start(statement)).min();
-        tree.parsed_until = tree.parsed_until.min(first_error.unwrap_or(usize::MAX));
+
+        if let Some((node, _)) = tree.overlooked_line_end(&flat.text) {
+            tree.mark_unparsed_from(node);
+        }
+        if let Some(node) = (1..tree.nodes.len()).find(|node| tree.is_misparsed(*node)) {
+            tree.mark_unparsed_from(node);
+        }
+
         tree.return_to_source(flat);
         tree.find_gaps();
-        for at in 0..tree.nodes.len() {
-            if ["word", "command_name", "variable_name"].contains(&tree.kind(at)) {
-                tree.names.entry(tree.text(at)).or_default().push(at);
+        tree.index_names();
+        tree
+    }
+
+    /// Marks the script as unparsed from the top-level statement that contains `node`.
+    fn mark_unparsed_from(&mut self, node: usize) {
+        let statement = self.top_level_nodes().rfind(|statement| *statement <= node);
+        if let Some(statement) = statement {
+            self.parsed_until = self.parsed_until.min(self.start(statement));
+        }
+    }
+
+    /// The children of the root, including comments.
+    fn top_level_nodes(&self) -> impl DoubleEndedIterator<Item = usize> {
+        (1..self.nodes.len()).filter(|node| self.parent(*node) == ROOT)
+    }
+
+    fn index_names(&mut self) {
+        for node in 0..self.nodes.len() {
+            if ["word", "command_name", "variable_name"].contains(&self.kind(node)) {
+                self.names.entry(self.text(node)).or_default().push(node);
             }
         }
-        tree
     }
 
     /// Parses `text`, which is `source` with each here-document replaced by a quoted string. The
@@ -106,11 +143,15 @@ impl<'a> Tree<'a> {
             order: Vec::new(),
             names: HashMap::new(),
         };
+
         let mut parser = Parser::new();
         let language = tree_sitter_bash::LANGUAGE.into();
-        match parser.set_language(&language).ok().and_then(|()| parser.parse(text, None)) {
-            Some(parsed) => tree.add(&mut parsed.walk(), 0, 0),
-            None => tree.parsed_until = 0,
+        if parser.set_language(&language).is_ok()
+            && let Some(parsed) = parser.parse(text, None)
+        {
+            tree.add(&mut parsed.walk(), ROOT, 0);
+        } else {
+            tree.parsed_until = 0;
         }
         tree
     }
@@ -119,33 +160,28 @@ impl<'a> Tree<'a> {
     /// replaced, to offsets in the original script.
     fn return_to_source(&mut self, flat: Flattened) {
         let source = self.source;
-        // With an unterminated here-document, an offset can land inside a multibyte character, so
-        // round it up to the next character boundary.
-        let next_char_boundary = |at: usize| {
-            (at..source.len()).find(|at| source.is_char_boundary(*at)).unwrap_or(source.len())
-        };
-        let position = |range: Range<usize>| {
-            let range = flat.position(range);
-            next_char_boundary(range.start)..next_char_boundary(range.end.max(range.start))
-        };
         if self.parsed_until != usize::MAX {
             // In a truncated script the error is past the end, so clamp it to the last byte.
             let last = source.len().saturating_sub(1);
-            self.parsed_until = position(self.parsed_until..self.parsed_until).start.min(last);
+            let error = source_range(source, &flat, self.parsed_until..self.parsed_until);
+            self.parsed_until = error.start.min(last);
         }
         for node in &mut self.nodes {
-            node.range = position(node.range.clone());
+            node.range = source_range(source, &flat, node.range.clone());
         }
+
         if let Some(heredoc) = flat.unfinished() {
-            let mut statements = (1..self.nodes.len()).filter(|it| self.parent(*it) == 0);
-            let statement = statements.rfind(|it| self.start(*it) <= heredoc).unwrap_or_default();
+            let statement =
+                self.top_level_nodes().rfind(|node| self.start(*node) <= heredoc).unwrap_or(ROOT);
             self.parsed_until = self.parsed_until.min(self.start(statement));
         }
+
         self.order = (0..self.nodes.len()).collect();
         self.order.sort_by_key(|at| self.nodes[*at].range.start);
         self.heredocs = flat.heredocs;
     }
 
+    /// Appends the node at `cursor` and its descendants, except for punctuation and keywords.
     fn add(&mut self, cursor: &mut TreeCursor<'_>, parent: usize, depth: usize) {
         let node = cursor.node();
         if node.is_error() || node.is_missing() || depth > MAX_DEPTH {
@@ -154,8 +190,10 @@ impl<'a> Tree<'a> {
         if !node.is_named() || depth > MAX_DEPTH {
             return;
         }
+
         let at = self.nodes.len();
-        let (kind, role) = (node.kind(), cursor.field_name().unwrap_or_default());
+        let kind = node.kind();
+        let role = cursor.field_name().unwrap_or_default();
         self.nodes.push(SyntaxNode { kind, role, range: node.byte_range(), parent, end: at + 1 });
         if cursor.goto_first_child() {
             self.add(cursor, at, depth + 1);
@@ -171,48 +209,55 @@ impl<'a> Tree<'a> {
     /// Returns the node before the line break, and the range from that node's end through the
     /// newline.
     fn overlooked_line_end(&self, text: &str) -> Option<(usize, Range<usize>)> {
-        let is_in_line = |at: &usize| {
-            let node = &self.nodes[*at];
-            node.kind != "comment" && ONE_LINE.contains(&self.kind(node.parent))
-        };
-        (1..self.nodes.len()).filter(is_in_line).find_map(|at| {
-            let end = self.nodes[at].range.end;
-            let between = text.get(end..self.start(self.following_siblings(at).next()?))?;
-            // A newline between two nodes is valid after `|`, `&&` or a backslash. Any other
-            // newline should have ended the command.
-            let before = between.split(['|', '&']).next().unwrap_or_default();
-            let mut ends = before.match_indices('\n').map(|(position, _)| position);
-            let position = ends.find(|position| !before[..*position].ends_with('\\'))?;
-            Some((at, end..end + position + 1))
-        })
+        for node in 1..self.nodes.len() {
+            if self.kind(node) == "comment" || !ONE_LINE.contains(&self.parent_kind(node)) {
+                continue;
+            }
+            let Some(next) = self.next_sibling(node) else { continue };
+            let end = self.nodes[node].range.end;
+            if let Some(between) = text.get(end..self.start(next))
+                && let Some(newline) = terminating_newline(between)
+            {
+                return Some((node, end..end + newline + 1));
+            }
+        }
+        None
     }
 
     /// Whether the grammar has misparsed a redirection, such as by treating the arguments after a
     /// file name as more file names.
     fn is_misparsed(&self, at: usize) -> bool {
         let node = &self.nodes[at];
-        let mut earlier = self.siblings(node.parent + 1, at);
-        node.kind == "heredoc_redirect"
-            || node.role == "destination" && earlier.any(|it| self.nodes[it].role == node.role)
+        let mut earlier = self.siblings(self.first_child(node.parent), at);
+        let is_second_destination = node.role == "destination"
+            && earlier.any(|sibling| self.nodes[sibling].role == "destination");
+        node.kind == "heredoc_redirect" || is_second_destination
     }
 
+    /// Collects the offsets of the lines above which a comment can be inserted.
     fn find_gaps(&mut self) {
         // Never insert a comment above the shebang.
-        let first_line = self.source.find('\n').filter(|_| self.source.starts_with("#!"));
-        let first = first_line.map_or(0, |end| end + 1);
-        let gap = |at: usize| {
-            let parent = self.parent(at);
-            let is_block = BLOCKS.contains(&self.kind(parent))
-                && !self.text(parent).starts_with("((")
-                && self
-                    .nearest_ancestor(at, &["command_substitution", "process_substitution"])
-                    .is_none();
-            let before = self.source[..self.start(at)].trim_end_matches([' ', '\t']);
-            let is_new_line = before.ends_with('\n') && !before.ends_with("\\\n");
-            (is_block && is_new_line && before.len() > first).then_some(before.len())
+        let first_gap = match self.source.find('\n') {
+            Some(newline) if self.source.starts_with("#!") => newline + 1,
+            _ => 0,
         };
-        let gaps = (1..self.nodes.len()).filter_map(gap);
-        self.gaps = std::iter::once(first).chain(gaps).collect();
+        self.gaps = vec![first_gap];
+
+        for node in 1..self.nodes.len() {
+            let before = self.source[..self.start(node)].trim_end_matches([' ', '\t']);
+            let starts_line = before.ends_with('\n') && !before.ends_with("\\\n");
+            if starts_line && before.len() > first_gap && self.allows_comment_before(node) {
+                self.gaps.push(before.len());
+            }
+        }
+    }
+
+    fn allows_comment_before(&self, node: usize) -> bool {
+        let is_statement = BLOCKS.contains(&self.parent_kind(node));
+        let is_arithmetic = self.text(self.parent(node)).starts_with("((");
+        let substitution =
+            self.nearest_ancestor(node, &["command_substitution", "process_substitution"]);
+        is_statement && !is_arithmetic && substitution.is_none()
     }
 
     /// Returns where to insert a comment for the code at byte offset `position`: the start of that
@@ -228,6 +273,40 @@ impl<'a> Tree<'a> {
 
     pub fn parent(&self, at: usize) -> usize {
         self.nodes[at].parent
+    }
+
+    pub fn parent_kind(&self, at: usize) -> &'static str {
+        self.kind(self.parent(at))
+    }
+
+    /// The first child of a node that has children. In preorder, it is the next node.
+    pub fn first_child(&self, at: usize) -> usize {
+        at + 1
+    }
+
+    /// The value of an assignment or the body of a function, either of which follows the name.
+    pub fn after_name(&self, at: usize) -> Option<usize> {
+        self.next_sibling(self.first_child(at))
+    }
+
+    pub fn next_sibling(&self, at: usize) -> Option<usize> {
+        self.following_siblings(at).next()
+    }
+
+    /// The indexes of a node and all of its descendants.
+    pub fn subtree(&self, at: usize) -> Range<usize> {
+        at..self.nodes[at].end
+    }
+
+    /// The ancestors of a node, from its parent up to the root.
+    pub fn ancestors(&self, at: usize) -> impl Iterator<Item = usize> {
+        let parent_of = |node: &usize| if *node == ROOT { None } else { Some(self.parent(*node)) };
+        std::iter::successors(parent_of(&at), parent_of)
+    }
+
+    /// The node's byte range in the script.
+    pub fn range(&self, at: usize) -> Range<usize> {
+        self.nodes[at].range.clone()
     }
 
     pub fn start(&self, at: usize) -> usize {
@@ -284,7 +363,7 @@ impl<'a> Tree<'a> {
     }
 
     fn siblings(&self, first: usize, end: usize) -> impl Iterator<Item = usize> + '_ {
-        let existing = move |at: usize| Some(at).filter(|at| *at < end);
+        let existing = move |at: usize| if at < end { Some(at) } else { None };
         std::iter::successors(existing(first), move |at| existing(self.nodes[*at].end))
             .filter(|at| self.kind(*at) != "comment")
     }
@@ -304,24 +383,22 @@ impl<'a> Tree<'a> {
     }
 
     pub fn functions(&self, name: &str) -> impl Iterator<Item = usize> {
-        let definitions = self.named("word", name).map(|at| (at, self.parent(at)));
-        let is_name = |(at, parent): &(usize, usize)| {
-            self.kind(*parent) == "function_definition" && *at == parent + 1
-        };
-        definitions.filter(is_name).map(|(_, parent)| parent)
+        self.named("word", name)
+            .filter(|word| self.parent_kind(*word) == "function_definition")
+            .filter(|word| *word == self.first_child(self.parent(*word)))
+            .map(|word| self.parent(word))
     }
 
     /// The nearest ancestor whose kind is in `kinds`.
     pub fn nearest_ancestor(&self, at: usize, kinds: &[&str]) -> Option<usize> {
-        let above = |it: &usize| Some(self.parent(*it)).filter(|parent| parent != it);
-        std::iter::successors(above(&at), above).find(|it| kinds.contains(&self.kind(*it)))
+        self.ancestors(at).find(|ancestor| kinds.contains(&self.kind(*ancestor)))
     }
 
     /// The innermost node that contains `byte`.
     pub fn node_at(&self, byte: usize) -> usize {
         let after = self.order.partition_point(|at| self.nodes[*at].range.start <= byte);
         let mut at = self.order.get(after.saturating_sub(1)).copied().unwrap_or_default();
-        while at != 0 && self.nodes[at].range.end <= byte {
+        while at != ROOT && self.nodes[at].range.end <= byte {
             at = self.parent(at);
         }
         at

@@ -92,6 +92,7 @@ pub fn translate_words(
 ) -> Result<NewCommand, String> {
     let Some((name, words)) = words.split_first() else { return Ok(NewCommand::default()) };
     let name = name.value.clone().unwrap_or_default();
+
     match translate(script, tool, &name, words) {
         Ok(command)
             if script.is_handwritten && placeholders::has_leftover_placeholder(&command.text) =>
@@ -110,20 +111,24 @@ pub fn translate_words(
 /// `cloudhsm-cli` would parse it as an option.
 fn with_attached_values(command: &str) -> String {
     let tree = Tree::read(command);
-    let mut marked = command.to_owned();
+    let mut rewritten = command.to_owned();
     for at in tree.all("command") {
         let mut words = tree.words(at);
         while let Some(word) = words.next() {
-            if tree.text(word).starts_with("--")
-                && tree.text(word) != "--verbose"
+            let takes_value = tree.text(word).starts_with("--") && tree.text(word) != "--verbose";
+            if takes_value
                 && let Some(value) = words.next()
-                && tree.text(value).trim_start_matches(['"', '\'']).starts_with(['-', '$', '`'])
+                && may_start_with_hyphen(tree.text(value))
             {
-                marked.replace_range(tree.nodes[word].range.end..tree.start(value), "=");
+                rewritten.replace_range(tree.nodes[word].range.end..tree.start(value), "=");
             }
         }
     }
-    marked
+    rewritten
+}
+
+fn may_start_with_hyphen(word: &str) -> bool {
+    word.trim_start_matches(['"', '\'']).starts_with(['-', '$', '`'])
 }
 
 /// Translates an SDK 3 command to its `cloudhsm-cli` equivalent, or to an empty command if none is
@@ -136,28 +141,30 @@ fn translate(
 ) -> Result<NewCommand, String> {
     // There is nothing to translate for an exit command, a help request or a reply to a prompt.
     if matches!(name, "exit" | "quit" | "help" | "-h" | "y" | "n" | "0" | "1") {
-        if script.is_handwritten && words.len() > usize::from(name == "help") {
+        let max_arguments = if name == "help" { 1 } else { 0 };
+        if script.is_handwritten && words.len() > max_arguments {
             return Err(script.with_location("looks like a sentence. Check it."));
         }
         return Ok(NewCommand::default());
     }
-    if words.iter().any(|it| it.is("-h")) {
+    if words.iter().any(|word| word.is("-h")) {
         return Ok(NewCommand::default());
     }
     if name == "$" {
         return Err(script.with_location(DOLLAR_LINE_TODO));
-    }
-    if tool == LegacyTool::Users
-        && !name.is_empty()
-        && let Some(command) = mgmt_util::translate(script, name, words)
-    {
-        return command;
     }
     if name.is_empty() {
         return Err(String::from(
             "The command name comes from a shell expansion. Spell it out and translate it again.",
         ));
     }
+
+    if tool == LegacyTool::Users
+        && let Some(command) = mgmt_util::translate(script, name, words)?
+    {
+        return Ok(command);
+    }
+
     let Some(command) = commands::find(name) else {
         return Err(script.with_location("doesn't start with a known command. Check it."));
     };

@@ -31,8 +31,9 @@ impl ShellWord {
         let name = self.text().strip_prefix('$')?;
         let name = name.strip_prefix('{').and_then(|name| name.strip_suffix('}')).unwrap_or(name);
         let name = name.strip_suffix("[@]").unwrap_or(name);
-        let is_name = |it: char| it.is_ascii_alphanumeric() || it == '_';
-        (!name.is_empty() && name.chars().all(is_name)).then_some(name)
+        let is_name =
+            !name.is_empty() && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');
+        if is_name { Some(name) } else { None }
     }
 }
 

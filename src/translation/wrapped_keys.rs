@@ -32,7 +32,8 @@ const KEY_TYPES: [(&str, (&str, Class, KeyType)); 5] = [
 
 pub fn wrap(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<NewCommand, String> {
     let (mechanism, options) = mechanism(script, flags)?;
-    let [payload, wrapping] = ["-k", "-w"].map(|flag| flags.get(flag).map(|key| script.key(key)));
+    let payload = flags.get("-k").map(|key| script.key(key)).unwrap_or_default();
+    let wrapping = flags.get("-w").map(|key| script.key(key)).unwrap_or_default();
     let file = flags.written("-out")?;
     if !flags.has("-noheader") {
         script.warn_of_file(
@@ -40,9 +41,10 @@ pub fn wrap(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<NewCommand, 
              options.",
         );
     }
-    let (payload, wrapping) = (payload.unwrap_or_default(), wrapping.unwrap_or_default());
+
     let wrap = format!(
-        "key wrap {mechanism} --payload-filter {payload} --wrapping-filter {wrapping} --path {file}{options}"
+        "key wrap {mechanism} --payload-filter {payload} --wrapping-filter {wrapping} \
+         --path {file}{options}"
     );
     if mechanism != "aes-gcm" {
         return Ok(NewCommand::cli(&wrap));
@@ -66,13 +68,17 @@ pub fn unwrap(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<NewCommand
              or with wrapKey -noheader.",
         );
     }
+
     let (name, class, key_type) = flags.choice("-kt", "31", &KEY_TYPES, "Unwrap an AES key.")?;
     if flags.has("-noheader") {
-        ["-l", "-kc", "-kt"].iter().try_for_each(|flag| flags.written(flag).map(drop))?;
+        for required in ["-l", "-kc", "-kt"] {
+            flags.written(required)?;
+        }
         if flags.literal_value("-kc")? != class.number().to_string() {
             return Err(String::from("The old tool rejected a -kc that doesn't match -kt."));
         }
     }
+
     let label = flags.get("-l").map_or("unwrapped", |label| &label.written);
     Ok(NewCommand::cli(&format!(
         "key unwrap {mechanism} --filter {wrapping} --data-path {} --key-type-class {name} \
@@ -83,6 +89,7 @@ pub fn unwrap(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<NewCommand
     )))
 }
 
+/// Returns the mechanism's name in `cloudhsm-cli`, and the options for its parameters.
 fn mechanism(
     script: &mut ScriptWriter<'_>,
     flags: &Flags,
@@ -99,6 +106,7 @@ fn mechanism(
             "Key 4 is the HSM's built-in wrapping key. Use your own AES key instead.",
         ));
     }
+
     let mut options = String::new();
     if matches!(name, "rsa-aes" | "rsa-oaep") {
         let hash = flags.choice("-t", "2", &HASHES, "Use sha256.")?;

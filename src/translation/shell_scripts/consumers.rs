@@ -5,7 +5,7 @@ use std::collections::{HashMap, HashSet};
 
 use regex::Regex;
 
-use crate::translation::syntax::Tree;
+use crate::translation::syntax::{ROOT, Tree};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Consumer {
@@ -27,6 +27,14 @@ pub enum StatusConsumer {
     /// The shell itself reacts to a failure, because of `set -e` or an `ERR` trap.
     Shell,
     Command,
+}
+
+/// What a statement does with the exit status of one of its parts.
+enum StatusFlow {
+    /// After this use, the status becomes that of the whole statement.
+    Propagates(StatusConsumer),
+    /// This is the last use of the status.
+    Ends(StatusConsumer),
 }
 
 /// How a script uses a command's output and exit status.
@@ -76,38 +84,37 @@ const RUNNERS: [&str; 12] =
 
 impl<'a> DataFlow<'a> {
     pub fn analyze(tree: &'a Tree<'a>) -> Self {
-        let first_line = tree.source.lines().next().unwrap_or_default();
-        let setters = tree.commands("set").chain(tree.commands("trap"));
-        let options: Vec<_> =
-            setters.flat_map(|it| tree.words(it)).map(|word| tree.text(word)).collect();
-        let is_e = |word: &&str| {
-            word.starts_with('-') && word.contains('e') || ["errexit", "ERR"].contains(word)
+        let trap_words = words_of(tree, "trap");
+        let mut options = words_of(tree, "set");
+        options.extend(&trap_words);
+
+        // An `EXIT` trap can read the script's exit status from `$?`. Search the whole script for
+        // `$?`, because the trap may call a function that reads it.
+        let has_exit_trap = trap_words.contains(&"EXIT") || trap_words.contains(&"0");
+        let caller = if has_exit_trap && tree.source.contains("$?") {
+            StatusConsumer::Command
+        } else {
+            StatusConsumer::Caller
         };
-        let ends_with_trap = tree
-            .commands("trap")
-            .flat_map(|it| tree.words(it))
-            .any(|word| ["EXIT", "0"].contains(&tree.text(word)));
         let mut flow = Self {
             tree,
             functions: RefCell::default(),
             depth: Cell::new(0),
             logs: logs(tree),
-            has_errexit: first_line.starts_with("#!") && first_line.contains(" -e")
-                || options.iter().any(is_e),
+            has_errexit: has_errexit(tree, &options),
             has_pipefail: options.contains(&"pipefail"),
             script_output: Consumer::Nobody,
-            waits: tree.commands("wait").any(|it| tree.words(it).count() > 1),
-            // An `EXIT` trap can read the script's exit status from `$?`. Search the whole script
-            // for `$?`, because the trap may call a function that reads it.
-            caller: match ends_with_trap && tree.source.contains("$?") {
-                true => StatusConsumer::Command,
-                false => StatusConsumer::Caller,
-            },
+            waits: tree.commands("wait").any(|wait| has_arguments(tree, wait)),
+            caller,
         };
+
         // `exec > FILE` redirects the rest of the script.
-        for command in tree.commands("exec").filter(|it| tree.words(*it).count() == 1) {
-            let consumer = flow.redirected(tree.parent(command));
-            flow.script_output = consumer.unwrap_or(flow.script_output);
+        for exec in tree.commands("exec") {
+            if !has_arguments(tree, exec)
+                && let Some(consumer) = flow.redirected(tree.parent(exec))
+            {
+                flow.script_output = consumer;
+            }
         }
         flow
     }
@@ -115,15 +122,21 @@ impl<'a> DataFlow<'a> {
     /// Whether a shell function only displays its arguments, rather than running or saving them.
     pub fn only_shows(&self, function: &str) -> bool {
         let tree = self.tree;
-        let shows = |command: &usize| {
-            let (name, text) = (tree.name(*command), tree.text(*command));
-            !name.contains('$')
-                && !RUNNERS.contains(&name)
-                && (!text.contains('$') || self.consumers(*command).output == Consumer::Nobody)
-        };
-        let bodies = tree.functions(function).flat_map(|it| it..tree.nodes[it].end);
-        let commands: Vec<_> = bodies.filter(|at| tree.kind(*at) == "command").collect();
-        !commands.is_empty() && commands.iter().all(shows)
+        let commands: Vec<_> = tree
+            .functions(function)
+            .flat_map(|definition| tree.subtree(definition))
+            .filter(|node| tree.kind(*node) == "command")
+            .collect();
+        !commands.is_empty() && !commands.iter().any(|command| self.may_run_or_save(*command))
+    }
+
+    /// Whether a command may run the value of a variable, or pass it on to another command.
+    fn may_run_or_save(&self, command: usize) -> bool {
+        let name = self.tree.name(command);
+        if name.contains('$') || RUNNERS.contains(&name) {
+            return true;
+        }
+        self.tree.text(command).contains('$') && self.consumers(command).output != Consumer::Nobody
     }
 
     pub fn consumers(&self, command: usize) -> Consumers {
@@ -133,7 +146,7 @@ impl<'a> DataFlow<'a> {
     /// Yields `(child, parent)` pairs from `node` up to the root.
     fn ancestry(&self, node: usize) -> impl Iterator<Item = (usize, usize)> {
         let nodes = std::iter::successors(Some(node), |at| Some(self.tree.parent(*at)));
-        nodes.take_while(|at| *at != 0).map(|at| (at, self.tree.parent(at)))
+        nodes.take_while(|at| *at != ROOT).map(|at| (at, self.tree.parent(at)))
     }
 
     /// Finds the consumer of a command's output. Walks up the syntax tree to the redirection, pipe,
@@ -142,13 +155,15 @@ impl<'a> DataFlow<'a> {
         let tree = self.tree;
         // In `> a cmd > b`, `> a` belongs to the command node and `> b` to the enclosing statement.
         // The last redirection wins, so check the statement first.
-        let statement = Some(tree.parent(command));
-        let statement = statement.filter(|it| tree.kind(*it) == "redirected_statement");
-        if let Some(found) =
-            statement.into_iter().chain([command]).find_map(|it| self.redirected(it))
+        if tree.parent_kind(command) == "redirected_statement"
+            && let Some(consumer) = self.redirected(tree.parent(command))
         {
-            return found;
+            return consumer;
         }
+        if let Some(consumer) = self.redirected(command) {
+            return consumer;
+        }
+
         // In a list such as `a && b > file`, only `b` is redirected, so track whether our command
         // is the last one in its list.
         let mut is_last = true;
@@ -156,21 +171,25 @@ impl<'a> DataFlow<'a> {
         // `{ cmd; echo done; } | grep x`, for example.
         let mut is_alone = true;
         for (at, parent) in self.ancestry(command) {
-            let has_next = tree.following_siblings(at).next().is_some();
+            let has_next = tree.next_sibling(at).is_some();
             is_alone &= self.is_sole_output(parent, at);
             match tree.kind(parent) {
-                "redirected_statement" => match self.redirected(parent).filter(|_| is_last) {
-                    Some(found) => return found,
-                    None => is_last = true,
-                },
+                "redirected_statement" => {
+                    if is_last && let Some(consumer) = self.redirected(parent) {
+                        return consumer;
+                    }
+                    is_last = true;
+                }
                 "pipeline" if has_next && is_alone => {
                     return Consumer::Filters(tree.following_siblings(at).collect());
                 }
                 "pipeline" if has_next => return Consumer::Other,
                 "list" if has_next => is_last = false,
                 "command_substitution" | "process_substitution" => {
-                    let assignment = self.assignment(parent).filter(|_| is_alone);
-                    return assignment.map_or(Consumer::Other, Consumer::Variable);
+                    return match self.assignment(parent) {
+                        Some(assignment) if is_alone => Consumer::Variable(assignment),
+                        _ => Consumer::Other,
+                    };
                 }
                 "function_definition" => return self.function(tree.name(parent)).output,
                 _ => {}
@@ -182,120 +201,142 @@ impl<'a> DataFlow<'a> {
     /// Finds how a command's exit status is used. Follows the status up the syntax tree, such as
     /// from the last command in a block to the block itself.
     fn status_consumer(&self, command: usize) -> StatusConsumer {
-        use StatusConsumer::{Command, Nothing, Shell};
-        let tree = self.tree;
-        let mut found = Nothing;
-        for (at, parent) in self.ancestry(command) {
-            let (node, kind, next) =
-                (&tree.nodes[at], tree.kind(parent), tree.following_siblings(at).next());
-            let is_next = |texts: [&str; 2]| next.is_some_and(|it| texts.contains(&tree.text(it)));
-            let (consumer, propagates) = match kind {
-                "redirected_statement" => (Nothing, true),
-                "pipeline" if next.is_some() => (Nothing, self.has_pipefail),
-                "list" if is_next(["true", ":"]) => (Nothing, false),
-                "list" if next.is_some() => (Command, false),
-                "negated_command" => (Command, true),
-                "command_substitution" | "process_substitution" => {
-                    // A declaration hides the substitution's exit status: `local x=$(false)`
-                    // succeeds.
-                    let is_bare = |it| tree.kind(tree.parent(it)) != "declaration_command";
-                    (Nothing, self.assignment(parent).is_some_and(is_bare))
-                }
-                "function_definition" => (self.function(tree.name(parent)).status, false),
-                "elif_clause" if tree.parts(parent).next() == Some(at) => (Command, false),
-                _ if node.role == "condition" => (Command, false),
-                _ => {
-                    let end = next.map_or(node.range.end, |next| tree.nodes[next].range.end);
-                    let after = tree.source.get(node.range.end..end).unwrap_or_default();
-                    let is_read = ["$?", "PIPESTATUS"].iter().any(|it| after.contains(it))
-                        || self.waits && after.trim_start().starts_with('&');
-                    let unread = if self.has_errexit { Shell } else { Nothing };
-                    let branches = ["elif_clause", "else_clause", "case_item"];
-                    let is_last = next.is_none_or(|next| branches.contains(&tree.kind(next)));
-                    // A block or branch takes its exit status from its last statement. A bare
-                    // `exit` or `return` also passes on the status of the statement before it.
-                    (if is_read { Command } else { unread }, is_last || is_next(["exit", "return"]))
-                }
-            };
-            found = found.max(consumer);
-            if !propagates {
-                return found;
+        let mut strongest = StatusConsumer::Nothing;
+        for (node, parent) in self.ancestry(command) {
+            match self.status_flow(node, parent) {
+                StatusFlow::Propagates(consumer) => strongest = strongest.max(consumer),
+                StatusFlow::Ends(consumer) => return strongest.max(consumer),
             }
         }
-        found.max(self.caller)
+        strongest.max(self.caller)
+    }
+
+    /// What `parent` does with the exit status of its child `node`.
+    fn status_flow(&self, node: usize, parent: usize) -> StatusFlow {
+        use StatusConsumer::{Command, Nothing};
+        use StatusFlow::{Ends, Propagates};
+        let tree = self.tree;
+        let next_text = tree.next_sibling(node).map(|next| tree.text(next));
+
+        match tree.kind(parent) {
+            "redirected_statement" => Propagates(Nothing),
+            "pipeline" if next_text.is_some() && self.has_pipefail => Propagates(Nothing),
+            "pipeline" if next_text.is_some() => Ends(Nothing),
+            "list" if matches!(next_text, Some("true" | ":")) => Ends(Nothing),
+            "list" if next_text.is_some() => Ends(Command),
+            "negated_command" => Propagates(Command),
+            "command_substitution" | "process_substitution" => match self.assignment(parent) {
+                // A declaration hides the exit status: `local x=$(false)` succeeds.
+                Some(assignment) if tree.parent_kind(assignment) != "declaration_command" => {
+                    Propagates(Nothing)
+                }
+                _ => Ends(Nothing),
+            },
+            "function_definition" => Ends(self.function(tree.name(parent)).status),
+            "elif_clause" if tree.parts(parent).next() == Some(node) => Ends(Command),
+            _ if tree.nodes[node].role == "condition" => Ends(Command),
+            _ => self.status_flow_in_block(node),
+        }
+    }
+
+    /// What happens to the exit status of one statement in a sequence.
+    fn status_flow_in_block(&self, statement: usize) -> StatusFlow {
+        let tree = self.tree;
+        let mut consumer =
+            if self.has_errexit { StatusConsumer::Shell } else { StatusConsumer::Nothing };
+        // A block takes its exit status from its last statement.
+        let Some(next) = tree.next_sibling(statement) else {
+            return StatusFlow::Propagates(consumer);
+        };
+
+        let through_next = tree.range(statement).end..tree.range(next).end;
+        let following = tree.source.get(through_next).unwrap_or_default();
+        let is_awaited = self.waits && following.trim_start().starts_with('&');
+        if is_awaited || following.contains("$?") || following.contains("PIPESTATUS") {
+            consumer = StatusConsumer::Command;
+        }
+
+        let ends_branch = matches!(tree.kind(next), "elif_clause" | "else_clause" | "case_item");
+        let is_passed_on = matches!(tree.text(next), "exit" | "return");
+        if ends_branch || is_passed_on {
+            StatusFlow::Propagates(consumer)
+        } else {
+            StatusFlow::Ends(consumer)
+        }
     }
 
     /// Whether `statement` prints nothing but the output of its child `part`. False for a loop body
     /// or a branch.
     fn is_sole_output(&self, statement: usize, part: usize) -> bool {
         let tree = self.tree;
-        let is_silent = |other: usize| {
-            other == part
-                || DECLARATIONS.contains(&tree.kind(other))
-                || SILENT.contains(&tree.name(other))
-        };
         match tree.kind(statement) {
             "program" | "compound_statement" | "subshell" | "command_substitution" | "list" => {
-                tree.parts(statement).all(is_silent)
+                tree.parts(statement).all(|other| other == part || is_silent(tree, other))
             }
             "do_group" | "if_statement" | "elif_clause" | "else_clause" | "case_item" => false,
             _ => true,
         }
     }
 
+    /// How a shell function's output and exit status are used, over all of its calls.
     fn function(&self, name: &'a str) -> Consumers {
-        if let Some(known) = self.functions.borrow().get(name) {
-            return known.clone();
+        if let Some(cached) = self.functions.borrow().get(name) {
+            return cached.clone();
         }
-        let tree = self.tree;
-        // Detect indirect calls, where the function's name is an argument to one of `RUNNERS` or to
-        // a function in the script, as in `retry make_key`.
-        let is_run = |word: usize| {
-            let command = tree.name(tree.parent(word));
-            tree.kind(tree.parent(word)) == "command"
-                && (RUNNERS.contains(&command) || tree.functions(command).next().is_some())
-        };
-        let is_deep = self.depth.get() == MAX_DEPTH;
-        if is_deep || tree.named("word", name).any(is_run) {
+        // Assume the worst if the calls can't be followed.
+        if self.depth.get() == MAX_DEPTH || self.is_called_indirectly(name) {
             return Consumers { output: Consumer::Other, status: StatusConsumer::Command };
         }
-        let mut all = Consumers { output: Consumer::Nobody, status: StatusConsumer::Nothing };
+
+        let mut combined = Consumers { output: Consumer::Nobody, status: StatusConsumer::Nothing };
         // Cache a provisional result so that recursive functions terminate.
-        self.functions.borrow_mut().insert(name, all.clone());
+        self.functions.borrow_mut().insert(name, combined.clone());
+
         self.depth.update(|depth| depth + 1);
-        for call in tree.commands(name) {
+        for call in self.tree.commands(name) {
             let consumers = self.consumers(call);
-            all.status = all.status.max(consumers.status);
+            combined.status = combined.status.max(consumers.status);
             if consumers.output != Consumer::Nobody {
-                all.output = Consumer::Other;
+                combined.output = Consumer::Other;
             }
         }
         self.depth.update(|depth| depth - 1);
-        self.functions.borrow_mut().insert(name, all.clone());
-        all
+        self.functions.borrow_mut().insert(name, combined.clone());
+        combined
+    }
+
+    /// Whether a function's name is an argument to one of `RUNNERS` or to a function in the script,
+    /// as in `retry make_key`.
+    fn is_called_indirectly(&self, function: &str) -> bool {
+        let tree = self.tree;
+        tree.named("word", function)
+            .filter(|word| tree.parent_kind(*word) == "command")
+            .map(|word| tree.name(tree.parent(word)))
+            .any(|caller| RUNNERS.contains(&caller) || tree.functions(caller).next().is_some())
     }
 
     /// Given the node of the `$(cmd)` in `x=$(cmd)` or `x="$(cmd)"`, returns the assignment's node.
     /// Returns `None` for other uses, including `export x=…`, `x+=…` and `x[0]=…`.
     fn assignment(&self, substitution: usize) -> Option<usize> {
-        let nodes = &self.tree.nodes;
+        let tree = self.tree;
         let mut value = substitution;
-        if nodes[nodes[value].parent].kind == "string" {
-            value = nodes[value].parent;
-            // The string must contain nothing but the substitution.
-            if nodes[value].range.len() != nodes[substitution].range.len() + 2 {
+        if tree.parent_kind(substitution) == "string" {
+            value = tree.parent(substitution);
+            // The string must consist of the substitution and two quotes.
+            if tree.range(value).len() != tree.range(substitution).len() + 2 {
                 return None;
             }
         }
-        // Only track plain variables, not array elements.
-        let is_plain = |parent: &usize| {
-            nodes[*parent].kind == "variable_assignment"
-                && nodes[parent + 1].kind == "variable_name"
-                // Skip exported variables, because other programs may read them.
-                && !self.tree.text(nodes[*parent].parent).starts_with("export ")
-                && !self.tree.source[..nodes[value].range.start].ends_with("+=")
-        };
-        Some(nodes[value].parent).filter(is_plain)
+        let assignment = tree.parent(value);
+        if tree.kind(assignment) != "variable_assignment" {
+            return None;
+        }
+
+        let is_array_element = tree.kind(tree.first_child(assignment)) != "variable_name";
+        // Other programs may read an exported variable.
+        let is_exported = tree.text(tree.parent(assignment)).starts_with("export ");
+        let appends = tree.source[..tree.start(value)].ends_with("+=");
+        if is_array_element || is_exported || appends { None } else { Some(assignment) }
     }
 
     /// Returns the consumer of a statement's redirected output, or `None` if it isn't redirected.
@@ -303,26 +344,50 @@ impl<'a> DataFlow<'a> {
     /// output may be read later.
     fn redirected(&self, statement: usize) -> Option<Consumer> {
         let tree = self.tree;
-        let mut consumer = None;
-        for at in tree.redirections(statement) {
-            let Some(target) = written_file(tree.text(at)) else { continue };
-            let copy = target.strip_prefix("(tee ").map(|it| it.trim_end_matches(')'));
-            let copy = copy.map(|it| it.trim_start_matches("-a "));
-            let is_shown = ["/dev/null", "2", "/dev/stderr", "/dev/tty"].contains(&target)
-                || target.starts_with("(logger ")
-                || copy.is_some_and(|file| !is_read(tree, file, 1))
-                || self.logs.contains(target);
-            consumer = Some(if is_shown { Consumer::Nobody } else { Consumer::Other });
-        }
-        consumer
+        // The last redirection wins.
+        let target =
+            tree.redirections(statement).filter_map(|at| written_file(tree.text(at))).last()?;
+        Some(if self.is_never_read(target) { Consumer::Nobody } else { Consumer::Other })
     }
+
+    /// Whether output that is redirected to `target` is only displayed, logged or discarded.
+    fn is_never_read(&self, target: &str) -> bool {
+        if let Some(arguments) = target.strip_prefix("(tee ") {
+            let file = arguments.trim_end_matches(')').trim_start_matches("-a ");
+            return !is_read(self.tree, file, 1);
+        }
+        ["/dev/null", "2", "/dev/stderr", "/dev/tty"].contains(&target)
+            || target.starts_with("(logger ")
+            || self.logs.contains(target)
+    }
+}
+
+/// Returns the words of every call to `command`.
+fn words_of<'a>(tree: &Tree<'a>, command: &str) -> Vec<&'a str> {
+    tree.commands(command).flat_map(|call| tree.words(call)).map(|word| tree.text(word)).collect()
+}
+
+fn has_arguments(tree: &Tree<'_>, command: usize) -> bool {
+    tree.words(command).count() > 1
+}
+
+/// Whether the shebang, or the `options` of `set` and `trap`, make the shell react to a failure.
+fn has_errexit(tree: &Tree<'_>, options: &[&str]) -> bool {
+    let first_line = tree.source.lines().next().unwrap_or_default();
+    let is_in_shebang = first_line.starts_with("#!") && first_line.contains(" -e");
+    let has_flag = options.iter().any(|option| option.starts_with('-') && option.contains('e'));
+    is_in_shebang || has_flag || options.contains(&"errexit") || options.contains(&"ERR")
+}
+
+fn is_silent(tree: &Tree<'_>, statement: usize) -> bool {
+    DECLARATIONS.contains(&tree.kind(statement)) || SILENT.contains(&tree.name(statement))
 }
 
 /// The file that a redirection sends the output to.
 fn written_file(redirection: &str) -> Option<&str> {
     let redirection = redirection.strip_prefix('1').unwrap_or(redirection);
     let is_output = redirection.starts_with(['>', '&']);
-    is_output.then(|| redirection.trim_start_matches(['&', '>', '|', ' ']))
+    if is_output { Some(redirection.trim_start_matches(['&', '>', '|', ' '])) } else { None }
 }
 
 /// Returns the script's log files: redirection targets that have "log" in their path and that the
@@ -330,13 +395,19 @@ fn written_file(redirection: &str) -> Option<&str> {
 fn logs<'a>(tree: &'a Tree<'a>) -> HashSet<&'a str> {
     let redirections = tree.all("file_redirect");
     let written: Vec<_> = redirections.filter_map(|at| written_file(tree.text(at))).collect();
-    let is_log = |file: &&str| {
-        let writes = written.iter().filter(|it| *it == file).count();
-        !file.starts_with('(')
-            && file.to_lowercase().contains("log")
-            && !is_read(tree, file, writes)
-    };
-    written.iter().copied().filter(is_log).collect()
+
+    let mut logs = HashSet::new();
+    for &file in &written {
+        let is_process = file.starts_with('(');
+        if is_process || !file.to_lowercase().contains("log") {
+            continue;
+        }
+        let writes = written.iter().filter(|other| **other == file).count();
+        if !is_read(tree, file, writes) {
+            logs.insert(file);
+        }
+    }
+    logs
 }
 
 /// Returns whether the script may read `file`. `writes` is the number of places known to write to
@@ -349,18 +420,21 @@ fn is_read(tree: &Tree<'_>, file: &str, writes: usize) -> bool {
         // directory may be written differently elsewhere.
         return mentions(name.rsplit('/').next().unwrap_or(name)) > writes;
     }
-    if !name.chars().all(|it| it.is_alphanumeric() || it == '_') {
+
+    let is_one_variable = name.chars().all(|c| c.is_alphanumeric() || c == '_');
+    if !is_one_variable {
         // The full value of a path such as `$dir/output.log` is unknown. Strip the expansions and
         // search the script for the longest remaining word, here `output`.
         let Ok(expansion) = Regex::new(EXPANSION) else { return true };
         let fixed = expansion.replace_all(file, "/");
-        let is_separator = |it: char| !it.is_alphanumeric() && !"_-".contains(it);
-        let fixed = fixed.split(is_separator).max_by_key(|it| it.len()).unwrap_or_default();
-        let parts = tree.source.split(is_separator).filter(|it| *it == fixed);
-        return fixed.is_empty() || parts.count() > writes;
+        let is_separator = |c: char| !c.is_alphanumeric() && !"_-".contains(c);
+        let longest = fixed.split(is_separator).max_by_key(|word| word.len()).unwrap_or_default();
+        let occurrences = tree.source.split(is_separator).filter(|word| *word == longest);
+        return longest.is_empty() || occurrences.count() > writes;
     }
+
     let variables = tree.named("variable_name", name);
-    let expansions = variables.filter(|at| tree.kind(tree.parent(*at)).ends_with("expansion"));
+    let expansions = variables.filter(|at| tree.parent_kind(*at).ends_with("expansion"));
     // For a path such as `$log`, assume that the file is read if `$log` is used for more than the
     // known writes, or if its value appears outside the assignment.
     expansions.count() > writes || tree.known.get(name).is_some_and(|path| mentions(path) > 1)

@@ -27,10 +27,13 @@ impl<'a> Edits<'a> {
     pub fn replace(&mut self, position: Range<usize>, text: String) {
         let inner: Vec<_> =
             self.replaced.range(position.clone()).map(|(begin, _)| *begin).collect();
-        inner.iter().for_each(|begin| drop(self.replaced.remove(begin)));
+        for begin in inner {
+            self.replaced.remove(&begin);
+        }
         self.replaced.insert(position.start, (position.end, text));
     }
 
+    /// Whether the byte at this offset has been replaced.
     pub fn has(&self, byte: usize) -> bool {
         self.replaced.range(..=byte).next_back().is_some_and(|(_, (end, _))| *end > byte)
     }
@@ -62,17 +65,19 @@ impl<'a> Edits<'a> {
     pub fn text(&self, position: Range<usize>) -> String {
         let source = self.tree.source;
         let mut text = String::new();
-        let mut at = position.start;
+        let mut copied = position.start;
         for (begin, (end, new)) in self.replaced.range(position.clone()) {
             // Skip replacements inside a range that has already been replaced.
-            let Some(kept) = source.get(at..*begin) else { continue };
+            let Some(kept) = source.get(copied..*begin) else { continue };
             text += kept;
             // `((` would start an arithmetic expression.
-            text += if text.ends_with('(') && new.starts_with('(') { " " } else { "" };
+            if text.ends_with('(') && new.starts_with('(') {
+                text.push(' ');
+            }
             text += new;
-            at = *end;
+            copied = *end;
         }
-        text + &source[at..position.end.max(at)]
+        text + &source[copied..position.end.max(copied)]
     }
 
     /// Returns a command's name and arguments, with the replacements made so far.
@@ -86,14 +91,15 @@ impl<'a> Edits<'a> {
     pub fn finish(&self) -> (String, bool) {
         let source = self.tree.source;
         let mut text = String::new();
-        let mut at = 0;
+        let mut copied = 0;
         for (gap, comments) in &self.comments {
-            text += &self.text(at..*gap);
+            text += &self.text(copied..*gap);
             let indent = self.tree.indent(*gap);
             text.extend(comments.iter().map(|comment| comment_lines(comment, indent)));
-            at = *gap;
+            copied = *gap;
         }
-        let has_todo = self.comments.values().flatten().any(|it| it.starts_with(TODO));
-        (text + &self.text(at..source.len()), has_todo)
+
+        let has_todo = self.comments.values().flatten().any(|comment| comment.starts_with(TODO));
+        (text + &self.text(copied..source.len()), has_todo)
     }
 }

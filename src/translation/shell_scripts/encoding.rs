@@ -13,17 +13,17 @@ pub const CARRIAGE_RETURN: char = '\u{f70d}';
 /// Decodes a script so that `encode` restores the exact bytes.
 pub fn decode(bytes: &[u8]) -> String {
     let mut text = String::new();
-    let letter = |byte: &u8| char::from_u32(PRIVATE_USE_BASE + u32::from(*byte));
+    let escape = |byte: &u8| char::from_u32(PRIVATE_USE_BASE + u32::from(*byte));
     for chunk in bytes.utf8_chunks() {
         for character in chunk.valid().chars() {
             match byte_of(character) {
                 // `encode` would mistake this character for an escaped byte, so escape each of its
                 // UTF-8 bytes instead.
-                Some(_) => text.extend(character.to_string().as_bytes().iter().filter_map(letter)),
+                Some(_) => text.extend(character.to_string().as_bytes().iter().filter_map(escape)),
                 None => text.push(character),
             }
         }
-        text.extend(chunk.invalid().iter().filter_map(letter));
+        text.extend(chunk.invalid().iter().filter_map(escape));
     }
     text.replace("\r\n", "\u{f70d}\n")
 }

@@ -3,7 +3,8 @@
 
 use std::ops::Range;
 
-use crate::translation::line::is_literal;
+use crate::translation::line::{LineSyntax, is_literal};
+use crate::translation::placeholders::escaped;
 use crate::translation::syntax::{BLOCKS, Tree};
 use crate::translation::values::unescaped;
 
@@ -25,59 +26,83 @@ pub struct SessionInput {
 impl SessionInput {
     /// The input of `command`, or `None` if it isn't known statically or has several sources.
     pub fn from_command(tree: &Tree<'_>, command: usize) -> Option<Self> {
-        let mut redirections: Vec<_> = tree.redirections(command).collect();
-        let (mut statement, mut feeder, mut is_alone) = (command, None, true);
-        // tree-sitter attaches the `<<END` in `a && tool <<END` to the whole list, and likewise for
-        // a pipeline. Walk up from the command to collect such redirections, and to find any
-        // command that pipes into it.
-        loop {
-            let parent = tree.parent(statement);
-            let mut before = tree.parts(parent).take_while(|part| *part != statement);
-            match tree.kind(parent) {
-                "redirected_statement" => redirections.extend(tree.redirections(parent)),
-                "pipeline" => match (before.next(), before.next()) {
-                    (None, _) => {}
-                    (first, None) if feeder.is_none() => feeder = first,
-                    _ => return None,
-                },
-                "list" | "negated_command" => is_alone = false,
-                _ => break,
-            }
-            if tree.following_siblings(statement).any(|it| tree.nodes[it].role != "redirect") {
-                break;
-            }
-            statement = parent;
-        }
-        is_alone &= BLOCKS.contains(&tree.kind(tree.parent(statement)));
-        let mut inputs = redirections.iter().copied().filter(|it| redirects_stdin(tree, *it));
-        let redirection = inputs.next();
-        if inputs.next().is_some() || redirection.is_some() == feeder.is_some() {
-            return None;
-        }
-        is_alone &= redirections.len() == usize::from(redirection.is_some());
+        let Connections { redirections, feeder, is_statement } = Connections::of(tree, command)?;
+        let inputs: Vec<_> =
+            redirections.iter().copied().filter(|node| redirects_stdin(tree, *node)).collect();
+        let is_alone = is_statement && inputs.len() == redirections.len();
+
         let mut positions = Vec::new();
-        let text = if let Some(feeder) = feeder {
-            let range = tree.start(feeder)..tree.start(command);
-            // Give up if there is a comment between the two sides of the pipe, because it would be
-            // lost.
-            let between = tree.source.get(tree.nodes[feeder].range.end..range.end)?;
-            positions.push(range);
-            printed(tree, feeder, &mut positions).filter(|_| !between.contains('#'))?
-        } else {
-            let range = tree.nodes[redirection?].range.clone();
-            positions.push(tree.source[..range.start].trim_end_matches(' ').len()..range.end);
-            redirected(tree, redirection?, &mut positions)?
+        let text = match (feeder, inputs.as_slice()) {
+            (Some(feeder), []) => {
+                // A comment between the two sides of the pipe would be lost.
+                let between = tree.source.get(tree.range(feeder).end..tree.start(command))?;
+                if between.contains('#') {
+                    return None;
+                }
+                positions.push(tree.start(feeder)..tree.start(command));
+                printed(tree, feeder, &mut positions)?
+            }
+            (None, &[redirection]) => {
+                let before = tree.source[..tree.start(redirection)].trim_end_matches(' ');
+                positions.push(before.len()..tree.range(redirection).end);
+                redirected(tree, redirection, &mut positions)?
+            }
+            _ => return None,
         };
-        Some(Self { text, redirection, positions, is_alone })
+        Some(Self { text, redirection: inputs.first().copied(), positions, is_alone })
     }
 
     /// Returns the commands, and whether they contain shell expansions such as `$key`. Commands
     /// without expansions are returned unescaped, exactly as the tool would read them.
-    pub fn text(&self) -> (String, bool) {
+    pub fn text(&self) -> (String, LineSyntax) {
         if !is_literal(&self.text) {
-            return (self.text.clone(), true);
+            return (self.text.clone(), LineSyntax::Expanded);
         }
-        (unescaped(&self.text, |it| "$`\\\n".contains(it)), false)
+        (unescaped(&self.text, |c| "$`\\\n".contains(c)), LineSyntax::Literal)
+    }
+}
+
+/// The redirections and the pipe that apply to a command.
+struct Connections {
+    redirections: Vec<usize>,
+    /// The statement whose output is piped into the command.
+    feeder: Option<usize>,
+    /// Whether the command, together with these, is a statement of its own in a block.
+    is_statement: bool,
+}
+
+impl Connections {
+    /// Walks up from `command`, because tree-sitter attaches the `<<END` in `a && tool <<END` to
+    /// the whole list, and likewise for a pipeline. Returns `None` if the input passes through
+    /// several pipes.
+    fn of(tree: &Tree<'_>, command: usize) -> Option<Self> {
+        let mut redirections: Vec<_> = tree.redirections(command).collect();
+        let mut earlier_stages = Vec::new();
+        let mut is_operand = false;
+
+        let mut statement = command;
+        loop {
+            let parent = tree.parent(statement);
+            match tree.kind(parent) {
+                "redirected_statement" => redirections.extend(tree.redirections(parent)),
+                "pipeline" => {
+                    earlier_stages.extend(tree.parts(parent).take_while(|part| *part != statement));
+                }
+                "list" | "negated_command" => is_operand = true,
+                _ => break,
+            }
+            // If another command follows, any outer redirections belong to that one.
+            if tree.following_siblings(statement).any(|next| tree.nodes[next].role != "redirect") {
+                break;
+            }
+            statement = parent;
+        }
+
+        if earlier_stages.len() > 1 {
+            return None;
+        }
+        let is_statement = !is_operand && BLOCKS.contains(&tree.parent_kind(statement));
+        Some(Self { redirections, feeder: earlier_stages.pop(), is_statement })
     }
 }
 
@@ -86,6 +111,7 @@ fn redirects_stdin(tree: &Tree<'_>, redirection: usize) -> bool {
     tree.text(redirection).trim_start_matches('0').starts_with('<')
 }
 
+/// The text that a redirection supplies. Adds the ranges of any here-documents to `positions`.
 fn redirected(
     tree: &Tree<'_>,
     redirection: usize,
@@ -95,12 +121,14 @@ fn redirected(
     if let Some(heredoc) = tree.heredoc(redirection) {
         positions.push(heredoc.text.start..heredoc.end);
         let text = &tree.source[heredoc.text.clone()];
-        let text = match heredoc.strips_tabs {
-            true => text.split_inclusive('\n').map(|line| line.trim_start_matches('\t')).collect(),
-            false => text.to_owned(),
+        let text = if heredoc.strips_tabs {
+            text.split_inclusive('\n').map(|line| line.trim_start_matches('\t')).collect()
+        } else {
+            text.to_owned()
         };
-        return Some(if heredoc.is_expanded { text } else { literal(&text) });
+        return Some(if heredoc.is_expanded { text } else { escaped(&text) });
     }
+
     match tree.kind(redirection) {
         "herestring_redirect" => Some(word(tree, target)? + "\n"),
         _ if tree.kind(target) == "process_substitution" => printed(tree, target, positions),
@@ -108,7 +136,7 @@ fn redirected(
     }
 }
 
-/// The text that a statement prints.
+/// The text that a statement prints. Adds the ranges of any here-documents to `positions`.
 fn printed(tree: &Tree<'_>, at: usize, positions: &mut Vec<Range<usize>>) -> Option<String> {
     match tree.kind(at) {
         "subshell" | "compound_statement" | "process_substitution" => {
@@ -117,103 +145,125 @@ fn printed(tree: &Tree<'_>, at: usize, positions: &mut Vec<Range<usize>>) -> Opt
         "list" if !tree.text(at).contains("||") => {
             tree.parts(at).map(|part| printed(tree, part, positions)).collect()
         }
-        "redirected_statement" | "command" => {
-            let command = if tree.kind(at) == "command" { at } else { at + 1 };
-            let mut redirections = tree.redirections(command).chain(tree.redirections(at));
-            let words: Vec<_> = tree.words(command).collect();
-            let has_others = tree.kind(command) != "command"
-                || tree.parts(command).any(|part| tree.kind(part) == "variable_assignment");
-            let (name, arguments) = words.split_first().filter(|_| !has_others)?;
-            let name = tree.text(*name);
-            if name == "cat" && arguments.is_empty() {
-                let only = redirections.next().filter(|it| redirects_stdin(tree, *it))?;
-                let is_only = redirections.all(|it| it == only);
-                return redirected(tree, only, positions).filter(|_| is_only);
-            }
-            if redirections.next().is_some() {
-                return None;
-            }
-            if ["sleep", "true", ":"].contains(&name) {
-                return Some(String::new());
-            }
-            let texts: Option<Vec<_>> = arguments.iter().map(|it| word(tree, *it)).collect();
-            match name {
-                "echo" => echo(tree, &texts?),
-                "printf" => printf(&texts?),
-                _ => None,
-            }
+        "command" => printed_by_command(tree, at, &[], positions),
+        "redirected_statement" => {
+            let redirections: Vec<_> = tree.redirections(at).collect();
+            printed_by_command(tree, tree.first_child(at), &redirections, positions)
         }
         _ => None,
     }
 }
 
-fn echo(tree: &Tree<'_>, texts: &[String]) -> Option<String> {
-    let is_option =
-        |it: &&String| it.starts_with('-') && it[1..].chars().all(|it| "neE".contains(it));
-    let options: String = texts.iter().take_while(is_option).map(String::as_str).collect();
-    let texts = &texts[texts.iter().take_while(is_option).count()..];
-    let end = if options.contains('n') { "" } else { "\n" };
-    let text = texts.join(" ") + end;
-    // Shells differ in how `echo` treats backslashes and `-e`, so support those only in bash
-    // scripts.
-    let is_bash = tree.is_bash();
-    match text.contains("\\\\") || options.contains('e') {
-        true if !is_bash => None,
-        true if options.contains('e') => escapes(&text),
-        _ => Some(text),
+/// Like [`printed`], for a simple command. `outer_redirections` are those of its statement.
+fn printed_by_command(
+    tree: &Tree<'_>,
+    command: usize,
+    outer_redirections: &[usize],
+    positions: &mut Vec<Range<usize>>,
+) -> Option<String> {
+    let sets_variables = tree.parts(command).any(|part| tree.kind(part) == "variable_assignment");
+    if tree.kind(command) != "command" || sets_variables {
+        return None;
+    }
+    let mut words = tree.words(command);
+    let name = tree.text(words.next()?);
+    let arguments: Vec<_> = words.collect();
+
+    let mut redirections: Vec<_> = tree.redirections(command).collect();
+    redirections.extend(outer_redirections);
+    match (name, redirections.as_slice()) {
+        ("cat", &[input]) if arguments.is_empty() && redirects_stdin(tree, input) => {
+            redirected(tree, input, positions)
+        }
+        ("sleep" | "true" | ":", []) => Some(String::new()),
+        ("echo", []) => echo(tree, &heredoc_words(tree, &arguments)?),
+        ("printf", []) => printf(&heredoc_words(tree, &arguments)?),
+        _ => None,
     }
 }
 
-fn printf(texts: &[String]) -> Option<String> {
-    let (format, mut values) = texts.split_first()?;
-    let format = escapes(format)?;
+fn heredoc_words(tree: &Tree<'_>, nodes: &[usize]) -> Option<Vec<String>> {
+    nodes.iter().map(|node| word(tree, *node)).collect()
+}
+
+/// Simulates `echo`. The arguments and the result are escaped as in a here-document.
+fn echo(tree: &Tree<'_>, arguments: &[String]) -> Option<String> {
+    let option_count = arguments.iter().take_while(|argument| is_echo_option(argument)).count();
+    let options = arguments[..option_count].concat();
+    let mut text = arguments[option_count..].join(" ");
+    if !options.contains('n') {
+        text.push('\n');
+    }
+
+    // Shells differ in how `echo` treats backslashes and `-e`, so support those only in bash
+    // scripts.
+    let depends_on_shell = text.contains("\\\\") || options.contains('e');
+    if depends_on_shell && !tree.is_bash() {
+        return None;
+    }
+    if options.contains('e') { escapes(&text) } else { Some(text) }
+}
+
+fn is_echo_option(word: &str) -> bool {
+    word.strip_prefix('-').is_some_and(|flags| flags.chars().all(|flag| "neE".contains(flag)))
+}
+
+/// Simulates `printf`, which repeats its format for as long as that uses up values.
+fn printf(arguments: &[String]) -> Option<String> {
+    let mut values = arguments.iter().map(String::as_str);
+    let format = escapes(values.next()?)?;
+
     let mut text = String::new();
     loop {
-        let before = values.len();
-        let mut characters = format.chars();
-        while let Some(character) = characters.next() {
-            match (character, if character == '%' { characters.next() } else { None }) {
-                ('%', Some('%')) => text.push('%'),
-                ('%', Some('s' | 'd')) => {
-                    text += values.first().map_or("", String::as_str);
-                    values = values.get(1..).unwrap_or_default();
-                }
-                ('%', _) => return None,
-                _ => text.push(character),
-            }
-        }
-        if values.is_empty() || values.len() == before {
+        let count_before = values.len();
+        text += &format_once(&format, &mut values)?;
+        if values.len() == 0 || values.len() == count_before {
             return Some(text);
         }
     }
 }
 
-/// Interprets escape sequences such as `\n`, as `printf` and `echo -e` do.
-fn escapes(text: &str) -> Option<String> {
-    let mut new = String::new();
-    let mut rest = text;
-    while let Some((before, after)) = rest.split_once('\\') {
-        new += before;
-        // `text` is escaped for a here-document, so its literal backslashes are doubled.
-        let (length, character) = match after.as_bytes() {
-            [b'\\', b'n', ..] => (2, "\n"),
-            [b'\\', b't', ..] => (2, "\t"),
-            [b'\\', b'"', ..] => (2, "\""),
-            [b'\\', b'\\', b'\\', ..] => (3, "\\\\"),
-            [b'$', ..] => (1, "\\$"),
-            [b'`', ..] => (1, "\\`"),
+/// Fills in each `%s` and `%d` with the next value. Returns `None` for other conversions.
+fn format_once<'a>(format: &str, values: &mut impl Iterator<Item = &'a str>) -> Option<String> {
+    let mut text = String::new();
+    let mut characters = format.chars();
+    while let Some(character) = characters.next() {
+        if character != '%' {
+            text.push(character);
+            continue;
+        }
+        match characters.next()? {
+            '%' => text.push('%'),
+            's' | 'd' => text += values.next().unwrap_or_default(),
             _ => return None,
-        };
-        new += character;
-        rest = &after[length..];
+        }
     }
-    Some(new + rest)
+    Some(text)
 }
 
-/// Escapes literal text for a here-document.
-fn literal(text: &str) -> String {
-    let character = |it: char| if "$`\\".contains(it) { format!("\\{it}") } else { it.to_string() };
-    text.chars().map(character).collect()
+/// Interprets escape sequences such as `\n`, as `printf` and `echo -e` do.
+fn escapes(text: &str) -> Option<String> {
+    // Both sides are escaped for a here-document, so their literal backslashes are doubled.
+    const SEQUENCES: [(&str, &str); 6] = [
+        (r"\\n", "\n"),
+        (r"\\t", "\t"),
+        (r#"\\""#, "\""),
+        (r"\\\\", r"\\"),
+        (r"\$", r"\$"),
+        (r"\`", r"\`"),
+    ];
+
+    let mut interpreted = String::new();
+    let mut rest = text;
+    while let Some(backslash) = rest.find('\\') {
+        let (plain, escape) = rest.split_at(backslash);
+        let (sequence, meaning) =
+            SEQUENCES.into_iter().find(|(sequence, _)| escape.starts_with(sequence))?;
+        interpreted += plain;
+        interpreted += meaning;
+        rest = &escape[sequence.len()..];
+    }
+    Some(interpreted + rest)
 }
 
 /// Returns the shell word at node `at` as it would be written in a here-document. Literal text is
@@ -222,9 +272,9 @@ fn word(tree: &Tree<'_>, at: usize) -> Option<String> {
     let text = tree.text(at);
     match tree.kind(at) {
         "simple_expansion" | "expansion" => Some(text.to_owned()),
-        "ansi_c_string" => escapes(&literal(text.strip_prefix("$'")?.strip_suffix('\'')?)),
+        "ansi_c_string" => escapes(&escaped(text.strip_prefix("$'")?.strip_suffix('\'')?)),
         "concatenation" => tree.parts(at).map(|part| word(tree, part)).collect(),
-        "string" => tree.string(at, &|part| Some(tree.text(part).to_owned()), &literal),
-        _ => tree.word(at).value.map(|value| literal(&value)),
+        "string" => tree.string(at, &|part| Some(tree.text(part).to_owned()), &escaped),
+        _ => tree.word(at).value.map(|value| escaped(&value)),
     }
 }

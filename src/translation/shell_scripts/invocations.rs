@@ -9,7 +9,7 @@ use crate::translation::login;
 use crate::translation::script::ScriptWriter;
 use crate::translation::word::ShellWord;
 
-pub const TOOLS: [(&str, LegacyTool); 3] = [
+const TOOLS: [(&str, LegacyTool); 3] = [
     ("key_mgmt_util", LegacyTool::Keys),
     ("Cfm3Util", LegacyTool::Keys),
     ("cloudhsm_mgmt_util", LegacyTool::Users),
@@ -17,6 +17,10 @@ pub const TOOLS: [(&str, LegacyTool); 3] = [
 
 pub fn names_tool(text: &str) -> bool {
     TOOLS.iter().any(|(name, _)| text.contains(name))
+}
+
+pub fn tool_named(program: &str) -> Option<LegacyTool> {
+    TOOLS.iter().find(|(name, _)| *name == program).map(|(_, tool)| *tool)
 }
 
 /// Programs that run another command, as in `sudo key_mgmt_util`.
@@ -33,9 +37,11 @@ const BARRIERS: [&str; 7] = ["-", "-i", "--ignore-environment", "--login", "-l",
 pub enum InvocationKind {
     /// An SDK 3 tool without `singlecmd`, as in `sudo key_mgmt_util`.
     Program(LegacyTool),
-    /// `key_mgmt_util singlecmd`, which runs one command. The field is true if `loginHSM` and its
+    /// `key_mgmt_util singlecmd`, which runs one command. `logs_in` is true if `loginHSM` and its
     /// options follow.
-    Single(bool),
+    Single {
+        logs_in: bool,
+    },
     Login,
 }
 
@@ -51,7 +57,42 @@ pub struct Invocation {
     /// The shell text that runs `cloudhsm-cli`, including wrappers, such as `sudo -E cloudhsm-cli`.
     pub program: String,
     pub kind: InvocationKind,
+    /// The number of words that it replaces.
     pub length: usize,
+}
+
+impl Invocation {
+    /// Whether this accounts for all of `words`. `cloudhsm_mgmt_util` may be followed by the path
+    /// of its configuration file, which is dropped because `cloudhsm-cli` has no such argument.
+    pub fn covers(&self, words: &[ShellWord]) -> bool {
+        let takes_file = self.kind == InvocationKind::Program(LegacyTool::Users);
+        words.len() == self.length || (takes_file && words.len() == self.length + 1)
+    }
+
+    /// Puts the original call's wrappers, such as `sudo`, in front of the program.
+    fn wrap(&mut self, wrappers: &[ShellWord]) {
+        self.takes_variables = !wrappers.iter().any(is_barrier);
+        let mut prefix = String::new();
+        for word in wrappers {
+            if word.is("sudo") && self.takes_variables {
+                // Without `-E`, `sudo` would drop the login variables.
+                prefix += "sudo -E ";
+            } else {
+                prefix += &format!("{} ", word.written);
+            }
+        }
+        // The original may have had `-E` already.
+        prefix = prefix.replace("-E -E ", "-E ");
+
+        // If the login variables can't go before the wrappers, set them afterward.
+        if !self.takes_variables && !self.login.is_empty() {
+            if !self.login.starts_with("env ") {
+                prefix += "env ";
+            }
+            prefix += &std::mem::take(&mut self.login);
+        }
+        self.program.insert_str(0, &prefix);
+    }
 }
 
 /// Parses the start of a call to an SDK 3 tool. Returns `None` if `words` aren't such a call.
@@ -61,59 +102,78 @@ pub fn read(
     aliases: &HashMap<String, InvocationKind>,
 ) -> Result<Option<Invocation>, String> {
     let Some(first) = words.first() else { return Ok(None) };
-    let known = |word: &ShellWord| aliases.get(word.variable().unwrap_or(&word.written)).copied();
-    if first.is("loginHSM") || known(first) == Some(InvocationKind::Login) {
+    if first.is("loginHSM") || alias_kind(first, aliases) == Some(InvocationKind::Login) {
         let (login, length) = read_login(script, words, aliases)?;
-        let (program, kind) = (String::new(), InvocationKind::Login);
-        return Ok(Some(Invocation { login, takes_variables: true, program, kind, length }));
+        return Ok(Some(Invocation {
+            login,
+            takes_variables: true,
+            program: String::new(),
+            kind: InvocationKind::Login,
+            length,
+        }));
     }
-    let tool = |word: &ShellWord| TOOLS.iter().find(|(name, _)| base_name(word) == Some(*name));
-    let kind = |word: &ShellWord| match known(word) {
-        None => tool(word).map(|(_, tool)| InvocationKind::Program(*tool)),
-        known => known.filter(|it| *it != InvocationKind::Login),
-    };
-    let found = words.iter().enumerate().find_map(|(at, word)| Some((at, kind(word)?)));
-    let Some((at, mut kind)) = found.filter(|(at, _)| is_wrapper_prefix(&words[..*at])) else {
+
+    let Some(ToolWord { index, mut kind, program }) = find_tool(words, aliases) else {
         return Ok(None);
     };
-    let takes_variables =
-        !words[..at].iter().any(|word| BARRIERS.iter().any(|barrier| word.is(barrier)));
-    let before = |word: &ShellWord| match word.is("sudo") && takes_variables {
-        // Without `-E`, `sudo` would drop the login variables.
-        true => String::from("sudo -E "),
-        false => word.written.clone() + " ",
-    };
-    let before = words[..at].iter().map(before).collect::<String>().replace("-E -E ", "-E ");
-    let mut program = match tool(&words[at]).filter(|_| known(&words[at]).is_none()) {
-        Some((name, _)) => renamed(&words[at], name, "cloudhsm-cli"),
-        None => words[at].written.clone(),
-    };
-    let mut length = at + 1;
-    let mut consume_if_next = |text| {
-        let is_next = words.get(length).is_some_and(|word| word.is(text));
-        length += usize::from(is_next);
-        is_next
-    };
-    // Consume the next word if it is `Cfm3Util`, another name for `key_mgmt_util`. AWS's guide uses
-    // both together: `key_mgmt_util Cfm3Util singlecmd`.
-    consume_if_next("Cfm3Util");
-    if kind == InvocationKind::Program(LegacyTool::Keys) && consume_if_next("singlecmd") {
-        kind = InvocationKind::Single(false);
+    let wrappers = &words[..index];
+    if !is_wrapper_prefix(wrappers) {
+        return Ok(None);
     }
+
+    let is_at = |index: usize, text| words.get(index).is_some_and(|word| word.is(text));
+    let mut length = index + 1;
+    // `Cfm3Util` is another name for `key_mgmt_util`. AWS's guide uses both together:
+    // `key_mgmt_util Cfm3Util singlecmd`.
+    if is_at(length, "Cfm3Util") {
+        length += 1;
+    }
+    if kind == InvocationKind::Program(LegacyTool::Keys) && is_at(length, "singlecmd") {
+        kind = InvocationKind::Single { logs_in: false };
+        length += 1;
+    }
+
     let mut login = String::new();
-    if let InvocationKind::Single(logs_in) = kind {
-        let (text, count) = read_login(script, &words[length..], aliases)?;
-        (login, length) = (text, length + count);
-        kind = InvocationKind::Single(logs_in || !login.is_empty());
+    if let InvocationKind::Single { logs_in } = kind {
+        let (variables, login_length) = read_login(script, &words[length..], aliases)?;
+        login = variables;
+        length += login_length;
+        kind = InvocationKind::Single { logs_in: logs_in || !login.is_empty() };
     }
-    if !takes_variables && !login.is_empty() {
-        let set = if login.starts_with("env ") { "" } else { "env " };
-        program = format!("{set}{}{program}", std::mem::take(&mut login));
-    }
-    program = before + &program;
-    Ok(Some(Invocation { login, takes_variables, program, kind, length }))
+
+    let mut invocation = Invocation { login, takes_variables: true, program, kind, length };
+    invocation.wrap(wrappers);
+    Ok(Some(invocation))
 }
 
+/// The word of a command that names an SDK 3 tool, or an alias of one.
+struct ToolWord {
+    index: usize,
+    kind: InvocationKind,
+    /// The word's translation. An alias stays as it is, because its definition is translated.
+    program: String,
+}
+
+fn find_tool(words: &[ShellWord], aliases: &HashMap<String, InvocationKind>) -> Option<ToolWord> {
+    words.iter().enumerate().find_map(|(index, word)| match alias_kind(word, aliases) {
+        Some(InvocationKind::Login) => None,
+        Some(kind) => Some(ToolWord { index, kind, program: word.written.clone() }),
+        None => {
+            let name = base_name(word)?;
+            let kind = InvocationKind::Program(tool_named(name)?);
+            Some(ToolWord { index, kind, program: renamed(word, name, "cloudhsm-cli") })
+        }
+    })
+}
+
+fn alias_kind(
+    word: &ShellWord,
+    aliases: &HashMap<String, InvocationKind>,
+) -> Option<InvocationKind> {
+    aliases.get(word.variable().unwrap_or(&word.written)).copied()
+}
+
+/// Like [`login::before_command`], but also accepts a variable that holds the login.
 fn read_login(
     script: &mut ScriptWriter<'_>,
     words: &[ShellWord],
@@ -128,7 +188,7 @@ fn read_login(
 
 pub fn calls_tool(words: &[ShellWord]) -> bool {
     let program = program(words).and_then(|at| base_name(&words[at]));
-    TOOLS.iter().any(|(name, _)| program == Some(*name))
+    program.and_then(tool_named).is_some()
 }
 
 /// The tool that `command` starts interactively, that is, with no arguments except its
@@ -136,13 +196,12 @@ pub fn calls_tool(words: &[ShellWord]) -> bool {
 pub fn session_tool(command: &str) -> Option<LegacyTool> {
     let words: Vec<_> = command.split_whitespace().map(ShellWord::literal).collect();
     let at = program(&words)?;
-    let (_, tool) = TOOLS.iter().find(|(name, _)| base_name(&words[at]) == Some(*name))?;
-    let is_alone = match &words[at + 1..] {
-        [] => true,
-        [file] => *tool == LegacyTool::Users && file.written.ends_with(".cfg"),
-        _ => false,
-    };
-    is_alone.then_some(*tool)
+    let tool = tool_named(base_name(&words[at])?)?;
+    match &words[at + 1..] {
+        [] => Some(tool),
+        [file] if tool == LegacyTool::Users && file.written.ends_with(".cfg") => Some(tool),
+        _ => None,
+    }
 }
 
 /// The index of the program in `words`, after wrappers such as `sudo`.
@@ -152,19 +211,30 @@ pub fn program(words: &[ShellWord]) -> Option<usize> {
 
 /// Whether `words` consist of nothing but wrapper programs, such as `sudo`, and their options.
 fn is_wrapper_prefix(words: &[ShellWord]) -> bool {
-    let is_wrapper = |word: &ShellWord| base_name(word).is_some_and(|it| WRAPPERS.contains(&it));
-    let is_option = |(at, word): (usize, &ShellWord)| {
-        let takes_value = at > 0 && ["-u", "-g", "-n", "-s"].iter().any(|it| words[at - 1].is(it));
-        let first = word.written.chars().next().unwrap_or(' ');
-        is_wrapper(word)
-            || takes_value
-            || first == '-'
-            || first.is_ascii_digit()
-            || word.written.contains('=')
-    };
+    let Some(first) = words.first() else { return true };
     // `command -v` looks up a program without running it.
-    let asks = words.iter().any(|word| word.is("-v") || word.is("-V"));
-    words.is_empty() || is_wrapper(&words[0]) && !asks && words.iter().enumerate().all(is_option)
+    let is_lookup = words.iter().any(|word| word.is("-v") || word.is("-V"));
+    if !is_wrapper(first) || is_lookup {
+        return false;
+    }
+    words
+        .array_windows()
+        .all(|[previous, word]| is_wrapper(word) || is_wrapper_argument(word, previous))
+}
+
+fn is_wrapper(word: &ShellWord) -> bool {
+    base_name(word).is_some_and(|name| WRAPPERS.contains(&name))
+}
+
+fn is_wrapper_argument(word: &ShellWord, previous: &ShellWord) -> bool {
+    let is_option_value = ["-u", "-g", "-n", "-s"].iter().any(|option| previous.is(option));
+    let is_option_or_number = word.written.starts_with(|c: char| c == '-' || c.is_ascii_digit());
+    let is_assignment = word.written.contains('=');
+    is_option_value || is_option_or_number || is_assignment
+}
+
+fn is_barrier(word: &ShellWord) -> bool {
+    BARRIERS.iter().any(|barrier| word.is(barrier))
 }
 
 /// The name of a program without its directory.

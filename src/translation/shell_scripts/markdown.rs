@@ -6,7 +6,8 @@ use crate::translation::heredocs::Flattened;
 use crate::translation::syntax::is_complete;
 use crate::translation::{prompts, prose};
 
-const STEP_TODO: &str = "# TODO: If the next line is a step to run, move it into a shell code block and translate again.";
+const STEP_TODO: &str = "# TODO: If the next line is a step to run, move it into a shell code \
+    block and translate again.";
 
 /// The languages of the code blocks that can hold commands.
 const SHELLS: [&str; 10] =
@@ -41,20 +42,22 @@ enum Content {
 
 impl Line {
     pub fn trimmed(&self) -> &str {
-        self.text.trim_matches(|it: char| it.is_whitespace() || it == CARRIAGE_RETURN)
+        self.text.trim_matches(|c: char| c.is_whitespace() || c == CARRIAGE_RETURN)
     }
 }
 
 /// Splits a shell script into lines, keeping any carriage returns.
 pub fn script_lines(source: &str) -> Vec<Line> {
-    let (heredocs, mut end) = (Flattened::new(source).heredocs, 0);
-    let line = |text: &str| {
-        let is_text = heredocs.iter().any(|heredoc| heredoc.text.contains(&end));
-        end += text.len();
-        let place = if is_text { Place::Heredoc } else { Place::Plain };
-        Line { text: text.trim_end_matches('\n').to_owned(), place }
-    };
-    source.split_inclusive('\n').map(line).collect()
+    let heredocs = Flattened::new(source).heredocs;
+    let mut lines = Vec::new();
+    let mut offset = 0;
+    for text in source.split_inclusive('\n') {
+        let in_heredoc = heredocs.iter().any(|heredoc| heredoc.text.contains(&offset));
+        let place = if in_heredoc { Place::Heredoc } else { Place::Plain };
+        lines.push(Line { text: text.trim_end_matches('\n').to_owned(), place });
+        offset += text.len();
+    }
+    lines
 }
 
 /// Splits a runbook into lines. If it has markup, everything but its shell code becomes comments.
@@ -64,14 +67,18 @@ pub fn lines(source: &str) -> (Vec<Line>, bool) {
     if !has_markup(source, &plain) {
         return (plain, false);
     }
-    let (mut lines, mut block, mut has_todo) = (Vec::new(), Block::Text, false);
+
+    let mut lines = Vec::new();
+    let mut block = Block::Text;
+    let mut has_todo = false;
     for Line { mut text, .. } in plain {
-        let content;
-        (block, content) = block.read(&mut text);
+        let (next_block, content) = block.read(&mut text);
+        block = next_block;
         if content == Content::Step {
             has_todo = true;
             lines.push(Line { text: STEP_TODO.to_owned(), place: Place::Outside });
         }
+
         let place = if content == Content::Code { Place::Code } else { Place::Outside };
         if place == Place::Outside && !text.trim().is_empty() {
             text = prose::comment(text.trim().trim_start_matches(['#', ' ']));
@@ -82,16 +89,25 @@ pub fn lines(source: &str) -> (Vec<Line>, bool) {
 }
 
 fn has_markup(source: &str, lines: &[Line]) -> bool {
-    let mut fences = lines.iter().filter(|it| Fence::parse(&it.text).is_some());
-    let has_fences =
-        fences.next().is_some_and(|first| first.place != Place::Heredoc) && fences.next().is_some();
-    let opens_element = |line: &Line| {
-        let before = line.text.split_once("<pre>").filter(|_| source.contains("</pre>"));
-        let is_block = before.is_some_and(|(before, _)| !prose::is_shell_command(before));
-        line.place != Place::Heredoc && (is_block || line.trimmed().starts_with("<!--"))
-    };
+    let fences: Vec<_> = lines.iter().filter(|line| Fence::parse(&line.text).is_some()).collect();
+    if fences.len() >= 2 && fences[0].place != Place::Heredoc {
+        return true;
+    }
+
     // A script that prints HTML contains tags too, but HTML itself isn't valid shell syntax.
-    has_fences || lines.iter().any(opens_element) && !is_complete(source)
+    lines.iter().any(|line| opens_html(line, source)) && !is_complete(source)
+}
+
+/// Whether a line of `source` opens an HTML comment or a `<pre>` element.
+fn opens_html(line: &Line, source: &str) -> bool {
+    if line.place == Place::Heredoc {
+        return false;
+    }
+    if line.trimmed().starts_with("<!--") {
+        return true;
+    }
+    let Some((before, _)) = line.text.split_once("<pre>") else { return false };
+    source.contains("</pre>") && !prose::is_shell_command(before)
 }
 
 /// The kind of Markdown block that a line continues.
@@ -108,39 +124,50 @@ impl Block {
     /// Removes the markup of code blocks from `line`. Returns the next line's block, and what this
     /// line holds.
     fn read(self, line: &mut String) -> (Self, Content) {
-        let is_indented = line.starts_with("    ") || line.starts_with('\t');
         let text = line.trim();
-        match (self, Fence::parse(text)) {
-            (Self::Fenced(open), Some(fence)) if fence.closes(open) => {
+        match self {
+            Self::Fenced(open) if Fence::parse(text).is_some_and(|fence| fence.closes(open)) => {
                 line.clear();
                 (Self::Text, Content::Text)
             }
-            (Self::Fenced(open), _) if open.is_for_shell => (self, Content::Code),
-            (Self::Fenced(_), _) => (self, classify(text)),
-            (Self::Preformatted, _) => {
+            Self::Fenced(open) if open.is_for_shell => (self, Content::Code),
+            Self::Fenced(_) => (self, classify(text)),
+            Self::Preformatted => {
                 let next = if text.contains("</pre>") { Self::Text } else { self };
                 *line = without_html(line);
                 (next, Content::Code)
             }
-            (Self::Comment, _) => match text.split_once("-->") {
+            Self::Comment => match text.split_once("-->") {
                 Some((_, after)) => (Self::Text, classify(after)),
                 None => (self, Content::Text),
             },
-            (_, Some(fence)) => {
-                line.clear();
-                (Self::Fenced(fence), Content::Text)
-            }
-            _ if text.starts_with("<!--") => Self::Comment.read(line),
-            (Self::Indented, _) if is_indented || text.is_empty() => (self, Content::Code),
-            _ if text.contains("<pre>") && !text.contains("`<pre>") => {
-                Self::Preformatted.read(line)
-            }
-            // The paragraphs of a list item are indented too, so check that this looks like code.
-            _ if is_indented && (text.starts_with("$ ") || prose::may_be_command(text)) => {
-                (Self::Indented, Content::Code)
-            }
-            _ => (Self::Text, classify(text)),
+            Self::Text | Self::Indented => self.read_undelimited(line),
         }
+    }
+
+    /// Like [`Block::read`], in a block without a closing delimiter. Any line may start a new one.
+    fn read_undelimited(self, line: &mut String) -> (Self, Content) {
+        let text = line.trim();
+        if let Some(fence) = Fence::parse(text) {
+            line.clear();
+            return (Self::Fenced(fence), Content::Text);
+        }
+        if text.starts_with("<!--") {
+            return Self::Comment.read(line);
+        }
+
+        let is_indented = line.starts_with("    ") || line.starts_with('\t');
+        if matches!(self, Self::Indented) && (is_indented || text.is_empty()) {
+            return (self, Content::Code);
+        }
+        if text.contains("<pre>") && !text.contains("`<pre>") {
+            return Self::Preformatted.read(line);
+        }
+        // The paragraphs of a list item are indented too, so check that this looks like code.
+        if is_indented && (text.starts_with("$ ") || prose::may_be_command(text)) {
+            return (Self::Indented, Content::Code);
+        }
+        (Self::Text, classify(text))
     }
 }
 
@@ -150,6 +177,7 @@ fn classify(text: &str) -> Content {
     // Markup that `Block` doesn't follow, such as a code block in a quotation.
     let has_other_markup = ["```", "~~~"].iter().any(|fence| text.contains(fence))
         || text.rsplit_once("<!--").is_some_and(|(_, after)| !after.contains("-->"));
+
     let is_step = names_tool(text)
         || text.starts_with("$ ")
         || prose::is_tool_command(text)
@@ -172,10 +200,14 @@ impl Fence {
         let mark = line.chars().next().filter(|mark| "`~".contains(*mark))?;
         let info = line.trim_start_matches(mark);
         let length = line.len() - info.len();
+        if length < 3 || info.contains('`') {
+            return None;
+        }
+
         let language = info.split([' ', ',', '{', '}', '.']).find(|word| !word.is_empty());
-        let is_for_shell = SHELLS.iter().any(|it| it.eq_ignore_ascii_case(language.unwrap_or("")));
-        let fence = Self { mark, length, has_language: language.is_some(), is_for_shell };
-        (length >= 3 && !info.contains('`')).then_some(fence)
+        let is_for_shell =
+            SHELLS.iter().any(|shell| shell.eq_ignore_ascii_case(language.unwrap_or("")));
+        Some(Self { mark, length, has_language: language.is_some(), is_for_shell })
     }
 
     fn closes(self, open: Self) -> bool {

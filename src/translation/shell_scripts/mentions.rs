@@ -4,7 +4,7 @@ use regex::Regex;
 
 use super::consumers::{Consumer, DataFlow};
 use super::edits::Edits;
-use super::invocations::TOOLS;
+use super::invocations::tool_named;
 use crate::translation::prose;
 use crate::translation::syntax::Tree;
 
@@ -66,15 +66,16 @@ pub fn mark(tree: &Tree<'_>, flow: &DataFlow<'_>, edits: &mut Edits<'_>) {
             let position = mention.start();
             // Skip the tool's name when it is part of the file name `cloudhsm_mgmt_util.cfg`, which
             // has its own pattern in `MENTIONS`.
-            if tree.source[mention.end()..].starts_with(".cfg")
-                || edits.has(position)
-                || edits.has_todo(position)
-                || is_shown(tree, flow, position)
-                || advice == OUTPUT && is_in_print_command(tree, position)
-            {
+            let is_file_name = tree.source[mention.end()..].starts_with(".cfg");
+            let is_handled = edits.has(position) || edits.has_todo(position);
+            if is_file_name || is_handled || is_shown(tree, flow, position) {
                 continue;
             }
-            let is_tool = TOOLS.iter().any(|(name, _)| *name == mention.as_str());
+            if advice == OUTPUT && is_in_print_command(tree, position) {
+                continue;
+            }
+
+            let is_tool = tool_named(mention.as_str()).is_some();
             if tree.kind(tree.node_at(position)) == "comment" {
                 edits.add_todo(position, SECRET);
             } else if is_tool && is_existence_check(tree, position) {
@@ -92,32 +93,40 @@ fn is_shown(tree: &Tree<'_>, flow: &DataFlow<'_>, position: usize) -> bool {
     let at = tree.node_at(position);
     if tree.kind(at) == "comment" {
         let text = tree.text(at);
-        return !(text.contains("loginHSM") && text.contains("-p ")) || prose::masked(text) == text;
+        let has_password =
+            text.contains("loginHSM") && text.contains("-p ") && prose::masked(text) != text;
+        return !has_password;
     }
-    let Some(around) = tree.nearest_ancestor(at, &COMMAND_KINDS) else { return false };
+
+    let Some(enclosing) = tree.nearest_ancestor(at, &COMMAND_KINDS) else { return false };
     // Text in a here-document belongs to a `redirected_statement` node, not to a command. In that
     // case, the command that receives the text is the node's first child.
-    let is_statement = tree.kind(around) == "redirected_statement";
-    let command = if is_statement { around + 1 } else { around };
+    let is_statement = tree.kind(enclosing) == "redirected_statement";
+    let command = if is_statement { tree.first_child(enclosing) } else { enclosing };
     let name = tree.name(command);
-    (PRINTERS.contains(&name) || flow.only_shows(name))
-        && flow.consumers(command).output == Consumer::Nobody
+    let only_prints = PRINTERS.contains(&name) || flow.only_shows(name);
+    only_prints && flow.consumers(command).output == Consumer::Nobody
 }
 
 /// Returns whether `position` is in a command that prints text, such as `echo "Key Handle: $h"`.
 /// This tells it apart from one that parses SDK 3 output, such as `grep "Key Handle"`.
 fn is_in_print_command(tree: &Tree<'_>, position: usize) -> bool {
-    tree.nearest_ancestor(tree.node_at(position), &["command"]).is_some_and(|command| {
-        let words: Vec<_> = tree.words(command).map(|word| tree.text(word)).collect();
-        PRINTERS.contains(&words[0]) || words[0] == "xargs" && words.contains(&"printf")
-    })
+    let Some(command) = tree.nearest_ancestor(tree.node_at(position), &["command"]) else {
+        return false;
+    };
+    let words: Vec<_> = tree.words(command).map(|word| tree.text(word)).collect();
+    match words[0] {
+        "xargs" => words.contains(&"printf"),
+        program => PRINTERS.contains(&program),
+    }
 }
 
 /// Returns whether `position` is in a command such as `which PROGRAM` or `[ -x PROGRAM ]`.
 fn is_existence_check(tree: &Tree<'_>, position: usize) -> bool {
-    tree.nearest_ancestor(tree.node_at(position), &COMMAND_KINDS).is_some_and(|around| {
-        let is_test = tree.kind(around) == "test_command";
-        is_test && FILE_TESTS.iter().any(|test| tree.text(around).contains(test))
-            || FINDERS.contains(&tree.name(around))
-    })
+    let Some(command) = tree.nearest_ancestor(tree.node_at(position), &COMMAND_KINDS) else {
+        return false;
+    };
+    let is_file_test = tree.kind(command) == "test_command"
+        && FILE_TESTS.iter().any(|test| tree.text(command).contains(test));
+    is_file_test || FINDERS.contains(&tree.name(command))
 }

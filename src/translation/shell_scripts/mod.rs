@@ -4,6 +4,7 @@
 //! setup. TODO comments mark whatever needs review. The rest is preserved byte for byte, unless the
 //! file is a runbook (instructions for a person to follow), which is first converted to a script.
 
+mod aliases;
 mod calls;
 mod consumers;
 mod edits;
@@ -19,6 +20,7 @@ mod samples;
 mod sessions;
 mod setup;
 mod typed_sessions;
+mod variable_use;
 
 use std::rc::Rc;
 
@@ -26,7 +28,7 @@ use edits::Edits;
 use runbooks::Runbook;
 
 use super::script::ScriptWriter;
-use super::syntax::Tree;
+use super::syntax::{ROOT, Tree};
 use super::{command_names, placeholders, prompts, prose};
 use crate::recording::Recording;
 use consumers::DataFlow;
@@ -48,15 +50,25 @@ const OLD_TOOL_TODO: &str = "This still calls an old tool. Translate it by hand.
 /// Whether a file is a shell script, and not a list of commands or a recorded session.
 pub fn is_shell_script(file: &[u8]) -> bool {
     let text = String::from_utf8_lossy(file);
-    let mut code = text.lines().map(str::trim).filter(|it| !it.is_empty() && !it.starts_with('#'));
-    let first_word = code.next().and_then(|line| line.split(' ').next());
-    let is_for_the_tool = first_word.is_some_and(command_names::is_known);
-    let starts_a_tool = || invocations::names_tool(&text) || text.contains("singlecmd ");
-    let is_recorded = || {
-        !runbooks::is_runbook(&text)
-            && Recording::parse(file).is_ok_and(|it| prompts::contains_prompt(&it))
-    };
-    text.starts_with("#!") || !is_for_the_tool && starts_a_tool() && !is_recorded()
+    if text.starts_with("#!") {
+        return true;
+    }
+
+    let first_line =
+        text.lines().map(str::trim).find(|line| !line.is_empty() && !line.starts_with('#'));
+    let first_word = first_line.and_then(|line| line.split(' ').next());
+    let is_command_list = first_word.is_some_and(command_names::is_known);
+    let starts_tool = invocations::names_tool(&text) || text.contains("singlecmd ");
+    if is_command_list || !starts_tool {
+        return false;
+    }
+
+    // A runbook may show the tools' prompts too.
+    runbooks::is_runbook(&text) || !is_transcript(file)
+}
+
+fn is_transcript(file: &[u8]) -> bool {
+    Recording::parse(file).is_ok_and(|recording| prompts::contains_prompt(&recording))
 }
 
 /// Removes and returns binary data, such as an archive, from the end of a script. The data starts
@@ -66,11 +78,15 @@ pub fn is_shell_script(file: &[u8]) -> bool {
 /// unless it starts on the first line.
 pub fn split_data(file: &mut Vec<u8>) -> Vec<u8> {
     let Some(nul) = file.iter().position(|byte| *byte == 0) else { return Vec::new() };
-    let end = file[..nul].iter().rposition(|byte| *byte == b'\n').map_or(0, |end| end + 1);
-    match end > 0 && invocations::names_tool(&String::from_utf8_lossy(&file[end..])) {
-        true => Vec::new(),
-        false => file.split_off(end),
+    let Some(newline) = file[..nul].iter().rposition(|byte| *byte == b'\n') else {
+        return std::mem::take(file);
+    };
+
+    let data_start = newline + 1;
+    if invocations::names_tool(&String::from_utf8_lossy(&file[data_start..])) {
+        return Vec::new();
     }
+    file.split_off(data_start)
 }
 
 /// Translates a shell script. Returns the new script and whether it has TODOs.
@@ -81,42 +97,52 @@ pub fn translate(script: &mut ScriptWriter<'_>, file: &[u8]) -> (Vec<u8>, bool) 
     script.needs_attention |= has_todo;
     script.is_handwritten |= is_converted;
     script.placeholders = variables.required;
+
     let mut tree = Tree::read(&source);
     tree.known = Rc::new(tree.constants());
-    let first_line = &source[..tree.gaps[0]];
-    if !first_line.is_empty()
-        && !first_line.trim_end().split([' ', '/']).any(|it| it.ends_with("sh"))
-    {
+    let shebang = &source[..tree.gaps[0]];
+    let names_shell = shebang.trim_end().split([' ', '/']).any(|word| word.ends_with("sh"));
+    if !shebang.is_empty() && !names_shell {
         // The shebang names another interpreter, such as Python. Mark the whole file as unparsed,
         // so that none of its calls are translated.
         tree.parsed_until = 0;
     }
+
     let flow = DataFlow::analyze(&tree);
     let mut edits = calls::translate(script, &tree, &flow);
     mentions::mark(&tree, &flow, &mut edits);
-    if !is_converted && first_line.is_empty() && invocations::names_tool(&source) {
+    if !is_converted && shebang.is_empty() && invocations::names_tool(&source) {
         mark_prose(&tree, &mut edits);
     }
-    if tree.parsed_until < source.len() && invocations::names_tool(&source) {
+    let has_syntax_error = tree.parsed_until < source.len();
+    if has_syntax_error && invocations::names_tool(&source) {
         edits.add_todo(tree.parsed_until, UNREADABLE);
     }
-    let (text, has_todo) = edits.finish();
-    let (text, is_misparsed) = check(&text, tree.parsed_until < source.len());
-    let has_todo = has_todo || script.needs_attention || is_misparsed;
-    let stop = if has_todo { TODO_GUARD } else { "" };
-    // Make the script check at startup that its password variables are set. Skip unused ones, which
-    // are left over when a `loginHSM` belongs to a call that couldn't be translated.
-    let is_needed = |name: &&String| text.contains(&format!("${{{name}:?}}"));
-    let names = script.passwords.keys().filter(is_needed).chain(&script.placeholders);
-    let needed: String = names.map(|name| format!(": \"${{{name}:?Set it first}}\"\n")).collect();
-    let text = format!("{first_line}{stop}{needed}{}", &text[first_line.len()..]);
-    (encoding::encode(&text), has_todo)
+
+    let (edited, edits_have_todo) = edits.finish();
+    let (checked, check_has_todo) = check(&edited, has_syntax_error);
+    let needs_attention = script.needs_attention || edits_have_todo || check_has_todo;
+
+    let guard = if needs_attention { TODO_GUARD } else { "" };
+    let variable_checks = variable_checks(script, &checked);
+    let body = &checked[shebang.len()..];
+    (encoding::encode(&format!("{shebang}{guard}{variable_checks}{body}")), needs_attention)
+}
+
+/// Returns shell lines that exit unless the password and placeholder variables of `text` are set.
+fn variable_checks(script: &ScriptWriter<'_>, text: &str) -> String {
+    // A password variable is unused if its `loginHSM` belongs to an untranslatable call.
+    let passwords = script.passwords.keys().filter(|name| text.contains(&format!("${{{name}:?}}")));
+    passwords
+        .chain(&script.placeholders)
+        .map(|name| format!(": \"${{{name}:?Set it first}}\"\n"))
+        .collect()
 }
 
 /// Adds a TODO above each top-level statement that looks like an English sentence or contains a
 /// placeholder. This is for files without a shebang, which may be instructions for a person.
 fn mark_prose(tree: &Tree<'_>, edits: &mut Edits<'_>) {
-    for statement in tree.parts(0).filter(|at| tree.kind(*at) != "comment") {
+    for statement in tree.parts(ROOT).filter(|at| tree.kind(*at) != "comment") {
         let line = tree.text(statement).lines().next().unwrap_or_default();
         let unquoted = line.split(['"', '\'']).next().unwrap_or_default();
         if prose::is_prose(line) {
@@ -135,15 +161,20 @@ fn check(text: &str, had_syntax_error: bool) -> (String, bool) {
     if tree.parsed_until < text.len() && !had_syntax_error {
         edits.add_todo(tree.parsed_until, INVALID_TRANSLATION);
     }
+
     for at in tree.all("command") {
         let words: Vec<_> = tree.words(at).map(|word| tree.word(word)).collect();
-        let above = text[..tree.gap_before(tree.start(at))].lines().rev();
-        let mut comments = above.take_while(|line| line.trim_start().starts_with('#'));
-        if invocations::calls_tool(&words) && !comments.any(|line| line.contains("TODO")) {
+        if invocations::calls_tool(&words) && !has_todo_above(&tree, at) {
             edits.add_todo(tree.start(at), OLD_TOOL_TODO);
         }
     }
     edits.finish()
+}
+
+fn has_todo_above(tree: &Tree<'_>, command: usize) -> bool {
+    let lines_above = tree.source[..tree.gap_before(tree.start(command))].lines().rev();
+    let mut comments = lines_above.take_while(|line| line.trim_start().starts_with('#'));
+    comments.any(|line| line.contains("TODO"))
 }
 
 #[cfg(test)]

@@ -8,20 +8,15 @@ use super::consumers::{Consumer, DataFlow, StatusConsumer};
 use super::edits::Edits;
 use super::filters;
 use super::samples::ToolOutput;
+use super::variable_use::VariableUse;
 use crate::translation::syntax::Tree;
+use crate::translation::word::ShellWord;
 
 /// The maximum number of pipeline stages to translate as one unit.
 const MAX_FILTERS: usize = 8;
 
 /// The length at which a generated `jq` command is moved to its own line.
 const OWN_LINE_LENGTH: usize = 60;
-
-/// The kinds of node whose commands can run more than once.
-const REPEATED: [&str; 4] =
-    ["for_statement", "c_style_for_statement", "while_statement", "function_definition"];
-
-/// The commands that set the variables named in their arguments.
-const SETTERS: [&str; 5] = ["read", "readarray", "mapfile", "printf", "getopts"];
 
 /// Tracks which variables hold a tool's output.
 pub struct OutputTracker<'a> {
@@ -46,13 +41,13 @@ impl<'a> OutputTracker<'a> {
     pub fn translate_consumer(
         &mut self,
         edits: &mut Edits<'_>,
-        output: ToolOutput,
+        output: &ToolOutput,
         consumer: &Consumer,
     ) -> bool {
         match consumer {
             Consumer::Nobody => true,
             Consumer::Filters(filters) => {
-                let Some((position, new)) = self.translate_filters(edits, &output, filters) else {
+                let Some((position, new)) = self.translate_filters(edits, output, filters) else {
                     return false;
                 };
                 // `cloudhsm-cli` commands tend to be long, so put a line break before a long filter
@@ -68,7 +63,7 @@ impl<'a> OutputTracker<'a> {
             }
             Consumer::Variable(assignment) => {
                 let variable = self.tree.name(*assignment);
-                self.assignments.entry(variable).or_default().push((*assignment, output));
+                self.assignments.entry(variable).or_default().push((*assignment, output.clone()));
                 true
             }
             Consumer::Other => false,
@@ -79,30 +74,30 @@ impl<'a> OutputTracker<'a> {
     /// or `grep … <<< "$answer"`.
     pub fn translate_command(&mut self, edits: &mut Edits<'_>, at: usize) {
         let tree = self.tree;
-        let text = tree.parts(at).find(|part| tree.kind(*part) == "herestring_redirect");
-        let words = edits.words(at);
-        let word = match (text.and_then(|text| tree.parts(text).next()), words.as_slice()) {
-            (Some(text), _) => tree.word(text),
-            // Match `echo "$var"` only with quotes, because `echo $var` joins the lines into one.
-            (None, [echo, word]) if echo.is("echo") && word.written.starts_with('"') => {
-                word.clone()
-            }
-            _ => return,
+        let here_string = tree.parts(at).find(|part| tree.kind(*part) == "herestring_redirect");
+        let input = match here_string.and_then(|redirection| tree.parts(redirection).next()) {
+            Some(word) => Some(tree.word(word)),
+            None => echoed_word(&edits.words(at)),
         };
-        let Some(variable) = word.variable() else { return };
-        let Some(output) = self.find(at, variable).cloned() else { return };
-        let mut filters = Vec::from_iter(text.map(|_| at));
-        if let Consumer::Filters(others) = self.flow.consumers(at).output {
-            filters.extend(others);
+        let Some(variable) = input.as_ref().and_then(ShellWord::variable) else { return };
+        let Some(output) = self.find(at, variable) else { return };
+
+        // With a here-string, the command itself is the first filter.
+        let mut filters = if here_string.is_some() { vec![at] } else { Vec::new() };
+        if let Consumer::Filters(later_stages) = self.flow.consumers(at).output {
+            filters.extend(later_stages);
         }
-        if let Some((position, new)) = self.translate_filters(edits, &output, &filters) {
-            edits.replace(position, new);
-            let range = tree.nodes[at].range.clone();
-            let filter =
-                text.map(|_| format!(" | {}", edits.text(range.clone()))).unwrap_or_default();
-            edits.replace(range, format!("printf '%s\\n' \"${variable}\"{filter}"));
-            self.translated.insert(at);
+        let Some((range, new_filters)) = self.translate_filters(edits, output, &filters) else {
+            return;
+        };
+        edits.replace(range, new_filters);
+
+        let mut command = format!("printf '%s\\n' \"${variable}\"");
+        if here_string.is_some() {
+            command += &format!(" | {}", edits.text(tree.range(at)));
         }
+        edits.replace(tree.range(at), command);
+        self.translated.insert(at);
     }
 
     /// Returns the output that `variable` contains when the command at node `at` runs, or `None` if
@@ -111,60 +106,20 @@ impl<'a> OutputTracker<'a> {
         let tree = self.tree;
         let assignments = self.assignments.get(variable)?;
         let (last, output) = assignments.iter().rfind(|(assignment, _)| *assignment < at)?;
-        let is_certain = self.always_precedes(*last, at);
-        // A change below `at` can still run first if `at` is in a loop or a function, unless `last`
-        // then runs again too.
-        let repeated = |it: &usize| tree.nearest_ancestor(*it, &REPEATED);
-        let repeated = std::iter::successors(repeated(&at), repeated);
-        let ends = repeated.filter(|it| !is_certain || it > last).map(|it| match tree.kind(it) {
-            "function_definition" => usize::MAX,
-            _ => tree.nodes[it].end,
-        });
-        let end = ends.max().unwrap_or(at);
-        let function = |it| tree.nearest_ancestor(it, &["function_definition"]);
-        let is_harmless = |change: usize| {
-            let holder = tree.parent(change);
-            // Calls below `at` aren't in `assignments` yet, so recognize a repetition by its text.
-            let index = assignments.binary_search_by_key(&holder, |(it, _)| *it);
-            if tree.text(holder) == tree.text(*last)
-                || index.is_ok_and(|index| assignments[index].1 == *output)
-            {
-                return true;
-            }
-            // Another function may be called at any time, so it must have its own variable.
-            if function(change).is_some() && function(change) != function(at) {
-                return tree.assignments_to(variable).any(|it| {
-                    let declaration = tree.nearest_ancestor(it, &["declaration_command"]);
-                    function(it) == function(change)
-                        && declaration.is_some_and(|it| tree.text(it).starts_with("local "))
-                });
-            }
-            // An assignment takes effect after the commands in its value have run.
-            let is_assignment = tree.kind(holder) == "variable_assignment";
-            let done = if is_assignment { tree.nodes[holder].end } else { change + 1 };
-            let is_empty = tree.kind(holder) == "declaration_command"
-                || tree.text(holder).trim_end_matches(['"', '\'']) == format!("{variable}=");
-            done > end || done <= tree.nodes[*last].end && (is_certain || is_empty)
-        };
-        let arguments = SETTERS.iter().flat_map(|name| tree.commands(name));
-        let arguments = arguments.flat_map(|command| tree.words(command));
-        let read = arguments.filter(|it| tree.text(*it).trim_matches(['"', '\'']) == variable);
-        tree.assignments_to(variable).chain(read).all(is_harmless).then_some(output)
-    }
+        let variable_use = VariableUse::new(tree, variable, *last, at);
 
-    /// Whether the script can reach node `at` only by way of `assignment`.
-    fn always_precedes(&self, assignment: usize, at: usize) -> bool {
-        let tree = self.tree;
-        let mut statement = assignment;
-        while tree.kind(tree.parent(statement)) == "declaration_command"
-            || tree.kind(tree.parent(statement)) == "list"
-                && tree.parent(statement) + 1 == statement
-        {
-            statement = tree.parent(statement);
+        for change in variable_use.changes() {
+            let statement = tree.parent(change);
+            let stores_same_output = assignments
+                .binary_search_by_key(&statement, |(assignment, _)| *assignment)
+                .is_ok_and(|index| assignments[index].1 == *output);
+            // Calls below `at` aren't in `assignments` yet, so recognize a repetition by its text.
+            let is_repetition = stores_same_output || tree.text(statement) == tree.text(*last);
+            if !is_repetition && variable_use.may_see(change) {
+                return None;
+            }
         }
-        let rest = tree.following_siblings(statement);
-        let rest = rest.filter(|it| !["elif_clause", "else_clause"].contains(&tree.kind(*it)));
-        rest.chain([statement]).any(|it| (it..tree.nodes[it].end).contains(&at))
+        Some(output)
     }
 
     /// Translates the pipeline stages in `nodes`, such as `grep … | awk …`. Returns the source
@@ -176,38 +131,60 @@ impl<'a> OutputTracker<'a> {
         nodes: &[usize],
     ) -> Option<(Range<usize>, String)> {
         let tree = self.tree;
-        let values = |at: &usize| {
-            let words = edits.words(*at).into_iter().map(|word| word.value);
-            words.collect::<Option<Vec<_>>>().filter(|_| tree.kind(*at) == "command")
-        };
-        let texts: Vec<Vec<String>> = nodes.iter().take(MAX_FILTERS).map_while(values).collect();
+        let stages: Vec<_> = nodes
+            .iter()
+            .take(MAX_FILTERS)
+            .map_while(|node| literal_words(tree, edits, *node))
+            .collect();
+
         // Translate as many leading stages as possible. Their replacement prints the same text, so
         // the remaining stages can stay as they are.
-        (1..=texts.len()).rev().find_map(|count| {
+        for count in (1..=stages.len()).rev() {
             let last = nodes[count - 1];
             let is_status_used = self.flow.consumers(last).status != StatusConsumer::Nothing;
-            let new = filters::translate(output, &texts[..count], is_status_used)?;
-            Some((tree.nodes[nodes[0]].range.start..tree.nodes[last].range.end, new))
-        })
+            if let Some(new) = filters::translate(output, &stages[..count], is_status_used) {
+                return Some((tree.start(nodes[0])..tree.range(last).end, new));
+            }
+        }
+        None
     }
 
     /// Adds `request` as a TODO wherever the script reads a variable that holds SDK 3 output. Skips
     /// uses that have been translated or that just print the variable.
     pub fn mark(&self, edits: &mut Edits<'_>, request: &str) {
         let tree = self.tree;
-        for at in
-            tree.all("variable_name").filter(|at| self.assignments.contains_key(tree.text(*at)))
-        {
-            let is_read = tree.kind(tree.parent(at)).ends_with("expansion");
-            let command = tree.nearest_ancestor(at, &["command", "test_command", "file_redirect"]);
-            let is_known = command.is_some_and(|command| {
-                let shows = ["echo", "printf"].contains(&tree.name(command));
-                self.translated.contains(&command)
-                    || shows && self.flow.consumers(command).output == Consumer::Nobody
-            });
-            if is_read && !is_known {
-                edits.add_todo(tree.start(at), request);
+        for name in tree.all("variable_name") {
+            let holds_output = self.assignments.contains_key(tree.text(name));
+            let is_read = tree.parent_kind(name).ends_with("expansion");
+            if holds_output && is_read && !self.is_translated_or_shown(name) {
+                edits.add_todo(tree.start(name), request);
             }
         }
     }
+
+    fn is_translated_or_shown(&self, variable: usize) -> bool {
+        let kinds = ["command", "test_command", "file_redirect"];
+        let Some(command) = self.tree.nearest_ancestor(variable, &kinds) else { return false };
+        if self.translated.contains(&command) {
+            return true;
+        }
+        let prints = ["echo", "printf"].contains(&self.tree.name(command));
+        prints && self.flow.consumers(command).output == Consumer::Nobody
+    }
+}
+
+/// Returns the argument of `echo "…"`. It must be quoted, because `echo $var` joins the lines.
+fn echoed_word(words: &[ShellWord]) -> Option<ShellWord> {
+    match words {
+        [echo, word] if echo.is("echo") && word.written.starts_with('"') => Some(word.clone()),
+        _ => None,
+    }
+}
+
+/// Returns the words of a simple command, if all of their values are known.
+fn literal_words(tree: &Tree<'_>, edits: &Edits<'_>, node: usize) -> Option<Vec<String>> {
+    if tree.kind(node) != "command" {
+        return None;
+    }
+    edits.words(node).into_iter().map(|word| word.value).collect()
 }

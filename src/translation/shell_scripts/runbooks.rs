@@ -29,7 +29,7 @@ pub fn is_runbook(text: &str) -> bool {
 
 /// Whether `text` has the status lines that the SDK 3 tools print after most commands.
 fn has_tool_output(text: &str) -> bool {
-    let is_numbered = |rest: &str| rest.starts_with(|it: char| it.is_ascii_digit());
+    let is_numbered = |rest: &str| rest.starts_with(|c: char| c.is_ascii_digit());
     text.contains("HSM Return:") || text.split(" on server ").skip(1).any(is_numbered)
 }
 
@@ -62,20 +62,15 @@ impl Runbook {
         if names_tool(source) && source.starts_with("#!") {
             runbook.add_script(&markdown::script_lines(source));
         } else if names_tool(source) {
-            let lines;
-            (lines, runbook.has_todo) = markdown::lines(source);
-            runbook.is_converted = (0..lines.len()).any(|at| match lines[at].place {
-                Place::Code | Place::Outside => true,
-                Place::Plain => {
-                    is_prompted(&lines[at]) || typed_sessions::find(&lines[at..]).is_some()
-                }
-                Place::Heredoc => false,
-            });
+            let (lines, has_todo) = markdown::lines(source);
+            runbook.has_todo = has_todo;
+            runbook.is_converted = needs_conversion(&lines);
             if runbook.is_converted {
                 runbook.text = format!("{SHEBANG}\n");
                 runbook.add_runbook(&lines);
             }
         }
+
         if !runbook.is_converted {
             source.clone_into(&mut runbook.text);
         }
@@ -86,26 +81,29 @@ impl Runbook {
     /// here-documents, and other lines are copied unchanged.
     fn add_script(&mut self, mut lines: &[Line]) {
         while let Some(line) = lines.first() {
-            let length = self.add_session(lines).unwrap_or_else(|| {
+            if let Some(length) = self.add_session(lines) {
+                lines = &lines[length..];
+            } else {
                 self.add_command(&line.text);
-                1
-            });
-            lines = &lines[length..];
+                lines = &lines[1..];
+            }
         }
     }
 
     fn add_runbook(&mut self, mut lines: &[Line]) {
+        // If a line such as `# key_mgmt_util` starts a tool, `#` is root's prompt in this runbook.
         let has_root_prompt = lines.iter().any(|line| {
             let command = line.trimmed().strip_prefix("# ");
             line.place != Place::Outside && command.and_then(session_tool).is_some()
         });
+
         let mut previous = Previous::Other;
         while !lines.is_empty() {
-            let length;
-            (length, previous) = match self.add_session(lines) {
+            let (length, classification) = match self.add_session(lines) {
                 Some(length) => (length, Previous::Other),
                 None => self.add_line(lines, previous, has_root_prompt),
             };
+            previous = classification;
             lines = &lines[length..];
         }
     }
@@ -128,45 +126,45 @@ impl Runbook {
         previous: Previous,
         has_root_prompt: bool,
     ) -> (usize, Previous) {
-        let (line, text) = (&lines[0], lines[0].trimmed());
-        // Outside a code block, an empty line ends the previous command's output.
-        let is_output = previous == Previous::Prompted
-            && line.place != Place::Outside
-            && (line.place == Place::Code || !text.is_empty());
+        let line = &lines[0];
+        let text = line.trimmed();
+        let is_output = previous == Previous::Prompted && can_continue_output(line);
         let next = if is_output { Previous::Prompted } else { Previous::Other };
         if text.is_empty() || text == "$" {
             self.text.push('\n');
             return (1, next);
         }
-        let is_prose = line.place != Place::Code && prose::is_prose(text);
-        let is_comment = match text.strip_prefix('#') {
-            Some(_) if line.place == Place::Outside => true,
-            Some(rest) => !(has_root_prompt && prose::is_shell_command(rest)),
-            None if is_prompted(line) => false,
-            None => is_prose || is_output && !prose::may_be_command(text),
-        };
-        if is_comment {
+        if is_comment(line, is_output, has_root_prompt) {
             self.text += &(prose::comment(text) + "\n");
             return (1, next);
         }
-        let is_command = is_prompted(line) || !is_output && is_bare_command(text);
+
+        let is_command = is_prompted(line) || (!is_output && is_bare_command(text));
         let command = if is_command { shell_command(lines) } else { None };
-        let (length, todo) = match command {
-            Some((length, command)) if placeholders::contains_placeholder(&command) => {
-                (length, placeholders::UNRESOLVED)
-            }
-            Some((length, command)) => {
-                self.add_command(&command);
-                return (length, if is_prompted(line) { Previous::Prompted } else { next });
-            }
-            None => (1, prose::UNCLEAR),
+        let Some((length, command)) = command else {
+            return self.comment_out(&lines[..1], prose::UNCLEAR, previous);
         };
+        if placeholders::contains_placeholder(&command) {
+            return self.comment_out(&lines[..length], placeholders::UNRESOLVED, previous);
+        }
+
+        self.add_command(&command);
+        (length, if is_prompted(line) { Previous::Prompted } else { next })
+    }
+
+    /// Appends `lines` as comments under a TODO. Returns the same as [`Runbook::add_line`].
+    fn comment_out(
+        &mut self,
+        lines: &[Line],
+        todo: &'static str,
+        previous: Previous,
+    ) -> (usize, Previous) {
         if previous != Previous::Marked(todo) {
             self.text += &comment_lines(&format!("TODO: {todo}"), "");
         }
-        self.text.extend(lines[..length].iter().map(|it| prose::comment(it.trimmed()) + "\n"));
+        self.text.extend(lines.iter().map(|line| prose::comment(line.trimmed()) + "\n"));
         self.has_todo = true;
-        (length, Previous::Marked(todo))
+        (lines.len(), Previous::Marked(todo))
     }
 
     fn add_command(&mut self, command: &str) {
@@ -174,6 +172,40 @@ impl Runbook {
         self.text += command;
         self.text.push('\n');
     }
+}
+
+/// Whether the lines have markup, shell prompts or interactive sessions, which a shell can't run.
+fn needs_conversion(lines: &[Line]) -> bool {
+    lines.iter().enumerate().any(|(index, line)| match line.place {
+        Place::Code | Place::Outside => true,
+        Place::Plain => is_prompted(line) || typed_sessions::find(&lines[index..]).is_some(),
+        Place::Heredoc => false,
+    })
+}
+
+fn can_continue_output(line: &Line) -> bool {
+    match line.place {
+        Place::Code => true,
+        Place::Outside => false,
+        // Outside a code block, an empty line ends the previous command's output.
+        Place::Plain | Place::Heredoc => !line.trimmed().is_empty(),
+    }
+}
+
+/// Whether a line can become a comment without a TODO: it is one already, or is prose or output.
+fn is_comment(line: &Line, is_output: bool, has_root_prompt: bool) -> bool {
+    let text = line.trimmed();
+    if let Some(rest) = text.strip_prefix('#') {
+        let is_root_command =
+            has_root_prompt && line.place != Place::Outside && prose::is_shell_command(rest);
+        return !is_root_command;
+    }
+    if is_prompted(line) {
+        return false;
+    }
+
+    let is_prose = line.place != Place::Code && prose::is_prose(text);
+    is_prose || (is_output && !prose::may_be_command(text))
 }
 
 fn is_prompted(line: &Line) -> bool {
@@ -184,7 +216,7 @@ fn is_prompted(line: &Line) -> bool {
 
 fn is_bare_command(text: &str) -> bool {
     let program = text.split(' ').next().unwrap_or_default();
-    prose::is_shell_command(text) || names_tool(program) && !text.starts_with('#')
+    prose::is_shell_command(text) || (names_tool(program) && !text.starts_with('#'))
 }
 
 /// Reads the shell command that starts at `lines[0]` and may continue on later lines. Returns the
@@ -196,19 +228,23 @@ fn shell_command(lines: &[Line]) -> Option<(usize, String)> {
     if command_names::is_known(program) || KMU_ONLY.contains(&program) {
         return None;
     }
+
     let has_heredoc = first.contains("<<");
-    let mut rest = lines[1..].iter().take(MAX_COMMAND_LINES).take_while(|line| {
-        let is_break = line.trimmed().is_empty() || is_prompted(line);
-        line.place != Place::Outside && (has_heredoc || !is_break)
-    });
-    let (mut length, mut command) = (1, first.to_owned());
+    let mut command = first.to_owned();
+    let mut length = 1;
     while !is_complete(&command) && !placeholders::contains_placeholder(&command) {
-        let text = rest.next()?.text.as_str();
-        // Strip the shell's continuation prompt.
-        let continued =
-            text.strip_prefix("> ").or(text.strip_prefix('>').filter(|it| it.is_empty()));
-        command = format!("{command}\n{}", continued.filter(|_| has_prompt).unwrap_or(text));
+        let line = lines.get(length)?;
+        let is_break = !has_heredoc && (line.trimmed().is_empty() || is_prompted(line));
+        if is_break || line.place == Place::Outside || length > MAX_COMMAND_LINES {
+            return None;
+        }
+        command.push('\n');
+        command += if has_prompt { after_continuation_prompt(&line.text) } else { &line.text };
         length += 1;
     }
     Some((length, command))
+}
+
+fn after_continuation_prompt(line: &str) -> &str {
+    if line == ">" { "" } else { line.strip_prefix("> ").unwrap_or(line) }
 }

@@ -5,8 +5,10 @@ use std::path::PathBuf;
 use crate::shell::input::words::Word;
 use crate::shell::presentation::Format;
 use crate::shell::tool::Notice;
+use crate::tools::key_mgmt_util::commands;
 use crate::tools::key_mgmt_util::output::OutputFormat;
 use crate::tools::key_mgmt_util::reply::{KeyCreated, KeyOrigin, PairAlgorithm, Reply};
+use crate::translation::word::ShellWord;
 use kmu_hsm::crypto::signature::Verdict;
 use kmu_hsm::information::FipsState;
 use kmu_hsm::names::Handle;
@@ -19,17 +21,24 @@ const PUBLIC_KEY: &str = ".data.public_key?[\"key-reference\"]";
 const PRIVATE_KEY: &str = ".data.private_key?[\"key-reference\"]";
 const COUNT: &str = ".data.total_key_count?";
 
-/// The outcomes to sample: the return code, the number of nodes, the first handle and the number of
-/// matching keys. The numbers of the first outcome appear nowhere else in its output.
-const OUTCOMES: [(ReturnCode, u8, u64, u64); 8] = [
-    (ReturnCode::SUCCESS, 3, 524_297, 137),
-    (ReturnCode::SUCCESS, 1, 6, 0),
-    (ReturnCode::SUCCESS, 2, 18, 1),
-    (ReturnCode::SUCCESS, 3, 9, 2),
-    (ReturnCode::SUCCESS, 2, 262_150, 9),
-    (ReturnCode::INVALID_HANDLE, 3, 0, 0),
-    (ReturnCode::NOT_LOGGED_IN, 1, 0, 0),
-    (ReturnCode::POLICY_VIOLATION, 2, 0, 0),
+/// One way that a command can end.
+struct Scenario {
+    code: ReturnCode,
+    nodes: u8,
+    first_handle: u64,
+    matching_keys: u64,
+}
+
+/// The scenarios to sample. The numbers of the first one appear nowhere else in its output.
+const SCENARIOS: [Scenario; 8] = [
+    Scenario { code: ReturnCode::SUCCESS, nodes: 3, first_handle: 524_297, matching_keys: 137 },
+    Scenario { code: ReturnCode::SUCCESS, nodes: 1, first_handle: 6, matching_keys: 0 },
+    Scenario { code: ReturnCode::SUCCESS, nodes: 2, first_handle: 18, matching_keys: 1 },
+    Scenario { code: ReturnCode::SUCCESS, nodes: 3, first_handle: 9, matching_keys: 2 },
+    Scenario { code: ReturnCode::SUCCESS, nodes: 2, first_handle: 262_150, matching_keys: 9 },
+    Scenario { code: ReturnCode::INVALID_HANDLE, nodes: 3, first_handle: 0, matching_keys: 0 },
+    Scenario { code: ReturnCode::NOT_LOGGED_IN, nodes: 1, first_handle: 0, matching_keys: 0 },
+    Scenario { code: ReturnCode::POLICY_VIOLATION, nodes: 2, first_handle: 0, matching_keys: 0 },
 ];
 
 /// Describes a `key_mgmt_util` call in enough detail to simulate its output.
@@ -51,50 +60,65 @@ pub struct Sample {
     pub values: Values,
 }
 
+impl Sample {
+    fn failure(text: String) -> Self {
+        Self { text, succeeded: false, values: Vec::new() }
+    }
+}
+
 impl ToolOutput {
-    /// Renders each outcome, starting with a success. Returns `None` for a command whose output
+    /// `words` are the command's name and arguments, without the login.
+    pub fn new(words: &[ShellWord], logs_in: bool) -> Self {
+        let command = words.first().and_then(|word| commands::find(word.value.as_deref()?));
+        Self {
+            command: command.map_or("", |command| command.name()),
+            words: words.iter().map(|word| word.as_ref().to_owned().into()).collect(),
+            logs_in,
+        }
+    }
+
+    /// Renders each scenario, starting with a success. Returns `None` for a command whose output
     /// isn't simulated.
     pub fn samples(&self, firmware: Firmware) -> Option<Vec<Sample>> {
         let output = OutputFormat::new(firmware, Vendor::Aws, None);
         let start = output.start(FipsState::SingleFactor);
         let login = |code| output.render(&Reply::LoginReturned("Cfm3LoginHSM", status(code, 3)));
-        let before = start.clone()
-            + &if self.logs_in { login(ReturnCode::SUCCESS) } else { String::new() }
-            + &output.notice(Notice::SingleCommand(&self.words), Format::Text);
-        let mut samples = Vec::new();
-        let mut add = |text, succeeded, values| samples.push(Sample { text, succeeded, values });
-        for (code, nodes, handle, count) in OUTCOMES {
-            let (reply, values) = reply(self.command, status(code, nodes), handle, count)?;
-            let values = if code.is_success() { values } else { Vec::new() };
-            add(before.clone() + &output.render(&reply), code.is_success(), values);
+        let mut preamble = start.clone();
+        if self.logs_in {
+            preamble += &login(ReturnCode::SUCCESS);
         }
+        preamble += &output.notice(Notice::SingleCommand(&self.words), Format::Text);
+
+        let mut samples = Vec::new();
+        for Scenario { code, nodes, first_handle, matching_keys } in SCENARIOS {
+            let (reply, values) =
+                reply(self.command, status(code, nodes), first_handle, matching_keys)?;
+            let text = preamble.clone() + &output.render(&reply);
+            if code.is_success() {
+                samples.push(Sample { text, succeeded: true, values });
+            } else {
+                samples.push(Sample::failure(text));
+            }
+        }
+
         if self.command == "verify" {
             let status = Status::local(ReturnCode::INVALID_INPUT);
             let reply = Reply::Verified(Answer { status, value: Some(Verdict::OtherDigest) });
-            add(before + &output.render(&reply), false, Vec::new());
+            samples.push(Sample::failure(preamble + &output.render(&reply)));
         }
         if self.logs_in {
-            add(start + &login(ReturnCode::LOGIN_FAILURE), false, Vec::new());
+            samples.push(Sample::failure(start + &login(ReturnCode::LOGIN_FAILURE)));
         }
         Some(samples)
     }
 }
 
 fn reply(command: &str, status: Status, handle: u64, count: u64) -> Option<(Reply, Values)> {
-    let key = |origin| {
-        let answer = answer(&status, Handle(handle));
-        (Reply::KeyCreated(KeyCreated { origin, answer, attested: None }), vec![(KEY, handle)])
-    };
-    let pair = |algorithm| {
-        let pair = answer(&status, KeyPair { public: Handle(handle), private: Handle(handle + 1) });
-        let values = vec![(PUBLIC_KEY, handle), (PRIVATE_KEY, handle + 1)];
-        (Reply::KeyPairGenerated(pair, None, algorithm), values)
-    };
     Some(match command {
-        "genSymKey" => key(KeyOrigin::GenerateSymmetric),
-        "importPubKey" => key(KeyOrigin::ImportPublic),
-        "genRSAKeyPair" => pair(PairAlgorithm::Rsa),
-        "genECCKeyPair" => pair(PairAlgorithm::Ecc),
+        "genSymKey" => key_reply(KeyOrigin::GenerateSymmetric, &status, handle),
+        "importPubKey" => key_reply(KeyOrigin::ImportPublic, &status, handle),
+        "genRSAKeyPair" => pair_reply(PairAlgorithm::Rsa, &status, handle),
+        "genECCKeyPair" => pair_reply(PairAlgorithm::Ecc, &status, handle),
         "findKey" => {
             let handles = (handle..handle + count).map(Handle).collect();
             (Reply::KeysFound(answer(&status, handles)), vec![(COUNT, count)])
@@ -107,8 +131,20 @@ fn reply(command: &str, status: Status, handle: u64, count: u64) -> Option<(Repl
     })
 }
 
+fn key_reply(origin: KeyOrigin, status: &Status, handle: u64) -> (Reply, Values) {
+    let answer = answer(status, Handle(handle));
+    (Reply::KeyCreated(KeyCreated { origin, answer, attested: None }), vec![(KEY, handle)])
+}
+
+fn pair_reply(algorithm: PairAlgorithm, status: &Status, handle: u64) -> (Reply, Values) {
+    let pair = answer(status, KeyPair { public: Handle(handle), private: Handle(handle + 1) });
+    let values = vec![(PUBLIC_KEY, handle), (PRIVATE_KEY, handle + 1)];
+    (Reply::KeyPairGenerated(pair, None, algorithm), values)
+}
+
 fn answer<T>(status: &Status, value: T) -> Answer<T> {
-    Answer { status: status.clone(), value: status.code.is_success().then_some(value) }
+    let value = if status.code.is_success() { Some(value) } else { None };
+    Answer { status: status.clone(), value }
 }
 
 fn status(code: ReturnCode, nodes: u8) -> Status {

@@ -4,13 +4,19 @@
 use super::encoding::CARRIAGE_RETURN;
 use crate::recording::prompt;
 use crate::translation::legacy_tool::LegacyTool;
-use crate::translation::line::is_literal;
+use crate::translation::line::{LineSyntax, is_literal};
 use crate::translation::login_state::LoginState;
 use crate::translation::new_command::{CommandKind, NewCommand};
 use crate::translation::prose;
 use crate::translation::script::{ScriptWriter, command_lines, comment_lines};
 use crate::translation::session::Session;
 use crate::translation::values::unescaped;
+
+/// A translated command, and the comments that go above it.
+struct Statement {
+    comments: Vec<String>,
+    command: NewCommand,
+}
 
 /// Translates the SDK 3 commands in `text` to a subshell of `cloudhsm-cli` commands. `program` is
 /// the command that runs `cloudhsm-cli`, and `variables` are assignments to export first.
@@ -21,68 +27,83 @@ pub fn translate(
     script: &mut ScriptWriter<'_>,
     tool: LegacyTool,
     text: &str,
-    in_shell: bool,
+    syntax: LineSyntax,
     program: &str,
     variables: &[String],
 ) -> Result<String, Vec<String>> {
-    let is_space = |it: char| it == ' ' || it == CARRIAGE_RETURN;
-    let lines = text.lines().map(|line| line.trim_matches(is_space));
-    // The lines may have been copied with their prompts.
-    let after_prompt = match tool {
-        LegacyTool::Keys => prompt::after_key_mgmt_util,
-        LegacyTool::Users => prompt::after_mgmt_util,
-    };
-    let lines = lines.map(|line| after_prompt(line).unwrap_or(line));
-    let mut session = Session::new(tool, lines, in_shell);
+    let mut session = Session::new(tool, text.lines().map(|line| typed_text(line, tool)), syntax);
     let count = session.input.len();
-    let (mut commands, mut reasons) = (Vec::new(), Vec::new());
     script.login_state = LoginState::default();
+
+    let mut statements = Vec::new();
+    let mut reasons = Vec::new();
     while let Some(line) = session.next_line() {
         script.line = Some(format!("Line {} of the session below", count - session.input.len()));
         if line.trim().is_empty() {
             continue;
         }
-        if line.starts_with('#') && (!in_shell || is_literal(line)) {
+        if let Some(comment) = comment_text(line, syntax) {
             if script.is_handwritten {
-                let text = unescaped(line, |it| in_shell && "$`\\".contains(it));
-                script.keep_comment(&prose::comment(&text));
+                script.keep_comment(&prose::comment(&comment));
             }
             continue;
         }
+
         match session.translate(script, line) {
             Ok(command) if command.kind == CommandKind::Nothing => {}
             Ok(command) => {
-                let login = script.login_state.login_before(command.kind);
-                let login = login.map(|text| NewCommand::new(CommandKind::Login, text));
-                commands.extend(login.map(|login| (Vec::new(), login)));
-                commands.push((script.take_comments(), command));
+                if let Some(export) = script.login_state.login_before(command.kind) {
+                    let login = NewCommand::new(CommandKind::Login, export);
+                    statements.push(Statement { comments: Vec::new(), command: login });
+                }
+                statements.push(Statement { comments: script.take_comments(), command });
             }
             Err(reason) => reasons.push(reason),
         }
     }
     script.line = None;
+
     if !reasons.is_empty() {
         return Err(reasons);
     }
-    Ok(subshell(tool, commands, script.take_comments(), program, variables))
+    Ok(subshell(tool, statements, script.take_comments(), program, variables))
+}
+
+/// Trims a line, and strips the tool's prompt if that was copied along with it.
+fn typed_text(line: &str, tool: LegacyTool) -> &str {
+    let line = line.trim_matches([' ', CARRIAGE_RETURN]);
+    let after_prompt = match tool {
+        LegacyTool::Keys => prompt::after_key_mgmt_util(line),
+        LegacyTool::Users => prompt::after_mgmt_util(line),
+    };
+    after_prompt.unwrap_or(line)
+}
+
+/// Returns the unescaped line if it is a comment in which the shell expands nothing.
+fn comment_text(line: &str, syntax: LineSyntax) -> Option<String> {
+    if !line.starts_with('#') {
+        return None;
+    }
+    match syntax {
+        LineSyntax::Literal => Some(line.to_owned()),
+        LineSyntax::Expanded if is_literal(line) => Some(unescaped(line, |c| "$`\\".contains(c))),
+        LineSyntax::Expanded => None,
+    }
 }
 
 fn subshell(
     tool: LegacyTool,
-    mut commands: Vec<(Vec<String>, NewCommand)>,
+    mut statements: Vec<Statement>,
     mut last_comments: Vec<String>,
     program: &str,
     variables: &[String],
 ) -> String {
     // A logout translates to an `unset` of the credential variables. Omit a final one, because the
     // variables are discarded when the subshell exits.
-    if let Some((comments, _)) = commands.pop_if(|(_, command)| command.kind == CommandKind::Logout)
-    {
-        last_comments.splice(0..0, comments);
+    if let Some(logout) = statements.pop_if(|last| last.command.kind == CommandKind::Logout) {
+        last_comments = [logout.comments, last_comments].concat();
     }
-    let explain = |comments: &[String]| -> String {
-        comments.iter().map(|comment| comment_lines(comment, "  ")).collect()
-    };
+
     let mut text = String::from("(\n");
     for variable in variables {
         let name = variable.split(['=', '+']).next().unwrap_or_default();
@@ -90,36 +111,41 @@ fn subshell(
     }
     // If `program` is a path such as `/opt/cloudhsm/bin/cloudhsm-cli`, add its directory to `PATH`
     // so that the commands don't have to repeat it.
-    let program = match program.strip_suffix("/cloudhsm-cli").filter(|it| !it.contains([' ', '"']))
-    {
-        Some(directory) => {
+    let program = match program.strip_suffix("/cloudhsm-cli") {
+        Some(directory) if !directory.contains([' ', '"']) => {
             text += &format!("  PATH=$PATH:{directory}\n");
             "cloudhsm-cli"
         }
-        None => program,
+        _ => program,
     };
-    for (at, (comments, command)) in commands.iter().enumerate() {
-        text += &explain(comments);
+
+    for (index, Statement { comments, command }) in statements.iter().enumerate() {
+        text += &indented_comments(comments);
         text += "  ";
         text += &command_lines(&command.text_with(program), "  ");
-        let is_last = at + 1 == commands.len();
+
+        let remaining = statements.len() - index - 1;
         // When a command fails, `cloudhsm_mgmt_util` reads the remaining lines as replies to a
         // prompt and doesn't run them. Join the commands with `&&` to stop in the same way.
-        text += if tool == LegacyTool::Users && !is_last { " &&\n" } else { "\n" };
+        text += if tool == LegacyTool::Users && remaining > 0 { " &&\n" } else { "\n" };
         // `loginHSM` becomes an `export` of the credentials, which succeeds even with a wrong
         // password. If several commands follow, test the password first so that they don't each
         // attempt a failing login.
-        if tool == LegacyTool::Keys && command.kind == CommandKind::Login && at + 2 < commands.len()
-        {
+        if tool == LegacyTool::Keys && command.kind == CommandKind::Login && remaining > 1 {
             text += &format!(
                 "  login_result=$({program} key list --max-items 1) ||\n    \
                  {{ printf '%s\\n' \"$login_result\" >&2; exit 1; }}\n"
             );
         }
     }
-    text += &explain(&last_comments);
-    if commands.is_empty() {
+
+    text += &indented_comments(&last_comments);
+    if statements.is_empty() {
         text += "  true\n";
     }
     text + ")"
+}
+
+fn indented_comments(comments: &[String]) -> String {
+    comments.iter().map(|comment| comment_lines(comment, "  ")).collect()
 }

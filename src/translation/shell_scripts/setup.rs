@@ -29,61 +29,87 @@ const OTHER_CLIENTS_NOTE: &str = "configure-cli configures only cloudhsm-cli. Fo
 pub struct ClientSetup {
     /// The commands, to be joined with `&&`.
     pub commands: Vec<String>,
-    pub note: &'static str,
+    pub note: Option<&'static str>,
 }
 
 impl ClientSetup {
     fn unnecessary(note: &'static str) -> Self {
-        Self { commands: vec![String::from("true")], note }
+        Self { commands: vec![String::from("true")], note: Some(note) }
     }
 }
 
 /// Detects which CloudHSM libraries a script uses, ignoring its comments. Returns the name of each
 /// one's configuration tool, such as `configure-pkcs11`.
 pub fn libraries(tree: &Tree<'_>) -> Vec<&'static str> {
-    let is_used = |pattern: &str| {
-        let pattern = Regex::new(pattern).ok()?;
-        let mut positions = pattern.find_iter(tree.source).map(|found| found.end() - 1);
-        positions.find(|position| tree.kind(tree.node_at(*position)) != "comment")
-    };
-    LIBRARIES.iter().filter(|(_, it)| is_used(it).is_some()).map(|(tool, _)| *tool).collect()
+    LIBRARIES
+        .iter()
+        .filter(|(_, pattern)| occurs_in_code(tree, pattern))
+        .map(|(tool, _)| *tool)
+        .collect()
+}
+
+fn occurs_in_code(tree: &Tree<'_>, pattern: &str) -> bool {
+    let Ok(regex) = Regex::new(pattern) else { return false };
+    regex
+        .find_iter(tree.source)
+        .any(|mention| tree.kind(tree.node_at(mention.end() - 1)) != "comment")
 }
 
 /// Translates a command that configures or controls the client daemon. Returns `None` for other
 /// commands, and for options or actions that have no translation.
 pub fn translate(words: &[ShellWord], libraries: &[&str]) -> Option<ClientSetup> {
-    let (before, words) = words.split_at(program(words)?);
+    let (wrappers, words) = words.split_at(program(words)?);
     let (program, arguments) = words.split_first()?;
     let path = program.value.as_deref().unwrap_or(&program.written);
     let values: Vec<_> =
         arguments.iter().map(|word| word.value.as_deref().unwrap_or_default()).collect();
+    let name = path.rsplit('/').next()?;
+
+    if controls_daemon(name, &values) {
+        return Some(ClientSetup::unnecessary("cloudhsm-cli doesn't need a client daemon."));
+    }
+    if name == "configure" && values == ["-m"] {
+        let note = "cloudhsm-cli discovers the other HSMs automatically.";
+        return Some(ClientSetup::unnecessary(note));
+    }
+    // `./configure` is usually part of a build.
+    if name != "configure" || path == "./configure" {
+        return None;
+    }
+
+    let option = *values.first()?;
+    let options = new_options(option, &values, arguments)?;
+    let mut tools = vec!["configure-cli"];
+    let mut note = None;
+    // `--cmu` configures only `cloudhsm_mgmt_util`.
+    if option != "--cmu" {
+        tools.extend(libraries);
+        if libraries.is_empty() {
+            note = Some(OTHER_CLIENTS_NOTE);
+        }
+    }
+
+    let prefix: String = wrappers.iter().map(|word| word.written.clone() + " ").collect();
+    let commands = tools
+        .iter()
+        .map(|tool| format!("{prefix}{} {options}", renamed(program, "configure", tool)))
+        .collect();
+    Some(ClientSetup { commands, note })
+}
+
+/// Whether a command runs the client daemon, or controls it through a service manager.
+fn controls_daemon(program: &str, arguments: &[&str]) -> bool {
     let is_client = |name: &str| name.trim_end_matches(".service") == CLIENT;
-    let service = ClientSetup::unnecessary("cloudhsm-cli doesn't need a client daemon.");
-    match (path.rsplit('/').next()?, values.as_slice()) {
-        ("configure", ["-m"]) => {
-            Some(ClientSetup::unnecessary("cloudhsm-cli discovers the other HSMs automatically."))
+    match (program, arguments) {
+        ("cloudhsm_client", _) => true,
+        ("service", [name, action]) | ("systemctl", [action, name]) => {
+            is_client(name) && ACTIONS.contains(action)
         }
-        ("configure", [option, ..]) if path != "./configure" => {
-            let options = new_options(option, &values, arguments)?;
-            // `--cmu` configures only `cloudhsm_mgmt_util`.
-            let is_for_all = *option != "--cmu";
-            let libraries = libraries.iter().filter(|_| is_for_all);
-            let before: String = before.iter().map(|word| word.written.clone() + " ").collect();
-            let command =
-                |tool: &&str| format!("{before}{} {options}", renamed(program, "configure", tool));
-            let commands: Vec<_> = ["configure-cli"].iter().chain(libraries).map(command).collect();
-            let note = if is_for_all && commands.len() == 1 { OTHER_CLIENTS_NOTE } else { "" };
-            Some(ClientSetup { commands, note })
-        }
-        ("service", [name, action]) | ("systemctl", [action, name])
-            if is_client(name) && ACTIONS.contains(action) =>
-        {
-            Some(service)
-        }
-        (action, [name]) if is_client(name) && ACTIONS.contains(&action) => Some(service),
-        (name, [action]) if name == CLIENT && ACTIONS.contains(action) => Some(service),
-        ("cloudhsm_client", _) => Some(service),
-        _ => None,
+        // An init script: `/etc/init.d/cloudhsm-client start`.
+        (CLIENT, [action]) => ACTIONS.contains(action),
+        // Upstart: `start cloudhsm-client`.
+        (action, [name]) => is_client(name) && ACTIONS.contains(&action),
+        _ => false,
     }
 }
 
@@ -97,8 +123,10 @@ fn new_options(option: &str, values: &[&str], arguments: &[ShellWord]) -> Option
             let addresses = arguments[1..].iter().map(|word| format!(" {}", word.written));
             Some(format!("-a{}", addresses.collect::<String>()))
         }
+        // `--ssl --pkey FILE --cert FILE`, in any order.
         "--ssl" | "--pkey" | "--cert" if values.len() == 5 && values.contains(&"--ssl") => {
-            let (certificate, key) = (&after("--cert")?.written, &after("--pkey")?.written);
+            let certificate = &after("--cert")?.written;
+            let key = &after("--pkey")?.written;
             Some(format!("--server-client-cert-file {certificate} --server-client-key-file {key}"))
         }
         _ => None,

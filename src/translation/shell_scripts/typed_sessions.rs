@@ -34,41 +34,47 @@ enum Entry<'a> {
 pub fn find(lines: &[Line]) -> Option<TypedSession<'_>> {
     let (first, rest) = lines.split_first()?;
     let (launch, tool) = launched_tool(first)?;
-    let mut entries = Vec::new();
-    let (mut length, mut in_server_mode) = (0, false);
-    for line in rest {
-        if launched_tool(line).is_some() {
-            break;
-        }
-        let entry = Entry::parse(line);
-        entries.push(entry);
+    let entries = rest.iter().take_while(|line| launched_tool(line).is_none()).map(Entry::parse);
+
+    // The lines form a session only if the first command is clearly an SDK 3 command. Names such as
+    // `exit` and `sign` could be shell commands, so require an underscore or an uppercase letter,
+    // as in `loginHSM`.
+    let first_command = entries.clone().find_map(Entry::name)?;
+    let is_distinctive = first_command.contains(|c: char| c == '_' || c.is_uppercase());
+    if !is_distinctive || !command_names::is_known(first_command) {
+        return None;
+    }
+
+    let length = session_length(entries.clone(), tool);
+    Some(TypedSession { tool, launch, entries: entries.take(length).collect() })
+}
+
+/// Counts the entries through the tool's exit or, without one, through the last command or answer.
+fn session_length<'a>(entries: impl Iterator<Item = Entry<'a>>, tool: LegacyTool) -> usize {
+    let mut length = 0;
+    let mut in_server_mode = false;
+    for (index, entry) in entries.enumerate() {
         let Some(name) = entry.name() else { continue };
-        // The lines form a session only if the first command is clearly an SDK 3 command. Names
-        // such as `exit` and `sign` could be shell commands, so require an underscore or an
-        // uppercase letter, as in `loginHSM`.
-        let is_distinctive = name.contains(|it: char| it == '_' || it.is_uppercase());
-        if length == 0 && !(is_distinctive && command_names::is_known(name)) {
-            return None;
+        match name {
+            "server" if tool == LegacyTool::Users => in_server_mode = true,
+            "exit" | "quit" if in_server_mode => in_server_mode = false,
+            "exit" | "quit" => return index + 1,
+            _ => {}
         }
         if command_names::is_known(name) || entry.answer().is_some() {
-            length = entries.len();
+            length = index + 1;
         }
-        let is_end = ["exit", "quit"].contains(&name);
-        if is_end && !(tool == LegacyTool::Users && in_server_mode) {
-            length = entries.len();
-            break;
-        }
-        in_server_mode = name == "server" || in_server_mode && !is_end;
     }
-    entries.truncate(length);
-    (length > 0).then_some(TypedSession { tool, launch, entries })
+    length
 }
 
 /// If `line` starts a tool's prompt, returns the shell command and the tool.
 fn launched_tool(line: &Line) -> Option<(&str, LegacyTool)> {
+    if !matches!(line.place, Place::Plain | Place::Code) {
+        return None;
+    }
     let launch = after_shell_prompt(line.trimmed());
-    let is_code = matches!(line.place, Place::Plain | Place::Code);
-    session_tool(launch).filter(|_| is_code).map(|tool| (launch, tool))
+    Some((launch, session_tool(launch)?))
 }
 
 /// A trimmed line without its bullet and its shell prompt.
@@ -88,26 +94,17 @@ impl TypedSession<'_> {
         let mut lines = Vec::new();
         let mut entries = self.entries.clone();
         for at in 0..entries.len() {
-            match entries[at] {
-                Entry::Blank => lines.push(String::new()),
-                Entry::Comment(text) => lines.push(escaped(&prose::comment(text))),
-                Entry::Typed(text) if has_no_effect(text) => {
-                    lines.push(escaped(&prose::comment(text)))
-                }
-                Entry::Typed(text) if !entries[at].is_command() && prose::quotes_command(text) => {
-                    lines.push(escaped(&prose::masked(text)));
-                }
-                Entry::Typed(text) => lines.push(variables.heredoc_line(text)),
-            }
+            lines.push(entries[at].to_heredoc_line(variables));
             if self.tool == LegacyTool::Users && entries[at].name().is_some_and(asks_to_confirm) {
                 lines.push(take_answer(&mut entries[at + 1..]).to_owned());
             }
         }
-        let mut end = String::from("END");
-        while lines.contains(&end) {
-            end.push('_');
+
+        let mut delimiter = String::from("END");
+        while lines.contains(&delimiter) {
+            delimiter.push('_');
         }
-        format!("{} <<{end}\n{}\n{end}\n", self.launch, lines.join("\n"))
+        format!("{} <<{delimiter}\n{}\n{delimiter}\n", self.launch, lines.join("\n"))
     }
 }
 
@@ -118,13 +115,31 @@ impl<'a> Entry<'a> {
         // Don't mistake a mistyped command for prose. A line counts as input if it has an option,
         // or if it had a tool prompt (in which case `typed` differs from `text`).
         let is_prose = typed == text && prose::is_prose(text) && !prose::has_option(text);
-        match typed {
-            "" => Self::Blank,
-            _ if typed.starts_with('#') || is_prose && !text.contains(QUESTION) => {
-                Self::Comment(typed)
-            }
-            _ => Self::Typed(typed),
+        let is_comment = typed.starts_with('#') || (is_prose && !text.contains(QUESTION));
+
+        if typed.is_empty() {
+            Self::Blank
+        } else if is_comment {
+            Self::Comment(typed)
+        } else {
+            Self::Typed(typed)
         }
+    }
+
+    fn to_heredoc_line(self, variables: &mut Variables) -> String {
+        match self {
+            Self::Blank => String::new(),
+            Self::Comment(text) => escaped(&prose::comment(text)),
+            Self::Typed(text) if has_no_effect(text) => escaped(&prose::comment(text)),
+            Self::Typed(text) if !self.is_command() && prose::quotes_command(text) => {
+                escaped(&prose::masked(text))
+            }
+            Self::Typed(text) => variables.heredoc_line(text),
+        }
+    }
+
+    fn is_question(self) -> bool {
+        matches!(self, Self::Typed(text) if text.starts_with(QUESTION))
     }
 
     fn name(self) -> Option<&'a str> {
@@ -157,23 +172,24 @@ fn take_answer<'a>(entries: &mut [Entry<'a>]) -> &'a str {
     let end = entries.iter().position(|entry| entry.is_command()).unwrap_or(entries.len());
     let entries = &mut entries[..end];
     let answer = entries.iter().enumerate().find_map(|(at, entry)| Some((at, entry.answer()?)));
-    let is_question =
-        |entry: &Entry<'_>| matches!(entry, Entry::Typed(it) if it.starts_with(QUESTION));
-    let question = entries.iter().position(is_question);
-    for entry in entries.iter_mut().take(question.map_or(0, |at| at + 1)) {
-        // Comment out the output copied from `cloudhsm_mgmt_util`, up to and including the
-        // confirmation prompt. Keep a prompt line with an unexpected reply, such as "no", so that
-        // it gets a TODO later.
-        if let Entry::Typed(text) = *entry
-            && !prose::may_be_command(text)
-            && (!is_question(entry) || text == QUESTION || entry.answer().is_some())
-        {
-            *entry = Entry::Comment(text);
-        }
-    }
+    comment_out_question(entries);
+
     let Some((at, answer)) = answer else { return "y" };
     if let Entry::Typed(_) = entries[at] {
         entries[at] = Entry::Blank;
     }
     answer
+}
+
+/// Comments out the output copied from `cloudhsm_mgmt_util`, through its confirmation prompt.
+fn comment_out_question(entries: &mut [Entry<'_>]) {
+    let Some(question) = entries.iter().position(|entry| entry.is_question()) else { return };
+    for entry in &mut entries[..=question] {
+        let Entry::Typed(text) = *entry else { continue };
+        // Keep a prompt with a reply such as "no", so that it gets a TODO later.
+        let has_invalid_reply = entry.is_question() && text != QUESTION && entry.answer().is_none();
+        if !has_invalid_reply && !prose::may_be_command(text) {
+            *entry = Entry::Comment(text);
+        }
+    }
 }
