@@ -5,6 +5,7 @@
 mod bless;
 mod cleanup;
 mod compare;
+mod confined_shell;
 mod context;
 mod corrections;
 mod diff;

@@ -4,8 +4,8 @@ use std::path::Path;
 
 use super::Diagnostic;
 use super::compare::{Hunk, compare_step, has_differences};
+use super::confined_shell::ConfinedShell;
 use super::context::ReplayContext;
-use super::error::EscapingPath;
 use super::faults::UntriggeredFaults;
 use super::input::{self, CommandInput};
 use super::match_mode::{MatchMode, MatchModes};
@@ -14,26 +14,21 @@ use super::plan::Plan;
 use super::prepared_keys::{Guesses, PreparedKeys};
 use super::roles::RoleMap;
 use super::scratch_dir::{ScratchDir, split};
-use super::setup::{self, Setup, cluster_start_error};
+use super::setup::{self, Setup};
 use super::step::{ReplayStep, StepAction};
 use super::system_error;
 use super::tokenize::{created_handles, handles_in, long_value_lengths, tokenize};
 use crate::files::write_file::Readers;
 use crate::files::write_tracker;
 use crate::hexadecimal;
-use crate::shell::input::line::Line;
-use crate::shell::input::words::{self, Word};
+use crate::shell::input::words;
 use crate::shell::inspect::{self, Inspection};
 use crate::shell::memory_io::{MAX_OUTPUT_LENGTH, MemoryIo};
 use crate::shell::recorder::recorded_files::PublicFiles;
 use crate::shell::tool::Outcome;
-use crate::shell::{self, Shell};
-use crate::tools::cloudhsm_mgmt_util::servers::Servers;
-use crate::tools::cloudhsm_mgmt_util::tool::CloudhsmMgmtUtil;
 use crate::tools::cloudhsm_mgmt_util::wording::Wording;
 use crate::tools::key_mgmt_util::output::varying::without_key_material;
 use crate::tools::key_mgmt_util::output::{Item, OutputFormat};
-use crate::tools::key_mgmt_util::tool::KeyMgmtUtil;
 use crate::tools::passwords::TranscriptMask;
 use kmu_hsm::key::{Class, Key, KeyType};
 use kmu_hsm::settings::InitialUser;
@@ -177,59 +172,6 @@ impl StepResult {
     fn new(heading: String, printed: &str, outcome: Option<Outcome>) -> Self {
         let printed = printed.lines().map(|line| line.trim_end_matches('\r').to_owned()).collect();
         Self { heading, printed, outcome, ..Self::default() }
-    }
-}
-
-/// A shell for `key_mgmt_util` or `cloudhsm_mgmt_util` that rejects commands with paths outside the
-/// scratch directory.
-struct ConfinedShell {
-    shell: Shell,
-    /// Validates the paths in a command's arguments and in the answers to its prompts.
-    check_paths: fn(&[Word], &str) -> Result<(), EscapingPath>,
-}
-
-impl ConfinedShell {
-    fn key_mgmt_util(setup: &Setup, memory: &MemoryIo) -> Result<Self, Diagnostic> {
-        let session =
-            setup.opened.cluster.session().map_err(|error| cluster_start_error(&error))?;
-        let tool = KeyMgmtUtil::new(session, setup.output);
-        Ok(Self {
-            shell: Shell::in_memory(tool, Self::options(), memory),
-            // `key_mgmt_util` never prompts for a file name.
-            check_paths: |words, _answers| input::check_paths(words),
-        })
-    }
-
-    fn mgmt_util(wording: Wording, setup: &Setup, memory: &MemoryIo) -> Result<Self, Diagnostic> {
-        let settings = &setup.opened.settings;
-        let wording = wording.for_cluster(settings.firmware, settings.vendor);
-        let servers =
-            Servers::connect_to(&setup.opened.cluster, wording, setup.servers.clone(), None)
-                .map_err(|error| cluster_start_error(&error))?;
-        Ok(Self {
-            shell: Shell::in_memory(CloudhsmMgmtUtil::new(servers), Self::options(), memory),
-            check_paths: mgmt_input::check_paths,
-        })
-    }
-
-    fn options() -> shell::ShellOptions {
-        let presentation = shell::Presentation::for_replay();
-        shell::ShellOptions { presentation, ..shell::ShellOptions::default() }
-    }
-
-    /// Reads the next command line, which is line `number` of the recording. Fails if a path in it,
-    /// or in the `answers` to its prompts, is outside the scratch directory.
-    fn read_checked_line(&mut self, number: usize, answers: &str) -> Result<Line, Diagnostic> {
-        let line = self.shell.read_line().map_err(Diagnostic::system)?;
-        // Check the paths in the text that the tool will get, after the shell has stripped any
-        // pasted prompt. A line that can't be split into words needs no check, because it is never
-        // run.
-        if let Line::Text(text) = &line
-            && let Ok(words) = words::split(text)
-        {
-            (self.check_paths)(&words, answers).map_err(|reason| Diagnostic::at(number, reason))?;
-        }
-        Ok(line)
     }
 }
 
