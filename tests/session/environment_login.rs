@@ -152,7 +152,6 @@ fn login_option_is_rejected_where_it_would_have_no_effect() {
 #[test]
 fn only_the_login_option_logs_in_to_the_other_tools() {
     let scratch = Scratch::new();
-    run(&scratch, &[USER], &format!("--login --strict {MAKE_KEY}")).succeeded();
     scratch.write("lines", "getKeyInfo 6\n");
     let status = |variables: &[(&str, &str)], line: &str| {
         let mut command = scratch.command(&line.split(' ').collect::<Vec<_>>());
@@ -160,6 +159,8 @@ fn only_the_login_option_logs_in_to_the_other_tools() {
         command.stdin(std::fs::File::open(scratch.path("lines")).unwrap());
         command.output().unwrap().status.code().unwrap()
     };
+
+    assert_eq!(status(&[USER], &format!("--login --strict {MAKE_KEY}")), 0);
 
     let admin = [USER, ("CLOUDHSM_ROLE", "admin"), ("CLOUDHSM_PIN", "admin:admin_pwd")];
     for (tool, login_failure) in [

@@ -33,7 +33,7 @@ const MGMT_UTIL: Tool = Tool {
     prompt: "aws-cloudhsm>",
     list_users: "listUsers",
     change: "shareKey 6 4 1\ny",
-    random: "getCertReq /dev/stdout",
+    random: "server 0\ngetCertReq /dev/stdout",
 };
 
 const CLI: Tool = Tool {

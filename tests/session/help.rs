@@ -124,7 +124,7 @@ fn suggestions_cover_synonyms_and_typos() {
         ("generateEcKeyPair", "genECCKeyPair"),
         ("genRSAKeyPiar", "genRSAKeyPair"),
         ("removeKey", "deleteKey"),
-        ("login", "loginHSM"),
+        ("login", "loginHSM or loginStatus"),
         ("logout", "logoutHSM"),
         ("genECCKeyPair -i 2 -l x -sesion", "-sess"),
         ("genECCKeyPair -i 2 -l x --non-extractable", "-nex"),
