@@ -35,54 +35,76 @@ impl CertificateFiles {
     /// If a file can't be read, only one of the certificate and the key is configured, or either is
     /// invalid.
     pub fn read(&self) -> Result<Option<ClientCertificate>, String> {
-        if let Some(file) = self.hsm_ca_file.as_deref().filter(|file| *file != PACKAGED_CA_FILE) {
+        if let Some(file) = self.hsm_ca_file.as_deref()
+            && file != PACKAGED_CA_FILE
+        {
             read("hsm_ca_file", file, MAX_TEXT_LENGTH)?;
         }
-        let certificate = [
+
+        let certificate = read_first_set([
             ("client_cert_hsm_tls_path", &self.client_cert_hsm_tls_path),
             ("client_cert_path", &self.client_cert_path),
-        ];
-        let key = [
+        ])?;
+        let key = read_first_set([
             ("client_key_hsm_tls_path", &self.client_key_hsm_tls_path),
             ("client_key_path", &self.client_key_path),
-        ];
-        let (certificate, key) = match (read_first_set(certificate)?, read_first_set(key)?) {
-            (None, None) => return Ok(None),
-            (Some(certificate), Some(key)) => (certificate, key),
-            _ => {
-                let reason = "the configuration needs both client_cert_hsm_tls_path and \
-                              client_key_hsm_tls_path, or neither";
-                return Err(String::from(reason));
-            }
-        };
-        ClientCertificate::new(&certificate, &key).map(Some).map_err(|error| {
-            let cause = |(name, bytes): (_, &[u8])| {
-                let cause = typography::in_text(std::str::from_utf8(bytes).ok()?)?;
-                Some(format!("; in the {name}, {cause}"))
-            };
-            let files = [("certificate", &certificate[..]), ("key", &key[..])];
-            let cause = files.into_iter().find_map(cause).unwrap_or_default();
-            format!("the client's certificate: {error}{cause}")
-        })
+        ])?;
+
+        match (certificate, key) {
+            (None, None) => Ok(None),
+            (Some(certificate), Some(key)) => parse(&certificate, &key).map(Some),
+            _ => Err(String::from(
+                "the configuration needs both client_cert_hsm_tls_path and \
+                 client_key_hsm_tls_path, or neither",
+            )),
+        }
     }
+}
+
+fn parse(certificate: &[u8], key: &[u8]) -> Result<ClientCertificate, String> {
+    ClientCertificate::new(certificate, key).map_err(|error| match likely_cause(certificate, key) {
+        Some(cause) => format!("the client's certificate: {error}; {cause}"),
+        None => format!("the client's certificate: {error}"),
+    })
+}
+
+/// Looks for a reason why the files were rejected that is hard to see.
+fn likely_cause(certificate: &[u8], key: &[u8]) -> Option<String> {
+    for (name, content) in [("certificate", certificate), ("key", key)] {
+        if let Ok(text) = std::str::from_utf8(content)
+            && let Some(cause) = typography::in_text(text)
+        {
+            return Some(format!("in the {name}, {cause}"));
+        }
+    }
+    None
 }
 
 /// Reads the file named by the first of `fields` that is set.
 fn read_first_set(
     fields: [(&str, &Option<PathBuf>); 2],
 ) -> Result<Option<Zeroizing<Vec<u8>>>, String> {
-    let named = fields.into_iter().find_map(|(field, path)| Some((field, path.as_deref()?)));
-    named.map(|(field, path)| read(field, path, pem::MAX_LENGTH as u64)).transpose()
+    for (field, path) in fields {
+        if let Some(path) = path {
+            return read(field, path, pem::MAX_LENGTH as u64).map(Some);
+        }
+    }
+    Ok(None)
 }
 
 fn read(field: &str, path: &Path, limit: u64) -> Result<Zeroizing<Vec<u8>>, String> {
-    let content = own::open(path).and_then(|file| read_whole(file, limit));
-    content.map(|bytes| text::utf8(&bytes)).map_err(|error| {
-        // The real client's message has no "(os error N)" suffix.
-        let reason = error
-            .raw_os_error()
-            .map_or(error.to_string(), |number| Errno::from_raw(number).desc().into());
-        let path = path.display();
-        format!("Could not read configuration-referenced file {field} at location {path}: {reason}")
-    })
+    let error = match own::open(path).and_then(|file| read_whole(file, limit)) {
+        Ok(content) => return Ok(text::utf8(&content)),
+        Err(error) => error,
+    };
+
+    // The real client's message has no "(os error N)" suffix.
+    let reason = match error.raw_os_error() {
+        Some(number) => Errno::from_raw(number).desc().to_owned(),
+        None => error.to_string(),
+    };
+    let path = path.display();
+    Err(format!(
+        "Could not read configuration-referenced file {field} at location {path}: {reason}"
+    ))
 }

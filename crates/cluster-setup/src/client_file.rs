@@ -184,7 +184,9 @@ impl ClientFile {
         let mut content = Self::parse(text)?;
         // Test suites pass arbitrary paths to Java's `withHsmCAFilePath`. Drop the path, so that a
         // missing CA file isn't an error.
-        content.clusters.iter_mut().for_each(|entry| entry.cluster.certificate.hsm_ca_file = None);
+        for entry in &mut content.clusters {
+            entry.cluster.certificate.hsm_ca_file = None;
+        }
         Ok(content)
     }
 
@@ -245,39 +247,55 @@ impl ClientFile {
         if self.clusters.is_empty() {
             return Err(String::from("the configuration names no cluster"));
         }
+
         let mut default_is_taken = false;
         let mut clusters = Vec::new();
         for Entry { cluster } in &self.clusters {
-            let Cluster { cluster_id, options: switches, certificate, .. } = cluster;
-            switches.check(options.warn);
-            let clients = Clients {
-                key_availability_check: switches.disable_key_availability_check.map(|it| !it),
-                certificate_storage: switches.enable_certificate_storage,
-                ecdh_without_kdf: switches.ecdh_without_kdf,
-                key_wrap_mapping: switches.aes_key_wrap_mapping.map(|_| true),
-                library: options.clients.library,
-            };
-            let further = Options {
-                cluster_id: cluster_id.clone(),
-                is_further: true,
-                clients,
-                certificate: certificate.clone(),
-                ..options.clone()
-            };
-            // Check whether the cluster is already stored under its ID. An invalid ID isn't an
-            // error yet: the default cluster needs no ID, and the others report it when they are
-            // opened.
-            let is_stored_under_id = match further.location() {
-                Ok(place) if !options.ephemeral => place.exists(options.lock_timeout),
-                _ => Ok(false),
-            };
-            let is_stored_under_id = is_stored_under_id.map_err(|error| error.to_string())?;
-            let is_further = is_stored_under_id || default_is_taken;
-            default_is_taken |= !is_further;
-            clusters.push(Options { is_further, ..further });
+            cluster.options.check(options.warn);
+
+            let mut cluster_options = cluster.options_under_id(options);
+            if !is_stored(&cluster_options)? && !default_is_taken {
+                cluster_options.is_further = false;
+                default_is_taken = true;
+            }
+            clusters.push(cluster_options);
         }
         Ok(clusters)
     }
+}
+
+impl Cluster {
+    /// The options that open this cluster under its ID, rather than in the default location.
+    fn options_under_id(&self, defaults: &Options) -> Options {
+        let switches = &self.options;
+        let clients = Clients {
+            key_availability_check: switches.disable_key_availability_check.map(|is_off| !is_off),
+            certificate_storage: switches.enable_certificate_storage,
+            ecdh_without_kdf: switches.ecdh_without_kdf,
+            key_wrap_mapping: switches.aes_key_wrap_mapping.map(|_| true),
+            library: defaults.clients.library,
+        };
+
+        Options {
+            cluster_id: self.cluster_id.clone(),
+            is_further: true,
+            clients,
+            certificate: self.certificate.clone(),
+            ..defaults.clone()
+        }
+    }
+}
+
+/// Whether the cluster that `options` selects is already stored.
+fn is_stored(options: &Options) -> Result<bool, String> {
+    if options.ephemeral {
+        return Ok(false);
+    }
+
+    // An invalid ID isn't an error yet: the default cluster needs no ID, and the others report it
+    // when they are opened.
+    let Ok(location) = options.location() else { return Ok(false) };
+    location.exists(options.lock_timeout).map_err(|error| error.to_string())
 }
 
 #[cfg(test)]

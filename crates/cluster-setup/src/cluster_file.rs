@@ -196,14 +196,9 @@ fn parse_all(
     directory: &Path,
     options: &Options,
 ) -> Result<(Description, Extras), Error> {
-    let (file, fault_tables) = read_toml(text).map_err(|error| {
-        let offset = error.span().map_or(0, |span| span.start.min(text.len()));
-        let line = text.as_bytes()[..offset].iter().filter(|byte| **byte == b'\n').count() + 1;
-        let message = text::without_string(error.message());
-        let source = text.lines().nth(line - 1).unwrap_or_default();
-        Error::Syntax { line, message: typography::explain_line(&message, source) }
-    })?;
+    let (file, fault_tables) = read_toml(text).map_err(|error| syntax_error(&error, text))?;
     let extras = Extras { keeps_log: file.audit_log, has_users: file.user.is_some() };
+
     let mut settings =
         options.resolve(ProfileChoice { profile: file.profile, firmware: file.dialect });
     if let Some(nodes) = file.node {
@@ -222,20 +217,12 @@ fn parse_all(
     if let Some(handles) = file.first_handles {
         settings.first_handles = parse_handles(&handles)?;
     }
+
     settings.max_keys = file.max_keys.unwrap_or(settings.max_keys);
     settings.unreachable = file.unreachable;
-    for (number, line) in (1..).zip(&file.faults) {
-        if let Err(reason) = fault_words::apply(line, &mut settings, options.find_command) {
-            return invalid(format!("fault {number}: {reason}"));
-        }
-    }
-    for (number, table) in (1..).zip(&fault_tables) {
-        match fault_table::read(table, options.find_command) {
-            Ok(fault) => settings.faults.push(fault),
-            Err(reason) => return invalid(format!("[[fault]] {number}: {reason}")),
-        }
-    }
     settings.fips_mode = file.fips_mode.unwrap_or(settings.fips_mode);
+    apply_faults(&file.faults, &fault_tables, &mut settings, options)?;
+
     let clients = Clients {
         key_availability_check: file.key_availability_check,
         certificate_storage: file.certificate_storage,
@@ -246,12 +233,46 @@ fn parse_all(
     Ok((Description { settings, hsm_type: file.hsm_type, clients }, extras))
 }
 
+/// Locates a TOML error in `text`, without quoting a value.
+fn syntax_error(error: &toml::de::Error, text: &str) -> Error {
+    let offset = error.span().map_or(0, |span| span.start.min(text.len()));
+    let line = text::line_number(text.as_bytes(), offset);
+
+    let message = text::without_string(error.message());
+    let source = text.lines().nth(line - 1).unwrap_or_default();
+    Error::Syntax { line, message: typography::explain_line(&message, source) }
+}
+
+/// Applies the file's fault lines, and then its `[[fault]]` tables.
+fn apply_faults(
+    lines: &[String],
+    tables: &[toml::Table],
+    settings: &mut Settings,
+    options: &Options,
+) -> Result<(), Error> {
+    for (number, line) in (1..).zip(lines) {
+        if let Err(reason) = fault_words::apply(line, settings, options.find_command) {
+            return invalid(format!("fault {number}: {reason}"));
+        }
+    }
+
+    for (number, table) in (1..).zip(tables) {
+        match fault_table::read(table, options.find_command) {
+            Ok(fault) => settings.faults.push(fault),
+            Err(reason) => return invalid(format!("[[fault]] {number}: {reason}")),
+        }
+    }
+    Ok(())
+}
+
 /// Parses the TOML. The legacy `[[fault]]` tables are split off first, so that unknown-field errors
 /// don't list `fault` as a valid field.
 fn read_toml(text: &str) -> Result<(ClusterFile, Vec<toml::Table>), toml::de::Error> {
     let mut document = DeTable::parse(text)?;
-    let tables = document.get_mut().remove("fault").map(ValueDeserializer::from);
-    let tables = tables.map(Vec::deserialize).transpose()?.unwrap_or_default();
+    let tables = match document.get_mut().remove("fault") {
+        Some(tables) => Vec::deserialize(ValueDeserializer::from(tables))?,
+        None => Vec::new(),
+    };
     Ok((ClusterFile::deserialize(toml::Deserializer::from(document))?, tables))
 }
 
@@ -259,14 +280,15 @@ fn read_toml(text: &str) -> Result<(ClusterFile, Vec<toml::Table>), toml::de::Er
 fn parse_nodes(entries: Vec<NodeEntry>) -> Result<Vec<Node>, Error> {
     let mut nodes: Vec<Node> = Vec::new();
     for entry in entries {
-        let NodeEntry { id, up, down_after, up_after, read_only, .. } = entry;
-        let NodeEntry { synchronization_delay, tampered, .. } = entry;
+        let NodeEntry { id, up, down_after, up_after, read_only, synchronization_delay, tampered } =
+            entry;
         if id >= MAX_CLUSTER_SIZE {
             return invalid(format!("node id {id} is not below {MAX_CLUSTER_SIZE}"));
         }
         if nodes.iter().any(|node| node.id == id) {
             return invalid(format!("there are two nodes {id}"));
         }
+
         let node =
             Node { id, up, down_after, up_after, read_only, synchronization_delay, tampered };
         if let Err(reason) = node.check() {
@@ -274,6 +296,7 @@ fn parse_nodes(entries: Vec<NodeEntry>) -> Result<Vec<Node>, Error> {
         }
         nodes.push(node);
     }
+
     if nodes.is_empty() {
         return invalid("a cluster needs a node");
     }
@@ -293,6 +316,7 @@ fn parse_users(entries: Vec<UserEntry>, directory: &Path) -> Result<Vec<InitialU
         if users.iter().any(|user| user.name.eq_ignore_ascii_case(&name)) {
             return invalid(format!("there are two users {name}"));
         }
+
         let Some(user_type) = UserType::from_word(&user_type) else {
             return invalid(format!(
                 "user {name} has an unknown type: CU, CO, PCO, PRECO and AU exist"
@@ -305,40 +329,47 @@ fn parse_users(entries: Vec<UserEntry>, directory: &Path) -> Result<Vec<InitialU
                 PASSWORD_LENGTH.end()
             ));
         }
-        let read_key = |file: PathBuf| {
-            read_quorum_key(&file).map_err(|reason| {
-                let file = file.display();
-                Error::Content(format!("the public key {file} of user {name}: {reason}"))
-            })
+
+        let quorum_key = match quorum_public_key {
+            Some(file) => Some(read_user_key(&name, &directory.join(file))?),
+            None => None,
         };
-        let quorum_key =
-            quorum_public_key.map(|file| read_key(directory.join(file))).transpose()?;
         users.push(InitialUser { name, user_type, password, quorum_key });
     }
+
     if users.is_empty() {
         return invalid("a cluster needs a user");
     }
     Ok(users)
 }
 
+fn read_user_key(user: &str, file: &Path) -> Result<QuorumKey, Error> {
+    read_quorum_key(file).map_err(|reason| {
+        Error::Content(format!("the public key {} of user {user}: {reason}", file.display()))
+    })
+}
+
 fn parse_handles(numbers: &[u64]) -> Result<Vec<Handle>, Error> {
-    for (index, number) in numbers.iter().enumerate() {
-        if Handle(*number).serial() < FIRST_SERIAL || *number > u64::from(u32::MAX) {
+    let mut handles: Vec<Handle> = Vec::new();
+    for &number in numbers {
+        let handle = Handle(number);
+        if handle.serial() < FIRST_SERIAL || number > u64::from(u32::MAX) {
             return invalid(format!("first_handles: no key can have the handle {number}"));
         }
-        if numbers[..index].contains(number) {
+        if handles.contains(&handle) {
             return invalid(format!("first_handles: {number} is there twice"));
         }
+
         // A handle combines a node ID with a serial number. Serial numbers are unique across the
         // cluster, so reject two handles that differ only in their node ID.
-        let serial = Handle(*number).serial();
-        if let Some(other) = numbers[..index].iter().find(|it| Handle(**it).serial() == serial) {
+        if let Some(other) = handles.iter().find(|other| other.serial() == handle.serial()) {
             return invalid(format!(
                 "first_handles: {other} and {number} are the same but for their nodes"
             ));
         }
+        handles.push(handle);
     }
-    Ok(numbers.iter().copied().map(Handle).collect())
+    Ok(handles)
 }
 
 fn invalid<T>(reason: impl Into<String>) -> Result<T, Error> {

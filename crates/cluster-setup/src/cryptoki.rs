@@ -85,14 +85,18 @@ pub fn is_unavailable_attribute(code: u32) -> bool {
 /// Converts the PKCS#11 error in an injected fault, such as `CKR_DEVICE_ERROR` or `0x30`, to a
 /// `ReturnCode`. Sets the `PKCS11_TAG` bit to distinguish the result from an HSM return code.
 pub(crate) fn fault_code(word: &str, number: Option<u32>) -> Option<ReturnCode> {
-    let named = CODES.iter().find(|(name, _)| *name == word).map(|(_, number)| *number);
-    named.or(number).filter(|number| *number != 0).map(|number| ReturnCode(number | PKCS11_TAG))
+    let code = match CODES.iter().find(|(name, _)| *name == word) {
+        Some((_, code)) => *code,
+        None => number?,
+    };
+    // Zero is `CKR_OK`, which isn't an error.
+    if code == 0 { None } else { Some(ReturnCode(code | PKCS11_TAG)) }
 }
 
 /// The PKCS#11 return code in `answer`, if it came from a fault injected into a PKCS#11 function.
 #[must_use]
 pub fn code_of(answer: ReturnCode) -> Option<u32> {
-    (answer.0 & PKCS11_TAG != 0).then_some(answer.0 & !PKCS11_TAG)
+    if answer.0 & PKCS11_TAG == 0 { None } else { Some(answer.0 & !PKCS11_TAG) }
 }
 
 #[cfg(test)]

@@ -8,8 +8,14 @@ use kmu_hsm::fault::Fault;
 use crate::fault_words;
 use crate::options::FindCommand;
 
+const KEYS: [&str; 10] =
+    ["on", "user", "stop", "down", "pass", "always", "node", "code", "delay", "times"];
+
+/// Parses one `[[fault]]` table.
 pub fn read(table: &Table, find_command: FindCommand) -> Result<Fault, String> {
-    let (mut on, mut user, mut words) = (None, None, String::new());
+    let mut on = None;
+    let mut user = None;
+    let mut words = String::new();
     for (key, value) in table {
         match (key.as_str(), value) {
             ("on", Value::String(text)) => on = Some(text),
@@ -24,11 +30,7 @@ pub fn read(table: &Table, find_command: FindCommand) -> Result<Fault, String> {
             ("node" | "code" | "delay" | "times", Value::Integer(number)) => {
                 words += &format!(" {key} {number}");
             }
-            (
-                "on" | "user" | "stop" | "down" | "pass" | "always" | "node" | "code" | "delay"
-                | "times",
-                _,
-            ) => {
+            (key, _) if KEYS.contains(&key) => {
                 return Err(format!("unexpected {key} = {value}"));
             }
             // Leave the value out of the error: it could be a user's password that was put under
@@ -36,6 +38,7 @@ pub fn read(table: &Table, find_command: FindCommand) -> Result<Fault, String> {
             _ => return Err(format!("unexpected {key}")),
         }
     }
+
     let on = on.ok_or("`on` is missing")?;
     Ok(Fault { user, ..fault_words::fault(on, &words, find_command)? })
 }

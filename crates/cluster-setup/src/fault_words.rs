@@ -39,21 +39,27 @@ fn apply_trimmed(
     if line.is_empty() || line.starts_with('#') {
         return Ok(());
     }
-    if let Some((on, words)) = line.split_once(':') {
-        let fault = fault(on.trim(), words, find_command)?;
-        if let Some(node) = fault.node.filter(|id| settings.nodes.iter().all(|it| it.id != *id)) {
-            return Err(format!("there is no node {node}"));
-        }
-        settings.faults.push(fault);
-        return Ok(());
+    let Some((on, words)) = line.split_once(':') else { return change_state(line, settings) };
+
+    let fault = fault(on.trim(), words, find_command)?;
+    if let Some(id) = fault.node
+        && !settings.nodes.iter().any(|node| node.id == id)
+    {
+        return Err(format!("there is no node {id}"));
     }
+    settings.faults.push(fault);
+    Ok(())
+}
+
+/// Applies a line without a colon, such as `node 1 down`.
+fn change_state(line: &str, settings: &mut Settings) -> Result<(), String> {
     let mut words = line.split_whitespace();
     match words.next() {
         Some("node") => change_node(&mut words, settings),
         Some("max_keys") => {
-            let most = number("max_keys", &mut words)?;
+            let max_keys = number("max_keys", &mut words)?;
             expect_end(words)?;
-            settings.max_keys = most;
+            settings.max_keys = max_keys;
             Ok(())
         }
         Some(state @ ("unreachable" | "reachable")) => {
@@ -83,24 +89,46 @@ pub fn misspelled_target(word: &str) -> Option<&'static str> {
 }
 
 fn expect_end<'a>(mut words: impl Iterator<Item = &'a str>) -> Result<(), String> {
-    words.next().map_or(Ok(()), |word| Err(format!("unexpected word {word:?}")))
+    match words.next() {
+        Some(word) => Err(format!("unexpected word {word:?}")),
+        None => Ok(()),
+    }
 }
 
+/// Applies the words after `node`, such as `1 down`. After an error, the node is unchanged.
 fn change_node<'a>(
     words: &mut impl Iterator<Item = &'a str>,
     settings: &mut Settings,
 ) -> Result<(), String> {
     let id = number("node", words)?;
-    let known = settings.nodes.iter_mut().find(|node| node.id == id);
-    let mut node = known.as_ref().map_or(Node::new(id), |node| (**node).clone());
     let mut words = words.peekable();
     if words.peek().is_none() {
         return Err(format!("node {id}: expected a state, such as `down`"));
     }
+
+    let Some(node) = settings.nodes.iter_mut().find(|node| node.id == id) else {
+        // A syntax error takes precedence.
+        apply_node_states(&mut Node::new(id), words)?;
+        return Err(format!("there is no node {id}"));
+    };
+
+    let mut changed_node = node.clone();
+    apply_node_states(&mut changed_node, words)?;
+    changed_node.check()?;
+    *node = changed_node;
+    Ok(())
+}
+
+fn apply_node_states<'a>(
+    node: &mut Node,
+    mut words: impl Iterator<Item = &'a str>,
+) -> Result<(), String> {
     while let Some(word) = words.next() {
         match word {
             "up" | "down" => {
-                (node.up, node.down_after, node.up_after) = (word == "up", None, None);
+                node.up = word == "up";
+                node.down_after = None;
+                node.up_after = None;
             }
             "read_only" | "writable" => node.read_only = word == "read_only",
             "down_after" => node.down_after = Some(number(word, &mut words)?),
@@ -114,9 +142,6 @@ fn change_node<'a>(
             }
         }
     }
-    let known = known.ok_or_else(|| format!("there is no node {id}"))?;
-    node.check()?;
-    *known = node;
     Ok(())
 }
 
@@ -132,18 +157,33 @@ fn target(word: &str, find_command: FindCommand) -> Result<Target, String> {
         let unknown = || format!("{word:?} isn't a PKCS#11 function that asks the cluster");
         return cryptoki::function(word).map(Target::Command).ok_or_else(unknown);
     }
-    let class = JAVA_CLASSES.into_iter().chain([SECURE_RANDOM]).find(|class| *class == word);
-    let numbered = || Run::current().and_then(|_| numbered_target(word));
-    class.or_else(numbered).or_else(|| find_command(word)).map(Target::Command).ok_or_else(|| {
-        if numbered_target(word).is_some() {
-            return format!("the target {word:?} works only in kmu run");
-        }
-        if word.starts_with("request") {
-            return format!("invalid target {word:?}; expected request N, where N starts at 1");
-        }
-        let operations = OPERATIONS.map(|(name, _)| name).join(", ");
-        format!("unknown command {word:?}; groups of commands are any, {operations}")
-    })
+    if let Some(class) =
+        JAVA_CLASSES.into_iter().chain([SECURE_RANDOM]).find(|class| *class == word)
+    {
+        return Ok(Target::Command(class));
+    }
+    if Run::current().is_some()
+        && let Some(request) = numbered_target(word)
+    {
+        return Ok(Target::Command(request));
+    }
+
+    match find_command(word) {
+        Some(command) => Ok(Target::Command(command)),
+        None => Err(explain_unknown_target(word)),
+    }
+}
+
+fn explain_unknown_target(word: &str) -> String {
+    if numbered_target(word).is_some() {
+        return format!("the target {word:?} works only in kmu run");
+    }
+    if word.starts_with("request") {
+        return format!("invalid target {word:?}; expected request N, where N starts at 1");
+    }
+
+    let operations = OPERATIONS.map(|(name, _)| name).join(", ");
+    format!("unknown command {word:?}; groups of commands are any, {operations}")
 }
 
 /// Parses a fault from its target (`on`, before the colon) and its keywords (`words`, after it).
@@ -151,10 +191,38 @@ fn target(word: &str, find_command: FindCommand) -> Result<Target, String> {
 /// # Errors
 /// If a word or a value is invalid, or the keywords can't be combined.
 pub(super) fn fault(on: &str, words: &str, find_command: FindCommand) -> Result<Fault, String> {
-    let (mut pass, mut always, mut lost, mut times) = (false, false, false, None);
-    let (node, user, code, stop) = (None, None, None, None);
     let target = target(on, find_command)?;
-    let mut fault = Fault { target, node, user, times, code, delay: 0, down: false, stop };
+    let mut fault = Fault {
+        target,
+        node: None,
+        user: None,
+        times: None,
+        code: None,
+        delay: 0,
+        down: false,
+        stop: None,
+    };
+    let modifiers = read_keywords(on, words, &mut fault)?;
+    check_combination(&fault, &modifiers)?;
+
+    if !modifiers.always && fault.times.is_none() {
+        fault.times = Some(1);
+    }
+    fault.check()?;
+    Ok(if modifiers.session_lost { fault.losing_session() } else { fault })
+}
+
+/// The keywords of a fault line that have no field in [`Fault`].
+#[derive(Default)]
+struct Modifiers {
+    pass: bool,
+    always: bool,
+    session_lost: bool,
+}
+
+/// Sets the fields of `fault` from `words`, and returns the remaining keywords.
+fn read_keywords(on: &str, words: &str, fault: &mut Fault) -> Result<Modifiers, String> {
+    let mut modifiers = Modifiers::default();
     let mut words = words.split_whitespace();
     while let Some(word) = words.next() {
         match word {
@@ -162,20 +230,12 @@ pub(super) fn fault(on: &str, words: &str, find_command: FindCommand) -> Result<
             "user" => fault.user = Some(next(word, &mut words)?.to_owned()),
             "code" => fault.code = Some(code_for(on, &mut words)?),
             "delay" => fault.delay = number(word, &mut words)?,
-            "stop" => {
-                fault.stop = Some(match next(word, &mut words)? {
-                    "before" => Stop::Before,
-                    "after" => Stop::After,
-                    other => {
-                        return Err(format!("stop: expected before or after, found {other:?}"));
-                    }
-                });
-            }
-            "session" if words.next() == Some("lost") => lost = true,
-            "times" => times = Some(number(word, &mut words)?),
+            "stop" => fault.stop = Some(stop(next(word, &mut words)?)?),
+            "session" if words.next() == Some("lost") => modifiers.session_lost = true,
+            "times" => fault.times = Some(number(word, &mut words)?),
             "down" => fault.down = true,
-            "pass" => pass = true,
-            "always" => always = true,
+            "pass" => modifiers.pass = true,
+            "always" => modifiers.always = true,
             _ => {
                 return Err(format!(
                     "unknown word {word:?}; expected node, user, code, delay, stop, times, down, \
@@ -184,22 +244,36 @@ pub(super) fn fault(on: &str, words: &str, find_command: FindCommand) -> Result<
             }
         }
     }
-    let acts = fault.code.is_some() || fault.delay > 0 || fault.down || fault.stop.is_some();
-    if pass && (acts || fault.node.is_some()) {
+    Ok(modifiers)
+}
+
+fn stop(word: &str) -> Result<Stop, String> {
+    match word {
+        "before" => Ok(Stop::Before),
+        "after" => Ok(Stop::After),
+        _ => Err(format!("stop: expected before or after, found {word:?}")),
+    }
+}
+
+/// Rejects keywords that contradict each other.
+fn check_combination(fault: &Fault, modifiers: &Modifiers) -> Result<(), String> {
+    let has_node_down_or_stop = fault.node.is_some() || fault.down || fault.stop.is_some();
+    let has_code_or_delay = fault.code.is_some() || fault.delay > 0;
+
+    if modifiers.pass && (has_node_down_or_stop || has_code_or_delay) {
         return Err(String::from("pass can't be combined with node, code, delay, down or stop"));
     }
-    if always && times.is_some() {
+    if modifiers.always && fault.times.is_some() {
         return Err(String::from("times can't be combined with always"));
     }
-    fault.times = if always { None } else { Some(times.unwrap_or(1)) };
-    if lost && (pass || fault.node.is_some() || fault.down || fault.stop.is_some()) {
+    if modifiers.session_lost && (has_node_down_or_stop || modifiers.pass) {
         return Err(String::from("session lost can't be combined with node, down, stop or pass"));
     }
+    // `Fault` reserves this combination to represent a lost session.
     if fault.loses_session() {
         return Err(String::from("down can't be combined with stop"));
     }
-    fault.check()?;
-    Ok(if lost { fault.losing_session() } else { fault })
+    Ok(())
 }
 
 /// Parses the return code in a fault such as `sign: code 0xbc`. If the target `on` is a PKCS#11
@@ -208,10 +282,10 @@ fn code_for<'a>(on: &str, words: &mut impl Iterator<Item = &'a str>) -> Result<R
     if !cryptoki::is_function(on) {
         return Ok(ReturnCode(number("code", words)?));
     }
+
     let word = next("code", words)?;
-    let number = number("code", &mut [word].into_iter()).ok();
-    let expected = || format!("code: expected an error such as CKR_DEVICE_ERROR, found {word:?}");
-    cryptoki::fault_code(word, number).ok_or_else(expected)
+    cryptoki::fault_code(word, parse_number(word))
+        .ok_or_else(|| format!("code: expected an error such as CKR_DEVICE_ERROR, found {word:?}"))
 }
 
 fn next<'a>(after: &str, words: &mut impl Iterator<Item = &'a str>) -> Result<&'a str, String> {
@@ -225,12 +299,15 @@ fn number<'a, N: TryFrom<u64>>(
     words: &mut impl Iterator<Item = &'a str>,
 ) -> Result<N, String> {
     let word = next(after, words)?;
-    let read = match word.strip_prefix("0x") {
+    parse_number(word).ok_or_else(|| format!("{after}: expected a number, found {word:?}"))
+}
+
+fn parse_number<N: TryFrom<u64>>(word: &str) -> Option<N> {
+    let number = match word.strip_prefix("0x") {
         Some(digits) => u64::from_str_radix(digits, 16),
         None => word.parse(),
     };
-    let number = read.ok().and_then(|number| N::try_from(number).ok());
-    number.ok_or_else(|| format!("{after}: expected a number, found {word:?}"))
+    N::try_from(number.ok()?).ok()
 }
 
 #[cfg(test)]

@@ -3,7 +3,9 @@
 
 use std::fs::Metadata;
 use std::hash::{DefaultHasher, Hasher};
+use std::os::unix::fs::MetadataExt;
 use std::path::Path;
+use std::time::{Duration, SystemTime};
 
 use crate::read_whole::read_text;
 
@@ -22,14 +24,21 @@ pub struct Fingerprints {
 }
 
 /// The device, inode, size and timestamps of a file, which together reveal almost every write.
-type Stamp = ([u64; 3], [i64; 4]);
+#[derive(PartialEq)]
+struct Stamp {
+    device: u64,
+    inode: u64,
+    size: u64,
+    modified: SystemTime,
+    changed: Duration,
+}
 
 impl Fingerprints {
     /// Returns the file's fingerprint, rereading the file only if it may have changed.
     pub fn of(&mut self, file: &Path) -> Fingerprint {
         // Skip anything but a regular file, because reading a pipe would consume its contents.
-        let found = file.metadata().ok().filter(Metadata::is_file)?;
-        let stamp = stamp(&found);
+        let metadata = file.metadata().ok().filter(Metadata::is_file)?;
+        let stamp = stamp(&metadata);
         if stamp.is_none() || stamp != self.stamp {
             self.last = read(file);
             self.stamp = stamp;
@@ -48,19 +57,27 @@ fn read(file: &Path) -> Fingerprint {
 
 /// Returns a file's device, inode, size and timestamps, for detecting later writes. Returns `None`
 /// if the file changed so recently that another write could get the same timestamps.
-fn stamp(found: &Metadata) -> Option<Stamp> {
-    use std::os::unix::fs::MetadataExt;
-    use std::time::{Duration, SystemTime};
+fn stamp(metadata: &Metadata) -> Option<Stamp> {
     // Use ctime as the time of the last change: unlike mtime, it can't be set arbitrarily.
-    let changed =
-        Duration::new(found.ctime().try_into().ok()?, found.ctime_nsec().try_into().ok()?);
+    let seconds = metadata.ctime().try_into().ok()?;
+    let nanoseconds = metadata.ctime_nsec().try_into().ok()?;
+    let changed = Duration::new(seconds, nanoseconds);
+
     // Estimate the file system's timestamp granularity. A timestamp in whole seconds suggests that
     // it could be as coarse as two seconds.
-    let step = Duration::from_millis(if changed.subsec_nanos() == 0 { 2000 } else { 100 });
+    let granularity = Duration::from_millis(if nanoseconds == 0 { 2000 } else { 100 });
     let now = SystemTime::UNIX_EPOCH.elapsed().ok()?;
-    let file = [found.dev(), found.ino(), found.size()];
-    let times = [found.mtime(), found.mtime_nsec(), found.ctime(), found.ctime_nsec()];
-    (now > changed + step).then_some((file, times))
+    if now <= changed + granularity {
+        return None;
+    }
+
+    Some(Stamp {
+        device: metadata.dev(),
+        inode: metadata.ino(),
+        size: metadata.size(),
+        modified: metadata.modified().ok()?,
+        changed,
+    })
 }
 
 #[cfg(test)]

@@ -22,7 +22,8 @@ impl Ignored<'_> {
         let file = file.display();
         match self {
             Self::User(name) => format!(
-                "the cluster has no user {name}: users in {file} are only added when a cluster is created"
+                "the cluster has no user {name}: users in {file} are only added when a cluster \
+                 is created"
             ),
             Self::FirstHandles => format!(
                 "first_handles in {file} has no effect, because the cluster was created without \
@@ -42,12 +43,18 @@ pub fn in_stored_cluster<'a>(
     first_handles: &[Handle],
 ) -> Result<Vec<Ignored<'a>>, store::Error> {
     let state = store.read();
-    let known = state.user_rows()?;
-    let is_unknown = |name: &&str| !known.iter().any(|row| row.name.eq_ignore_ascii_case(name));
-    let user = users.iter().map(|user| user.name.as_str()).find(is_unknown).map(Ignored::User);
-    let differ =
-        !first_handles.is_empty() && kmu_hsm::contradicts_first_handles(&state, first_handles);
-    Ok(user.into_iter().chain(differ.then_some(Ignored::FirstHandles)).collect())
+    let mut ignored = Vec::new();
+
+    let rows = state.user_rows()?;
+    let is_stored = |name: &str| rows.iter().any(|row| row.name.eq_ignore_ascii_case(name));
+    if let Some(user) = users.iter().find(|user| !is_stored(&user.name)) {
+        ignored.push(Ignored::User(&user.name));
+    }
+
+    if !first_handles.is_empty() && kmu_hsm::contradicts_first_handles(&state, first_handles) {
+        ignored.push(Ignored::FirstHandles);
+    }
+    Ok(ignored)
 }
 
 /// Returns a warning for each nonexistent user or node that an injected fault refers to, such as
@@ -55,42 +62,76 @@ pub fn in_stored_cluster<'a>(
 pub fn faults(store: &Store, settings: &Settings) -> Result<Vec<String>, store::Error> {
     let mut warnings = Vec::new();
     for fault in &settings.faults {
-        if let Some(id) = fault.node.filter(|id| settings.nodes.iter().all(|node| node.id != *id)) {
+        if let Some(id) = fault.node
+            && !settings.nodes.iter().any(|node| node.id == id)
+        {
             warnings.push(format!("a fault refers to node {id}, which isn't in the cluster"));
         }
     }
-    let mut names: Vec<_> = settings.faults.iter().filter_map(|it| it.user.as_deref()).collect();
-    let users: Vec<_> = match (names.is_empty(), store.is_new()) {
-        (true, _) => return Ok(warnings),
-        (false, true) => settings.users.iter().map(|user| user.name.clone()).collect(),
-        (false, false) => store.read().user_rows()?.into_iter().map(|row| row.name).collect(),
-    };
-    names.retain(|name| !users.iter().any(|user| user.eq_ignore_ascii_case(name)));
-    names.sort_unstable();
-    names.dedup();
-    warnings.extend(names.into_iter().map(|name| {
+
+    for name in unknown_fault_users(store, settings)? {
         let warning = format!("a fault refers to user {name:?}, who doesn't exist");
-        typography::explain_line(&warning, name)
-    }));
+        warnings.push(typography::explain_line(&warning, name));
+    }
     Ok(warnings)
 }
 
+/// The sorted names of the users that faults refer to, but that the cluster never had.
+fn unknown_fault_users<'a>(
+    store: &Store,
+    settings: &'a Settings,
+) -> Result<Vec<&'a str>, store::Error> {
+    let mut names: Vec<_> =
+        settings.faults.iter().filter_map(|fault| fault.user.as_deref()).collect();
+    if names.is_empty() {
+        return Ok(names);
+    }
+
+    let users: Vec<_> = if store.is_new() {
+        settings.users.iter().map(|user| user.name.clone()).collect()
+    } else {
+        store.read().user_rows()?.into_iter().map(|row| row.name).collect()
+    };
+
+    names.retain(|name| !users.iter().any(|user| user.eq_ignore_ascii_case(name)));
+    names.sort_unstable();
+    names.dedup();
+    Ok(names)
+}
+
 /// Returns warnings about environment variables that look like misspelled `KMU_*` names.
-pub fn misspelled_variable_warnings() -> impl Iterator<Item = String> {
-    std::env::vars_os().filter(|(_, value)| !value.is_empty()).filter_map(|(name, _)| {
-        let name = name.into_string().ok().filter(|name| !environment::NAMES.contains(&&**name))?;
-        let stem = name.strip_suffix("_FILE").or_else(|| name.strip_suffix("_DIR"));
-        let similar = |word| closest_match(word, environment::NAMES);
-        let suggestion = similar(&name).or_else(|| similar(stem?))?;
-        let is_unset = std::env::var_os(suggestion).is_none();
-        is_unset.then(|| format!("the variable {name} has no effect; did you mean {suggestion}?"))
-    })
+pub fn misspelled_variable_warnings() -> Vec<String> {
+    let mut warnings = Vec::new();
+    for (name, value) in std::env::vars_os() {
+        let Some(name) = name.to_str() else { continue };
+        if value.is_empty() || environment::NAMES.contains(&name) {
+            continue;
+        }
+
+        if let Some(intended) = similar_variable(name)
+            && std::env::var_os(intended).is_none()
+        {
+            warnings.push(format!("the variable {name} has no effect; did you mean {intended}?"));
+        }
+    }
+    warnings
+}
+
+/// The variable of kmu's that `name` resembles, with or without a `_FILE` or `_DIR` suffix.
+fn similar_variable(name: &str) -> Option<&'static str> {
+    if let Some(variable) = closest_match(name, environment::NAMES) {
+        return Some(variable);
+    }
+    let stem = name.strip_suffix("_FILE").or(name.strip_suffix("_DIR"))?;
+    closest_match(stem, environment::NAMES)
 }
 
 /// The known name that is within one typo of `word`, ignoring case.
 pub fn closest_match<'k>(word: &str, known: impl IntoIterator<Item = &'k str>) -> Option<&'k str> {
     let word = word.to_ascii_lowercase();
-    let distance = |name: &&str| strsim::osa_distance(&word, &name.to_ascii_lowercase());
-    let has_length = |name: &&str| name.len().abs_diff(word.len()) <= 1;
-    known.into_iter().filter(has_length).min_by_key(distance).filter(|name| distance(name) <= 1)
+    let distance = |name: &str| strsim::osa_distance(&word, &name.to_ascii_lowercase());
+
+    let candidates = known.into_iter().filter(|name| name.len().abs_diff(word.len()) <= 1);
+    let closest = candidates.min_by_key(|name| distance(name))?;
+    if distance(closest) <= 1 { Some(closest) } else { None }
 }

@@ -19,6 +19,7 @@ pub fn warn_of_risks(location: &Location, published: &[&str], warn: fn(&dyn Disp
         }
         return;
     };
+
     if let Some(name) = network_file_system(directory) {
         warn(&format_args!(
             "{} is on a network file system ({name}): use this cluster from only one machine, or \
@@ -43,8 +44,8 @@ const NETWORK_FILE_SYSTEMS: [(u32, &str); 6] = [
 #[cfg(target_os = "linux")]
 fn network_file_system(directory: &Path) -> Option<&'static str> {
     // Ignore a `statfs` error: at worst, the user misses a warning about network file systems.
-    let found = rustix::fs::statfs(directory).ok()?.f_type as u32;
-    let known = NETWORK_FILE_SYSTEMS.iter().find(|(number, _)| *number == found);
+    let magic_number = rustix::fs::statfs(directory).ok()?.f_type as u32;
+    let known = NETWORK_FILE_SYSTEMS.iter().find(|(number, _)| *number == magic_number);
     known.map(|(_, name)| *name)
 }
 

@@ -12,7 +12,6 @@ use crate::clients::Clients;
 use crate::cluster_file::Description;
 use crate::new_cluster::{published_users, warn_of_risks};
 use crate::options::Options;
-use crate::run::Run;
 use crate::run::journal::{self, Event};
 use crate::settings_source::SettingsSource;
 use crate::{ineffective, own, sudo};
@@ -60,71 +59,108 @@ pub const SEED_WARNING: &str =
 /// # Errors
 /// Any [`Error`].
 pub fn open(options: Options) -> Result<Opened, Error> {
-    static HAS_CHECKED_VARIABLES: AtomicBool = AtomicBool::new(false);
-    if !HAS_CHECKED_VARIABLES.swap(true, Ordering::Relaxed) {
-        ineffective::misspelled_variable_warnings().for_each(|warning| (options.warn)(&warning));
-    }
+    warn_of_misspelled_variables(&options);
     let mut source = SettingsSource::new(options.clone());
     let Description { settings, hsm_type, clients } = source.describe().map_err(Error::Invalid)?;
-    let Options { warn, seed, .. } = options;
-    if let Some(file) = options.faults_file.as_ref().filter(|file| !file.exists()) {
-        warn(&format_args!("the faults file {} doesn't exist yet", file.display()));
+    if let Some(file) = &options.faults_file
+        && !file.exists()
+    {
+        (options.warn)(&format_args!("the faults file {} doesn't exist yet", file.display()));
     }
-    let (firmware, vendor) = (settings.firmware, settings.vendor);
-    let run = options.run();
-    let failed = |error| match error {
+
+    let location =
+        if options.ephemeral { None } else { Some(options.location().map_err(Error::Invalid)?) };
+    let store = open_store(location.as_ref(), &options)?;
+
+    if options.seed.is_some() {
+        (options.warn)(&SEED_WARNING);
+    }
+    if let Some(location) = &location
+        && store.is_new()
+    {
+        warn_of_risks(location, &published_users(&settings), options.warn);
+    }
+    warn_of_ineffective(&store, &settings, &options, source.extras.has_users)?;
+
+    let cluster = start_cluster(store, &settings, &options)?;
+    if let Some(hsm_type) = hsm_type {
+        cluster.set_hsm_type(hsm_type).map_err(StartError::from)?;
+    }
+    if source.extras.keeps_log {
+        cluster.keep_audit_log().map_err(StartError::from)?;
+    }
+    cluster.watch(Box::new(move || source.changed()));
+    Ok(Opened { cluster, settings, location, clients: clients.or(options.clients) })
+}
+
+/// Warns about misspelled `KMU_*` variables, once per process.
+fn warn_of_misspelled_variables(options: &Options) {
+    static HAS_WARNED: AtomicBool = AtomicBool::new(false);
+
+    if !HAS_WARNED.swap(true, Ordering::Relaxed) {
+        for warning in ineffective::misspelled_variable_warnings() {
+            (options.warn)(&warning);
+        }
+    }
+}
+
+/// Starts the cluster in `store`. In a run, it shares the run's clock and fault counters.
+fn start_cluster(
+    store: Store,
+    settings: &Settings,
+    options: &Options,
+) -> Result<Arc<Cluster>, Error> {
+    let mut start_settings = settings.clone();
+    if !store.is_new() {
+        // Initial users are only for creating a cluster, so don't pass them for an existing one.
+        // `Cluster::open` could fail if one of them isn't in the database.
+        start_settings.users.clear();
+    }
+
+    let cluster = match options.run() {
+        Some(run) => {
+            let (coordinator, clock) = run.join().map_err(in_run)?;
+            Cluster::open_with(start_settings, store, clock, options.seed, Some(coordinator))
+        }
+        None => Cluster::open_with(start_settings, store, options.clock(), options.seed, None),
+    };
+    cluster.map_err(|error| start_error(error, settings, options))
+}
+
+/// Converts a failure to start. In a run, an unreachable cluster is also noted in the journal.
+fn start_error(error: StartError, settings: &Settings, options: &Options) -> Error {
+    match error {
         StartError::Unreachable => {
-            run.inspect(|_| journal::note(|| Event::Unreachable));
-            Error::Unreachable { firmware, vendor }
+            if options.run().is_some() {
+                journal::note(|| Event::Unreachable);
+            }
+            Error::Unreachable { firmware: settings.firmware, vendor: settings.vendor }
         }
         StartError::NotSeeded => Error::Invalid(String::from(
             "the state was set up without --seed, and a seed would endanger its keys: use another \
              one (--state or --ephemeral)",
         )),
         error => Error::Start(error),
-    };
-    let location = (!options.ephemeral).then(|| options.location());
-    let location = location.transpose().map_err(Error::Invalid)?;
-    let store = open_store(location.as_ref(), &options)?;
-    if seed.is_some() {
-        warn(&SEED_WARNING);
     }
-    if let Some(location) = location.as_ref().filter(|_| store.is_new()) {
-        warn_of_risks(location, &published_users(&settings), warn);
-    }
-    warn_of_ineffective(&store, &settings, &options, source.extras.has_users)?;
-    let mut current = settings.clone();
-    if !store.is_new() {
-        // Initial users are only for creating a cluster, so don't pass them for an existing one.
-        // `Cluster::open` could fail if one of them isn't in the database.
-        current.users.clear();
-    }
-    let (coordinator, clock) = run.map(Run::join).transpose().map_err(in_run)?.unzip();
-    let clock = clock.unwrap_or_else(|| options.clock());
-    let cluster = Cluster::open_with(current, store, clock, seed, coordinator).map_err(failed)?;
-    if let Some(hsm_type) = hsm_type {
-        cluster.set_hsm_type(hsm_type).map_err(|error| failed(error.into()))?;
-    }
-    if source.extras.keeps_log {
-        cluster.keep_audit_log().map_err(|error| failed(error.into()))?;
-    }
-    cluster.watch(Box::new(move || source.changed()));
-    Ok(Opened { cluster, settings, location, clients: clients.or(options.clients) })
 }
 
 /// Opens the database at `location`, or one in memory.
 fn open_store(location: Option<&Location>, options: &Options) -> Result<Store, Error> {
-    let store = match location {
-        None => Store::in_memory(),
-        Some(location) => {
-            sudo::work_for_caller();
-            own::keep(local_directory(location).iter().flat_map(|it| Store::files(it)).collect());
-            // Keep the run from ending meanwhile, or this would recreate its directory.
-            let _lock = options.run().map(Run::lock).transpose().map_err(in_run)?;
-            location.open(options.lock_timeout)
-        }
+    let Some(location) = location else {
+        return Store::in_memory().map_err(|error| Error::Start(error.into()));
     };
-    store.map_err(|error| Error::Start(error.into()))
+
+    sudo::work_for_caller();
+    if let Some(directory) = local_directory(location) {
+        own::keep(Vec::from_iter(Store::files(&directory)));
+    }
+
+    // Keep the run from ending meanwhile, or this would recreate its directory.
+    let _lock = match options.run() {
+        Some(run) => Some(run.lock().map_err(in_run)?),
+        None => None,
+    };
+    location.open(options.lock_timeout).map_err(|error| Error::Start(error.into()))
 }
 
 /// Warns about faults and settings that have no effect on this cluster. `has_users` is true if the
@@ -138,7 +174,10 @@ fn warn_of_ineffective(
     for warning in ineffective::faults(store, settings)? {
         (options.warn)(&warning);
     }
-    if let Some(file) = options.cluster_file.as_ref().filter(|_| !store.is_new()) {
+
+    if let Some(file) = &options.cluster_file
+        && !store.is_new()
+    {
         let users = if has_users { &settings.users[..] } else { &[] };
         for setting in ineffective::in_stored_cluster(store, users, &settings.first_handles)? {
             (options.warn)(&setting.warning(file));

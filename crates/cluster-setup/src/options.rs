@@ -99,21 +99,9 @@ impl Options {
     pub fn from_environment() -> Result<Self, String> {
         // Look up the run now, in case the program later clears its environment.
         let _ = Run::current();
-        let virtual_clock = match variable(environment::CLOCK) {
-            None => None,
-            Some(name) if name == "system" || name == "virtual" => Some(name == "virtual"),
-            Some(_) => return Err(format!("{}: expected system or virtual", environment::CLOCK)),
-        };
-        let lock_timeout = match variable(environment::LOCK_TIMEOUT) {
-            None => Self::default().lock_timeout,
-            Some(text) => {
-                // SQLite's busy timeout is a signed 32-bit integer.
-                let number = text.to_str().and_then(|text| text.parse::<i32>().ok());
-                let number = number.and_then(|number| u64::try_from(number).ok());
-                let invalid = || format!("{}: expected milliseconds", environment::LOCK_TIMEOUT);
-                Duration::from_millis(number.ok_or_else(invalid)?)
-            }
-        };
+
+        let virtual_clock = virtual_clock_variable()?;
+        let lock_timeout = lock_timeout_variable()?.unwrap_or(Self::default().lock_timeout);
         Ok(Self {
             state: variable(environment::STATE),
             lock_timeout,
@@ -133,14 +121,17 @@ impl Options {
     /// Each profile has a default firmware generation. A `dialect` setting overrides it, unless the
     /// profile comes from a source of higher precedence.
     pub(crate) fn resolve(&self, file: ProfileChoice) -> Settings {
-        let options = ProfileChoice { profile: self.profile, firmware: self.firmware };
-        let program = ProfileChoice { profile: self.program, firmware: None };
-        let chosen = [options, file, program];
-        let profile = chosen.iter().find_map(|choice| choice.profile).unwrap_or_default();
-        let explicit = chosen.iter().find(|choice| **choice != ProfileChoice::default());
-        let settings = profile.settings();
-        let firmware = explicit.and_then(|choice| choice.firmware).unwrap_or(settings.firmware);
-        Settings { firmware, ..settings }
+        let profile = self.profile.or(file.profile).or(self.program).unwrap_or_default();
+        let mut settings = profile.settings();
+
+        if let Some(firmware) = self.firmware {
+            settings.firmware = firmware;
+        } else if self.profile.is_none()
+            && let Some(firmware) = file.firmware
+        {
+            settings.firmware = firmware;
+        }
+        settings
     }
 
     /// Returns where the cluster is stored, assuming that it isn't in memory.
@@ -153,35 +144,45 @@ impl Options {
     /// is set without a valid `cluster_id`. Also if the cluster belonged to a `kmu run` that has
     /// ended.
     pub fn location(&self) -> Result<Location, String> {
-        self.run().map(Run::lock).transpose().map_err(|error| error.to_string())?;
+        if let Some(run) = self.run() {
+            // Locking fails if the run has ended.
+            run.lock().map_err(|error| error.to_string())?;
+        }
+
         let default = self.default_location()?;
         if !self.is_further {
             return Ok(default);
         }
-        let id = self.cluster_id.as_deref();
-        default
-            .further(id.ok_or("only the first cluster of the configuration can lack a cluster_id")?)
+        match &self.cluster_id {
+            Some(id) => default.further(id),
+            None => Err("only the first cluster of the configuration can lack a cluster_id".into()),
+        }
     }
 
     /// The run that started this process, unless these options select a cluster outside of it.
     #[doc(hidden)]
     #[must_use]
     pub fn run(&self) -> Option<&'static Run> {
-        let state = self.state.as_ref().filter(|_| !self.ephemeral)?;
+        if self.ephemeral {
+            return None;
+        }
+        let state = self.state.as_ref()?;
         Run::current().filter(|run| run.cluster() == Path::new(state))
     }
 
     /// Where the default cluster is stored.
     fn default_location(&self) -> Result<Location, String> {
-        match &self.state {
-            Some(place) => Location::parse(place).map_err(|reason| {
-                let is_variable = variable(environment::STATE).as_ref() == Some(place);
-                format!("{}: {reason}", if is_variable { environment::STATE } else { "--state" })
-            }),
-            None => sudo::state_directory()
-                .map(Location::Directory)
-                .ok_or_else(|| String::from("there is no home directory: say where with --state")),
-        }
+        let Some(state) = &self.state else {
+            let directory = sudo::state_directory()
+                .ok_or("there is no home directory: say where with --state")?;
+            return Ok(Location::Directory(directory));
+        };
+
+        Location::parse(state).map_err(|reason| {
+            let is_variable = variable(environment::STATE).as_ref() == Some(state);
+            let source = if is_variable { environment::STATE } else { "--state" };
+            format!("{source}: {reason}")
+        })
     }
 
     /// Makes the paths of the state directory, the cluster file and the faults file absolute, so
@@ -190,28 +191,51 @@ impl Options {
     /// # Errors
     /// If `state` is invalid, if it is unset and the user has no home directory, or if the current
     /// directory no longer exists.
-    pub fn lasting(self) -> Result<Self, String> {
-        let absolute = |path: PathBuf| {
-            std::path::absolute(&path).map_err(|error| format!("{}: {error}", path.display()))
-        };
-        let location = self.default_location()?;
-        let state = match location.directory() {
-            Some(directory) => Some(absolute(directory.to_owned())?.into_os_string()),
-            None => self.state,
-        };
-        let cluster_file = self.cluster_file.map(absolute).transpose()?;
-        let faults_file = self.faults_file.map(absolute).transpose()?;
-        Ok(Self { state, cluster_file, faults_file, ..self })
+    pub fn lasting(mut self) -> Result<Self, String> {
+        if let Some(directory) = self.default_location()?.directory() {
+            self.state = Some(absolute(directory)?.into_os_string());
+        }
+        if let Some(file) = &mut self.cluster_file {
+            *file = absolute(file)?;
+        }
+        if let Some(file) = &mut self.faults_file {
+            *file = absolute(file)?;
+        }
+        Ok(self)
     }
 
     /// Returns a simulated or real clock, depending on `virtual_clock` and `seed`.
     #[must_use]
     pub fn clock(&self) -> Clock {
-        match self.virtual_clock.unwrap_or(self.seed.is_some()) {
-            true => Clock::new_virtual(),
-            false => Clock::System,
-        }
+        let is_virtual = self.virtual_clock.unwrap_or(self.seed.is_some());
+        if is_virtual { Clock::new_virtual() } else { Clock::System }
     }
+}
+
+/// Whether `KMU_CLOCK` selects the virtual clock, if it is set.
+fn virtual_clock_variable() -> Result<Option<bool>, String> {
+    let Some(name) = variable(environment::CLOCK) else { return Ok(None) };
+    match name.to_str() {
+        Some("virtual") => Ok(Some(true)),
+        Some("system") => Ok(Some(false)),
+        _ => Err(format!("{}: expected system or virtual", environment::CLOCK)),
+    }
+}
+
+fn lock_timeout_variable() -> Result<Option<Duration>, String> {
+    let Some(text) = variable(environment::LOCK_TIMEOUT) else { return Ok(None) };
+
+    // SQLite's busy timeout is a signed 32-bit integer.
+    if let Ok(number) = text.to_string_lossy().parse::<i32>()
+        && let Ok(milliseconds) = u64::try_from(number)
+    {
+        return Ok(Some(Duration::from_millis(milliseconds)));
+    }
+    Err(format!("{}: expected milliseconds", environment::LOCK_TIMEOUT))
+}
+
+fn absolute(path: &Path) -> Result<PathBuf, String> {
+    std::path::absolute(path).map_err(|error| format!("{}: {error}", path.display()))
 }
 
 /// Parses the environment variable `name` as one of `words`.

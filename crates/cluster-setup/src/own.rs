@@ -2,8 +2,9 @@
 //! command must not even open the database, because closing the file again would release SQLite's
 //! locks on it.
 
-use std::fs::File;
+use std::fs::{DirBuilder, File};
 use std::io;
+use std::os::unix::fs::{DirBuilderExt, MetadataExt};
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 
@@ -36,9 +37,7 @@ pub fn keep_recording(file: &Path) {
 /// If the directory can't be created.
 pub fn make_directory(path: &Path) -> io::Result<()> {
     check_outside_dev(path)?;
-    let mut builder = std::fs::DirBuilder::new();
-    std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
-    builder.recursive(true).create(path)
+    DirBuilder::new().mode(0o700).recursive(true).create(path)
 }
 
 /// Opens a file for reading.
@@ -69,17 +68,19 @@ fn is_same(one: &Path, other: &Path) -> bool {
     if let (Some(one), Some(other)) = (identity(one), identity(other)) {
         return one == other;
     }
-    let place =
-        |path: &Path| Some((directory(path).canonicalize().ok()?, path.file_name()?.to_owned()));
-    place(one).is_some_and(|one| place(other) == Some(one))
+    canonical_name(one).is_some_and(|name| canonical_name(other) == Some(name))
+}
+
+/// The path with its directory resolved. The file itself need not exist.
+fn canonical_name(path: &Path) -> Option<PathBuf> {
+    Some(directory(path).canonicalize().ok()?.join(path.file_name()?))
 }
 
 /// A file's device and inode numbers, which identify it regardless of path. Returns `None` if the
 /// file is missing.
 #[must_use]
 pub fn identity(path: &Path) -> Option<(u64, u64)> {
-    use std::os::unix::fs::MetadataExt;
-    path.metadata().ok().map(|found| (found.dev(), found.ino()))
+    path.metadata().ok().map(|metadata| (metadata.dev(), metadata.ino()))
 }
 
 /// The parent directory of `path`, or `.` for a bare file name.

@@ -22,11 +22,12 @@ impl<T: Copy> Word<T> {
     /// # Errors
     /// If the name is unknown. The message lists the valid names.
     pub(crate) fn find(words: &[Self], text: &str) -> Result<T, String> {
-        let known = words.iter().find(|word| word.name == text).map(|word| word.value);
-        known.ok_or_else(|| {
-            let names: Vec<_> = words.iter().map(|word| format!("`{}`", word.name)).collect();
-            format!("unknown variant `{text}`, expected {}", names.join(", "))
-        })
+        if let Some(word) = words.iter().find(|word| word.name == text) {
+            return Ok(word.value);
+        }
+
+        let names: Vec<_> = words.iter().map(|word| format!("`{}`", word.name)).collect();
+        Err(format!("unknown variant `{text}`, expected {}", names.join(", ")))
     }
 }
 
@@ -47,7 +48,8 @@ pub const PROFILES: [Word<Profile>; 3] = [
     Word {
         name: "aws-classic",
         value: Profile::AwsClassic,
-        description: "AWS CloudHSM with the 2018 client: node IDs start at 0, FIPS mode, classic dialect",
+        description: "AWS CloudHSM with the 2018 client: node IDs start at 0, FIPS mode, \
+                      classic dialect",
     },
     Word {
         name: "aws-3",
@@ -111,7 +113,8 @@ pub const LIBRARIES: [Word<Library>; 4] = [
     Word {
         name: "standard",
         value: Library::Standard,
-        description: "A generic PKCS#11 token, for test suites and programs not written for CloudHSM",
+        description: "A generic PKCS#11 token, for test suites and programs not written for \
+                      CloudHSM",
     },
 ];
 
@@ -139,11 +142,12 @@ impl Profile {
 
     /// The default cluster settings for this profile.
     pub(crate) fn settings(self) -> Settings {
-        let (firmware, vendor, first_node, fips_mode) = match self {
-            Self::AwsClassic => (Firmware::First, Vendor::Aws, 0, true),
-            Self::Aws3 => (Firmware::Later, Vendor::Aws, 0, true),
-            Self::Azure => (Firmware::Later, Vendor::Azure, 1, false),
-        };
+        let firmware = if self == Self::AwsClassic { Firmware::First } else { Firmware::Later };
+        let is_azure = self == Self::Azure;
+        let vendor = if is_azure { Vendor::Azure } else { Vendor::Aws };
+        let first_node = if is_azure { 1 } else { 0 };
+        let fips_mode = !is_azure;
+
         let defaults = Settings::default();
         let nodes = (first_node..).take(defaults.nodes.len()).map(Node::new).collect();
         Settings { nodes, session_node: first_node, fips_mode, firmware, vendor, ..defaults }

@@ -15,15 +15,16 @@ use crate::{own, text};
 /// If the file can't be read, or is longer than `limit` bytes.
 pub fn read_whole(file: File, limit: u64) -> io::Result<Zeroizing<Vec<u8>>> {
     let length = file.metadata()?.len();
-    let mut content = Zeroizing::new(Vec::new());
-    if length <= limit {
-        content.try_reserve_exact(length as usize + 1)?;
-        file.take(limit + 1).read_to_end(&mut content)?;
+    if length > limit {
+        return Err(too_long(limit));
     }
-    // Check the number of bytes read too, because a pipe's metadata doesn't give its length.
-    if length.max(content.len() as u64) > limit {
-        let reason = format!("it is longer than {limit} bytes");
-        return Err(io::Error::new(io::ErrorKind::FileTooLarge, reason));
+
+    // A pipe's metadata doesn't give its length, so try to read one byte past the limit.
+    let mut content = Zeroizing::new(Vec::new());
+    content.try_reserve_exact(length as usize + 1)?;
+    file.take(limit + 1).read_to_end(&mut content)?;
+    if content.len() as u64 > limit {
+        return Err(too_long(limit));
     }
     Ok(content)
 }
@@ -45,6 +46,10 @@ pub fn read_text(path: &Path) -> io::Result<Zeroizing<String>> {
 /// As [`read_text`].
 pub fn read_opened(file: File) -> io::Result<Zeroizing<String>> {
     text::text(&read_whole(file, MAX_TEXT_LENGTH)?)
+}
+
+fn too_long(limit: u64) -> io::Error {
+    io::Error::new(io::ErrorKind::FileTooLarge, format!("it is longer than {limit} bytes"))
 }
 
 #[cfg(test)]

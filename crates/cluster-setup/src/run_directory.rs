@@ -31,16 +31,8 @@ impl RunDirectory {
     /// Finds the user's first run on the `PATH`. A run that has ended counts too, so that its
     /// processes fail instead of using the default cluster.
     pub(crate) fn on_path() -> Option<Self> {
-        let has_prefix = |path: &Path| {
-            path.file_name().is_some_and(|it| it.as_encoded_bytes().starts_with(PREFIX.as_bytes()))
-        };
-        let is_foreign = |path: &Path| path.symlink_metadata().is_ok_and(|it| !is_owned(&it));
-        env::split_paths(&env::var_os("PATH")?).find_map(|entry| {
-            let path = entry.parent().filter(|_| entry.is_absolute() && entry.ends_with(BIN))?;
-            let is_run = has_prefix(path) && has_prefix(path.parent()?);
-            (is_run && !entry.ancestors().take(3).any(is_foreign))
-                .then(|| Self { path: path.to_owned(), is_inferred: true })
-        })
+        let bin = env::split_paths(&env::var_os("PATH")?).find(|entry| is_own_run_bin(entry))?;
+        Some(Self { path: bin.parent()?.to_owned(), is_inferred: true })
     }
 
     pub(crate) fn path(&self) -> &Path {
@@ -92,6 +84,24 @@ impl RunDirectory {
     fn variables_file(&self) -> PathBuf {
         self.path.join("variables.json")
     }
+}
+
+/// Whether `bin` is the `bin` directory of one of the user's runs. It need not exist anymore.
+fn is_own_run_bin(bin: &Path) -> bool {
+    let Some(run) = bin.parent() else { return false };
+    let Some(parent) = run.parent() else { return false };
+
+    let has_run_layout =
+        bin.is_absolute() && bin.ends_with(BIN) && has_prefix(run) && has_prefix(parent);
+    has_run_layout && ![bin, run, parent].into_iter().any(is_foreign)
+}
+
+fn has_prefix(path: &Path) -> bool {
+    path.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(PREFIX.as_bytes()))
+}
+
+fn is_foreign(path: &Path) -> bool {
+    path.symlink_metadata().is_ok_and(|metadata| !is_owned(&metadata))
 }
 
 fn is_owned(file: &fs::Metadata) -> bool {

@@ -14,7 +14,6 @@ use crate::fingerprint::{Fingerprint, Fingerprints};
 use crate::options::Options;
 use crate::profile::ProfileChoice;
 use crate::read_whole::read_text;
-use crate::run::Run;
 use crate::{cluster_file, fault_words};
 
 /// Reads the settings of a cluster without opening it.
@@ -43,11 +42,18 @@ pub fn keeps_audit_log(options: &Options) -> Result<bool, String> {
     Ok(source.extras.keeps_log)
 }
 
+/// Identifies the contents of both files at one moment.
+#[derive(Clone, Copy, PartialEq)]
+struct FileVersions {
+    cluster: Fingerprint,
+    faults: Fingerprint,
+}
+
 pub struct SettingsSource {
     options: Options,
-    last: Option<[Fingerprint; 2]>,
-    /// The fingerprint caches for the cluster file and the faults file, in that order.
-    fingerprints: [Fingerprints; 2],
+    last_read: Option<FileVersions>,
+    cluster_fingerprints: Fingerprints,
+    faults_fingerprints: Fingerprints,
     /// Caches a cluster file that can be read only once, such as a pipe.
     cached_cluster: Option<Description>,
     /// The contents of the `--faults` file, if it is a pipe or otherwise can't be read twice.
@@ -59,11 +65,11 @@ pub struct SettingsSource {
 
 impl SettingsSource {
     pub fn new(options: Options) -> Self {
-        let fingerprints = Default::default();
         Self {
             options,
-            last: None,
-            fingerprints,
+            last_read: None,
+            cluster_fingerprints: Fingerprints::default(),
+            faults_fingerprints: Fingerprints::default(),
             cached_cluster: None,
             cached_faults: None,
             extras: Extras::default(),
@@ -75,67 +81,22 @@ impl SettingsSource {
     }
 
     pub fn describe(&mut self) -> Result<Description, String> {
-        self.last = Some(self.fingerprints());
-        let mut description = match (&self.options.cluster_file, &self.cached_cluster) {
-            (None, _) => Description {
-                settings: self.options.resolve(ProfileChoice::default()),
-                hsm_type: None,
-                clients: Clients::default(),
-            },
-            (Some(_), Some(cached)) => cached.clone(),
-            (Some(file), None) => {
-                let once = !is_readable_again(file);
-                self.warn_if_named_pipe(file);
-                let (read, extras) = cluster_file::read_all(file, &self.options)
-                    .map_err(|error| format!("cluster file {}: {error}", file.display()))?;
-                self.extras = extras;
-                // A pipe can be read only once, so cache the result. Drop the user accounts, which
-                // only the first read needs, so that their passwords don't stay in memory.
-                if once {
-                    let mut cached = read.clone();
-                    cached.settings.users.clear();
-                    self.cached_cluster = Some(cached);
-                }
-                read
-            }
-        };
-        let settings = &mut description.settings;
-        let conditions = self.options.run().map(Run::conditions).transpose();
-        let conditions = conditions.map_err(|error| error.to_string())?.unwrap_or_default();
-        if conditions.ignores_configured_faults {
-            clear_faults(settings);
-        }
-        for option in conditions.faults.iter().chain(&self.options.faults) {
-            fault_words::apply(option, settings, self.options.find_command)
-                .map_err(|reason| format!("--fault: {reason}"))?;
-        }
-        if let Some(file) = &self.options.faults_file {
-            let in_file = |reason: String| format!("faults file {}: {reason}", file.display());
-            let text = match &self.cached_faults {
-                Some(cached) => cached.clone(),
-                None => {
-                    let once = !is_readable_again(file);
-                    self.warn_if_named_pipe(file);
-                    let text = read_faults_file(file).map_err(in_file)?;
-                    self.cached_faults = once.then(|| text.clone());
-                    text
-                }
-            };
-            for (number, line) in (1..).zip(text.lines()) {
-                fault_words::apply(line, settings, self.options.find_command)
-                    .map_err(|reason| in_file(format!("line {number}: {reason}")))?;
-            }
-        }
+        self.last_read = Some(self.file_versions());
+
+        let mut description = self.read_cluster_file()?;
+        self.apply_fault_options(&mut description.settings)?;
+        self.apply_faults_file(&mut description.settings)?;
         Ok(description)
     }
 
     /// Returns the new settings if the cluster file or the `--faults` file has changed since it was
     /// last read. An invalid file causes one warning and leaves the previous settings in effect.
     pub fn changed(&mut self) -> Option<Settings> {
-        let now = self.fingerprints();
-        if self.last == Some(now) {
+        let current = self.file_versions();
+        if self.last_read == Some(current) {
             return None;
         }
+
         match self.read() {
             Ok(settings) => Some(settings),
             Err(reason) => {
@@ -145,28 +106,100 @@ impl SettingsSource {
         }
     }
 
+    /// Reads the cluster file. Without one, returns the profile's defaults.
+    fn read_cluster_file(&mut self) -> Result<Description, String> {
+        let Some(file) = &self.options.cluster_file else {
+            let settings = self.options.resolve(ProfileChoice::default());
+            return Ok(Description { settings, hsm_type: None, clients: Clients::default() });
+        };
+        if let Some(cached) = &self.cached_cluster {
+            return Ok(cached.clone());
+        }
+
+        let needs_cache = !is_readable_again(file);
+        self.warn_if_named_pipe(file);
+        let (description, extras) = cluster_file::read_all(file, &self.options)
+            .map_err(|error| format!("cluster file {}: {error}", file.display()))?;
+        self.extras = extras;
+
+        if needs_cache {
+            // Only the first read needs the users, so don't keep their passwords in memory.
+            let mut cached = description.clone();
+            cached.settings.users.clear();
+            self.cached_cluster = Some(cached);
+        }
+        Ok(description)
+    }
+
+    /// Applies the faults of the enclosing run, if any, and then those of `--fault`.
+    fn apply_fault_options(&self, settings: &mut Settings) -> Result<(), String> {
+        let conditions = match self.options.run() {
+            Some(run) => run.conditions().map_err(|error| error.to_string())?,
+            None => Default::default(),
+        };
+        if conditions.ignores_configured_faults {
+            clear_faults(settings);
+        }
+
+        for line in conditions.faults.iter().chain(&self.options.faults) {
+            fault_words::apply(line, settings, self.options.find_command)
+                .map_err(|reason| format!("--fault: {reason}"))?;
+        }
+        Ok(())
+    }
+
+    /// Applies each line of the `--faults` file, if there is one.
+    fn apply_faults_file(&mut self, settings: &mut Settings) -> Result<(), String> {
+        let Some(file) = self.options.faults_file.clone() else { return Ok(()) };
+        let in_file = |reason: String| format!("faults file {}: {reason}", file.display());
+
+        let text = self.faults_text(&file).map_err(in_file)?;
+        for (number, line) in (1..).zip(text.lines()) {
+            fault_words::apply(line, settings, self.options.find_command)
+                .map_err(|reason| in_file(format!("line {number}: {reason}")))?;
+        }
+        Ok(())
+    }
+
+    /// The contents of the faults file, which are cached if it can be read only once.
+    fn faults_text(&mut self, file: &Path) -> Result<Zeroizing<String>, String> {
+        if let Some(cached) = &self.cached_faults {
+            return Ok(cached.clone());
+        }
+
+        let needs_cache = !is_readable_again(file);
+        self.warn_if_named_pipe(file);
+        let text = read_faults_file(file)?;
+        if needs_cache {
+            self.cached_faults = Some(text.clone());
+        }
+        Ok(text)
+    }
+
     /// Warns that opening a named pipe blocks until another program writes to it.
     fn warn_if_named_pipe(&self, file: &Path) {
         // `canonicalize` fails for an anonymous pipe such as `/dev/fd/3`, which tells it apart from
         // a named one.
-        let named = file.canonicalize().and_then(|named| named.metadata());
-        if named.is_ok_and(|found| found.file_type().is_fifo()) {
+        let metadata = file.canonicalize().and_then(|path| path.metadata());
+        if metadata.is_ok_and(|metadata| metadata.file_type().is_fifo()) {
             let file = file.display();
             (self.options.warn)(&format_args!("waiting for another program to write to {file}"));
         }
     }
 
-    fn fingerprints(&mut self) -> [Fingerprint; 2] {
-        let [cluster, faults] = &mut self.fingerprints;
-        let options = &self.options;
-        [(cluster, &options.cluster_file), (faults, &options.faults_file)]
-            .map(|(fingerprints, file)| fingerprints.of(file.as_deref()?))
+    fn file_versions(&mut self) -> FileVersions {
+        let Options { cluster_file, faults_file, .. } = &self.options;
+        FileVersions {
+            cluster: cluster_file.as_ref().and_then(|file| self.cluster_fingerprints.of(file)),
+            faults: faults_file.as_ref().and_then(|file| self.faults_fingerprints.of(file)),
+        }
     }
 }
 
 /// Removes the request faults, outages and delays from `settings`.
 fn clear_faults(settings: &mut Settings) {
-    (settings.faults, settings.unreachable) = (Vec::new(), false);
+    settings.faults.clear();
+    settings.unreachable = false;
     for node in &mut settings.nodes {
         *node = Node { tampered: node.tampered, ..Node::new(node.id) };
     }
@@ -175,7 +208,10 @@ fn clear_faults(settings: &mut Settings) {
 /// Whether a file can be read more than once, unlike a pipe. Returns true for a missing file,
 /// because it may be created later.
 fn is_readable_again(file: &Path) -> bool {
-    file.metadata().map_or(true, |found| found.is_file())
+    match file.metadata() {
+        Ok(metadata) => metadata.is_file(),
+        Err(_) => true,
+    }
 }
 
 /// Reads the faults file, treating a missing file as empty.

@@ -6,7 +6,8 @@ use std::path::{Path, PathBuf};
 /// The user who invoked `sudo`, if this process runs as root and that user isn't root.
 #[must_use]
 pub fn caller() -> Option<u32> {
-    id("SUDO_UID").filter(|user| *user != 0 && rustix::process::geteuid().is_root())
+    let user = id("SUDO_UID")?;
+    if user != 0 && rustix::process::geteuid().is_root() { Some(user) } else { None }
 }
 
 /// Whether this process is root and `directory` belongs to another user, who couldn't read files
@@ -14,8 +15,8 @@ pub fn caller() -> Option<u32> {
 #[must_use]
 pub fn is_foreign(directory: &Path) -> bool {
     use std::os::unix::fs::MetadataExt;
-    let is_others = || directory.metadata().is_ok_and(|found| found.uid() != 0);
-    rustix::process::geteuid().is_root() && is_others()
+    rustix::process::geteuid().is_root()
+        && directory.metadata().is_ok_and(|metadata| metadata.uid() != 0)
 }
 
 /// Makes the user who invoked `sudo` the owner of any cluster state created from now on.
@@ -42,7 +43,7 @@ fn home(user: u32) -> Option<PathBuf> {
     let user = nix::unistd::User::from_uid(user.into()).ok()??;
     // Some accounts deliberately have no home directory. Return `None` for them, or kmu would
     // create one as root.
-    Some(user.dir).filter(|home| home.is_dir())
+    if user.dir.is_dir() { Some(user.dir) } else { None }
 }
 
 fn id(variable: &str) -> Option<u32> {

@@ -8,6 +8,7 @@
 //! - Lines end with LF or CRLF. If the first line ends with a bare CR, every CR ends a line.
 
 use std::io::{self, Read};
+use std::ops::Range;
 
 use zeroize::{Zeroize, Zeroizing};
 
@@ -36,8 +37,12 @@ impl Encoding {
     /// Returns the encoding of a text that starts with `bytes`, and its byte-order mark, if any.
     #[must_use]
     pub fn detect(bytes: &[u8]) -> (Self, &'static [u8]) {
-        let found = BYTE_ORDER_MARKS.into_iter().find(|(mark, _)| bytes.starts_with(mark));
-        found.map(|(mark, encoding)| (encoding, mark)).unwrap_or_default()
+        for (mark, encoding) in BYTE_ORDER_MARKS {
+            if bytes.starts_with(mark) {
+                return (encoding, mark);
+            }
+        }
+        (Self::Utf8, &[])
     }
 
     /// Appends `text` to `bytes` in this encoding, without a byte-order mark.
@@ -63,6 +68,13 @@ enum LineEnd {
 /// reports the line.
 const INVALID: u8 = 0xff;
 
+/// The UTF-16 code units that start a pair.
+const HIGH_SURROGATES: Range<u16> = 0xd800..FIRST_LOW_SURROGATE;
+const FIRST_LOW_SURROGATE: u16 = 0xdc00;
+
+/// Combines two bytes into a UTF-16 code unit.
+type ByteOrder = fn([u8; 2]) -> u16;
+
 /// A reader that normalizes text to UTF-8.
 ///
 /// It strips a byte-order mark, and decodes UTF-16 if the mark indicates that encoding. If the
@@ -86,7 +98,7 @@ impl<R: Read> Utf8<R> {
     /// Whether the text that was read so far had a byte-order mark, or lines that end with CR.
     #[doc(hidden)]
     pub fn has_converted(&self) -> bool {
-        self.encoding.is_some_and(|it| it != Encoding::Utf8)
+        self.encoding.is_some_and(|encoding| encoding != Encoding::Utf8)
             || self.line_end == Some(LineEnd::CarriageReturn)
     }
 
@@ -94,23 +106,36 @@ impl<R: Read> Utf8<R> {
     /// short line and be waiting for a response.
     fn find_encoding(&mut self) -> io::Result<Encoding> {
         loop {
-            if let (encoding, [_, ..]) = Encoding::detect(&self.ready) {
+            let (encoding, mark) = Encoding::detect(&self.ready);
+            if !mark.is_empty() {
                 self.ready.clear();
                 return Ok(encoding);
             }
-            let is_begun = BYTE_ORDER_MARKS.iter().any(|(mark, _)| mark.starts_with(&self.ready));
-            if !is_begun || self.source.by_ref().take(1).read_to_end(&mut self.ready)? == 0 {
+
+            let may_be_mark =
+                BYTE_ORDER_MARKS.iter().any(|(mark, _)| mark.starts_with(&self.ready));
+            if !may_be_mark {
+                return Ok(Encoding::Utf8);
+            }
+
+            let bytes_read = self.source.by_ref().take(1).read_to_end(&mut self.ready)?;
+            if bytes_read == 0 {
                 return Ok(Encoding::Utf8);
             }
         }
     }
 
     /// Decodes the next UTF-16 character, if any, into `ready`.
-    fn read_character(&mut self, number: fn([u8; 2]) -> u16) -> io::Result<()> {
-        let Some(first) = self.read_unit(number)? else { return Ok(()) };
-        let is_half = (0xd800..0xdc00).contains(&first);
-        let second = if is_half { self.read_unit(number)? } else { None };
-        match char::decode_utf16([first].into_iter().chain(second)).next() {
+    fn read_character(&mut self, byte_order: ByteOrder) -> io::Result<()> {
+        let Some(first) = self.read_unit(byte_order)? else { return Ok(()) };
+        let second =
+            if HIGH_SURROGATES.contains(&first) { self.read_unit(byte_order)? } else { None };
+
+        let character = match second {
+            Some(second) => char::decode_utf16([first, second]).next(),
+            None => char::decode_utf16([first]).next(),
+        };
+        match character {
             Some(Ok(character)) => {
                 self.ready.extend_from_slice(character.encode_utf8(&mut [0; 4]).as_bytes());
             }
@@ -119,23 +144,26 @@ impl<R: Read> Utf8<R> {
         Ok(())
     }
 
-    fn read_unit(&mut self, number: fn([u8; 2]) -> u16) -> io::Result<Option<u16>> {
+    /// Reads one UTF-16 code unit, or returns `None` at the end of the input.
+    fn read_unit(&mut self, byte_order: ByteOrder) -> io::Result<Option<u16>> {
         let mut unit = Vec::with_capacity(2);
         self.source.by_ref().take(2).read_to_end(&mut unit)?;
         Ok(match unit[..] {
             [] => None,
-            [one, other] => Some(number([one, other])),
+            [first, second] => Some(byte_order([first, second])),
             // An odd trailing byte. Return a lone low surrogate, which fails to decode.
-            _ => Some(0xdc00),
+            _ => Some(FIRST_LOW_SURROGATE),
         })
     }
-}
 
-impl<R: Read> Utf8<R> {
     /// Reads the next bytes as UTF-8, without converting line endings.
     fn decode(&mut self, target: &mut [u8]) -> io::Result<usize> {
-        let encoding = self.encoding.map_or_else(|| self.find_encoding(), Ok)?;
+        let encoding = match self.encoding {
+            Some(encoding) => encoding,
+            None => self.find_encoding()?,
+        };
         self.encoding = Some(encoding);
+
         if self.ready.is_empty() {
             match encoding {
                 Encoding::Utf8 | Encoding::Utf8WithMark => return self.source.read(target),
@@ -143,6 +171,7 @@ impl<R: Read> Utf8<R> {
                 Encoding::Utf16Be => self.read_character(u16::from_be_bytes)?,
             }
         }
+
         let length = self.ready.len().min(target.len());
         target[..length].copy_from_slice(&self.ready[..length]);
         self.ready.drain(..length);
@@ -155,19 +184,34 @@ impl<R: Read> Utf8<R> {
         let Some(start) = text.iter().position(|byte| b"\r\n".contains(byte)) else {
             return Ok(None);
         };
-        let mut next = text[start..].iter().copied().find(|byte| *byte != b'\r');
-        let mut ahead = Vec::new();
-        while next.is_none() {
+
+        let after_returns = match text[start..].iter().find(|byte| **byte != b'\r') {
+            Some(byte) => Some(*byte),
+            None => self.peek_past_carriage_returns()?,
+        };
+        match after_returns {
+            Some(b'\n') => Ok(Some(LineEnd::LineFeed)),
+            _ => Ok(Some(LineEnd::CarriageReturn)),
+        }
+    }
+
+    /// Returns the next byte that isn't a CR, if any, without consuming input.
+    fn peek_past_carriage_returns(&mut self) -> io::Result<Option<u8>> {
+        let mut peeked = Vec::new();
+        let next = loop {
             let mut byte = [0];
             if self.decode(&mut byte)? == 0 {
-                break;
+                break None;
             }
-            ahead.extend(byte);
-            next = Some(byte[0]).filter(|byte| *byte != b'\r');
-        }
-        self.ready.splice(..0, ahead);
-        let is_line_feed = next == Some(b'\n');
-        Ok(Some(if is_line_feed { LineEnd::LineFeed } else { LineEnd::CarriageReturn }))
+            peeked.push(byte[0]);
+            if byte[0] != b'\r' {
+                break Some(byte[0]);
+            }
+        };
+
+        // Put the bytes back for the next read.
+        self.ready.splice(..0, peeked);
+        Ok(next)
     }
 }
 
@@ -175,11 +219,16 @@ impl<R: Read> Read for Utf8<R> {
     fn read(&mut self, target: &mut [u8]) -> io::Result<usize> {
         let length = self.decode(target)?;
         let text = &mut target[..length];
+
         if self.line_end.is_none() {
             self.line_end = self.find_line_end(text)?;
         }
         if self.line_end == Some(LineEnd::CarriageReturn) {
-            text.iter_mut().filter(|byte| **byte == b'\r').for_each(|byte| *byte = b'\n');
+            for byte in text {
+                if *byte == b'\r' {
+                    *byte = b'\n';
+                }
+            }
         }
         Ok(length)
     }
@@ -203,27 +252,37 @@ pub fn utf8(bytes: &[u8]) -> Zeroizing<Vec<u8>> {
 /// If the input isn't valid text. The message gives the first invalid line.
 pub fn text(bytes: &[u8]) -> io::Result<Zeroizing<String>> {
     let mut bytes = utf8(bytes);
-    String::from_utf8(std::mem::take(&mut *bytes)).map(Zeroizing::new).map_err(|error| {
-        let valid = error.utf8_error().valid_up_to();
-        let mut bytes = error.into_bytes();
-        let line = 1 + bytes[..valid].iter().filter(|byte| **byte == b'\n').count();
-        bytes.zeroize();
-        let reason = format!("line {line} is not UTF-8 (save the file as UTF-8)");
-        io::Error::new(io::ErrorKind::InvalidData, reason)
-    })
+    let error = match String::from_utf8(std::mem::take(&mut *bytes)) {
+        Ok(text) => return Ok(Zeroizing::new(text)),
+        Err(error) => error,
+    };
+
+    let line = line_number(error.as_bytes(), error.utf8_error().valid_up_to());
+    error.into_bytes().zeroize();
+    let reason = format!("line {line} is not UTF-8 (save the file as UTF-8)");
+    Err(io::Error::new(io::ErrorKind::InvalidData, reason))
+}
+
+/// The number of the line that contains the byte at `offset`, starting at 1.
+pub(crate) fn line_number(text: &[u8], offset: usize) -> usize {
+    1 + text[..offset].iter().filter(|byte| **byte == b'\n').count()
 }
 
 /// Removes the quoted value from a deserialization error, because it may be a password.
 pub(crate) fn without_string(error: &str) -> String {
     let Some((before, quoted)) = error.split_once("string \"") else { return error.to_owned() };
-    let mut is_escaped = false;
-    let end = quoted.find(|character| {
-        let ends = character == '"' && !is_escaped;
-        is_escaped = character == '\\' && !is_escaped;
-        ends
-    });
-    let after = end.map_or("", |end| &quoted[end + 1..]);
-    format!("{before}string{after}")
+
+    // Skip to the closing quote, past any escaped characters.
+    let mut rest = quoted.chars();
+    while let Some(character) = rest.next() {
+        if character == '"' {
+            break;
+        }
+        if character == '\\' {
+            rest.next();
+        }
+    }
+    format!("{before}string{}", rest.as_str())
 }
 
 #[cfg(test)]

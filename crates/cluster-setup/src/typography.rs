@@ -54,7 +54,9 @@ pub fn as_typed(text: &str) -> String {
 /// may contain a password.
 #[must_use]
 pub fn in_line(line: &str) -> Option<String> {
-    let (character, (name, plain)) = line.chars().find_map(|it| Some((it, identify(it)?)))?;
+    let character = line.chars().find(|character| identify(*character).is_some())?;
+    let (name, plain) = identify(character)?;
+
     let advice = match plain {
         "" => String::from("delete it"),
         " " => String::from("replace it with a regular space"),
@@ -67,19 +69,30 @@ pub fn in_line(line: &str) -> Option<String> {
 /// lines that start with `#`.
 #[must_use]
 pub fn in_text(text: &str) -> Option<String> {
-    let mut lines = (1..).zip(text.lines()).filter(|(_, line)| !line.trim_start().starts_with('#'));
-    lines.find_map(|(number, line)| Some(format!("line {number} {}", in_line(line)?)))
+    for (number, line) in (1..).zip(text.lines()) {
+        let is_comment = line.trim_start().starts_with('#');
+        if !is_comment && let Some(hint) = in_line(line) {
+            return Some(format!("line {number} {hint}"));
+        }
+    }
+    None
 }
 
 /// Formats `error`, appending a hint if [`in_text`] finds a typographic character in `text`.
 #[must_use]
 pub fn explain(error: &dyn Display, text: &str) -> String {
-    in_text(text).map_or_else(|| error.to_string(), |cause| format!("{error}; {cause}"))
+    match in_text(text) {
+        Some(cause) => format!("{error}; {cause}"),
+        None => error.to_string(),
+    }
 }
 
 /// Formats `error`, appending a hint if [`in_line`] finds a typographic character in `line`.
 pub(crate) fn explain_line(error: &dyn Display, line: &str) -> String {
-    in_line(line).map_or_else(|| error.to_string(), |cause| format!("{error}; the line {cause}"))
+    match in_line(line) {
+        Some(cause) => format!("{error}; the line {cause}"),
+        None => error.to_string(),
+    }
 }
 
 #[cfg(test)]
