@@ -5,6 +5,7 @@ mod ci_example;
 mod cluster_file_reference;
 mod commands_page;
 mod documents;
+mod error_check;
 mod examples;
 mod layers;
 mod manual;

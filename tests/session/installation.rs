@@ -451,18 +451,38 @@ fn management_tool_refuses_commands_if_the_ca_certificate_is_missing() {
 fn example_script_for_starting_a_container_runs_successfully() {
     let scratch = Scratch::new();
     assert_eq!(install(&scratch, &[]).status(), 0);
-    let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/examples/container/start.sh");
-    let output = scratch
-        .program(script)
-        .env("HSM_IP", "10.0.0.1")
-        .envs([("CO_PASSWORD", "admin_pwd"), ("CU_PASSWORD", "application_pwd")])
-        .env("CLOUDHSM", scratch.path("root/opt/cloudhsm"))
-        .current_dir(scratch.path(""))
-        .output()
-        .unwrap();
+    let output = start_container(&scratch, "admin_pwd");
     let errors = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success(), "{errors}{}", scratch.read("users.log"));
     crate::support::openssl(&scratch.path(""), &["pkey", "-pubin", "-in", "signing.pem", "-noout"]);
+}
+
+#[test]
+#[ignore = "needs expect"]
+fn example_script_for_starting_a_container_stops_at_the_step_that_fails() {
+    for (password, last_step) in [
+        ("wrong_pwd", "* Creating the application user"),
+        ("admin_pwd", "* Generating a signing key"),
+    ] {
+        let scratch = Scratch::new();
+        install(&scratch, &[]).succeeded();
+        scratch.create_private_dir("signing.pem");
+
+        let finished = Finished(start_container(&scratch, password));
+        assert_eq!(finished.status(), 1);
+        assert_eq!(finished.stdout().lines().last(), Some(last_step));
+    }
+}
+
+fn start_container(scratch: &Scratch, officer_password: &str) -> std::process::Output {
+    let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/examples/container/start.sh");
+    scratch
+        .program(script)
+        .env("HSM_IP", "10.0.0.1")
+        .envs([("CO_PASSWORD", officer_password), ("CU_PASSWORD", "application_pwd")])
+        .env("CLOUDHSM", scratch.path("root/opt/cloudhsm"))
+        .output()
+        .unwrap()
 }
 
 /// Both configuration files stay unchanged.

@@ -11,13 +11,22 @@ echo "* Starting the CloudHSM client"
 "$cloudhsm/bin/cloudhsm_client" "$cloudhsm/etc/cloudhsm_client.cfg" > client.log 2>&1 &
 client=$!
 trap 'kill "$client"' EXIT
-until grep -q 'libevmulti_init: Ready !' client.log; do sleep 0.1; done
+until grep -q 'libevmulti_init: Ready !' client.log; do
+    kill -0 "$client" # Fails if the client has exited.
+    sleep 0.1
+done
 "$cloudhsm/bin/configure" -m
 
 echo "* Creating the application user"
-expect > users.log <<END
+expect -f - > users.log <<END
 set timeout 20
 spawn $cloudhsm/bin/cloudhsm_mgmt_util $cloudhsm/etc/cloudhsm_mgmt_util.cfg
+# By default, expect goes on after a timeout, and exits with 0.
+expect_after {
+    failed { exit 1 }
+    timeout { exit 1 }
+    eof { exit 1 }
+}
 expect "aws-cloudhsm>"
 send "loginHSM CO admin $CO_PASSWORD\r"
 expect "success on server 0"
@@ -32,9 +41,20 @@ expect eof
 END
 
 echo "* Generating a signing key"
+PATH=$cloudhsm/bin:$PATH HSM_USER=application HSM_PASSWORD=$CU_PASSWORD
+# Runs a command and sets $output. key_mgmt_util exits with 0 even if the command fails, and may
+# print SUCCESS without writing its file. So require a success, and no sign of a failure.
 hsm() {
-    "$cloudhsm/bin/key_mgmt_util" singlecmd loginHSM -u CU -s application -p "$CU_PASSWORD" "$@"
+    output=$(key_mgmt_util singlecmd loginHSM -u CU -s "$HSM_USER" -p "$HSM_PASSWORD" "$@") &&
+        # Skip the login's success, and the lines that repeat labels and file names.
+        result=$(printf '%s\n' "$output" | sed '1,/^Command:/d; /[Ww]ritten to/d') &&
+        echo "$result" | grep -Eq 'SUCCESS|file has (key|real)|FIPS state|CU has logged' &&
+        ! echo "$result" | grep -Eiq ': 0x0*[1-9a-f]|error|failed|\[fail|couldn.t|not a valid' &&
+        return
+    printf '%s\n' "$output" "$1 failed" >&2
+    exit 1
 }
-handle=$(hsm genECCKeyPair -i 2 -l signing | sed -n 's/.*public key handle: \([0-9]*\).*/\1/p')
-hsm exportPubKey -k "$handle" -out signing.pem | grep -q 'returned: 0x00'
+hsm genECCKeyPair -i 2 -l signing
+handle=$(echo "$output" | sed -n 's/.*public key handle: \([0-9]*\).*/\1/p')
+hsm exportPubKey -k "$handle" -out signing.pem
 echo "* The public key is in signing.pem"
