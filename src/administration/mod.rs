@@ -25,7 +25,7 @@ use kmu_cluster_setup::cluster_file::Description;
 use kmu_cluster_setup::text::Utf8;
 use kmu_cluster_setup::{
     Options, SEED_WARNING, cluster_file, published_users, read_description, read_settings,
-    warn_of_risks,
+    suggestion, warn_of_risks,
 };
 use kmu_hsm::clock::Clock;
 use kmu_hsm::settings::Settings;
@@ -72,14 +72,17 @@ pub enum Error {
 impl Error {
     /// Returns the error message, with a suggested command if there is one.
     pub fn hint(&self) -> Hint {
-        let (purpose, action) = match self {
-            Self::Exists(_) => ("delete it", "reset"),
-            Self::Missing(_) => ("create one", "init"),
-            Self::UnknownUser(_) => ("list the users", "show"),
-            Self::UnknownHsm(_) => ("list the HSMs", "show"),
+        let show = || format!("{} cluster show", suggestion::kmu());
+        let (purpose, command) = match self {
+            Self::Exists(location) => ("delete it", suggestion::reset_command(location)),
+            Self::Missing(location) => {
+                ("create one", format!("{} cluster init", suggestion::kmu_at(location)))
+            }
+            Self::UnknownUser(_) => ("list the users", show()),
+            Self::UnknownHsm(_) => ("list the HSMs", show()),
             _ => return self.to_string().into(),
         };
-        Hint::with_command(format!("{self}; to {purpose}, run"), format!("kmu cluster {action}"))
+        Hint::with_command(format!("{self}; to {purpose}, run"), command)
     }
 }
 
@@ -106,6 +109,7 @@ pub fn run(
 ) -> Result<Option<ActionOutput>, Error> {
     kmu_cluster_setup::work_for_caller();
     let location = &options.location().map_err(Error::Refused)?;
+    suggestion::set_cluster(location);
     let lock_timeout = options.lock_timeout;
 
     let output = match action {

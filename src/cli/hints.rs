@@ -8,11 +8,11 @@ use super::mode::{MODES, RunMode};
 use super::{Cli, ClusterAction, TopCommand};
 use crate::session_options::is_fault;
 use crate::shell::completion::suggest::nearest;
-use crate::shell::input::words;
 use crate::shell::presentation::Persona;
 use crate::tools::key_mgmt_util::commands::nearest_name;
 use crate::tools::{cloudhsm_cli, cloudhsm_mgmt_util, find_command};
 use kmu_cluster_setup::environment;
+use kmu_cluster_setup::suggestion::{quoted, quoted_path};
 
 impl Cli {
     /// Returns an error if `--fault` or `--faults` is used in a way that would have no effect.
@@ -37,7 +37,7 @@ impl Cli {
         if name.contains(": ") || is_fault(&name) {
             return Some(format!(
                 "--faults and KMU_FAULTS take a file name; for a single fault, use --fault {}",
-                words::quoted(&name)
+                quoted(&name)
             ));
         }
         if self.strict { Some(format!("the faults file {name} does not exist")) } else { None }
@@ -103,7 +103,7 @@ impl Cli {
         // Mode names contain no dot or slash, so treat a word with either as a file name, even if
         // the file doesn't exist.
         if word.contains(['.', '/']) || Path::new(word).is_file() {
-            let word = words::quoted(word);
+            let word = quoted_path(word);
             return Some(format!("kmu < {word} or kmu scriptfile {word}"));
         }
 

@@ -1,16 +1,6 @@
 //! Quoting for the system's shell. For kmu's own prompt, see [`super::input::words::quoted`].
 
-/// Quotes `text` as a single shell word, if necessary.
-pub fn quoted(text: &str) -> String {
-    if !text.is_empty() && text.chars().all(is_plain) {
-        return text.to_owned();
-    }
-    format!("'{}'", text.replace('\'', r"'\''"))
-}
-
-fn is_plain(character: char) -> bool {
-    character.is_ascii_alphanumeric() || "-_./:=,+@%".contains(character)
-}
+pub use kmu_cluster_setup::suggestion::quoted;
 
 #[cfg(test)]
 mod tests {

@@ -1,7 +1,7 @@
 //! Explains why a request failed, for the SDK 3 tools and `kmu cluster`.
 
 use crate::shell::Hint;
-use crate::shell::input::words::quoted;
+use kmu_cluster_setup::suggestion;
 use kmu_hsm::names::KEY_ENCRYPTION_KEY;
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::{Reason, Status};
@@ -9,9 +9,12 @@ use kmu_hsm::{Reason, Status};
 /// Explains why a request was refused, and what to do about it.
 pub fn explanation(status: &Status) -> Option<Hint> {
     Some(match status.reason() {
+        Some(Reason::AccountLocked(_)) if !suggestion::has_stored_cluster() => {
+            "the account is locked; the cluster is in memory, so restart kmu for a new one".into()
+        }
         Some(Reason::AccountLocked(user)) => Hint::with_command(
             "the account is locked; to unlock it",
-            format!("kmu cluster unlock {}", quoted(&user)),
+            format!("{} {}", suggestion::kmu(), suggestion::unlock_arguments(&user)),
         ),
         Some(Reason::SecondFactor) => {
             "this user needs a second factor: log in with cloudhsm_mgmt_util and -2fa".into()
@@ -43,11 +46,12 @@ pub fn explanation(status: &Status) -> Option<Hint> {
 
 /// Appends instructions for turning off FIPS mode to `refusal`.
 pub fn fips_mode(refusal: &str) -> Hint {
+    let file = suggestion::unused_name("no-fips", "toml");
     Hint::with_command(
         format!(
             "{refusal}; to turn FIPS mode off, restart kmu with a cluster file such as this one"
         ),
-        "echo 'fips_mode = false' > no-fips.toml; kmu --cluster no-fips.toml",
+        format!("echo 'fips_mode = false' > {file}; {} --cluster {file}", suggestion::kmu()),
     )
 }
 

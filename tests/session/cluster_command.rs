@@ -46,7 +46,7 @@ fn init_creates_a_cluster_and_refuses_to_overwrite_it() {
     let finished = cluster(&scratch, &["init"], "");
     assert_eq!(
         expect_failure(&finished),
-        "kmu: a cluster already exists in s; to delete it, run: kmu cluster reset\n"
+        "kmu: a cluster already exists in s; to delete it, run: kmu --state s cluster reset\n"
     );
     assert_eq!(std::fs::read(scratch.path("s/cluster.sqlite")).unwrap(), before);
     with_keys(&scratch);
@@ -226,7 +226,7 @@ fn a_locked_account_can_be_unlocked() {
         assert!(!success && reason.contains("incorrect password"), "{reason}");
     }
     let (success, reason) = log_in("example_pwd");
-    assert!(!success && reason.contains("kmu cluster unlock alice"), "{reason}");
+    assert!(!success && reason.contains(" cluster unlock alice"), "{reason}");
     assert_eq!(cluster(&scratch, &["unlock", "alice"], "").succeeded(), "alice can log in again\n");
     assert!(log_in("example_pwd").0);
     let finished = cluster(&scratch, &["unlock", "nobody"], "");
@@ -241,7 +241,7 @@ fn commands_that_need_an_existing_cluster_do_not_create_one() {
         let finished = cluster(&scratch, arguments, "example_pwd\n");
         assert_eq!(
             expect_failure(&finished),
-            "kmu: there is no cluster in s; to create one, run: kmu cluster init\n",
+            "kmu: there is no cluster in s; to create one, run: kmu --state s cluster init\n",
             "{arguments:?}"
         );
         assert!(!scratch.path("s").exists(), "{arguments:?}");

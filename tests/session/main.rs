@@ -53,6 +53,7 @@ mod setup_guides;
 mod size_limits;
 mod starting;
 mod sudo;
+mod suggested_commands;
 mod text_encodings;
 mod translate;
 mod translated_runbooks;

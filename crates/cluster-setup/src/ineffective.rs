@@ -5,9 +5,9 @@ use std::path::Path;
 
 use kmu_hsm::names::Handle;
 use kmu_hsm::settings::{InitialUser, Settings};
-use kmu_hsm::store::{self, Store};
+use kmu_hsm::store::{self, Location, Store};
 
-use crate::{environment, typography};
+use crate::{environment, suggestion, typography};
 
 /// A setting in the cluster file that has no effect because the cluster already exists. Users and
 /// `first_handles` are applied only when a cluster is created.
@@ -18,7 +18,7 @@ pub enum Ignored<'a> {
 
 impl Ignored<'_> {
     /// Formats the warning. `file` is the cluster file that contains the setting.
-    pub fn warning(&self, file: &Path) -> String {
+    pub fn warning(&self, file: &Path, location: &Location) -> String {
         let file = file.display();
         match self {
             Self::User(name) => format!(
@@ -27,7 +27,8 @@ impl Ignored<'_> {
             ),
             Self::FirstHandles => format!(
                 "first_handles in {file} has no effect, because the cluster was created without \
-                 these handles: use --ephemeral or another --state, or run kmu cluster reset"
+                 these handles: use --ephemeral or another --state, or delete the cluster with {}",
+                suggestion::reset_command(&location.to_string())
             ),
         }
     }

@@ -24,6 +24,8 @@ pub mod run;
 pub mod run_directory;
 mod settings_source;
 mod sudo;
+#[doc(hidden)]
+pub mod suggestion;
 pub mod text;
 pub mod typography;
 

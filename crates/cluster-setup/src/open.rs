@@ -14,7 +14,7 @@ use crate::new_cluster::{published_users, warn_of_risks};
 use crate::options::Options;
 use crate::run::journal::{self, Event};
 use crate::settings_source::SettingsSource;
-use crate::{ineffective, own, sudo};
+use crate::{ineffective, own, sudo, suggestion};
 
 /// An open cluster, together with the configuration it was opened with.
 pub struct Opened {
@@ -80,7 +80,7 @@ pub fn open(options: Options) -> Result<Opened, Error> {
     {
         warn_of_risks(location, &published_users(&settings), options.warn);
     }
-    warn_of_ineffective(&store, &settings, &options, source.extras.has_users)?;
+    warn_of_ineffective(&store, location.as_ref(), &settings, &options, source.extras.has_users)?;
 
     let cluster = start_cluster(store, &settings, &options)?;
     if let Some(hsm_type) = hsm_type {
@@ -150,6 +150,7 @@ fn open_store(location: Option<&Location>, options: &Options) -> Result<Store, E
         return Store::in_memory().map_err(|error| Error::Start(error.into()));
     };
 
+    suggestion::set_cluster(location);
     sudo::work_for_caller();
     if let Some(directory) = local_directory(location) {
         own::keep(Vec::from_iter(Store::files(&directory)));
@@ -167,6 +168,7 @@ fn open_store(location: Option<&Location>, options: &Options) -> Result<Store, E
 /// cluster file defines users.
 fn warn_of_ineffective(
     store: &Store,
+    location: Option<&Location>,
     settings: &Settings,
     options: &Options,
     has_users: bool,
@@ -176,11 +178,12 @@ fn warn_of_ineffective(
     }
 
     if let Some(file) = &options.cluster_file
+        && let Some(location) = location
         && !store.is_new()
     {
         let users = if has_users { &settings.users[..] } else { &[] };
         for setting in ineffective::in_stored_cluster(store, users, &settings.first_handles)? {
-            (options.warn)(&setting.warning(file));
+            (options.warn)(&setting.warning(file, location));
         }
     }
     Ok(())

@@ -7,6 +7,7 @@ use crate::tools::start::configuration_directory;
 use kmu_client::ClusterConfig;
 use kmu_cluster_setup::Options;
 use kmu_cluster_setup::client_file::ClientFile;
+use kmu_cluster_setup::suggestion::quoted_path;
 
 pub const NAME: &str = "cloudhsm-cli.cfg";
 
@@ -66,7 +67,8 @@ pub fn related_cluster(options: Options, id: &str) -> Result<ClusterConfig, Stri
     if !exists {
         return Err(format!(
             "the cluster {id} doesn't exist yet: make it a copy of the other one, with kmu cluster \
-             copy FROM {location}"
+             copy FROM {}",
+            quoted_path(&location.to_string())
         ));
     }
     Ok(config)
