@@ -211,6 +211,7 @@ pub fn reference(handle: Handle) -> String {
 /// the status's return code and detail instead.
 fn explain(reason: Reason) -> Option<String> {
     Some(match reason {
+        Reason::UnwrappedPem => sentence(&reason.to_string()),
         Reason::AccountLocked(user) => format!(
             "The account of {user} is locked after too many wrong passwords. An admin unlocks it \
              with user change-password."

@@ -13,6 +13,8 @@ pub mod check_value;
 pub mod cipher;
 pub mod curve;
 pub mod derivation;
+#[doc(hidden)]
+pub mod diagnosis;
 pub mod dsa;
 pub mod ec_key;
 pub(crate) mod ed25519;

@@ -15,7 +15,9 @@ use super::{Error, numbers};
 /// The maximum size of PEM input in bytes. Real key files are much smaller.
 pub const MAX_LENGTH: usize = 64 * 1024;
 
-const PRIVATE_LABELS: [&str; 5] = [
+pub(super) const PUBLIC_LABELS: [&str; 2] = ["PUBLIC KEY", "RSA PUBLIC KEY"];
+
+pub(super) const PRIVATE_LABELS: [&str; 5] = [
     "PRIVATE KEY", "RSA PRIVATE KEY", "EC PRIVATE KEY", "DSA PRIVATE KEY", "ENCRYPTED PRIVATE KEY",
 ];
 
@@ -44,7 +46,7 @@ pub fn read_private_key(text: &[u8]) -> Result<PrivateKey, Error> {
 /// # Errors
 /// Same as [`read_private_key`].
 pub fn read_public_key(text: &[u8]) -> Result<PublicKey, Error> {
-    let (label, der) = block(text, &["PUBLIC KEY", "RSA PUBLIC KEY"])?;
+    let (label, der) = block(text, &PUBLIC_LABELS)?;
     match label.as_str() {
         "PUBLIC KEY" => PublicKey::from_der(&der),
         _ => PublicKey::from_pkcs1(&der),

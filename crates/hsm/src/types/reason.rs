@@ -113,6 +113,9 @@ reasons! {
     OtherPublicKey => ARGUMENTS_BAD, "the unwrapped key doesn't match the given public key";
     /// The session was ended by fault injection (a `session lost` fault).
     SessionLost => INVALID_SESSION, "a fault line has ended the session: log in again";
+    /// A mechanism without padding unwrapped a PEM file instead of a DER key.
+    #[doc(hidden)]
+    UnwrappedPem => UNWRAP_FAILED, "the unwrapped data is a PEM file, but it must be PKCS#8 DER";
 }
 
 impl std::error::Error for Reason {}

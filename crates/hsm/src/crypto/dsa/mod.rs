@@ -21,7 +21,7 @@ pub use domain::{DomainParameters, domain_parameters};
 
 /// The accepted bit lengths of (p, q): the pairs in FIPS 186-4 section 4.2, plus other combinations
 /// of those lengths that OpenSSL generates. `openssl dsaparam` uses a 224-bit q for every p.
-const SIZES: [(u32, u32); 7] =
+pub(super) const SIZES: [(u32, u32); 7] =
     [(1024, 160), (1024, 224), (1024, 256), (2048, 224), (2048, 256), (3072, 224), (3072, 256)];
 
 /// A DSA public key in canonical form.

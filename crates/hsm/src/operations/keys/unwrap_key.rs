@@ -7,6 +7,7 @@ use zeroize::Zeroizing;
 use crate::crypto::asymmetric::{self, PrivateKey};
 use crate::crypto::block_stream;
 use crate::crypto::cipher::{CipherScheme, Direction};
+use crate::crypto::diagnosis::{explain_unwrapped, is_private_pem};
 use crate::crypto::wrap::{self, Mechanism};
 use crate::operations::keys::import::ImportStep;
 use crate::operations::keys::new_key::secret_type;
@@ -164,7 +165,7 @@ impl Admitted<'_> {
             CipherScheme::takes_parts,
         );
         if request.class == Class::Private && may_have_zero_padding {
-            let length = asymmetric::der_length(&bytes).ok_or(ReturnCode::UNWRAP_FAILED)?;
+            let length = private_key_length(&bytes)?;
             bytes.truncate(length);
         }
         if let Some(length) = template.value_length
@@ -258,7 +259,8 @@ impl Admitted<'_> {
         match class {
             Class::Secret => self.new_secret(key_type, bytes, template, owner),
             Class::Private => {
-                let key = PrivateKey::from_der(&bytes)?;
+                let key = PrivateKey::from_der(&bytes)
+                    .map_err(|error| Refusal::arguments(explain_unwrapped(&bytes, error)))?;
                 if template.public_key_info.as_ref().is_some_and(|info| *info != key.public.der) {
                     return Err(Reason::OtherPublicKey.into());
                 }
@@ -271,6 +273,15 @@ impl Admitted<'_> {
             }
             Class::Public => Err(Refusal::arguments(UNSUPPORTED_CLASS)),
         }
+    }
+}
+
+/// The length of the DER key at the start of `padded`.
+fn private_key_length(padded: &[u8]) -> Outcome<usize> {
+    match asymmetric::der_length(padded) {
+        Some(length) => Ok(length),
+        None if is_private_pem(padded) => Err(Reason::UnwrappedPem.into()),
+        None => Err(ReturnCode::UNWRAP_FAILED.into()),
     }
 }
 
