@@ -1,79 +1,331 @@
 //! Tests for importing files that are often mistaken for PEM keys. kmu's error message must
 //! identify the format and suggest a conversion command that works.
 
-use crate::support::{LOGIN, Scratch, keys};
+use std::os::unix::fs::{MetadataExt, symlink};
+
+use kmu_hsm::crypto::{numbers, pem};
+
+use crate::support::rng::{Rng, repetitions};
+use crate::support::{Finished, LOGIN, Scratch, keys};
 use crate::text_encodings::for_each_encoding;
 
 const PUBLIC: &str = "importPubKey";
 const PRIVATE: &str = "importPrivateKey -w 4";
 
-/// Checks that the conversion command suggested by an import error produces an importable file.
-/// `make` is a shell script that writes the unsupported input to the path `a file`.
-fn follow_advice(make: &str, import: &str, description: &str) {
+const ADVICE: &str = "; this gets its key out: ";
+
+/// Shell functions that write the unsupported files to standard output.
+const FUNCTIONS: &str = r#"
+certificate() { openssl req -x509 -key rsa.pem -subj /CN=x "$@"; }
+bundle() { certificate > crt; openssl pkcs12 -export -inkey rsa.pem -in crt -passout pass:example_pwd "$@"; }
+pkcs8() { openssl pkcs8 -topk8 -outform DER -passout pass:example_pwd -in "$@"; }
+escaped() { awk 'BEGIN { printf "\"" } { printf "%s\\n", $0 } END { print "\"" }' "$1"; }
+armor() { echo "-----BEGIN $1-----"; openssl base64; echo "-----END $1-----"; }
+long_length() { printf '\060\203\000'; tail -c +3; }
+explicit() { openssl ec -in ec.pem -param_enc explicit "$@"; }
+ssh_key() { ssh-keygen -q -N '' -f id -t "$1"; cat "$2"; }
+"#;
+
+/// A script that prints a file, the command that rejects it, and a part of the explanation.
+type Case = (&'static str, &'static str, &'static str);
+
+const CONVERTIBLE: &[Case] = &[
+    ("certificate", PUBLIC, "it is a certificate;"),
+    ("certificate -outform DER", PUBLIC, "it is a certificate;"),
+    ("openssl req -new -key rsa.pem -subj /CN=x", PUBLIC, "it is a certificate request"),
+    ("bundle", PUBLIC, "it is a PKCS#12 file"),
+    ("bundle", PRIVATE, "it is a PKCS#12 file"),
+    ("cat rsa.pem", PUBLIC, "it is a private key"),
+    ("openssl pkey -in rsa.pem -outform DER", PUBLIC, "it is a private key"),
+    ("openssl pkey -in ec.pem -outform DER", PRIVATE, "in DER format"),
+    ("pkcs8 rsa.pem -nocrypt", PRIVATE, "in DER format"),
+    ("openssl pkey -pubin -in rsa.pub -outform DER", PUBLIC, "it is a public key"),
+    ("openssl rsa -in rsa.pem -RSAPublicKey_out -outform DER", PUBLIC, "it is a public key"),
+    ("cat encrypted.pem", PRIVATE, "encrypted with a password"),
+    ("openssl ec -in ec.pem -aes128 -passout pass:example_pwd", PRIVATE, "encrypted"),
+    ("pkcs8 ec.pem", PRIVATE, "encrypted with a password"),
+    ("pkcs8 ec.pem", PUBLIC, "encrypted with a password"),
+    ("sed 's/^/  /' rsa.pub", PUBLIC, "its lines are indented"),
+    ("sed 's/^/  /' ec.pub ec.pem", PUBLIC, "its lines are indented"),
+    ("echo 'key: |'; sed 's/^/\t/' ec.pem", PRIVATE, "its lines are indented"),
+    ("escaped ec.pem", PRIVATE, r"it has \n in the place of line ends"),
+    ("escaped ec.pub", PUBLIC, r"it has \n in the place of line ends"),
+    ("explicit", PRIVATE, "explicit curve parameters"),
+    ("explicit -pubout", PUBLIC, "explicit curve parameters"),
+    ("pkcs8 rsa.pem -nocrypt | long_length | armor 'PRIVATE KEY'", PRIVATE, "strict DER"),
+    ("(pkcs8 ec.pem -nocrypt; echo) | armor 'PRIVATE KEY'", PRIVATE, "strict DER"),
+    ("grep -v ^- rsa.pub | openssl base64 -d | long_length | armor 'PUBLIC KEY'", PUBLIC, "DER"),
+];
+
+/// Returns what `script` prints, given the test keys and `FUNCTIONS`.
+fn make(script: &str) -> Vec<u8> {
     let scratch = Scratch::new();
-    for name in ["rsa.pem", "rsa.pub", "encrypted.pem"] {
+    for name in ["rsa.pem", "rsa.pub", "ec.pem", "ec.pub", "dsa.pem", "encrypted.pem"] {
         scratch.write(name, keys::file(name));
     }
-    let shell = |script: &str| {
-        let output = scratch.shell(&format!("umask 077; set -e; {script}"));
-        assert!(output.status.success(), "{script}: {}", String::from_utf8_lossy(&output.stderr));
-    };
-    let import = |file: &str| {
-        let lines = format!("{LOGIN}\n{import} -l x -f '{file}'\n");
-        scratch.run(&["--ephemeral", "--strict"], lines)
-    };
-    shell(make);
-    let said = import("a file").stderr();
-    let advice = said.lines().find_map(|line| line.split_once("; this gets its key out: "));
-    let (reason, command) = advice.unwrap_or_else(|| panic!("{make}: {said}"));
-    assert_eq!(reason, format!("kmu: line 2: a file: {description}"));
-    // Pass the password as an option, since nobody is there to type it.
-    shell(&command.replacen(" -in ", " -passin pass:example_pwd -in ", 1));
-    let made = ["public.pem", "private.pem", "key.pem"];
-    let made = made.into_iter().find(|file| scratch.path(file).exists()).unwrap();
-    let finished = import(made);
-    assert_eq!(finished.status(), 0, "{command}: {}", finished.stderr());
+    let output = scratch.shell(&format!("set -e; {FUNCTIONS}{script}"));
+    assert!(output.status.success(), "{script}: {}", String::from_utf8_lossy(&output.stderr));
+    output.stdout
+}
+
+fn import(scratch: &Scratch, command: &str, file: &str) -> Finished {
+    let mut arguments = vec!["--ephemeral", "--strict", "--login"];
+    arguments.extend(command.split(' '));
+    arguments.extend(["-l", "x", "-f", file]);
+    scratch.run(&arguments, "")
+}
+
+/// The conversion command in an error message, with the password that a user would type.
+fn suggested_command(errors: &str) -> String {
+    let advice = errors.lines().find_map(|line| line.split_once(ADVICE));
+    let (_, command) = advice.unwrap_or_else(|| panic!("{errors}"));
+    command.replacen(" -in ", " -passin pass:example_pwd -in ", 1)
+}
+
+/// The name and contents of each file. A dangling symlink has no contents.
+fn files(scratch: &Scratch) -> Vec<(String, Option<Vec<u8>>)> {
+    let entries = std::fs::read_dir(scratch.path("")).unwrap().map(Result::unwrap);
+    entries
+        .map(|entry| (entry.file_name().into_string().unwrap(), std::fs::read(entry.path()).ok()))
+        .collect()
+}
+
+/// Runs the suggestion for `file`, and checks that its only effect is one new file, which can be
+/// imported. Returns that file's name.
+fn follow_advice(scratch: &Scratch, (_, command, description): Case, file: &str) -> String {
+    let errors = import(scratch, command, file).stderr();
+    assert!(errors.contains(description), "{description}: {errors}");
+
+    let before = files(scratch);
+    let conversion = Finished(scratch.shell(&format!("umask 022; {}", suggested_command(&errors))));
+    assert_eq!(conversion.status(), 0, "{errors}{}", conversion.stderr());
+
+    let mut after = files(scratch);
+    assert!(before.iter().all(|file| after.contains(file)), "a file was changed: {errors}");
+    after.retain(|file| !before.contains(file));
+    let [(output, _)] = &after[..] else { panic!("{} new files: {errors}", after.len()) };
+
+    if scratch.read(output).contains("PRIVATE KEY") {
+        assert_eq!(scratch.path(output).metadata().unwrap().mode() & 0o777, 0o600, "{errors}");
+    }
+    import(scratch, command, output).succeeded();
+    output.clone()
+}
+
+/// Converts a file three times: as `a file`, with the first output's name taken, and under that
+/// name.
+fn check_conversion(case: Case) {
+    let content = make(case.0);
+    let scratch = Scratch::new();
+    scratch.write("a file", &content);
+    let output = follow_advice(&scratch, case, "a file");
+
+    scratch.write(&output, &content);
+    follow_advice(&scratch, case, "a file");
+    follow_advice(&scratch, case, &output);
+}
+
+/// Checks that an import fails with `explanation`, and without a suggested command.
+fn check_explanation(content: &[u8], command: &str, explanation: &str) {
+    let scratch = Scratch::new();
+    scratch.write("input", content);
+    let finished = import(&scratch, command, "input");
+
+    let errors = finished.stderr();
+    assert_eq!(finished.status(), 1, "{explanation}");
+    assert!(errors.contains(explanation) && !errors.contains(ADVICE), "{explanation}: {errors}");
+    assert!(!finished.stdout().contains(explanation));
 }
 
 #[test]
+#[ignore = "needs openssl"]
 fn key_file_can_be_imported_after_converting_it_as_the_error_suggests() {
-    const CERTIFY: &str = "openssl req -x509 -key rsa.pem -subj /CN=x -out";
-    let certificate = format!("{CERTIFY} 'a file'");
-    let bundle = format!(
-        "{CERTIFY} certificate; openssl pkcs12 -export -inkey rsa.pem -in certificate \
-         -passout pass:example_pwd -out 'a file'"
-    );
-    let escaped = r#"awk 'BEGIN { printf "\"" } { printf "%s\\n", $0 } END { print "\"" }' rsa.pem > 'a file'"#;
-    for (make, import, description) in [
-        (certificate.as_str(), PUBLIC, "it is a certificate"),
-        (&format!("{certificate} -outform DER"), PUBLIC, "it is a certificate"),
-        (&certificate.replace("-x509", "-new"), PUBLIC, "it is a certificate request"),
-        (&bundle, PUBLIC, "it is a PKCS#12 file"),
-        (&bundle, PRIVATE, "it is a PKCS#12 file"),
-        ("cp rsa.pem 'a file'", PUBLIC, "it is a private key"),
-        ("openssl pkey -in rsa.pem -outform DER -out 'a file'", PUBLIC, "it is a private key"),
-        ("openssl pkey -in rsa.pem -outform DER -out 'a file'", PRIVATE, "it is a private key"),
-        (
-            "openssl pkey -pubin -in rsa.pub -outform DER -out 'a file'",
-            PUBLIC,
-            "it is a public key",
-        ),
-        ("cp encrypted.pem 'a file'", PRIVATE, "the key is encrypted with a password"),
-        ("sed 's/^/  /' rsa.pub > 'a file'", PUBLIC, "its lines are indented"),
-        ("sed 's/^/\t/' rsa.pem > 'a file'", PRIVATE, "its lines are indented"),
-        (escaped, PRIVATE, r"it has \n in the place of line ends"),
-    ] {
-        follow_advice(make, import, description);
+    for case in CONVERTIBLE {
+        check_conversion(*case);
     }
+    check_conversion(("bundle -legacy", PUBLIC, "it is a PKCS#12 file"));
+    check_conversion(("bundle -legacy", PRIVATE, "it is a PKCS#12 file"));
 }
 
 #[test]
 #[ignore = "needs ssh-keygen"]
 fn suggested_conversions_of_ssh_keys_produce_importable_keys() {
-    let make = "ssh-keygen -q -t rsa -b 2048 -N '' -f 'a file'";
-    follow_advice(make, PUBLIC, "it is an SSH key");
-    follow_advice(make, PRIVATE, "it is an SSH key");
-    follow_advice(&format!("{make}; mv 'a file.pub' 'a file'"), PUBLIC, "it is an SSH key");
+    check_conversion(("ssh_key ecdsa id", PUBLIC, "it is an SSH key"));
+    check_conversion(("ssh_key ecdsa id", PRIVATE, "it is an SSH key"));
+    check_conversion(("ssh_key rsa id", PRIVATE, "it is an SSH key"));
+    check_conversion(("ssh_key rsa id.pub", PUBLIC, "it is an SSH key"));
+    check_explanation(&make("ssh_key ecdsa id.pub"), PRIVATE, "a private key is needed");
+    check_explanation(&make("ssh_key ed25519 id"), PRIVATE, "only RSA, DSA and ECDSA");
+}
+
+#[test]
+#[ignore = "needs openssl"]
+fn conversion_works_for_any_name_and_changes_no_file() {
+    const STARTS: &[&str] = &["-x", "private", "public", "key", "converted", "~", "#", ".e", "é"];
+    const PARTS: &[&str] =
+        &[".pem", " ", "'", "\"", "$x", "`x`", "\\", "*", ";", ">", ":", "FILE", "INPUT", "OUTPUT"];
+
+    let mut rng = Rng::new(1);
+    for _ in 0..repetitions(30) {
+        let case = *rng.pick(CONVERTIBLE);
+        let mut name = rng.pick(STARTS).to_string();
+        for _ in 0..rng.below(4) {
+            name += *rng.pick(PARTS);
+        }
+        let scratch = Scratch::new();
+        scratch.write(&name, make(case.0));
+
+        let output = scratch.path(&follow_advice(&scratch, case, &name));
+        std::fs::remove_file(&output).unwrap();
+        match rng.below(3) {
+            0 => symlink("missing", output).unwrap(),
+            1 => symlink(&name, output).unwrap(),
+            _ => std::fs::create_dir(output).unwrap(),
+        }
+        follow_advice(&scratch, case, &name);
+    }
+}
+
+#[test]
+fn private_key_conversion_spares_a_file_that_appears_after_the_message() {
+    let scratch = Scratch::new();
+    scratch.write("key.pem", make("sed 's/^/ /' ec.pem"));
+    let command = suggested_command(&import(&scratch, PRIVATE, "key.pem").stderr());
+
+    scratch.write("converted-key.pem", "another key");
+    assert!(!scratch.shell(&command).status.success());
+    assert_eq!(scratch.read("converted-key.pem"), "another key");
+}
+
+#[test]
+fn no_command_is_suggested_if_it_would_not_work() {
+    for (script, explanation) in [
+        (r#"printf '{"key": %s}' "$(escaped ec.pem)""#, "inside other text"),
+        ("printf KEY=; escaped ec.pem", "inside other text"),
+        ("printf 'key = '; cat ec.pem", "inside other text"),
+        ("sed 's/^/ /' ec.pub", "its lines are indented"),
+        (r"tr '\n' '\r' < encrypted.pem", "encrypted"),
+        ("head -n 3 encrypted.pem", "its END line is missing"),
+    ] {
+        check_explanation(&make(script), PRIVATE, explanation);
+    }
+}
+
+#[test]
+#[ignore = "needs openssl"]
+fn sound_key_is_not_reported_as_corrupt() {
+    for (script, command, explanation) in [
+        ("pkcs8 rsa.pem -nocrypt | armor 'RSA PRIVATE KEY'", PRIVATE, "must say PRIVATE KEY"),
+        ("pkcs8 ec.pem | armor 'PRIVATE KEY'", PRIVATE, "must say ENCRYPTED PRIVATE KEY"),
+        ("openssl ec -in ec.pem | sed 's/ EC / /'", PRIVATE, "must say EC PRIVATE KEY"),
+        ("openssl pkey -traditional -in dsa.pem | sed 's/ DSA / /'", PRIVATE, "must say DSA"),
+        ("sed 's/ PUBLIC/ RSA&/' rsa.pub", PUBLIC, "must say PUBLIC KEY"),
+        ("openssl genrsa 512", PRIVATE, "has 512 bits, but only sizes from 1024 to 4096"),
+        ("openssl genrsa 512 | openssl pkey -pubout", PUBLIC, "has 512 bits"),
+        ("openssl dsaparam -genkey 1536", PRIVATE, "p has 1536 bits"),
+        ("openssl genpkey -algorithm RSA-PSS", PRIVATE, "an RSA-PSS key"),
+        ("openssl genpkey -algorithm RSA-PSS | openssl pkey -pubout", PUBLIC, "an RSA-PSS key"),
+        ("sed '2s/^..../AAAA/' ec.pem", PRIVATE, "the key cannot be read"),
+    ] {
+        check_explanation(&make(script), command, explanation);
+    }
+}
+
+fn rsa_public_key(modulus: &[u8], exponent: &[u8]) -> Vec<u8> {
+    pem::write("RSA PUBLIC KEY", &numbers::write(&[modulus, exponent]).unwrap()).unwrap().into()
+}
+
+#[test]
+fn oversized_rsa_numbers_are_named() {
+    check_explanation(&rsa_public_key(&[0xff; 1024], &[3]), PUBLIC, "has 8192 bits");
+    check_explanation(&rsa_public_key(&[0xff; 256], &[0xff; 5]), PUBLIC, "exponent has 40 bits");
+}
+
+#[test]
+fn mgmt_util_names_the_cause_only_on_standard_error() {
+    let scratch = Scratch::new();
+    scratch.write("key", rsa_public_key(&[0xff; 64], &[3]));
+    scratch.write("token", "x");
+    let lines = "loginHSM CO admin admin_pwd\nregisterQuorumPubKey CO admin token token key\n";
+
+    let finished = scratch.run(&["--ephemeral", "cloudhsm_mgmt_util"], lines);
+    assert!(finished.stdout().contains("key: the key cannot be read\n"), "{}", finished.stdout());
+    assert!(finished.stderr().contains("key: the RSA key has 512 bits"), "{}", finished.stderr());
+}
+
+#[test]
+fn fake_ec_pem_file_is_recognized() {
+    let scratch = Scratch::new();
+    scratch.session("genECCKeyPair -i 2 -l x\ngetCaviumPrivKey -k 7 -out fake\n");
+    let explanation = "it is a fake PEM file, which holds the key handle 7";
+    check_explanation(scratch.read("fake").as_bytes(), PRIVATE, explanation);
+}
+
+#[test]
+fn explaining_a_damaged_key_never_panics() {
+    let mut rng = Rng::new(2);
+    let originals = ["rsa1024", "ec"].map(|name| keys::der(name).0);
+    for _ in 0..repetitions(500) {
+        let mut der = rng.pick(&originals).clone();
+        der[rng.below(40) as usize] = rng.next() as u8;
+        der.push(0);
+
+        let text = pem::write("PRIVATE KEY", &der).unwrap();
+        for content in [text.as_bytes(), &der[..rng.below(100) as usize]] {
+            assert!(kmu_cluster_setup::key_file::read_private_key("x".as_ref(), content).is_err());
+        }
+    }
+}
+
+#[test]
+#[ignore = "needs openssl"]
+fn unwrapping_explains_data_that_is_not_exactly_pkcs8() {
+    let key = "30".repeat(16);
+    let wrap = format!("openssl enc -id-aes128-wrap-pad -K {key} -iv A65959A6 -in plain");
+    let lines = "imSymKey -f key -t 31 -l key -w 4\n\
+                 unWrapKey -f wrapped -w 6 -m 6 -noheader -l x -kc 3 -kt 3\n";
+    for (script, explanation) in [
+        (
+            "openssl ec -in ec.pem -outform DER",
+            "SEC 1 private key, but it must be unencrypted PKCS#8",
+        ),
+        ("openssl rsa -in rsa.pem -traditional -outform DER", "is a PKCS#1 private key"),
+        ("cat ec.pem", "is a PEM file"),
+        ("pkcs8 ec.pem", "is an encrypted private key"),
+        ("openssl pkey -in ec.pem -pubout -outform DER", "is a public key"),
+        ("echo no key at all", "isn't a private key in PKCS#8 DER format"),
+        (r"pkcs8 ec.pem -nocrypt; printf '\0\0'", "ends in zero padding"),
+        (r"pkcs8 ec.pem -nocrypt; printf '\2\2'", "ends in padding"),
+        ("openssl genrsa -out short 512; pkcs8 short -nocrypt", "has 512 bits"),
+    ] {
+        let scratch = Scratch::new();
+        scratch.write("key", [0x30; 16]);
+        scratch.write("wrapped", make(&format!("({script}) > plain; {wrap}")));
+
+        let finished = scratch.run(&["--ephemeral", "--login"], lines);
+        assert!(finished.stdout().contains("Template3 returned: 0x33"), "{}", finished.stdout());
+        assert!(finished.stderr().contains(explanation), "{script}: {}", finished.stderr());
+    }
+}
+
+#[test]
+fn cloudhsm_cli_explains_an_unwrapped_pem_file() {
+    let scratch = Scratch::new();
+    let mut padded = keys::file("ec.pem");
+    padded.resize(padded.len().next_multiple_of(8), 0);
+    scratch.write("pem", padded);
+    scratch.as_user(
+        &[],
+        "genSymKey -t 31 -s 32 -l key\nimSymKey -f pem -t 16 -l pem -w 4\n\
+         wrapKey -k 7 -w 6 -m 5 -noheader -out wrapped\n",
+    );
+
+    let arguments = "cloudhsm-cli key unwrap aes-no-pad --filter attr.label=key \
+                     --data-path wrapped --key-type-class ec-private --label x";
+    let mut command = scratch.command(&arguments.split(' ').collect::<Vec<_>>());
+    command.env("CLOUDHSM_ROLE", "crypto-user").env("CLOUDHSM_PIN", "example_user:example_pwd");
+    let response = Finished(command.output().unwrap()).stdout();
+    assert!(response.contains("is a PEM file, but it must be PKCS#8 DER"), "{response}");
 }
 
 #[test]

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use kmu_hsm::ClientCertificate;
-use kmu_hsm::crypto::pem;
+use kmu_hsm::crypto::{diagnosis, pem};
 use nix::errno::Errno;
 use serde::Deserialize;
 use zeroize::Zeroizing;
@@ -77,7 +77,7 @@ fn likely_cause(certificate: &[u8], key: &[u8]) -> Option<String> {
             return Some(format!("in the {name}, {cause}"));
         }
     }
-    None
+    diagnosis::of_private_pem(key).map(|cause| format!("in the key file, {cause}"))
 }
 
 /// Reads the file named by the first of `fields` that is set.

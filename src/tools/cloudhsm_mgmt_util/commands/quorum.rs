@@ -67,7 +67,7 @@ pub fn service(word: &Word) -> Option<Service> {
 /// Runs `registerQuorumPubKey <user-type> <user-name> <token> <signed-token> <public-key>`.
 fn register(context: &mut Context<'_>, words: &[Word]) -> Outcome {
     let Some(user_type) = login_type(&words[0]) else { return context.reject("invalid user type") };
-    let key = match signed_key(&words[2], &words[3], &words[4]) {
+    let key = match signed_key(context, &words[2], &words[3], &words[4]) {
         Ok(key) => key,
         Err(reason) => return context.reject(&reason),
     };
@@ -80,6 +80,7 @@ fn register(context: &mut Context<'_>, words: &[Word]) -> Outcome {
 
 /// Reads the public key, and uses it to verify the registration token's signature.
 fn signed_key(
+    context: &mut Context<'_>,
     token_file: &Word,
     signature_file: &Word,
     key_file: &Word,
@@ -94,7 +95,7 @@ fn signed_key(
         return Err(format!("{}: a token has {MAX_TOKEN} bytes at most", token_file.as_str()));
     }
 
-    let key = parse_quorum_key(key_file, &key_text?)?;
+    let key = parse_quorum_key(context, key_file, &key_text?)?;
     if !key.verifies(&token, &signature?) {
         return Err(format!(
             "{} is not the signature of {} by the key {}",
@@ -106,7 +107,19 @@ fn signed_key(
     Ok(key)
 }
 
-fn parse_quorum_key(file: &str, text: &[u8]) -> Result<QuorumKey, String> {
-    let key = read_public_key(Path::new(file), text).map_err(|error| format!("{file}: {error}"))?;
+fn parse_quorum_key(
+    context: &mut Context<'_>,
+    file: &str,
+    text: &[u8],
+) -> Result<QuorumKey, String> {
+    let key = match read_public_key(Path::new(file), text) {
+        Ok(key) => key,
+        // Scripts may match the parser's message on standard output, so the cause is only a hint.
+        Err(unusable) if unusable.refines_error() => {
+            context.console.warn(&format!("{file}: {unusable}"));
+            return Err(format!("{file}: {}", unusable.error));
+        }
+        Err(unusable) => return Err(format!("{file}: {unusable}")),
+    };
     QuorumKey::new(&key).map_err(|error| format!("{file}: {error}"))
 }

@@ -9,7 +9,6 @@ use super::prelude::*;
 use crate::files::write_file::{NewFile, Readers};
 use crate::tools::key_mgmt_util::language::RSA_PAIR;
 use crate::tools::key_mgmt_util::reply::{FakePem, HandleFileVerdict};
-use kmu_cluster_setup::key_file::read_private_key;
 use kmu_hsm::attribute::{Attribute, AttributeValue};
 use kmu_hsm::crypto::curve::{self, Curve};
 use kmu_hsm::crypto::fake_pem::{self, Examined};
@@ -170,15 +169,15 @@ fn is_valid(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCo
 /// Determines whether `file` holds a real key or a handle, and whether that handle is valid.
 fn examine_file(context: &mut Context<'_>, file: &Path) -> (ReturnCode, HandleFileVerdict) {
     // A file that opens but can't be read yields empty text, so no key is found in it.
-    let text = match read::key_text(file) {
-        Ok(text) => text,
+    let content = match read::key_file(file) {
+        Ok(content) => content,
         Err(reason) => {
             context.show(&Reply::Hints(vec![format!("{}: {reason}", file.display())]));
             return (ReturnCode::OPEN_FILE, HandleFileVerdict::NotOpened);
         }
     };
 
-    match fake_pem::examine(&text) {
+    match fake_pem::examine(&content.text) {
         Ok(Examined::RealKey) => (ReturnCode::SUCCESS, HandleFileVerdict::RealKey),
         Ok(Examined::Handle(handle)) => {
             // The real client compares only the lower 32 bits of key handles.
@@ -191,7 +190,7 @@ fn examine_file(context: &mut Context<'_>, file: &Path) -> (ReturnCode, HandleFi
         }
         Err(_) => {
             // This parser can explain what the file contains instead.
-            if let Err(reason) = read_private_key(file, &text) {
+            if let Err(reason) = content.private_key(file) {
                 context.show(&Reply::Hints(vec![format!("{}: {reason}", file.display())]));
             }
             (ReturnCode::INVALID_INPUT, HandleFileVerdict::NotRead)

@@ -9,7 +9,7 @@ use super::new_key_flags::{
 };
 use super::prelude::*;
 use crate::tools::key_mgmt_util::reply::UnreadableKey;
-use kmu_cluster_setup::key_file::{Unusable, read_private_key};
+use kmu_cluster_setup::key_file::Unusable;
 use kmu_hsm::Incoming;
 use kmu_hsm::crypto::asymmetric::PrivateKey;
 use kmu_hsm::crypto::fake_pem::{self, Examined};
@@ -65,19 +65,19 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
         Err(code) => return Ok(code),
     };
 
-    let text = match read::key_text(&file) {
-        Ok(text) => text,
+    let content = match read::key_file(&file) {
+        Ok(content) => content,
         Err(reason) => {
             context.show(&Reply::KeyFileNotOpened(file, reason));
             return Ok(ReturnCode::OPEN_FILE);
         }
     };
-    if let Ok(Examined::Handle(handle)) = fake_pem::examine(&text) {
+    if let Ok(Examined::Handle(handle)) = fake_pem::examine(&content.text) {
         context.show(&Reply::AlreadyImported(Handle(handle)));
         return Ok(ReturnCode::INVALID_USER_INPUT);
     }
 
-    match read_supported_key(&file, &text, context.session.vendor()) {
+    match read_supported_key(&file, &content, context.session.vendor()) {
         Ok(key) => {
             context.show(&Reply::BerLength(key.der.len()));
             let incoming = Incoming::Private(key.der);
@@ -91,8 +91,12 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
 }
 
 /// Parses a private key, and checks that `vendor` supports its curve, if it has one.
-fn read_supported_key(file: &Path, text: &[u8], vendor: Vendor) -> Result<PrivateKey, Unusable> {
-    let key = read_private_key(file, text)?;
+fn read_supported_key(
+    file: &Path,
+    content: &read::KeyFile,
+    vendor: Vendor,
+) -> Result<PrivateKey, Unusable> {
+    let key = content.private_key(file)?;
     vendor.check_curve(&key.public)?;
     Ok(key)
 }

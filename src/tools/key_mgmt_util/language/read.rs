@@ -11,9 +11,11 @@ use super::value::FileContent;
 use crate::files::MAX_FILE_LENGTH;
 use crate::hexadecimal;
 use crate::shell::input::words::Word;
+use kmu_cluster_setup::key_file::{Unusable, read_private_key};
 use kmu_cluster_setup::own;
 use kmu_cluster_setup::read_whole::read_whole;
-use kmu_cluster_setup::text::Utf8;
+use kmu_cluster_setup::text::utf8;
+use kmu_hsm::crypto::asymmetric::PrivateKey;
 use kmu_hsm::crypto::curve::{self, Curve};
 use kmu_hsm::crypto::pem;
 use kmu_hsm::names::{
@@ -171,18 +173,43 @@ pub fn read_file(path: &Path) -> Result<FileContent, UnreadableFile> {
     }
 }
 
+/// The start of a file that should hold a PEM key.
+#[derive(Default)]
+pub struct KeyFile {
+    /// The contents as UTF-8. It is longer than `pem::MAX_LENGTH` if the file's text is.
+    pub text: Zeroizing<Vec<u8>>,
+    bytes: Zeroizing<Vec<u8>>,
+}
+
+impl KeyFile {
+    /// Parses the private key. `path` is used only in the error.
+    pub fn private_key(&self, path: &Path) -> Result<PrivateKey, Unusable> {
+        match read_private_key(path, &self.text) {
+            Ok(key) => Ok(key),
+            // Decoding garbles a binary file, so take the explanation from the original bytes.
+            Err(_) => read_private_key(path, &self.bytes),
+        }
+    }
+}
+
 /// Reads a PEM key file, or returns the system's error message if it can't be opened.
 ///
-/// Returns empty text if the file opens but reading fails, as it does for a directory. Returns at
-/// most one byte more than `pem::MAX_LENGTH`.
-pub fn key_text(path: &Path) -> Result<Zeroizing<Vec<u8>>, String> {
+/// The result is empty if the file opens but reading fails, as it does for a directory.
+pub fn key_file(path: &Path) -> Result<KeyFile, String> {
+    /// Room for UTF-16 with a byte-order mark and one character too many.
+    const LIMIT: usize = 2 * (pem::MAX_LENGTH + 2);
+
     let file = own::open(path).map_err(|error| system_message(&error))?;
-    let mut text = Zeroizing::new(Vec::with_capacity(pem::MAX_LENGTH + 1));
-    // On a read error, return empty text, which callers report as a file without a key.
-    if Utf8::new(file).take(pem::MAX_LENGTH as u64 + 1).read_to_end(&mut text).is_err() {
-        text.clear();
+    let mut bytes = Zeroizing::new(Vec::with_capacity(LIMIT));
+    if file.take(LIMIT as u64).read_to_end(&mut bytes).is_err() {
+        return Ok(KeyFile::default());
     }
-    Ok(text)
+    Ok(KeyFile { text: utf8(&bytes), bytes })
+}
+
+/// Like [`key_file`], but returns only the text.
+pub fn key_text(path: &Path) -> Result<Zeroizing<Vec<u8>>, String> {
+    Ok(key_file(path)?.text)
 }
 
 /// The system's message for `error`, without the "(os error N)" suffix that Rust appends.

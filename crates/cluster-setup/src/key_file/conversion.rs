@@ -1,0 +1,141 @@
+//! The shell commands that convert a file to a PEM key without overwriting anything.
+
+use std::path::Path;
+
+use crate::suggestion::{quoted_path, unused_name};
+use crate::text::{Encoding, utf8};
+
+/// How many characters of the input's name are repeated in the output's name.
+const MAX_STEM_LENGTH: usize = 64;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum KeyKind {
+    Public,
+    Private,
+}
+
+/// Why a file has no usable key, and how to get one.
+pub struct Problem {
+    pub description: String,
+    pub conversion: Option<Conversion>,
+}
+
+impl Problem {
+    pub fn new(description: impl ToString) -> Self {
+        Self { description: description.to_string(), conversion: None }
+    }
+
+    pub fn solved_by(description: impl ToString, conversion: Conversion) -> Self {
+        Self { description: description.to_string(), conversion: Some(conversion) }
+    }
+}
+
+/// A command that writes a PEM key to a new file.
+pub struct Conversion {
+    /// The command, in which `FILE` stands for the input's path, `INPUT` for OpenSSL's `-inform`
+    /// and `-in` options, and `OUTPUT` for the new file. A private key must be written with `>`.
+    pub template: &'static str,
+    pub input: Input,
+    pub output: Output,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Input {
+    Text,
+    Der,
+}
+
+pub enum Output {
+    /// A file without secrets, whose name starts with `stem`.
+    Public { stem: &'static str },
+    /// A file of mode 600, which is named after the input.
+    Private,
+}
+
+impl From<KeyKind> for Output {
+    fn from(kind: KeyKind) -> Self {
+        match kind {
+            KeyKind::Public => Self::Public { stem: "public" },
+            KeyKind::Private => Self::Private,
+        }
+    }
+}
+
+pub const REWRITE_PUBLIC_KEY: &str = "openssl pkey -pubin INPUT -out OUTPUT";
+pub const REWRITE_PRIVATE_KEY: &str = "openssl pkey INPUT > OUTPUT";
+
+impl Conversion {
+    /// Writes a PEM key again, in strict DER.
+    pub fn reencode(kind: KeyKind) -> Self {
+        let template = match kind {
+            KeyKind::Public => REWRITE_PUBLIC_KEY,
+            KeyKind::Private => REWRITE_PRIVATE_KEY,
+        };
+        Self { template, input: Input::Text, output: kind.into() }
+    }
+
+    /// Replaces explicit curve parameters with the curve's name.
+    pub fn name_curve(kind: KeyKind) -> Self {
+        let template = match kind {
+            KeyKind::Public => "openssl ec -pubin INPUT -param_enc named_curve > OUTPUT",
+            KeyKind::Private => "openssl ec INPUT -param_enc named_curve > OUTPUT",
+        };
+        Self { template, input: Input::Text, output: kind.into() }
+    }
+
+    /// The command that converts `file`, or `None` if it wouldn't work when pasted.
+    pub fn command(&self, file: &Path, content: &[u8]) -> Option<String> {
+        let path = pasteable_path(file)?;
+        if self.input == Input::Text && !is_plain_text(content) {
+            return None;
+        }
+
+        let input_options = match self.input {
+            Input::Text => "-in FILE",
+            Input::Der => "-inform DER -in FILE",
+        };
+        let output_name = match self.output {
+            Output::Public { stem } => unused_name(stem, "pem"),
+            Output::Private => unused_name(&converted_stem(file), "pem"),
+        };
+        // Insert the path last, because it may contain a placeholder.
+        let command = self
+            .template
+            .replace("INPUT", input_options)
+            .replace("OUTPUT", &output_name)
+            .replace("FILE", &path);
+
+        match self.output {
+            Output::Public { .. } => Some(command),
+            // If the name is taken by the time the command runs, `set -C` makes `>` fail.
+            Output::Private => Some(format!("(umask 077; set -C; {command})")),
+        }
+    }
+}
+
+/// `file` as a shell word. Returns `None` if a message can't show its name exactly, or if it can be
+/// read only once.
+fn pasteable_path(file: &Path) -> Option<String> {
+    let name = file.to_str()?;
+    let is_descriptor = name == "/dev/stdin" || file.starts_with("/dev/fd");
+    let is_special = file.metadata().is_ok_and(|metadata| !metadata.is_file());
+    if is_descriptor || is_special || name.contains(char::is_control) {
+        return None;
+    }
+    Some(quoted_path(name))
+}
+
+/// Whether other programs can read the text. Unlike kmu, they don't accept UTF-16, or lines that
+/// end with a bare CR.
+fn is_plain_text(content: &[u8]) -> bool {
+    let (_, byte_order_mark) = Encoding::detect(content);
+    utf8(content)[..] == content[byte_order_mark.len()..]
+}
+
+/// Derives a lowercase name that needs no quotes, such as `converted-server` from `Server.pfx`.
+fn converted_stem(file: &Path) -> String {
+    let mut stem = file.file_stem().unwrap_or_default().to_string_lossy().to_lowercase();
+    stem.retain(|character| character.is_ascii_alphanumeric() || "-_".contains(character));
+    stem.truncate(MAX_STEM_LENGTH);
+    if stem.is_empty() { String::from("converted") } else { format!("converted-{stem}") }
+}

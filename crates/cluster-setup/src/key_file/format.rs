@@ -1,0 +1,185 @@
+//! Recognizes the file formats that users mistake for a PEM key.
+
+use kmu_hsm::crypto::asymmetric::PublicKey;
+use kmu_hsm::crypto::diagnosis::{Structure, contains, is_convertible_ssh_key};
+
+use super::conversion::{
+    Conversion, Input, KeyKind, Problem, REWRITE_PRIVATE_KEY, REWRITE_PUBLIC_KEY,
+};
+use crate::text::utf8;
+
+/// Describes a file that has no PEM key of the `wanted` kind.
+pub fn problem(content: &[u8], wanted: KeyKind) -> Problem {
+    let (kind, wanted_format) = match wanted {
+        KeyKind::Public => ("public", Format::PublicKey),
+        KeyKind::Private => ("private", Format::PrivateKey),
+    };
+
+    let text = utf8(content);
+    if let Some(format) = Format::of_text(&text) {
+        if format == wanted_format {
+            return Problem::new(format!("the first or last line of its {kind} key is damaged"));
+        }
+        return text_problem(format, &text, wanted);
+    }
+    if let Some(format) = Format::of_der(content) {
+        return format.problem(Input::Der, wanted);
+    }
+
+    let label = kind.to_uppercase();
+    Problem::new(format!("it has no {kind} key in PEM form (-----BEGIN {label} KEY-----)"))
+}
+
+/// Describes a text file, leaving out the format's conversion if it would fail on this one.
+fn text_problem(format: Format, text: &[u8], wanted: KeyKind) -> Problem {
+    if contains(text, b"-----BEGIN ") && !contains(text, b"-----END ") {
+        return Problem::new(format!("{}, and its END line is missing", format.description()));
+    }
+    if format == Format::SshPrivateKey && !is_convertible_ssh_key(text) {
+        return Problem::new("it is an SSH key, and only RSA, DSA and ECDSA keys can be converted");
+    }
+    format.problem(Input::Text, wanted)
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Format {
+    SshPrivateKey,
+    SshPublicKey,
+    Pkcs12,
+    /// PKCS#12 with RC2, which OpenSSL 3 reads only with `-legacy`.
+    LegacyPkcs12,
+    EncryptedKey,
+    PrivateKey,
+    CertificateRequest,
+    Certificate,
+    PublicKey,
+}
+
+/// The substrings that identify text formats, in priority order: the first match wins.
+const MARKERS: [(&str, Format); 11] = [
+    ("-----BEGIN OPENSSH PRIVATE KEY-----", Format::SshPrivateKey),
+    ("ssh-rsa AAAA", Format::SshPublicKey),
+    ("ecdsa-sha2-nistp256 AAAA", Format::SshPublicKey),
+    ("ecdsa-sha2-nistp384 AAAA", Format::SshPublicKey),
+    ("ecdsa-sha2-nistp521 AAAA", Format::SshPublicKey),
+    ("ENCRYPTED PRIVATE KEY-----", Format::EncryptedKey),
+    ("4,ENCRYPTED", Format::EncryptedKey),
+    (" PRIVATE KEY-----", Format::PrivateKey),
+    ("CERTIFICATE REQUEST-----", Format::CertificateRequest),
+    ("CERTIFICATE-----", Format::Certificate),
+    ("PUBLIC KEY-----", Format::PublicKey),
+];
+
+// The DER of the version fields with which these formats start.
+const PKCS12_VERSION: &[u8] = &[2, 1, 3];
+const REQUEST_VERSION: &[u8] = &[2, 1, 0];
+const CERTIFICATE_VERSION: &[u8] = &[0xa0];
+
+/// The OID of pbeWithSHAAnd40BitRC2-CBC, RFC 7292 appendix C.
+const RC2_ENCRYPTION: &[u8] = &[0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 1, 12, 1, 6];
+
+impl Format {
+    fn of_text(text: &[u8]) -> Option<Self> {
+        let (_, format) = MARKERS.iter().find(|(marker, _)| contains(text, marker.as_bytes()))?;
+        Some(*format)
+    }
+
+    fn of_der(der: &[u8]) -> Option<Self> {
+        match Structure::of(der) {
+            // A signature has the same structure: two integers.
+            Some(Structure::RsaPublicKey) if PublicKey::from_pkcs1(der).is_err() => None,
+            Some(Structure::RsaPublicKey | Structure::PublicKeyInfo) => Some(Self::PublicKey),
+            Some(Structure::EncryptedPkcs8) => Some(Self::EncryptedKey),
+            Some(_) => Some(Self::PrivateKey),
+            None => Self::of_container(der),
+        }
+    }
+
+    /// Recognizes the DER formats that hold more than a key.
+    fn of_container(der: &[u8]) -> Option<Self> {
+        let fields = skip_sequence_header(der)?;
+        if fields.starts_with(PKCS12_VERSION) {
+            let is_legacy = contains(der, RC2_ENCRYPTION);
+            return Some(if is_legacy { Self::LegacyPkcs12 } else { Self::Pkcs12 });
+        }
+
+        let signed_fields = skip_sequence_header(fields)?;
+        if signed_fields.starts_with(REQUEST_VERSION) {
+            Some(Self::CertificateRequest)
+        } else if signed_fields.starts_with(CERTIFICATE_VERSION) {
+            Some(Self::Certificate)
+        } else {
+            None
+        }
+    }
+
+    /// Describes this format, with the command that gets the `wanted` key out of it.
+    fn problem(self, input: Input, wanted: KeyKind) -> Problem {
+        let description = match (self, wanted) {
+            (Self::PrivateKey, KeyKind::Private) => "it is a private key in DER format, not PEM",
+            (Self::SshPublicKey, KeyKind::Private) => "it is an SSH public key",
+            _ => self.description(),
+        };
+        let template = match wanted {
+            KeyKind::Public => Some(self.public_key_template()),
+            KeyKind::Private => self.private_key_template(),
+        };
+
+        let Some(template) = template else {
+            return Problem::new(format!("{description}, and a private key is needed"));
+        };
+        Problem::solved_by(description, Conversion { template, input, output: wanted.into() })
+    }
+
+    fn description(self) -> &'static str {
+        match self {
+            Self::SshPrivateKey | Self::SshPublicKey => "it is an SSH key",
+            Self::Pkcs12 | Self::LegacyPkcs12 => "it is a PKCS#12 file",
+            Self::EncryptedKey => "the key is encrypted with a password",
+            Self::PrivateKey => "it is a private key",
+            Self::CertificateRequest => "it is a certificate request",
+            Self::Certificate => "it is a certificate",
+            Self::PublicKey => "it is a public key",
+        }
+    }
+
+    fn public_key_template(self) -> &'static str {
+        match self {
+            Self::SshPrivateKey | Self::SshPublicKey => "ssh-keygen -e -m PKCS8 -f FILE > OUTPUT",
+            Self::Pkcs12 => {
+                "openssl pkcs12 -in FILE -clcerts -nokeys | openssl x509 -pubkey -noout > OUTPUT"
+            }
+            Self::LegacyPkcs12 => {
+                "openssl pkcs12 -legacy -in FILE -clcerts -nokeys | \
+                 openssl x509 -pubkey -noout > OUTPUT"
+            }
+            Self::EncryptedKey | Self::PrivateKey => "openssl pkey INPUT -pubout -out OUTPUT",
+            Self::CertificateRequest => "openssl req INPUT -pubkey -noout > OUTPUT",
+            Self::Certificate => "openssl x509 INPUT -pubkey -noout > OUTPUT",
+            Self::PublicKey => REWRITE_PUBLIC_KEY,
+        }
+    }
+
+    fn private_key_template(self) -> Option<&'static str> {
+        match self {
+            Self::SshPrivateKey => {
+                Some("cat FILE > OUTPUT && ssh-keygen -p -N '' -m PKCS8 -f OUTPUT")
+            }
+            Self::Pkcs12 => Some("openssl pkcs12 -in FILE -nocerts -nodes > OUTPUT"),
+            Self::LegacyPkcs12 => Some("openssl pkcs12 -legacy -in FILE -nocerts -nodes > OUTPUT"),
+            Self::EncryptedKey | Self::PrivateKey => Some(REWRITE_PRIVATE_KEY),
+            Self::SshPublicKey | Self::CertificateRequest | Self::Certificate | Self::PublicKey => {
+                None
+            }
+        }
+    }
+}
+
+/// The bytes after the tag and length of the SEQUENCE with which `der` starts.
+fn skip_sequence_header(der: &[u8]) -> Option<&[u8]> {
+    const SEQUENCE: u8 = 0x30;
+
+    let [SEQUENCE, length, rest @ ..] = der else { return None };
+    // A length below 128 takes one byte. Otherwise, the first byte says how many follow.
+    rest.get(usize::from(length.saturating_sub(0x80))..)
+}
