@@ -55,7 +55,7 @@ pub struct ReplayOptions {
     #[arg(long)]
     pub deny_warnings: bool,
 
-    /// Print only failures
+    /// Print only failures and warnings
     #[arg(short, long, conflicts_with = "verbose")]
     pub quiet: bool,
 
