@@ -184,6 +184,17 @@ fn keys_inside_a_multi_line_command_is_a_value() {
 }
 
 #[test]
+fn help_and_near_misses_lead_to_keys() {
+    let scratch = Scratch::new();
+    let pty = &mut open(&scratch, &[], KEY_MGMT_UTIL);
+    assert!(answer(pty, "help").contains("\n  keys, $ keys"));
+    for word in ["key", "Keys", "kyes", "list"] {
+        assert!(answer(pty, word).contains("did you mean keys"), "{word}");
+    }
+    assert!(answer(pty, "key list").contains("is a cloudhsm-cli command"));
+}
+
+#[test]
 fn greeting_tab_and_history_lead_to_keys() {
     let scratch = with_a_pair();
     for (arguments, prompt) in [KEY_MGMT_UTIL, MGMT_UTIL, CLI] {

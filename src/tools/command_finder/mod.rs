@@ -7,6 +7,7 @@ use std::ffi::OsStr;
 pub use catalog::ToolKind;
 
 use super::environment_login::user_name;
+use crate::shell::completion::suggest::nearest;
 use crate::shell::input::words::Word;
 use crate::shell::output::messages::without_passwords;
 use crate::shell::presentation::Persona;
@@ -51,7 +52,7 @@ impl CommandFinder {
             return None;
         }
 
-        let local_commands = self.local_commands_like(word);
+        let local_commands = self.local_commands_like(word, &words[1..]);
         if !local_commands.is_empty() {
             let choices = enumerate(&local_commands, "or");
             return Some(format!("unknown command {word:?}; did you mean {choices}?").into());
@@ -71,15 +72,18 @@ impl CommandFinder {
         None
     }
 
-    /// Lists the commands at this prompt that `word` may stand for.
-    fn local_commands_like(&self, word: &str) -> Vec<String> {
+    /// Lists the commands at this prompt that `word` may stand for, given the `arguments` after it.
+    fn local_commands_like(&self, word: &str, arguments: &[&str]) -> Vec<String> {
+        let is_list = word.eq_ignore_ascii_case("list");
+        // With arguments, `key` is more likely the start of a `cloudhsm-cli` command.
+        let resembles_keys =
+            arguments.is_empty() && nearest(word, [keys::NAME].into_iter()).is_some();
+
         let mut commands = self.tool.commands_like(word);
-        if word.eq_ignore_ascii_case("list") {
-            if self.has_key_view {
-                commands.insert(0, keys::NAME.to_owned());
-            } else if self.tool == ToolKind::KeyMgmtUtil {
-                commands.insert(0, String::from("$ keys"));
-            }
+        if self.has_key_view && (is_list || resembles_keys) {
+            commands.insert(0, keys::NAME.to_owned());
+        } else if is_list && self.tool == ToolKind::KeyMgmtUtil {
+            commands.insert(0, String::from("$ keys"));
         }
         commands
     }

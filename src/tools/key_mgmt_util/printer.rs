@@ -55,7 +55,8 @@ impl Printer {
 
         if matches!(reply, Reply::HelpTable) && is_kmu_terminal {
             // These lines are shown but not recorded.
-            console.print_wrapped(&extended_help::additions(console.width()), "");
+            let additions = extended_help::additions(console.width(), console.presentation());
+            console.print_wrapped(&additions, "");
         }
     }
 

@@ -3,8 +3,8 @@
 
 use super::help;
 use super::templates::Style;
-use crate::shell::inspect;
 use crate::shell::output::wrap::fit;
+use crate::shell::{Presentation, inspect, keys};
 use crate::tools::key_mgmt_util::language::{Command, Example};
 use kmu_hsm::settings::Vendor;
 
@@ -43,8 +43,12 @@ fn indented(lines: &[&str]) -> String {
 }
 
 /// Describes what kmu adds to the real tool, wrapped to `width` if that is known.
-pub fn additions(width: Option<usize>) -> String {
-    let lines = inspect::usage();
+pub fn additions(width: Option<usize>, presentation: Presentation) -> String {
+    let mut lines = inspect::usage();
+    if presentation.has_key_view {
+        lines = format!("{}, {lines}", keys::NAME);
+    }
+
     let text = format!(
         "In kmu, you can write @LABEL in place of a key handle, and also type:\n  {lines}\n"
     );
