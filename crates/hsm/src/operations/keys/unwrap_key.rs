@@ -119,6 +119,7 @@ impl Admitted<'_> {
             }
             Err(refusal) => return (ImportStep::Template, self.answer(Err(refusal))),
         };
+
         self.prepare_new_key_event(Action::Unwrap, !request.options.session);
         let answer = self.creating(request.options.minimum_servers, |hsm| {
             let unwrapping = hsm.unwrapping_key(request.unwrapping_key)?;
@@ -136,6 +137,7 @@ impl Admitted<'_> {
         (ImportStep::Unwrap, answer)
     }
 
+    /// Unwraps and stores a key without a header. A `scheme` overrides the request's mechanism.
     fn store_unwrapped(
         &mut self,
         request: &BareKey,
@@ -144,43 +146,19 @@ impl Admitted<'_> {
     ) -> Outcome<(Handle, Vec<NodeStatus>)> {
         let owner = self.check_template(template)?;
         let unwrapping = self.unwrapping_key(request.unwrapping_key)?;
-        let mut bytes = match scheme {
-            Some(scheme) => {
-                self.check_cipher(scheme)?;
-                let (key, random) = (unwrapping.as_key(), self.session.random());
-                block_stream::encrypt_or_decrypt(
-                    scheme,
-                    key,
-                    Direction::Decrypt,
-                    &request.wrapped,
-                    random,
-                )?
-            }
+
+        let plaintext = match scheme {
+            Some(scheme) => self.decrypt_key(scheme, &unwrapping, &request.wrapped)?,
             None => self.unwrap(&request.how, &unwrapping, &request.wrapped)?,
         };
-        // Some modes, such as AES-CBC and RFC 3394 key wrap, don't pad their input, so zeros may
-        // have been appended to the key to fill the last block.
-        let may_have_zero_padding = scheme.map_or(
-            request.how.mechanism == Mechanism::NistAesWrapNoPad,
-            CipherScheme::takes_parts,
-        );
-        if request.class == Class::Private && may_have_zero_padding {
-            let length = private_key_length(&bytes)?;
-            bytes.truncate(length);
-        }
-        if let Some(length) = template.value_length
-            && bytes.len() != length as usize
-        {
-            let cut = may_have_zero_padding
-                .then(|| strip_zero_padding(bytes, Some(length)).ok())
-                .flatten();
-            bytes = cut.ok_or(Reason::OtherLength)?;
-        }
+        let bytes = trim_to_key(plaintext, request, scheme, template.value_length)?;
+
         let mut template = template.clone();
         if request.unwrapping_key != KEY_ENCRYPTION_KEY {
             let key = self.open_key(request.unwrapping_key)?.key;
             template.booleans = key.template(Attribute::UnwrapTemplate).apply(template.booleans);
         }
+
         let new = self.new_unwrapped(request.class, request.key_type, bytes, &template, owner)?;
         self.create_key(new)
     }
@@ -204,6 +182,21 @@ impl Admitted<'_> {
         Ok(wrap::unwrap(how.mechanism, &how.parameters(), key.as_key(), wrapped, random)?)
     }
 
+    /// Like [`Admitted::unwrap`], but with a cipher instead of a wrapping mechanism.
+    fn decrypt_key(
+        &mut self,
+        scheme: &CipherScheme,
+        secret: &WrappingSecret,
+        wrapped: &[u8],
+    ) -> Outcome<Zeroizing<Vec<u8>>> {
+        self.check_cipher(scheme)?;
+        let key = secret.as_key();
+        let random = self.session.random();
+        Ok(block_stream::encrypt_or_decrypt(scheme, key, Direction::Decrypt, wrapped, random)?)
+    }
+
+    /// Unwraps a key file that starts with kmu's header, which supplies the mechanism and the key's
+    /// default attributes.
     fn unwrap_with_header(
         &mut self,
         request: &UnwrapKey,
@@ -214,25 +207,29 @@ impl Admitted<'_> {
         let (header, length) = WrapHeader::decode(&request.wrapped).ok_or_else(|| {
             failed("the file has no valid header; to unwrap a key without one, use -noheader")
         })?;
-        let (front, wrapped) = request.wrapped.split_at(length);
+        let (header_bytes, wrapped) = request.wrapped.split_at(length);
         if request.mechanism_given && request.how.mechanism != header.mechanism {
             return Err(failed("the key was wrapped with a different mechanism"));
         }
-        let vector = header.initialization_vector.clone();
+
+        let iv = header.initialization_vector;
         let how = WrapMechanism {
             mechanism: header.mechanism,
             hash: header.hash,
-            initialization_vector: (!vector.is_empty()).then_some(vector),
+            initialization_vector: if iv.is_empty() { None } else { Some(iv) },
             additional_data: request.how.additional_data.clone(),
             tag_length: header.tag_length,
         };
         let plaintext = self.unwrap(&how, unwrapping, wrapped)?;
+
+        // The plaintext starts with the header's digest, which reveals an altered header.
         let (digest, bytes) =
             plaintext.split_at_checked(DIGEST_LENGTH).ok_or(ReturnCode::UNWRAP_FAILED)?;
-        if digest != Sha256::digest(front).as_slice() {
+        if digest != Sha256::digest(header_bytes).as_slice() {
             return Err(ReturnCode::UNWRAP_FAILED.into());
         }
-        let (class, key_type) = (header.class, header.key_type);
+
+        let WrapHeader { class, key_type, .. } = header;
         let mut template = self.template(&request.options, class, key_type);
         if !request.labelled {
             template.label = header.label;
@@ -240,6 +237,7 @@ impl Admitted<'_> {
         if template.id == KeyId::default() {
             template.id = header.id;
         }
+
         // Restore the key's usage attributes, but not history attributes such as LOCAL.
         for attribute in USES {
             let value = header.booleans.has(*attribute);
@@ -264,8 +262,11 @@ impl Admitted<'_> {
                 if template.public_key_info.as_ref().is_some_and(|info| *info != key.public.der) {
                     return Err(Reason::OtherPublicKey.into());
                 }
+
                 let new = self.new_private(key, template, owner)?;
-                let has_curve = template.curve.is_none_or(|it| it.nid == new.key.modulus_bits);
+                // For an EC key, `modulus_bits` holds the curve's NID.
+                let has_curve =
+                    template.curve.is_none_or(|curve| curve.nid == new.key.modulus_bits);
                 if new.key.key_type != key_type || !has_curve {
                     return Err(Refusal::arguments(KEY_TYPE_MISMATCH));
                 }
@@ -285,6 +286,34 @@ fn private_key_length(padded: &[u8]) -> Outcome<usize> {
     }
 }
 
+/// Removes any zero padding from a decrypted key, and checks that it has the `expected_length`.
+fn trim_to_key(
+    mut bytes: Zeroizing<Vec<u8>>,
+    request: &BareKey,
+    scheme: Option<&CipherScheme>,
+    expected_length: Option<u32>,
+) -> Outcome<Zeroizing<Vec<u8>>> {
+    // Some modes, such as AES-CBC and RFC 3394 key wrap, don't pad their input, so zeros may have
+    // been appended to the key to fill the last block.
+    let may_have_zero_padding = match scheme {
+        Some(scheme) => scheme.takes_parts(),
+        None => request.how.mechanism == Mechanism::NistAesWrapNoPad,
+    };
+
+    if request.class == Class::Private && may_have_zero_padding {
+        let der_length = private_key_length(&bytes)?;
+        bytes.truncate(der_length);
+    }
+
+    if expected_length.is_none_or(|length| bytes.len() == length as usize) {
+        return Ok(bytes);
+    }
+    if !may_have_zero_padding {
+        return Err(Reason::OtherLength.into());
+    }
+    strip_zero_padding(bytes, expected_length).map_err(|_| Reason::OtherLength.into())
+}
+
 impl Described {
     /// Converts the numeric `class` and `key_type` fields to enums. Fails unless they describe a
     /// secret or private key.
@@ -293,8 +322,9 @@ impl Described {
         match class {
             Some(Class::Secret) => Ok((Class::Secret, secret_type(self.key_type)?)),
             Some(Class::Private) => {
-                let key_type = secret_type(self.key_type);
-                Ok((Class::Private, key_type.map_err(|_| Refusal::arguments(KEY_TYPE_MISMATCH))?))
+                let key_type = u8::try_from(self.key_type).ok().and_then(KeyType::from_number);
+                let key_type = key_type.ok_or_else(|| Refusal::arguments(KEY_TYPE_MISMATCH))?;
+                Ok((Class::Private, key_type))
             }
             _ => Err(Refusal::arguments(UNSUPPORTED_CLASS)),
         }
