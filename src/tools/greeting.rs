@@ -1,5 +1,6 @@
 //! The banner shown before the first interactive prompt, including how to log in.
 
+use crate::shell::input::words::quoted;
 use crate::shell::{Hint, Presentation};
 use kmu_cluster_setup::Opened;
 use kmu_hsm::StartError;
@@ -18,7 +19,7 @@ pub struct LoginSyntax {
     /// What to append to the user name to get a password prompt, such as a space and `-hpswd`.
     pub without_password: &'static str,
     /// The command or instructions for activating a new cluster.
-    pub activation: &'static str,
+    pub activation: fn() -> String,
 }
 
 /// Initial passwords that appear in the documentation, and so are safe to display.
@@ -55,10 +56,13 @@ impl LoginSyntax {
 
         for user in &eligible {
             if let Some(password) = documented.password_for(&user.name) {
-                return Some(format!("{command} {} {before_password}{password}", user.name));
+                return Some(format!(
+                    "{command} {} {before_password}{password}",
+                    quoted(&user.name)
+                ));
             }
         }
-        Some(format!("{command} {}{without_password}", eligible.first()?.name))
+        Some(format!("{command} {}{without_password}", quoted(&eligible.first()?.name)))
     }
 
     /// Returns the hint for a user who isn't logged in: how to log in, or how to activate a new
@@ -78,7 +82,7 @@ impl LoginSyntax {
         if users.iter().any(|user| user.user_type == UserType::PrecryptoOfficer) {
             return Ok(Hint::with_command(
                 "this cluster is new; activate it first",
-                self.activation,
+                (self.activation)(),
             ));
         }
 

@@ -85,3 +85,13 @@ fn suggested_ways_to_run_a_script_quote_its_name() {
         assert!(shell(&scratch, command).stdout().contains("example_user"), "{command}");
     }
 }
+
+#[test]
+fn greeting_suggests_activating_the_cluster_in_use() {
+    let scratch = machine();
+    shell(&scratch, "kmu --state s cluster init --factory").succeeded();
+
+    let activate = "kmu --state s cloudhsm-cli cluster activate";
+    scratch.on_terminal(&["--state", "s"]).expect(activate).exit();
+    shell(&scratch, &format!("{activate} --password officer_pwd")).succeeded();
+}

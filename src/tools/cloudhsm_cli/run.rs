@@ -33,7 +33,7 @@ const LOGIN: LoginSyntax = LoginSyntax {
     command: "login --role crypto-user --username",
     before_password: "--password ",
     without_password: "",
-    activation: "cluster activate",
+    activation: || "cluster activate".into(),
 };
 
 /// Runs the tool. Exits the process after printing the help, the version or a usage error.

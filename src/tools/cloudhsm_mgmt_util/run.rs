@@ -23,7 +23,9 @@ const LOGIN: LoginSyntax = LoginSyntax {
     command: "loginHSM CO",
     before_password: "",
     without_password: " -hpswd",
-    activation: "log in with loginHSM PRECO, then set a new password with changePswd PRECO",
+    activation: || {
+        "log in with loginHSM PRECO, then set a new password with changePswd PRECO".into()
+    },
 };
 
 /// Runs the tool. `wording` selects the vendor's messages, and `file` is the configuration file

@@ -7,6 +7,7 @@ use super::language::{ValueHint, read};
 use crate::shell::Hint;
 use crate::shell::input::words::Word;
 use crate::tools::greeting::{DocumentedPasswords, LoginSyntax};
+use kmu_cluster_setup::suggestion;
 use kmu_hsm::Session;
 use kmu_hsm::names::UserId;
 use kmu_hsm::user::LoginType;
@@ -16,7 +17,7 @@ pub const LOGIN: LoginSyntax = LoginSyntax {
     command: "loginHSM -u CU -s",
     before_password: "-p ",
     without_password: " -hpswd",
-    activation: "kmu cloudhsm-cli cluster activate",
+    activation: || format!("{} cloudhsm-cli cluster activate", suggestion::kmu()),
 };
 
 /// Builds hints for the user, such as how to log in or that `-min_srv` exceeds the number of HSMs.
@@ -38,7 +39,7 @@ impl Hints {
             Some(command) => Hint::with_command("start kmu with --login, or log in first", command),
             None => Hint::with_command(
                 "log in first; to create a crypto user, use",
-                "kmu cloudhsm_mgmt_util",
+                format!("{} cloudhsm_mgmt_util", suggestion::kmu()),
             ),
         }
     }

@@ -299,7 +299,8 @@ fn login_error(status: Status, variable: &str, name: &str) -> Error {
         ),
         ReturnCode::USER_LOCKED => format!(
             ". A web server's processes may have tried a wrong {variable}: correct it, run kmu \
-             cluster unlock {name}, and restart the program"
+             {}, and restart the program",
+            kmu_cluster_setup::suggestion::unlock_arguments(name)
         ),
         _ => String::new(),
     };

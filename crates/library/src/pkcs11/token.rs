@@ -196,7 +196,8 @@ impl Token {
 
         answer.map_err(|status| match status.code {
             ReturnCode::USER_LOCKED => {
-                let reason = format!("{status}; run kmu cluster unlock {name}");
+                let arguments = kmu_cluster_setup::suggestion::unlock_arguments(name);
+                let reason = format!("{status}; run kmu {arguments}");
                 Error::new(CKR_PIN_LOCKED, reason)
             }
             _ => status.into(),
