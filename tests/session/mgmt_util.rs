@@ -77,6 +77,22 @@ fn user_created_while_a_node_is_down_is_missing_there_until_synced() {
 }
 
 #[test]
+fn ignored_failure_stops_strict_even_if_a_retry_succeeds_on_a_later_server() {
+    let scratch = Scratch::new();
+    scratch.write("faults", "createUser: node 0 down\ncreateUser: node 1 down\n");
+    let arguments = ["--ephemeral", "--strict", "--faults", "faults", "cloudhsm_mgmt_util"];
+    for (answers, status) in [("I\nR", 1), ("R\nI", 1), ("R\nR", 0)] {
+        let lines = format!(
+            "loginHSM CO admin admin_pwd\ncreateUser CU carol carol_pwd\ny\n{answers}\nquit\n"
+        );
+        let finished = scratch.run(&arguments, lines);
+        let printed = finished.stdout();
+        assert!(printed.contains("createUser success on server 2"), "{printed}");
+        assert_eq!(finished.status(), status, "{answers:?}: {printed}");
+    }
+}
+
+#[test]
 fn concurrent_user_and_key_creation_loses_no_writes() {
     const EACH: usize = 12;
     let scratch = Scratch::new();

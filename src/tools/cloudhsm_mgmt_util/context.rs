@@ -149,6 +149,7 @@ impl Context<'_> {
             .into_iter()
             .partition(|number| self.servers.list[*number].is_listed);
 
+        // An ignored failure fails the command, whatever happens on the later servers.
         let mut code = ReturnCode::SUCCESS;
         for &number in &listed {
             loop {
@@ -162,7 +163,6 @@ impl Context<'_> {
                     break;
                 }
 
-                code = status.code;
                 let is_lost = status.reason() == Some(Reason::SessionLost);
                 match self.fail(number, &status) {
                     // Losing the session also undid the logins that had already succeeded on other
@@ -170,9 +170,12 @@ impl Context<'_> {
                     Recovery::Retry if is_lost && self.request.operation == Operation::Login => {
                         return self.send_to_each_with(send, show);
                     }
-                    Recovery::Retry => code = ReturnCode::SUCCESS,
-                    Recovery::Ignore => break,
-                    Recovery::Abort => return Outcome::Ran(code),
+                    Recovery::Retry => {}
+                    Recovery::Ignore => {
+                        code = status.code;
+                        break;
+                    }
+                    Recovery::Abort => return Outcome::Ran(status.code),
                 }
             }
         }
