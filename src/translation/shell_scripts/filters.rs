@@ -193,7 +193,7 @@ fn grep(options: &[&str], pattern: &str, text: &str) -> Option<Filtered> {
     let mut matches = Vec::new();
     for line in text.lines() {
         if flags.contains('o') {
-            matches.extend(regex.captures_iter(line).map(|groups| groups[1].to_owned()));
+            matches.extend(regex.captures_iter(line).map(|groups| groups["printed"].to_owned()));
         } else if regex.is_match(line) {
             matches.push(line.to_owned());
         }
@@ -206,16 +206,18 @@ fn grep(options: &[&str], pattern: &str, text: &str) -> Option<Filtered> {
     Some(Filtered { text: printed, succeeded })
 }
 
-/// Compiles a `grep` pattern, with a group around the part that `-o` prints.
+/// Compiles a `grep` pattern, with the group `printed` around the part that `-o` prints.
 fn grep_regex(pattern: &str, flags: &str) -> Option<Regex> {
     let converted = if flags.contains('P')
         && let Some((before, printed)) = split_lookbehind(pattern)
     {
-        format!("(?:{before})({printed})")
+        // If the split is inside a group, its halves would pair up with the parentheses below.
+        Regex::new(before).ok()?;
+        format!("(?:{before})(?<printed>{printed})")
     } else if flags.contains(['P', 'E']) {
-        format!("({pattern})")
+        format!("(?<printed>{pattern})")
     } else {
-        format!("({})", from_basic_regex(pattern)?)
+        format!("(?<printed>{})", from_basic_regex(pattern)?)
     };
     RegexBuilder::new(&converted).case_insensitive(flags.contains('i')).build().ok()
 }
@@ -301,4 +303,23 @@ fn from_basic_regex(pattern: &str) -> Option<String> {
         _ => groups[2].to_owned(),
     };
     Some(characters.replace_all(pattern, toggle_escape).into_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn grep_prints_only_what_follows_the_lookbehind() {
+        for pattern in [r"ab\Kc", r"(a)b\Kc", r"(x)?ab\K(c)", "(?<=ab)c"] {
+            assert_eq!(grep(&["-oP"], pattern, "abc\n").unwrap().text, "c\n", "{pattern}");
+        }
+    }
+
+    #[test]
+    fn grep_pattern_that_would_be_split_inside_a_group_is_not_simulated() {
+        for pattern in ["(?<=(a)b)c", r"(a\Kb)c"] {
+            assert!(grep(&["-oP"], pattern, "abc\n").is_none(), "{pattern}");
+        }
+    }
 }
