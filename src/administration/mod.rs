@@ -8,7 +8,7 @@ mod log;
 mod reset;
 
 use std::ffi::OsStr;
-use std::io::{self, BufRead, BufReader, IsTerminal, Write};
+use std::io::{self, BufRead, IsTerminal, Write};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -17,12 +17,11 @@ use serde_json::Value;
 use crate::shell::input::words::Word;
 use crate::shell::output::messages::warn;
 use crate::shell::presentation::Format;
-use crate::shell::{Hint, Presentation, ask_hidden, check_password};
+use crate::shell::{Hint, Presentation, ask_hidden, check_password, read_secret_line};
 use crate::tools::error_hints;
 use crate::tools::key_table::Layout;
 pub use action::ClusterAction;
 use kmu_cluster_setup::cluster_file::Description;
-use kmu_cluster_setup::text::Utf8;
 use kmu_cluster_setup::{
     Options, SEED_WARNING, cluster_file, published_users, read_description, read_settings,
     suggestion, warn_of_risks,
@@ -314,8 +313,8 @@ fn ask_password(name: &str) -> io::Result<Word> {
         return ask_hidden(&format!("Password for {name}: "), Presentation::default());
     }
 
-    let mut line = String::new();
-    if BufReader::new(Utf8::new(io::stdin())).read_line(&mut line)? == 0 {
+    let line = read_secret_line()?;
+    if line.is_empty() {
         return Err(io::Error::other("expected a password on standard input"));
     }
 

@@ -1,11 +1,16 @@
 //! Standard input with a buffer that is wiped as it is consumed, because lines may contain
 //! passwords.
 
+use std::fs::File;
 use std::io::{self, BufRead, Read};
+use std::os::fd::AsFd;
 use std::time::Duration;
 
+use kmu_cluster_setup::text::Utf8;
 use zeroize::{Zeroize, Zeroizing};
 
+use super::input::words::Word;
+use crate::files::blocking::Blocking;
 use crate::files::readiness::is_readable;
 
 const BUFFER_LENGTH: usize = 8 * 1024;
@@ -13,6 +18,24 @@ const BUFFER_LENGTH: usize = 8 * 1024;
 /// Whether a read from standard input would return immediately, including at end of file.
 pub fn is_ready() -> bool {
     is_readable(io::stdin(), Duration::ZERO).unwrap_or(false)
+}
+
+/// Opens standard input without the standard library's buffer, which isn't wiped. Falls back to
+/// that buffer if `dup` fails.
+pub fn unbuffered() -> Box<dyn Read> {
+    match io::stdin().as_fd().try_clone_to_owned() {
+        Ok(descriptor) => Box::new(Blocking(File::from(descriptor))),
+        Err(_) => Box::new(Blocking(io::stdin())),
+    }
+}
+
+/// Reads the first line of standard input, with its line ending, through buffers that are wiped.
+/// Any input after that line may be discarded.
+pub fn read_secret_line() -> io::Result<Word> {
+    // Reserve space, because a string that grows leaves copies behind.
+    let mut line = Word::new(String::with_capacity(BUFFER_LENGTH));
+    WipingReader::new(Utf8::new(unbuffered())).read_line(&mut line)?;
+    Ok(line)
 }
 
 /// A buffered reader that zeroizes the bytes in its buffer as soon as they are consumed.

@@ -5,7 +5,6 @@ mod recording;
 
 use std::fmt::Display;
 use std::io::{self, Read, Write};
-use std::os::fd::AsFd;
 
 use super::current_line::CurrentLine;
 use super::input::line::{self, Line};
@@ -30,7 +29,6 @@ use super::terminal::Terminal;
 use super::terminal::password;
 use super::terminal::typed_input::TypedInput;
 use super::tool::{Console, NoAnswer, Tool};
-use crate::files::blocking::Blocking;
 use kmu_cluster_setup::run::journal::Difference;
 use kmu_cluster_setup::text::Utf8;
 use kmu_hsm::user::PASSWORD_LENGTH;
@@ -47,18 +45,12 @@ pub enum LineSource {
 }
 
 impl LineSource {
-    /// Opens standard input for a session that isn't interactive, bypassing the standard library's
-    /// buffer (which isn't wiped) if possible.
+    /// Opens standard input for a session that isn't interactive.
     pub fn standard_input(presentation: Presentation) -> io::Result<Self> {
         if let Some(typed) = TypedInput::open(presentation)? {
             return Ok(Self::Typed(typed));
         }
-        Ok(match io::stdin().as_fd().try_clone_to_owned() {
-            Ok(descriptor) => Self::piped(Blocking(std::fs::File::from(descriptor))),
-            // If `dup` fails, fall back to the standard library's buffered reader, which isn't
-            // wiped.
-            Err(_) => Self::piped(Blocking(io::stdin())),
-        })
+        Ok(Self::piped(standard_input::unbuffered()))
     }
 
     /// Reads lines from a pipe or a file.
