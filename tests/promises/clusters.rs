@@ -37,9 +37,9 @@ const STANDARD_MODE: [Cluster; 2] =
 /// The tools in the order in which they run, with their arguments. The last one modifies the
 /// cluster.
 const TOOLS: [(&str, &[&str]); 3] = [
-    ("cloudhsm_mgmt_util", &["cloudhsm_mgmt_util"]),
+    ("cloudhsm_mgmt_util", &["--echo", "cloudhsm_mgmt_util"]),
     ("cloudhsm-cli", &["cloudhsm-cli", "interactive"]),
-    ("key_mgmt_util", &[]),
+    ("key_mgmt_util", &["--echo"]),
 ];
 
 /// The command-line options that open a cluster copied by `restore`.
@@ -81,8 +81,7 @@ fn check(scratch: &Scratch, folder: &Path, state: &str) {
         }
         // The quorum tokens in the fixtures expire after ten minutes. The virtual clock always
         // starts at the same time, so they stay valid whenever the test runs.
-        let options =
-            ["--state", state, "--cluster", "cluster.toml", "--clock", "virtual", "--echo"];
+        let options = ["--state", state, "--cluster", "cluster.toml", "--clock", "virtual"];
         let finished = scratch.run(&[&options, mode].concat(), std::fs::read(input).unwrap());
         assert_eq!(finished.status(), 0, "{}", finished.stderr());
         let (answers, frozen) = (finished.stdout(), folder.join(format!("{tool}.out")));
